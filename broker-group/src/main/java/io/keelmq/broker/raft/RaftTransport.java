@@ -1,6 +1,7 @@
 package io.keelmq.broker.raft;
 
 import com.alipay.remoting.CustomSerializerManager;
+import com.alipay.remoting.TimerHolder;
 import com.alipay.sofa.jraft.error.RemotingException;
 import com.alipay.sofa.jraft.option.NodeOptions;
 import com.alipay.sofa.jraft.option.RpcOptions;
@@ -15,7 +16,10 @@ import com.alipay.sofa.jraft.rpc.impl.BoltRpcClient;
 import com.alipay.sofa.jraft.util.Endpoint;
 import com.alipay.sofa.jraft.util.SPI;
 import io.keelmq.broker.memory.MemoryShare;
+import io.netty.util.HashedWheelTimer;
+import java.lang.reflect.Field;
 import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 
 /**
@@ -25,6 +29,21 @@ import java.util.concurrent.atomic.AtomicBoolean;
  */
 @SPI(priority = 1)
 public final class RaftTransport extends BoltRaftRpcFactory {
+
+  /** Timeouts of requests are up to this much late. */
+  private static final long TIMEOUT_TICK_MILLIS = 50;
+
+  static {
+    // Bolt's timer wakes every 10 ms, which is a quarter of an idle broker's CPU time. It has no
+    // setting (TimerHolder, seen in 1.6.12), and starts with the first request.
+    try {
+      Field tick = HashedWheelTimer.class.getDeclaredField("tickDuration");
+      tick.setAccessible(true);
+      tick.setLong(TimerHolder.getTimer(), TimeUnit.MILLISECONDS.toNanos(TIMEOUT_TICK_MILLIS));
+    } catch (ReflectiveOperationException e) {
+      throw new IllegalStateException("expected the timer of Bolt 1.6.12", e);
+    }
+  }
 
   @Override
   public ConfigHelper<RpcClient> defaultJRaftClientConfigHelper(RpcOptions options) {

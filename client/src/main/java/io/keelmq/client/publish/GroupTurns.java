@@ -119,7 +119,7 @@ final class GroupTurns {
     }
     int now = last;
     long waiting = load(turns.get(now));
-    if (waiting > 0 && waiting < busyBytes && turnBytes < BACKLOGS_PER_TURN * waiting) {
+    if (waiting < busyBytes && turnBytes < BACKLOGS_PER_TURN * waiting) {
       turnBytes += messageBytes;
       return turns.get(now);
     }
