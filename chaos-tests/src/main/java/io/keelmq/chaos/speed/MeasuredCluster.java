@@ -36,7 +36,9 @@ final class MeasuredCluster implements AutoCloseable {
 
   void start(int warmUpSeconds) throws IOException, InterruptedException {
     scratch.cluster().start(groups, DEADLINE);
-    measure(Scenario.LARGE, warmUpSeconds);
+    // Small entries: the code that runs once for an entry takes longest to be compiled.
+    measure(Scenario.SYNC, warmUpSeconds);
+    measure(Scenario.LARGE, 1 + warmUpSeconds / 3);
   }
 
   /** The failover has a cluster of its own, with one group. */
