@@ -70,6 +70,12 @@ class ArchitectureTest {
           broker.rocketmq        broker broker.admin broker.api broker.catalogue broker.consume
           broker.rocketmq        broker.filter broker.model broker.publish broker.read broker.rpc
           broker.rocketmq        broker.state common rocketmq rocketmq.v2 route v1
+          broker.rocketmq.admin  broker.api broker.rocketmq broker.rpc client common rocketmq
+          broker.rocketmq.admin  rocketmq.v2 route v1
+          broker.inspect         broker broker.api broker.consume broker.model broker.read
+          broker.inspect         broker.rpc broker.state common v1
+          broker.console         broker.model client client.doctor common edge v1
+          client.migrate         client v1
           broker.peers           broker broker.cluster broker.codec broker.model broker.rpc common
           broker.peers           edge route v1
 
@@ -86,7 +92,7 @@ class ArchitectureTest {
           client.cli.base        client client.doctor common v1
           client.cli.bench       client client.cli.base common v1
           client.cli             client client.cli.base client.cli.bench client.doctor common
-          client.cli             route v1
+          client.cli             client.migrate route v1
           """);
 
   /**
@@ -109,13 +115,14 @@ class ArchitectureTest {
           io.grpc.               client client.admin client.consume client.publish client.read
           io.grpc.               client.route
           io.grpc.               broker.admin broker.api broker.catalogue broker.cluster
-          io.grpc.               broker.consume broker.peers
+          io.grpc.               broker.consume broker.inspect broker.peers broker.rocketmq.admin
           io.grpc.               broker.publish broker.read broker.rocketmq broker.rpc
           com.google.protobuf.   common edge nameserver
           com.google.protobuf.   client client.consume client.publish client.read
           com.google.protobuf.   broker.admin broker.cluster broker.codec broker.datadir
           com.google.protobuf.   broker.publish broker.raft broker.read broker.rocketmq broker.rpc
-          com.google.protobuf.   broker.snapshot
+          com.google.protobuf.   broker.snapshot broker.console broker.inspect broker.rocketmq.admin
+          org.apache.rocketmq.   client.migrate
           picocli.               client.cli client.cli.base client.cli.bench
           io.netty.              broker.raft
           sun.
@@ -125,7 +132,7 @@ class ArchitectureTest {
   private static final Set<String> PURE = Set.of("broker.model", "broker.table", "broker.state");
 
   /** Packages without rules: main programs, and tools that use all modules. */
-  private static final Set<String> FREE = Set.of("broker.app", "chaos", "local");
+  private static final Set<String> FREE = Set.of("broker.app", "chaos", "embedded", "local");
 
   /** In each line, the first package may import the others. */
   private static Map<String, Set<String>> arrows(String picture) {

@@ -6,18 +6,22 @@ import io.prometheus.metrics.core.metrics.Gauge;
 import io.prometheus.metrics.core.metrics.GaugeWithCallback;
 import io.prometheus.metrics.core.metrics.Histogram;
 import io.prometheus.metrics.expositionformats.PrometheusTextFormatWriter;
+import io.prometheus.metrics.model.registry.MultiCollector;
 import io.prometheus.metrics.model.registry.PrometheusRegistry;
 import io.prometheus.metrics.model.snapshots.Labels;
+import io.prometheus.metrics.model.snapshots.MetricSnapshot;
 import io.prometheus.metrics.model.snapshots.MetricSnapshots;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Consumer;
 import java.util.function.DoubleSupplier;
+import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -111,6 +115,17 @@ public final class Metrics {
         .help(help)
         .callback(callback -> read(name, () -> callback.call(value.getAsDouble())))
         .register(registry);
+  }
+
+  /** Metrics that are built together at each scrape. */
+  public void together(String name, Supplier<List<MetricSnapshot>> metrics) {
+    MultiCollector collector =
+        () -> {
+          var found = new ArrayList<MetricSnapshot>();
+          read(name, () -> found.addAll(metrics.get()));
+          return new MetricSnapshots(found);
+        };
+    registry.register(collector);
   }
 
   /** Omits a value that cannot be read, so that the page still has all others. */

@@ -1,6 +1,7 @@
 package io.keelmq.common;
 
 import com.sun.net.httpserver.HttpExchange;
+import com.sun.net.httpserver.HttpHandler;
 import com.sun.net.httpserver.HttpServer;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -9,10 +10,9 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.UnknownHostException;
 import java.nio.charset.StandardCharsets;
-import java.util.concurrent.ArrayBlockingQueue;
+import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.ThreadPoolExecutor;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -20,7 +20,7 @@ import org.slf4j.LoggerFactory;
 /**
  * The ops HTTP port: {@code /metrics} (Prometheus text), {@code /health} (200 while the process is
  * healthy, else 503) and {@code /ready} (200 when it serves requests, else 503). The last two
- * return a line of JSON. Read-only.
+ * return a line of JSON. A broker adds its console.
  *
  * <p>Thread-safe. Owns its dispatcher thread and a small pool. Closes slow and idle connections
  * after a few seconds.
@@ -44,14 +44,16 @@ public final class OpsServer implements AutoCloseable {
   private static final int THREADS = 4;
   private static final int MAX_CONNECTIONS = 64;
   private static final int BACKLOG = 32;
+  private static final int PIECE_BYTES = 32 << 10;
   private static final int REQUEST_SECONDS = 2;
-  private static final int RESPONSE_SECONDS = 5;
+  private static final int RESPONSE_SECONDS = 15;
 
   private final HostPort listen;
   private final Metrics metrics;
   private final Supplier<Health> health;
   private final Supplier<Readiness> readiness;
-  private final AtomicInteger threadNumber = new AtomicInteger();
+
+  private volatile Optional<Map.Entry<String, HttpHandler>> mounted = Optional.empty();
   private HttpServer server;
   private ThreadPoolExecutor pool;
 
@@ -78,23 +80,20 @@ public final class OpsServer implements AutoCloseable {
               .formatted(listen, e.getMessage()),
           e);
     }
-    pool =
-        new ThreadPoolExecutor(
-            THREADS,
-            THREADS,
-            30,
-            TimeUnit.SECONDS,
-            // One request per connection at a time: it cannot overflow.
-            new ArrayBlockingQueue<>(MAX_CONNECTIONS),
-            task -> {
-              var thread = new Thread(task, "ops-" + threadNumber.incrementAndGet());
-              thread.setDaemon(true);
-              return thread;
-            });
-    pool.allowCoreThreadTimeOut(true);
+    // One request per connection at a time: the queue cannot overflow.
+    pool = Pools.bounded("ops", THREADS, MAX_CONNECTIONS);
     server.setExecutor(pool);
     server.createContext("/", this::answer);
     server.start();
+  }
+
+  /**
+   * Serves the paths below {@code path}, and redirects the root there.
+   *
+   * @param handler must not block: its threads also answer the probes
+   */
+  public void mount(String path, HttpHandler handler) {
+    mounted = Optional.of(Map.entry(path, handler));
   }
 
   /** The port in use, also if port 0 was configured. */
@@ -121,15 +120,22 @@ public final class OpsServer implements AutoCloseable {
     setIfAbsent("sun.net.httpserver.maxReqTime", REQUEST_SECONDS);
     setIfAbsent("sun.net.httpserver.maxRspTime", RESPONSE_SECONDS);
     setIfAbsent("jdk.httpserver.maxConnections", MAX_CONNECTIONS);
+    // Otherwise a body waits 40 ms for the acknowledgement of its headers.
+    setIfAbsent("sun.net.httpserver.nodelay", true);
   }
 
-  private static void setIfAbsent(String property, int value) {
+  private static void setIfAbsent(String property, Object value) {
     if (System.getProperty(property) == null) {
-      System.setProperty(property, Integer.toString(value));
+      System.setProperty(property, value.toString());
     }
   }
 
   private void answer(HttpExchange exchange) throws IOException {
+    if (mounted.isPresent()
+        && (exchange.getRequestURI().getPath() + "/").startsWith(mounted.get().getKey() + "/")) {
+      mounted.get().getValue().handle(exchange);
+      return;
+    }
     try (exchange) {
       String method = exchange.getRequestMethod();
       if (!method.equals("GET") && !method.equals("HEAD")) {
@@ -147,6 +153,12 @@ public final class OpsServer implements AutoCloseable {
   }
 
   private void answer(HttpExchange exchange, String path) throws IOException {
+    if (path.equals("/") && mounted.isPresent()) {
+      String home = mounted.get().getKey() + "/";
+      exchange.getResponseHeaders().set("Location", "." + home);
+      send(exchange, 302, "text/plain", home);
+      return;
+    }
     switch (path) {
       case "/metrics" -> {
         var out = new ByteArrayOutputStream();
@@ -179,7 +191,7 @@ public final class OpsServer implements AutoCloseable {
     send(exchange, status, type, body.getBytes(StandardCharsets.UTF_8));
   }
 
-  private static void send(HttpExchange exchange, int status, String type, byte[] body)
+  public static void send(HttpExchange exchange, int status, String type, byte[] body)
       throws IOException {
     exchange.getResponseHeaders().set("Content-Type", type);
     if (exchange.getRequestMethod().equals("HEAD")) {
@@ -187,6 +199,9 @@ public final class OpsServer implements AutoCloseable {
       return;
     }
     exchange.sendResponseHeaders(status, body.length);
-    exchange.getResponseBody().write(body);
+    // In pieces: the JDK keeps a buffer of twice the largest write for each connection.
+    for (int at = 0; at < body.length; at += PIECE_BYTES) {
+      exchange.getResponseBody().write(body, at, Math.min(PIECE_BYTES, body.length - at));
+    }
   }
 }

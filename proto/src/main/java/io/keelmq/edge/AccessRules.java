@@ -22,6 +22,8 @@ final class AccessRules {
           Map.entry(ROCKETMQ, Callers.USERS),
           Map.entry("keelmq.v1.Streams", Callers.USERS),
           Map.entry("keelmq.v1.Admin", Callers.USERS),
+          Map.entry("keelmq.v1.Inspect", Callers.USERS),
+          Map.entry("apache.rocketmq.v2.Admin", Callers.USERS),
           Map.entry("keelmq.v1.NameServer", Callers.USERS),
           Map.entry("keelmq.v1.Storage", Callers.MEMBERS),
           Map.entry("keelmq.v1.Checks", Callers.MEMBERS),

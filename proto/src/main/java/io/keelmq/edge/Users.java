@@ -8,6 +8,7 @@ import io.keelmq.common.TextFile;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.security.MessageDigest;
+import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -43,7 +44,7 @@ public final class Users {
    * @param secrets in the order of the file
    */
   private Users(Map<String, byte[]> secrets) {
-    this.secrets = Map.copyOf(secrets);
+    this.secrets = Collections.unmodifiableMap(secrets);
     this.memberKeys =
         secrets.entrySet().stream()
             .limit(MEMBER_KEYS)
@@ -114,7 +115,29 @@ public final class Users {
     return new ConfigurationException("users.file=%s, line %d: %s".formatted(file, line, what));
   }
 
-  boolean isEmpty() {
+  /** In the order of the file. */
+  public List<String> accessKeys() {
+    return List.copyOf(secrets.keySet());
+  }
+
+  /** The first user, with which a broker acts as a client. */
+  public Optional<Credentials> ofCluster() {
+    return secrets.entrySet().stream()
+        .findFirst()
+        .map(
+            user ->
+                new Credentials(
+                    user.getKey(), new String(user.getValue(), StandardCharsets.UTF_8)));
+  }
+
+  /** Takes the same time for a wrong secret and an unknown user. */
+  public boolean hasSecret(String accessKey, String secret) {
+    return MessageDigest.isEqual(
+            secret.getBytes(StandardCharsets.UTF_8), secrets.getOrDefault(accessKey, NOBODY))
+        && secrets.containsKey(accessKey);
+  }
+
+  public boolean isEmpty() {
     return secrets.isEmpty();
   }
 

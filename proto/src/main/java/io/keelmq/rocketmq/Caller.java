@@ -28,6 +28,7 @@ public record Caller(String clientId, Sdk sdk, String version, String host, Meta
   private static final Metadata.Key<String> USER_AGENT = key("user-agent");
   private static final Metadata.Key<String> NAMESPACE = key("x-mq-namespace");
 
+  private static final Metadata.Key<String> FIRST_HOST = key("keelmq-client-host");
   private static final List<Metadata.Key<String>> ONWARD =
       List.of(
           CLIENT_ID,
@@ -83,9 +84,23 @@ public record Caller(String clientId, Sdk sdk, String version, String host, Meta
     return text(headers, NAMESPACE);
   }
 
+  /**
+   * For display: the host of the client, also if another server has forwarded the call. A client
+   * can forge it.
+   */
+  public String firstHost() {
+    return headers.containsKey(FIRST_HOST) ? text(headers, FIRST_HOST) : host;
+  }
+
+  /** For display. */
+  public String language() {
+    return sdk == Sdk.NODE ? "NODE_JS" : text(headers, LANGUAGE);
+  }
+
   /** The headers for another server when the call is forwarded to it. */
   public Metadata onward() {
     var onward = new Metadata();
+    onward.put(FIRST_HOST, firstHost());
     for (Metadata.Key<String> key : ONWARD) {
       String value = headers.get(key);
       if (value != null) {

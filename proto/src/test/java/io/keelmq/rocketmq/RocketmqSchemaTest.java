@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.DescriptorProtos.FileDescriptorProto;
+import com.google.protobuf.DescriptorProtos.FileDescriptorSet;
 import com.google.protobuf.DescriptorProtos.MethodDescriptorProto;
 import com.google.protobuf.Descriptors.Descriptor;
 import com.google.protobuf.Descriptors.EnumDescriptor;
@@ -17,6 +18,7 @@ import com.google.protobuf.Descriptors.ServiceDescriptor;
 import io.keelmq.rocketmq.v2.RocketmqAdmin;
 import io.keelmq.rocketmq.v2.RocketmqDefinition;
 import io.keelmq.rocketmq.v2.RocketmqService;
+import java.io.InputStream;
 import java.util.List;
 import java.util.SortedSet;
 import java.util.TreeSet;
@@ -28,11 +30,20 @@ import org.junit.jupiter.params.provider.MethodSource;
 /** Compares this project's copy of the RocketMQ protocol with the descriptors in rocketmq-proto. */
 final class RocketmqSchemaTest {
 
-  static Stream<List<FileDescriptor>> files() throws ReflectiveOperationException {
+  static Stream<List<FileDescriptor>> files() throws Exception {
     return Stream.of(
         List.of(RocketmqDefinition.getDescriptor(), theirs("MQDomain")),
         List.of(RocketmqService.getDescriptor(), theirs("MQService")),
-        List.of(RocketmqAdmin.getDescriptor(), theirs("MQAdmin")));
+        List.of(RocketmqAdmin.getDescriptor(), officialAdmin()));
+  }
+
+  private static FileDescriptor officialAdmin() throws Exception {
+    try (InputStream in =
+        RocketmqSchemaTest.class.getResourceAsStream("/golden/rocketmq-admin.desc")) {
+      return FileDescriptor.buildFrom(
+          FileDescriptorSet.parseFrom(in).getFile(0),
+          RocketmqAdmin.getDescriptor().getDependencies().toArray(FileDescriptor[]::new));
+    }
   }
 
   private static FileDescriptor theirs(String outerClass) throws ReflectiveOperationException {
