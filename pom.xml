@@ -42,6 +42,7 @@
     <picocli.version>4.7.7</picocli.version>
     <hdrhistogram.version>2.2.2</hdrhistogram.version>
     <gson.version>2.14.0</gson.version>
+    <rocketmq.version>5.5.0</rocketmq.version>
     <jmh.version>1.37</jmh.version>
     <prometheus.version>1.8.0</prometheus.version>
 

@@ -12,6 +12,7 @@ import io.keelmq.client.route.ClientCore;
 import io.keelmq.common.BackupManifest;
 import io.keelmq.v1.AddReplicaRequest;
 import io.keelmq.v1.AdminGrpc;
+import io.keelmq.v1.AlterConsumerGroupRequest;
 import io.keelmq.v1.AlterTopicRequest;
 import io.keelmq.v1.BrokerGroup;
 import io.keelmq.v1.Code;
@@ -187,6 +188,16 @@ public final class Admin {
             .build());
   }
 
+  /**
+   * Changes the settings of a lease group that are present. Connected consumers keep their retry
+   * delays.
+   */
+  public ConsumerGroup alterConsumerGroup(AlterConsumerGroupRequest change) {
+    return change(
+        AdminGrpc.getAlterConsumerGroupMethod(),
+        change.toBuilder().setOrigin(core.calls().newOrigin()).build());
+  }
+
   public void deleteConsumerGroup(String consumerGroup) {
     change(
         AdminGrpc.getDeleteConsumerGroupMethod(),
@@ -278,10 +289,15 @@ public final class Admin {
       String clientId, String topic, OptionalInt queue, Message message) {
     var request = SendRequest.newBuilder().setClientId(clientId).setTopic(topic);
     queue.ifPresent(request::setQueue);
+    return sendOnce(request.setMessage(message).build());
+  }
+
+  /** The same, with all that the protocol offers. */
+  public CompletableFuture<Receipt> sendOnce(SendRequest request) {
     return core.calls()
         .call(
             StreamsGrpc.getSendMethod(),
-            request.setMessage(message).build(),
+            request,
             Calls.Repeat.NAMED_CHANGE,
             // Without a name, brokers find the group that has the queue.
             "",
@@ -289,10 +305,10 @@ public final class Admin {
         .thenApply(
             stored ->
                 new Receipt(
-                    topic,
+                    request.getTopic(),
                     stored.getQueue(),
                     stored.getOffset(),
-                    message.getMessageId(),
+                    request.getMessage().getMessageId(),
                     stored.getDuplicate()));
   }
 

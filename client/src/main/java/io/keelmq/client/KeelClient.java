@@ -2,6 +2,7 @@ package io.keelmq.client;
 
 import io.grpc.ChannelCredentials;
 import io.grpc.InsecureChannelCredentials;
+import io.keelmq.client.admin.SpreadInspector;
 import io.keelmq.client.route.ClientCore;
 import io.keelmq.common.Credentials;
 import io.keelmq.common.HostPort;
@@ -77,6 +78,10 @@ public final class KeelClient implements AutoCloseable {
   /** Returns an admin client that uses the client's call timeout. */
   public Admin admin() {
     return new Admin(core, core.callTimeout());
+  }
+
+  public Inspector inspector() {
+    return new SpreadInspector(core, core.callTimeout());
   }
 
   /**

@@ -5,7 +5,9 @@ import com.google.protobuf.CodedInputStream;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.WireFormat;
 import io.keelmq.common.SharedBytes;
+import io.keelmq.v1.FoundMessage;
 import io.keelmq.v1.Message;
+import io.keelmq.v1.MessageSource;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.time.Instant;
@@ -62,6 +64,20 @@ public sealed class ReadMessage permits ConsumedMessage {
     this.storeTimeMillis = storeTimeMillis;
     this.record = record;
     this.source = source;
+  }
+
+  /** The message of a search result. */
+  public static ReadMessage of(FoundMessage found) {
+    MessageSource from = found.getSource();
+    return new ReadMessage(
+        found.getTopic(),
+        found.getQueue(),
+        found.getOffset(),
+        found.getStoredMillis(),
+        found.getMessage().toByteString(),
+        found.hasSource()
+            ? new MessagePlace(from.getTopic(), from.getQueue(), from.getOffset())
+            : null);
   }
 
   /** Shares the decoded fields too. */

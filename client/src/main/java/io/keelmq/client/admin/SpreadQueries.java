@@ -62,7 +62,7 @@ public record SpreadQueries(ClientCore core, Duration timeout) {
   }
 
   /** All initialized broker groups. */
-  private List<String> groups() {
+  List<String> groups() {
     List<String> groups =
         routes().groups().stream()
             .filter(RouteTable::isInitialized)
@@ -71,7 +71,7 @@ public record SpreadQueries(ClientCore core, Duration timeout) {
     return groups.size() < 2 ? FIRST : groups;
   }
 
-  private Collection<String> groupsOf(String topic) {
+  Collection<String> groupsOf(String topic) {
     return groups().equals(FIRST) && core.routes().topic(topic).isEmpty()
         ? FIRST
         : core.topics().find(topic, timeout).groups();
@@ -87,7 +87,7 @@ public record SpreadQueries(ClientCore core, Duration timeout) {
   }
 
   /** The answers by group. */
-  private <Q, R> Map<String, R> ask(
+  <Q, R> Map<String, R> ask(
       Collection<String> groups,
       MethodDescriptor<Q, R> method,
       Calls.Repeat repeat,
@@ -98,7 +98,7 @@ public record SpreadQueries(ClientCore core, Duration timeout) {
     return answers;
   }
 
-  private <Q, R> Map<String, CompletableFuture<R>> start(
+  <Q, R> Map<String, CompletableFuture<R>> start(
       Collection<String> groups,
       MethodDescriptor<Q, R> method,
       Calls.Repeat repeat,

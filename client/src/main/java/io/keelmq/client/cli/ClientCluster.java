@@ -8,6 +8,7 @@ import io.keelmq.client.ConsumerStats;
 import io.keelmq.client.HeldMessage;
 import io.keelmq.client.HeldMessages;
 import io.keelmq.client.InitResult;
+import io.keelmq.client.Inspector;
 import io.keelmq.client.KeelClient;
 import io.keelmq.client.MessagesTrimmed;
 import io.keelmq.client.OutcomeUnknown;
@@ -26,6 +27,7 @@ import io.keelmq.client.doctor.Examination;
 import io.keelmq.client.doctor.NetworkEyes;
 import io.keelmq.common.BackupManifest;
 import io.keelmq.common.HostPort;
+import io.keelmq.v1.AlterConsumerGroupRequest;
 import io.keelmq.v1.BrokerGroup;
 import io.keelmq.v1.ConsumerGroup;
 import io.keelmq.v1.ConsumerGroupDescription;
@@ -64,6 +66,11 @@ final class ClientCluster implements Cluster {
   }
 
   @Override
+  public KeelClient client() {
+    return client;
+  }
+
+  @Override
   public void awaitNameServer(Duration patience) {
     client.awaitNameServer(patience);
   }
@@ -81,6 +88,11 @@ final class ClientCluster implements Cluster {
   @Override
   public BrokerGroups brokerGroups() {
     return new AdminBrokerGroups(client.admin());
+  }
+
+  @Override
+  public Inspector inspector() {
+    return client.inspector();
   }
 
   @Override
@@ -232,6 +244,11 @@ final class ClientCluster implements Cluster {
     @Override
     public ConsumerGroup create(ConsumerGroup wanted) {
       return admin.createConsumerGroup(wanted);
+    }
+
+    @Override
+    public ConsumerGroup alter(AlterConsumerGroupRequest change) {
+      return admin.alterConsumerGroup(change);
     }
 
     @Override

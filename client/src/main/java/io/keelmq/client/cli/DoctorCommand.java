@@ -148,7 +148,7 @@ final class DoctorCommand extends CliCommand {
         "    to do: " + Table.printable(finding.action()));
   }
 
-  private static Json json(Finding finding) {
+  static Json json(Finding finding) {
     return new Json()
         .put("severity", lower(finding.severity()))
         .put("kind", finding.kind().name())

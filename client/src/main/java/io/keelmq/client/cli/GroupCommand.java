@@ -11,6 +11,7 @@ import io.keelmq.client.cli.base.ParentCommand;
 import io.keelmq.client.cli.base.Table;
 import io.keelmq.common.Durations;
 import io.keelmq.common.Json;
+import io.keelmq.v1.AlterConsumerGroupRequest;
 import io.keelmq.v1.Code;
 import io.keelmq.v1.ConsumerGroup;
 import io.keelmq.v1.ConsumerGroupDescription;
@@ -21,6 +22,8 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
+import java.util.Optional;
+import java.util.stream.Collectors;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -32,6 +35,7 @@ import picocli.CommandLine.Parameters;
     description = "Creates, shows, resets and deletes consumer groups.",
     subcommands = {
       GroupCommand.Create.class,
+      GroupCommand.Alter.class,
       GroupCommand.ListAll.class,
       GroupCommand.Describe.class,
       GroupCommand.Lag.class,
@@ -138,6 +142,58 @@ final class GroupCommand extends ParentCommand {
             }
             return print(this, List.of(made));
           });
+    }
+  }
+
+  @Command(
+      name = "alter",
+      description = "Changes the attempts, retry delays or filter time of a lease group.")
+  static final class Alter extends CliCommand {
+    @Parameters(paramLabel = "NAME")
+    String name;
+
+    @Option(
+        names = "--max-attempts",
+        paramLabel = "N",
+        description = "deliveries before a message is dead-lettered, 1 to 1000")
+    Integer maxAttempts;
+
+    @Option(
+        names = "--retry-delays",
+        paramLabel = "TIME",
+        split = ",",
+        converter = Converters.Length.class,
+        description =
+            "pauses after failed attempts, such as 5s,1m,10m; the last one repeats; 0: the clients' default")
+    List<Duration> delays;
+
+    @Option(
+        names = "--filter-keep",
+        paramLabel = "TIME",
+        converter = Converters.Length.class,
+        description = "how long messages wait for a filter after its last client has left")
+    Duration filterKeep;
+
+    @Override
+    public Integer call() {
+      if (maxAttempts == null && delays == null && filterKeep == null) {
+        throw CliError.usage("give --max-attempts, --retry-delays or --filter-keep");
+      }
+      var change = AlterConsumerGroupRequest.newBuilder().setConsumerGroup(name);
+      Optional.ofNullable(maxAttempts).ifPresent(change::setMaxAttempts);
+      Optional.ofNullable(filterKeep)
+          .map(Duration::toMillis)
+          .ifPresent(change::setFilterKeepMillis);
+      if (delays != null) {
+        change
+            .getRetryDelaysBuilder()
+            .addAllMillis(
+                delays.equals(List.of(Duration.ZERO))
+                    ? List.of()
+                    : delays.stream().map(Duration::toMillis).toList());
+      }
+      return withCluster(
+          cluster -> print(this, List.of(cluster.consumerGroups().alter(change.build()))));
     }
   }
 
@@ -323,6 +379,19 @@ final class GroupCommand extends ParentCommand {
       }
     }
     table.print(command.out());
+    for (ConsumerGroup group : groups) {
+      if (group.getRetryDelaysMillisCount() > 0) {
+        command
+            .out()
+            .line(
+                group.getConsumerGroup()
+                    + " retries after "
+                    + group.getRetryDelaysMillisList().stream()
+                        .map(Duration::ofMillis)
+                        .map(Durations::text)
+                        .collect(Collectors.joining(", ")));
+      }
+    }
     return ExitCodes.OK;
   }
 
@@ -334,6 +403,9 @@ final class GroupCommand extends ParentCommand {
           .put("from", from(group));
     } else {
       json.putNull("fifo").putNull("max_attempts").putNull("from");
+    }
+    if (group.getRetryDelaysMillisCount() > 0) {
+      json.putNumbers("retry_delays_ms", group.getRetryDelaysMillisList());
     }
     return group.hasFilterKeepMillis()
         ? json.put("filter_keep_ms", group.getFilterKeepMillis())

@@ -67,9 +67,14 @@ final class GroupFilters {
   static void printMembers(Output out, ConsumerGroupDescription group) {
     if (group.getMembersCount() > 0) {
       out.line("");
-      var table = new Table("TOPIC", "MEMBER", "FILTER");
+      var table = new Table("TOPIC", "MEMBER", "FILTER", "CLIENT", "ADDRESS");
       for (GroupMember member : group.getMembersList()) {
-        table.row(member.getTopic(), member.getClientId(), member.getFilter());
+        table.row(
+            member.getTopic(),
+            member.getClientId(),
+            member.getFilter(),
+            (member.getDetails().getLanguage() + " " + member.getDetails().getVersion()).strip(),
+            member.getDetails().getAddress());
       }
       table.print(out);
     }
@@ -90,7 +95,10 @@ final class GroupFilters {
                             .put("topic", member.getTopic())
                             .put("client_id", member.getClientId())
                             .put("filter", member.getFilter())
-                            .put("filter_type", member.getSql() ? "sql" : "tag"))
+                            .put("filter_type", member.getSql() ? "sql" : "tag")
+                            .put("language", member.getDetails().getLanguage())
+                            .put("version", member.getDetails().getVersion())
+                            .put("address", member.getDetails().getAddress()))
                 .toList())
         .putTexts("warnings", warnings(group));
   }

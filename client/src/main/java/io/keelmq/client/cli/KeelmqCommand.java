@@ -9,6 +9,7 @@ import io.keelmq.client.cli.base.Output;
 import io.keelmq.client.cli.base.SharedOptions;
 import io.keelmq.client.cli.bench.BenchCommand;
 import java.io.PrintWriter;
+import java.util.List;
 import java.util.Locale;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
@@ -35,24 +36,27 @@ import picocli.CommandLine.Spec;
       "3:no such topic, queue, consumer group or pending message",
       "4:unavailable, try again: no leader, no answer in time, disks full, outcome unknown",
       "5:conflicts with the current state",
-    },
-    subcommands = {
-      TopicCommand.class,
-      SendCommand.class,
-      ReadCommand.class,
-      ReceiveCommand.class,
-      MessageCommand.class,
-      GroupCommand.class,
-      DlqCommand.class,
-      TimerCommand.class,
-      TxCommand.class,
-      ClusterCommand.class,
-      DoctorCommand.class,
-      BackupCommand.class,
-      BenchCommand.class,
-      VersionCommand.class,
     })
 final class KeelmqCommand extends SharedOptions implements Runnable {
+
+  private static final List<Class<?>> COMMANDS =
+      List.of(
+          TopicCommand.class,
+          SendCommand.class,
+          ReadCommand.class,
+          ReceiveCommand.class,
+          MessageCommand.class,
+          GroupCommand.class,
+          DlqCommand.class,
+          TimerCommand.class,
+          TxCommand.class,
+          ClusterCommand.class,
+          DoctorCommand.class,
+          BackupCommand.class,
+          ImportCommand.class,
+          BenchCommand.class,
+          VersionCommand.class);
+
   @Option(
       names = "--debug",
       scope = ScopeType.INHERIT,
@@ -69,7 +73,7 @@ final class KeelmqCommand extends SharedOptions implements Runnable {
   static int run(Console console, Cluster.Connector connector, String... args) {
     var root = new KeelmqCommand(console, connector);
     var line =
-        new CommandLine(root)
+        withCommands(new CommandLine(root), args)
             .setCaseInsensitiveEnumValuesAllowed(true)
             .setAbbreviatedOptionsAllowed(false)
             .setExecutionExceptionHandler((failure, command, parsed) -> root.failed(failure))
@@ -88,6 +92,17 @@ final class KeelmqCommand extends SharedOptions implements Runnable {
       return exitCode == ExitCodes.OK ? root.failed(e) : exitCode;
     }
     return exitCode;
+  }
+
+  /** Reading the options of all commands would take longer than most commands run. */
+  private static CommandLine withCommands(CommandLine root, String... args) {
+    COMMANDS.stream()
+        .filter(
+            command ->
+                args.length > 0 && command.getAnnotation(Command.class).name().equals(args[0]))
+        .findFirst()
+        .ifPresentOrElse(root::addSubcommand, () -> COMMANDS.forEach(root::addSubcommand));
+    return root;
   }
 
   @Override

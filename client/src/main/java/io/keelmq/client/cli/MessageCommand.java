@@ -2,6 +2,7 @@ package io.keelmq.client.cli;
 
 import io.keelmq.client.MessagesTrimmed;
 import io.keelmq.client.ReadMessage;
+import io.keelmq.client.RequestRejected;
 import io.keelmq.client.StartAt;
 import io.keelmq.client.cli.base.CliCommand;
 import io.keelmq.client.cli.base.CliError;
@@ -11,10 +12,15 @@ import io.keelmq.client.cli.base.ExitCodes;
 import io.keelmq.client.cli.base.Limits;
 import io.keelmq.client.cli.base.ParentCommand;
 import io.keelmq.common.Json;
+import io.keelmq.v1.Code;
+import io.keelmq.v1.FindMessagesRequest;
+import io.keelmq.v1.FindMessagesResponse;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -24,7 +30,7 @@ import picocli.CommandLine.Parameters;
 @Command(
     name = "message",
     description = "Finds stored messages.",
-    subcommands = {MessageCommand.Get.class, MessageCommand.Query.class})
+    subcommands = {MessageCommand.Get.class, MessageCommand.Query.class, ExplainCommand.class})
 final class MessageCommand extends ParentCommand {
   private static final Duration POLL = Duration.ofMillis(200);
 
@@ -73,10 +79,11 @@ final class MessageCommand extends ParentCommand {
       name = "query",
       description = {
         "Prints the matching messages of a time range, and how many were checked.",
-        "It reads all messages of that range: there is no index."
+        "--id and --key use the index of the brokers."
       })
   static final class Query extends CliCommand {
     private static final int MAX_POLL = 1_024;
+    private static final int MAX_PAGE = 1_000;
     private static final long MAX_MESSAGES = 1_000_000;
 
     @Parameters(paramLabel = "TOPIC", converter = Converters.TopicName.class)
@@ -114,9 +121,8 @@ final class MessageCommand extends ParentCommand {
     @Option(
         names = "--scan",
         paramLabel = "N",
-        defaultValue = "1000000",
-        description = "maximum number of messages to check; default 1000000")
-    long scan;
+        description = "read the messages, at most so many; default 1000000 without --id and --key")
+    Optional<Long> scan = Optional.empty();
 
     private long lookedAt;
     private long found;
@@ -125,7 +131,7 @@ final class MessageCommand extends ParentCommand {
     @Override
     public Integer call() {
       Limits.check("--max", max, 1, MAX_MESSAGES);
-      Limits.check("--scan", scan, 1, Long.MAX_VALUE);
+      Limits.check("--scan", scan.orElse(MAX_MESSAGES), 1, Long.MAX_VALUE);
       StartAt from =
           begin == null
               ? StartAt.earliest()
@@ -133,7 +139,8 @@ final class MessageCommand extends ParentCommand {
       Instant until = end == null ? Instant.MAX : Converters.time("--end", end, console().clock());
       return withCluster(
           cluster -> {
-            boolean complete = look(cluster, from, until);
+            boolean complete =
+                lookUp(cluster, from, until).orElseGet(() -> look(cluster, from, until));
             if (json()) {
               out()
                   .line(
@@ -154,6 +161,43 @@ final class MessageCommand extends ParentCommand {
             }
             return ExitCodes.OK;
           });
+    }
+
+    /** As {@link #look}, with the index; empty if that cannot be used. */
+    private Optional<Boolean> lookUp(Cluster cluster, StartAt from, Instant until) {
+      if (scan.isPresent() || (id == null && key == null)) {
+        return Optional.empty();
+      }
+      var request =
+          FindMessagesRequest.newBuilder()
+              .setTopic(topic)
+              .setMessageId(Objects.toString(id, ""))
+              .setKey(Objects.toString(key, ""))
+              .setFromMillis(((StartAt.Fixed) from).from().getTimeMillis())
+              .setToMillis(end == null ? 0 : Math.max(1, until.toEpochMilli()));
+      MessageWriter writer = writer(this);
+      FindMessagesResponse page;
+      do {
+        try {
+          page =
+              cluster
+                  .inspector()
+                  .find(request.setMax((int) Math.min(MAX_PAGE, max - found)).build());
+        } catch (RequestRejected e) {
+          if (e.code() == Code.INVALID_ARGUMENT && !request.hasPosition()) {
+            // The brokers have an earlier version.
+            return Optional.empty();
+          }
+          throw e;
+        }
+        lookedAt += page.getRead() + page.getRuledOut();
+        List<ReadMessage> matches =
+            page.getMessagesList().stream().map(ReadMessage::of).filter(this::fits).toList();
+        matches.forEach(writer::write);
+        found += matches.size();
+        request.setPosition(page.getPosition());
+      } while (!page.getComplete() && found < max && !console().stop().requested());
+      return Optional.of(page.getComplete());
     }
 
     /** Returns true if every message of the time range was checked. */
@@ -181,7 +225,7 @@ final class MessageCommand extends ParentCommand {
             if (past.size() == queues) {
               return true;
             }
-            if (found >= max || lookedAt >= scan) {
+            if (found >= max || lookedAt >= scan.orElse(MAX_MESSAGES)) {
               return false;
             }
             lookedAt++;

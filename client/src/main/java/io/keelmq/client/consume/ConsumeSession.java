@@ -7,6 +7,7 @@ import io.keelmq.client.MessagesTrimmed;
 import io.keelmq.client.RequestRejected;
 import io.keelmq.client.Unavailable;
 import io.keelmq.client.route.ClientCore;
+import io.keelmq.v1.ClientDetails;
 import io.keelmq.v1.Code;
 import io.keelmq.v1.ConsumePaused;
 import io.keelmq.v1.ConsumeResponse;
@@ -15,6 +16,7 @@ import io.keelmq.v1.Delivery;
 import io.keelmq.v1.OpenConsumer;
 import io.keelmq.v1.Trimmed;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
@@ -55,6 +57,7 @@ final class ConsumeSession implements ConsumeLink.Events {
   private boolean started;
   private int streams;
   private boolean fifo;
+  private volatile List<Long> retryDelaysMillis = List.of();
   private boolean closing;
   private boolean closeWanted;
   private int window;
@@ -186,6 +189,13 @@ final class ConsumeSession implements ConsumeLink.Events {
   public OpenConsumer open() {
     counters.openedStreams.increment();
     return OpenConsumer.newBuilder()
+        .setDetails(
+            ClientDetails.newBuilder()
+                .setLanguage("JAVA")
+                .setVersion(
+                    "keelmq "
+                        + Objects.requireNonNullElse(
+                            getClass().getPackage().getImplementationVersion(), "development")))
         .setClientId(options.clientId())
         .setConsumerGroup(options.consumerGroup())
         .setTopic(options.topic())
@@ -250,12 +260,21 @@ final class ConsumeSession implements ConsumeLink.Events {
 
   private void opened(ConsumerOpened response) {
     fifo = response.getFifo();
+    retryDelaysMillis = response.getRetryDelaysMillisList();
     window = Math.min(SettleLine.MAX_IN_FLIGHT, Math.max(1, response.getMaxSettlesInFlight()));
     link.opened();
     credit.streamOpened();
     leases.lost(response.getLostList());
     inbox.connected(this, fifo);
     firstOpened.complete(null);
+  }
+
+  /** The pause after a listener has failed. The group's setting comes first. For any thread. */
+  long retryDelayMillis(int attempt) {
+    List<Long> delays = retryDelaysMillis;
+    return delays.isEmpty()
+        ? options.backoffMillis(attempt)
+        : delays.get(Math.max(0, Math.min(attempt, delays.size()) - 1));
   }
 
   private void delivered(Delivery delivery) {

@@ -255,7 +255,7 @@ final class ListenerPool implements Inbox {
           counters.listenerFailures.sum(),
           failure);
     }
-    message.settle(SettlementKind.NACK, options.backoffMillis(message.attempt()));
+    message.settle(SettlementKind.NACK, message.session().retryDelayMillis(message.attempt()));
   }
 
   private synchronized boolean isStopped() {

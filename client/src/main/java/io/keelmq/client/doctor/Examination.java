@@ -4,6 +4,7 @@ import io.keelmq.client.doctor.Finding.Severity;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.stream.Stream;
 
 /**
  * The result of checking a cluster. Immutable.
@@ -40,6 +41,10 @@ public record Examination(Sight sight, List<Finding> findings, int looks) {
     return last;
   }
 
+  public static Examination once(Eyes eyes) {
+    return of(eyes.look(), 1);
+  }
+
   static Examination of(Sight sight, int looks) {
     var findings = new ArrayList<Finding>();
     findings.addAll(NameServerExamination.of(sight));
@@ -47,9 +52,18 @@ public record Examination(Sight sight, List<Finding> findings, int looks) {
     findings.addAll(LevelExamination.of(sight));
     findings.addAll(AddressExamination.of(sight));
     findings.addAll(MachineExamination.of(sight));
+    findings.addAll(FlowExamination.of(sight, topic -> true));
     findings.sort(Comparator.comparing(Finding::severity));
     // A broker has a replica of several groups, and one disk and clock.
     return new Examination(sight, findings.stream().distinct().toList(), looks);
+  }
+
+  /** The findings that can affect the messages of a topic. */
+  public List<Finding> about(String topic) {
+    return Stream.concat(
+            findings.stream().filter(finding -> finding.severity().needsAction()),
+            FlowExamination.of(sight, its -> its.isEmpty() || its.equals(topic)).stream())
+        .toList();
   }
 
   /** True if no finding needs action. */

@@ -3,8 +3,8 @@ package io.keelmq.client.doctor;
 /**
  * A problem or notable fact about a cluster. Immutable.
  *
- * @param subject a node, an address of a name server, a broker group, {@code cluster}, or {@code
- *     this machine}
+ * @param subject a node, an address of a name server, a broker group, a topic, a consumer group,
+ *     {@code cluster}, or {@code this machine}
  * @param found the observation, with its figures
  * @param action what to do about it, one line
  */
@@ -16,7 +16,7 @@ public record Finding(Severity severity, Kind kind, String subject, String found
     CRITICAL,
     /** The next failure may cause an outage, or the service is degraded. */
     WARNING,
-    /** For information. No action is needed. */
+    /** The cluster needs no action. An application may. */
     NOTE;
 
     public boolean needsAction() {
@@ -57,7 +57,15 @@ public record Finding(Severity severity, Kind kind, String subject, String found
     LEVELS_DIFFER,
     LEVEL_HELD,
     LEVEL_STAYS,
-    NOT_TOLD
+    NOT_TOLD,
+    NO_CONSUMER,
+    CONSUMER_STUCK,
+    FILTER_MATCHES_NOTHING,
+    MESSAGE_GROUP_LOCKED,
+    WRONG_GROUP_KIND,
+    TRANSACTION_UNDECIDED,
+    DEAD_LETTERS_GROW,
+    LEADER_OVERLOADED
   }
 
   static Finding critical(Kind kind, String subject, String found, String action) {

@@ -32,9 +32,10 @@ public final class NetworkEyes implements Examination.Eyes {
   private static final int TIMEOUT_MILLIS = 2_000;
 
   /**
-   * A metrics page has a few hundred lines for each group; a much longer answer is something else.
+   * A metrics page has a few hundred lines for each group, and its series by topic; a much longer
+   * answer is something else.
    */
-  private static final int MAX_LINES = 50_000;
+  private static final int MAX_LINES = 300_000;
 
   private final Supplier<ClusterStatus> status;
   private final InstantSource clock;
@@ -102,7 +103,12 @@ public final class NetworkEyes implements Examination.Eyes {
       try (var lines =
           new BufferedReader(
               new InputStreamReader(connection.getInputStream(), StandardCharsets.UTF_8))) {
-        var read = lines.lines().limit(MAX_LINES).toList();
+        var read =
+            lines
+                .lines()
+                .limit(MAX_LINES)
+                .filter(line -> !line.startsWith("rocketmq_") && !line.contains("_bucket{"))
+                .toList();
         return Optional.of(new OpsPage(read, asked, clock.millis()));
       }
     } catch (IOException | RuntimeException e) {

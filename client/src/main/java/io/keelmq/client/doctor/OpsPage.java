@@ -1,5 +1,6 @@
 package io.keelmq.client.doctor;
 
+import io.keelmq.v1.Problem;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -18,6 +19,9 @@ public record OpsPage(List<String> lines, long askedMillis, long answeredMillis)
   private static final String FORCE_SECONDS = "keelmq_log_force_seconds_total";
   private static final String DISK_FREE = "keelmq_disk_free_bytes";
   private static final String DISK_REPAIRS = "keelmq_disk_repairs_total";
+  private static final Pattern PROBLEM =
+      Pattern.compile(
+          "keelmq_problem\\{cause=\"(\\w+)\".*consumer_group=\"([^\"]*)\".*topic=\"([^\"]*)\"} (\\S+)");
   private static final Pattern OUT_OF_MEMORY =
       Pattern.compile("keelmq_last_exit_out_of_memory\\{reason=\"(.*)\"}\\s+1(\\.0)?");
 
@@ -66,7 +70,7 @@ public record OpsPage(List<String> lines, long askedMillis, long answeredMillis)
   }
 
   /** Of the fullest disk, if there are several. */
-  OptionalDouble diskFreeBytes() {
+  public OptionalDouble diskFreeBytes() {
     return lowest(DISK_FREE);
   }
 
@@ -85,6 +89,25 @@ public record OpsPage(List<String> lines, long askedMillis, long answeredMillis)
   }
 
   /** The lowest value of a metric over all its lines. Empty if there is none. */
+  /** Without causes of later versions. Names have no characters that need escaping. */
+  List<Problem> problems() {
+    var problems = new ArrayList<Problem>();
+    for (String line : lines) {
+      Matcher found = PROBLEM.matcher(line);
+      if (found.matches()
+          && Problem.Cause.getDescriptor().findValueByName(found.group(1)) != null) {
+        problems.add(
+            Problem.newBuilder()
+                .setCause(Problem.Cause.valueOf(found.group(1)))
+                .setConsumerGroup(found.group(2))
+                .setTopic(found.group(3))
+                .setCount((long) number(found.group(4)).orElse(0))
+                .build());
+      }
+    }
+    return problems;
+  }
+
   private OptionalDouble lowest(String metric) {
     return values(metric).stream().mapToDouble(Double::doubleValue).min();
   }

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.ByteString;
+import io.keelmq.client.DeadLetterCopies;
 import io.keelmq.client.MessagePlace;
 import io.keelmq.v1.Message;
 import io.keelmq.v1.Topic;
@@ -81,7 +82,7 @@ class DlqCommandTest {
     assertEquals(2, keelmq.cluster.sentOnce.size());
     Message first = keelmq.cluster.sentOnce.values().iterator().next();
     assertTrue(first.getMessageId().startsWith("dlq-billing-0-"), first.getMessageId());
-    assertEquals("a", first.getPropertiesOrThrow(Resending.ORIGINAL_ID));
+    assertEquals("a", first.getPropertiesOrThrow(DeadLetterCopies.ORIGINAL_ID));
     assertEquals("t", first.getTag());
     assertEquals("g", first.getMessageGroup());
     assertEquals("body of a", first.getBody().toStringUtf8());
@@ -92,14 +93,14 @@ class DlqCommandTest {
     keelmq.cluster.bury(
         Message.newBuilder()
             .setMessageId("dlq-x-1")
-            .putProperties(Resending.ORIGINAL_ID, "born")
+            .putProperties(DeadLetterCopies.ORIGINAL_ID, "born")
             .build(),
         SOURCE);
 
     keelmq.run("dlq resend billing --all".split(" "));
 
     Message sent = keelmq.cluster.sentOnce.values().iterator().next();
-    assertEquals("born", sent.getPropertiesOrThrow(Resending.ORIGINAL_ID));
+    assertEquals("born", sent.getPropertiesOrThrow(DeadLetterCopies.ORIGINAL_ID));
   }
 
   @Test
@@ -114,7 +115,7 @@ class DlqCommandTest {
     assertEquals(
         List.of("b", "c"),
         keelmq.cluster.sentOnce.values().stream()
-            .map(sent -> sent.getPropertiesOrThrow(Resending.ORIGINAL_ID))
+            .map(sent -> sent.getPropertiesOrThrow(DeadLetterCopies.ORIGINAL_ID))
             .toList());
   }
 

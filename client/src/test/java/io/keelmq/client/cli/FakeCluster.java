@@ -12,6 +12,8 @@ import io.keelmq.client.ConsumedMessage;
 import io.keelmq.client.ConsumerStats;
 import io.keelmq.client.HeldMessage;
 import io.keelmq.client.HeldMessages;
+import io.keelmq.client.Inspector;
+import io.keelmq.client.KeelClient;
 import io.keelmq.client.KeelException;
 import io.keelmq.client.MessagePlace;
 import io.keelmq.client.MessagesTrimmed;
@@ -413,5 +415,16 @@ final class FakeCluster implements Cluster {
   @Override
   public void close() {
     closed = true;
+  }
+
+  /** As a cluster of a version without the service. */
+  @Override
+  public Inspector inspector() {
+    throw rejected(Code.INVALID_ARGUMENT, "Method not found");
+  }
+
+  @Override
+  public KeelClient client() {
+    throw new UnsupportedOperationException("this cluster has no network");
   }
 }

@@ -5,6 +5,7 @@ import static io.keelmq.client.ClientValues.rejected;
 import io.keelmq.client.CommittedOffsets;
 import io.keelmq.client.StartAt;
 import io.keelmq.client.cli.base.Cluster;
+import io.keelmq.v1.AlterConsumerGroupRequest;
 import io.keelmq.v1.Code;
 import io.keelmq.v1.ConsumerGroup;
 import io.keelmq.v1.ConsumerGroupDescription;
@@ -114,6 +115,15 @@ final class FakeConsumerGroups implements Cluster.ConsumerGroups {
         .setFifo(true)
         .setMaxAttempts(17)
         .setFilterKeepMillis(600_000)
+        .build();
+  }
+
+  @Override
+  public ConsumerGroup alter(AlterConsumerGroupRequest change) {
+    failIfTold.run();
+    return leaseGroup(change.getConsumerGroup()).toBuilder()
+        .setMaxAttempts(change.getMaxAttempts())
+        .addAllRetryDelaysMillis(change.getRetryDelays().getMillisList())
         .build();
   }
 }

@@ -7,6 +7,8 @@ import io.keelmq.client.ConsumerStats;
 import io.keelmq.client.HeldMessage;
 import io.keelmq.client.HeldMessages;
 import io.keelmq.client.InitResult;
+import io.keelmq.client.Inspector;
+import io.keelmq.client.KeelClient;
 import io.keelmq.client.MessagesTrimmed;
 import io.keelmq.client.OutgoingMessage;
 import io.keelmq.client.ReadMessage;
@@ -16,6 +18,7 @@ import io.keelmq.client.Replacement;
 import io.keelmq.client.StartAt;
 import io.keelmq.client.doctor.Examination;
 import io.keelmq.common.BackupManifest;
+import io.keelmq.v1.AlterConsumerGroupRequest;
 import io.keelmq.v1.BrokerGroup;
 import io.keelmq.v1.ConsumerGroup;
 import io.keelmq.v1.ConsumerGroupDescription;
@@ -55,6 +58,11 @@ public interface Cluster extends AutoCloseable {
   BrokerGroups brokerGroups();
 
   Held held();
+
+  Inspector inspector();
+
+  /** For tasks that are written against the library. It closes with this. */
+  KeelClient client();
 
   Sink openSink(SinkOptions options);
 
@@ -118,6 +126,8 @@ public interface Cluster extends AutoCloseable {
   interface ConsumerGroups {
     /** Idempotent for the same settings. */
     ConsumerGroup create(ConsumerGroup wanted);
+
+    ConsumerGroup alter(AlterConsumerGroupRequest change);
 
     void delete(String consumerGroup);
 

@@ -1,0 +1,69 @@
+package io.keelmq.client;
+
+import io.keelmq.v1.Activity;
+import io.keelmq.v1.Explanation;
+import io.keelmq.v1.FindMessagesRequest;
+import io.keelmq.v1.FindMessagesResponse;
+import io.keelmq.v1.FoundMessage;
+import io.keelmq.v1.SearchPosition;
+import java.util.Optional;
+import java.util.function.Predicate;
+
+/**
+ * Shows traffic and lag, finds messages, and explains what has happened to them, over all broker
+ * groups. Thread-safe. Calls block, change nothing, and fail as those of {@link Admin}. Brokers of
+ * versions without this service cause INVALID_ARGUMENT.
+ */
+public interface Inspector {
+  /**
+   * @param withSamples whether to include the last hour and the elections
+   */
+  Activity activity(boolean withSamples);
+
+  /**
+   * Searches for about a second. Unless the answer is complete, its position continues the search.
+   */
+  FindMessagesResponse find(FindMessagesRequest request);
+
+  Explanation explain(FoundMessage message);
+
+  /**
+   * Repeats {@link #find} until the search is complete or has {@code max} messages.
+   *
+   * @param request with a {@code max}
+   * @param goOn asked with the result so far before each further call
+   */
+  default FindMessagesResponse findAll(
+      FindMessagesRequest request, Predicate<FindMessagesResponse> goOn) {
+    FindMessagesResponse all = find(request);
+    while (!all.getComplete() && all.getMessagesCount() < request.getMax() && goOn.test(all)) {
+      FindMessagesResponse more =
+          find(
+              request.toBuilder()
+                  .clearNewest()
+                  .setPosition(all.getPosition())
+                  .setMax(request.getMax() - all.getMessagesCount())
+                  .build());
+      all =
+          all.toBuilder()
+              .mergeFrom(more)
+              .setRead(all.getRead() + more.getRead())
+              .setRuledOut(all.getRuledOut() + more.getRuledOut())
+              .build();
+    }
+    return all;
+  }
+
+  /** The whole message at an offset; empty if it is not retained. */
+  default Optional<FoundMessage> get(MessagePlace place) {
+    var request =
+        FindMessagesRequest.newBuilder()
+            .setTopic(place.topic())
+            .setQueue(place.queue())
+            .setMax(1)
+            .setPosition(SearchPosition.newBuilder().putOffsets(place.queue(), place.offset()));
+    return find(request.build()).getMessagesList().stream()
+        .filter(found -> found.getOffset() == place.offset())
+        .findFirst();
+  }
+}

@@ -1,0 +1,120 @@
+package io.keelmq.client.doctor;
+
+import io.keelmq.client.doctor.Finding.Kind;
+import io.keelmq.v1.Problem;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.function.Predicate;
+
+/**
+ * Reports why messages do not flow, as the brokers have judged it. These are notes, because scripts
+ * that wait for a healthy cluster must not wait for its applications. Stateless.
+ */
+final class FlowExamination {
+  private FlowExamination() {}
+
+  /**
+   * @param topics selects by the name of the topic, which may be empty
+   */
+  static List<Finding> of(Sight sight, Predicate<String> topics) {
+    var findings = new ArrayList<Finding>();
+    var counts = new LinkedHashMap<Problem, Long>();
+    var pages = new TreeMap<String, OpsPage>();
+    sight
+        .replicas()
+        .forEach(
+            replica ->
+                sight
+                    .page(replica.route())
+                    .ifPresent(page -> pages.put(replica.route().getNode(), page)));
+    pages.forEach(
+        (node, page) -> {
+          for (Problem problem : page.problems()) {
+            if (problem.getCause() == Problem.Cause.LEADER_OVERLOADED) {
+              findings.add(
+                  Finding.note(
+                      Kind.LEADER_OVERLOADED,
+                      node,
+                      "is overloaded as a leader: sends took over a second or found no memory (%d)"
+                          .formatted(problem.getCount()),
+                      "check the disks and CPUs of its group; add a broker group, or slow the producers down"));
+            } else if (topics.test(problem.getTopic())) {
+              counts.merge(problem.toBuilder().clearCount().build(), problem.getCount(), Long::sum);
+            }
+          }
+        });
+    counts.forEach(
+        (problem, count) ->
+            advice(problem, count)
+                .ifPresent(
+                    text ->
+                        findings.add(
+                            Finding.note(
+                                Kind.valueOf(problem.getCause().name()),
+                                problem.getConsumerGroup().isEmpty()
+                                    ? problem.getTopic()
+                                    : problem.getConsumerGroup(),
+                                text.found(),
+                                text.action()))));
+    return findings;
+  }
+
+  private record Advice(String found, String action) {
+    static Optional<Advice> of(String found, String action) {
+      return Optional.of(new Advice(found, action));
+    }
+  }
+
+  private static Optional<Advice> advice(Problem problem, long count) {
+    String group = problem.getConsumerGroup();
+    String messages =
+        String.format(
+            Locale.ROOT,
+            "%,d %s of %s",
+            count,
+            count == 1 ? "message" : "messages",
+            problem.getTopic());
+    String show = "`keelmq group show " + group + "`";
+    return switch (problem.getCause()) {
+      case NO_CONSUMER ->
+          Advice.of(
+              "has no consumer for " + messages,
+              "start its consumers, or delete the group if it is not needed");
+      case CONSUMER_STUCK ->
+          Advice.of(
+              "is stuck: it holds " + messages + " and acknowledges none",
+              "check the logs and threads of the members in " + show);
+      case FILTER_MATCHES_NOTHING ->
+          Advice.of(
+              "has filters that matched none of the last " + messages,
+              "compare the filters in "
+                  + show
+                  + " with the tags and properties that producers set");
+      case MESSAGE_GROUP_LOCKED ->
+          Advice.of(
+              "has " + messages + " behind a locked message group",
+              "find out why the message at the committed offset in "
+                  + show
+                  + " is not acknowledged");
+      case WRONG_GROUP_KIND ->
+          Advice.of(
+              "is of kind offset, so its consumers were refused",
+              "give them another group, or delete this one and let them create it");
+      case TRANSACTION_UNDECIDED ->
+          Advice.of(
+              "has undecided transactions: " + count,
+              "start a producer that answers checks, or decide those in `keelmq tx list --topic "
+                  + problem.getTopic()
+                  + "`");
+      case DEAD_LETTERS_GROW ->
+          Advice.of(
+              "has recently dead-lettered " + messages,
+              "see `keelmq dlq list " + group + "`, repair the consumer, then resend them");
+      case LEADER_OVERLOADED, CAUSE_UNSPECIFIED, UNRECOGNIZED -> Optional.empty();
+    };
+  }
+}
