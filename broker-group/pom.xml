@@ -25,6 +25,16 @@
   <dependencies>
     <dependency><groupId>io.keelmq</groupId><artifactId>keelmq-proto</artifactId></dependency>
     <dependency><groupId>io.keelmq</groupId><artifactId>keelmq-raft-log</artifactId></dependency>
+    <!-- The console and RocketMQ's admin service use the cluster as a client does. -->
+    <dependency><groupId>io.keelmq</groupId><artifactId>keelmq-client</artifactId></dependency>
+    <dependency><groupId>com.google.code.gson</groupId><artifactId>gson</artifactId></dependency>
+    <dependency><groupId>com.google.protobuf</groupId><artifactId>protobuf-java-util</artifactId></dependency>
+    <!-- ConsoleFiles names these versions too. -->
+    <dependency><groupId>org.webjars.npm</groupId><artifactId>uplot</artifactId><version>1.6.30</version></dependency>
+    <dependency>
+      <groupId>org.webjars.npm</groupId><artifactId>lit-html</artifactId><version>3.3.2</version>
+      <exclusions><exclusion><groupId>*</groupId><artifactId>*</artifactId></exclusion></exclusions>
+    </dependency>
     <dependency>
       <groupId>com.alipay.sofa</groupId><artifactId>jraft-core</artifactId>
     </dependency>

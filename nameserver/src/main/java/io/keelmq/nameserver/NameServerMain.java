@@ -49,8 +49,7 @@ public final class NameServerMain {
       shutdown.exit(1, "did not start");
       return;
     }
-    var nameServer =
-        new NameServer(options, security, () -> System.nanoTime() / 1_000_000, new Metrics());
+    NameServer nameServer = create(options, security);
     shutdown.step("nameserver", STOP_WITHIN, nameServer::close);
     shutdown.onSignal();
     try {
@@ -69,6 +68,29 @@ public final class NameServerMain {
         options.opsListen().host(),
         nameServer.opsPort());
     shutdown.awaitEnd();
+  }
+
+  /**
+   * Starts a name server in a process that it does not own.
+   *
+   * @param settings as {@code key=value}
+   * @return stops the name server
+   */
+  public static Runnable embed(List<String> settings) throws IOException {
+    NameServerOptions options =
+        NameServerOptions.from(Settings.parse(NameServerOptions.KEYS, settings));
+    NameServer server = create(options, security(options));
+    try {
+      server.start();
+    } catch (IOException e) {
+      server.close();
+      throw e;
+    }
+    return server::close;
+  }
+
+  private static NameServer create(NameServerOptions options, EdgeSecurity security) {
+    return new NameServer(options, security, () -> System.nanoTime() / 1_000_000, new Metrics());
   }
 
   /**

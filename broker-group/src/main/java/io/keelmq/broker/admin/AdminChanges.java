@@ -4,6 +4,7 @@ import io.keelmq.broker.Proposal;
 import io.keelmq.broker.model.Command;
 import io.keelmq.broker.model.CommandOrigin;
 import io.keelmq.broker.model.Feature;
+import io.keelmq.broker.model.GroupKind;
 import io.keelmq.broker.model.GroupSettings;
 import io.keelmq.broker.model.Limits;
 import io.keelmq.broker.model.Reply;
@@ -14,6 +15,7 @@ import io.keelmq.broker.rpc.ReplyMapper;
 import io.keelmq.broker.rpc.RpcError;
 import io.keelmq.broker.rpc.ServerContext;
 import io.keelmq.broker.state.StateView;
+import io.keelmq.v1.AlterConsumerGroupRequest;
 import io.keelmq.v1.Code;
 import io.keelmq.v1.ConsumerGroup;
 import io.keelmq.v1.ConsumerGroupKind;
@@ -25,6 +27,8 @@ import io.keelmq.v1.SeekOffsetsRequest;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalInt;
+import java.util.OptionalLong;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -151,6 +155,32 @@ public final class AdminChanges {
                 done.accept(made);
               }
             });
+  }
+
+  LeaderCall.AtLeader<ConsumerGroup> alterGroup(Origin origin, AlterConsumerGroupRequest request) {
+    String name = request.getConsumerGroup();
+    var alter =
+        new Command.AlterConsumerGroup(
+            name,
+            request.hasFilterKeepMillis()
+                ? OptionalLong.of(request.getFilterKeepMillis())
+                : OptionalLong.empty(),
+            request.hasMaxAttempts()
+                ? OptionalInt.of(request.getMaxAttempts())
+                : OptionalInt.empty(),
+            request.hasRetryDelays()
+                ? Optional.of(request.getRetryDelays().getMillisList())
+                : Optional.empty());
+    return propose(
+        origin, alter, reply -> made(reply, name, GroupSettings.of(GroupKind.LEASE).with(alter)));
+  }
+
+  /** A long list must not reach the log, from which every replica would decode it. */
+  static Optional<RpcError> checkRetryDelays(int count) {
+    return count <= Limits.MAX_RETRY_DELAYS
+        ? Optional.empty()
+        : Optional.of(
+            RpcError.invalid(count + " retry delays: expected at most " + Limits.MAX_RETRY_DELAYS));
   }
 
   /** Returns the group as stored: its kind may have been set by its first consumer. */

@@ -20,6 +20,7 @@ import io.keelmq.v1.AddBrokerGroupRequest;
 import io.keelmq.v1.AddReplicaRequest;
 import io.keelmq.v1.AddReplicaResponse;
 import io.keelmq.v1.AdminGrpc;
+import io.keelmq.v1.AlterConsumerGroupRequest;
 import io.keelmq.v1.AlterTopicRequest;
 import io.keelmq.v1.BrokerGroup;
 import io.keelmq.v1.CommitOffsetsRequest;
@@ -202,10 +203,25 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
         RequestChecks.consumerGroup(group.getConsumerGroup())
             .or(() -> RequestChecks.kind(group.getKind()))
             .or(() -> changes.checkFilterKeep(group))
+            .or(() -> AdminChanges.checkRetryDelays(group.getRetryDelaysMillisCount()))
             .or(catalogue::checkIsFirst),
         AdminGrpc.getCreateConsumerGroupMethod(),
         request.toBuilder().setOrigin(origin).build(),
         () -> catalogue.create(origin, group));
+  }
+
+  @Override
+  public void alterConsumerGroup(
+      AlterConsumerGroupRequest request, StreamObserver<ConsumerGroup> caller) {
+    Origin origin = changes.name(request.getOrigin());
+    change(
+        caller,
+        RequestChecks.consumerGroup(request.getConsumerGroup())
+            .or(() -> AdminChanges.checkRetryDelays(request.getRetryDelays().getMillisCount()))
+            .or(catalogue::checkIsFirst),
+        AdminGrpc.getAlterConsumerGroupMethod(),
+        request.toBuilder().setOrigin(origin).build(),
+        () -> catalogue.alter(origin, request));
   }
 
   @Override

@@ -11,6 +11,7 @@ import io.keelmq.broker.rpc.RpcError;
 import io.keelmq.broker.rpc.ServerContext;
 import io.keelmq.broker.state.StateView;
 import io.keelmq.v1.AddBrokerGroupRequest;
+import io.keelmq.v1.AlterConsumerGroupRequest;
 import io.keelmq.v1.AlterTopicRequest;
 import io.keelmq.v1.BrokerGroup;
 import io.keelmq.v1.ConsumerGroup;
@@ -128,6 +129,10 @@ final class CatalogueChanges {
 
   LeaderCall.AtLeader<ConsumerGroup> create(Origin origin, ConsumerGroup group) {
     return placer.everywhere(changes.createGroup(origin, group));
+  }
+
+  LeaderCall.AtLeader<ConsumerGroup> alter(Origin origin, AlterConsumerGroupRequest request) {
+    return placer.everywhere(changes.alterGroup(origin, request));
   }
 
   LeaderCall.AtLeader<DeleteConsumerGroupResponse> delete(

@@ -12,6 +12,7 @@ import io.keelmq.common.GroupHeader;
 import io.keelmq.common.StatusDetails;
 import io.keelmq.v1.AdminGrpc;
 import io.keelmq.v1.Code;
+import io.keelmq.v1.InspectGrpc;
 import io.keelmq.v1.StreamsGrpc;
 import java.util.List;
 import java.util.Map;
@@ -30,7 +31,8 @@ final class GroupDispatch {
 
   /** Services whose calls any replica of a group can serve, by itself or through its leader. */
   private static final Set<String> FOR_ANY_REPLICA =
-      Set.of(StreamsGrpc.SERVICE_NAME, AdminGrpc.SERVICE_NAME, SDK_SERVICE);
+      Set.of(
+          StreamsGrpc.SERVICE_NAME, AdminGrpc.SERVICE_NAME, InspectGrpc.SERVICE_NAME, SDK_SERVICE);
 
   private static final String HOST_GROUP = AdminGrpc.getHostGroupMethod().getFullMethodName();
 
@@ -125,7 +127,7 @@ final class GroupDispatch {
   }
 
   private static boolean isOfSdk(ServerCall<?, ?> call) {
-    return SDK_SERVICE.equals(call.getMethodDescriptor().getServiceName());
+    return call.getMethodDescriptor().getFullMethodName().startsWith("apache.rocketmq.v2.");
   }
 
   private Optional<GroupServices> anyInitialized() {

@@ -1,6 +1,7 @@
 package io.keelmq.broker.api;
 
 import io.grpc.ServerCallHandler;
+import io.grpc.ServerInterceptors;
 import io.grpc.ServerMethodDefinition;
 import io.grpc.ServerServiceDefinition;
 import io.keelmq.broker.ReplicaControl;
@@ -87,7 +88,7 @@ final class GroupServices {
         new GrpcServers.Shared(
             context, identity, control, planners, checks, changes, consumerGroups);
     this.protocols = protocols.stream().map(protocol -> protocol.apply(shared)).toList();
-    add(streams.bindService());
+    add(ServerInterceptors.intercept(streams, new ConsumerDetails(context.port().clients())));
     add(
         new AdminService(
                 context, identity, control, changes, new HeldListing(context, readers), hosting)
@@ -96,8 +97,7 @@ final class GroupServices {
     add(new ChecksService(context, heard).bindService());
     add(new CatalogueService(context, follower).bindService());
     for (GrpcServers.Protocol protocol : this.protocols) {
-      add(protocol.service());
-      add(protocol.betweenReplicas());
+      protocol.services().forEach(this::add);
     }
   }
 

@@ -30,6 +30,7 @@ import io.keelmq.broker.rpc.ReplicaIdentity;
 import io.keelmq.broker.rpc.ServerContext;
 import io.keelmq.broker.rpc.StreamReset;
 import io.keelmq.common.HostPort;
+import io.keelmq.common.Pools;
 import io.keelmq.common.SocketBuffers;
 import io.keelmq.edge.EdgeSecurity;
 import io.keelmq.edge.RequestGate;
@@ -41,16 +42,13 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
-import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
-import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
 import java.util.function.Predicate;
@@ -81,16 +79,13 @@ public final class GrpcServers {
   /** Another protocol on the same port, over the state of one broker group. */
   public interface Protocol {
 
-    ServerServiceDefinition service();
-
-    /** The service for calls between replicas. Clients do not use it. */
-    ServerServiceDefinition betweenReplicas();
+    List<ServerServiceDefinition> services();
 
     /** Called on the replica's listener thread. The list is empty if leadership changed. */
-    void applied(List<Effect> effects);
+    default void applied(List<Effect> effects) {}
 
     /** Ends waiting calls. Called once, before the group or the server is closed. */
-    void stop();
+    default void stop() {}
   }
 
   private static final Logger LOG = LoggerFactory.getLogger(GrpcServers.class);
@@ -150,14 +145,7 @@ public final class GrpcServers {
     this.listen = listen;
     this.security = security;
     // Executors start their threads with their first task.
-    this.calls =
-        new ThreadPoolExecutor(
-            CALL_THREADS,
-            CALL_THREADS,
-            10,
-            TimeUnit.SECONDS,
-            new ArrayBlockingQueue<>(CALLS_WAITING),
-            named("keelmq-call"));
+    this.calls = Pools.bounded("keelmq-call", CALL_THREADS, CALLS_WAITING);
     // Unbounded, but each read stream, planner and opening consumer is in the queue at most once,
     // and their number is limited.
     this.readers =
@@ -167,9 +155,9 @@ public final class GrpcServers {
             10,
             TimeUnit.SECONDS,
             new LinkedBlockingQueue<>(),
-            named("keelmq-read"));
-    this.timer = new ScheduledThreadPoolExecutor(1, named("keelmq-timer"));
-    calls.allowCoreThreadTimeOut(true);
+            Pools.named("keelmq-read"));
+    this.timer = new ScheduledThreadPoolExecutor(1, Pools.named("keelmq-timer"));
+
     readers.allowCoreThreadTimeOut(true);
     timer.setRemoveOnCancelPolicy(true);
     this.port = new PortContext(timer, calls, nanoClock, memory);
@@ -233,18 +221,13 @@ public final class GrpcServers {
     }
   }
 
+  public PortContext port() {
+    return port;
+  }
+
   /** The groups that this broker can reach. */
   public BrokerGroups groups() {
     return groups;
-  }
-
-  private static ThreadFactory named(String name) {
-    var number = new AtomicInteger();
-    return task -> {
-      var thread = new Thread(task, name + "-" + number.incrementAndGet());
-      thread.setDaemon(true);
-      return thread;
-    };
   }
 
   /**

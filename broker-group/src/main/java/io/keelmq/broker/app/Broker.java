@@ -2,20 +2,24 @@ package io.keelmq.broker.app;
 
 import io.keelmq.broker.api.GrpcServers;
 import io.keelmq.broker.cluster.RouteWatch;
+import io.keelmq.broker.console.WebConsole;
 import io.keelmq.broker.datadir.BrokerFolder;
 import io.keelmq.broker.datadir.UnusableFolderException;
+import io.keelmq.broker.inspect.Inspections;
 import io.keelmq.broker.memory.MemoryBudget;
 import io.keelmq.broker.peers.DiskReports;
 import io.keelmq.broker.peers.LeaderBalancer;
 import io.keelmq.broker.peers.LostReplicas;
 import io.keelmq.broker.peers.RemovedReplicas;
 import io.keelmq.broker.rocketmq.RocketmqProtocols;
+import io.keelmq.broker.rocketmq.admin.AdminApi;
 import io.keelmq.common.Metrics;
 import io.keelmq.common.OpsServer;
 import io.keelmq.common.Shutdown;
 import io.keelmq.edge.EdgeSecurity;
 import io.keelmq.raftlog.disk.Disk;
 import java.io.IOException;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.List;
@@ -85,6 +89,13 @@ final class Broker {
    * @throws UnusableFolderException if the data folder is not this replica's, or is damaged
    */
   void start() throws IOException, UnusableFolderException {
+    start(true);
+  }
+
+  /**
+   * @param ownsProcess whether the broker may end the process when memory has run out
+   */
+  void start(boolean ownsProcess) throws IOException, UnusableFolderException {
     if (!options.syncToDisk()) {
       LOG.warn(
           "log.sync=os: acknowledged messages are NOT forced to disk. A power loss of a majority of"
@@ -108,7 +119,16 @@ final class Broker {
     var servers =
         new GrpcServers(
             options.brokerGroup(), options.clientListen(), security, memory, nanos, routes);
-    servers.add(new RocketmqProtocols(options.rocketmq(), wall));
+    var rocketmq = new RocketmqProtocols(options.rocketmq(), wall);
+    var client = new OwnClient(options.nameServers(), security.users());
+    var adminApi = new AdminApi(rocketmq, client, options.rocketmq(), wall);
+    var inspections = new Inspections(options.inspect(), servers, this::folderOf, wall);
+    var console =
+        new WebConsole(
+            options.node(), options.opsAdvertised().host(), security.users(), client, wall, nanos);
+    servers.add(rocketmq);
+    servers.add(adminApi::serve);
+    servers.add(inspections);
     servers.hostsWith(groups);
     var lost =
         new LostReplicas(
@@ -146,6 +166,15 @@ final class Broker {
         "stop client calls",
         STOP_CALLS_WITHIN.multipliedBy(2),
         () -> servers.stop(STOP_CALLS_WITHIN));
+    step(
+        "stop the operators' tools",
+        LEAVE_WITHIN,
+        () -> {
+          console.close();
+          adminApi.close();
+          client.close();
+          inspections.close();
+        });
     step("stop searching for lost replicas", LEAVE_WITHIN, lost::close);
     step("stop watching routes", LEAVE_WITHIN, routes::close);
     step("close the groups", CLOSE_WITHIN, () -> groups.sideBySide(HostedGroup::close));
@@ -153,7 +182,13 @@ final class Broker {
     step("stop readiness checks", LEAVE_WITHIN, timer::shutdownNow);
     step("close the operators' port", LEAVE_WITHIN, ops::close);
 
-    memoryGuard.start();
+    if (ownsProcess) {
+      memoryGuard.start();
+    }
+    inspections.start(metrics, options.node());
+    if (options.hasConsole()) {
+      ops.mount(WebConsole.PATH, console);
+    }
     routes.start();
     var port = new HostedGroup.Port(servers, security.memberCalls());
     // Before the first group: its empty replica is not reported if there are others.
@@ -184,6 +219,12 @@ final class Broker {
         options.opsListen().host(),
         ops.port(),
         readiness().role());
+  }
+
+  private Path folderOf(String group) {
+    return group.equals(options.brokerGroup())
+        ? options.dataFolder()
+        : BrokerFolder.ofGroup(options.dataFolder(), group);
   }
 
   private void step(String name, Duration within, Shutdown.Step step) {

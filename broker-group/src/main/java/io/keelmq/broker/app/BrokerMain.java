@@ -6,6 +6,7 @@ import io.keelmq.common.GrpcLog;
 import io.keelmq.common.Settings;
 import io.keelmq.common.Shutdown;
 import io.keelmq.failpoint.Failpoint;
+import io.keelmq.raftlog.disk.RealDisk;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -74,6 +75,32 @@ public final class BrokerMain {
       return;
     }
     shutdown.awaitEnd();
+  }
+
+  /**
+   * Starts a broker in a process that it does not own, and never ends.
+   *
+   * @param settings as {@code key=value}
+   * @return stops the broker
+   */
+  public static Runnable embed(List<String> settings) throws IOException {
+    BrokerOptions options =
+        BrokerOptions.of(Settings.parse(BrokerOptions.KEYS, settings), BrokerMain::diskBytes);
+    Shutdown shutdown = new Shutdown().ofPart("broker", reason -> {});
+    try {
+      new Broker(
+              options,
+              shutdown,
+              InstantSource.system(),
+              System::nanoTime,
+              version(),
+              new RealDisk())
+          .start(false);
+    } catch (IOException | UnusableFolderException | RuntimeException e) {
+      shutdown.exit(1, "did not start");
+      throw new IOException(reason(e), e);
+    }
+    return () -> shutdown.exit(0, "stopped");
   }
 
   /** The folder may not exist yet. */

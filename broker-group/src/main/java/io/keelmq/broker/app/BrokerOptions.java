@@ -2,6 +2,7 @@ package io.keelmq.broker.app;
 
 import io.keelmq.broker.datadir.ScrubPolicy;
 import io.keelmq.broker.datadir.StorageLimits;
+import io.keelmq.broker.inspect.InspectOptions;
 import io.keelmq.broker.model.LevelRange;
 import io.keelmq.broker.retention.RetentionPolicy;
 import io.keelmq.broker.rocketmq.RocketmqOptions;
@@ -58,7 +59,9 @@ record BrokerOptions(
     RetentionPolicy retention,
     boolean balancesLeaders,
     EdgeSecurity.Options security,
-    RocketmqOptions rocketmq) {
+    RocketmqOptions rocketmq,
+    InspectOptions inspect,
+    boolean hasConsole) {
 
   /** Of nodes and broker groups. */
   static final String NAME = "[a-zA-Z0-9_-]{1,63}";
@@ -79,6 +82,7 @@ record BrokerOptions(
           Settings.key("raft.advertised", "", "address for other replicas, if it differs"),
           Settings.key("ops.listen", "127.0.0.1:8091", "metrics and health (HTTP)"),
           Settings.key("ops.advertised", "", "address for operators, if it differs"),
+          Settings.key("console", ON, "on: the web console, at ops.listen; or off"),
           Settings.key("name.servers", "127.0.0.1:9876", "all name servers, separated by commas"),
           Settings.key("memory", "768MiB", "of the whole process; determines heap and buffers"),
           Settings.key(
@@ -116,7 +120,9 @@ record BrokerOptions(
               "highest feature level to use, to allow a downgrade"));
 
   static final List<Settings.Key> KEYS =
-      Stream.of(OWN_KEYS, EdgeSecurity.KEYS, RocketmqOptions.KEYS).flatMap(List::stream).toList();
+      Stream.of(OWN_KEYS, EdgeSecurity.KEYS, RocketmqOptions.KEYS, InspectOptions.KEYS)
+          .flatMap(List::stream)
+          .toList();
 
   /**
    * @param diskBytes returns the size of the disk for a folder, which may not exist yet
@@ -178,7 +184,9 @@ record BrokerOptions(
         retention(settings),
         settings.oneOf("balance.leaders", ON, OFF).equals(ON),
         EdgeSecurity.Options.of(settings),
-        RocketmqOptions.of(settings));
+        RocketmqOptions.of(settings),
+        InspectOptions.of(settings),
+        settings.oneOf("console", ON, OFF).equals(ON));
   }
 
   private static StorageLimits storage(Settings settings) {

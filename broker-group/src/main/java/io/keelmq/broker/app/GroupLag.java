@@ -64,7 +64,11 @@ final class GroupLag {
           state.cursor(group.id(), progress.topicId(), progress.queue());
       if (cursor.isPresent()) {
         StateView.Cursor at = cursor.get();
-        return Math.max(0, end - at.nextOffset()) + at.leased() + at.ready() + at.blocked();
+        return Math.max(0, end - at.nextOffset())
+            + at.leased()
+            + at.ready()
+            + at.blocked()
+            + at.waiting();
       }
     }
     return Math.max(0, end - progress.committedOffset());

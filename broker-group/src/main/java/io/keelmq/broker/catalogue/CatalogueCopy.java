@@ -2,7 +2,6 @@ package io.keelmq.broker.catalogue;
 
 import io.keelmq.broker.codec.CatalogueCodec;
 import io.keelmq.broker.model.Command;
-import io.keelmq.broker.model.GroupKind;
 import io.keelmq.broker.model.GroupSettings;
 import io.keelmq.broker.rpc.ReplyMapper;
 import io.keelmq.broker.state.StateView;
@@ -14,6 +13,7 @@ import io.keelmq.v1.Topic;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.OptionalLong;
 
 /**
@@ -84,15 +84,15 @@ record CatalogueCopy(String group, StateView state) {
     if (present.filter(settings::equals).isPresent()) {
       return List.of();
     }
-    boolean differsInFilters =
-        settings.kind() == GroupKind.LEASE
-            && present
-                .map(now -> now.withFilterKeepMillis(settings.filterKeepMillis()))
-                .filter(settings::equals)
-                .isPresent();
+    var alter =
+        new Command.AlterConsumerGroup(
+            name,
+            OptionalLong.of(settings.filterKeepMillis()),
+            OptionalInt.of(settings.maxAttempts()),
+            Optional.of(settings.retryDelaysMillis()));
     return List.of(
-        differsInFilters
-            ? new Command.AlterConsumerGroup(name, settings.filterKeepMillis())
+        present.filter(now -> now.with(alter).equals(settings)).isPresent()
+            ? alter
             : new Command.CreateConsumerGroup(name, settings));
   }
 }

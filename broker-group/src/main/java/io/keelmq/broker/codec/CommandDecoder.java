@@ -11,6 +11,7 @@ import io.keelmq.broker.model.GroupSettings;
 import io.keelmq.broker.model.HeldId;
 import io.keelmq.broker.model.LevelRange;
 import io.keelmq.broker.model.TopicType;
+import io.keelmq.v1.log.AlterConsumerGroup;
 import io.keelmq.v1.log.CommitOffsets;
 import io.keelmq.v1.log.DeleteConsumerGroup;
 import io.keelmq.v1.log.DeleteTopic;
@@ -91,10 +92,7 @@ final class CommandDecoder {
               log.getSubscribeGroup().getTopic());
       case GRANT_LEASES -> leases.grant(log.getGrantLeases());
       case UPDATE_FILTERS -> update(known(log.getUpdateFilters()));
-      case ALTER_CONSUMER_GROUP ->
-          new Command.AlterConsumerGroup(
-              known(log.getAlterConsumerGroup()).getConsumerGroup(),
-              log.getAlterConsumerGroup().getFilterKeepMillis());
+      case ALTER_CONSUMER_GROUP -> alterGroup(known(log.getAlterConsumerGroup()));
       case SETTLE_LEASES -> leases.settle(log.getSettleLeases());
       case RECALL_MESSAGE -> recall(known(log.getRecallMessage()));
       case END_TRANSACTION -> end(known(log.getEndTransaction()));
@@ -227,6 +225,16 @@ final class CommandDecoder {
             : OptionalLong.empty());
   }
 
+  private static Command alterGroup(AlterConsumerGroup log) {
+    return new Command.AlterConsumerGroup(
+        log.getConsumerGroup(),
+        log.getKeepsFilterTime()
+            ? OptionalLong.empty()
+            : OptionalLong.of(log.getFilterKeepMillis()),
+        log.hasMaxAttempts() ? OptionalInt.of(log.getMaxAttempts()) : OptionalInt.empty(),
+        log.getSetsRetryDelays() ? Optional.of(log.getRetryDelaysMillisList()) : Optional.empty());
+  }
+
   private Command put(PutConsumerGroup log) {
     try {
       return new Command.CreateConsumerGroup(
@@ -238,7 +246,8 @@ final class CommandDecoder {
               log.getFromLatest(),
               log.hasFilterKeepMillis()
                   ? log.getFilterKeepMillis()
-                  : GroupSettings.DEFAULT_FILTER_KEEP_MILLIS));
+                  : GroupSettings.DEFAULT_FILTER_KEEP_MILLIS,
+              log.getRetryDelaysMillisList()));
     } catch (IllegalArgumentException e) {
       throw unreadable(e.getMessage());
     }

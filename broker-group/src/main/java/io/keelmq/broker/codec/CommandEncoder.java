@@ -72,10 +72,7 @@ public final class CommandEncoder {
     } else if (command instanceof Command.CreateConsumerGroup create) {
       log.setPutConsumerGroup(create(create));
     } else if (command instanceof Command.AlterConsumerGroup alter) {
-      log.setAlterConsumerGroup(
-          AlterConsumerGroup.newBuilder()
-              .setConsumerGroup(alter.consumerGroup())
-              .setFilterKeepMillis(alter.filterKeepMillis()));
+      log.setAlterConsumerGroup(alterGroup(alter));
     } else if (command instanceof Command.DeleteConsumerGroup delete) {
       log.setDeleteConsumerGroup(delete(delete));
     } else if (command instanceof Command.CommitOffsets commit) {
@@ -186,6 +183,18 @@ public final class CommandEncoder {
     return log.build();
   }
 
+  private static AlterConsumerGroup alterGroup(Command.AlterConsumerGroup alter) {
+    var log =
+        AlterConsumerGroup.newBuilder()
+            .setConsumerGroup(alter.consumerGroup())
+            .setKeepsFilterTime(alter.filterKeepMillis().isEmpty())
+            .setSetsRetryDelays(alter.retryDelaysMillis().isPresent());
+    alter.filterKeepMillis().ifPresent(log::setFilterKeepMillis);
+    alter.maxAttempts().ifPresent(log::setMaxAttempts);
+    alter.retryDelaysMillis().ifPresent(log::addAllRetryDelaysMillis);
+    return log.build();
+  }
+
   private static PutConsumerGroup create(Command.CreateConsumerGroup create) {
     GroupSettings settings = create.settings();
     var log =
@@ -194,7 +203,8 @@ public final class CommandEncoder {
             .setKind(GroupKind.forNumber(settings.kind().code()))
             .setFifo(settings.fifo())
             .setMaxAttempts(loggedAttempts(settings))
-            .setFromLatest(settings.fromLatest());
+            .setFromLatest(settings.fromLatest())
+            .addAllRetryDelaysMillis(settings.retryDelaysMillis());
     if (settings.filterKeepMillis() != GroupSettings.DEFAULT_FILTER_KEEP_MILLIS) {
       // The default is omitted, so that versions without the field can read the command.
       log.setFilterKeepMillis(settings.filterKeepMillis());

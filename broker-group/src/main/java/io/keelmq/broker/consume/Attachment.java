@@ -172,6 +172,7 @@ final class Attachment {
         .setInvisibleMillis(invisibleMillis())
         .setFifo(group.fifo())
         .setMaxAttempts(group.maxAttempts())
+        .addAllRetryDelaysMillis(group.retryDelaysMillis())
         .addAllLost(lost.stream().map(LeaseKey::toRef).toList())
         .build();
   }

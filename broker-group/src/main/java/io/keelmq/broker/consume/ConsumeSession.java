@@ -383,6 +383,9 @@ public final class ConsumeSession implements StreamObserver<ConsumeRequest>, Con
     if (ended) {
       return;
     }
+    if (why.code() == Code.CONSUMER_GROUP_KIND_CONFLICT) {
+      open.ifPresent(request -> context.port().incidents().wrongKind(request.getConsumerGroup()));
+    }
     end();
     consumerSide.onError(context.refuse(why));
   }

@@ -42,6 +42,7 @@ public record ConsumerListing(
             GroupMember.newBuilder()
                 .setTopic(topic.name())
                 .setClientId(member.clientId())
+                .setDetails(context.port().clients().of(member.clientId()))
                 .setFilter(member.filter().map(FilterText::expression).orElse(""))
                 .setSql(
                     member

@@ -7,6 +7,7 @@ import io.keelmq.broker.read.RecordSource;
 import io.keelmq.broker.rpc.InFlightBytes;
 import io.keelmq.broker.rpc.RpcError;
 import io.keelmq.broker.rpc.ServerContext;
+import io.keelmq.broker.rpc.Traffic;
 import io.keelmq.broker.state.StateView;
 import io.keelmq.v1.Code;
 import java.util.List;
@@ -127,7 +128,9 @@ final class DeliveryPlanner {
             mail::post);
     this.polled = new PolledLeases(context, settles, polling, key, leadership.term());
     this.clients = new PlannerClients(context, settles, polled, key.groupId(), key.topicId());
-    var deliveries = new LeaseDeliveries(context, key, records, clients, unsent);
+    var deliveries =
+        new LeaseDeliveries(
+            context, key, new Traffic.Key(topic.name(), group.name()), records, clients, unsent);
     this.queues =
         new PlannerQueues(
             context,
@@ -362,7 +365,9 @@ final class DeliveryPlanner {
       return;
     }
     add(stream);
-    stream.consumer().opened(stream.opened(group.settings(), lost.get()));
+    // Attempts and retry delays may have changed while this planner ran.
+    var current = context.replica().state().consumerGroup(group.name()).orElse(group);
+    stream.consumer().opened(stream.opened(current.settings(), lost.get()));
   }
 
   private void add(Attachment stream) {

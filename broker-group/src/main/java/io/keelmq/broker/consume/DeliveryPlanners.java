@@ -144,6 +144,10 @@ public final class DeliveryPlanners {
     return find(groupId, topicId).map(DeliveryPlanner::members).orElse(List.of());
   }
 
+  public int memberCount(long groupId, long topicId) {
+    return members(groupId, topicId).size();
+  }
+
   private Optional<DeliveryPlanner> find(long groupId, long topicId) {
     return Optional.ofNullable(planners.get(new Key(groupId, topicId)));
   }

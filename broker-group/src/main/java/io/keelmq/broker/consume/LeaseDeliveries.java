@@ -4,6 +4,7 @@ import io.keelmq.broker.model.OffsetSet;
 import io.keelmq.broker.read.RecordSource;
 import io.keelmq.broker.rpc.InFlightBytes;
 import io.keelmq.broker.rpc.ServerContext;
+import io.keelmq.broker.rpc.Traffic;
 import io.keelmq.broker.state.StateView.Batch;
 import io.keelmq.broker.state.StateView.StoredRun;
 import io.keelmq.v1.Delivery;
@@ -61,6 +62,7 @@ final class LeaseDeliveries {
 
   private final ServerContext context;
   private final DeliveryPlanners.Key key;
+  private final Traffic.Key labels;
   private final RecordSource records;
   private final PlannerClients clients;
   private final InFlightBytes unsent;
@@ -69,11 +71,13 @@ final class LeaseDeliveries {
   LeaseDeliveries(
       ServerContext context,
       DeliveryPlanners.Key key,
+      Traffic.Key labels,
       RecordSource records,
       PlannerClients clients,
       InFlightBytes unsent) {
     this.context = context;
     this.key = key;
+    this.labels = labels;
     this.records = records;
     this.clients = clients;
     this.unsent = unsent;
@@ -202,6 +206,17 @@ final class LeaseDeliveries {
     context.stats().deliveredBytes.add(bytes);
     if (leased.again() || leased.attempt() > 1) {
       context.stats().redeliveredMessages.add(messages);
+      context.port().traffic().redelivered(labels, messages, bytes);
+    } else {
+      long grantedMillis = leased.deadlineMillis() - to.invisibleMillis();
+      context
+          .port()
+          .traffic()
+          .delivered(
+              labels,
+              messages,
+              bytes,
+              Math.max(0, grantedMillis - found.storeTimesMillis().get(0)));
     }
     to.consumer().deliver(delivery.build());
   }

@@ -10,6 +10,7 @@ import io.keelmq.broker.ReplicaControl.Refused;
 import io.keelmq.broker.ReplicaVersion;
 import io.keelmq.broker.model.Command;
 import io.keelmq.broker.model.LevelRange;
+import io.keelmq.broker.model.Reply;
 import io.keelmq.broker.state.StateView;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -56,6 +57,7 @@ public final class LevelDriver {
   private final Map<PeerId, Word> words = new HashMap<>();
   private long term;
   private boolean raising;
+  private Runnable onRaised = () -> {};
 
   public LevelDriver(
       ReplicaVersion own,
@@ -82,6 +84,11 @@ public final class LevelDriver {
     if (term != 0) {
       words.put(peer, new Word(levels, nanos.getAsLong()));
     }
+  }
+
+  /** Sets what follows each new level, on the timer. */
+  void onRaised(Runnable next) {
+    onRaised = next;
   }
 
   /** Whether an entry that raises the level may be in flight. */
@@ -176,7 +183,10 @@ public final class LevelDriver {
 
   private void ended(int level, ProposalOutcome outcome) {
     raising = false;
-    if (!(outcome instanceof ProposalOutcome.Applied)) {
+    if (outcome instanceof ProposalOutcome.Applied applied
+        && applied.reply() instanceof Reply.Done) {
+      onRaised.run();
+    } else {
       LOG.warn("the group was not raised to feature level {}: {}", level, outcome);
     }
   }

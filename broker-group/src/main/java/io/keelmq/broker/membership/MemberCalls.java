@@ -31,6 +31,8 @@ public final class MemberCalls {
   public MemberCalls(MembershipDriver membership, LevelDriver levels, Executor timer) {
     this.membership = membership;
     this.levels = levels;
+    // A new group would otherwise need a second for each level.
+    levels.onRaised(this::look);
     this.timer = timer;
   }
 

@@ -296,14 +296,25 @@ public sealed interface Command {
 
     @Override
     public int neededLevel() {
-      return settings.filterKeepMillis() == GroupSettings.DEFAULT_FILTER_KEEP_MILLIS
-          ? LevelRange.FIRST
-          : Feature.GROUP_FILTERS.level();
+      return settings.isOfFirstLevel() ? LevelRange.FIRST : Feature.GROUP_FILTERS.level();
     }
   }
 
   /** Reply: {@link Reply.Done}. */
-  record AlterConsumerGroup(String consumerGroup, long filterKeepMillis) implements Command {
+  record AlterConsumerGroup(
+      String consumerGroup,
+      OptionalLong filterKeepMillis,
+      OptionalInt maxAttempts,
+      Optional<List<Long>> retryDelaysMillis)
+      implements Command {
+    public AlterConsumerGroup {
+      retryDelaysMillis = retryDelaysMillis.map(List::copyOf);
+    }
+
+    /** Changes only how long filters are kept. */
+    public AlterConsumerGroup(String consumerGroup, long filterKeepMillis) {
+      this(consumerGroup, OptionalLong.of(filterKeepMillis), OptionalInt.empty(), Optional.empty());
+    }
 
     @Override
     public int neededLevel() {

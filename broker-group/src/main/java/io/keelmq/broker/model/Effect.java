@@ -25,6 +25,31 @@ public sealed interface Effect {
    */
   record CheckTransaction(long topicId, HeldId held, int check) implements Effect {}
 
+  /** A step in the delivery of messages. */
+  enum Step {
+    DELIVERED,
+    ACKNOWLEDGED,
+    RETURNED,
+    RELEASED,
+    EXPIRED,
+    FILTERED,
+    DEAD_LETTERED
+  }
+
+  /**
+   * Messages have taken a step in a consumer group. For operators only: nothing depends on it.
+   *
+   * @param attempt 0 and an empty client id where they do not apply
+   */
+  record Stepped(
+      LogEntryInfo entry,
+      Step step,
+      Subscription at,
+      OffsetSet offsets,
+      int attempt,
+      String clientId)
+      implements Effect {}
+
   /** Topics were created, altered or deleted; the routes must be updated. */
   record TopicsChanged() implements Effect {}
 

@@ -176,6 +176,9 @@ public final class Limits {
   /** Thirty days: the longest time that a filter is kept after its last client has left. */
   public static final long MAX_FILTER_KEEP_MILLIS = 30L * 24 * 3_600_000;
 
+  public static final int MAX_RETRY_DELAYS = 32;
+  public static final long MIN_RETRY_DELAY_MILLIS = 1_000;
+
   /** The maximum number of blocked messages in one row. */
   public static final int BLOCKED_PER_ROW = 256;
 

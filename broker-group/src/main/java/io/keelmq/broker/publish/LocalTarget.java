@@ -1,8 +1,6 @@
 package io.keelmq.broker.publish;
 
-import io.keelmq.broker.Proposal;
 import io.keelmq.broker.ProposalOutcome;
-import io.keelmq.broker.Replica;
 import io.keelmq.broker.model.Reply;
 import io.keelmq.broker.rpc.ReplyMapper;
 import io.keelmq.broker.rpc.RpcError;
@@ -10,31 +8,26 @@ import io.keelmq.broker.rpc.ServerContext;
 import io.keelmq.v1.BatchReceipt;
 import io.keelmq.v1.Code;
 import io.keelmq.v1.OpenProducer;
-import java.util.Optional;
 
 /** Proposes a producer's batches to this replica's log. Immutable. */
 final class LocalTarget implements PublishTarget {
 
   private final ServerContext context;
-  private final Replica replica;
+
   private final OpenProducer producer;
   private final Answers answers;
 
   LocalTarget(ServerContext context, OpenProducer producer, Answers answers) {
     this.context = context;
-    this.replica = context.replica();
+
     this.producer = producer;
     this.answers = answers;
   }
 
   @Override
   public void publish(PendingBatch batch, int copy) {
-    replica.propose(
-        new Proposal(
-            Optional.empty(),
-            batch.command(producer),
-            batch.records(),
-            outcome -> tell(batch, copy, outcome)));
+    CountedSend.propose(
+        context, batch.command(producer), batch.records(), outcome -> tell(batch, copy, outcome));
   }
 
   private void tell(PendingBatch batch, int copy, ProposalOutcome outcome) {

@@ -1,7 +1,6 @@
 package io.keelmq.broker.publish;
 
 import com.google.protobuf.CodedOutputStream;
-import io.keelmq.broker.Proposal;
 import io.keelmq.broker.model.Command;
 import io.keelmq.broker.model.Reply;
 import io.keelmq.broker.model.Spread;
@@ -106,15 +105,11 @@ public final class SendCall implements LeaderCall.AtLeader<SendResponse> {
             List.of(request.getMessage().getMessageId()),
             new Command.Placing(
                 request.getDeliverAtMillis(), request.getHalf(), request.getFirstCheckMillis()));
-    context
-        .replica()
-        .propose(
-            new Proposal(
-                Optional.empty(),
-                new Command.SendMessages(
-                    new Command.ClientMessageIds(request.getClientId()), List.of(run)),
-                List.of(record),
-                outcome -> done.accept(LeaderCall.answer(outcome, this::answer))));
+    CountedSend.propose(
+        context,
+        new Command.SendMessages(new Command.ClientMessageIds(request.getClientId()), List.of(run)),
+        List.of(record),
+        outcome -> done.accept(LeaderCall.answer(outcome, this::answer)));
   }
 
   /** Returns the message prefixed with its length, the format of a run's records. */

@@ -18,7 +18,7 @@ public final class MessageGroupHash {
   private MessageGroupHash() {}
 
   /** Returns {@link #NONE} if there are no bytes. */
-  static long of(ByteBuffer bytes, int from, int length) {
+  public static long of(ByteBuffer bytes, int from, int length) {
     if (length == 0) {
       return NONE;
     }

@@ -440,6 +440,7 @@ public final class ReadStream implements UnreadBytes.Reader {
     unread.sent(this, batch.getRecords().size());
     caller.onNext(ReadResponse.newBuilder().setBatch(batch).build());
     context.stats().readMessages.add(batch.getCount());
+    context.port().traffic().read(request.getTopic(), batch.getCount(), batch.getRecords().size());
     context.stats().readBytes.add(batch.getRecords().size());
     cursor.moveTo(cursor.next + batch.getCount());
     toldCaughtUp = false;

@@ -2,6 +2,7 @@ package io.keelmq.broker.read;
 
 import io.keelmq.broker.rpc.RecordScan;
 import java.nio.ByteBuffer;
+import java.util.function.Consumer;
 
 /**
  * Reads the fields of a stored record that decide about its delivery: tag and message group. It
@@ -14,6 +15,8 @@ public final class RecordHead {
   private static final int FIXED64 = 1;
   private static final int LENGTH = 2;
   private static final int FIXED32 = 5;
+  private static final int MESSAGE_ID = 1 << 3 | LENGTH;
+  private static final int KEY = 2 << 3 | LENGTH;
   private static final int TAG = 3 << 3 | LENGTH;
   private static final int MESSAGE_GROUP = 6 << 3 | LENGTH;
 
@@ -87,6 +90,20 @@ public final class RecordHead {
 
   public long messageGroupHash() {
     return MessageGroupHash.of(entry, groupFrom, groupLength);
+  }
+
+  /** Passes on the message id and each key of the last record, as UTF-8. */
+  public void forEachName(Consumer<ByteBuffer> action) {
+    for (at = from; at < end; ) {
+      int key = (int) varint();
+      if (key == MESSAGE_ID || key == KEY) {
+        int length = length();
+        action.accept(entry.slice(at, length));
+        at += length;
+      } else {
+        skip(key & 7);
+      }
+    }
   }
 
   private void skip(int wireType) {

@@ -12,7 +12,7 @@ import java.util.function.Function;
  * The caller of a unary call. SDKs expect errors as a status in the response. Another replica that
  * forwarded the call expects a gRPC error, as for its other calls. Thread-safe if the caller is.
  */
-final class Answering<R> implements StreamObserver<R> {
+public final class Answering<R> implements StreamObserver<R> {
 
   private final StreamObserver<R> caller;
   private final Function<Status, R> failed;
@@ -21,7 +21,7 @@ final class Answering<R> implements StreamObserver<R> {
   /**
    * @param failed creates the response that reports an error
    */
-  Answering(StreamObserver<R> caller, Function<Status, R> failed) {
+  public Answering(StreamObserver<R> caller, Function<Status, R> failed) {
     this.caller = caller;
     this.failed = failed;
   }
@@ -50,11 +50,11 @@ final class Answering<R> implements StreamObserver<R> {
     caller.onCompleted();
   }
 
-  void refuse(Status why) {
+  public void refuse(Status why) {
     answer(failed.apply(why));
   }
 
-  void answer(R response) {
+  public void answer(R response) {
     caller.onNext(response);
     caller.onCompleted();
   }

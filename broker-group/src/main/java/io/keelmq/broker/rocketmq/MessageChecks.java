@@ -21,7 +21,7 @@ import java.util.Optional;
  * Checks the limits of a sent message, and refuses it with the codes of RocketMQ's proxy.
  * Stateless.
  */
-final class MessageChecks {
+public final class MessageChecks {
 
   static final int MAX_BODY_BYTES = 4 << 20;
   static final int MAX_PROPERTIES = 128;
@@ -34,7 +34,7 @@ final class MessageChecks {
 
   private MessageChecks() {}
 
-  static Optional<Status> check(Message message, long nowMillis, long maxDelayMillis) {
+  public static Optional<Status> check(Message message, long nowMillis, long maxDelayMillis) {
     SystemProperties system = message.getSystemProperties();
     return messageId(system)
         .or(() -> body(message))
@@ -233,7 +233,7 @@ final class MessageChecks {
   }
 
   /** The message types that a topic accepts. */
-  static List<MessageType> types(TopicType type) {
+  public static List<MessageType> types(TopicType type) {
     return switch (type) {
       case NORMAL -> List.of(MessageType.NORMAL);
       case FIFO -> List.of(MessageType.FIFO);

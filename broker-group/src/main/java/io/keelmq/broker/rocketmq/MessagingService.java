@@ -173,6 +173,11 @@ final class MessagingService extends MessagingServiceGrpc.MessagingServiceImplBa
       client.onCompleted();
       return;
     }
+    served
+        .context()
+        .port()
+        .clients()
+        .seen(caller.clientId(), caller.language(), caller.version(), caller.firstHost());
     List<ServiceContext> asked =
         forwarded ? List.of(served) : groups.polled(request, caller, served);
     if (asked.size() == 1) {

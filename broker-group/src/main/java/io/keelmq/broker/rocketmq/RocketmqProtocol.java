@@ -3,7 +3,6 @@ package io.keelmq.broker.rocketmq;
 import io.grpc.ServerInterceptors;
 import io.grpc.ServerServiceDefinition;
 import io.keelmq.broker.api.GrpcServers;
-import io.keelmq.broker.model.Effect;
 import io.keelmq.broker.rpc.ServerContext;
 import io.keelmq.rocketmq.Caller;
 import java.time.InstantSource;
@@ -41,18 +40,8 @@ final class RocketmqProtocol implements GrpcServers.Protocol {
   }
 
   @Override
-  public ServerServiceDefinition service() {
-    return definition;
-  }
-
-  @Override
-  public ServerServiceDefinition betweenReplicas() {
-    return polls.bindService();
-  }
-
-  @Override
-  public void applied(List<Effect> effects) {
-    // Planners notify polls, and polls watch leadership.
+  public List<ServerServiceDefinition> services() {
+    return List.of(definition, polls.bindService());
   }
 
   @Override

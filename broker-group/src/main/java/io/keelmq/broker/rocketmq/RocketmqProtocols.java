@@ -3,6 +3,7 @@ package io.keelmq.broker.rocketmq;
 import io.keelmq.broker.api.GrpcServers;
 import java.time.InstantSource;
 import java.util.function.Function;
+import java.util.stream.Stream;
 
 /**
  * {@code apache.rocketmq.v2} for all broker groups of a client port. SDKs use them like one group.
@@ -26,5 +27,10 @@ public final class RocketmqProtocols implements Function<GrpcServers.Shared, Grp
   @Override
   public GrpcServers.Protocol apply(GrpcServers.Shared shared) {
     return new RocketmqProtocol(shared, groups, options, wall);
+  }
+
+  /** The telemetry streams that are open on this broker. */
+  public Stream<TelemetrySession> sessions() {
+    return groups.sessions.stream();
   }
 }

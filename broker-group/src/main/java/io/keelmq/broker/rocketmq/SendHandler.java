@@ -28,7 +28,7 @@ import java.util.stream.Collectors;
  * SendMessage: each message becomes a Send of {@code keelmq.v1}, which chooses the queue, detects
  * duplicates by client id, topic and message id, and finds the leader. Thread-safe.
  */
-final class SendHandler {
+public final class SendHandler {
 
   /** Maximum number of messages in one request; SDKs send one. */
   static final int MAX_BATCH = 256;
@@ -120,7 +120,7 @@ final class SendHandler {
     }
   }
 
-  private static SendRequest translate(Caller from, String topic, Message message) {
+  public static SendRequest translate(Caller from, String topic, Message message) {
     SystemProperties system = message.getSystemProperties();
     var stored =
         io.keelmq.v1.Message.newBuilder()

@@ -47,6 +47,9 @@ final class ServedGroups {
 
   private final List<Runnable> listeners = new CopyOnWriteArrayList<>();
 
+  /** The open telemetry streams of all groups. */
+  final Set<TelemetrySession> sessions = ConcurrentHashMap.newKeySet();
+
   ServedGroups(RocketmqOptions options) {
     this.options = options;
   }

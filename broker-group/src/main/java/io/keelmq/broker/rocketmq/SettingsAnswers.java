@@ -19,6 +19,7 @@ import io.keelmq.rocketmq.v2.Settings;
 import io.keelmq.rocketmq.v2.Status;
 import io.keelmq.rocketmq.v2.Subscription;
 import io.keelmq.rocketmq.v2.SubscriptionEntry;
+import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
@@ -89,6 +90,7 @@ record SettingsAnswers(ServerContext context, TopicLookup topics) {
     Optional<StateView.ConsumerGroup> unfit =
         groups.stream().filter(group -> !canBeShared(group)).findFirst();
     if (complete && unfit.isPresent()) {
+      context.port().incidents().wrongKind(unfit.get().name());
       refused.accept(
           Statuses.of(
               Code.PRECONDITION_FAILED,
@@ -149,7 +151,7 @@ record SettingsAnswers(ServerContext context, TopicLookup topics) {
               .map(StateView.ConsumerGroup::settings)
               .filter(its -> its.kind() == GroupKind.LEASE)
               .orElse(GroupSettings.of(GroupKind.LEASE));
-      settings.setBackoffPolicy(redelivery(group.maxAttempts(), caller));
+      settings.setBackoffPolicy(redelivery(group, caller));
       settings
           .getSubscriptionBuilder()
           .setFifo(group.fifo())
@@ -184,21 +186,25 @@ record SettingsAnswers(ServerContext context, TopicLookup topics) {
     return caller.sdk() == Sdk.NODE && caller.version().startsWith(NODE_WITHOUT_UNITS) ? 1_000 : 1;
   }
 
-  private static RetryPolicy redelivery(int maxAttempts, Caller caller) {
-    var policy = RetryPolicy.newBuilder().setMaxAttempts(maxAttempts);
+  private static RetryPolicy redelivery(GroupSettings group, Caller caller) {
+    List<Long> delays =
+        group.retryDelaysMillis().isEmpty()
+            ? REDELIVERY_SECONDS.stream().map(seconds -> seconds * 1_000L).toList()
+            : group.retryDelaysMillis();
+    var policy = RetryPolicy.newBuilder().setMaxAttempts(group.maxAttempts());
     if (caller.sdk() == Sdk.NODE) {
       // Node's SDK does not support a list, and would release messages at once, forever.
       long scale = scale(caller);
       return policy
           .setExponentialBackoff(
               ExponentialBackoff.newBuilder()
-                  .setInitial(Times.duration(1_000 * scale))
-                  .setMax(Times.duration(7_200_000 * scale))
+                  .setInitial(Times.duration(delays.get(0) * scale))
+                  .setMax(Times.duration(Collections.max(delays) * scale))
                   .setMultiplier(2))
           .build();
     }
     var backoff = CustomizedBackoff.newBuilder();
-    REDELIVERY_SECONDS.forEach(seconds -> backoff.addNext(Times.duration(seconds * 1_000L)));
+    delays.forEach(millis -> backoff.addNext(Times.duration(millis)));
     return policy.setCustomizedBackoff(backoff).build();
   }
 }

@@ -6,17 +6,17 @@ import io.keelmq.rocketmq.v2.Status;
 import java.util.List;
 
 /** The statuses in responses. Stateless. */
-final class Statuses {
+public final class Statuses {
 
-  static final Status OK = Status.newBuilder().setCode(Code.OK).setMessage("OK").build();
+  public static final Status OK = Status.newBuilder().setCode(Code.OK).setMessage("OK").build();
 
   private Statuses() {}
 
-  static Status of(Code code, String message) {
+  public static Status of(Code code, String message) {
     return Status.newBuilder().setCode(code).setMessage(message).build();
   }
 
-  static Status of(RpcError refusal) {
+  public static Status of(RpcError refusal) {
     return of(code(refusal.code()), refusal.message());
   }
 
@@ -29,7 +29,7 @@ final class Statuses {
   }
 
   /** SDKs know only these codes. */
-  static Code code(io.keelmq.v1.Code code) {
+  public static Code code(io.keelmq.v1.Code code) {
     return switch (code) {
       case OK -> Code.OK;
       case INVALID_ARGUMENT, QUEUE_NOT_FOUND -> Code.BAD_REQUEST;

@@ -21,7 +21,7 @@ import java.util.zip.CRC32;
  * Converts stored records to messages of this protocol. The body of a record is not decoded or
  * copied: it is a slice of the bytes that were read. Stateless.
  */
-final class StoredMessages {
+public final class StoredMessages {
 
   private static final int BODY_TAG = 15 << 3 | 2;
   private static final int CRC_DIGITS = 8;
@@ -86,7 +86,7 @@ final class StoredMessages {
     return cut(record).head();
   }
 
-  private static Message.Builder message(
+  public static Message.Builder message(
       ByteString record, Resource topic, MessageType type, Sdk sdk) {
     Parts parts = cut(record);
     io.keelmq.v1.Message stored = parts.head();

@@ -23,8 +23,12 @@ import java.util.ArrayDeque;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -33,12 +37,15 @@ import org.slf4j.LoggerFactory;
  * One client's telemetry stream: its settings, the responses to them, and the transaction checks
  * that it is sent. No other call depends on it. Its fields are owned by {@link #turn}.
  */
-final class TelemetrySession implements StreamObserver<TelemetryCommand>, TransactionChecks.Asked {
+public final class TelemetrySession
+    implements StreamObserver<TelemetryCommand>, TransactionChecks.Asked {
 
   /** Node's SDK hangs if the response arrives before it waits for it. */
   static final long NODE_PAUSE_MILLIS = 300;
 
   static final int MAX_TOPICS = 1_024;
+
+  public static final long REPLY_SECONDS = 10;
 
   /** Maximum number of settings that wait for a response. SDKs send one at a time. */
   static final int MAX_ASKED = 64;
@@ -58,11 +65,15 @@ final class TelemetrySession implements StreamObserver<TelemetryCommand>, Transa
   private final SynchronizationContext turn =
       new SynchronizationContext((thread, defect) -> defect(defect));
 
+  /** By nonce; one for each thread of the admin service at most. */
+  private final Map<String, CompletableFuture<TelemetryCommand>> replies =
+      new ConcurrentHashMap<>();
+
   // Settings without a response, which are answered in this order.
   private final ArrayDeque<Settings> asked = new ArrayDeque<>();
   private List<ServiceContext> groups = List.of();
   private boolean answering;
-  private Settings published = Settings.getDefaultInstance();
+  private volatile Settings published = Settings.getDefaultInstance();
   private Map<String, Resource> topics = Map.of();
   private boolean ended;
 
@@ -83,6 +94,7 @@ final class TelemetrySession implements StreamObserver<TelemetryCommand>, Transa
 
   /** Called on the event loop before anything arrives. */
   void start() {
+    all.sessions.add(this);
     followGroups();
     client.setOnCancelHandler(() -> turn.execute(this::end));
   }
@@ -121,7 +133,43 @@ final class TelemetrySession implements StreamObserver<TelemetryCommand>, Transa
     if (command.hasSettings()) {
       turn.execute(() -> arrived(command.getSettings()));
     }
-    // Clients' other commands are replies to requests that this server does not send.
+    String nonce =
+        command.getThreadStackTrace().getNonce() + command.getVerifyMessageResult().getNonce();
+    Optional.ofNullable(replies.get(nonce)).ifPresent(reply -> reply.complete(command));
+  }
+
+  public boolean isOf(String clientId) {
+    return caller.clientId().equals(clientId);
+  }
+
+  public boolean isOfProducer() {
+    return published.getClientType() == ClientType.PRODUCER;
+  }
+
+  /**
+   * Sends an operator's command, and blocks until the client replies.
+   *
+   * @param command gets the nonce
+   */
+  public TelemetryCommand command(Function<String, TelemetryCommand.Builder> command) {
+    String nonce = UUID.randomUUID().toString();
+    var reply = new CompletableFuture<TelemetryCommand>();
+    replies.put(nonce, reply);
+    turn.execute(
+        () -> {
+          if (!ended && client.isReady()) {
+            send(command.apply(nonce).setStatus(Statuses.OK).build());
+          }
+        });
+    var silence =
+        TelemetryCommand.newBuilder()
+            .setStatus(Statuses.of(Code.PROXY_TIMEOUT, "the client did not reply"))
+            .build();
+    try {
+      return reply.completeOnTimeout(silence, REPLY_SECONDS, TimeUnit.SECONDS).join();
+    } finally {
+      replies.remove(nonce);
+    }
   }
 
   @Override
@@ -332,6 +380,7 @@ final class TelemetrySession implements StreamObserver<TelemetryCommand>, Transa
     }
     ended = true;
     asked.clear();
+    all.sessions.remove(this);
     checks().forEach(checks -> checks.remove(topics.keySet(), this));
     groups.forEach(group -> group.clients().streamClosed(caller.clientId()));
     onEnd.run();

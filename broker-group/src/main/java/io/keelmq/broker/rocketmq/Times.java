@@ -4,14 +4,14 @@ import com.google.protobuf.Duration;
 import com.google.protobuf.Timestamp;
 
 /** Converts times of the protocol to and from milliseconds; extreme values are clamped. */
-final class Times {
+public final class Times {
 
   /** Longer than any time in use. Sums with it fit into a long. */
   private static final long MOST_SECONDS = Long.MAX_VALUE / 4_000;
 
   private Times() {}
 
-  static long millis(Timestamp at) {
+  public static long millis(Timestamp at) {
     return clamp(at.getSeconds()) * 1_000 + clampNanos(at.getNanos()) / 1_000_000;
   }
 
@@ -36,14 +36,14 @@ final class Times {
         && duration.getNanos() <= 999_999_999;
   }
 
-  static Timestamp timestamp(long millis) {
+  public static Timestamp timestamp(long millis) {
     return Timestamp.newBuilder()
         .setSeconds(Math.floorDiv(millis, 1_000L))
         .setNanos((int) Math.floorMod(millis, 1_000L) * 1_000_000)
         .build();
   }
 
-  static Duration duration(long millis) {
+  public static Duration duration(long millis) {
     return Duration.newBuilder()
         .setSeconds(millis / 1_000)
         .setNanos((int) (millis % 1_000) * 1_000_000)

@@ -26,6 +26,9 @@ public final class PortContext {
   private final InFlightBytes batches;
   private final InFlightBytes deliveries;
   private final UnreadBytes unread;
+  private final Traffic traffic = new Traffic();
+  private final KnownClients clients = new KnownClients();
+  private final Incidents incidents;
   private final AtomicInteger producers = new AtomicInteger();
   private final AtomicInteger readers = new AtomicInteger();
   private final AtomicInteger consumers = new AtomicInteger();
@@ -41,6 +44,7 @@ public final class PortContext {
     this.calls = calls;
     this.nanoClock = nanoClock;
     this.memory = memory;
+    this.incidents = new Incidents(nanoClock);
     this.batches = new InFlightBytes(memory.share(MemoryUse.BATCHES), new LongAdder());
     this.deliveries = new InFlightBytes(memory.share(MemoryUse.DELIVERIES), new LongAdder());
     this.unread =
@@ -61,6 +65,18 @@ public final class PortContext {
 
   public long now() {
     return nanoClock.getAsLong();
+  }
+
+  public Traffic traffic() {
+    return traffic;
+  }
+
+  public KnownClients clients() {
+    return clients;
+  }
+
+  public Incidents incidents() {
+    return incidents;
   }
 
   public MemoryBudget memory() {

@@ -153,6 +153,7 @@ public final class ReplyMapper {
           .setFifo(settings.fifo())
           .setMaxAttempts(settings.maxAttempts())
           .setFromLatest(settings.fromLatest())
+          .addAllRetryDelaysMillis(settings.retryDelaysMillis())
           .setFilterKeepMillis(settings.filterKeepMillis());
     }
     return group.build();
@@ -170,7 +171,8 @@ public final class ReplyMapper {
             group.getFromLatest(),
             group.hasFilterKeepMillis()
                 ? group.getFilterKeepMillis()
-                : GroupSettings.DEFAULT_FILTER_KEEP_MILLIS)
+                : GroupSettings.DEFAULT_FILTER_KEEP_MILLIS,
+            group.getRetryDelaysMillisList())
         : GroupSettings.of(GroupKind.OFFSET);
   }
 }

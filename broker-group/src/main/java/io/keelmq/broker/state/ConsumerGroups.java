@@ -116,9 +116,14 @@ final class ConsumerGroups {
                 + ": delete it first, or take its settings");
   }
 
-  /** Ignores how long filters are kept, because that setting can be altered. */
-  private static boolean isSame(GroupSettings one, GroupSettings other) {
-    return one.withFilterKeepMillis(0).equals(other.withFilterKeepMillis(0));
+  /** Ignores how long filters are kept, and retry delays that the caller has left out. */
+  private static boolean isSame(GroupSettings present, GroupSettings wanted) {
+    return present.kind() == wanted.kind()
+        && present.fifo() == wanted.fifo()
+        && present.maxAttempts() == wanted.maxAttempts()
+        && present.fromLatest() == wanted.fromLatest()
+        && (wanted.retryDelaysMillis().isEmpty()
+            || wanted.retryDelaysMillis().equals(present.retryDelaysMillis()));
   }
 
   Outcome alter(LogEntryInfo entry, Command.AlterConsumerGroup command) {
@@ -132,9 +137,9 @@ final class ConsumerGroups {
           Rejection.CONSUMER_GROUP_KIND_CONFLICT,
           "consumer group "
               + command.consumerGroup()
-              + " is of kind offset, which has no filters to keep");
+              + " is of kind offset, which has neither filters nor attempts");
     }
-    GroupSettings altered = settings.withFilterKeepMillis(command.filterKeepMillis());
+    GroupSettings altered = settings.with(command);
     Optional<Outcome> unfit = check(altered);
     if (unfit.isPresent()) {
       return unfit.get();
@@ -420,6 +425,18 @@ final class ConsumerGroups {
           Outcome.rejected(
               Rejection.INVALID,
               settings.maxAttempts() + " attempts: expected 1 to " + Limits.MAX_ATTEMPTS));
+    }
+    List<Long> delays = settings.retryDelaysMillis();
+    if (delays.size() > Limits.MAX_RETRY_DELAYS
+        || delays.stream()
+            .anyMatch(
+                millis ->
+                    millis < Limits.MIN_RETRY_DELAY_MILLIS
+                        || millis > Limits.MAX_INVISIBLE_MILLIS)) {
+      return Optional.of(
+          Outcome.rejected(
+              Rejection.INVALID,
+              "retry delays: expected at most " + Limits.MAX_RETRY_DELAYS + ", each 1 s to 12 h"));
     }
     return settings.filterKeepMillis() < 0
             || settings.filterKeepMillis() > Limits.MAX_FILTER_KEEP_MILLIS

@@ -6,6 +6,7 @@ import io.keelmq.broker.model.Command.FromReady;
 import io.keelmq.broker.model.Command.Grant;
 import io.keelmq.broker.model.Command.GrantLeases;
 import io.keelmq.broker.model.Command.Waits;
+import io.keelmq.broker.model.Effect;
 import io.keelmq.broker.model.Feature;
 import io.keelmq.broker.model.LeaseId;
 import io.keelmq.broker.model.Limits;
@@ -54,6 +55,7 @@ final class Grants {
      * skips them.
      */
     void pass(OffsetSet offsets) {
+      queue.report(Effect.Step.FILTERED, offsets, 0, "");
       // In a FIFO group such consumers could not get them in the order of their message groups.
       boolean keeps = counts && !queue.isFifo() && queue.group().settings().filterKeepMillis() > 0;
       if (keeps && !offsets.isEmpty()) {
@@ -241,6 +243,7 @@ final class Grants {
     OffsetSet retained = batch.offsets().between(queue.firstOffset(), Long.MAX_VALUE);
     OffsetSet left = granting.maySkip() ? retained.minus(grant.done()) : retained;
     granting.skip(retained.size() - left.size());
+    queue.report(Effect.Step.FILTERED, retained.minus(left), 0, "");
     if (left.isEmpty()) {
       queue.take(batch, batch.offsets());
     } else if (batch.hash() != 0) {
@@ -343,6 +346,7 @@ final class Grants {
     if (hash != 0) {
       granting.queue().messageGroups().hold(hash, id);
     }
+    granting.queue().report(Effect.Step.DELIVERED, offsets, attempt, granting.command().clientId());
     granting.leases().add(new Reply.Lease(id, number, offsets, attempt, granting.deadlineMillis()));
   }
 

@@ -15,6 +15,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 
 /**
  * Queries for leased, ready and outstanding messages. Stateless. Other threads use it while the
@@ -129,6 +130,30 @@ final class LeaseQueries {
     return Subscriptions.cursor(tables, at)
         .flatMap(cursor -> tables.get(Table.LEASES, LeaseKeys.batch(at, cursor.generation(), id)))
         .map(row -> LeaseRows.batch(id, row).view());
+  }
+
+  static Optional<StateView.OpenBatch> find(
+      TableReads tables, Subscription at, int generation, Predicate<Batch> wanted) {
+    for (char letter : new char[] {LeaseKeys.BATCH, LeaseKeys.WAITING}) {
+      byte[] from = LeaseKeys.all(at, letter, generation);
+      byte[] end = Keys.after(from);
+      List<TableReads.Row> rows;
+      do {
+        rows = tables.range(Table.LEASES, from, end, PAGE);
+        for (var row : rows) {
+          LeaseBatch batch = LeaseRows.batch(LeaseKeys.batchId(row.key()), row.value());
+          if (wanted.test(batch.view())) {
+            return Optional.of(
+                new StateView.OpenBatch(
+                    batch.view(),
+                    batch.state() == LeaseBatch.State.DOOMED,
+                    batch.isWaiting() ? Optional.of(batch.wanted()) : Optional.empty()));
+          }
+          from = behind(row.key());
+        }
+      } while (rows.size() == PAGE);
+    }
+    return Optional.empty();
   }
 
   static boolean isHeld(TableReads tables, Subscription at, long hash) {

@@ -90,6 +90,9 @@ final class LeaseStep {
 
   private static void expire(QueueLeases queue, LeaseBatch batch) {
     boolean last = batch.attempt() >= queue.maxAttempts();
+    if (batch.state() == LeaseBatch.State.LEASED && !batch.clientId().isEmpty()) {
+      queue.report(Effect.Step.EXPIRED, batch.offsets(), batch.attempt(), batch.clientId());
+    }
     if (batch.isWaiting()) {
       queue.waitingMessages().expire(batch);
     } else if (batch.state() == LeaseBatch.State.DOOMED) {
@@ -103,6 +106,12 @@ final class LeaseStep {
       queue.bury(batch.offsets(), batch.attempt());
     } else {
       queue.replace(batch, batch.madeReady());
+    }
+  }
+
+  void report(Effect.Step step, Subscription at, OffsetSet offsets, int attempt, String clientId) {
+    if (!offsets.isEmpty()) {
+      effects.add(new Effect.Stepped(entry, step, at, offsets, attempt, clientId));
     }
   }
 
@@ -133,6 +142,7 @@ final class LeaseStep {
         deadLetters.bury(
             entry, from.topic(), from.at().queue(), from.group(), offsets, deadLetterRows, effects);
     deadLetterRows -= buried.rows();
+    report(Effect.Step.DEAD_LETTERED, from.at(), buried.offsets(), 0, "");
     return buried.offsets();
   }
 

@@ -1,5 +1,6 @@
 package io.keelmq.broker.state;
 
+import io.keelmq.broker.model.Effect;
 import io.keelmq.broker.model.LeaseId;
 import io.keelmq.broker.model.Limits;
 import io.keelmq.broker.model.OffsetSet;
@@ -120,6 +121,10 @@ final class QueueLeases {
 
   LeaseId nextId() {
     return step.nextId();
+  }
+
+  void report(Effect.Step what, OffsetSet offsets, int attempt, String clientId) {
+    step.report(what, at, offsets, attempt, clientId);
   }
 
   long nowMillis() {

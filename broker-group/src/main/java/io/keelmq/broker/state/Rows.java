@@ -242,8 +242,9 @@ public final class Rows {
           .int32(settings.maxAttempts())
           .int8(settings.fromLatest() ? 1 : 0);
       // The default is omitted, as in versions without the setting.
-      if (settings.filterKeepMillis() != GroupSettings.DEFAULT_FILTER_KEEP_MILLIS) {
+      if (!settings.isOfFirstLevel()) {
         out.int64(settings.filterKeepMillis());
+        settings.retryDelaysMillis().forEach(out::int64);
       }
     }
     return out.done();
@@ -263,7 +264,16 @@ public final class Rows {
             in.int8() == 1,
             in.int32(),
             in.int8() == 1,
-            in.hasMore() ? in.int64() : GroupSettings.DEFAULT_FILTER_KEEP_MILLIS));
+            in.hasMore() ? in.int64() : GroupSettings.DEFAULT_FILTER_KEEP_MILLIS,
+            remainingNumbers(in)));
+  }
+
+  private static List<Long> remainingNumbers(RowReader in) {
+    var numbers = new ArrayList<Long>();
+    while (in.hasMore()) {
+      numbers.add(in.int64());
+    }
+    return numbers;
   }
 
   static byte[] producer(ProducerRow producer) {

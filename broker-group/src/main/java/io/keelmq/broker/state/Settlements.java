@@ -3,6 +3,7 @@ package io.keelmq.broker.state;
 import io.keelmq.broker.model.Command.SettleLeases;
 import io.keelmq.broker.model.Command.Settlement;
 import io.keelmq.broker.model.Command.SettlementKind;
+import io.keelmq.broker.model.Effect;
 import io.keelmq.broker.model.Limits;
 import io.keelmq.broker.model.LogEntryInfo;
 import io.keelmq.broker.model.OffsetSet;
@@ -14,6 +15,7 @@ import io.keelmq.broker.model.Topic;
 import io.keelmq.broker.state.StateView.ConsumerGroup;
 import io.keelmq.broker.table.Tables;
 import java.util.ArrayList;
+import java.util.Map;
 import java.util.Optional;
 
 /**
@@ -28,6 +30,15 @@ import java.util.Optional;
 final class Settlements {
 
   private static final SettledPart NOTHING = new SettledPart(0, Optional.empty(), 0);
+
+  private static final Map<SettlementKind, Effect.Step> REPORTED =
+      Map.of(
+          SettlementKind.ACK,
+          Effect.Step.ACKNOWLEDGED,
+          SettlementKind.NACK,
+          Effect.Step.RETURNED,
+          SettlementKind.RELEASE,
+          Effect.Step.RELEASED);
 
   private final Tables tables;
   private final Leases leases;
@@ -74,6 +85,9 @@ final class Settlements {
     boolean doomed = batch.state() == LeaseBatch.State.DOOMED;
     if (chosen.isEmpty() || (doomed && settlement.kind() != SettlementKind.ACK)) {
       return NOTHING;
+    }
+    if (REPORTED.containsKey(settlement.kind())) {
+      queue.report(REPORTED.get(settlement.kind()), chosen, batch.attempt(), batch.clientId());
     }
     switch (settlement.kind()) {
       case ACK -> queue.take(batch, chosen);

@@ -25,6 +25,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.function.Predicate;
 
 /**
  * Queries for the applied state.
@@ -126,6 +127,12 @@ public final class StateView {
       return new GroupFilter(number, text, millis);
     }
   }
+
+  /**
+   * @param deadLetters whether it is on its way to the dead letter topic
+   * @param waitsFor present if it waits for consumers with certain filters
+   */
+  public record OpenBatch(Batch batch, boolean deadLetters, Optional<WantedBy> waitsFor) {}
 
   /** The number of messages of one queue that the same filters match. */
   public record Waiting(WantedBy wanted, long messages) {}
@@ -367,6 +374,10 @@ public final class StateView {
         .map(row -> new ConsumerGroup(name, row.id(), row.settings()));
   }
 
+  public Optional<ConsumerGroup> consumerGroup(long groupId) {
+    return ConsumerGroups.find(tables, groupId);
+  }
+
   /** All consumer groups by name. */
   public List<ConsumerGroup> consumerGroups() {
     byte[] all = Keys.prefix('G');
@@ -505,6 +516,13 @@ public final class StateView {
   /** A batch by its id, leased or ready, in the queue's current generation. */
   public Optional<Batch> batch(long groupId, long topicId, int queue, LeaseId id) {
     return LeaseQueries.batch(tables, new Subscription(topicId, groupId, queue), id);
+  }
+
+  /**
+   * The oldest batch that matches, in any state. May read all batches of the group in the queue.
+   */
+  public Optional<OpenBatch> findBatch(Subscription at, int generation, Predicate<Batch> wanted) {
+    return LeaseQueries.find(tables, at, generation, wanted);
   }
 
   /** Whether a message group is locked, because earlier messages of it are not settled. */

@@ -137,13 +137,10 @@ class GrpcServersTest {
     }
 
     @Override
-    public ServerServiceDefinition service() {
-      return ServerServiceDefinition.builder("a").build();
-    }
-
-    @Override
-    public ServerServiceDefinition betweenReplicas() {
-      return ServerServiceDefinition.builder("b").build();
+    public List<ServerServiceDefinition> services() {
+      return List.of(
+          ServerServiceDefinition.builder("a").build(),
+          ServerServiceDefinition.builder("b").build());
     }
 
     @Override

@@ -46,7 +46,11 @@ class MetricNamesTest {
       broker.initialize("g0");
       use(broker.admin());
 
-      String found = described(broker.page("/metrics"));
+      String found =
+          described(
+              await()
+                  .atMost(60, TimeUnit.SECONDS)
+                  .until(() -> broker.page("/metrics"), page -> page.contains("_lag_messages{")));
       Files.writeString(FOUND, found);
       assertEquals(Files.readString(GOLDEN), found, "see " + FOUND);
     }

@@ -108,6 +108,8 @@ class LogEntryBytesTest {
           new Command.CreateConsumerGroup(
               "k", new GroupSettings(GroupKind.LEASE, false, 3, false, 0)),
           new Command.AlterConsumerGroup("k", 7),
+          new Command.AlterConsumerGroup(
+              "k", OptionalLong.empty(), OptionalInt.of(3), Optional.of(List.of(1_000L, 5_000L))),
           new Command.SubscribeGroup("g", "t"),
           new Command.UpdateFilters(
               "g",

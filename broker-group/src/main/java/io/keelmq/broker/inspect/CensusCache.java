@@ -1,0 +1,42 @@
+package io.keelmq.broker.inspect;
+
+import io.keelmq.broker.rpc.ServerContext;
+import io.keelmq.broker.state.StateView;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+
+/**
+ * Counts a broker group for one caller at a time. Scrapes and open pages share a slow count, so
+ * that they cannot keep a core busy. Thread-safe.
+ */
+final class CensusCache {
+  private static final long SLOW_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
+  private static final int REUSE_PER_COUNT = 10;
+
+  private final ServerContext context;
+  private Census last = Census.NONE;
+  private long beganNanos;
+  private long tookNanos;
+
+  CensusCache(ServerContext context) {
+    this.context = context;
+  }
+
+  /**
+   * @param ifCurrent gets the count unless it is a shared older one
+   */
+  synchronized Census get(Consumer<Census> ifCurrent) {
+    StateView state = context.replica().state();
+    boolean isShared =
+        tookNanos > SLOW_NANOS && context.now() - beganNanos < REUSE_PER_COUNT * tookNanos;
+    if (!isShared && last.logIndex() != state.applied().index()) {
+      beganNanos = context.now();
+      last = Census.of(state);
+      tookNanos = context.now() - beganNanos;
+    }
+    if (!isShared) {
+      ifCurrent.accept(last);
+    }
+    return last;
+  }
+}

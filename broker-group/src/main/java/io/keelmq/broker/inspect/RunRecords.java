@@ -1,0 +1,52 @@
+package io.keelmq.broker.inspect;
+
+import io.keelmq.broker.MessageLog;
+import io.keelmq.broker.read.RecordCut;
+import io.keelmq.broker.read.RecordHead;
+import io.keelmq.broker.read.RecordSource;
+import io.keelmq.broker.state.StateView;
+import io.keelmq.broker.state.StateView.StoredRun;
+import java.nio.ByteBuffer;
+import java.util.Optional;
+
+/** Steps through the records of runs without parsing them. For one thread. */
+final class RunRecords {
+  /** An entry is applied and not in the local log yet, or its records were just relocated. */
+  static final class NotReadable extends Exception {
+    private static final long serialVersionUID = 1L;
+
+    NotReadable(long index) {
+      super("log entry " + index + " cannot be read at the moment");
+    }
+  }
+
+  private final RecordSource source;
+  private final RecordHead head = new RecordHead();
+  private ByteBuffer entry;
+  private int at;
+  private int end;
+
+  RunRecords(MessageLog log) {
+    source = new RecordSource(log);
+  }
+
+  /** Goes to before the message with this offset. */
+  void seek(StoredRun run, long offset) throws NotReadable {
+    entry = source.entry(run.logIndex()).orElseThrow(() -> new NotReadable(run.logIndex()));
+    end = run.position() + run.bytes();
+    at = RecordCut.skip(entry, run.position(), end, run.skip() + offset - run.firstOffset());
+  }
+
+  /** Valid until the next call. */
+  RecordHead next() {
+    at = head.read(entry, at, end);
+    return head;
+  }
+
+  /** Empty if retention has deleted the message, or it is not stored yet. */
+  static Optional<StoredRun> runAt(StateView state, long topicId, int queue, long offset) {
+    return state.runs(topicId, queue, offset, 1).stream()
+        .filter(run -> run.firstOffset() <= offset)
+        .findFirst();
+  }
+}

@@ -1,0 +1,150 @@
+// The frame of the console: login, navigation, and the refresh of the open page.
+import { html, render } from "./lib/lit-html.js";
+import { ask, reason, session } from "./api.js";
+import { field, onSubmit } from "./forms.js";
+import { alert, button } from "./parts.js";
+import { brokers } from "./pages/brokers.js";
+import { group } from "./pages/group.js";
+import { deadLetters, groups, pending, topics, users } from "./pages/lists.js";
+import { message } from "./pages/message.js";
+import { messages } from "./pages/messages.js";
+import { overview } from "./pages/overview.js";
+import { topic } from "./pages/topic.js";
+
+const REFRESH_MILLIS = 3_000;
+const PAGES = new Map(
+  Object.entries({
+    overview,
+    topics,
+    topic,
+    groups,
+    group,
+    messages,
+    message,
+    "dead-letters": deadLetters,
+    pending,
+    brokers,
+    users,
+  }),
+);
+const MENU = Object.entries({
+  overview: "Overview",
+  topics: "Topics",
+  groups: "Consumer groups",
+  messages: "Messages",
+  "dead-letters": "Dead letters",
+  pending: "Delayed and pending",
+  brokers: "Brokers",
+  users: "Users",
+});
+
+/** @type {{ name: string, load: () => Promise<View>, view?: View, error: string, loading: boolean, again: boolean }} */
+let open;
+let paused = false;
+
+function navigate() {
+  const [name, query] = (location.hash.slice(1) || "overview").split("?");
+  const params = Object.fromEntries(new URLSearchParams(query));
+  open = { name, load: (PAGES.get(name) ?? overview)(params), error: "", loading: false, again: false };
+  document.title = `${params.group ?? params.topic ?? name} · KeelMQ`;
+  draw();
+  document.querySelector("main")?.focus({ preventScroll: true });
+  load();
+}
+
+async function load() {
+  const page = open;
+  page.again = page.loading;
+  if (page.loading) return;
+  page.loading = true;
+  try {
+    if (!session.node) Object.assign(session, await ask("session"));
+    page.view = await page.load();
+    page.error = "";
+  } catch (failure) {
+    page.error = session.needsLogin ? "" : reason(failure) + (page.view ? " (The data below is not current.)" : "");
+  }
+  page.loading = false;
+  draw();
+  if (page.again) load();
+}
+
+function draw() {
+  const links = MENU.map(
+    ([name, title]) =>
+      html`<a href="#${name}" aria-current=${name.startsWith(open.name) ? "page" : "false"}>${title}</a>`,
+  );
+  const frame = () =>
+    html`<aside>
+        <nav>
+          <strong><img src="icon.svg" alt="" width="28" height="28" />KeelMQ</strong>${links}
+          <footer>
+            <span class="quiet"
+              >${session.node && `Broker ${session.node}${session.mayChange ? "" : ", read-only"}`}</span
+            >
+            ${button(paused ? "Resume updates" : "Pause updates", togglePause)} ${button("Switch theme", switchTheme)}
+            ${session.user && button(`Log out ${session.user}`, logOut)}
+          </footer>
+        </nav>
+      </aside>
+      <main tabindex="-1" aria-busy=${!open.view && !open.error}>
+        ${alert(open.error)} ${open.view?.() ?? (open.error ? "" : html`<p class="empty">Loading…</p>`)}
+      </main>`;
+  render(session.needsLogin ? loginForm() : frame(), document.body);
+}
+
+const loginForm = () =>
+  html`<form class="login" @submit=${onSubmit(logIn)}>
+    <h1>Log in to KeelMQ</h1>
+    ${field("Access key", "user")}
+    <label>Secret<input name="secret" type="password" autocomplete="current-password" /></label>${alert(
+      open.error,
+    )}<button class="primary">Log in</button>
+  </form>`;
+
+/** @param {Fields} fields */
+async function logIn(fields) {
+  try {
+    localStorage.setItem("session", await ask("login", fields));
+    location.reload();
+  } catch (failure) {
+    open.error = reason(failure);
+    draw();
+  }
+}
+
+async function logOut() {
+  try {
+    await ask("logout");
+  } finally {
+    localStorage.removeItem("session");
+    location.reload();
+  }
+}
+
+function togglePause() {
+  paused = !paused;
+  draw();
+}
+
+function switchTheme() {
+  const { dataset } = document.documentElement;
+  const isDark = dataset.theme ? dataset.theme === "dark" : matchMedia("(prefers-color-scheme: dark)").matches;
+  dataset.theme = isDark ? "light" : "dark";
+  localStorage.setItem("theme", dataset.theme);
+}
+
+document.documentElement.dataset.theme = localStorage.getItem("theme") ?? "";
+addEventListener("hashchange", navigate);
+addEventListener("redraw", draw);
+addEventListener("refresh", load);
+addEventListener("keydown", (event) => {
+  if (event.key === "/" && !document.activeElement?.matches("input, textarea, select")) {
+    event.preventDefault();
+    document.querySelector("input")?.focus();
+  }
+});
+setInterval(() => {
+  if (!paused && !document.hidden && !session.needsLogin && !open.loading) load();
+}, REFRESH_MILLIS);
+navigate();

@@ -1,0 +1,84 @@
+// Numbers, times and bodies as text.
+
+const NUMBER = new Intl.NumberFormat("en", { maximumFractionDigits: 1 });
+const UNITS = Object.entries({ d: 86_400_000, h: 3_600_000, m: 60_000, s: 1_000 });
+
+export const DEAD_LETTERS = "%DLQ%";
+
+/** @param {number} value */
+export const count = (value) => NUMBER.format(value < 10 ? value : Math.round(value));
+
+/** @param {number} bytes */
+export function size(bytes) {
+  const power = Math.min(4, Math.floor(Math.log2(Math.max(1, bytes)) / 10));
+  return `${NUMBER.format(bytes / 1024 ** power)} ${["B", "KiB", "MiB", "GiB", "TiB"][power]}`;
+}
+
+/** @param {number} millis */
+export function age(millis) {
+  const [unit, length] = UNITS.find(([, length]) => millis >= 2 * length) ?? ["s", 1_000];
+  return millis ? `${count(millis / length)} ${unit === "m" ? "min" : unit}` : "–";
+}
+
+/** Exact, for forms. @param {number} millis */
+export function duration(millis) {
+  const [unit, length] = UNITS.find(([, length]) => millis % length === 0) ?? ["ms", 1];
+  return millis ? `${millis / length}${unit}` : "";
+}
+
+/** In the browser's time zone. @param {number} millis */
+export const time = (millis) => `${new Date(millis).toLocaleString("sv")}.${String(millis % 1000).padStart(3, "0")}`;
+
+/** @param {string} constant */
+export const words = (constant) => constant.toLowerCase().replaceAll("_", " ");
+
+/** @type {<Row>(rows: Row[], value: (row: Row) => number) => number} */
+export const sum = (rows, value) => rows.reduce((total, row) => total + value(row), 0);
+
+/** @param {string} base64 */
+export const bytesOf = (base64) => Uint8Array.from(atob(base64), (char) => char.charCodeAt(0));
+
+/** @param {string} text */
+export const base64Of = (text) =>
+  btoa(Array.from(new TextEncoder().encode(text), (byte) => String.fromCharCode(byte)).join(""));
+
+/** Undefined if the bytes are not UTF-8. @param {Uint8Array} bytes */
+export function textOf(bytes, truncated = false) {
+  try {
+    return new TextDecoder("utf-8", { fatal: true, ignoreBOM: true }).decode(bytes, { stream: truncated });
+  } catch {
+    return undefined;
+  }
+}
+
+/** @param {Uint8Array} bytes */
+export function hex(bytes) {
+  const lines = [];
+  for (let at = 0; at < bytes.length; at += 16) {
+    const line = [...bytes.subarray(at, at + 16)];
+    const digits = line.map((byte) => byte.toString(16).padStart(2, "0")).join(" ");
+    const letters = String.fromCharCode(...line).replace(/[^ -~]/g, ".");
+    lines.push(`${at.toString(16).padStart(6, "0")}  ${digits.padEnd(47)}  ${letters}`);
+  }
+  return lines.join("\n");
+}
+
+/** Undefined if it is not JSON. It only moves white space: printing parsed JSON would round long ids. @param {string} text */
+export function indented(text) {
+  try {
+    JSON.parse(text);
+  } catch {
+    return undefined;
+  }
+  let depth = 0;
+  const newLine = () => `\n${"  ".repeat(Math.min(depth, 20))}`;
+  return text.replace(/"(?:[^"\\]|\\.)*"|\{\}|\[\]|[{}[\],:]|\s+/g, (token) => {
+    if (token === "{" || token === "[") depth++;
+    if (token === "}" || token === "]") {
+      depth--;
+      return newLine() + token;
+    }
+    if (token === ":") return ": ";
+    return ["{", "[", ","].includes(token) ? token + newLine() : token.trim();
+  });
+}

@@ -1,0 +1,88 @@
+// Fields, and the dialog through which every change goes.
+import { html, render } from "./lib/lit-html.js";
+import { reason, refresh } from "./api.js";
+import { alert, button } from "./parts.js";
+
+const NOTICE_MILLIS = 5_000;
+
+/** @param {string} label @param {string} name @param {string | number} value */
+export const field = (label, name, value = "", hint = "") =>
+  html`<label
+    >${label}<input name=${name} value=${value} placeholder=${hint} autocomplete="off" spellcheck="false"
+  /></label>`;
+
+/** @param {string} label @param {string} name @param {string[]} values */
+export const choice = (label, name, values) =>
+  html`<label
+    >${label}<select name=${name}>
+      ${values.map((value) => html`<option>${value}</option>`)}
+    </select></label
+  >`;
+
+/** @param {(fields: Fields) => unknown} submit */
+export const onSubmit = (submit) => (/** @type {Event & { target: HTMLFormElement }} */ event) => {
+  event.preventDefault();
+  submit(Object.fromEntries([...new FormData(event.target)].map(([name, value]) => [name, String(value)])));
+};
+
+/**
+ * Stays open, with the reason, if the change fails.
+ * @param {string} title @param {unknown} content @param {string} verb
+ * @param {(fields: Fields) => Promise<string | void>} submit may return a notice
+ */
+export function dialog(title, content, verb, submit) {
+  const element = document.body.appendChild(document.createElement("dialog"));
+  element.ariaLabel = title;
+  element.onclose = () => element.remove();
+  const run = async (/** @type {Fields} */ fields) => {
+    draw("", true);
+    try {
+      notify((await submit(fields)) ?? "");
+      element.close();
+      refresh();
+    } catch (failure) {
+      draw(reason(failure), false);
+    }
+  };
+  /** @type {(error: string, busy: boolean) => unknown} */
+  const draw = (error, busy) =>
+    render(
+      html`<form @submit=${onSubmit(run)}>
+        <h2>${title}</h2>
+        ${content} ${alert(error)}
+        <div class="row">
+          <span class="grow"></span>${button("Cancel", () => element.close())}<button class="primary" ?disabled=${busy}>
+            ${verb}
+          </button>
+        </div>
+      </form>`,
+      element,
+    );
+  draw("", false);
+  element.showModal();
+}
+
+/** @param {string} name @param {string} consequence @param {() => Promise<unknown>} remove @param {string} nextPage */
+export function confirmDeletion(name, consequence, remove, nextPage) {
+  dialog(
+    `Delete ${name}`,
+    [html`<p>${consequence} This cannot be undone.</p>`, field("Type the name to confirm", "name")],
+    "Delete",
+    async (fields) => {
+      if (fields.name !== name) throw new Error("The name differs.");
+      await remove();
+      location.hash = nextPage;
+      return `Deleted ${name}`;
+    },
+  );
+}
+
+const notice = document.body.appendChild(Object.assign(document.createElement("div"), { role: "status" }));
+let noticeTimer = 0;
+
+/** @param {string} text */
+export function notify(text) {
+  notice.textContent = text;
+  clearTimeout(noticeTimer);
+  noticeTimer = window.setTimeout(() => notice.replaceChildren(), NOTICE_MILLIS);
+}

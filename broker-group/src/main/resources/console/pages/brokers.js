@@ -1,0 +1,112 @@
+// Replicas, name servers and elections.
+import { html } from "../lib/lit-html.js";
+import { ask, call } from "../api.js";
+import { count, size, time, words } from "../format.js";
+import { dialog } from "../forms.js";
+import { action, alert, badge, card, findings, heading, pair } from "../parts.js";
+import { table } from "../table.js";
+import { later } from "../later.js";
+
+const SHOWN_ELECTIONS = 30;
+
+/** @type {Page} */
+export function brokers() {
+  const activity = later(() => ask("activity", { samples: true }));
+  return async () => {
+    activity.update();
+    const health = await ask("health");
+    const elections = () =>
+      activity.value?.elections
+        .slice(-SHOWN_ELECTIONS)
+        .reverse()
+        .map(
+          (each) =>
+            html`<li>
+              <time>${time(each.timeMillis)}</time> ${each.leaderNode
+                ? html`<b>${each.leaderNode}</b> leads ${each.brokerGroup} in term ${each.term}`
+                : `${each.brokerGroup} has no leader`}
+            </li>`,
+        );
+    return () => [
+      heading("Brokers"),
+      findings(
+        health.findings.filter(
+          (finding) =>
+            finding.severity !== "NOTE" || health.replicas.some((replica) => replica.node === finding.subject),
+        ),
+      ),
+      card("Replicas", replicaTable(health.replicas)),
+      pair(
+        card(
+          "Elections",
+          alert(activity.error),
+          html`<ol class="timeline">
+            ${elections()}
+          </ol>`,
+        ),
+        card(
+          "Name servers",
+          table("name servers", health.nameServers, "", [
+            { head: "Address", value: (row) => row.address },
+            {
+              head: "State",
+              value: (row) => String(row.reachable),
+              show: (row) => (row.reachable ? badge("good", "answers") : badge("bad", "no answer")),
+            },
+          ]),
+        ),
+      ),
+    ];
+  };
+}
+
+/** @param {Replica[]} replicas */
+function replicaTable(replicas) {
+  const behind = (/** @type {Replica} */ { group, status }) =>
+    Math.max(
+      0,
+      ...replicas
+        .filter((other) => other.group === group)
+        .map((other) => (other.status?.appliedIndex ?? 0) - (status?.appliedIndex ?? 0)),
+    );
+  return table("replicas", replicas, "No broker has reported to the name servers.", [
+    { head: "Group", value: (row) => row.group },
+    { head: "Node", value: (row) => row.node },
+    {
+      head: "Role",
+      value: (row) => words(row.status?.role ?? ""),
+      show: ({ status }) => (status?.role === "LEADER" ? html`<b>leader</b>` : words(status?.role ?? "")),
+    },
+    {
+      head: "State",
+      value: (row) => row.status?.reason ?? "no answer",
+      show: ({ status }) =>
+        !status
+          ? badge("bad", "no answer")
+          : status.ready
+            ? badge("good", "ready")
+            : badge("warn", status.reason || "not ready"),
+    },
+    { head: "Entries behind", value: behind, show: (row) => (row.status ? count(behind(row)) : "–") },
+    {
+      head: "Free disk",
+      value: (row) => row.diskFreeBytes ?? 0,
+      show: (row) => (row.diskFreeBytes === undefined ? "–" : size(row.diskFreeBytes)),
+    },
+    { head: "Address", value: (row) => row.status?.clientAddress ?? "" },
+    { head: "Version", value: (row) => row.status?.softwareVersion ?? "" },
+    {
+      head: "Leadership",
+      value: () => "",
+      show: (row) => (row.status?.role === "FOLLOWER" ? action("Transfer here", () => transfer(row)) : ""),
+    },
+  ]);
+}
+
+/** @param {Replica} replica */
+function transfer({ group, node }) {
+  dialog(`Let ${node} lead ${group}`, html`<p>Sends pause for a moment, and none fails.</p>`, "Transfer", async () => {
+    await call("transfer", { group, node });
+    return `${node} leads ${group}`;
+  });
+}

@@ -1,0 +1,198 @@
+// Search and live tail, also of dead letters and pending messages.
+import { html } from "../lib/lit-html.js";
+import { ask, call, parse, reason, refresh } from "../api.js";
+import { exportMessages } from "../export.js";
+import { bytesOf, count, size, textOf, time } from "../format.js";
+import { choice, dialog, field, onSubmit } from "../forms.js";
+import { action, address, alert, button, card, heading, messageLink } from "../parts.js";
+import { table } from "../table.js";
+import { later } from "../later.js";
+import { sendAgain } from "./message.js";
+
+const PAGE = 50;
+const MAX_SHOWN = 1_000;
+const PREVIEW_BYTES = 200;
+
+/** Each takes up to a second. Then the operator decides whether to go on. */
+const CALLS_PER_SEARCH = 10;
+
+/** @type {Page} */
+export function messages(params) {
+  const names = later(async () => (await ask("activity")).topics.map((row) => row.topic));
+  const newest = !["key", "id", "tags", "from", "offset", "pending"].some((name) => params[name]);
+  /** @type {Found[]} */
+  let rows = [];
+  /** @type {Answers["find"] | undefined} */
+  let last;
+  /** A time such as -10m must not move during a search. @type {Awaited<ReturnType<typeof conditions>> | undefined} */
+  let resolved;
+  let searched = 0;
+  let wanted = Boolean(params.topic);
+  let tail = false;
+
+  async function search() {
+    const request = { ...(resolved ??= await conditions(params)), max: PAGE, maxBodyBytes: PREVIEW_BYTES };
+    for (let calls = 0, found = 0; calls < CALLS_PER_SEARCH && found < PAGE; calls++) {
+      // The tail of a whole topic shows the newest messages, however many arrive.
+      const afresh = newest && calls === 0;
+      last = await ask("find", {
+        search: { ...request, newest: afresh, position: afresh ? undefined : (last?.position ?? request.position) },
+      });
+      rows = [...(afresh ? [] : rows), ...last.messages].slice(-MAX_SHOWN);
+      found += last.messages.length;
+      searched += last.read + last.ruledOut;
+      if (last.complete) break;
+    }
+  }
+
+  const more = () => {
+    wanted = true;
+    refresh();
+  };
+  const toggleTail = () => {
+    tail = !tail;
+    refresh();
+  };
+  const restart = () => {
+    [rows, last, resolved, searched] = [[], undefined, undefined, 0];
+    more();
+  };
+  const results = () =>
+    card(
+      "",
+      html`<div class="row tools">
+        <span class="grow quiet"
+          >${newest
+            ? `The newest ${PAGE} at most`
+            : `Searched: ${count(searched)}${last?.complete ? "" : ", and there are more"}`}</span
+        >
+        ${newest || last?.complete ? "" : button("Search on", more)}
+        ${params.pending ? "" : html`<button aria-pressed=${tail} @click=${toggleTail}>Live tail</button>`}
+        ${button("Export", () => offerExport(params))}
+        ${rows[0]?.source ? action(`Resend these ${rows.length}`, () => sendAgain(rows)) : ""}
+      </div>`,
+      messageTable(newest || tail ? rows.toReversed() : rows, restart),
+    );
+  let error = "";
+  names.update();
+  return async () => {
+    if (wanted || tail) {
+      wanted = false;
+      error = await search().then(
+        () => "",
+        (failure) => reason(failure),
+      );
+    }
+    return () => [
+      heading(params.pending ? "Delayed and pending messages" : "Messages"),
+      card("", form(params, names.value ?? [], restart)),
+      alert(error),
+      last
+        ? results()
+        : error
+          ? ""
+          : html`<p class="empty">Choose a topic to see its newest messages, or search it by key, id or time.</p>`,
+    ];
+  };
+}
+
+/** @param {Fields} params */
+async function conditions({ topic, key, id, tags, from, to, queue, offset, pending }) {
+  if (offset && !queue) throw new Error("An offset needs its queue.");
+  return {
+    topic,
+    key,
+    tags,
+    queue,
+    messageId: id,
+    pending: Boolean(pending),
+    fromMillis: await parse("time", from),
+    toMillis: await parse("time", to),
+    position: offset ? { offsets: { [queue]: offset } } : undefined,
+  };
+}
+
+/** @param {Fields} params @param {string[]} topics @param {() => void} restart */
+function form(params, topics, restart) {
+  const submit = onSubmit((fields) => {
+    const next = address("messages", { ...fields, pending: params.pending ?? "" });
+    if (next === location.hash) restart();
+    else location.hash = next;
+  });
+  return html`<form class="row" @submit=${submit}>
+    <label>Topic<input name="topic" list="topics" value=${params.topic ?? ""} required autocomplete="off" /></label>
+    <datalist id="topics">${topics.map((topic) => html`<option value=${topic}></option>`)}</datalist>
+    ${[
+      field("Key", "key", params.key),
+      field("Message id", "id", params.id),
+      field("Tags", "tags", params.tags, "a || b"),
+      field("From", "from", params.from, "-10m"),
+      field("Until", "to", params.to, "now"),
+      field("Queue", "queue", params.queue, "all"),
+      field("Offset", "offset", params.offset),
+    ]}
+    <button class="primary">Search</button>
+  </form>`;
+}
+
+/** @param {Found} found */
+const preview = ({ message, bodyBytes }) =>
+  textOf(bytesOf(message.body), true) ?? `(${size(bodyBytes)}, ${message.gzip ? "gzip" : "binary"})`;
+
+/** @param {Found[]} rows @param {() => void} changed */
+function messageTable(rows, changed) {
+  /** @type {Column<Found>[]} */
+  const columns = [
+    { head: "Stored", value: (row) => time(row.storedMillis) },
+    {
+      head: "Message id",
+      value: (row) => row.message.messageId,
+      show: (row) => (row.pending ? row.message.messageId : messageLink(row, row.message.messageId || "(none)")),
+    },
+    { head: "Keys", value: (row) => row.message.keys.join(" ") },
+    { head: "Tag", value: (row) => row.message.tag },
+    { head: "Body", value: preview, show: (row) => html`<code>${preview(row)}</code>` },
+  ];
+  if (rows[0]?.source) columns.push({ head: "From topic", value: (row) => row.source?.topic ?? "" });
+  if (rows[0]?.pending)
+    columns.push(
+      {
+        head: "Waits for",
+        value: ({ pending }) =>
+          pending?.half ? `its transaction (checks: ${pending.checks})` : time(pending?.dueMillis ?? 0),
+      },
+      { head: "Decide", value: () => "", show: (row) => decisions(row, changed) },
+    );
+  else columns.push({ head: "Queue", value: (row) => row.queue }, { head: "Offset", value: (row) => row.offset });
+  return table("messages", rows, "No message was found.", columns);
+}
+
+/** @param {Found} found @param {() => void} changed */
+function decisions({ topic, message, pending }, changed) {
+  const subject =
+    pending?.count === 1 ? "The message is" : `The ${pending?.count} messages that were sent together are`;
+  return Object.entries(pending?.half ? { commit: "Commit", rollback: "Roll back" } : { recall: "Recall" }).map(
+    ([name, verb]) =>
+      action(verb, () =>
+        dialog(
+          `${verb} ${message.messageId}`,
+          html`<p>${subject} ${name === "commit" ? "delivered" : "deleted"}.</p>`,
+          verb,
+          async () => {
+            await call(name, { topic, id: pending?.heldId });
+            changed();
+          },
+        ),
+      ),
+  );
+}
+
+/** @param {Fields} params */
+function offerExport(params) {
+  dialog(
+    "Export all messages of this search",
+    choice("Format", "format", ["CSV", "JSON lines"]),
+    "Export",
+    async ({ format }) => exportMessages(await conditions(params), format === "CSV"),
+  );
+}

@@ -1,0 +1,113 @@
+// The first page: is all well, and if not, what is to do.
+import { ask } from "../api.js";
+import { DEAD_LETTERS, count, sum } from "../format.js";
+import { alert, badge, card, figures, findings, heading, missingGroups, pair, topicLink } from "../parts.js";
+import { plot } from "../plot.js";
+import { table } from "../table.js";
+import { later } from "../later.js";
+import { backlogTable } from "./backlogs.js";
+
+const TOP_ROWS = 6;
+
+/** @type {Page} */
+export function overview() {
+  const health = later(() => ask("health"));
+  const activity = later(() => ask("activity", { samples: true }));
+  return async () => {
+    await Promise.race([activity.update(), health.update()]);
+    return () => [
+      heading("Overview", health.value && verdict(health.value.findings)),
+      alert(health.error || activity.error),
+      activity.value && traffic(activity.value),
+      findings(health.value?.findings ?? []),
+      activity.value && mostLag(activity.value),
+      pair(activity.value && busiest(activity.value), health.value && leaders(health.value.replicas)),
+    ];
+  };
+}
+
+/** @param {Finding[]} all the worst first */
+function verdict(all) {
+  if (all[0]?.severity === "CRITICAL") return badge("bad", "Cluster at risk");
+  return all[0]?.severity === "WARNING"
+    ? badge("warn", "Cluster degraded")
+    : [badge("good", "Brokers healthy"), all.length ? badge("warn", `${all.length} to look at`) : ""];
+}
+
+/** @param {Activity} activity */
+function traffic(activity) {
+  const { topics, backlogs, samples } = activity;
+  return [
+    missingGroups(activity),
+    figures({
+      "Stored/s": count(sum(topics, (row) => row.storedPerSecond)),
+      "Consumed/s": count(sum(backlogs, (row) => row.consumedPerSecond)),
+      Lag: count(sum(backlogs, (row) => row.lag)),
+      "Dead letters": count(sum(topics, (row) => (row.topic.startsWith(DEAD_LETTERS) ? row.messages : 0))),
+      Topics: count(topics.length),
+      "Consumer groups": count(activity.consumerGroups.length),
+    }),
+    pair(
+      card(
+        "Messages per second",
+        plot(
+          ["Stored", "Consumed"],
+          samples.map((at) => [at.timeMillis, at.storedPerSecond, at.consumedPerSecond]),
+        ),
+      ),
+      card(
+        "Lag of all groups",
+        plot(
+          ["Messages"],
+          samples.map((at) => [at.timeMillis, at.lag]),
+        ),
+      ),
+    ),
+  ];
+}
+
+/** @param {Activity} activity */
+function mostLag(activity) {
+  const rows = activity.backlogs
+    .filter((row) => row.lag)
+    .sort((a, b) => b.lag - a.lag)
+    .slice(0, TOP_ROWS);
+  return card("Furthest behind", backlogTable(activity, rows, "No consumer group is behind."));
+}
+
+/** @param {Activity} activity */
+function busiest({ topics }) {
+  const rows = topics
+    .toSorted((a, b) => b.storedPerSecond - a.storedPerSecond || b.messages - a.messages)
+    .slice(0, TOP_ROWS);
+  return card(
+    "Busiest topics",
+    table("topics", rows, "There are no topics yet. Create one under Topics.", [
+      { head: "Topic", value: (row) => row.topic, show: (row) => topicLink(row.topic) },
+      { head: "Stored/s", value: (row) => row.storedPerSecond },
+      { head: "Messages", value: (row) => row.messages },
+    ]),
+  );
+}
+
+/** @param {Replica[]} replicas */
+function leaders(replicas) {
+  const rows = [...Map.groupBy(replicas, (replica) => replica.group)].map(([group, all]) => ({
+    group,
+    leader: all.find((replica) => replica.status?.role === "LEADER")?.node ?? "",
+    ready: all.filter((replica) => replica.status?.ready).length,
+    all: all.length,
+  }));
+  return card(
+    "Broker groups",
+    table("broker groups", rows, "No broker has reported to the name servers.", [
+      { head: "Group", value: (row) => row.group },
+      { head: "Leader", value: (row) => row.leader, show: (row) => row.leader || badge("bad", "none") },
+      {
+        head: "Replicas ready",
+        value: (row) => row.ready,
+        show: (row) => badge(row.ready === row.all ? "good" : "warn", `${row.ready} of ${row.all}`),
+      },
+    ]),
+  );
+}

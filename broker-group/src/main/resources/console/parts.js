@@ -1,0 +1,100 @@
+// Pieces of pages. lit-html inserts every value as text, never as markup.
+import { html } from "./lib/lit-html.js";
+import { session } from "./api.js";
+import { words } from "./format.js";
+
+const MAX_FINDINGS = 20;
+const OF_GROUPS = [
+  "NO_CONSUMER",
+  "CONSUMER_STUCK",
+  "FILTER_MATCHES_NOTHING",
+  "MESSAGE_GROUP_LOCKED",
+  "WRONG_GROUP_KIND",
+  "DEAD_LETTERS_GROW",
+];
+
+/** @param {string} page @param {Record<string, string | number>} params */
+export const address = (page, params) =>
+  `#${page}?${new URLSearchParams(
+    Object.entries(params)
+      .map(([name, value]) => [name, String(value)])
+      .filter(([, value]) => value),
+  )}`;
+
+/** @param {string} topic */
+export const topicLink = (topic) => html`<a href=${address("topic", { topic })}>${topic}</a>`;
+
+/** @param {string} group */
+export const groupLink = (group) => html`<a href=${address("group", { group })}>${group}</a>`;
+
+/** @param {Place} place @param {string} text */
+export const messageLink = ({ topic, queue, offset }, text) =>
+  html`<a href=${address("message", { topic, queue, offset })}>${text}</a>`;
+
+/** @param {string} title @param {unknown[]} actions */
+export const heading = (title, ...actions) =>
+  html`<header class="row">
+    <h1>${title}</h1>
+    ${actions}
+  </header>`;
+
+/** @param {string} title @param {unknown[]} content */
+export const card = (title, ...content) => html`<section>${title && html`<h2>${title}</h2>`}${content}</section>`;
+
+/** @param {unknown[]} cards */
+export const pair = (...cards) => html`<div class="pair">${cards}</div>`;
+
+/** @param {Record<string, unknown>} values */
+export const figures = (values) =>
+  html`<dl class="figures">
+    ${Object.entries(values).map(
+      ([name, value]) =>
+        html`<div>
+          <dt>${name}</dt>
+          <dd>${value}</dd>
+        </div>`,
+    )}
+  </dl>`;
+
+/** @param {"good" | "warn" | "bad" | "quiet"} tone @param {string} text */
+export const badge = (tone, text) => html`<span class="badge ${tone}">${text}</span> `;
+
+/** @param {string} text */
+export const alert = (text) => text && html`<p role="alert">${text}</p>`;
+
+/** @param {string} text @param {() => unknown} click */
+export const button = (text, click) => html`<button type="button" @click=${click}>${text}</button> `;
+
+/** A button that changes the cluster. @param {string} text @param {() => unknown} click */
+export const action = (text, click, tone = "") =>
+  html`<button class=${tone} ?disabled=${!session.mayChange} @click=${click}>${text}</button> `;
+
+/** Shows the commands in a broker's sentence as code. @param {string} text */
+export const sentence = (text) => text.split("`").map((part, i) => (i % 2 ? html`<code>${part}</code>` : part));
+
+/** @param {Activity} activity */
+export const missingGroups = ({ unreachableGroups: groups }) =>
+  alert(groups.length ? `The figures lack broker groups that do not answer: ${groups.join(", ")}.` : "");
+
+/** @param {Finding} finding */
+function subject({ kind, subject }) {
+  if (kind === "TRANSACTION_UNDECIDED")
+    return html`<a href=${address("messages", { topic: subject, pending: "yes" })}>${subject}</a>`;
+  return OF_GROUPS.includes(kind) ? groupLink(subject) : subject;
+}
+
+/** @param {Finding[]} all */
+export function findings(all) {
+  const shown = all.slice(0, MAX_FINDINGS).map(
+    (finding) =>
+      html`<div class="finding">
+        <div>${badge(finding.severity === "CRITICAL" ? "bad" : "warn", words(finding.kind))}</div>
+        <div>
+          <p><b>${subject(finding)}</b> ${finding.found}</p>
+          <p class="quiet">To do: ${sentence(finding.action)}</p>
+        </div>
+      </div>`,
+  );
+  const more = all.length > MAX_FINDINGS ? sentence(`\`keelmq doctor\` shows all ${all.length}.`) : "";
+  return all.length ? card("Needs attention", shown, more) : "";
+}

@@ -1,0 +1,84 @@
+// Tables that sort, filter and page in the browser.
+import { html } from "./lib/lit-html.js";
+import { redraw } from "./api.js";
+import { count } from "./format.js";
+
+const PAGE_ROWS = 50;
+const ROWS_WITHOUT_TOOLS = 10;
+const COLLATOR = new Intl.Collator("en", { numeric: true });
+
+/** What the operator chose, by the name of the table. @type {Map<string, { filter: string, sort: number, sign: number, page: number }>} */
+const choices = new Map();
+addEventListener("hashchange", () => choices.clear());
+
+/**
+ * @template Row
+ * @param {string} name @param {Row[]} rows @param {string} empty shown without rows
+ * @param {Column<Row>[]} columns
+ */
+export function table(name, rows, empty, columns) {
+  if (!rows.length) return html`<p class="empty">${empty}</p>`;
+  const chosen = choices.get(name) ?? { filter: "", sort: -1, sign: 1, page: 0 };
+  const choose = (/** @type {Partial<typeof chosen>} */ change) => {
+    choices.set(name, { ...chosen, page: 0, ...change });
+    redraw();
+  };
+  const kinds = columns.map((column) => typeof column.value(rows[0]));
+  const filter = chosen.filter.toLowerCase();
+  const matching = rows.filter((row) =>
+    columns.some((column) => String(column.value(row)).toLowerCase().includes(filter)),
+  );
+  const sorted = columns[chosen.sort];
+  if (sorted) matching.sort((a, b) => chosen.sign * compare(sorted.value(a), sorted.value(b)));
+  const lastPage = Math.max(0, Math.ceil(matching.length / PAGE_ROWS) - 1);
+  const page = Math.min(chosen.page, lastPage);
+
+  const tools = html`<div class="row tools">
+    <input
+      class="grow"
+      type="search"
+      placeholder="Filter (press /)"
+      aria-label="Filter ${name}"
+      .value=${chosen.filter}
+      @input=${(/** @type {{ target: HTMLInputElement }} */ event) => choose({ filter: event.target.value })}
+    />
+    <span class="quiet">${count(matching.length)} of ${count(rows.length)}, page ${page + 1} of ${lastPage + 1}</span>
+    <button ?disabled=${page === 0} @click=${() => choose({ page: page - 1 })}>Previous</button>
+    <button ?disabled=${page === lastPage} @click=${() => choose({ page: page + 1 })}>Next</button>
+  </div>`;
+  const heads = columns.map((column, i) => {
+    const [order, arrow] =
+      i !== chosen.sort ? ["none", ""] : chosen.sign > 0 ? ["ascending", " ↑"] : ["descending", " ↓"];
+    const sign = i === chosen.sort ? -chosen.sign : kinds[i] === "number" ? -1 : 1;
+    return html`<th class=${kinds[i]} aria-sort=${order}>
+      <button @click=${() => choose({ sort: i, sign })}>${column.head}${arrow}</button>
+    </th>`;
+  });
+  const lines = matching.slice(page * PAGE_ROWS, (page + 1) * PAGE_ROWS).map(
+    (row) =>
+      html`<tr>
+        ${columns.map(
+          (column, i) => html`<td class=${kinds[i]}>${column.show ? column.show(row) : plain(column.value(row))}</td>`,
+        )}
+      </tr>`,
+  );
+  return html`${rows.length > ROWS_WITHOUT_TOOLS || filter ? tools : ""}
+    <div class="scroll">
+      <table aria-label=${name}>
+        <thead>
+          <tr>
+            ${heads}
+          </tr>
+        </thead>
+        <tbody>
+          ${lines}
+        </tbody>
+      </table>
+    </div>`;
+}
+
+/** @param {string | number} a @param {string | number} b */
+const compare = (a, b) => (typeof a === "number" ? a - Number(b) : COLLATOR.compare(a, String(b)));
+
+/** @param {string | number} value */
+const plain = (value) => (typeof value === "number" ? count(value) : value);

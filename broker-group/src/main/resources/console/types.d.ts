@@ -1,0 +1,161 @@
+// The answers of the console's calls, as far as the pages use them. keelmq/v1/*.proto explains the fields.
+
+interface TopicActivity {
+  topic: string;
+  type: string;
+  queues: number;
+  messages: number;
+  storedPerSecond: number;
+  delayed: number;
+  half: number;
+}
+interface GroupSettings {
+  consumerGroup: string;
+  kind: string;
+  fifo: boolean;
+  maxAttempts: number;
+  retryDelaysMillis: number[];
+}
+interface Backlog {
+  consumerGroup: string;
+  topic: string;
+  lag: number;
+  inFlight: number;
+  lagMillis: number;
+  consumedPerSecond: number;
+  members: number;
+}
+interface Problem {
+  cause: string;
+  topic: string;
+  consumerGroup: string;
+}
+interface Activity {
+  topics: TopicActivity[];
+  consumerGroups: GroupSettings[];
+  backlogs: Backlog[];
+  problems: Problem[];
+  samples: { timeMillis: number; storedPerSecond: number; consumedPerSecond: number; lag: number }[];
+  elections: { timeMillis: number; brokerGroup: string; term: number; leaderNode: string }[];
+  unreachableGroups: string[];
+}
+interface Finding {
+  severity: string;
+  kind: string;
+  subject: string;
+  found: string;
+  action: string;
+}
+interface Replica {
+  group: string;
+  node: string;
+  diskFreeBytes?: number;
+  status?: {
+    role: string;
+    ready: boolean;
+    reason: string;
+    term: number;
+
+    appliedIndex: number;
+    clientAddress: string;
+    softwareVersion: string;
+  };
+}
+interface TopicSettings {
+  topic: string;
+  type: string;
+  queues: number;
+  retentionMillis: number;
+  retentionBytes: number;
+  spread?: { heads: number[] };
+}
+interface Progress {
+  topic: string;
+  queue: number;
+  committedOffset: number;
+  cursorOffset: number;
+  endOffset: number;
+  leased: number;
+  ready: number;
+  blocked: number;
+  waiting: number;
+  skipped: number;
+  unclaimed: number;
+}
+interface Place {
+  topic: string;
+  queue: number;
+  offset: number;
+}
+interface Found extends Place {
+  storedMillis: number;
+  bodyBytes: number;
+  source?: Place;
+  message: {
+    messageId: string;
+    keys: string[];
+    tag: string;
+    messageGroup: string;
+    properties: Record<string, string>;
+    bornTimeMillis: number;
+    bornHost: string;
+    gzip: boolean;
+    body: string;
+  };
+  pending?: { heldId: string; count: number; half: boolean; dueMillis: number; checks: number };
+}
+
+interface Answers {
+  login: string;
+  logout: object;
+  session: { node: string; user: string; mayChange: boolean };
+  activity: Activity;
+  health: { findings: Finding[]; replicas: Replica[]; nameServers: { address: string; reachable: boolean }[] };
+  topic: {
+    topic: TopicSettings;
+    queues: { queue: number; brokerGroup: string; firstOffset: number; endOffset: number }[];
+  };
+  group: {
+    consumerGroup: GroupSettings;
+    queues: Progress[];
+    members: {
+      topic: string;
+      clientId: string;
+      filter: string;
+      details?: { language: string; version: string; address: string };
+    }[];
+  };
+  find: {
+    messages: Found[];
+    position?: { offsets: Record<string, number> };
+    complete: boolean;
+    read: number;
+    ruledOut: number;
+  };
+  explain: {
+    events: {
+      kind: string;
+      timeMillis: number;
+      consumerGroup: string;
+      clientId: string;
+      attempt: number;
+      filters: string;
+    }[];
+    standings: { consumerGroup: string; state: string; reason: string }[];
+    notes: string[];
+  };
+  parse: number;
+  users: string[];
+}
+
+type Fields = Record<string, string>;
+type View = () => unknown;
+
+/** Gets the parameters of its address. The function that it returns loads the data, at each refresh. */
+type Page = (params: Fields) => () => Promise<View>;
+
+interface Column<Row> {
+  head: string;
+  /** For sorting and filtering. */ value: (row: Row) => string | number;
+  show?: (row: Row) => unknown;
+}
