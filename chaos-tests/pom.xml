@@ -25,6 +25,8 @@
     <dependency><groupId>org.hdrhistogram</groupId><artifactId>HdrHistogram</artifactId></dependency>
     <dependency><groupId>com.google.code.gson</groupId><artifactId>gson</artifactId></dependency>
     <dependency><groupId>org.slf4j</groupId><artifactId>slf4j-simple</artifactId><scope>runtime</scope></dependency>
+    <!-- For KeelExtension; its users bring their own version. -->
+    <dependency><groupId>org.junit.jupiter</groupId><artifactId>junit-jupiter-api</artifactId><scope>provided</scope></dependency>
     <dependency><groupId>org.junit.jupiter</groupId><artifactId>junit-jupiter</artifactId><scope>test</scope></dependency>
     <dependency><groupId>org.awaitility</groupId><artifactId>awaitility</artifactId><scope>test</scope></dependency>
   </dependencies>
@@ -60,7 +62,6 @@
               <argLine>${test.jvm.args} -XX:TieredStopAtLevel=1</argLine>
               <systemPropertyVariables>
                 <keelmq.brokers.jvm>-XX:TieredStopAtLevel=1</keelmq.brokers.jvm>
-                <keelmq.class.archive>${project.build.directory}/classes.jsa</keelmq.class.archive>
               </systemPropertyVariables>
               <reportNameSuffix>chaos</reportNameSuffix>
             </configuration>
@@ -80,7 +81,6 @@
               <executable>${java.home}/bin/java</executable>
               <arguments>
                 <argument>-Dkeelmq.home=${project.build.directory}/keelmq</argument>
-                <argument>-Dkeelmq.class.archive=${project.build.directory}/classes.jsa</argument>
                 <argument>-cp</argument>
                 <argument>${project.build.directory}/keelmq/lib/*</argument>
                 <argument>io.keelmq.local.ClassArchive</argument>
@@ -126,39 +126,24 @@
               <attach>false</attach>
             </configuration>
           </execution>
+          <!-- The same as target/keelmq-VERSION.tar.gz. -->
+          <execution>
+            <id>archive</id>
+            <phase>package</phase>
+            <goals><goal>single</goal></goals>
+            <configuration>
+              <descriptors>
+                <descriptor>src/dist/archive.xml</descriptor>
+              </descriptors>
+              <finalName>keelmq-${project.version}</finalName>
+              <appendAssemblyId>false</appendAssemblyId>
+              <attach>false</attach>
+              <tarLongFileMode>posix</tarLongFileMode>
+            </configuration>
+          </execution>
         </executions>
       </plugin>
     </plugins>
   </build>
-
-  <profiles>
-    <!-- mvn -Pdist -DskipTests package: the same as target/keelmq-VERSION.tar.gz. -->
-    <profile>
-      <id>dist</id>
-      <build>
-        <plugins>
-          <plugin>
-            <artifactId>maven-assembly-plugin</artifactId>
-            <executions>
-              <execution>
-                <id>archive</id>
-                <phase>package</phase>
-                <goals><goal>single</goal></goals>
-                <configuration>
-                  <descriptors>
-                    <descriptor>src/dist/archive.xml</descriptor>
-                  </descriptors>
-                  <finalName>keelmq-${project.version}</finalName>
-                  <appendAssemblyId>false</appendAssemblyId>
-                  <attach>false</attach>
-                  <tarLongFileMode>posix</tarLongFileMode>
-                </configuration>
-              </execution>
-            </executions>
-          </plugin>
-        </plugins>
-      </build>
-    </profile>
-  </profiles>
 
 </project>

@@ -114,6 +114,10 @@ keelmq_exec() {
     # RocksDB and netty load native code and use Unsafe; from 24 on the JVM warns unless it is told.
     flags+=(--enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow)
   fi
+  if [[ -r $KEELMQ_DIST/lib/classes.jsa ]]; then
+    # From bin/class-archive. The JVM ignores an archive of other jars or another JDK.
+    flags+=("-XX:SharedArchiveFile=$KEELMQ_DIST/lib/classes.jsa" -Xlog:cds=off)
+  fi
   # Split on purpose: it holds several options.
   # shellcheck disable=SC2206
   [[ -n ${KEELMQ_JAVA_OPTS:-} ]] && flags+=($KEELMQ_JAVA_OPTS)

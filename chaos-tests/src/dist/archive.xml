@@ -14,6 +14,7 @@
       <outputDirectory>.</outputDirectory>
       <excludes>
         <exclude>bin/**</exclude>
+        <exclude>lib/classes.jsa</exclude>
       </excludes>
       <fileMode>0644</fileMode>
     </fileSet>

@@ -35,6 +35,11 @@
       <fileMode>0644</fileMode>
     </fileSet>
     <fileSet>
+      <directory>src/dist/deploy</directory>
+      <outputDirectory>deploy</outputDirectory>
+      <fileMode>0644</fileMode>
+    </fileSet>
+    <fileSet>
       <directory>src/dist/conf</directory>
       <outputDirectory>conf</outputDirectory>
       <fileMode>0644</fileMode>

@@ -2,26 +2,29 @@ package io.keelmq.local;
 
 import io.keelmq.client.KeelClient;
 import io.keelmq.client.OutgoingMessage;
+import io.keelmq.client.cli.KeelmqMain;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.LinkedHashSet;
 import java.util.List;
 
 /**
- * Writes the classes that a broker loads into an archive for class data sharing. A broker then
- * starts with a third less CPU time, and the tests start hundreds. The archive fits only these jars
- * and this JDK.
+ * Writes the classes that a broker and the command line load into an archive for class data
+ * sharing. A broker then starts with a third less CPU time. The archive fits only these jars and
+ * this JDK.
  */
 public final class ClassArchive {
 
-  /** Names the archive, for this program and for those that start nodes. */
-  public static final String PROPERTY = "keelmq.class.archive";
+  private static final String FILE = "lib/classes.jsa";
 
   private ClassArchive() {}
 
   public static void main(String[] args) throws IOException, InterruptedException {
-    Path archive = Path.of(System.clearProperty(PROPERTY));
-    Path list = archive.resolveSibling(archive.getFileName() + ".list");
+    Path archive = Distribution.find().home().resolve(FILE);
+    Path list = Files.createTempFile("keelmq-", ".classes");
+    var classes = new LinkedHashSet<String>();
     Files.deleteIfExists(archive);
     try (var scratch =
         ScratchCluster.create(
@@ -31,7 +34,13 @@ public final class ClassArchive {
                     .withBrokerJvm(List.of("-XX:DumpLoadedClassList=" + list), List.of()))) {
       scratch.cluster().start(LocalCluster.START_DEADLINE);
       sendAndReceive(scratch.cluster());
+      classes.addAll(ofCommandLine(scratch.cluster()));
     }
+    classes.addAll(Files.readAllLines(list));
+    // Later JDKs number the classes, and the numbers of two lists collide.
+    Files.write(
+        list,
+        classes.stream().map(line -> line.replaceFirst(" id: \\d+$", "")).distinct().toList());
     List<String> dump =
         Distribution.find()
             .javaCommand(
@@ -40,14 +49,33 @@ public final class ClassArchive {
                     "-Xshare:dump",
                     "-XX:SharedClassListFile=" + list,
                     "-XX:SharedArchiveFile=" + archive));
-    if (new ProcessBuilder(dump)
+    boolean written = runs(dump);
+    Files.delete(list);
+    if (!written) {
+      System.err.println("this JDK wrote no class archive: nodes start without one");
+    }
+  }
+
+  private static List<String> ofCommandLine(LocalCluster cluster)
+      throws IOException, InterruptedException {
+    Path list = cluster.dir().resolve("keelmq.classes");
+    var command =
+        new ArrayList<>(
+            Distribution.find()
+                .javaCommand(
+                    KeelmqMain.class,
+                    List.of("-XX:TieredStopAtLevel=1", "-XX:DumpLoadedClassList=" + list)));
+    command.addAll(List.of("group", "show", "g", "--endpoints", cluster.endpoints()));
+    return runs(command) ? Files.readAllLines(list) : List.of();
+  }
+
+  private static boolean runs(List<String> command) throws IOException, InterruptedException {
+    return new ProcessBuilder(command)
             .inheritIO()
             .redirectOutput(ProcessBuilder.Redirect.DISCARD)
             .start()
             .waitFor()
-        != 0) {
-      System.err.println("this JDK wrote no class archive: nodes start without one");
-    }
+        == 0;
   }
 
   private static void sendAndReceive(LocalCluster cluster) {
@@ -62,9 +90,9 @@ public final class ClassArchive {
   }
 
   /** A JVM with other jars ignores the archive. */
-  static List<String> jvmOptions() {
-    String archive = System.getProperty(PROPERTY, "");
-    return Files.isRegularFile(Path.of(archive))
+  static List<String> jvmOptions(Path home) {
+    Path archive = home.resolve(FILE);
+    return Files.isRegularFile(archive)
         ? List.of("-XX:SharedArchiveFile=" + archive, "-Xlog:cds=off")
         : List.of();
   }

@@ -78,7 +78,7 @@ public record Distribution(Path home) {
       command.add("--sun-misc-unsafe-memory-access=allow");
     }
     if (extraClassPath.isEmpty()) {
-      command.addAll(ClassArchive.jvmOptions());
+      command.addAll(ClassArchive.jvmOptions(home));
     }
     command.addAll(jvmOptions);
     command.add("-cp");

@@ -11,12 +11,12 @@ import java.util.Map;
 import java.util.concurrent.TimeUnit;
 
 /** Runs programs of other languages, each in its own folder. */
-final class Processes {
+public final class Processes {
 
   private Processes() {}
 
   /** Whether a command such as {@code go version} ends with exit code 0. */
-  static boolean answers(String... command) {
+  public static boolean answers(String... command) {
     try {
       Process process =
           new ProcessBuilder(command)
@@ -40,7 +40,7 @@ final class Processes {
    * @param log the file for the error stream
    * @return the lines of the output
    */
-  static List<String> run(
+  public static List<String> run(
       Path folder,
       Map<String, String> environment,
       Path log,
@@ -63,7 +63,7 @@ final class Processes {
   }
 
   /** Like {@link #run}, but the caller starts the program and reads its output. */
-  static ProcessBuilder builder(
+  public static ProcessBuilder builder(
       Path folder, Map<String, String> environment, Path log, List<String> command) {
     var builder =
         new ProcessBuilder(command).directory(folder.toFile()).redirectError(log.toFile());
@@ -72,7 +72,7 @@ final class Processes {
   }
 
   /** Kills the process and its descendants. */
-  static void kill(Process process) {
+  public static void kill(Process process) {
     process.descendants().forEach(ProcessHandle::destroyForcibly);
     process.destroyForcibly();
   }

@@ -3,7 +3,6 @@ package io.keelmq.chaos.stress;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.keelmq.local.ClassArchive;
 import io.keelmq.local.Distribution;
 import java.io.File;
 import java.io.IOException;
@@ -32,15 +31,7 @@ class StressTest {
         Distribution.find()
             .javaCommand(
                 Stress.class,
-                List.of(
-                    "-Xmx1g",
-                    "-XX:+UseSerialGC",
-                    "-XX:TieredStopAtLevel=1",
-                    brokerOptions(),
-                    "-D"
-                        + ClassArchive.PROPERTY
-                        + "="
-                        + System.getProperty(ClassArchive.PROPERTY, "")));
+                List.of("-Xmx1g", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", brokerOptions()));
     // Leaves out the case with small messages, which only serves as a comparison, and the one that
     // runs all cases together, which needs the whole machine.
     List<String> cases =

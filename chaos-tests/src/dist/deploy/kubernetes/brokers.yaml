@@ -1,0 +1,89 @@
+apiVersion: v1
+kind: Service
+metadata: { name: keelmq }
+spec:
+  clusterIP: None
+  # Nodes have to find each other to become ready.
+  publishNotReadyAddresses: true
+  selector: { app: keelmq }
+  ports: [{ name: grpc, port: 8081 }, { name: ops, port: 8091 }]
+---
+apiVersion: policy/v1
+kind: PodDisruptionBudget
+metadata: { name: keelmq }
+spec:
+  maxUnavailable: 1
+  selector: { matchLabels: { app: keelmq } }
+---
+apiVersion: apps/v1
+kind: StatefulSet
+metadata: { name: keelmq }
+spec:
+  serviceName: keelmq
+  replicas: 3
+  podManagementPolicy: Parallel
+  minReadySeconds: 10
+  selector: { matchLabels: { app: keelmq } }
+  template:
+    metadata: { labels: { app: keelmq } }
+    spec:
+      terminationGracePeriodSeconds: 90
+      topologySpreadConstraints:
+        - maxSkew: 1
+          topologyKey: kubernetes.io/hostname
+          whenUnsatisfiable: DoNotSchedule
+          nodeTaintsPolicy: Honor
+          labelSelector: { matchLabels: { app: keelmq } }
+      automountServiceAccountToken: false
+      enableServiceLinks: false
+      securityContext:
+        runAsNonRoot: true
+        fsGroup: 10001
+        fsGroupChangePolicy: OnRootMismatch
+        seccompProfile: { type: RuntimeDefault }
+      volumes: [{ name: tmp, emptyDir: {} }]
+      containers:
+        - name: keelmq
+          image: keelmq
+          imagePullPolicy: IfNotPresent
+          securityContext: { readOnlyRootFilesystem: true, allowPrivilegeEscalation: false, capabilities: { drop: [ALL] } }
+          ports: [{ name: ops, containerPort: 8091 }]
+          startupProbe: { httpGet: { path: /health, port: ops }, periodSeconds: 2, failureThreshold: 300 }
+          livenessProbe: { httpGet: { path: /health, port: ops }, timeoutSeconds: 5, failureThreshold: 6 }
+          readinessProbe: { httpGet: { path: /ready, port: ops }, periodSeconds: 2, timeoutSeconds: 2 }
+          # What exceeds the setting memory is page cache for the log.
+          resources: { requests: { cpu: "1" }, limits: { memory: 2Gi } }
+          volumeMounts: [{ name: tmp, mountPath: /tmp }, { name: data, mountPath: /var/lib/keelmq }]
+          env:
+            - { name: POD, valueFrom: { fieldRef: { fieldPath: metadata.name } } }
+            - { name: NAMESPACE, valueFrom: { fieldRef: { fieldPath: metadata.namespace } } }
+            - { name: HOST, value: $(POD).keelmq.$(NAMESPACE).svc }
+            - { name: KEELMQ_ENDPOINTS, value: "keelmq-ns-0.keelmq-ns:9876,keelmq-ns-1.keelmq-ns:9876" }
+            # A pod returns with another IP address.
+            - { name: KEELMQ_JAVA_OPTS, value: -Dsun.net.inetaddr.ttl=2 }
+          args:
+            - broker
+            - node=$(POD)
+            - memory=1GiB
+            - name.servers=$(KEELMQ_ENDPOINTS)
+            - client.listen=0.0.0.0:8081
+            - client.advertised=$(HOST):8081
+            - raft.listen=0.0.0.0:10911
+            - raft.advertised=$(HOST):10911
+            - ops.listen=0.0.0.0:8091
+            - ops.advertised=$(HOST):8091
+  volumeClaimTemplates:
+    - metadata: { name: data }
+      spec:
+        accessModes: [ReadWriteOnce]
+        resources: { requests: { storage: 100Gi } }
+---
+# Raft traffic is not authenticated.
+apiVersion: networking.k8s.io/v1
+kind: NetworkPolicy
+metadata: { name: keelmq }
+spec:
+  podSelector: { matchLabels: { app: keelmq } }
+  ingress:
+    - ports: [{ port: 8081 }, { port: 8091 }]
+    - from: [{ podSelector: { matchLabels: { app: keelmq } } }]

@@ -1,0 +1,56 @@
+apiVersion: v1
+kind: Service
+metadata: { name: keelmq-ns }
+spec:
+  clusterIP: None
+  # Nodes have to find each other to become ready.
+  publishNotReadyAddresses: true
+  selector: { app: keelmq-ns }
+  ports: [{ name: grpc, port: 9876 }, { name: ops, port: 9877 }]
+---
+apiVersion: policy/v1
+kind: PodDisruptionBudget
+metadata: { name: keelmq-ns }
+spec:
+  maxUnavailable: 1
+  selector: { matchLabels: { app: keelmq-ns } }
+---
+apiVersion: apps/v1
+kind: StatefulSet
+metadata: { name: keelmq-ns }
+spec:
+  serviceName: keelmq-ns
+  replicas: 2
+  podManagementPolicy: Parallel
+  minReadySeconds: 10
+  selector: { matchLabels: { app: keelmq-ns } }
+  template:
+    metadata: { labels: { app: keelmq-ns } }
+    spec:
+      terminationGracePeriodSeconds: 90
+      topologySpreadConstraints:
+        - maxSkew: 1
+          topologyKey: kubernetes.io/hostname
+          whenUnsatisfiable: DoNotSchedule
+          nodeTaintsPolicy: Honor
+          labelSelector: { matchLabels: { app: keelmq-ns } }
+      automountServiceAccountToken: false
+      enableServiceLinks: false
+      securityContext:
+        runAsNonRoot: true
+        fsGroup: 10001
+        fsGroupChangePolicy: OnRootMismatch
+        seccompProfile: { type: RuntimeDefault }
+      volumes: [{ name: tmp, emptyDir: {} }]
+      containers:
+        - name: keelmq
+          image: keelmq
+          imagePullPolicy: IfNotPresent
+          securityContext: { readOnlyRootFilesystem: true, allowPrivilegeEscalation: false, capabilities: { drop: [ALL] } }
+          ports: [{ name: ops, containerPort: 9877 }]
+          startupProbe: { httpGet: { path: /health, port: ops }, periodSeconds: 2, failureThreshold: 300 }
+          livenessProbe: { httpGet: { path: /health, port: ops }, timeoutSeconds: 5, failureThreshold: 6 }
+          readinessProbe: { httpGet: { path: /ready, port: ops }, periodSeconds: 2, timeoutSeconds: 2 }
+          resources: { requests: { cpu: 100m }, limits: { memory: 384Mi } }
+          volumeMounts: [{ name: tmp, mountPath: /tmp }]
+          args: [nameserver, "listen=0.0.0.0:9876", "ops.listen=0.0.0.0:9877"]

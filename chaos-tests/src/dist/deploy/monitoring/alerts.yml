@@ -1,0 +1,49 @@
+# Prometheus rules. They expect one job for each cluster, and the first one expects the name keelmq.
+groups:
+  - name: keelmq
+    rules:
+      - alert: KeelMQBrokerDown
+        expr: up{job="keelmq"} == 0
+        for: 1m
+        labels: { severity: warning }
+        annotations: { summary: "{{ $labels.instance }} does not answer." }
+      - alert: KeelMQNoLeader
+        expr: sum by (job, broker_group) (keelmq_leader) < 1
+        for: 30s
+        labels: { severity: critical }
+        annotations: { summary: "A broker group has no leader. Run keelmq doctor." }
+      - alert: KeelMQElections
+        expr: max by (job, broker_group) (changes(keelmq_term[15m])) > 5
+        for: 1m
+        labels: { severity: warning }
+        annotations: { summary: "Leaders change often. Check disks, CPUs and the network." }
+      - alert: KeelMQReplicaBehind
+        expr: max by (job, broker_group) (min_over_time(keelmq_applied_index[1m])) - on (job, broker_group) group_right () keelmq_applied_index > 0
+        for: 2m
+        labels: { severity: warning }
+        annotations: { summary: "{{ $labels.instance }} is about a minute or more behind its group." }
+      - alert: KeelMQDiskLow
+        expr: min by (instance) (keelmq_disk_free_bytes) < 10 * 2^30
+        for: 5m
+        labels: { severity: warning }
+        annotations: { summary: "{{ $labels.instance }} has less than 10 GiB free." }
+      - alert: KeelMQDiskFull
+        expr: max by (instance) (keelmq_disk_low) > 0
+        for: 1m
+        labels: { severity: critical }
+        annotations: { summary: "{{ $labels.instance }} is below disk.min.free." }
+      - alert: KeelMQClockOff
+        expr: abs(keelmq_clock_seconds - timestamp(keelmq_clock_seconds)) > 2
+        for: 5m
+        labels: { severity: warning }
+        annotations: { summary: "The clock of {{ $labels.instance }} is off." }
+      - alert: KeelMQConsumerLag
+        expr: max by (cluster, consumer_group, topic) (rocketmq_consumer_lag_latency) / 1000 > 300
+        for: 5m
+        labels: { severity: warning }
+        annotations: { summary: "{{ $labels.consumer_group }} is {{ $value | humanizeDuration }} behind in {{ $labels.topic }}." }
+      - alert: KeelMQProblem
+        expr: sum by (cluster, cause, consumer_group, topic) (keelmq_problem) > 0
+        for: 2m
+        labels: { severity: warning }
+        annotations: { summary: "{{ $labels.cause }} {{ $labels.consumer_group }} {{ $labels.topic }}. Run keelmq doctor." }

@@ -1,0 +1,149 @@
+package io.keelmq.operate;
+
+import static io.keelmq.operate.Operator.DEADLINE;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import io.keelmq.client.KeelClient;
+import io.keelmq.client.OutgoingMessage;
+import io.keelmq.client.Producer;
+import io.keelmq.client.Verdict;
+import io.keelmq.embedded.KeelExtension;
+import io.keelmq.local.ScratchCluster;
+import io.keelmq.sdk.Processes;
+import java.nio.file.Path;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Nested;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+
+/**
+ * Checks the console's scripts, and uses its pages in Chromium. The pictures go to target/console.
+ */
+@Tag("chaos")
+class ConsoleTest {
+  private static final Path TOOLS = Path.of("src/test/console").toAbsolutePath();
+
+  @BeforeAll
+  static void install() throws Exception {
+    assumeTrue(Processes.answers("npm", "--version"), "npm is not installed");
+    Operator.run(
+        TOOLS,
+        "npm",
+        "install",
+        "--ignore-scripts",
+        "--no-audit",
+        "--no-fund",
+        "--no-package-lock");
+  }
+
+  @Test
+  void scriptsHaveTheirTypesAndFormat() throws Exception {
+    Operator.run(TOOLS, "npm", "run", "check");
+  }
+
+  @Test
+  @Tag("long")
+  void everyPageWorksEmptyAndWithAThousandTopics() throws Exception {
+    assumeTrue(Processes.answers("chromium", "--version"), "chromium is not installed");
+    try (var scratch =
+        ScratchCluster.create(options -> options.withBrokerSettings(Map.of("problem.age", "5s")))) {
+      scratch.cluster().start(DEADLINE);
+      String console = "http://" + scratch.cluster().followers().get(0).ops();
+      browse(console, "empty");
+      try (var client =
+              KeelClient.builder()
+                  .endpoints(scratch.cluster().endpoints())
+                  .callTimeout(DEADLINE)
+                  .build();
+          var producer = client.producer().open()) {
+        Troubles.plant(client);
+        fill(client, producer);
+        client.consumer().group("billing").topic("orders").listener(message -> Verdict.ACK).open();
+        ScheduledExecutorService traffic = Executors.newSingleThreadScheduledExecutor();
+        traffic.scheduleWithFixedDelay(
+            () ->
+                IntStream.range(0, 50)
+                    .forEach(
+                        i ->
+                            producer.send(
+                                OutgoingMessage.builder("orders")
+                                    .key("A-" + i)
+                                    .tag("paid")
+                                    .body("{\"anchors\":" + i + "}")
+                                    .build())),
+            0,
+            500,
+            TimeUnit.MILLISECONDS);
+        try {
+          browse(console, "full");
+        } finally {
+          traffic.shutdownNow();
+        }
+      }
+    }
+  }
+
+  @Nested
+  class WithUsers {
+    @RegisterExtension
+    final KeelExtension keel =
+        new KeelExtension().with("users.file", TOOLS.resolve("users").toString());
+
+    @Test
+    void pagesAskForALogin() throws Exception {
+      assumeTrue(Processes.answers("chromium", "--version"), "chromium is not installed");
+      browse(keel.console().toString(), "login");
+    }
+  }
+
+  private static void fill(KeelClient client, Producer producer) {
+    client.admin().createTopic("orders", 4);
+    ExecutorService threads = Executors.newFixedThreadPool(32);
+    try {
+      IntStream.range(0, 1_000)
+          .mapToObj(
+              i ->
+                  CompletableFuture.runAsync(
+                      () -> {
+                        client.admin().createTopic("shop-" + i, 4);
+                        if (i < 200) {
+                          client
+                              .admin()
+                              .commitOffsets(
+                                  "report-" + i,
+                                  "shop-" + i,
+                                  0,
+                                  Map.of(0, 0L, 1, 0L, 2, 0L, 3, 0L));
+                        }
+                      },
+                      threads))
+          .toList()
+          .forEach(CompletableFuture::join);
+    } finally {
+      threads.shutdownNow();
+    }
+    IntStream.range(0, 1_000)
+        .mapToObj(i -> producer.send(OutgoingMessage.of("shop-" + i, "m")))
+        .toList()
+        .forEach(CompletableFuture::join);
+  }
+
+  private static void browse(String console, String scenario) throws Exception {
+    System.out.println(
+        Operator.run(
+            TOOLS,
+            "node",
+            "browse.js",
+            console,
+            scenario,
+            Path.of("target/console").toAbsolutePath().toString()));
+  }
+}
