@@ -35,6 +35,11 @@ public final class Calls {
    */
   static final long ATTEMPT_MILLIS = 4_000;
 
+  /** A name server may learn this much later that a group was initialized. */
+  private static final long NEW_GROUP_MILLIS = 2_500;
+
+  private static final long NEW_GROUP_POLL_MILLIS = 20;
+
   /** The effect of repeating a call. */
   public enum Repeat {
     /** Changes nothing. */
@@ -159,6 +164,10 @@ public final class Calls {
         return;
       }
       if (group.isEmpty() && routes.table().onlyUninitialized()) {
+        if (timeout.toMillis() - leftMillis < Math.min(NEW_GROUP_MILLIS, timeout.toMillis() / 4)) {
+          again(NEW_GROUP_POLL_MILLIS);
+          return;
+        }
         result.completeExceptionally(new RequestRejected(Code.NOT_INITIALIZED, routes.problem()));
         return;
       }
