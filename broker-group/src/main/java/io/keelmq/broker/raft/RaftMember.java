@@ -302,7 +302,11 @@ final class RaftMember {
         new Watchdog.Progress(
             leadership().isLeader(), folder.log().last(), committedIndex(), view.appliedIndex()));
     pendingReads.complete(view.appliedIndex());
-    peerWatch.look(peers());
+    List<Peer> peers = peers();
+    peerWatch.look(peers);
+    commands.proposer.slowDown(
+        memory.followers.isAnyBehind(folder.log()::bytesAfter)
+            || (snapshots.status().sending() && peers.stream().allMatch(Peer::alive)));
     memory.measureLog(node);
     members.look();
     snapshots.check();

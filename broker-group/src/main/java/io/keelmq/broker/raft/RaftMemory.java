@@ -7,6 +7,7 @@ import com.alipay.sofa.jraft.util.Describer;
 import io.keelmq.broker.memory.MemoryBudget;
 import io.keelmq.broker.memory.MemoryShare;
 import io.keelmq.broker.memory.MemoryUse;
+import io.keelmq.broker.replication.FollowerLag;
 import java.util.function.Supplier;
 
 /**
@@ -41,6 +42,9 @@ public final class RaftMemory extends RaftOptions {
   private static final String BEFORE_SENDING = "getNextSendIndex";
 
   private static final StackWalker CALLERS = StackWalker.getInstance();
+
+  /** Here, because the transport knows a node only by its options. */
+  final FollowerLag followers = new FollowerLag();
 
   private final MemoryShare log;
   private final MemoryShare replication;

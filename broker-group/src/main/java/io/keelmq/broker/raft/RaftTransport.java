@@ -16,6 +16,7 @@ import com.alipay.sofa.jraft.rpc.impl.BoltRpcClient;
 import com.alipay.sofa.jraft.util.Endpoint;
 import com.alipay.sofa.jraft.util.SPI;
 import io.keelmq.broker.memory.MemoryShare;
+import io.keelmq.broker.replication.FollowerLag;
 import io.netty.util.HashedWheelTimer;
 import java.lang.reflect.Field;
 import java.util.concurrent.Executor;
@@ -98,7 +99,16 @@ public final class RaftTransport extends BoltRaftRpcFactory {
       } else if (memory != null && request instanceof AppendEntriesRequest entries) {
         pace.busy();
         long bytes = (long) RaftMemory.COPIES * entries.getData().size();
-        invoke(to, request, context, new Counted(done, memory.replication(), bytes), timeoutMillis);
+        InvokeCallback noted =
+            entries.getEntriesCount() == 0
+                ? done
+                : new Progress(
+                    done,
+                    memory.followers,
+                    entries.getPeerId(),
+                    entries.getPrevLogIndex() + entries.getEntriesCount());
+        invoke(
+            to, request, context, new Counted(noted, memory.replication(), bytes), timeoutMillis);
       } else if (memory != null && request instanceof GetFileRequest piece) {
         long bytes = RaftMemory.COPIES * memory.pieceBytes(piece);
         invoke(to, request, context, new Counted(done, memory.snapshots(), bytes), timeoutMillis);
@@ -138,6 +148,23 @@ public final class RaftTransport extends BoltRaftRpcFactory {
       } else {
         done.complete(result, failure);
       }
+    }
+
+    @Override
+    public Executor executor() {
+      return done.executor();
+    }
+  }
+
+  /** The answer to entries. */
+  private record Progress(InvokeCallback done, FollowerLag followers, String peer, long lastIndex)
+      implements InvokeCallback {
+    @Override
+    public void complete(Object result, Throwable failure) {
+      if (result instanceof AppendEntriesResponse answer && answer.getSuccess()) {
+        followers.stored(peer, lastIndex);
+      }
+      done.complete(result, failure);
     }
 
     @Override

@@ -56,6 +56,12 @@ public final class Proposer {
   /** Entries in flight at which full batches wait too; JRaft queues twice as many. */
   static final int FULL_WINDOW = 1_024;
 
+  /**
+   * Bytes in flight at which all batches wait while a follower catches up. It gets four times as
+   * many in one request.
+   */
+  static final int SLOW_WINDOW_BYTES = 240 << 10;
+
   private static final long CLOSE_MILLIS = 5_000;
 
   private final Consumer<Task> raft;
@@ -72,6 +78,8 @@ public final class Proposer {
   private final Deque<PendingCommand> queue = new ArrayDeque<>();
   private long queuedBytes;
   private int entriesInFlight;
+  private long sentBytes;
+  private boolean slow;
   private boolean closing;
 
   /** The term in which commands are accepted; 0 while this replica does not lead. */
@@ -183,6 +191,7 @@ public final class Proposer {
   /** Guarded by the lock. */
   private boolean maySend() {
     return !queue.isEmpty()
+        && !(slow && sentBytes >= SLOW_WINDOW_BYTES)
         && (entriesInFlight < PARTIAL_WINDOW
             || (queuedBytes >= BATCH_BYTES && entriesInFlight < FULL_WINDOW));
   }
@@ -197,6 +206,19 @@ public final class Proposer {
   public void follow() {
     term = 0;
     clock.follow();
+  }
+
+  /** See {@link FollowerLag}. Sends still wait only for the majority. */
+  public void slowDown(boolean wanted) {
+    lock.lock();
+    try {
+      slow = wanted;
+      if (maySend()) {
+        work.signal();
+      }
+    } finally {
+      lock.unlock();
+    }
   }
 
   private void run() {
@@ -224,6 +246,7 @@ public final class Proposer {
       }
       queuedBytes -= bytes;
       entriesInFlight++;
+      sentBytes += bytes;
       return batch;
     } finally {
       lock.unlock();
@@ -293,6 +316,7 @@ public final class Proposer {
     lock.lock();
     try {
       entriesInFlight--;
+      sentBytes -= entry.bytes();
       if (maySend()) {
         work.signal();
       }

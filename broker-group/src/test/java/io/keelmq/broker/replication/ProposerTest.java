@@ -22,6 +22,7 @@ import io.keelmq.broker.model.Reply;
 import io.keelmq.broker.state.StateView;
 import io.keelmq.broker.state.testing.MapTables;
 import java.nio.ByteBuffer;
+import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.util.ArrayList;
@@ -72,6 +73,21 @@ class ProposerTest {
   void end() throws InterruptedException {
     proposer.stop();
     replies.stop();
+  }
+
+  @Test
+  void sendsOneFullBatchAtATimeWhileAFollowerCatchesUp() {
+    proposer.lead(7);
+    proposer.slowDown(true);
+    for (int i = 0; i < 4; i++) {
+      propose(Proposer.SLOW_WINDOW_BYTES);
+    }
+
+    applied(0);
+
+    await().during(Duration.ofMillis(200)).atMost(30, SECONDS).until(() -> raft.size() == 2);
+    proposer.slowDown(false);
+    awaitEntries(4);
   }
 
   @Test

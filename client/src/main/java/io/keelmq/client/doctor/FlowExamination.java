@@ -102,7 +102,7 @@ final class FlowExamination {
                   + " is not acknowledged");
       case WRONG_GROUP_KIND ->
           Advice.of(
-              "is of kind offset, so its consumers were refused",
+              "is of kind offset, so calls of its consumers were refused: " + count,
               "give them another group, or delete this one and let them create it");
       case TRANSACTION_UNDECIDED ->
           Advice.of(

@@ -9,6 +9,7 @@ import io.keelmq.client.doctor.Finding.Severity;
 import io.keelmq.client.doctor.Sight.AddressSeen;
 import io.keelmq.client.doctor.Sight.Place;
 import io.keelmq.v1.MemberStage;
+import io.keelmq.v1.Problem;
 import io.keelmq.v1.ReplicaRole;
 import io.keelmq.v1.StateDigest;
 import java.util.ArrayDeque;
@@ -18,6 +19,8 @@ import java.util.List;
 import java.util.Set;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 
 /** Each finding, by a fault that is planted into a cluster with nothing wrong. */
 class ExaminationTest {
@@ -324,6 +327,25 @@ class ExaminationTest {
     Finding found = only(cluster, Severity.NOTE, Kind.DISK_FAILED, "n1");
 
     assertTrue(found.found().contains("2 times"), found::found);
+  }
+
+  @ParameterizedTest
+  @EnumSource(
+      mode = EnumSource.Mode.EXCLUDE,
+      names = {"CAUSE_UNSPECIFIED", "UNRECOGNIZED"})
+  void notesAProblemThatABrokerReports(Problem.Cause cause) {
+    String line = "keelmq_problem{cause=\"%s\",consumer_group=\"billing\",topic=\"orders\"} 7.0";
+    cluster.metric(
+        "n1", "keelmq_problem", line.formatted(cause), line.formatted("OF_A_LATER_VERSION"));
+
+    Finding found =
+        only(
+            cluster,
+            Severity.NOTE,
+            Kind.valueOf(cause.name()),
+            cause == Problem.Cause.LEADER_OVERLOADED ? "n1" : "billing");
+
+    assertTrue(found.found().contains("7"), found::found);
   }
 
   @Test
