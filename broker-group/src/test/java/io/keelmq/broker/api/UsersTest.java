@@ -36,8 +36,6 @@ import java.time.Instant;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Set;
-import java.util.TreeSet;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -95,27 +93,6 @@ class UsersTest {
       server.stop(Duration.ofSeconds(1));
     }
     group.close();
-  }
-
-  /**
-   * Goal: every RPC requires credentials, except health and reflection. Method: calls each RPC of
-   * the server without credentials.
-   */
-  @Test
-  void onlyHealthAndReflectionAreOpenToAnybody() throws Exception {
-    var open = new TreeSet<String>();
-    var answers = EveryRpc.answers(channels.get(0));
-    assertTrue(answers.containsKey("keelmq.v1.Polls/ReportReached"), answers::toString);
-    answers.forEach(
-        (rpc, answer) -> {
-          if (!answer.contains("asks for credentials")
-              && !answer.contains("only brokers and name servers")) {
-            open.add(rpc);
-          }
-        });
-
-    open.removeIf(rpc -> rpc.startsWith("grpc.health.v1.Health/"));
-    assertEquals(Set.of("grpc.reflection.v1.ServerReflection/ServerReflectionInfo"), open);
   }
 
   @Test

@@ -79,6 +79,10 @@ final class TestBroker implements AutoCloseable {
     }
   }
 
+  ManagedChannel channel() {
+    return channel;
+  }
+
   AdminGrpc.AdminBlockingStub admin() {
     return AdminGrpc.newBlockingStub(channel).withDeadlineAfter(60, TimeUnit.SECONDS);
   }

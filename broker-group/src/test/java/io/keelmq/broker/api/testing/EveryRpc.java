@@ -1,4 +1,4 @@
-package io.keelmq.broker.api;
+package io.keelmq.broker.api.testing;
 
 import com.google.protobuf.DescriptorProtos.FileDescriptorProto;
 import com.google.protobuf.DescriptorProtos.MethodDescriptorProto;
@@ -26,14 +26,14 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 
 /** Calls every RPC of a server, as listed by reflection, once with an empty request. */
-final class EveryRpc {
+public final class EveryRpc {
 
   private static final long DEADLINE_SECONDS = 60;
 
   private EveryRpc() {}
 
   /** The first answer of each RPC, by its name: a response as text, or a status. */
-  static Map<String, String> answers(Channel channel) throws Exception {
+  public static Map<String, String> answers(Channel channel) throws Exception {
     var answers = new TreeMap<String, String>();
     var names = ask(channel, ServerReflectionRequest.newBuilder().setListServices("").build());
     for (ServiceResponse service : names.getListServicesResponse().getServiceList()) {

@@ -1,0 +1,35 @@
+package io.keelmq.broker.app;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.keelmq.broker.api.testing.EveryRpc;
+import io.keelmq.raftlog.disk.RealDisk;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Map;
+import java.util.Set;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Calls each RPC of a broker that has users, without credentials. */
+class OpenCallsTest {
+  @Test
+  void onlyHealthAndReflectionAreOpenToAnybody(@TempDir Path folder) throws Exception {
+    Path users = Files.writeString(folder.resolve("users"), "alice=wonderland\n");
+    BrokerOptions options = TestBroker.options(folder.resolve("data"), "users.file=" + users);
+    try (TestBroker broker = TestBroker.start(options, new RealDisk())) {
+      Map<String, String> answers = EveryRpc.answers(broker.channel());
+      for (String service :
+          Set.of("keelmq.v1.Polls/", "keelmq.v1.Inspect/", "apache.rocketmq.v2.Admin/")) {
+        assertTrue(answers.keySet().stream().anyMatch(rpc -> rpc.startsWith(service)), service);
+      }
+
+      answers.values().removeIf(answer -> answer.contains("asks for credentials"));
+      answers.values().removeIf(answer -> answer.contains("only brokers and name servers"));
+      answers.keySet().removeIf(rpc -> rpc.startsWith("grpc.health.v1.Health/"));
+      assertEquals(
+          Set.of("grpc.reflection.v1.ServerReflection/ServerReflectionInfo"), answers.keySet());
+    }
+  }
+}
