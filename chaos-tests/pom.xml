@@ -146,4 +146,9 @@
     </plugins>
   </build>
 
+  <profiles>
+    <!-- Does nothing, because every build makes the archive. Scripts may still name it. -->
+    <profile><id>dist</id></profile>
+  </profiles>
+
 </project>

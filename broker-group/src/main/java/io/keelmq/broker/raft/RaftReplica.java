@@ -315,11 +315,13 @@ public final class RaftReplica implements Replica, ReplicaControl {
   }
 
   /**
-   * Transfers leadership, if this replica leads, so that its shutdown does not cause an election.
-   * Waits at most {@code limit}. The caller can continue whether or not the transfer succeeded.
+   * Transfers leadership, if this replica leads others, so that its shutdown does not cause an
+   * election. Waits at most {@code limit}. The caller can continue whether or not the transfer
+   * succeeded.
    */
   public void leaveGracefully(Duration limit) throws InterruptedException {
-    if (!leadership().isLeader()) {
+    RaftMember running = member;
+    if (running == null || running.peers().isEmpty()) {
       return;
     }
     try {

@@ -18,6 +18,7 @@ import io.keelmq.common.GroupHeader;
 import io.keelmq.common.StatusDetails;
 import io.keelmq.v1.AddBrokerGroupRequest;
 import io.keelmq.v1.AdminGrpc;
+import io.keelmq.v1.AlterConsumerGroupRequest;
 import io.keelmq.v1.AlterTopicRequest;
 import io.keelmq.v1.BrokerGroup;
 import io.keelmq.v1.Code;
@@ -268,6 +269,14 @@ class FollowedCatalogueTest {
     assertEquals(
         12_345,
         second.state().consumerGroup("billing").orElseThrow().settings().filterKeepMillis());
+
+    var change =
+        AlterConsumerGroupRequest.newBuilder().setConsumerGroup("billing").setMaxAttempts(3);
+    change.getRetryDelaysBuilder().addMillis(5_000);
+    cluster.admin(0).alterConsumerGroup(change.build());
+    assertEquals(
+        new GroupSettings(GroupKind.LEASE, true, 3, false, 12_345, List.of(5_000L)),
+        second.state().consumerGroup("billing").orElseThrow().settings());
 
     cluster
         .admin(0)

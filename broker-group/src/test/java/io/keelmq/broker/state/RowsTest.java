@@ -61,6 +61,19 @@ class RowsTest {
   }
 
   @Test
+  void writesRetryDelaysAfterTheFilterTime() {
+    byte[] bytes =
+        hex(
+            "0000000000000007 02 01 00000003 01 00000000000927c0 00000000000003e8 0000000000001388");
+    var row =
+        new Rows.GroupRow(
+            7, new GroupSettings(GroupKind.LEASE, true, 3, true, 600_000, List.of(1_000L, 5_000L)));
+
+    assertArrayEquals(bytes, Rows.group(row));
+    assertEquals(row, Rows.group(bytes));
+  }
+
+  @Test
   void readsAndWritesTopicsOfBeforeTheyCouldBeSpread() {
     byte[] narrow = hex("0000000000000007 02 00000003 0000000000000064");
     var topic = new Topic(7, "orders", TopicType.FIFO, 3, 100, 0);

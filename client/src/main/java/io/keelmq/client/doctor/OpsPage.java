@@ -88,7 +88,6 @@ public record OpsPage(List<String> lines, long askedMillis, long answeredMillis)
         .findFirst();
   }
 
-  /** The lowest value of a metric over all its lines. Empty if there is none. */
   /** Without causes of later versions. Names have no characters that need escaping. */
   List<Problem> problems() {
     var problems = new ArrayList<Problem>();
@@ -108,6 +107,7 @@ public record OpsPage(List<String> lines, long askedMillis, long answeredMillis)
     return problems;
   }
 
+  /** The lowest value of a metric over all its lines. Empty if there is none. */
   private OptionalDouble lowest(String metric) {
     return values(metric).stream().mapToDouble(Double::doubleValue).min();
   }
