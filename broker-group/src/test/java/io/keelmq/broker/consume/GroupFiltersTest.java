@@ -15,6 +15,7 @@ import io.keelmq.broker.model.GroupKind;
 import io.keelmq.broker.model.GroupSettings;
 import io.keelmq.broker.state.StateView;
 import io.keelmq.broker.state.StateView.GroupFilter;
+import io.keelmq.v1.ClientDetails;
 import io.keelmq.v1.Code;
 import io.keelmq.v1.ConsumeResponse;
 import io.keelmq.v1.ConsumerGroupDescription;
@@ -397,7 +398,13 @@ class GroupFiltersTest {
                 DescribeConsumerGroupRequest.newBuilder().setConsumerGroup("g").build());
 
     assertEquals(
-        List.of(GroupMember.newBuilder().setTopic("t").setClientId("ca").setFilter("a").build()),
+        List.of(
+            GroupMember.newBuilder()
+                .setTopic("t")
+                .setClientId("ca")
+                .setFilter("a")
+                .setDetails(ClientDetails.newBuilder().setAddress("127.0.0.1"))
+                .build()),
         members);
     assertEquals(
         List.of("a 0", "b 2"),
