@@ -21,7 +21,8 @@ class OpenCallsTest {
     try (TestBroker broker = TestBroker.start(options, new RealDisk())) {
       Map<String, String> answers = EveryRpc.answers(broker.channel());
       for (String service :
-          Set.of("keelmq.v1.Polls/", "keelmq.v1.Inspect/", "apache.rocketmq.v2.Admin/")) {
+          Set.of(
+              "keelmq.v1.Polls/ReportReached", "keelmq.v1.Inspect/", "apache.rocketmq.v2.Admin/")) {
         assertTrue(answers.keySet().stream().anyMatch(rpc -> rpc.startsWith(service)), service);
       }
 
