@@ -16,6 +16,7 @@
     <dependency><groupId>com.google.protobuf</groupId><artifactId>protobuf-java</artifactId></dependency>
     <dependency><groupId>io.grpc</groupId><artifactId>grpc-protobuf</artifactId></dependency>
     <dependency><groupId>io.grpc</groupId><artifactId>grpc-stub</artifactId></dependency>
+    <dependency><groupId>io.grpc</groupId><artifactId>grpc-util</artifactId></dependency>
     <dependency><groupId>org.slf4j</groupId><artifactId>slf4j-api</artifactId></dependency>
     <!-- For the servers; a client does without. -->
     <dependency><groupId>io.grpc</groupId><artifactId>grpc-netty-shaded</artifactId><optional>true</optional></dependency>

@@ -13,6 +13,7 @@ const MENU = [
   "Delayed and pending",
   "Brokers",
   "Users",
+  "Quotas",
   "Overview",
 ];
 const [address, scenario, pictures] = process.argv.slice(2);
@@ -188,9 +189,57 @@ async function login() {
   await press("Log in");
   await sees("Busiest topics");
   await follow("Users");
-  await sees("clients, with all rights");
+  await sees("users.file");
+  await createTeam();
   await press("Log out anna");
   await sees("Log in to KeelMQ");
+  await useAsTeam();
+}
+
+async function createTeam() {
+  await press("Create user");
+  await type("Access key", "shop");
+  await type("Secret", "battery-staple");
+  await press("Create");
+  await follow("shop");
+  await press("Set rule");
+  await type("Resources", MARKUP);
+  await type("Actions", "all");
+  await press("Set");
+  await sees("expected Topic:NAME");
+  await type("Resources", "Topic:shop-*, Group:shop-*");
+  await press("Set");
+  await sees("all addresses");
+  await picture("user");
+  await follow("Quotas");
+  await press("Set quota");
+  await type("Subject", "User:shop");
+  await type("Limit", "10MiB");
+  await press("Set");
+  await sees("10 MiB/s");
+  await picture("quotas");
+  await follow("Users");
+  await sees("catalogue");
+  await picture("users");
+}
+
+async function useAsTeam() {
+  await type("Access key", "shop");
+  await type("Secret", "battery-staple");
+  await press("Log in");
+  await follow("Topics");
+  assert.equal(await page.getByRole("link", { name: "Users" }).count(), 0);
+  await press("Create topic");
+  await type("Name", "bank-payments");
+  await page.keyboard.press("Enter");
+  await sees("needs Create on Topic:bank-payments");
+  await type("Name", "shop-orders");
+  await page.keyboard.press("Enter");
+  await page.getByRole("dialog").waitFor({ state: "detached" });
+  await follow("Overview");
+  await sees("Busiest topics");
+  await sees("shop-orders");
+  await picture("team");
 }
 
 try {

@@ -1,6 +1,6 @@
 // Calls to the broker.
 
-export const session = { node: "", user: "", mayChange: false, needsLogin: false };
+export const session = { node: "", user: "", mayChange: false, seesCluster: false, isSuper: false, needsLogin: false };
 
 /** Draws the page again from the data that it has. */
 export const redraw = () => dispatchEvent(new Event("redraw"));

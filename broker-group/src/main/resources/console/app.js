@@ -3,9 +3,10 @@ import { html, render } from "./lib/lit-html.js";
 import { ask, reason, session } from "./api.js";
 import { field, onSubmit } from "./forms.js";
 import { alert, button } from "./parts.js";
+import { quotas, user, users } from "./pages/access.js";
 import { brokers } from "./pages/brokers.js";
 import { group } from "./pages/group.js";
-import { deadLetters, groups, pending, topics, users } from "./pages/lists.js";
+import { deadLetters, groups, pending, topics } from "./pages/lists.js";
 import { message } from "./pages/message.js";
 import { messages } from "./pages/messages.js";
 import { overview } from "./pages/overview.js";
@@ -25,6 +26,8 @@ const PAGES = new Map(
     pending,
     brokers,
     users,
+    user,
+    quotas,
   }),
 );
 const MENU = Object.entries({
@@ -36,6 +39,7 @@ const MENU = Object.entries({
   pending: "Delayed and pending",
   brokers: "Brokers",
   users: "Users",
+  quotas: "Quotas",
 });
 
 /** @type {{ name: string, load: () => Promise<View>, view?: View, error: string, loading: boolean, again: boolean }} */
@@ -46,7 +50,7 @@ function navigate() {
   const [name, query] = (location.hash.slice(1) || "overview").split("?");
   const params = Object.fromEntries(new URLSearchParams(query));
   open = { name, load: (PAGES.get(name) ?? overview)(params), error: "", loading: false, again: false };
-  document.title = `${params.group ?? params.topic ?? name} · KeelMQ`;
+  document.title = `${params.group ?? params.topic ?? params.user ?? name} · KeelMQ`;
   draw();
   document.querySelector("main")?.focus({ preventScroll: true });
   load();
@@ -70,7 +74,8 @@ async function load() {
 }
 
 function draw() {
-  const links = MENU.map(
+  const hidden = [...(session.isSuper ? [] : ["users", "quotas"]), ...(session.seesCluster ? [] : ["brokers"])];
+  const links = MENU.filter(([name]) => !hidden.includes(name)).map(
     ([name, title]) =>
       html`<a href="#${name}" aria-current=${name.startsWith(open.name) ? "page" : "false"}>${title}</a>`,
   );

@@ -108,7 +108,7 @@ interface Found extends Place {
 interface Answers {
   login: string;
   logout: object;
-  session: { node: string; user: string; mayChange: boolean };
+  session: { node: string; user: string; mayChange: boolean; seesCluster: boolean; isSuper: boolean };
   activity: Activity;
   health: { findings: Finding[]; replicas: Replica[]; nameServers: { address: string; reachable: boolean }[] };
   topic: {
@@ -145,7 +145,26 @@ interface Answers {
     notes: string[];
   };
   parse: number;
-  users: string[];
+  access: { users: AccessUser[] };
+  quotas: QuotaUse[];
+}
+
+interface AccessUser {
+  name: string;
+  superUser: boolean;
+  disabled: boolean;
+  fromFile: boolean;
+  secrets: number;
+  rules: { resource: string; actions: string[]; sourceIps: string[]; deny: boolean }[];
+}
+
+interface QuotaUse {
+  subject: string;
+  kind: string;
+  limit: number;
+  used: number;
+  delayed: number;
+  refused: number;
 }
 
 type Fields = Record<string, string>;

@@ -103,22 +103,3 @@ export const pending = ofActivity((activity) => [
     ),
   ),
 ]);
-
-/** @type {Page} */
-export const users = () => async () => {
-  const keys = await ask("users");
-  return () => [
-    heading("Users"),
-    card(
-      "",
-      table("users", keys, "This cluster has no users: all who reach its ports can use it.", [
-        { head: "Access key", value: (key) => key },
-        {
-          head: "Use",
-          value: (key) => (key === keys[0] ? "between brokers and name servers" : "clients, with all rights"),
-        },
-      ]),
-    ),
-    html`<p class="quiet">Brokers read the users from <code>users.file</code> when they start.</p>`,
-  ];
-};

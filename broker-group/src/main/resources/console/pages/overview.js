@@ -1,5 +1,5 @@
 // The first page: is all well, and if not, what is to do.
-import { ask } from "../api.js";
+import { ask, session } from "../api.js";
 import { DEAD_LETTERS, count, sum } from "../format.js";
 import { alert, badge, card, figures, findings, heading, missingGroups, pair, topicLink } from "../parts.js";
 import { plot } from "../plot.js";
@@ -16,12 +16,15 @@ export function overview() {
   return async () => {
     await Promise.race([activity.update(), health.update()]);
     return () => [
-      heading("Overview", health.value && verdict(health.value.findings)),
+      heading("Overview", session.seesCluster && health.value ? verdict(health.value.findings) : ""),
       alert(health.error || activity.error),
       activity.value && traffic(activity.value),
       findings(health.value?.findings ?? []),
       activity.value && mostLag(activity.value),
-      pair(activity.value && busiest(activity.value), health.value && leaders(health.value.replicas)),
+      pair(
+        activity.value && busiest(activity.value),
+        session.seesCluster && health.value ? leaders(health.value.replicas) : "",
+      ),
     ];
   };
 }
@@ -47,22 +50,24 @@ function traffic(activity) {
       Topics: count(topics.length),
       "Consumer groups": count(activity.consumerGroups.length),
     }),
-    pair(
-      card(
-        "Messages per second",
-        plot(
-          ["Stored", "Consumed"],
-          samples.map((at) => [at.timeMillis, at.storedPerSecond, at.consumedPerSecond]),
+    !session.seesCluster
+      ? ""
+      : pair(
+          card(
+            "Messages per second",
+            plot(
+              ["Stored", "Consumed"],
+              samples.map((at) => [at.timeMillis, at.storedPerSecond, at.consumedPerSecond]),
+            ),
+          ),
+          card(
+            "Lag of all groups",
+            plot(
+              ["Messages"],
+              samples.map((at) => [at.timeMillis, at.lag]),
+            ),
+          ),
         ),
-      ),
-      card(
-        "Lag of all groups",
-        plot(
-          ["Messages"],
-          samples.map((at) => [at.timeMillis, at.lag]),
-        ),
-      ),
-    ),
   ];
 }
 

@@ -24,7 +24,9 @@ class ArchitectureTest {
       arrows(
           """
           common                 v1
-          edge                   common rocketmq.v2
+          access                 common v1
+          tls                    common
+          edge                   access common rocketmq rocketmq.v2 tls v1
           route                  v1
           rocketmq               common rocketmq.v2 route v1
           failpoint
@@ -52,10 +54,11 @@ class ArchitectureTest {
           broker.raft            broker broker.codec broker.datadir broker.membership broker.memory
           broker.raft            broker.model broker.replication broker.retention broker.snapshot
           broker.raft            broker.state broker.store common failpoint raftlog raftlog.disk
+          broker.raft            tls
 
           broker.rpc             broker broker.codec broker.memory broker.model broker.state common
           broker.rpc             edge route v1
-          broker.cluster         broker broker.model broker.rpc broker.state common route v1
+          broker.cluster         broker broker.model broker.rpc broker.state common edge route v1
           broker.catalogue       broker broker.codec broker.model broker.rpc broker.state common
           broker.catalogue       route v1
           broker.read            broker broker.filter broker.model broker.rpc broker.state v1
@@ -63,23 +66,25 @@ class ArchitectureTest {
           broker.consume         broker broker.catalogue broker.filter broker.memory broker.model
           broker.consume         broker.read broker.rpc broker.state common edge v1
           broker.admin           broker broker.catalogue broker.model broker.publish broker.read
-          broker.admin           broker.rpc broker.state common v1
+          broker.admin           broker.access broker.rpc broker.state common v1
+          broker.access          access broker broker.cluster broker.model broker.rpc broker.state
+          broker.access          common edge v1
           broker.api             broker broker.admin broker.catalogue broker.cluster broker.consume
           broker.api             broker.memory broker.model broker.publish broker.read broker.rpc
-          broker.api             common edge v1
+          broker.api             broker.access common edge tls v1
           broker.rocketmq        broker broker.admin broker.api broker.catalogue broker.consume
           broker.rocketmq        broker.filter broker.model broker.publish broker.read broker.rpc
-          broker.rocketmq        broker.state common rocketmq rocketmq.v2 route v1
+          broker.rocketmq        broker.state common edge rocketmq rocketmq.v2 route v1
           broker.rocketmq.admin  broker.api broker.rocketmq broker.rpc client common rocketmq
           broker.rocketmq.admin  rocketmq.v2 route v1
           broker.inspect         broker broker.api broker.consume broker.model broker.read
           broker.inspect         broker.rpc broker.state common v1
-          broker.console         broker.model client client.doctor common edge v1
+          broker.console         access broker.model client client.doctor common edge v1
           client.migrate         client v1
           broker.peers           broker broker.cluster broker.codec broker.model broker.rpc common
           broker.peers           edge route v1
 
-          nameserver             common edge rocketmq rocketmq.v2 route v1
+          nameserver             common edge rocketmq rocketmq.v2 route tls v1
 
           client.route           client common route v1
           client.publish         client client.route common route v1
@@ -87,12 +92,13 @@ class ArchitectureTest {
           client.read            client client.route common route v1
           client.admin           client client.read client.route common route v1
           client                 client.admin client.consume client.publish client.read
-          client                 client.route common route v1
+          client                 client.route common route tls v1
           client.doctor          client common v1
-          client.cli.base        client client.doctor common v1
+          client.cli.base        client client.doctor common tls v1
+          client.cli.access      access client client.cli.base common edge tls v1
           client.cli.bench       client client.cli.base common v1
           client.cli             client client.cli.base client.cli.bench client.doctor common
-          client.cli             client.migrate route v1
+          client.cli             client.cli.access client.migrate route v1
           """);
 
   /**
@@ -111,19 +117,19 @@ class ArchitectureTest {
           com.alipay.            raftlog broker.datadir broker.membership broker.raft
           com.alipay.            broker.replication broker.snapshot
           org.rocksdb.           broker.store
-          io.grpc.               common edge rocketmq nameserver
+          io.grpc.               common edge tls rocketmq nameserver
           io.grpc.               client client.admin client.consume client.publish client.read
           io.grpc.               client.route
           io.grpc.               broker.admin broker.api broker.catalogue broker.cluster
           io.grpc.               broker.consume broker.inspect broker.peers broker.rocketmq.admin
           io.grpc.               broker.publish broker.read broker.rocketmq broker.rpc
-          com.google.protobuf.   common edge nameserver
+          com.google.protobuf.   access broker.access common edge nameserver
           com.google.protobuf.   client client.consume client.publish client.read
           com.google.protobuf.   broker.admin broker.cluster broker.codec broker.datadir
           com.google.protobuf.   broker.publish broker.raft broker.read broker.rocketmq broker.rpc
           com.google.protobuf.   broker.snapshot broker.console broker.inspect broker.rocketmq.admin
           org.apache.rocketmq.   client.migrate
-          picocli.               client.cli client.cli.base client.cli.bench
+          picocli.               client.cli client.cli.access client.cli.base client.cli.bench
           io.netty.              broker.raft
           sun.
           """);

@@ -95,7 +95,9 @@ class ConsoleTest {
   class WithUsers {
     @RegisterExtension
     final KeelExtension keel =
-        new KeelExtension().with("users.file", TOOLS.resolve("users").toString());
+        new KeelExtension()
+            .with("users.file", TOOLS.resolve("users").toString())
+            .with("users.key.file", TOOLS.resolve("users.key").toString());
 
     @Test
     void pagesAskForALogin() throws Exception {

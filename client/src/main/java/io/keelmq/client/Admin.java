@@ -10,11 +10,13 @@ import io.keelmq.client.admin.SpreadQueries;
 import io.keelmq.client.route.Calls;
 import io.keelmq.client.route.ClientCore;
 import io.keelmq.common.BackupManifest;
+import io.keelmq.v1.AccessList;
 import io.keelmq.v1.AddReplicaRequest;
 import io.keelmq.v1.AdminGrpc;
 import io.keelmq.v1.AlterConsumerGroupRequest;
 import io.keelmq.v1.AlterTopicRequest;
 import io.keelmq.v1.BrokerGroup;
+import io.keelmq.v1.ChangeAccessRequest;
 import io.keelmq.v1.Code;
 import io.keelmq.v1.ConsumerGroup;
 import io.keelmq.v1.ConsumerGroupDescription;
@@ -23,19 +25,24 @@ import io.keelmq.v1.CreateConsumerGroupRequest;
 import io.keelmq.v1.CreateTopicRequest;
 import io.keelmq.v1.DeleteConsumerGroupRequest;
 import io.keelmq.v1.DeleteTopicRequest;
+import io.keelmq.v1.DescribeServerRequest;
 import io.keelmq.v1.DrainBrokerGroupRequest;
 import io.keelmq.v1.GroupReplica;
+import io.keelmq.v1.ListAccessRequest;
 import io.keelmq.v1.ListBrokerGroupsRequest;
 import io.keelmq.v1.ListConsumerGroupsRequest;
 import io.keelmq.v1.ListReplicasRequest;
 import io.keelmq.v1.Message;
 import io.keelmq.v1.PromoteReplicaRequest;
+import io.keelmq.v1.QuotaUse;
 import io.keelmq.v1.ReadFrom;
 import io.keelmq.v1.RemoveBrokerGroupRequest;
 import io.keelmq.v1.RemoveReplicaRequest;
 import io.keelmq.v1.ReplicaStatus;
+import io.keelmq.v1.SecurityGrpc;
 import io.keelmq.v1.SeekOffsetsRequest;
 import io.keelmq.v1.SendRequest;
+import io.keelmq.v1.ServerDescription;
 import io.keelmq.v1.StreamsGrpc;
 import io.keelmq.v1.Topic;
 import io.keelmq.v1.TopicDescription;
@@ -52,6 +59,8 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.OptionalLong;
+import java.util.SortedMap;
+import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 
 /**
@@ -559,6 +568,54 @@ public final class Admin {
     return change(
         AdminGrpc.getRemoveBrokerGroupMethod(),
         RemoveBrokerGroupRequest.newBuilder().setBrokerGroup(group).setForce(force).build());
+  }
+
+  /** Users with their rules, and quotas, without secrets. For super users. */
+  public AccessList access() {
+    return query(AdminGrpc.getListAccessMethod(), ListAccessRequest.getDefaultInstance());
+  }
+
+  /**
+   * Changes a user, its rules, or a quota. All servers apply the change within a second. For super
+   * users.
+   */
+  public void changeAccess(ChangeAccessRequest.Builder change) {
+    change(
+        AdminGrpc.getChangeAccessMethod(),
+        change.clone().setOrigin(core.calls().newOrigin()).build());
+  }
+
+  /**
+   * What the broker or name server at this address reports about its security and quotas.
+   *
+   * @param withMetrics also the values of its metrics page
+   */
+  public ServerDescription describeServer(String clientAddress, boolean withMetrics) {
+    return core.calls()
+        .join(
+            core.calls()
+                .callAt(
+                    "",
+                    clientAddress,
+                    SecurityGrpc.getDescribeServerMethod(),
+                    DescribeServerRequest.newBuilder().setWithMetrics(withMetrics).build(),
+                    timeout),
+            timeout);
+  }
+
+  /** The use of all quotas at each broker that answers, by node. */
+  public SortedMap<String, List<QuotaUse>> quotaUse() {
+    var use = new TreeMap<String, List<QuotaUse>>();
+    clusterStatus().groups().stream()
+        .flatMap(group -> group.replicas().stream())
+        .filter(ClusterStatus.ReplicaState::reachable)
+        .map(ClusterStatus.ReplicaState::route)
+        .forEach(
+            route ->
+                use.computeIfAbsent(
+                    route.getNode(),
+                    node -> describeServer(route.getClientAddress(), false).getQuotasList()));
+    return use;
   }
 
   private SeekOffsetsRequest.Builder newSeek(String consumerGroup, String topic) {

@@ -1,15 +1,17 @@
 package io.keelmq.client;
 
 import io.grpc.ChannelCredentials;
-import io.grpc.InsecureChannelCredentials;
+import io.grpc.ClientInterceptor;
 import io.keelmq.client.admin.SpreadInspector;
 import io.keelmq.client.route.ClientCore;
 import io.keelmq.common.Credentials;
 import io.keelmq.common.HostPort;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.function.Supplier;
 
 /**
  * A connection to a cluster. Its producers, consumers, readers and admins share its connections,
@@ -27,7 +29,13 @@ public final class KeelClient implements AutoCloseable {
   private final ClientCore core;
 
   private KeelClient(Builder from) {
-    core = new ClientCore(from.endpoints, from.callTimeout, from.credentials, from.user());
+    core =
+        new ClientCore(
+            from.endpoints,
+            from.callTimeout,
+            from.credentials.get(),
+            from.user.get(),
+            from.interceptors);
     core.start();
   }
 
@@ -100,8 +108,9 @@ public final class KeelClient implements AutoCloseable {
 
     private List<HostPort> endpoints = List.of(new HostPort("127.0.0.1", 9876));
     private Duration callTimeout = Duration.ofSeconds(10);
-    private ChannelCredentials credentials = InsecureChannelCredentials.create();
-    private Optional<Credentials> user = Optional.empty();
+    private Supplier<ChannelCredentials> credentials = Options::transportOfProcess;
+    private Supplier<Optional<Credentials>> user = Options::userOfProcess;
+    private final List<ClientInterceptor> interceptors = new ArrayList<>();
 
     private Builder() {}
 
@@ -130,9 +139,15 @@ public final class KeelClient implements AutoCloseable {
       return this;
     }
 
-    /** The transport credentials; default: plaintext. */
+    /**
+     * The transport credentials. Default: TLS if the environment variable {@code KEELMQ_TLS_CA}
+     * names the file of an authority, or {@code KEELMQ_TLS_CERTIFICATE} and {@code KEELMQ_TLS_KEY}
+     * those of a user's certificate; otherwise plaintext. System properties such as {@code
+     * keelmq.tls.ca} take precedence.
+     */
     public Builder credentials(ChannelCredentials credentials) {
-      this.credentials = Objects.requireNonNull(credentials);
+      Objects.requireNonNull(credentials);
+      this.credentials = () -> credentials;
       return this;
     }
 
@@ -148,18 +163,28 @@ public final class KeelClient implements AutoCloseable {
      * @throws IllegalArgumentException with the expected format, without the secret
      */
     public Builder user(String accessKey, String secret) {
-      user = Optional.of(new Credentials(accessKey, secret));
+      var given = new Credentials(accessKey, secret);
+      user = () -> Optional.of(given);
       return this;
     }
 
-    private Optional<Credentials> user() {
-      return user.isPresent() ? user : Options.userOfProcess();
+    /** Signs no call, whatever the environment says. A certificate can still name the user. */
+    public Builder withoutUser() {
+      user = Optional::empty;
+      return this;
+    }
+
+    /** Adds an interceptor to all calls, for example for tracing. It must not block. */
+    public Builder interceptor(ClientInterceptor interceptor) {
+      interceptors.add(Objects.requireNonNull(interceptor));
+      return this;
     }
 
     /**
      * Creates the client. Does not block; the client connects in the background.
      *
-     * @throws IllegalArgumentException if the environment names a user without a readable secret
+     * @throws IllegalArgumentException if the environment names a user without a readable secret,
+     *     or TLS files that cannot be used
      */
     public KeelClient build() {
       return new KeelClient(this);

@@ -1,9 +1,11 @@
 package io.keelmq.client;
 
+import io.grpc.ChannelCredentials;
+import io.grpc.InsecureChannelCredentials;
 import io.keelmq.common.Credentials;
 import io.keelmq.common.Durations;
+import io.keelmq.tls.ClientTls;
 import java.time.Duration;
-import java.util.Locale;
 import java.util.Optional;
 
 /** Checks option values. The exceptions name the expected range. */
@@ -16,14 +18,19 @@ final class Options {
 
   /** The user configured by system properties or by the environment. */
   static Optional<Credentials> userOfProcess() {
-    return Credentials.of(
-        variable -> {
-          String property = variable.toLowerCase(Locale.ROOT).replace('_', '.');
-          // The secret is not read from a property, because the process list shows properties.
-          String set =
-              variable.equals(Credentials.SECRET_VARIABLE) ? null : System.getProperty(property);
-          return set != null ? set : System.getenv(variable);
-        });
+    return Credentials.of(Options::ofProcess);
+  }
+
+  /** The transport configured in the same way; plaintext if there is none. */
+  static ChannelCredentials transportOfProcess() {
+    return ClientTls.of(Options::ofProcess).orElseGet(InsecureChannelCredentials::create);
+  }
+
+  private static String ofProcess(String variable) {
+    String property = Credentials.propertyFor(variable);
+    // The secret is not read from a property, because the process list shows properties.
+    String set = variable.equals(Credentials.SECRET_VARIABLE) ? null : System.getProperty(property);
+    return set != null ? set : System.getenv(variable);
   }
 
   static Duration positive(String name, Duration value) {

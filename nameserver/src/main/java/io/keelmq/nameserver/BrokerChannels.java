@@ -1,10 +1,10 @@
 package io.keelmq.nameserver;
 
 import io.grpc.Channel;
-import io.grpc.ClientInterceptor;
 import io.grpc.ClientInterceptors;
 import io.grpc.stub.MetadataUtils;
 import io.keelmq.common.HostPort;
+import io.keelmq.edge.MemberCalls;
 import io.keelmq.edge.ReplicaChannels;
 import io.keelmq.rocketmq.Caller;
 
@@ -16,15 +16,16 @@ final class BrokerChannels implements AutoCloseable {
 
   private static final int MAX_CHANNELS = 64;
 
-  private final ReplicaChannels channels =
-      new ReplicaChannels(MAX_CHANNELS, "the name server stops");
-  private final ClientInterceptor memberCalls;
+  private final ReplicaChannels channels;
+  private final MemberCalls memberCalls;
 
   /**
    * @param memberCalls proves to the replicas that a call comes from this name server
    */
-  BrokerChannels(ClientInterceptor memberCalls) {
+  BrokerChannels(MemberCalls memberCalls) {
     this.memberCalls = memberCalls;
+    this.channels =
+        new ReplicaChannels(MAX_CHANNELS, "the name server stops", memberCalls.credentials());
   }
 
   /** Throws IllegalStateException after {@link #close}. */

@@ -12,11 +12,14 @@ import io.grpc.stub.StreamObserver;
 import io.keelmq.common.HostPort;
 import io.keelmq.common.Metrics;
 import io.keelmq.common.OpsServer;
+import io.keelmq.edge.AccessWatch;
 import io.keelmq.edge.EdgeSecurity;
+import io.keelmq.edge.ProductionGaps;
 import io.keelmq.edge.RequestGate;
-import io.keelmq.edge.TlsOrPlaintext;
+import io.keelmq.edge.SecurityService;
 import io.keelmq.rocketmq.Caller;
 import io.keelmq.rocketmq.v2.MessagingServiceGrpc;
+import io.keelmq.tls.TlsOrPlaintext;
 import io.keelmq.v1.GetRoutesRequest;
 import io.keelmq.v1.NameServerGrpc;
 import io.keelmq.v1.ReplicaReport;
@@ -28,6 +31,8 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.UnknownHostException;
 import java.time.Duration;
+import java.time.InstantSource;
+import java.util.List;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
@@ -47,6 +52,7 @@ final class NameServer implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(NameServer.class);
 
   private static final long TICK_MILLIS = 250;
+  private static final long RELOAD_MILLIS = 5_000;
   private static final int MAX_MESSAGE_BYTES = 4 << 20;
   private static final int EXTRA_WINDOW_BYTES = 8 << 20;
   private static final int MAX_METADATA_BYTES = 8 << 10;
@@ -74,6 +80,8 @@ final class NameServer implements AutoCloseable {
   private final RouteQueries queries;
   private final BrokerChannels channels;
   private final SdkService sdkService;
+  private final SecurityService securityService;
+  private final AccessWatch users;
   private final OpsServer ops;
   private final HealthStatusManager health = new HealthStatusManager();
   private final RoutesThread routesThread = new RoutesThread();
@@ -97,6 +105,11 @@ final class NameServer implements AutoCloseable {
             directory, options.namespaces(), queries, channels, routesThread, clockMillis);
     this.ops =
         new OpsServer(options.opsListen(), metrics, () -> OpsServer.Health.SOUND, this::readiness);
+    this.securityService =
+        new SecurityService(
+            security, new ProductionGaps(security, InstantSource.system(), List.of()), metrics);
+    this.users = new AccessWatch(security.memberCalls(), security.accounts()::accept);
+    security.register(metrics);
     register(metrics);
   }
 
@@ -126,6 +139,7 @@ final class NameServer implements AutoCloseable {
     Server built =
         NettyServerBuilder.forAddress(address, gate.guard(security.credentials()))
             .addService(new Calls())
+            .addService(securityService)
             .addService(
                 ServerInterceptors.interceptForward(
                     sdkService, new RequiresClientId(), Caller.reader()))
@@ -156,7 +170,12 @@ final class NameServer implements AutoCloseable {
               .formatted(listen, cause.getMessage()),
           e);
     }
+    ops.guard(security::mayOpen);
+    if (security.options().tls().onOpsPort()) {
+      ops.useTls(security.certificates().https());
+    }
     ops.start();
+    routesThread.executeEvery(RELOAD_MILLIS, security.certificates()::reload);
     routesThread.executeEvery(TICK_MILLIS, this::tickSafely);
   }
 
@@ -187,6 +206,8 @@ final class NameServer implements AutoCloseable {
       stopping = true;
     }
     health.enterTerminalState();
+    users.close();
+    securityService.stop();
     routesThread.execute(routeService::close);
     routesThread.execute(queries::close);
     Server running = server;
@@ -207,12 +228,16 @@ final class NameServer implements AutoCloseable {
     routesThread.close();
     channels.close();
     ops.close();
+    security.audit().close();
   }
 
   private void tickSafely() {
     try {
       directory.tick();
       queries.answerHeld();
+      if (!security.accounts().keys().isEmpty()) {
+        users.follow(directory.brokers());
+      }
     } catch (RuntimeException e) {
       // A thread's root: an exception here would silently end all later ticks.
       log.error("tick failed: silent replicas may stay in the routes", e);

@@ -6,10 +6,14 @@ import io.keelmq.common.Metrics;
 import io.keelmq.common.Settings;
 import io.keelmq.common.Shutdown;
 import io.keelmq.edge.EdgeSecurity;
+import io.keelmq.edge.ProductionGaps;
+import io.keelmq.tls.Certificates;
+import io.keelmq.tls.Identity;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -39,6 +43,10 @@ public final class NameServerMain {
       Settings settings = Settings.parse(NameServerOptions.KEYS, arguments);
       options = NameServerOptions.from(settings);
       log.info("name server starting {}", settings.describe());
+      ProductionGaps.warning(
+              options.security(),
+              Map.of("listen", options.listen(), "ops.listen", options.opsListen()))
+          .ifPresent(log::warn);
       security = security(options);
     } catch (ConfigurationException e) {
       log.error("bad configuration: {}", e.getMessage());
@@ -97,10 +105,14 @@ public final class NameServerMain {
    * A name server keeps nothing on disk, so a generated certificate is valid only until it stops.
    */
   private static EdgeSecurity security(NameServerOptions options) throws IOException {
+    var certificates = new Certificates(options.security().tls(), Identity.Role.NAMESERVER, "");
+    certificates.load();
     return EdgeSecurity.open(
         options.security(),
+        certificates,
         Optional.empty(),
         List.of(options.listen().host()),
-        InstantSource.system().instant());
+        InstantSource.system(),
+        System::nanoTime);
   }
 }

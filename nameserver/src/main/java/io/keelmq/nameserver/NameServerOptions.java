@@ -2,7 +2,7 @@ package io.keelmq.nameserver;
 
 import io.keelmq.common.HostPort;
 import io.keelmq.common.Settings;
-import io.keelmq.edge.EdgeSecurity;
+import io.keelmq.edge.SecurityOptions;
 import io.keelmq.rocketmq.Namespaces;
 import java.time.Duration;
 import java.util.List;
@@ -21,7 +21,7 @@ record NameServerOptions(
     HostPort opsListen,
     Duration warmUp,
     Duration replicaExpiry,
-    EdgeSecurity.Options security,
+    SecurityOptions security,
     Namespaces namespaces) {
 
   /** With the default interpretation of namespaces. */
@@ -30,7 +30,7 @@ record NameServerOptions(
       HostPort opsListen,
       Duration warmUp,
       Duration replicaExpiry,
-      EdgeSecurity.Options security) {
+      SecurityOptions security) {
     this(listen, opsListen, warmUp, replicaExpiry, security, Namespaces.FALLBACK);
   }
 
@@ -43,7 +43,7 @@ record NameServerOptions(
           Namespaces.KEY);
 
   static final List<Settings.Key> KEYS =
-      Stream.concat(OWN_KEYS.stream(), EdgeSecurity.KEYS.stream()).toList();
+      Stream.concat(OWN_KEYS.stream(), SecurityOptions.KEYS.stream()).toList();
 
   /** Throws ConfigurationException. */
   static NameServerOptions from(Settings settings) {
@@ -54,7 +54,7 @@ record NameServerOptions(
             settings.duration("warm.up", Duration.ZERO, Duration.ofMinutes(5)),
             // Replicas report every second: with less, one late report would remove them.
             settings.duration("replica.expiry", Duration.ofSeconds(2), Duration.ofMinutes(5)),
-            EdgeSecurity.Options.of(settings),
+            SecurityOptions.of(settings),
             Namespaces.of(settings));
     if (options.listen.port() != 0 && options.listen.equals(options.opsListen)) {
       throw settings.bad("ops.listen", "a port other than that of listen");

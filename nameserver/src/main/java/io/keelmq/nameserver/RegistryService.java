@@ -5,10 +5,13 @@ import io.grpc.stub.StreamObserver;
 import io.keelmq.common.Metrics;
 import io.keelmq.common.Sizes;
 import io.keelmq.common.StatusDetails;
+import io.keelmq.edge.CallGuard;
+import io.keelmq.tls.Identity;
 import io.keelmq.v1.Code;
 import io.keelmq.v1.ReplicaReport;
 import io.keelmq.v1.ReportReply;
 import io.prometheus.metrics.core.metrics.Counter;
+import java.util.Optional;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongSupplier;
@@ -84,6 +87,7 @@ final class RegistryService {
 
     private final long number;
     private final ServerCallStreamObserver<ReportReply> replies;
+    private final Optional<Identity> certificate = CallGuard.CERTIFICATE.get();
     private boolean reading;
     private boolean ended;
 
@@ -98,7 +102,7 @@ final class RegistryService {
         return;
       }
       reading = false;
-      ReportOutcome outcome = directory.report(number, report);
+      ReportOutcome outcome = checkSender(report).orElseGet(() -> directory.report(number, report));
       if (outcome instanceof ReportOutcome.Rejected refusal) {
         end();
         refuse(replies, refusal);
@@ -132,6 +136,17 @@ final class RegistryService {
         end();
         replies.onCompleted();
       }
+    }
+
+    private Optional<ReportOutcome> checkSender(ReplicaReport report) {
+      return certificate
+          .filter(its -> its.role() != Identity.Role.BROKER || !its.name().equals(report.getNode()))
+          .map(
+              its ->
+                  new ReportOutcome.Rejected(
+                      Code.FORBIDDEN,
+                      "replica report: the certificate of %s cannot report node %.64s"
+                          .formatted(its, report.getNode())));
     }
 
     void readNext() {

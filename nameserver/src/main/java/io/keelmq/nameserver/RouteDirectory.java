@@ -3,6 +3,7 @@ package io.keelmq.nameserver;
 import io.keelmq.common.HostPort;
 import io.keelmq.v1.Code;
 import io.keelmq.v1.ReplicaReport;
+import io.keelmq.v1.ReplicaRoute;
 import io.keelmq.v1.Routes;
 import java.util.ArrayList;
 import java.util.List;
@@ -111,6 +112,15 @@ final class RouteDirectory {
   /** The replicas of all groups to which calls can be forwarded, best first. */
   synchronized List<HostPort> calls() {
     return registry.calls();
+  }
+
+  /** The client addresses of all brokers, those of the group with the lowest name first. */
+  synchronized List<String> brokers() {
+    return watched().groups().stream()
+        .flatMap(group -> group.replicas().getReplicasList().stream())
+        .map(ReplicaRoute::getClientAddress)
+        .distinct()
+        .toList();
   }
 
   synchronized long version() {

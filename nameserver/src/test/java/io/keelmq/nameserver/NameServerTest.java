@@ -22,6 +22,7 @@ import io.keelmq.common.HostPort;
 import io.keelmq.common.Metrics;
 import io.keelmq.common.StatusDetails;
 import io.keelmq.edge.EdgeSecurity;
+import io.keelmq.edge.SecurityOptions;
 import io.keelmq.v1.Code;
 import io.keelmq.v1.GetRoutesRequest;
 import io.keelmq.v1.NameServerGrpc;
@@ -48,7 +49,7 @@ import org.junit.jupiter.api.Test;
 class NameServerTest {
 
   private static final HostPort ANY_PORT = new HostPort("127.0.0.1", 0);
-  private static final EdgeSecurity.Options OPEN = EdgeSecurity.Options.DEFAULTS;
+  private static final SecurityOptions OPEN = SecurityOptions.parse();
   private static final Duration DEADLINE = Duration.ofSeconds(30);
 
   private final AtomicLong clockMillis = new AtomicLong(1_000_000);

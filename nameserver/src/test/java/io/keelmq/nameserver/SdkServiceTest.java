@@ -25,6 +25,7 @@ import io.grpc.stub.StreamObserver;
 import io.keelmq.common.HostPort;
 import io.keelmq.common.Metrics;
 import io.keelmq.edge.EdgeSecurity;
+import io.keelmq.edge.SecurityOptions;
 import io.keelmq.rocketmq.v2.Address;
 import io.keelmq.rocketmq.v2.Code;
 import io.keelmq.rocketmq.v2.HeartbeatRequest;
@@ -84,7 +85,7 @@ class SdkServiceTest {
                 ANY_PORT,
                 Duration.ofMillis(WARM_UP_MILLIS),
                 Duration.ofSeconds(4),
-                EdgeSecurity.Options.DEFAULTS),
+                SecurityOptions.parse()),
             EdgeSecurity.none(),
             clockMillis::get,
             new Metrics());

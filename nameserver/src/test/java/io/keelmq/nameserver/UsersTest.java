@@ -10,6 +10,7 @@ import io.keelmq.common.Credentials;
 import io.keelmq.common.HostPort;
 import io.keelmq.common.Metrics;
 import io.keelmq.edge.EdgeSecurity;
+import io.keelmq.edge.SecurityOptions;
 import io.keelmq.v1.GetRoutesRequest;
 import io.keelmq.v1.NameServerGrpc;
 import java.nio.file.Files;
@@ -39,11 +40,7 @@ class UsersTest {
     nameServer =
         new NameServer(
             new NameServerOptions(
-                ANY_PORT,
-                ANY_PORT,
-                Duration.ZERO,
-                Duration.ofSeconds(4),
-                EdgeSecurity.Options.DEFAULTS),
+                ANY_PORT, ANY_PORT, Duration.ZERO, Duration.ofSeconds(4), SecurityOptions.parse()),
             EdgeSecurity.plaintext(users),
             () -> 0,
             new Metrics());

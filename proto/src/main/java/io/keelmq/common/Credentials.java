@@ -10,11 +10,13 @@ import io.grpc.MethodDescriptor;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
+import java.security.SecureRandom;
 import java.time.InstantSource;
 import java.time.ZoneOffset;
 import java.time.format.DateTimeFormatter;
 import java.util.HexFormat;
 import java.util.List;
+import java.util.Locale;
 import java.util.Optional;
 import java.util.function.UnaryOperator;
 import java.util.regex.Pattern;
@@ -76,15 +78,28 @@ public record Credentials(String accessKey, String secret) {
           "access key %s without its secret: set %s or %s too"
               .formatted(accessKey, SECRET_FILE_VARIABLE, SECRET_VARIABLE));
     }
-    return Optional.of(new Credentials(accessKey, file.isEmpty() ? secret : read(accessKey, file)));
+    return Optional.of(
+        new Credentials(accessKey, file.isEmpty() ? secret : readSecret(accessKey, file)));
+  }
+
+  /** A new secret of 192 random bits. */
+  public static String randomSecret() {
+    var bytes = new byte[24];
+    new SecureRandom().nextBytes(bytes);
+    return HexFormat.of().formatHex(bytes);
+  }
+
+  /** The system property that takes precedence over a variable of the client. */
+  public static String propertyFor(String variable) {
+    return variable.toLowerCase(Locale.ROOT).replace('_', '.');
   }
 
   private static String text(String value) {
     return value == null ? "" : value.strip();
   }
 
-  /** Reads a file whose only line is the secret. */
-  private static String read(String accessKey, String file) {
+  /** Reads a file whose only line is the secret. Throws IllegalArgumentException. */
+  public static String readSecret(String accessKey, String file) {
     List<String> lines;
     try {
       lines = TextFile.lines("secret file " + file, Path.of(file), MAX_FILE_BYTES);

@@ -110,10 +110,20 @@ public final class Metrics {
 
   /** A counter that is kept elsewhere and read at each scrape. It must never decrease. */
   public void counter(String name, String help, DoubleSupplier value) {
+    counters(name, help, callback -> callback.call(value.getAsDouble()));
+  }
+
+  /** The same with labels. */
+  public void counters(
+      String name,
+      String help,
+      Consumer<CounterWithCallback.Callback> values,
+      String... labelNames) {
     CounterWithCallback.builder()
         .name(name)
         .help(help)
-        .callback(callback -> read(name, () -> callback.call(value.getAsDouble())))
+        .labelNames(labelNames)
+        .callback(callback -> read(name, () -> values.accept(callback)))
         .register(registry);
   }
 

@@ -3,6 +3,8 @@ package io.keelmq.common;
 import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpHandler;
 import com.sun.net.httpserver.HttpServer;
+import com.sun.net.httpserver.HttpsConfigurator;
+import com.sun.net.httpserver.HttpsServer;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.net.BindException;
@@ -10,10 +12,13 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.UnknownHostException;
 import java.nio.charset.StandardCharsets;
+import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.function.Supplier;
+import javax.net.ssl.SSLContext;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -39,6 +44,18 @@ public final class OpsServer implements AutoCloseable {
    */
   public record Readiness(boolean ready, String role, String reason) {}
 
+  /** Decides who may open a page. */
+  @FunctionalInterface
+  public interface PageCheck {
+    /**
+     * @param authorization the header; may be empty
+     */
+    boolean allows(String path, String authorization, InetAddress from);
+  }
+
+  /** The pages, apart from those that are mounted. */
+  public static final List<String> PAGES = List.of("/metrics", "/health", "/ready");
+
   private static final Logger log = LoggerFactory.getLogger(OpsServer.class);
 
   private static final int THREADS = 4;
@@ -54,6 +71,8 @@ public final class OpsServer implements AutoCloseable {
   private final Supplier<Readiness> readiness;
 
   private volatile Optional<Map.Entry<String, HttpHandler>> mounted = Optional.empty();
+  private volatile PageCheck check = (path, authorization, from) -> true;
+  private Optional<SSLContext> tls = Optional.empty();
   private HttpServer server;
   private ThreadPoolExecutor pool;
 
@@ -73,7 +92,13 @@ public final class OpsServer implements AutoCloseable {
     limitConnections();
     try {
       var address = new InetSocketAddress(InetAddress.getByName(listen.host()), listen.port());
-      server = HttpServer.create(address, BACKLOG);
+      if (tls.isPresent()) {
+        HttpsServer https = HttpsServer.create(address, BACKLOG);
+        https.setHttpsConfigurator(new HttpsConfigurator(tls.get()));
+        server = https;
+      } else {
+        server = HttpServer.create(address, BACKLOG);
+      }
     } catch (BindException | UnknownHostException e) {
       throw new IOException(
           "cannot listen on ops port %s: %s; stop the process that uses it or set ops.listen"
@@ -94,6 +119,15 @@ public final class OpsServer implements AutoCloseable {
    */
   public void mount(String path, HttpHandler handler) {
     mounted = Optional.of(Map.entry(path, handler));
+  }
+
+  /** Call this before {@link #start}. */
+  public synchronized void useTls(SSLContext context) {
+    tls = Optional.of(context);
+  }
+
+  public void guard(PageCheck newCheck) {
+    check = newCheck;
   }
 
   /** The port in use, also if port 0 was configured. */
@@ -159,6 +193,18 @@ public final class OpsServer implements AutoCloseable {
       send(exchange, 302, "text/plain", home);
       return;
     }
+    if (!PAGES.contains(path)) {
+      send(exchange, 404, "text/plain", "404: expected /metrics, /health or /ready\n");
+      return;
+    }
+    if (!check.allows(
+        path,
+        Objects.toString(exchange.getRequestHeaders().getFirst("Authorization"), ""),
+        exchange.getRemoteAddress().getAddress())) {
+      exchange.getResponseHeaders().set("WWW-Authenticate", "Basic realm=\"keelmq\"");
+      send(exchange, 401, "text/plain", "401: expected a user with Get on Cluster:*\n");
+      return;
+    }
     switch (path) {
       case "/metrics" -> {
         var out = new ByteArrayOutputStream();
@@ -182,7 +228,7 @@ public final class OpsServer implements AutoCloseable {
             new Json().put("ready", now.ready()).put("role", now.role()).put("reason", now.reason())
                 + "\n");
       }
-      default -> send(exchange, 404, "text/plain", "404: expected /metrics, /health or /ready\n");
+      default -> throw new IllegalStateException("no content for " + path);
     }
   }
 

@@ -138,6 +138,11 @@ public final class Settings {
     return text;
   }
 
+  /** Empty if the key is not set. */
+  public Optional<Path> path(String key) {
+    return isSet(key) ? Optional.of(Path.of(string(key))) : Optional.empty();
+  }
+
   public boolean bool(String key) {
     return oneOf(key, "true", "false").equals("true");
   }

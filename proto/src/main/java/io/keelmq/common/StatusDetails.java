@@ -30,7 +30,12 @@ public final class StatusDetails {
 
   public static StatusRuntimeException toException(ErrorDetail detail) {
     var trailers = new Metadata();
-    trailers.put(ERROR_KEY, detail);
+    // Earlier clients fail on a code that they do not know.
+    trailers.put(
+        ERROR_KEY,
+        detail.getCode() == Code.FORBIDDEN
+            ? detail.toBuilder().setCode(Code.PRECONDITION_FAILED).build()
+            : detail);
     return grpcStatus(detail.getCode())
         .withDescription(detail.getCode() + ": " + detail.getMessage())
         .asRuntimeException(trailers);
@@ -48,7 +53,9 @@ public final class StatusDetails {
     if (trailers != null) {
       ErrorDetail detail = trailers.get(ERROR_KEY);
       if (detail != null) {
-        return detail;
+        return Status.fromThrowable(failure).getCode() == Status.Code.PERMISSION_DENIED
+            ? detail.toBuilder().setCode(Code.FORBIDDEN).build()
+            : detail;
       }
     }
     Status status = Status.fromThrowable(failure);
@@ -77,7 +84,9 @@ public final class StatusDetails {
   private static Status grpcStatus(Code code) {
     return switch (code) {
       case OK -> throw new IllegalArgumentException("OK is not an error");
-      case TOPIC_NOT_FOUND, QUEUE_NOT_FOUND, CONSUMER_GROUP_NOT_FOUND -> Status.NOT_FOUND;
+      case TOPIC_NOT_FOUND, QUEUE_NOT_FOUND, CONSUMER_GROUP_NOT_FOUND, ACCESS_NOT_FOUND ->
+          Status.NOT_FOUND;
+      case FORBIDDEN -> Status.PERMISSION_DENIED;
       case TOPIC_EXISTS, CONSUMER_GROUP_EXISTS, ALREADY_INITIALIZED -> Status.ALREADY_EXISTS;
       case OFFSET_OUT_OF_RANGE -> Status.OUT_OF_RANGE;
       case TOO_MANY_REQUESTS, DISK_FULL -> Status.RESOURCE_EXHAUSTED;

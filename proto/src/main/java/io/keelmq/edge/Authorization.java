@@ -2,6 +2,11 @@ package io.keelmq.edge;
 
 import com.google.protobuf.ByteString;
 import io.keelmq.common.CallSignature;
+import io.keelmq.common.Credentials;
+import java.nio.charset.StandardCharsets;
+import java.security.MessageDigest;
+import java.util.Base64;
+import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
@@ -28,7 +33,7 @@ record Authorization(String accessKey, ByteString signature) {
    */
   static String accessKeyIn(String header) {
     Matcher parts = FORM.matcher(header);
-    return parts.matches() ? parts.group(1) : "";
+    return header.length() <= MAX_LENGTH && parts.matches() ? parts.group(1) : "";
   }
 
   /**
@@ -49,5 +54,28 @@ record Authorization(String accessKey, ByteString signature) {
               + ", which is what is signed");
     }
     return new Authorization(parts.group(1), ByteString.fromHex(parts.group(3)));
+  }
+
+  boolean isSignedWith(String secret, String dateTime) {
+    return MessageDigest.isEqual(
+        CallSignature.of(secret.getBytes(StandardCharsets.UTF_8), dateTime),
+        signature.toByteArray());
+  }
+
+  /** The credentials in an HTTP header of RFC 7617; empty if it has another form. */
+  static Optional<Credentials> basic(String header) {
+    if (header.length() > MAX_LENGTH || !header.startsWith("Basic ")) {
+      return Optional.empty();
+    }
+    try {
+      String[] parts =
+          new String(
+                  Base64.getDecoder().decode(header.substring("Basic ".length())),
+                  StandardCharsets.UTF_8)
+              .split(":", 2);
+      return parts.length < 2 ? Optional.empty() : Optional.of(new Credentials(parts[0], parts[1]));
+    } catch (IllegalArgumentException e) {
+      return Optional.empty();
+    }
   }
 }

@@ -1,133 +1,154 @@
 package io.keelmq.edge;
 
-import io.grpc.ClientInterceptor;
 import io.grpc.InsecureServerCredentials;
 import io.grpc.ServerCredentials;
 import io.grpc.ServerInterceptor;
-import io.keelmq.common.ConfigurationException;
-import io.keelmq.common.Settings;
+import io.keelmq.access.AuditLog;
+import io.keelmq.access.Quotas;
+import io.keelmq.access.SecretKeys;
+import io.keelmq.common.Credentials;
+import io.keelmq.common.Metrics;
+import io.keelmq.tls.Certificates;
+import io.keelmq.tls.ServerCertificate;
+import io.keelmq.tls.TlsOrPlaintext;
 import java.io.IOException;
+import java.net.InetAddress;
 import java.nio.file.Path;
-import java.time.Instant;
-import java.util.LinkedHashSet;
+import java.time.InstantSource;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.LongSupplier;
+import java.util.stream.Stream;
 
 /**
- * The security of a client port: TLS and users. Immutable.
+ * The parts that secure the ports of one broker or name server. Thread-safe.
  *
- * @param credentials of the server's socket
- * @param rocketmqOnly whether only RocketMQ's SDKs need credentials
+ * @param credentials of the gRPC port
+ * @param quotas empty on a name server
  */
-public record EdgeSecurity(ServerCredentials credentials, Users users, boolean rocketmqOnly) {
+public record EdgeSecurity(
+    SecurityOptions options,
+    Certificates certificates,
+    ServerCredentials credentials,
+    Accounts accounts,
+    Quotas quotas,
+    AuditLog audit) {
 
-  private static final String PROTECT = "users.protect";
-  private static final String ALL = "all";
-  private static final String ROCKETMQ = "rocketmq";
-
-  /** The settings of all programs with a client port. */
-  public static final List<Settings.Key> KEYS =
-      List.of(
-          Settings.key("tls.certificate", "", "PEM file; default: a self-signed certificate"),
-          Settings.key("tls.key", "", "its private key, PEM file, PKCS #8"),
-          Settings.key("users.file", "", "lines accessKey=secret; default: no authentication"),
-          Settings.key(
-              PROTECT,
-              ALL,
-              "calls that need a user: all, or rocketmq (SDKs only, for the transition)"));
+  /** The folders in a broker's data folder. */
+  public record Folders(Path certificate, Path audit) {}
 
   /**
-   * The configured security. The files are read on use.
+   * Reads users and keys. Creates a certificate if none is configured.
    *
-   * @param files certificate and key; empty: self-signed
-   * @param rocketmqOnly whether only RocketMQ's SDKs need credentials
+   * @param certificates loaded
+   * @param folders empty: a new certificate is created at each start, and there is no default audit
+   *     log
+   * @param hosts names and addresses of this server, for a created certificate
+   * @throws IOException if the folder or the certificate cannot be used
+   * @throws io.keelmq.common.ConfigurationException if a configured file cannot be read
    */
-  public record Options(
-      Optional<CertificateFiles> files, Optional<Path> usersFile, boolean rocketmqOnly) {
-
-    /** A self-signed certificate and no users. */
-    public static final Options DEFAULTS = new Options(Optional.empty(), Optional.empty(), false);
-
-    /** Reads {@link #KEYS}. Throws ConfigurationException. */
-    public static Options of(Settings settings) {
-      boolean certificate = settings.isSet("tls.certificate");
-      if (certificate != settings.isSet("tls.key")) {
-        throw settings.bad(
-            certificate ? "tls.key" : "tls.certificate", "a file: certificate and key go together");
-      }
-      return new Options(
-          certificate
-              ? Optional.of(
-                  new CertificateFiles(
-                      Path.of(settings.string("tls.certificate")),
-                      Path.of(settings.string("tls.key"))))
-              : Optional.empty(),
-          settings.isSet("users.file")
-              ? Optional.of(Path.of(settings.string("users.file")))
-              : Optional.empty(),
-          settings.oneOf(PROTECT, ALL, ROCKETMQ).equals(ROCKETMQ));
-    }
-
-    /**
-     * Signs calls to other brokers and name servers, for callers without an open port.
-     *
-     * @throws ConfigurationException if the users file cannot be read
-     */
-    public ClientInterceptor memberCalls() {
-      return users().memberCalls();
-    }
-
-    private Users users() {
-      return usersFile.map(Users::read).orElseGet(Users::none);
-    }
+  public static EdgeSecurity open(
+      SecurityOptions options,
+      Certificates certificates,
+      Optional<Folders> folders,
+      List<String> hosts,
+      InstantSource wall,
+      LongSupplier nanos)
+      throws IOException {
+    List<String> all =
+        Stream.concat(hosts.stream(), Stream.of("localhost", "127.0.0.1", "::1"))
+            .distinct()
+            .toList();
+    ServerCredentials credentials =
+        options.tls().certificate().isPresent()
+            ? TlsOrPlaintext.credentials(certificates)
+            : TlsOrPlaintext.credentials(
+                folders.isPresent()
+                    ? ServerCertificate.selfSigned(folders.get().certificate(), all, wall.instant())
+                    : ServerCertificate.fresh(all, wall.instant()));
+    Optional<Path> auditFile =
+        options.auditFile().or(() -> folders.map(its -> its.audit().resolve("audit.log")));
+    return new EdgeSecurity(
+        options,
+        certificates,
+        credentials,
+        accountsOf(options),
+        new Quotas(nanos),
+        new AuditLog(auditFile, options.auditFileBytes(), wall));
   }
-
-  /** The files of a configured certificate. */
-  public record CertificateFiles(Path chain, Path key) {}
 
   /** Plaintext without users, for tests. */
   public static EdgeSecurity none() {
-    return new EdgeSecurity(InsecureServerCredentials.create(), Users.none(), false);
+    return plaintext(SecurityOptions.parse());
   }
 
   /** Plaintext with the users of a file, for tests. */
   public static EdgeSecurity plaintext(Path usersFile) {
-    return new EdgeSecurity(InsecureServerCredentials.create(), Users.read(usersFile), false);
+    return plaintext(SecurityOptions.parse("users.file=" + usersFile));
   }
 
-  /** Checks the caller before any service sees the call. */
-  public ServerInterceptor callCheck() {
-    return new SignatureCheck(users, rocketmqOnly);
-  }
-
-  /** Signs calls to other brokers and name servers. */
-  public ClientInterceptor memberCalls() {
-    return users.memberCalls();
-  }
-
-  /**
-   * Reads certificate and users. Creates a certificate if none is configured.
-   *
-   * @param folder stores a created certificate; empty: a new one is created at each start
-   * @param hosts names and addresses of this server, for a created certificate
-   * @throws IOException if the folder or the certificate cannot be used
-   * @throws ConfigurationException if a configured file cannot be read
-   */
-  public static EdgeSecurity open(
-      Options options, Optional<Path> folder, List<String> hosts, Instant now) throws IOException {
-    var names = new LinkedHashSet<>(hosts);
-    names.addAll(List.of("localhost", "127.0.0.1", "::1"));
-    List<String> all = List.copyOf(names);
-    ServerCertificate certificate;
-    if (options.files().isPresent()) {
-      CertificateFiles files = options.files().get();
-      certificate = ServerCertificate.of(files.chain(), files.key());
-    } else if (folder.isPresent()) {
-      certificate = ServerCertificate.selfSigned(folder.get(), all, now);
-    } else {
-      certificate = ServerCertificate.fresh(all, now);
-    }
+  /** For tests. */
+  public static EdgeSecurity plaintext(SecurityOptions options) {
     return new EdgeSecurity(
-        TlsOrPlaintext.credentials(certificate), options.users(), options.rocketmqOnly());
+        options,
+        Certificates.NONE,
+        InsecureServerCredentials.create(),
+        accountsOf(options),
+        new Quotas(System::nanoTime),
+        new AuditLog(options.auditFile(), options.auditFileBytes(), InstantSource.system()));
+  }
+
+  private static Accounts accountsOf(SecurityOptions options) {
+    return new Accounts(
+        options.users(), options.keyFile().map(SecretKeys::read).orElse(SecretKeys.NONE));
+  }
+
+  /** Checks each call before any service sees it. */
+  public ServerInterceptor callCheck() {
+    return new CallGuard(this);
+  }
+
+  public MemberCalls memberCalls() {
+    return new MemberCalls(certificates.toMembers(), accounts.file().memberCalls());
+  }
+
+  /** Checks a request for a page of the ops port, which may have HTTP basic credentials. */
+  public boolean mayOpen(String path, String authorization, InetAddress from) {
+    AccessRules.Rule rule = AccessRules.of(path);
+    if (rule.callers() != AccessRules.Callers.USERS) {
+      return rule.callers() == AccessRules.Callers.ANYBODY;
+    }
+    if (!options.protectsMetrics()) {
+      return true;
+    }
+    var needs = new Needs(resource -> List.of());
+    rule.needs().accept(path, needs);
+    Optional<Credentials> given = Authorization.basic(authorization);
+    boolean may =
+        given
+            .flatMap(user -> accounts.logIn(user.accessKey(), user.secret()))
+            .filter(user -> needs.rights.stream().allMatch(need -> user.may(need, from)))
+            .isPresent();
+    if (!may) {
+      audit.refusal(
+          given.map(Credentials::accessKey).orElse(""),
+          from,
+          path,
+          "expected a user with " + needs.rights);
+    }
+    return may;
+  }
+
+  public void register(Metrics metrics) {
+    audit.register(metrics);
+    quotas.register(metrics);
+    metrics.gauge(
+        "keelmq_access_version",
+        "The version of users, rights and quotas in use; -1: none yet.",
+        () -> (double) accounts.list().getVersion());
+    metrics.gauges(
+        "keelmq_certificate_expiry_seconds",
+        "When tls.certificate expires, in seconds since 1970.",
+        out -> certificates.expiry().ifPresent(time -> out.call((double) time.getEpochSecond())));
   }
 }

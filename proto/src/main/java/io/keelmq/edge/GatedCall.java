@@ -4,6 +4,7 @@ import io.grpc.Context;
 import io.grpc.ServerStreamTracer;
 import io.grpc.Status;
 import io.grpc.netty.shaded.io.netty.buffer.ByteBuf;
+import io.grpc.netty.shaded.io.netty.channel.Channel;
 import io.grpc.netty.shaded.io.netty.channel.ChannelHandlerContext;
 import io.grpc.netty.shaded.io.netty.handler.codec.http2.Http2Exception;
 import io.grpc.netty.shaded.io.netty.handler.codec.http2.Http2Stream;
@@ -73,6 +74,10 @@ public final class GatedCall extends ServerStreamTracer {
   /** The call that is being started. Empty if its server has no gate. */
   public static Optional<GatedCall> current() {
     return Optional.ofNullable(CURRENT.get());
+  }
+
+  Channel channel() {
+    return context.channel();
   }
 
   /** The number of bytes received on this call. Any thread may call this. */

@@ -27,24 +27,30 @@ final class MemberKey {
   private static final String HMAC = "HmacSHA256";
   private static final String PURPOSE = "keelmq: calls between members";
 
+  private final String accessKey;
   private final byte[] key;
 
   /** By method. Bounded by the number of methods of a server. */
   private final Map<String, String> signatures = new ConcurrentHashMap<>();
 
-  private MemberKey(byte[] key) {
+  private MemberKey(String accessKey, byte[] key) {
+    this.accessKey = accessKey;
     this.key = key;
   }
 
   /** Includes the access key, because two users may have the same secret. */
   static MemberKey of(String accessKey, byte[] secret) {
-    return new MemberKey(CallSignature.hmac(HMAC, secret, PURPOSE + "\n" + accessKey));
+    return new MemberKey(accessKey, CallSignature.hmac(HMAC, secret, PURPOSE + "\n" + accessKey));
   }
 
   /** 64 hexadecimal digits; the same for each call of the method. */
   private String sign(String fullMethodName) {
     return signatures.computeIfAbsent(
         fullMethodName, name -> HexFormat.of().formatHex(CallSignature.hmac(HMAC, key, name)));
+  }
+
+  String accessKey() {
+    return accessKey;
   }
 
   boolean hasSigned(String fullMethodName, String signature) {

@@ -1,6 +1,7 @@
 package io.keelmq.edge;
 
 import io.grpc.Channel;
+import io.grpc.ChannelCredentials;
 import io.keelmq.common.HostPort;
 import java.util.Iterator;
 import java.util.LinkedHashMap;
@@ -16,6 +17,7 @@ import java.util.Map;
 public final class ReplicaChannels implements AutoCloseable {
 
   private final int most;
+  private final ChannelCredentials credentials;
   private final String whenClosed;
   private final Map<String, ReplicaConnections> replicas = new LinkedHashMap<>();
   private boolean closed;
@@ -24,7 +26,8 @@ public final class ReplicaChannels implements AutoCloseable {
    * @param most maximum number of replicas
    * @param whenClosed the error message after {@link #close}
    */
-  public ReplicaChannels(int most, String whenClosed) {
+  public ReplicaChannels(int most, String whenClosed, ChannelCredentials credentials) {
+    this.credentials = credentials;
     this.most = most;
     this.whenClosed = whenClosed;
   }
@@ -45,7 +48,7 @@ public final class ReplicaChannels implements AutoCloseable {
       }
       replica = replicas.get(address);
       if (replica == null) {
-        replica = new ReplicaConnections(HostPort.parse(address));
+        replica = new ReplicaConnections(HostPort.parse(address), credentials);
         replicas.put(address, replica);
         if (replicas.size() > most) {
           Iterator<ReplicaConnections> oldest = replicas.values().iterator();

@@ -2,6 +2,7 @@ package io.keelmq.edge;
 
 import io.grpc.CallOptions;
 import io.grpc.Channel;
+import io.grpc.ChannelCredentials;
 import io.grpc.ClientCall;
 import io.grpc.ConnectivityState;
 import io.grpc.ForwardingClientCall.SimpleForwardingClientCall;
@@ -45,6 +46,7 @@ final class ReplicaConnections extends Channel {
   private static final int WINDOW_BYTES = 1 << 20;
 
   private final HostPort replica;
+  private final ChannelCredentials credentials;
   private final int callsPerConnection;
   private final int mostConnections;
   private final List<Connection> connections = new ArrayList<>();
@@ -52,12 +54,17 @@ final class ReplicaConnections extends Channel {
 
   private record Connection(ManagedChannel channel, AtomicInteger calls) {}
 
-  ReplicaConnections(HostPort replica) {
-    this(replica, CALLS_PER_CONNECTION, MOST_CONNECTIONS);
+  ReplicaConnections(HostPort replica, ChannelCredentials credentials) {
+    this(replica, credentials, CALLS_PER_CONNECTION, MOST_CONNECTIONS);
   }
 
-  ReplicaConnections(HostPort replica, int callsPerConnection, int mostConnections) {
+  ReplicaConnections(
+      HostPort replica,
+      ChannelCredentials credentials,
+      int callsPerConnection,
+      int mostConnections) {
     this.replica = replica;
+    this.credentials = credentials;
     this.callsPerConnection = callsPerConnection;
     this.mostConnections = mostConnections;
   }
@@ -94,7 +101,7 @@ final class ReplicaConnections extends Channel {
       if (connections.size() == mostConnections) {
         return Optional.empty();
       }
-      var opened = new Connection(open(replica), new AtomicInteger());
+      var opened = new Connection(open(), new AtomicInteger());
       connections.add(opened);
       if (closed) {
         // gRPC then fails the calls of callers that still have this channel.
@@ -104,9 +111,8 @@ final class ReplicaConnections extends Channel {
     }
   }
 
-  private static ManagedChannel open(HostPort replica) {
-    return NettyChannelBuilder.forAddress(replica.host(), replica.port())
-        .usePlaintext()
+  private ManagedChannel open() {
+    return NettyChannelBuilder.forAddress(replica.host(), replica.port(), credentials)
         .directExecutor()
         .disableRetry()
         .maxInboundMessageSize(MAX_INBOUND_BYTES)

@@ -7,6 +7,7 @@ import io.grpc.MethodDescriptor;
 import io.grpc.ServerCall;
 import io.grpc.Status;
 import io.keelmq.rocketmq.v2.Code;
+import java.util.Optional;
 
 /**
  * Rejects a call of an SDK before its service has seen it. SDKs read error codes from responses, so
@@ -20,12 +21,13 @@ public final class SdkRefusal {
    * @return a listener for the interceptor to return, which ignores all further events
    */
   public static <Q, R> ServerCall.Listener<Q> end(ServerCall<Q, R> call, Code code, String reason) {
-    R response = response(call.getMethodDescriptor().getResponseMarshaller(), code, reason);
-    if (response == null) {
+    Optional<R> response =
+        response(call.getMethodDescriptor().getResponseMarshaller(), code, reason);
+    if (response.isEmpty()) {
       call.close(Status.FAILED_PRECONDITION.withDescription(code + ": " + reason), new Metadata());
     } else {
       call.sendHeaders(new Metadata());
-      call.sendMessage(response);
+      call.sendMessage(response.get());
       call.close(Status.OK, new Metadata());
     }
     return new ServerCall.Listener<>() {};
@@ -36,22 +38,22 @@ public final class SdkRefusal {
     end(call, Code.TOO_MANY_REQUESTS, reason);
   }
 
-  /** Null if the method's responses have no status. */
+  /** Empty if the method's responses have no status. */
   @SuppressWarnings("unchecked")
-  private static <R> R response(
+  static <R> Optional<R> response(
       MethodDescriptor.Marshaller<R> marshaller, Code code, String reason) {
     if (!(marshaller instanceof MethodDescriptor.PrototypeMarshaller<R> known)
         || !(known.getMessagePrototype() instanceof Message prototype)) {
-      return null;
+      return Optional.empty();
     }
     FieldDescriptor status = prototype.getDescriptorForType().findFieldByName("status");
     if (status == null
         || status.getJavaType() != FieldDescriptor.JavaType.MESSAGE
         || status.getMessageType() != io.keelmq.rocketmq.v2.Status.getDescriptor()) {
-      return null;
+      return Optional.empty();
     }
     var value = io.keelmq.rocketmq.v2.Status.newBuilder().setCode(code).setMessage(reason).build();
     // The prototype is an R, and so is what its builder makes.
-    return (R) prototype.newBuilderForType().setField(status, value).build();
+    return Optional.of((R) prototype.newBuilderForType().setField(status, value).build());
   }
 }

@@ -7,7 +7,6 @@ import io.keelmq.common.Credentials;
 import io.keelmq.common.TextFile;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
-import java.security.MessageDigest;
 import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -18,9 +17,9 @@ import java.util.regex.Pattern;
 /**
  * The users of a cluster: access keys with their secrets, read from a file at startup. Immutable.
  *
- * <p>Without users every client may call. Brokers and name servers derive the key for their own
- * calls from the first user. They also accept the key of the second user, so that a running cluster
- * can change from one to the other.
+ * <p>They are super users. Without users every client may call. Brokers and name servers derive the
+ * key for their own calls from the first user. They also accept the key of the second user, so that
+ * a running cluster can change from one to the other.
  */
 public final class Users {
 
@@ -30,12 +29,7 @@ public final class Users {
   private static final int MEMBER_KEYS = 2;
   private static final Pattern QUOTE = Pattern.compile("[\"'`]");
   private static final Pattern QUOTED = Pattern.compile("([\"'`]).*\\1");
-  private static final Pattern REMARK = Pattern.compile(".*\\s#.*");
-
-  /**
-   * The secret for unknown users, so that rejecting them takes as long as rejecting a wrong secret.
-   */
-  private static final byte[] NOBODY = "nobody".getBytes(StandardCharsets.UTF_8);
+  private static final Pattern REMARK = Pattern.compile("\\s#");
 
   private final Map<String, byte[]> secrets;
   private final List<MemberKey> memberKeys;
@@ -104,7 +98,7 @@ public final class Users {
           "expected accessKey=secret, the key of 1 to 128 of the characters ! to ~, except comma"
               + " and slash");
     }
-    if (REMARK.matcher(value).matches()) {
+    if (REMARK.matcher(value).find()) {
       return Optional.of(
           "expected nothing after the secret, found a comment: put it on its own line");
     }
@@ -130,28 +124,29 @@ public final class Users {
                     user.getKey(), new String(user.getValue(), StandardCharsets.UTF_8)));
   }
 
-  /** Takes the same time for a wrong secret and an unknown user. */
-  public boolean hasSecret(String accessKey, String secret) {
-    return MessageDigest.isEqual(
-            secret.getBytes(StandardCharsets.UTF_8), secrets.getOrDefault(accessKey, NOBODY))
-        && secrets.containsKey(accessKey);
+  Optional<String> secretOf(String accessKey) {
+    return Optional.ofNullable(secrets.get(accessKey))
+        .map(secret -> new String(secret, StandardCharsets.UTF_8));
+  }
+
+  /** The users that can be imported: all except the first. */
+  public List<Credentials> ofClients() {
+    return secrets.keySet().stream()
+        .skip(1)
+        .map(key -> new Credentials(key, secretOf(key).orElseThrow()))
+        .toList();
   }
 
   public boolean isEmpty() {
     return secrets.isEmpty();
   }
 
-  /** Whether the user exists and signed this with its secret. Takes the same time in both cases. */
-  boolean hasSigned(Authorization authorization, String dateTime) {
-    byte[] secret = secrets.get(authorization.accessKey());
-    byte[] expected = CallSignature.of(secret == null ? NOBODY : secret, dateTime);
-    return MessageDigest.isEqual(expected, authorization.signature().toByteArray())
-        && secret != null;
-  }
-
-  /** Whether a broker or name server with the same users file signed a call of the method. */
-  boolean isMember(String fullMethodName, String signature) {
-    return memberKeys.stream().anyMatch(key -> key.hasSigned(fullMethodName, signature));
+  /** The user from whose line a broker or name server has derived this signature of a method. */
+  Optional<String> memberLine(String fullMethodName, String signature) {
+    return memberKeys.stream()
+        .filter(key -> key.hasSigned(fullMethodName, signature))
+        .map(MemberKey::accessKey)
+        .findFirst();
   }
 
   /** Signs calls to other brokers and name servers. Without users it adds nothing. */

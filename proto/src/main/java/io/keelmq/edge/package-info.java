@@ -1,9 +1,6 @@
 /**
- * The common part of the client ports of brokers and name servers: TLS and plaintext on one port,
- * its certificate, and access rules.
- *
- * <p>Owns no thread; handlers run on gRPC's event loops and never block. The only package that
- * knows netty inside gRPC. May import gRPC with its shaded netty, protobuf, the generated classes,
- * {@code io.keelmq.common}, slf4j and the JDK.
+ * What every call to a broker or name server passes before its service: the check of caller, rights
+ * and quotas, and the limit on memory. Also the connections between these servers. It runs on the
+ * event loops of gRPC.
  */
 package io.keelmq.edge;

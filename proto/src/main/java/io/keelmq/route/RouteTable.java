@@ -15,6 +15,7 @@ import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.stream.Stream;
 
 /**
  * The routes of all broker groups, merged from the answers of all name servers. A name server that
@@ -182,5 +183,14 @@ public final class RouteTable {
     return group.getReplicasList().stream()
         .filter(replica -> replica.getNode().equals(group.getLeaderNode()))
         .findFirst();
+  }
+
+  /** The client addresses of all brokers: first those of one group, then the others. */
+  public List<String> brokersFrom(String group) {
+    return Stream.concat(group(group).stream(), groups().stream())
+        .flatMap(route -> route.getReplicasList().stream())
+        .map(ReplicaRoute::getClientAddress)
+        .distinct()
+        .toList();
   }
 }

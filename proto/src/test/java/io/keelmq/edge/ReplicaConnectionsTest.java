@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.grpc.Context;
+import io.grpc.InsecureChannelCredentials;
 import io.grpc.Server;
 import io.grpc.StatusRuntimeException;
 import io.grpc.health.v1.HealthCheckRequest;
@@ -45,7 +46,12 @@ class ReplicaConnectionsTest {
             .addService(new HealthStatusManager().getHealthService())
             .build()
             .start();
-    replica = new ReplicaConnections(new HostPort("127.0.0.1", server.getPort()), CALLS, 3);
+    replica =
+        new ReplicaConnections(
+            new HostPort("127.0.0.1", server.getPort()),
+            InsecureChannelCredentials.create(),
+            CALLS,
+            3);
   }
 
   @AfterEach

@@ -7,10 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.grpc.ClientInterceptor;
 import io.grpc.ManagedChannel;
 import io.grpc.Metadata;
-import io.grpc.Server;
 import io.grpc.StatusRuntimeException;
-import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
-import io.grpc.netty.shaded.io.grpc.netty.NettyServerBuilder;
 import io.grpc.stub.MetadataUtils;
 import io.grpc.stub.StreamObserver;
 import io.keelmq.common.CallSignature;
@@ -29,8 +26,6 @@ import io.keelmq.v1.ReportLowDiskRequest;
 import io.keelmq.v1.ReportLowDiskResponse;
 import io.keelmq.v1.StorageGrpc;
 import io.keelmq.v1.Topic;
-import java.net.InetAddress;
-import java.net.InetSocketAddress;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -51,38 +46,33 @@ class SignedCallsTest {
   private static final String TIME = "20261126T040000Z";
 
   @TempDir Path folder;
-  private Server server;
+  private GuardedServer server;
   private ManagedChannel channel;
 
-  private MessagingServiceGrpc.MessagingServiceBlockingStub start(Users users) throws Exception {
-    return start(users, false);
-  }
-
-  private MessagingServiceGrpc.MessagingServiceBlockingStub start(Users users, boolean rocketmqOnly)
+  private MessagingServiceGrpc.MessagingServiceBlockingStub start(String... settings)
       throws Exception {
     server =
-        NettyServerBuilder.forAddress(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0))
-            .directExecutor()
-            .addService(new SaysWhoCalls())
-            .addService(new Mails())
-            .addService(new Topics())
-            .intercept(new SignatureCheck(users, rocketmqOnly))
-            .build()
-            .start();
-    channel = NettyChannelBuilder.forAddress("127.0.0.1", server.getPort()).usePlaintext().build();
+        new GuardedServer(
+            EdgeSecurity.plaintext(SecurityOptions.parse(settings)),
+            new SaysWhoCalls(),
+            new Mails(),
+            new Topics());
+    channel = server.channel;
     return MessagingServiceGrpc.newBlockingStub(channel).withDeadlineAfter(60, TimeUnit.SECONDS);
   }
 
+  private String usersFile(String text) throws Exception {
+    return "users.file=" + Files.writeString(folder.resolve("own"), text);
+  }
+
   @AfterEach
-  void stop() throws Exception {
-    channel.shutdownNow();
-    server.shutdownNow();
-    assertTrue(server.awaitTermination(60, TimeUnit.SECONDS));
+  void stop() {
+    server.close();
   }
 
   @Test
   void theServiceLearnsWhichUserSigned() throws Exception {
-    var stub = start(users());
+    var stub = start(usersFile("alice=secret-1"));
 
     var response = stub.withInterceptors(signed("alice", "secret-1")).queryRoute(anyRoute());
 
@@ -92,7 +82,7 @@ class SignedCallsTest {
 
   @Test
   void callsWithoutAValidSignatureAreUnauthorized() throws Exception {
-    var stub = start(users());
+    var stub = start(usersFile("alice=secret-1"));
 
     for (var call :
         List.of(
@@ -109,7 +99,7 @@ class SignedCallsTest {
 
   @Test
   void withoutUsersEveryCallIsAccepted() throws Exception {
-    var stub = start(Users.none());
+    var stub = start();
 
     for (var call : List.of(stub, stub.withInterceptors(header("MQv2-HMAC-SHA1 Credential=,")))) {
       var response = call.queryRoute(anyRoute());
@@ -121,7 +111,7 @@ class SignedCallsTest {
 
   @Test
   void theClientSignsLikeTheSdks() throws Exception {
-    var stub = start(users());
+    var stub = start(usersFile("alice=secret-1"));
     var alice = new Credentials("alice", "secret-1").signer(InstantSource.system());
     var eve = new Credentials("eve", "secret-1").signer(InstantSource.system());
 
@@ -134,7 +124,7 @@ class SignedCallsTest {
 
   @Test
   void onlyMembersMayMakeInternalCalls() throws Exception {
-    start(users());
+    start(usersFile("alice=secret-1"));
     var alice = new Credentials("alice", "secret-1").signer(InstantSource.system());
 
     assertEquals("", report(users().memberCalls()));
@@ -146,7 +136,7 @@ class SignedCallsTest {
 
   @Test
   void theKeyOfMembersCanChangeInARunningCluster() throws Exception {
-    start(usersOf("alice=secret-1\nbob=secret-2\ncarol=secret-3"));
+    start(usersFile("alice=secret-1\nbob=secret-2\ncarol=secret-3"));
 
     assertEquals("", report(usersOf("bob=secret-2\nalice=x").memberCalls()));
     assertRefused(
@@ -155,7 +145,7 @@ class SignedCallsTest {
 
   @Test
   void aForwardedCallKeepsItsUser() throws Exception {
-    start(users());
+    start(usersFile("alice=secret-1"));
     var alice = new Credentials("alice", "secret-1").signer(InstantSource.system());
 
     assertEquals("alice", topics(users().memberCalls(), alice));
@@ -163,7 +153,7 @@ class SignedCallsTest {
 
   @Test
   void withRocketmqOnlyOtherCallsNeedNoCredentials() throws Exception {
-    var stub = start(users(), true);
+    var stub = start(usersFile("alice=secret-1"), "users.protect=rocketmq");
     var eve = new Credentials("eve", "secret-1").signer(InstantSource.system());
 
     assertEquals("", report(CallSignature.NONE));
@@ -240,7 +230,7 @@ class SignedCallsTest {
 
     @Override
     public void createTopic(CreateTopicRequest request, StreamObserver<Topic> out) {
-      out.onNext(Topic.newBuilder().setTopic(SignatureCheck.CALLER.get()).build());
+      out.onNext(Topic.newBuilder().setTopic(CallGuard.CALLER.get()).build());
       out.onCompleted();
     }
   }
@@ -251,8 +241,7 @@ class SignedCallsTest {
     public void queryRoute(QueryRouteRequest request, StreamObserver<QueryRouteResponse> out) {
       out.onNext(
           QueryRouteResponse.newBuilder()
-              .setStatus(
-                  Status.newBuilder().setCode(Code.OK).setMessage(SignatureCheck.CALLER.get()))
+              .setStatus(Status.newBuilder().setCode(Code.OK).setMessage(CallGuard.CALLER.get()))
               .build());
       out.onCompleted();
     }

@@ -7,6 +7,7 @@ import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import io.keelmq.broker.ReadPoint;
 import io.keelmq.broker.ReplicaControl;
+import io.keelmq.broker.access.AccessCalls;
 import io.keelmq.broker.model.Command;
 import io.keelmq.broker.model.Feature;
 import io.keelmq.broker.read.ReadStarts;
@@ -16,6 +17,7 @@ import io.keelmq.broker.rpc.RequestChecks;
 import io.keelmq.broker.rpc.RpcError;
 import io.keelmq.broker.rpc.ServerContext;
 import io.keelmq.broker.state.StateView;
+import io.keelmq.v1.AccessList;
 import io.keelmq.v1.AddBrokerGroupRequest;
 import io.keelmq.v1.AddReplicaRequest;
 import io.keelmq.v1.AddReplicaResponse;
@@ -23,6 +25,8 @@ import io.keelmq.v1.AdminGrpc;
 import io.keelmq.v1.AlterConsumerGroupRequest;
 import io.keelmq.v1.AlterTopicRequest;
 import io.keelmq.v1.BrokerGroup;
+import io.keelmq.v1.ChangeAccessRequest;
+import io.keelmq.v1.ChangeAccessResponse;
 import io.keelmq.v1.CommitOffsetsRequest;
 import io.keelmq.v1.CommitOffsetsResponse;
 import io.keelmq.v1.ConsumerGroup;
@@ -45,6 +49,7 @@ import io.keelmq.v1.HostGroupRequest;
 import io.keelmq.v1.HostGroupResponse;
 import io.keelmq.v1.JoinReplicaRequest;
 import io.keelmq.v1.JoinReplicaResponse;
+import io.keelmq.v1.ListAccessRequest;
 import io.keelmq.v1.ListBrokerGroupsRequest;
 import io.keelmq.v1.ListBrokerGroupsResponse;
 import io.keelmq.v1.ListConsumerGroupsRequest;
@@ -110,6 +115,7 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
   private final SnapshotSending snapshotSending;
   private final HeldListing heldListing;
   private final GroupHosting hosting;
+  private final AccessCalls access;
 
   public AdminService(
       ServerContext context,
@@ -117,7 +123,8 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
       ReplicaControl control,
       AdminChanges changes,
       HeldListing heldListing,
-      GroupHosting hosting) {
+      GroupHosting hosting,
+      AccessCalls access) {
     this.context = context;
     this.identity = identity;
     this.control = control;
@@ -129,6 +136,7 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
     this.snapshotSending = new SnapshotSending(context, identity, control);
     this.heldListing = heldListing;
     this.hosting = hosting;
+    this.access = access;
   }
 
   @Override
@@ -475,6 +483,24 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
         AdminGrpc.getRemoveBrokerGroupMethod(),
         request,
         () -> catalogue.remove(request));
+  }
+
+  @Override
+  public void listAccess(ListAccessRequest request, StreamObserver<AccessList> caller) {
+    query(caller, catalogue.checkIsFirst(), access::list);
+  }
+
+  @Override
+  public void changeAccess(
+      ChangeAccessRequest request, StreamObserver<ChangeAccessResponse> caller) {
+    ChangeAccessRequest named =
+        request.toBuilder().setOrigin(changes.name(request.getOrigin())).build();
+    change(
+        caller,
+        catalogue.checkIsFirst(),
+        AdminGrpc.getChangeAccessMethod(),
+        named,
+        () -> access.change(named));
   }
 
   @Override

@@ -5,6 +5,7 @@ import io.grpc.ServerInterceptors;
 import io.grpc.ServerMethodDefinition;
 import io.grpc.ServerServiceDefinition;
 import io.keelmq.broker.ReplicaControl;
+import io.keelmq.broker.access.AccessCalls;
 import io.keelmq.broker.admin.AdminChanges;
 import io.keelmq.broker.admin.AdminService;
 import io.keelmq.broker.admin.GroupHosting;
@@ -23,6 +24,7 @@ import io.keelmq.broker.read.ParkedReads;
 import io.keelmq.broker.rpc.ReplicaIdentity;
 import io.keelmq.broker.rpc.ServerContext;
 import io.keelmq.broker.rpc.WireErrors;
+import io.keelmq.edge.Accounts;
 import java.security.SecureRandom;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -66,6 +68,7 @@ final class GroupServices {
       ReplicaIdentity identity,
       ReplicaControl control,
       GroupHosting hosting,
+      Accounts accounts,
       Executor readers,
       Collection<Function<GrpcServers.Shared, GrpcServers.Protocol>> protocols) {
     this.context = context;
@@ -91,7 +94,13 @@ final class GroupServices {
     add(ServerInterceptors.intercept(streams, new ConsumerDetails(context.port().clients())));
     add(
         new AdminService(
-                context, identity, control, changes, new HeldListing(context, readers), hosting)
+                context,
+                identity,
+                control,
+                changes,
+                new HeldListing(context, readers),
+                hosting,
+                new AccessCalls(context, accounts))
             .bindService());
     add(new StorageService(control).bindService());
     add(new ChecksService(context, heard).bindService());

@@ -34,7 +34,7 @@ import io.keelmq.common.Pools;
 import io.keelmq.common.SocketBuffers;
 import io.keelmq.edge.EdgeSecurity;
 import io.keelmq.edge.RequestGate;
-import io.keelmq.edge.TlsOrPlaintext;
+import io.keelmq.tls.TlsOrPlaintext;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.time.Duration;
@@ -115,6 +115,7 @@ public final class GrpcServers {
   private final CallsElsewhere elsewhere;
   private final GroupDispatch dispatch;
   private final List<Function<Shared, Protocol>> protocols = new ArrayList<>();
+  private final List<ServerServiceDefinition> ofBroker = new ArrayList<>();
   private final AtomicBoolean stopped = new AtomicBoolean();
   private GroupHosting hosting = GroupHosting.NONE;
   private Server server;
@@ -173,6 +174,11 @@ public final class GrpcServers {
     protocols.add(protocol);
   }
 
+  /** Adds a service that concerns no broker group. Must be called before {@link #start}. */
+  public void addService(ServerServiceDefinition service) {
+    ofBroker.add(service);
+  }
+
   /** Sets what HostGroup does. Must be called before the first {@link #serve}. */
   public void hostsWith(GroupHosting newHosting) {
     hosting = newHosting;
@@ -197,7 +203,9 @@ public final class GrpcServers {
             stats,
             groups,
             port);
-    var services = new GroupServices(context, identity, control, hosting, readers, protocols);
+    var services =
+        new GroupServices(
+            context, identity, control, hosting, security.accounts(), readers, protocols);
     groups.add(context, control);
     services.start();
     dispatch.add(services);
@@ -286,6 +294,7 @@ public final class GrpcServers {
             .intercept(security.callCheck());
     List<ServerServiceDefinition> services = dispatch.definitions();
     services.forEach(builder::addService);
+    ofBroker.forEach(builder::addService);
     builder.addStreamTracerFactory(StreamReset.tracer(services));
     Server built = SocketBuffers.enlarge(builder).build();
     built.getServices().stream()

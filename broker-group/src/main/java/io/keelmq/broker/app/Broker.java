@@ -1,5 +1,7 @@
 package io.keelmq.broker.app;
 
+import io.grpc.ServerServiceDefinition;
+import io.keelmq.broker.access.AccessUpdates;
 import io.keelmq.broker.api.GrpcServers;
 import io.keelmq.broker.cluster.RouteWatch;
 import io.keelmq.broker.console.WebConsole;
@@ -7,6 +9,7 @@ import io.keelmq.broker.datadir.BrokerFolder;
 import io.keelmq.broker.datadir.UnusableFolderException;
 import io.keelmq.broker.inspect.Inspections;
 import io.keelmq.broker.memory.MemoryBudget;
+import io.keelmq.broker.model.Effect;
 import io.keelmq.broker.peers.DiskReports;
 import io.keelmq.broker.peers.LeaderBalancer;
 import io.keelmq.broker.peers.LostReplicas;
@@ -16,18 +19,26 @@ import io.keelmq.broker.rocketmq.admin.AdminApi;
 import io.keelmq.common.Metrics;
 import io.keelmq.common.OpsServer;
 import io.keelmq.common.Shutdown;
+import io.keelmq.edge.AccessRules;
 import io.keelmq.edge.EdgeSecurity;
+import io.keelmq.edge.ProductionGaps;
+import io.keelmq.edge.SecurityService;
 import io.keelmq.raftlog.disk.Disk;
+import io.keelmq.tls.Certificates;
+import io.keelmq.tls.Identity;
+import io.keelmq.v1.ServerDescription;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
@@ -55,6 +66,7 @@ final class Broker {
   private final LongSupplier nanos;
   private final Metrics metrics = new Metrics();
   private final MemoryBudget memory = JvmMemory.budget();
+  private final Certificates certificates;
   private final HostedGroups groups;
   private final OpsServer ops;
 
@@ -74,9 +86,12 @@ final class Broker {
     this.shutdown = shutdown;
     this.wall = wall;
     this.nanos = nanos;
+    this.certificates =
+        new Certificates(options.security().tls(), Identity.Role.BROKER, options.node());
     this.groups =
         new HostedGroups(
-            new BrokerProcess(options, shutdown, metrics, memory, wall, nanos, version, disk),
+            new BrokerProcess(
+                options, shutdown, metrics, memory, wall, nanos, version, disk, certificates),
             this::show);
     this.ops = new OpsServer(options.opsListen(), metrics, this::health, this::readiness);
   }
@@ -101,14 +116,39 @@ final class Broker {
           "log.sync=os: acknowledged messages are NOT forced to disk. A power loss of a majority of"
               + " replicas can lose them. Set log.sync=fsync for messages that matter.");
     }
+    ProductionGaps.warning(
+            options.security(),
+            Map.of(
+                "client.listen",
+                options.clientListen(),
+                "raft.listen",
+                options.raftListen(),
+                "ops.listen",
+                options.opsListen()))
+        .ifPresent(LOG::warn);
+    certificates.load();
+    if (options.security().tls().onOpsPort()) {
+      ops.useTls(certificates.https());
+    }
+    // A repair opens the port before the users are read.
+    ops.guard(
+        (path, authorization, from) ->
+            AccessRules.isOpen(path) || !options.security().protectsMetrics());
     groups.first().open();
     // Only after the folder is known to belong to this replica.
     var security =
         EdgeSecurity.open(
             options.security(),
-            Optional.of(options.dataFolder().resolve(BrokerFolder.TLS)),
+            certificates,
+            Optional.of(
+                new EdgeSecurity.Folders(
+                    options.dataFolder().resolve(BrokerFolder.TLS),
+                    options.dataFolder().resolve(BrokerFolder.AUDIT))),
             List.of(options.clientAdvertised().host(), options.clientListen().host()),
-            wall.instant());
+            wall,
+            nanos);
+    ops.guard(security::mayOpen);
+    security.register(metrics);
     var memoryGuard = new MemoryGuard(memory, options.dataFolder(), nanos);
     guard = Optional.of(memoryGuard);
     var routes =
@@ -120,12 +160,19 @@ final class Broker {
         new GrpcServers(
             options.brokerGroup(), options.clientListen(), security, memory, nanos, routes);
     var rocketmq = new RocketmqProtocols(options.rocketmq(), wall);
-    var client = new OwnClient(options.nameServers(), security.users());
-    var adminApi = new AdminApi(rocketmq, client, options.rocketmq(), wall);
+    var client = new OwnClients(options.nameServers(), security.memberCalls(), nanos);
+    var adminApi = new AdminApi(rocketmq, client::ofBroker, options.rocketmq(), wall);
     var inspections = new Inspections(options.inspect(), servers, this::folderOf, wall);
     var console =
         new WebConsole(
-            options.node(), options.opsAdvertised().host(), security.users(), client, wall, nanos);
+            options.node(), options.opsAdvertised().host(), security, client, wall, nanos);
+    var access =
+        new AccessUpdates(
+            security, servers.groups(), routes, options.clientAdvertised().toString());
+    var securityService =
+        new SecurityService(security, new ProductionGaps(security, wall, ownGaps()), metrics);
+    servers.addService(securityService.bindService());
+    servers.add(shared -> listening(access::applied));
     servers.add(rocketmq);
     servers.add(adminApi::serve);
     servers.add(inspections);
@@ -165,7 +212,11 @@ final class Broker {
     step(
         "stop client calls",
         STOP_CALLS_WITHIN.multipliedBy(2),
-        () -> servers.stop(STOP_CALLS_WITHIN));
+        () -> {
+          securityService.stop();
+          servers.stop(STOP_CALLS_WITHIN);
+        });
+    step("stop updating users", LEAVE_WITHIN, access::close);
     step(
         "stop the operators' tools",
         LEAVE_WITHIN,
@@ -181,6 +232,7 @@ final class Broker {
     step("stop watching memory", LEAVE_WITHIN, memoryGuard::close);
     step("stop readiness checks", LEAVE_WITHIN, timer::shutdownNow);
     step("close the operators' port", LEAVE_WITHIN, ops::close);
+    step("close the audit log", LEAVE_WITHIN, security.audit()::close);
 
     if (ownsProcess) {
       memoryGuard.start();
@@ -194,6 +246,7 @@ final class Broker {
     // Before the first group: its empty replica is not reported if there are others.
     groups.startOthers(port);
     groups.first().serve(port);
+    access.start();
     int clientPort = servers.start();
     // After the client port: a client may call this broker as soon as the port reports it as ready.
     openOps();
@@ -219,6 +272,28 @@ final class Broker {
         options.opsListen().host(),
         ops.port(),
         readiness().role());
+  }
+
+  private List<ServerDescription.Gap> ownGaps() {
+    return options.syncToDisk()
+        ? List.of()
+        : List.of(
+            ProductionGaps.gap(
+                "acknowledges messages before they are on disk", "set log.sync=fsync"));
+  }
+
+  private static GrpcServers.Protocol listening(Consumer<List<Effect>> listener) {
+    return new GrpcServers.Protocol() {
+      @Override
+      public List<ServerServiceDefinition> services() {
+        return List.of();
+      }
+
+      @Override
+      public void applied(List<Effect> effects) {
+        listener.accept(effects);
+      }
+    };
   }
 
   private Path folderOf(String group) {

@@ -10,7 +10,7 @@ import io.keelmq.broker.snapshot.SnapshotPolicy;
 import io.keelmq.common.HostPort;
 import io.keelmq.common.Settings;
 import io.keelmq.common.Sizes;
-import io.keelmq.edge.EdgeSecurity;
+import io.keelmq.edge.SecurityOptions;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -58,7 +58,7 @@ record BrokerOptions(
     LevelRange levels,
     RetentionPolicy retention,
     boolean balancesLeaders,
-    EdgeSecurity.Options security,
+    SecurityOptions security,
     RocketmqOptions rocketmq,
     InspectOptions inspect,
     boolean hasConsole) {
@@ -120,7 +120,7 @@ record BrokerOptions(
               "highest feature level to use, to allow a downgrade"));
 
   static final List<Settings.Key> KEYS =
-      Stream.of(OWN_KEYS, EdgeSecurity.KEYS, RocketmqOptions.KEYS, InspectOptions.KEYS)
+      Stream.of(OWN_KEYS, SecurityOptions.KEYS, RocketmqOptions.KEYS, InspectOptions.KEYS)
           .flatMap(List::stream)
           .toList();
 
@@ -183,7 +183,7 @@ record BrokerOptions(
             settings.integer("feature.level.max", LevelRange.FIRST, LevelRange.NEWEST)),
         retention(settings),
         settings.oneOf("balance.leaders", ON, OFF).equals(ON),
-        EdgeSecurity.Options.of(settings),
+        SecurityOptions.of(settings),
         RocketmqOptions.of(settings),
         InspectOptions.of(settings),
         settings.oneOf("console", ON, OFF).equals(ON));

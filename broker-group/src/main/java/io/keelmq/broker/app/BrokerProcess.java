@@ -4,6 +4,7 @@ import io.keelmq.broker.memory.MemoryBudget;
 import io.keelmq.common.Metrics;
 import io.keelmq.common.Shutdown;
 import io.keelmq.raftlog.disk.Disk;
+import io.keelmq.tls.Certificates;
 import java.time.InstantSource;
 import java.util.function.LongSupplier;
 
@@ -16,6 +17,7 @@ import java.util.function.LongSupplier;
  * @param nanos a monotonic clock
  * @param version of the software
  * @param disk for the logs
+ * @param certificates loaded before the first group opens
  */
 record BrokerProcess(
     BrokerOptions options,
@@ -25,4 +27,5 @@ record BrokerProcess(
     InstantSource wall,
     LongSupplier nanos,
     String version,
-    Disk disk) {}
+    Disk disk,
+    Certificates certificates) {}

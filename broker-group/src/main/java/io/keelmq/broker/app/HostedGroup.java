@@ -1,6 +1,5 @@
 package io.keelmq.broker.app;
 
-import io.grpc.ClientInterceptor;
 import io.keelmq.broker.Leadership;
 import io.keelmq.broker.ReplicaVersion;
 import io.keelmq.broker.admin.OwnStatus;
@@ -22,10 +21,10 @@ import io.keelmq.broker.raft.RaftReplica;
 import io.keelmq.broker.raft.RaftReplicaOptions;
 import io.keelmq.broker.rpc.ApiStats;
 import io.keelmq.broker.rpc.ReplicaIdentity;
-import io.keelmq.common.GroupHeader;
 import io.keelmq.common.Metrics;
 import io.keelmq.common.OpsServer;
 import io.keelmq.common.Shutdown;
+import io.keelmq.edge.MemberCalls;
 import io.keelmq.raftlog.SegmentedLogOptions;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -56,7 +55,7 @@ final class HostedGroup {
   private static final String LABEL = "broker_group";
 
   /** What the group needs of the client port. Immutable. */
-  record Port(GrpcServers servers, ClientInterceptor memberCalls) {}
+  record Port(GrpcServers servers, MemberCalls memberCalls) {}
 
   /** What runs while the replica is open. */
   private record Parts(
@@ -250,7 +249,7 @@ final class HostedGroup {
   private void startParts(RaftReplica open) {
     BrokerOptions options = process.options();
     GrpcServers servers = port.servers();
-    ClientInterceptor calls = naming(port.memberCalls());
+    MemberCalls calls = naming(port.memberCalls());
     var identity =
         new ReplicaIdentity(
             name,
@@ -318,8 +317,8 @@ final class HostedGroup {
   }
 
   /** Calls of the first group do not name it, for brokers of earlier versions. */
-  private ClientInterceptor naming(ClientInterceptor memberCalls) {
-    return isFirst ? memberCalls : GroupHeader.naming(name, memberCalls);
+  private MemberCalls naming(MemberCalls memberCalls) {
+    return isFirst ? memberCalls : memberCalls.naming(name);
   }
 
   /**
@@ -365,7 +364,9 @@ final class HostedGroup {
   private Optional<String> lackWithout(DamagedFolder.Owner owner, Optional<String> leader) {
     BrokerOptions options = process.options();
     try (var probe =
-        new GroupProbe(options.nameServers(), naming(options.security().memberCalls()))) {
+        new GroupProbe(
+            options.nameServers(),
+            naming(options.security().memberCalls(process.certificates())))) {
       return probe.lackWithout(owner.node(), owner.brokerGroup(), owner.clusterId(), leader);
     }
   }
@@ -483,6 +484,7 @@ final class HostedGroup {
         options.scrub(),
         new ReplicaVersion(process.version(), options.levels()),
         options.retention(),
+        process.certificates(),
         process.wall(),
         process.nanos(),
         this::failed);

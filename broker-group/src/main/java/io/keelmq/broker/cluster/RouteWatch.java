@@ -1,12 +1,12 @@
 package io.keelmq.broker.cluster;
 
-import io.grpc.ClientInterceptor;
 import io.grpc.ManagedChannel;
 import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
 import io.grpc.netty.shaded.io.netty.channel.ChannelOption;
 import io.grpc.stub.StreamObserver;
 import io.keelmq.common.HostPort;
 import io.keelmq.common.StatusDetails;
+import io.keelmq.edge.MemberCalls;
 import io.keelmq.route.RouteTable;
 import io.keelmq.v1.NameServerGrpc;
 import io.keelmq.v1.Routes;
@@ -48,8 +48,7 @@ public final class RouteWatch implements KnownRoutes, AutoCloseable {
    * @param jitter returns 0 (inclusive) to 1 (exclusive); spreads the reconnects of many brokers
    * @param memberCalls authenticates this broker
    */
-  public RouteWatch(
-      List<HostPort> nameServers, DoubleSupplier jitter, ClientInterceptor memberCalls) {
+  public RouteWatch(List<HostPort> nameServers, DoubleSupplier jitter, MemberCalls memberCalls) {
     this.jitter = jitter;
     this.complete = nameServers.isEmpty();
     this.thread =
@@ -114,12 +113,11 @@ public final class RouteWatch implements KnownRoutes, AutoCloseable {
     private final HostPort server;
     private final ManagedChannel channel;
 
-    Watch(HostPort server, ClientInterceptor memberCalls) {
+    Watch(HostPort server, MemberCalls memberCalls) {
       this.server = server;
       // It connects with its first call.
       this.channel =
-          NettyChannelBuilder.forAddress(server.host(), server.port())
-              .usePlaintext()
+          NettyChannelBuilder.forAddress(server.host(), server.port(), memberCalls.credentials())
               .intercept(memberCalls)
               .executor(thread)
               .maxInboundMessageSize(MAX_ROUTES_BYTES)

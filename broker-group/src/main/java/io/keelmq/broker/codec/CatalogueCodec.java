@@ -1,5 +1,6 @@
 package io.keelmq.broker.codec;
 
+import com.google.protobuf.ByteString;
 import io.keelmq.broker.model.Command;
 import io.keelmq.broker.model.HeldId;
 import io.keelmq.broker.model.Reply;
@@ -11,6 +12,7 @@ import io.keelmq.v1.log.CatalogueFollowed;
 import io.keelmq.v1.log.DrainBrokerGroup;
 import io.keelmq.v1.log.EarlierQueuesConsumed;
 import io.keelmq.v1.log.PlaceTopic;
+import io.keelmq.v1.log.PutAccess;
 import io.keelmq.v1.log.PutBrokerGroups;
 import io.keelmq.v1.log.RemoveBrokerGroup;
 import io.keelmq.v1.log.StoredMessageId;
@@ -82,6 +84,20 @@ public final class CatalogueCodec {
   static Command decode(long index, DrainBrokerGroup log) {
     CommandDecoder.refuseUnknownFields(index, log);
     return new Command.DrainBrokerGroup(log.getBrokerGroup(), log.getDrained());
+  }
+
+  static PutAccess encode(Command.PutAccess put) {
+    return PutAccess.newBuilder()
+        .setReadVersion(put.readVersion())
+        .setName(put.name())
+        .setValue(ByteString.copyFrom(put.value().duplicate()))
+        .build();
+  }
+
+  static Command decode(long index, PutAccess log) {
+    CommandDecoder.refuseUnknownFields(index, log);
+    return new Command.PutAccess(
+        log.getReadVersion(), log.getName(), log.getValue().asReadOnlyByteBuffer());
   }
 
   static RemoveBrokerGroup encode(Command.RemoveBrokerGroup remove) {

@@ -103,6 +103,7 @@ final class CommandDecoder {
       case PUT_BROKER_GROUPS -> CatalogueCodec.decode(index, log.getPutBrokerGroups());
       case CATALOGUE_FOLLOWED -> CatalogueCodec.decode(index, log.getCatalogueFollowed());
       case DRAIN_BROKER_GROUP -> CatalogueCodec.decode(index, log.getDrainBrokerGroup());
+      case PUT_ACCESS -> CatalogueCodec.decode(index, log.getPutAccess());
       case REMOVE_BROKER_GROUP -> CatalogueCodec.decode(index, log.getRemoveBrokerGroup());
       case EARLIER_QUEUES_CONSUMED -> CatalogueCodec.decode(index, log.getEarlierQueuesConsumed());
       case ADOPT_MESSAGE_IDS -> CatalogueCodec.decode(index, log.getAdoptMessageIds());

@@ -63,6 +63,8 @@ public final class CommandEncoder {
       log.setCatalogueFollowed(CatalogueCodec.encode(followed));
     } else if (command instanceof Command.DrainBrokerGroup drain) {
       log.setDrainBrokerGroup(CatalogueCodec.encode(drain));
+    } else if (command instanceof Command.PutAccess put) {
+      log.setPutAccess(CatalogueCodec.encode(put));
     } else if (command instanceof Command.RemoveBrokerGroup remove) {
       log.setRemoveBrokerGroup(CatalogueCodec.encode(remove));
     } else if (command instanceof Command.EarlierQueuesConsumed consumed) {

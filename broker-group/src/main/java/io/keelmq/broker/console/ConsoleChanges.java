@@ -9,6 +9,7 @@ import io.keelmq.client.ReadMessage;
 import io.keelmq.client.StartAt;
 import io.keelmq.v1.AlterConsumerGroupRequest;
 import io.keelmq.v1.AlterTopicRequest;
+import io.keelmq.v1.ChangeAccessRequest;
 import io.keelmq.v1.ConsumerGroup;
 import io.keelmq.v1.FoundMessage;
 import io.keelmq.v1.Message;
@@ -50,6 +51,9 @@ record ConsoleChanges(Supplier<KeelClient> client, InstantSource wall) {
                     .alterConsumerGroup(
                         given.read("settings", AlterConsumerGroupRequest.newBuilder()).build())),
         Map.entry("delete-group", given -> admin().deleteConsumerGroup(given.text("group"))),
+        Map.entry(
+            "change-access",
+            given -> admin().changeAccess(given.read("change", ChangeAccessRequest.newBuilder()))),
         Map.entry("reset", this::reset),
         Map.entry(
             "send",

@@ -1,6 +1,8 @@
 package io.keelmq.broker.console;
 
-import io.keelmq.edge.Users;
+import io.keelmq.access.AuditLog;
+import io.keelmq.edge.Account;
+import io.keelmq.edge.Accounts;
 import java.net.InetAddress;
 import java.security.SecureRandom;
 import java.time.Duration;
@@ -21,18 +23,23 @@ final class Logins {
 
   private static final int TOKEN_BYTES = 32;
 
-  private record Session(String user, long sinceNanos) {}
+  /**
+   * @param secret the session ends when the user does not have it any more
+   */
+  private record Session(String user, String secret, long sinceNanos) {}
 
   private record Failures(int count, long sinceNanos) {}
 
-  private final Users users;
+  private final Accounts accounts;
+  private final AuditLog audit;
   private final LongSupplier nanos;
   private final SecureRandom random = new SecureRandom();
   private final Map<String, Session> sessions = new LinkedHashMap<>();
   private final Map<InetAddress, Failures> failures = new LinkedHashMap<>();
 
-  Logins(Users users, LongSupplier nanos) {
-    this.users = users;
+  Logins(Accounts accounts, AuditLog audit, LongSupplier nanos) {
+    this.accounts = accounts;
+    this.audit = audit;
     this.nanos = nanos;
   }
 
@@ -44,21 +51,27 @@ final class Logins {
     if (failed.count() >= MAX_FAILURES) {
       throw new HttpRefusal(429, "Too many logins have failed. Try again in a minute.");
     }
-    if (!users.hasSecret(user, secret)) {
+    if (!accounts.canDecide(user)) {
+      throw new HttpRefusal(503, "This broker has not received the users yet. Try again shortly.");
+    }
+    if (accounts.logIn(user, secret).isEmpty()) {
+      audit.refusal(
+          user, from, "console", "UNAUTHENTICATED: the access key or the secret is wrong");
       put(failures, from, new Failures(failed.count() + 1, failed.sinceNanos()));
       throw new HttpRefusal(403, "The access key or the secret is wrong.");
     }
     var bytes = new byte[TOKEN_BYTES];
     random.nextBytes(bytes);
     String token = HexFormat.of().formatHex(bytes);
-    put(sessions, token, new Session(user, now));
+    put(sessions, token, new Session(user, secret, now));
+    audit.login(user, from);
     return token;
   }
 
-  synchronized Optional<String> userOf(String token) {
+  synchronized Optional<Account> userOf(String token) {
     return Optional.ofNullable(sessions.get(token))
         .filter(session -> nanos.getAsLong() - session.sinceNanos() < SESSION.toNanos())
-        .map(Session::user);
+        .flatMap(session -> accounts.logIn(session.user(), session.secret()));
   }
 
   synchronized void close(String token) {

@@ -3,14 +3,20 @@ package io.keelmq.broker.console;
 import com.sun.net.httpserver.Headers;
 import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpHandler;
+import io.keelmq.access.Need;
 import io.keelmq.client.KeelClient;
 import io.keelmq.client.KeelException;
 import io.keelmq.client.RequestRejected;
 import io.keelmq.common.OpsServer;
 import io.keelmq.common.Pools;
 import io.keelmq.common.Sizes;
+import io.keelmq.edge.Account;
+import io.keelmq.edge.EdgeSecurity;
 import io.keelmq.edge.Users;
+import io.keelmq.v1.AccessRule.Action;
+import io.keelmq.v1.Code;
 import java.io.IOException;
+import java.net.InetAddress;
 import java.nio.charset.StandardCharsets;
 import java.time.DateTimeException;
 import java.time.InstantSource;
@@ -27,9 +33,21 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Serves the pages, and their calls at {@code api/NAME}. All access rules are here. Thread-safe.
+ * Serves the pages, and their calls at {@code api/NAME}. A call reaches the cluster in the name of
+ * its visitor, so the rights that apply are those of any other client. Thread-safe.
  */
 public final class WebConsole implements HttpHandler, AutoCloseable {
+  /** Clients of the broker's own cluster. They throw {@link KeelException}. */
+  public interface Clients {
+    /** Has all rights. */
+    KeelClient ofBroker();
+
+    /**
+     * @param user empty in a cluster without users
+     */
+    KeelClient of(String user, InetAddress from);
+  }
+
   public static final String PATH = "/console";
 
   private static final Logger LOG = LoggerFactory.getLogger(WebConsole.class);
@@ -41,24 +59,26 @@ public final class WebConsole implements HttpHandler, AutoCloseable {
   private final String node;
   private final String advertisedHost;
   private final Users users;
+  private final Clients clients;
+  private final InstantSource wall;
   private final Logins logins;
-  private final Map<String, Function<Arguments, Object>> queries;
-  private final Map<String, Consumer<Arguments>> changes;
+  private final ClusterHealth health;
   private final ExecutorService threads = Pools.bounded("console", THREADS, MAX_QUEUED);
 
   public WebConsole(
       String node,
       String advertisedHost,
-      Users users,
-      Supplier<KeelClient> client,
+      EdgeSecurity security,
+      Clients clients,
       InstantSource wall,
       LongSupplier nanos) {
     this.node = node;
     this.advertisedHost = advertisedHost;
-    this.users = users;
-    this.logins = new Logins(users, nanos);
-    this.queries = new ConsoleQueries(client, users, wall).byName();
-    this.changes = new ConsoleChanges(client, wall).byName();
+    this.users = security.accounts().file();
+    this.clients = clients;
+    this.wall = wall;
+    this.logins = new Logins(security.accounts(), security.audit(), nanos);
+    this.health = new ClusterHealth(clients::ofBroker, wall);
   }
 
   @Override
@@ -117,13 +137,30 @@ public final class WebConsole implements HttpHandler, AutoCloseable {
     if (name.equals("login")) {
       return given -> logins.open(given.text("user"), given.text("secret"), visitor.address());
     }
-    Optional<String> user = logins.userOf(visitor.token());
+    Optional<Account> user = logins.userOf(visitor.token());
     if (user.isEmpty() && !users.isEmpty()) {
       throw new HttpRefusal(401, "Log in first.");
     }
     boolean mayChange = user.isPresent() || visitor.isLocal();
+    String userName = user.map(Account::name).orElse("");
+    boolean seesCluster =
+        user.map(its -> its.may(Need.cluster(Action.GET), visitor.address())).orElse(true);
     if (name.equals("session")) {
-      return given -> Map.of("node", node, "user", user.orElse(""), "mayChange", mayChange);
+      return given ->
+          Map.of(
+              "node",
+              node,
+              "user",
+              userName,
+              "mayChange",
+              mayChange,
+              "seesCluster",
+              seesCluster,
+              "isSuper",
+              user.map(Account::isSuper).orElse(true));
+    }
+    if (name.equals("health")) {
+      return given -> seesCluster ? health.now() : ClusterHealth.HIDDEN;
     }
     if (name.equals("logout")) {
       return given -> {
@@ -131,6 +168,9 @@ public final class WebConsole implements HttpHandler, AutoCloseable {
         return Map.of();
       };
     }
+    Supplier<KeelClient> client = () -> clients.of(userName, visitor.address());
+    Map<String, Function<Arguments, Object>> queries = new ConsoleQueries(client, wall).byName();
+    Map<String, Consumer<Arguments>> changes = new ConsoleChanges(client, wall).byName();
     if (queries.containsKey(name)) {
       return queries.get(name);
     }
@@ -142,7 +182,7 @@ public final class WebConsole implements HttpHandler, AutoCloseable {
     }
     return given -> {
       changes.get(name).accept(given);
-      LOG.debug("change={} user={} from={}", name, user.orElse(""), visitor.address());
+
       return Map.of();
     };
   }
@@ -159,6 +199,9 @@ public final class WebConsole implements HttpHandler, AutoCloseable {
   private static int status(Throwable failure) {
     if (failure instanceof HttpRefusal refusal) {
       return refusal.status;
+    }
+    if (failure instanceof KeelException known && known.code() == Code.FORBIDDEN) {
+      return 403;
     }
     if (failure instanceof RequestRejected
         || failure instanceof IllegalArgumentException

@@ -7,6 +7,7 @@ import io.keelmq.broker.catalogue.SharedConsumerGroups;
 import io.keelmq.broker.rpc.LeaderRoute;
 import io.keelmq.broker.rpc.RpcError;
 import io.keelmq.broker.rpc.ServerContext;
+import io.keelmq.edge.CallQuotas;
 import io.keelmq.v1.Code;
 import io.keelmq.v1.ConsumeRequest;
 import io.keelmq.v1.ConsumeResponse;
@@ -40,6 +41,8 @@ public final class ConsumeSession implements StreamObserver<ConsumeRequest>, Con
   /** Settlements and offset ranges that wait for receipts. A single request may be larger. */
   static final int MAX_SETTLES_WEIGHT = 32_768;
 
+  private static final long QUOTA_PAUSE_MILLIS = 50;
+
   private static final Logger LOG = LoggerFactory.getLogger(ConsumeSession.class);
 
   private final ServerContext context;
@@ -49,6 +52,7 @@ public final class ConsumeSession implements StreamObserver<ConsumeRequest>, Con
   private final Runnable onEnd;
   private final PendingSettles settles = new PendingSettles();
   private final HeldLeases held = new HeldLeases();
+  private final Optional<CallQuotas> quotas = CallQuotas.current();
   private final LeaderRoute route;
   private final SynchronizationContext turn =
       new SynchronizationContext((thread, defect) -> defect(defect));
@@ -61,6 +65,9 @@ public final class ConsumeSession implements StreamObserver<ConsumeRequest>, Con
   private boolean callerIsDone;
   private boolean requested = true;
   private long credit;
+  // The part of the credit that the target has. Quotas withhold the rest.
+  private long granted;
+  private boolean waitsForQuota;
   private long lastSequence;
   private Optional<ConsumeTarget> target = Optional.empty();
 
@@ -177,7 +184,30 @@ public final class ConsumeSession implements StreamObserver<ConsumeRequest>, Con
       return;
     }
     credit += more.getMessages();
-    target.ifPresent(to -> to.credit(more.getMessages()));
+    grantCredit();
+  }
+
+  private void grantCredit() {
+    if (ended || closing || waitsForQuota || target.isEmpty() || granted >= credit) {
+      return;
+    }
+    long more = Math.min(credit, quotas.map(CallQuotas::allowedMessages).orElse(credit)) - granted;
+    if (more > 0) {
+      granted += more;
+      target.get().credit((int) more);
+    }
+    // With credit at the target, the next delivery continues this.
+    if (granted == 0) {
+      waitsForQuota = true;
+      context.callLater(
+          () ->
+              turn.execute(
+                  () -> {
+                    waitsForQuota = false;
+                    grantCredit();
+                  }),
+          QUOTA_PAUSE_MILLIS);
+    }
   }
 
   private void settle(Settle settle) {
@@ -229,9 +259,8 @@ public final class ConsumeSession implements StreamObserver<ConsumeRequest>, Con
       context.stats().reopenedConsumers.increment();
     }
     found.open();
-    if (credit > 0) {
-      found.credit((int) credit);
-    }
+    granted = 0;
+    grantCredit();
     settles.unanswered().forEach(found::settle);
     if (closing) {
       found.closeConsumer();
@@ -281,6 +310,7 @@ public final class ConsumeSession implements StreamObserver<ConsumeRequest>, Con
           }
           hand(event);
           from.taken(event);
+          grantCredit();
           callerIsReady();
         });
   }
@@ -296,7 +326,9 @@ public final class ConsumeSession implements StreamObserver<ConsumeRequest>, Con
         }
       }
       case DELIVERY -> {
-        credit -= HeldLeases.messages(event.getDelivery());
+        long messages = HeldLeases.messages(event.getDelivery());
+        credit -= messages;
+        granted -= messages;
         held.delivered(event.getDelivery());
         consumerSide.onNext(event);
       }

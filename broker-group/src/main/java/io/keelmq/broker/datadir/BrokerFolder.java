@@ -5,16 +5,17 @@ import java.util.Set;
 
 /**
  * The data folder of a broker. It is the folder of the replica of the first broker group. The
- * replicas of other groups have folders in {@code groups/}. The broker itself keeps {@code tls/}
- * and {@code last-exit} there, which belong to no replica.
+ * replicas of other groups have folders in {@code groups/}. The broker itself keeps {@code tls/},
+ * {@code audit/} and {@code last-exit} there, which belong to no replica.
  */
 public final class BrokerFolder {
 
   public static final String GROUPS = "groups";
   public static final String TLS = "tls";
+  public static final String AUDIT = "audit";
   public static final String LAST_EXIT = "last-exit";
 
-  private static final Set<String> OF_NO_REPLICA = Set.of(GROUPS, TLS, LAST_EXIT);
+  private static final Set<String> OF_NO_REPLICA = Set.of(GROUPS, TLS, AUDIT, LAST_EXIT);
 
   private BrokerFolder() {}
 

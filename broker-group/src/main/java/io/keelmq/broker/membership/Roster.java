@@ -37,6 +37,14 @@ public final class Roster {
                     .findFirst());
   }
 
+  /** The name of the voter with this Raft identity; empty if none is known here. */
+  public Optional<String> nodeOf(String peerId) {
+    return voters().stream()
+        .filter(member -> ReplicaIdentity.peerId(member).toString().equals(peerId))
+        .map(Member::node)
+        .findFirst();
+  }
+
   public Optional<Member> voter(String node) {
     return voters().stream().filter(member -> member.node().equals(node)).findFirst();
   }

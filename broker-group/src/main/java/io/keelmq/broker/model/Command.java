@@ -1,5 +1,6 @@
 package io.keelmq.broker.model;
 
+import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
@@ -237,6 +238,22 @@ public sealed interface Command {
     @Override
     public int neededLevel() {
       return Feature.SPREAD_TOPICS.level();
+    }
+  }
+
+  /**
+   * Stores or deletes the row of a user or a quota, which the state machine does not interpret.
+   * Only the first group has this. Reply: {@link Reply.Done}.
+   *
+   * @param readVersion of all these rows when the leader read them. With another version, the
+   *     command is rejected
+   * @param value read-only; empty deletes the row
+   */
+  record PutAccess(long readVersion, String name, ByteBuffer value) implements Command {
+
+    @Override
+    public int neededLevel() {
+      return Feature.ACCESS.level();
     }
   }
 

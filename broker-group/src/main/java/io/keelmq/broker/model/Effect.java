@@ -53,6 +53,9 @@ public sealed interface Effect {
   /** Topics were created, altered or deleted; the routes must be updated. */
   record TopicsChanged() implements Effect {}
 
+  /** A user or a quota was created, changed or deleted. */
+  record AccessChanged() implements Effect {}
+
   /**
    * All rows were replaced by those of a snapshot. Everything that waits for a change must check
    * again.

@@ -25,7 +25,9 @@ public enum Feature {
   /** Topics that accept messages of every type. */
   MIXED_TOPICS(4),
   /** Topics whose queues are in several broker groups, and the catalogue that lists them. */
-  SPREAD_TOPICS(4);
+  SPREAD_TOPICS(4),
+  /** Users, their rights, and quotas. */
+  ACCESS(4);
 
   private final int level;
 

@@ -17,6 +17,15 @@ public final class Limits {
   /** 1 PiB of records in one queue. */
   public static final long MAX_RETENTION_BYTES = 1L << 50;
 
+  /**
+   * The size of all users and quotas. Every server has them in memory, and gets them again after
+   * each change.
+   */
+  public static final int MAX_ACCESS_BYTES = 2 << 20;
+
+  /** The length of the name of a user's or quota's row. */
+  public static final int MAX_ACCESS_NAME = 512;
+
   public static final int MAX_CONSUMER_GROUPS = 10_000;
 
   /**

@@ -33,6 +33,8 @@ public enum Rejection {
   QUEUE_MOVED(23),
   /** The topic has another version than the one that the command replaces. */
   TOPIC_CHANGED(24),
+  /** Users or quotas have changed after the leader read them. */
+  ACCESS_CHANGED(25),
   /** The state of the group's members does not allow the change. */
   MEMBERSHIP(40),
   /** The group has not reached the feature level that the command needs. */
@@ -57,6 +59,6 @@ public enum Rejection {
         return rejection;
       }
     }
-    throw new IllegalArgumentException("rejection " + code + ": expected 1 to 24, 40 or 41");
+    throw new IllegalArgumentException("rejection " + code + ": expected 1 to 25, 40 or 41");
   }
 }

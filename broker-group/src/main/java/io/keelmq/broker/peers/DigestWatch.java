@@ -1,6 +1,5 @@
 package io.keelmq.broker.peers;
 
-import io.grpc.ClientInterceptor;
 import io.keelmq.broker.DivergedStateException;
 import io.keelmq.broker.Replica;
 import io.keelmq.broker.ReplicaControl;
@@ -8,6 +7,7 @@ import io.keelmq.broker.ReplicaControl.Member;
 import io.keelmq.broker.ReplicaControl.Plan;
 import io.keelmq.common.RowWitness;
 import io.keelmq.common.RowWitness.Difference;
+import io.keelmq.edge.MemberCalls;
 import io.keelmq.v1.ReplicaRole;
 import io.keelmq.v1.ReplicaStatus;
 import java.util.ArrayList;
@@ -54,7 +54,7 @@ public final class DigestWatch implements AutoCloseable {
       Replica replica,
       ReplicaControl control,
       Supplier<ReplicaStatus> ownStatus,
-      ClientInterceptor memberCalls) {
+      MemberCalls memberCalls) {
     this.others = new PeerPolls("digests", CALL_MILLIS, memberCalls);
     this.node = node;
     this.replica = replica;

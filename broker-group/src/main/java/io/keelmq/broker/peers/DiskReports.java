@@ -1,11 +1,11 @@
 package io.keelmq.broker.peers;
 
-import io.grpc.ClientInterceptor;
 import io.grpc.stub.StreamObserver;
 import io.keelmq.broker.Leadership;
 import io.keelmq.broker.Replica;
 import io.keelmq.broker.ReplicaControl;
 import io.keelmq.broker.ReplicaControl.DiskTrouble;
+import io.keelmq.edge.MemberCalls;
 import io.keelmq.edge.ReplicaChannels;
 import io.keelmq.v1.ReportLowDiskRequest;
 import io.keelmq.v1.ReportNotStandingRequest;
@@ -28,18 +28,20 @@ public final class DiskReports implements AutoCloseable {
   private final String node;
   private final Replica replica;
   private final ReplicaControl control;
-  private final ClientInterceptor memberCalls;
-  private final ReplicaChannels channels = new ReplicaChannels(2, "this replica is shutting down");
+  private final MemberCalls memberCalls;
+  private final ReplicaChannels channels;
 
   /**
    * @param memberCalls authenticates calls to the leader as those of a member
    */
   public DiskReports(
-      String node, Replica replica, ReplicaControl control, ClientInterceptor memberCalls) {
+      String node, Replica replica, ReplicaControl control, MemberCalls memberCalls) {
     this.node = node;
     this.replica = replica;
     this.control = control;
     this.memberCalls = memberCalls;
+    this.channels =
+        new ReplicaChannels(2, "this replica is shutting down", memberCalls.credentials());
   }
 
   public void report() {

@@ -1,10 +1,9 @@
 package io.keelmq.broker.peers;
 
-import io.grpc.ClientInterceptor;
 import io.grpc.StatusRuntimeException;
-import io.keelmq.common.CallSignature;
 import io.keelmq.common.HostPort;
 import io.keelmq.common.StatusDetails;
+import io.keelmq.edge.MemberCalls;
 import io.keelmq.v1.AdminGrpc;
 import io.keelmq.v1.BrokerGroupRoute;
 import io.keelmq.v1.GetReplicaStatusRequest;
@@ -35,13 +34,13 @@ public final class GroupProbe implements AutoCloseable {
 
   /** For a cluster without users. */
   public GroupProbe(List<HostPort> nameServers) {
-    this(nameServers, CallSignature.NONE);
+    this(nameServers, MemberCalls.PLAIN);
   }
 
   /**
    * @param memberCalls authenticates calls to name servers and replicas as those of a member
    */
-  public GroupProbe(List<HostPort> nameServers, ClientInterceptor memberCalls) {
+  public GroupProbe(List<HostPort> nameServers, MemberCalls memberCalls) {
     this.routes = new GroupRoutes(nameServers, memberCalls);
   }
 

@@ -1,12 +1,12 @@
 package io.keelmq.broker.peers;
 
-import io.grpc.ClientInterceptor;
 import io.grpc.ManagedChannel;
 import io.grpc.StatusRuntimeException;
 import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
 import io.grpc.netty.shaded.io.netty.channel.ChannelOption;
 import io.keelmq.common.HostPort;
 import io.keelmq.common.StatusDetails;
+import io.keelmq.edge.MemberCalls;
 import io.keelmq.v1.BrokerGroupRoute;
 import io.keelmq.v1.GetRoutesRequest;
 import io.keelmq.v1.NameServerGrpc;
@@ -36,13 +36,13 @@ final class GroupRoutes implements AutoCloseable {
   private static final int MAX_CHANNELS = 32;
 
   private final List<HostPort> nameServers;
-  private final ClientInterceptor memberCalls;
+  private final MemberCalls memberCalls;
   private final Map<String, ManagedChannel> channels = new HashMap<>();
 
   /**
    * @param memberCalls authenticates calls to name servers and replicas as those of a member
    */
-  GroupRoutes(List<HostPort> nameServers, ClientInterceptor memberCalls) {
+  GroupRoutes(List<HostPort> nameServers, MemberCalls memberCalls) {
     this.nameServers = List.copyOf(nameServers);
     this.memberCalls = memberCalls;
   }
@@ -82,8 +82,7 @@ final class GroupRoutes implements AutoCloseable {
 
   private ManagedChannel open(String address) {
     HostPort to = HostPort.parse(address);
-    return NettyChannelBuilder.forAddress(to.host(), to.port())
-        .usePlaintext()
+    return NettyChannelBuilder.forAddress(to.host(), to.port(), memberCalls.credentials())
         .intercept(memberCalls)
         .maxInboundMessageSize(MAX_ROUTES_BYTES)
         .withOption(ChannelOption.CONNECT_TIMEOUT_MILLIS, CONNECT_MILLIS)

@@ -1,11 +1,10 @@
 package io.keelmq.broker.peers;
 
-import io.grpc.ClientInterceptor;
 import io.grpc.StatusRuntimeException;
-import io.keelmq.common.CallSignature;
 import io.keelmq.common.HostPort;
 import io.keelmq.common.StatusDetails;
 import io.keelmq.common.Ticks;
+import io.keelmq.edge.MemberCalls;
 import io.keelmq.v1.AdminGrpc;
 import io.keelmq.v1.BrokerGroupRoute;
 import io.keelmq.v1.JoinReplicaRequest;
@@ -44,13 +43,13 @@ public final class JoinAgent implements AutoCloseable {
 
   /** For a cluster without users. */
   public JoinAgent(List<HostPort> nameServers, Joiner joiner) {
-    this(nameServers, joiner, CallSignature.NONE);
+    this(nameServers, joiner, MemberCalls.PLAIN);
   }
 
   /**
    * @param memberCalls authenticates calls to name servers and replicas as those of a member
    */
-  public JoinAgent(List<HostPort> nameServers, Joiner joiner, ClientInterceptor memberCalls) {
+  public JoinAgent(List<HostPort> nameServers, Joiner joiner, MemberCalls memberCalls) {
     this.routes = new GroupRoutes(nameServers, memberCalls);
     this.joiner = joiner;
     this.thread =

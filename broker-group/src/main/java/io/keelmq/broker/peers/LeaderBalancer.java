@@ -1,9 +1,9 @@
 package io.keelmq.broker.peers;
 
-import io.grpc.ClientInterceptor;
 import io.grpc.StatusRuntimeException;
 import io.keelmq.broker.cluster.KnownRoutes;
 import io.keelmq.common.StatusDetails;
+import io.keelmq.edge.MemberCalls;
 import io.keelmq.route.GroupLeadership;
 import io.keelmq.route.LeaderBalance.Transfer;
 import io.keelmq.route.LeaderTransfers;
@@ -65,7 +65,7 @@ public final class LeaderBalancer implements AutoCloseable {
   public LeaderBalancer(
       KnownRoutes routes,
       BooleanSupplier leadsFirstGroup,
-      ClientInterceptor memberCalls,
+      MemberCalls memberCalls,
       LongSupplier nanos) {
     this.routes = routes;
     this.leadsFirstGroup = leadsFirstGroup;

@@ -1,10 +1,10 @@
 package io.keelmq.broker.peers;
 
-import io.grpc.ClientInterceptor;
 import io.keelmq.broker.Membership.Standing;
 import io.keelmq.broker.Replica;
 import io.keelmq.broker.ReplicaControl;
 import io.keelmq.broker.model.LevelRange;
+import io.keelmq.edge.MemberCalls;
 import java.util.List;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
@@ -29,8 +29,7 @@ public final class LevelWatch implements AutoCloseable {
   /**
    * @param memberCalls authenticates calls to the others as those of a member
    */
-  public LevelWatch(
-      String node, Replica replica, ReplicaControl control, ClientInterceptor memberCalls) {
+  public LevelWatch(String node, Replica replica, ReplicaControl control, MemberCalls memberCalls) {
     this.others = new PeerPolls("feature-levels", CALL_MILLIS, memberCalls);
     this.node = node;
     this.replica = replica;

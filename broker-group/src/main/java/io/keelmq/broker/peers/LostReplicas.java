@@ -1,7 +1,7 @@
 package io.keelmq.broker.peers;
 
-import io.grpc.ClientInterceptor;
 import io.keelmq.broker.cluster.KnownRoutes;
+import io.keelmq.edge.MemberCalls;
 import io.keelmq.route.RouteTable;
 import io.keelmq.v1.BrokerGroupRoute;
 import io.keelmq.v1.GroupReplica;
@@ -42,7 +42,7 @@ public final class LostReplicas implements AutoCloseable {
       String node,
       String clientAddress,
       KnownRoutes routes,
-      ClientInterceptor memberCalls,
+      MemberCalls memberCalls,
       Predicate<String> isHosted,
       Consumer<String> onLost) {
     this.node = node;

@@ -1,6 +1,5 @@
 package io.keelmq.broker.peers;
 
-import io.grpc.ClientInterceptor;
 import io.grpc.ManagedChannel;
 import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
 import io.grpc.netty.shaded.io.netty.channel.ChannelOption;
@@ -8,6 +7,7 @@ import io.grpc.stub.ClientCallStreamObserver;
 import io.grpc.stub.ClientResponseObserver;
 import io.keelmq.common.HostPort;
 import io.keelmq.common.StatusDetails;
+import io.keelmq.edge.MemberCalls;
 import io.keelmq.v1.ErrorDetail;
 import io.keelmq.v1.NameServerGrpc;
 import io.keelmq.v1.ReplicaReport;
@@ -51,7 +51,7 @@ final class NameServerLink {
   private final ReplicaFacts facts;
   private final ScheduledExecutorService registryThread;
   private final DoubleSupplier jitter;
-  private final ClientInterceptor memberCalls;
+  private final MemberCalls memberCalls;
   private final CountDownLatch closed = new CountDownLatch(1);
   private ManagedChannel channel;
   private Stream stream;
@@ -69,7 +69,7 @@ final class NameServerLink {
       ReplicaFacts facts,
       ScheduledExecutorService registryThread,
       DoubleSupplier jitter,
-      ClientInterceptor memberCalls) {
+      MemberCalls memberCalls) {
     this.address = address;
     this.facts = facts;
     this.registryThread = registryThread;
@@ -87,8 +87,7 @@ final class NameServerLink {
     }
     if (channel == null) {
       channel =
-          NettyChannelBuilder.forAddress(address.host(), address.port())
-              .usePlaintext()
+          NettyChannelBuilder.forAddress(address.host(), address.port(), memberCalls.credentials())
               .intercept(memberCalls)
               .executor(registryThread)
               .maxInboundMessageSize(MAX_REPLY_BYTES)

@@ -4,6 +4,7 @@ import io.grpc.ClientInterceptor;
 import io.grpc.StatusRuntimeException;
 import io.keelmq.common.GroupHeader;
 import io.keelmq.common.Ticks;
+import io.keelmq.edge.MemberCalls;
 import io.keelmq.edge.ReplicaChannels;
 import io.keelmq.v1.AdminGrpc;
 import io.keelmq.v1.BrokerGroup;
@@ -39,17 +40,19 @@ final class PeerPolls implements AutoCloseable {
 
   private final String name;
   private final long callMillis;
-  private final ReplicaChannels channels =
-      new ReplicaChannels(MOST_CHANNELS, "this replica is shutting down");
-  private final ClientInterceptor memberCalls;
+  private final ReplicaChannels channels;
+  private final MemberCalls memberCalls;
   private final ScheduledThreadPoolExecutor thread;
 
   /**
    * @param name of the thread and of the subject, for log lines
    * @param memberCalls authenticates calls to the others as those of a member
    */
-  PeerPolls(String name, long callMillis, ClientInterceptor memberCalls) {
+  PeerPolls(String name, long callMillis, MemberCalls memberCalls) {
     this.name = name;
+    this.channels =
+        new ReplicaChannels(
+            MOST_CHANNELS, "this replica is shutting down", memberCalls.credentials());
     this.memberCalls = memberCalls;
     this.callMillis = callMillis;
     this.thread =

@@ -1,9 +1,8 @@
 package io.keelmq.broker.peers;
 
-import io.grpc.ClientInterceptor;
-import io.keelmq.common.CallSignature;
 import io.keelmq.common.HostPort;
 import io.keelmq.common.Ticks;
+import io.keelmq.edge.MemberCalls;
 import java.util.List;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
@@ -35,7 +34,7 @@ public final class RegistryAgent implements AutoCloseable {
 
   /** For name servers without users. */
   public RegistryAgent(List<HostPort> nameServers, ReplicaFacts facts, DoubleSupplier jitter) {
-    this(nameServers, facts, jitter, CallSignature.NONE);
+    this(nameServers, facts, jitter, MemberCalls.PLAIN);
   }
 
   /**
@@ -47,7 +46,7 @@ public final class RegistryAgent implements AutoCloseable {
       List<HostPort> nameServers,
       ReplicaFacts facts,
       DoubleSupplier jitter,
-      ClientInterceptor memberCalls) {
+      MemberCalls memberCalls) {
     registryThread =
         new ScheduledThreadPoolExecutor(
             1,

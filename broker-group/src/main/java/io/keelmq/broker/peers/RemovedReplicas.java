@@ -1,8 +1,8 @@
 package io.keelmq.broker.peers;
 
-import io.grpc.ClientInterceptor;
 import io.keelmq.broker.cluster.KnownRoutes;
 import io.keelmq.broker.rpc.BrokerGroups;
+import io.keelmq.edge.MemberCalls;
 import io.keelmq.route.RouteTable;
 import io.keelmq.v1.BrokerGroup;
 import io.keelmq.v1.ReplicaRoute;
@@ -32,7 +32,7 @@ public final class RemovedReplicas implements AutoCloseable {
   public RemovedReplicas(
       BrokerGroups groups,
       KnownRoutes routes,
-      ClientInterceptor memberCalls,
+      MemberCalls memberCalls,
       Predicate<String> isHosted,
       Consumer<String> onRemoved) {
     this.groups = groups;

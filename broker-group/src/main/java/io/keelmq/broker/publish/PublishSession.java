@@ -14,6 +14,7 @@ import io.keelmq.v1.Batch;
 import io.keelmq.v1.BatchReceipt;
 import io.keelmq.v1.Busy;
 import io.keelmq.v1.Code;
+import io.keelmq.v1.ErrorDetail;
 import io.keelmq.v1.OpenProducer;
 import io.keelmq.v1.ProducerOpened;
 import io.keelmq.v1.PublishRequest;
@@ -117,12 +118,22 @@ public final class PublishSession implements StreamObserver<PublishRequest>, Pub
     Optional<RpcError> refusal =
         switch (request.getRequestCase()) {
           case OPEN -> RequestChecks.open(request.getOpen());
-          case BATCH ->
-              RequestChecks.batch(request.getBatch()).or(() -> checkWhole(request.getBatch()));
+          case BATCH -> check(request.getBatch());
           case REQUEST_NOT_SET ->
               Optional.of(RpcError.invalid("expected open or batch, found neither"));
         };
     turn.execute(() -> arrived(request, refusal));
+  }
+
+  private Optional<RpcError> check(Batch batch) {
+    if (!batch.hasRefusal()) {
+      return RequestChecks.batch(batch).or(() -> checkWhole(batch));
+    }
+    ErrorDetail why = batch.getRefusal();
+    return Optional.of(
+        why.getCode() == Code.FORBIDDEN || why.getCode() == Code.TOO_MANY_REQUESTS
+            ? new RpcError(why.getCode(), why.getMessage())
+            : RpcError.invalid("only brokers set the refusal of a batch"));
   }
 
   private Optional<RpcError> checkWhole(Batch batch) {

@@ -10,6 +10,7 @@ import com.alipay.sofa.jraft.rpc.RpcRequests.GetFileResponse;
 import com.alipay.sofa.jraft.rpc.impl.core.AppendEntriesRequestProcessor;
 import com.alipay.sofa.jraft.rpc.impl.core.GetFileRequestProcessor;
 import io.keelmq.broker.snapshot.GroupSnapshots.Published;
+import java.util.Optional;
 import java.util.concurrent.Executor;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.RejectedExecutionException;
@@ -18,6 +19,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.function.LongPredicate;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
@@ -53,6 +55,7 @@ final class GroupRequests {
   private final AppendAnswers appends;
   private final RpcProcessor<GetFileRequest> pieces;
   private final Consumer<String> onDisconnected;
+  private final Function<String, Optional<String>> nodes;
 
   // The connection and the sender of the latest entries or heartbeat. Owned by the append thread.
   private String lastConnection = "";
@@ -66,6 +69,7 @@ final class GroupRequests {
    * @param snapshot the newest snapshot published on this replica
    * @param sends whether JRaft's number of a file reader belongs to a snapshot of this replica
    * @param onDisconnected takes the sender of the latest entries when their connection has closed
+   * @param nodes finds the name of a member by its Raft identity
    */
   GroupRequests(
       String group,
@@ -75,7 +79,9 @@ final class GroupRequests {
       BooleanSupplier logFailed,
       Supplier<Published> snapshot,
       LongPredicate sends,
-      Consumer<String> onDisconnected) {
+      Consumer<String> onDisconnected,
+      Function<String, Optional<String>> nodes) {
+    this.nodes = nodes;
     this.onDisconnected = onDisconnected;
     this.group = group;
     this.sends = sends;
@@ -128,6 +134,11 @@ final class GroupRequests {
   /** Whether this replica sends the snapshot to which a request refers. */
   boolean sends(GetFileRequest piece) {
     return sends.test(piece.getReaderId());
+  }
+
+  /** The name of the member with this Raft identity; empty if it is not known yet. */
+  Optional<String> nodeOf(String peerId) {
+    return nodes.apply(peerId);
   }
 
   AppendAnswers appends() {

@@ -81,9 +81,15 @@ final class RaftFrames {
 
     private static final int MOST_BYTES = 512 << 10;
 
+    private final RaftTls tls;
+
+    LargeReads(RaftTls tls) {
+      this.tls = tls;
+    }
+
     @Override
     public List<ChannelHandler> frontChannelHandlers() {
-      return List.of();
+      return tls.accepting();
     }
 
     @Override

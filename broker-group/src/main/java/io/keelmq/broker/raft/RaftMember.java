@@ -87,7 +87,8 @@ final class RaftMember {
         new CommandPath(
             options, folder, parts, this::node, group.leadership, storage, this::applied);
     NodeOptions raft =
-        RaftOptionsFactory.node(options.name(), options.electionTimeout(), options.memory());
+        RaftOptionsFactory.node(
+            options.name(), options.electionTimeout(), options.memory(), options.certificates());
     this.memory = (RaftMemory) raft.getRaftOptions();
     this.snapshots =
         new ReplicaSnapshots(
@@ -111,8 +112,9 @@ final class RaftMember {
             () -> folder.log().poison().isPresent(),
             snapshots.group::published,
             snapshots.storage::sends,
-            new EarlyElection(() -> Optional.ofNullable(node), group.roster)::disconnected);
-    this.server = RaftServer.join(options.raftListen(), requests);
+            new EarlyElection(() -> Optional.ofNullable(node), group.roster)::disconnected,
+            group.roster::nodeOf);
+    this.server = RaftServer.join(options.raftListen(), options.certificates(), requests);
     boolean started = false;
     try {
       start(options.brokerGroup(), configured(raft, options.name()));

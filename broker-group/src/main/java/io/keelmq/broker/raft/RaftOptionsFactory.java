@@ -7,6 +7,7 @@ import com.alipay.sofa.jraft.util.ThreadPoolsFactory;
 import com.alipay.sofa.jraft.util.concurrent.DefaultFixedThreadsExecutorGroup;
 import com.alipay.sofa.jraft.util.concurrent.FixedThreadsExecutorGroup;
 import io.keelmq.broker.memory.MemoryBudget;
+import io.keelmq.tls.Certificates;
 import java.time.Duration;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.LinkedBlockingQueue;
@@ -31,8 +32,9 @@ final class RaftOptionsFactory {
   /**
    * @param name of the replica, for its threads
    */
-  static NodeOptions node(String name, Duration electionTimeout, MemoryBudget memory) {
-    var node = new NodeOptions();
+  static NodeOptions node(
+      String name, Duration electionTimeout, MemoryBudget memory, Certificates certificates) {
+    var node = new RaftTls.OfNode(certificates);
     node.setAppendEntriesExecutors(answerThreads(name));
     node.setRaftOptions(raft(new RaftMemory(memory)));
     node.setElectionTimeoutMs(Math.toIntExact(electionTimeout.toMillis()));

@@ -12,6 +12,7 @@ import io.keelmq.common.HostPort;
 import io.keelmq.raftlog.SegmentedLogOptions;
 import io.keelmq.raftlog.disk.Disk;
 import io.keelmq.raftlog.disk.RealDisk;
+import io.keelmq.tls.Certificates;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.InstantSource;
@@ -34,6 +35,7 @@ import java.util.function.LongSupplier;
  * @param scrub how the log is scrubbed
  * @param version the running software, and the feature levels that it supports
  * @param retention how disk space is freed
+ * @param certificates for the connections to and from other members
  * @param wall the wall clock, for log time
  * @param nanos a monotonic clock
  * @param onFatal receives the reason why this replica must leave its group; it should end the
@@ -55,6 +57,7 @@ public record RaftReplicaOptions(
     ScrubPolicy scrub,
     ReplicaVersion version,
     RetentionPolicy retention,
+    Certificates certificates,
     InstantSource wall,
     LongSupplier nanos,
     Consumer<Throwable> onFatal) {
@@ -93,6 +96,7 @@ public record RaftReplicaOptions(
         ScrubPolicy.DEFAULT,
         new ReplicaVersion("unknown", LevelRange.OF_THIS_VERSION),
         RetentionPolicy.DEFAULT,
+        Certificates.NONE,
         wall,
         nanos,
         onFatal);
@@ -150,6 +154,10 @@ public record RaftReplicaOptions(
     return changed(draft -> draft.retention = policy);
   }
 
+  public RaftReplicaOptions withCertificates(Certificates loaded) {
+    return changed(draft -> draft.certificates = loaded);
+  }
+
   private RaftReplicaOptions changed(Consumer<Draft> change) {
     var draft = new Draft(this);
     change.accept(draft);
@@ -169,6 +177,7 @@ public record RaftReplicaOptions(
         draft.scrub,
         draft.version,
         draft.retention,
+        draft.certificates,
         wall,
         nanos,
         onFatal);
@@ -187,6 +196,7 @@ public record RaftReplicaOptions(
     private ScrubPolicy scrub;
     private ReplicaVersion version;
     private RetentionPolicy retention;
+    private Certificates certificates;
 
     Draft(RaftReplicaOptions options) {
       this.raftAdvertised = options.raftAdvertised();
@@ -200,6 +210,7 @@ public record RaftReplicaOptions(
       this.scrub = options.scrub();
       this.version = options.version();
       this.retention = options.retention();
+      this.certificates = options.certificates();
     }
   }
 }

@@ -6,6 +6,7 @@ import com.alipay.remoting.config.BoltGenericOption;
 import com.alipay.sofa.jraft.rpc.ProtobufMsgFactory;
 import com.alipay.sofa.jraft.rpc.RpcContext;
 import com.alipay.sofa.jraft.rpc.RpcProcessor;
+import com.alipay.sofa.jraft.rpc.RpcRequests.AppendEntriesRequest;
 import com.alipay.sofa.jraft.rpc.RpcRequests.AppendEntriesRequestHeader;
 import com.alipay.sofa.jraft.rpc.RpcRequests.InstallSnapshotRequest;
 import com.alipay.sofa.jraft.rpc.RpcRequests.ReadIndexRequest;
@@ -21,6 +22,7 @@ import com.alipay.sofa.jraft.rpc.impl.core.RequestVoteRequestProcessor;
 import com.alipay.sofa.jraft.rpc.impl.core.TimeoutNowRequestProcessor;
 import com.alipay.sofa.jraft.util.RpcFactoryHelper;
 import io.keelmq.common.HostPort;
+import io.keelmq.tls.Certificates;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.Socket;
@@ -54,17 +56,22 @@ final class RaftServer {
   /** The attribute of a connection that has its {@link Use}. */
   private static final String GROUP = "keelmq.group";
 
+  /** The attribute of a connection that has the sender that was checked last. */
+  private static final String SENDER = "keelmq.sender";
+
   private static final long CLOSE_NANOS = TimeUnit.SECONDS.toNanos(5);
 
   /** An executor for work that never blocks: it runs on the thread of the connection. */
   private static final Executor AT_ONCE = Runnable::run;
 
   private final HostPort address;
+  private final RaftTls tls;
   private final BoltRpcServer server;
   private final Connections connections = new Connections();
   private final Map<String, GroupRequests> groups = new ConcurrentHashMap<>();
 
-  private RaftServer(HostPort address) {
+  private RaftServer(HostPort address, Certificates certificates) {
+    this.tls = new RaftTls(certificates);
     this.address = address;
     // JRaft's own factory accepts only a port, and listens on every address of the machine.
     var bolt = new com.alipay.remoting.rpc.RpcServer(address.host(), address.port(), true);
@@ -72,13 +79,14 @@ final class RaftServer {
         ConnectionEventType.CONNECT, (remote, connection) -> connections.opened(connection));
     bolt.addConnectionEventProcessor(
         ConnectionEventType.CLOSE, (remote, connection) -> ended(connection));
-    bolt.option(BoltGenericOption.EXTENDED_NETTY_CHANNEL_HANDLER, new RaftFrames.LargeReads());
+    bolt.option(BoltGenericOption.EXTENDED_NETTY_CHANNEL_HANDLER, new RaftFrames.LargeReads(tls));
     this.server = new BoltRpcServer(bolt);
     server.registerProcessor(new PingRequestProcessor(AT_ONCE));
     server.registerProcessor(
         new ToGroup<>(
             new AppendEntriesRequestProcessor(AT_ONCE),
             request -> group(request.getGroupId()),
+            AppendEntriesRequest::getServerId,
             (raft, group, caller, request) ->
                 group.append(
                     caller,
@@ -88,23 +96,59 @@ final class RaftServer {
         new ToGroup<>(
             new GetFileRequestProcessor(AT_ONCE),
             piece -> groups.values().stream().filter(group -> group.sends(piece)).findFirst(),
+            piece -> "",
             (raft, group, caller, piece) -> group.send(caller, piece)));
-    passToGroup(new RequestVoteRequestProcessor(AT_ONCE), RequestVoteRequest::getGroupId);
-    passToGroup(new InstallSnapshotRequestProcessor(AT_ONCE), InstallSnapshotRequest::getGroupId);
-    passToGroup(new TimeoutNowRequestProcessor(AT_ONCE), TimeoutNowRequest::getGroupId);
-    passToGroup(new ReadIndexRequestProcessor(AT_ONCE), ReadIndexRequest::getGroupId);
+    passToGroup(
+        new RequestVoteRequestProcessor(AT_ONCE),
+        RequestVoteRequest::getGroupId,
+        RequestVoteRequest::getServerId);
+    passToGroup(
+        new InstallSnapshotRequestProcessor(AT_ONCE),
+        InstallSnapshotRequest::getGroupId,
+        InstallSnapshotRequest::getServerId);
+    passToGroup(
+        new TimeoutNowRequestProcessor(AT_ONCE),
+        TimeoutNowRequest::getGroupId,
+        TimeoutNowRequest::getServerId);
+    passToGroup(
+        new ReadIndexRequestProcessor(AT_ONCE),
+        ReadIndexRequest::getGroupId,
+        ReadIndexRequest::getServerId);
   }
 
-  private <T> void passToGroup(RpcProcessor<T> processor, Function<T, String> name) {
+  private <T> void passToGroup(
+      RpcProcessor<T> processor, Function<T, String> name, Function<T, String> sender) {
     server.registerProcessor(
         new ToGroup<>(
             processor,
             request -> group(name.apply(request)),
+            sender,
             (raft, group, caller, request) -> group.handle(raft, caller, request)));
   }
 
   private Optional<GroupRequests> group(String name) {
     return Optional.ofNullable(groups.get(name));
+  }
+
+  /**
+   * Closes the connection if its certificate belongs to another broker than the sender of a
+   * request.
+   */
+  private boolean maySendAs(
+      com.alipay.sofa.jraft.rpc.Connection connection, GroupRequests group, String sender) {
+    if (!(connection.getAttribute(RaftTls.BROKER) instanceof String broker)
+        || sender.equals(connection.getAttribute(SENDER))) {
+      return true;
+    }
+    // A new member may lead before this replica has applied its admission.
+    String node = group.nodeOf(sender).orElse(broker);
+    if (!node.equals(broker)) {
+      tls.warn(broker, "it sends as " + node);
+      connection.close();
+      return false;
+    }
+    connection.setAttribute(SENDER, sender);
+    return true;
   }
 
   private void ended(Connection connection) {
@@ -126,9 +170,15 @@ final class RaftServer {
   private final class ToGroup<T> implements RpcProcessor<T> {
     private final RpcProcessor<T> raft;
     private final Function<T, Optional<GroupRequests>> find;
+    private final Function<T, String> sender;
     private final Handler<T> handler;
 
-    ToGroup(RpcProcessor<T> raft, Function<T, Optional<GroupRequests>> find, Handler<T> handler) {
+    ToGroup(
+        RpcProcessor<T> raft,
+        Function<T, Optional<GroupRequests>> find,
+        Function<T, String> sender,
+        Handler<T> handler) {
+      this.sender = sender;
       this.raft = raft;
       this.find = find;
       this.handler = handler;
@@ -138,6 +188,9 @@ final class RaftServer {
     public void handleRequest(RpcContext caller, T request) {
       Optional<GroupRequests> group = find.apply(request);
       if (group.isPresent()) {
+        if (!maySendAs(caller.getConnection(), group.get(), sender.apply(request))) {
+          return;
+        }
         // Each node of JRaft has its own connections, so a connection belongs to one group.
         if (caller.getConnection().getAttribute(GROUP) == null) {
           caller
@@ -207,11 +260,12 @@ final class RaftServer {
    *
    * @throws IOException if the address cannot be bound, or the group uses it already
    */
-  static RaftServer join(HostPort address, GroupRequests group) throws IOException {
+  static RaftServer join(HostPort address, Certificates certificates, GroupRequests group)
+      throws IOException {
     synchronized (OPEN) {
       RaftServer server = OPEN.get(address);
       if (server == null) {
-        server = new RaftServer(address);
+        server = new RaftServer(address, certificates);
         server.listen();
         OPEN.put(address, server);
       }

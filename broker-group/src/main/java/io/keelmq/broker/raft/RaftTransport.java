@@ -49,6 +49,9 @@ public final class RaftTransport extends BoltRaftRpcFactory {
   @Override
   public ConfigHelper<RpcClient> defaultJRaftClientConfigHelper(RpcOptions options) {
     return client -> {
+      if (options instanceof RaftTls.OfNode node) {
+        RaftTls.secure(((CountingClient) client).getRpcClient(), node.certificates);
+      }
       if (options instanceof NodeOptions node
           && node.getRaftOptions() instanceof RaftMemory memory) {
         ((CountingClient) client).memory = memory;

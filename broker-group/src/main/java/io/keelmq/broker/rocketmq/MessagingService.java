@@ -5,6 +5,7 @@ import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import io.keelmq.broker.api.GrpcServers;
 import io.keelmq.broker.rpc.LeaderForwarder;
+import io.keelmq.edge.CallQuotas;
 import io.keelmq.rocketmq.Caller;
 import io.keelmq.rocketmq.v2.AckMessageRequest;
 import io.keelmq.rocketmq.v2.AckMessageResponse;
@@ -151,7 +152,8 @@ final class MessagingService extends MessagingServiceGrpc.MessagingServiceImplBa
 
   @Override
   public void receiveMessage(
-      ReceiveMessageRequest request, StreamObserver<ReceiveMessageResponse> observer) {
+      ReceiveMessageRequest asked, StreamObserver<ReceiveMessageResponse> observer) {
+    ReceiveMessageRequest request = withinQuotas(asked);
     var client = (ServerCallStreamObserver<ReceiveMessageResponse>) observer;
     Caller caller = Caller.current();
     boolean forwarded = LeaderForwarder.isForwarded();
@@ -178,20 +180,28 @@ final class MessagingService extends MessagingServiceGrpc.MessagingServiceImplBa
         .port()
         .clients()
         .seen(caller.clientId(), caller.language(), caller.version(), caller.firstHost());
-    List<ServiceContext> asked =
+    List<ServiceContext> polled =
         forwarded ? List.of(served) : groups.polled(request, caller, served);
-    if (asked.size() == 1) {
-      start(poll(asked.get(0), caller, request, wanted, client));
+    if (polled.size() == 1) {
+      start(poll(polled.get(0), caller, request, wanted, client));
     } else {
       new SpreadPoll(
               served.context(),
               wanted,
               client,
-              asked,
+              polled,
               (group, its, part) -> poll(group, caller, request, its, part),
               this::start)
           .start();
     }
+  }
+
+  private static ReceiveMessageRequest withinQuotas(ReceiveMessageRequest request) {
+    long allowed =
+        Math.max(1, CallQuotas.current().map(CallQuotas::allowedMessages).orElse(Long.MAX_VALUE));
+    return allowed < request.getBatchSize()
+        ? request.toBuilder().setBatchSize((int) allowed).build()
+        : request;
   }
 
   private ReceiveCall poll(

@@ -15,8 +15,9 @@ import io.grpc.ServerCallHandler;
 import io.grpc.ServerInterceptor;
 import io.grpc.stub.StreamObserver;
 import io.keelmq.common.GroupHeader;
+import io.keelmq.edge.CallGuard;
+import io.keelmq.edge.MemberCalls;
 import io.keelmq.edge.ReplicaChannels;
-import io.keelmq.edge.SignatureCheck;
 import java.util.List;
 import java.util.function.Consumer;
 
@@ -33,11 +34,9 @@ import java.util.function.Consumer;
  */
 public final class LeaderForwarder implements AutoCloseable {
 
-  static final Metadata.Key<String> HOP =
-      Metadata.Key.of("keelmq-hop", Metadata.ASCII_STRING_MARSHALLER);
+  static final Metadata.Key<String> HOP = MemberCalls.HOP;
 
-  private static final Metadata.Key<String> ELSEWHERE =
-      Metadata.Key.of("keelmq-elsewhere", Metadata.ASCII_STRING_MARSHALLER);
+  private static final Metadata.Key<String> ELSEWHERE = MemberCalls.ELSEWHERE;
 
   /**
    * More addresses than a broker's groups usually have members. Beyond this, the oldest connection
@@ -51,21 +50,21 @@ public final class LeaderForwarder implements AutoCloseable {
       Context.keyWithDefault("keelmq-names-group", false);
 
   private final ReplicaChannels channels;
-  private final ClientInterceptor memberCalls;
+  private final MemberCalls memberCalls;
   private final List<ClientInterceptor> headers;
 
   /**
    * @param memberCalls proves to the other replicas that a call comes from a member
    */
-  public LeaderForwarder(ClientInterceptor memberCalls) {
+  public LeaderForwarder(MemberCalls memberCalls) {
     this(
-        new ReplicaChannels(MAX_PEERS, "the server is stopping"),
+        new ReplicaChannels(MAX_PEERS, "the server is stopping", memberCalls.credentials()),
         memberCalls,
         List.of(new Writes(HOP), memberCalls));
   }
 
   private LeaderForwarder(
-      ReplicaChannels channels, ClientInterceptor memberCalls, List<ClientInterceptor> headers) {
+      ReplicaChannels channels, MemberCalls memberCalls, List<ClientInterceptor> headers) {
     this.channels = channels;
     this.memberCalls = memberCalls;
     this.headers = headers;
@@ -120,13 +119,13 @@ public final class LeaderForwarder implements AutoCloseable {
    * @param address host:port
    */
   public Channel to(String address) {
-    return to(address, SignatureCheck.onward());
+    return to(address, CallGuard.onward());
   }
 
   /**
    * Returns the connection for a call that is forwarded later, on any thread.
    *
-   * @param user {@link SignatureCheck#onward} as it was when the call started
+   * @param user {@link CallGuard#onward} as it was when the call started
    */
   public Channel to(String address, ClientInterceptor user) {
     return ClientInterceptors.intercept(

@@ -4,7 +4,7 @@ import io.grpc.Channel;
 import io.grpc.ClientInterceptor;
 import io.grpc.SynchronizationContext;
 import io.keelmq.broker.Leadership;
-import io.keelmq.edge.SignatureCheck;
+import io.keelmq.edge.CallGuard;
 import io.keelmq.v1.Code;
 import java.util.Optional;
 import java.util.concurrent.RejectedExecutionException;
@@ -35,7 +35,7 @@ public final class LeaderRoute {
   private final Runnable tryAgain;
   private final Runnable leaderLost;
   private final boolean forwarded = LeaderForwarder.isForwarded();
-  private final ClientInterceptor user = SignatureCheck.onward();
+  private final ClientInterceptor user = CallGuard.onward();
   // A field, because removing the watcher takes the same object that was added.
   private final Runnable watcher;
 

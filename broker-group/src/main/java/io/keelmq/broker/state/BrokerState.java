@@ -32,6 +32,7 @@ public final class BrokerState {
   private final Digest tables;
   private final Deadlines deadlines;
   private final Catalogue catalogue;
+  private final AccessRows access;
   private final Topics topics;
   private final Placements placements;
   private final Queues queues;
@@ -65,6 +66,7 @@ public final class BrokerState {
     this.queues = new Queues(this.tables, deadlines);
     this.held = new HeldMessages(this.tables, counters, deadlines, queues);
     this.catalogue = new Catalogue(this.tables);
+    this.access = new AccessRows(this.tables, counters, catalogue);
     this.topics = new Topics(this.tables, counters, deadlines, leaseSweeps, held, catalogue);
     this.placements = new Placements(this.tables, topics, catalogue);
     this.groups = new ConsumerGroups(this.tables, counters, deadlines, leaseSweeps, catalogue);
@@ -116,7 +118,12 @@ public final class BrokerState {
               + " s are remembered, more do not fit: try again later");
     }
     Outcome outcome = decide(stamped, command);
-    replies.remember(stamped, origin.get(), outcome.reply());
+    // The leader repeats such a change with the same origin, and no copy of the old command can
+    // succeed.
+    if (!(outcome.reply() instanceof Reply.Rejected rejected
+        && rejected.reason() == Rejection.ACCESS_CHANGED)) {
+      replies.remember(stamped, origin.get(), outcome.reply());
+    }
     return outcome;
   }
 
@@ -165,6 +172,8 @@ public final class BrokerState {
       return catalogue.drain(entry, drain);
     } else if (command instanceof Command.RemoveBrokerGroup remove) {
       return catalogue.remove(entry, remove);
+    } else if (command instanceof Command.PutAccess put) {
+      return access.put(put);
     } else if (command instanceof Command.EarlierQueuesConsumed consumed) {
       return groups.earlierConsumed(consumed);
     } else if (command instanceof Command.CatalogueFollowed followed) {

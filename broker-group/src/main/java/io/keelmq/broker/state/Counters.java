@@ -18,6 +18,12 @@ public final class Counters {
   /** Delayed and half runs. */
   public static final String HELD = "held";
 
+  /** The number of changes of users and quotas. */
+  public static final String ACCESS_VERSION = "access";
+
+  /** The size of the rows of users and quotas. */
+  public static final String ACCESS_BYTES = "accessbytes";
+
   public static final String DECISIONS = "decisions";
 
   /** Half messages that were rolled back because no transaction check was answered; only rises. */

@@ -3,6 +3,7 @@ package io.keelmq.broker.state;
 import io.keelmq.broker.model.Applied;
 import io.keelmq.broker.model.BodyAddress;
 import io.keelmq.broker.model.Command;
+import io.keelmq.broker.model.CommandOrigin;
 import io.keelmq.broker.model.Features;
 import io.keelmq.broker.model.FilterText;
 import io.keelmq.broker.model.GroupKind;
@@ -12,6 +13,7 @@ import io.keelmq.broker.model.HeldId;
 import io.keelmq.broker.model.LeaseId;
 import io.keelmq.broker.model.Limits;
 import io.keelmq.broker.model.OffsetSet;
+import io.keelmq.broker.model.Reply;
 import io.keelmq.broker.model.Subscription;
 import io.keelmq.broker.model.Topic;
 import io.keelmq.broker.model.WantedBy;
@@ -613,6 +615,25 @@ public final class StateView {
   /** The log time at which the next {@link Command.AdvanceTime} has something to do. */
   public OptionalLong nextDueMillis() {
     return Deadlines.earliest(tables);
+  }
+
+  /** The number of changes of users and quotas. */
+  public long accessVersion() {
+    return AccessRows.version(tables);
+  }
+
+  /** The values of {@link Command.PutAccess}. */
+  public List<byte[]> accessRows() {
+    return AccessRows.all(tables);
+  }
+
+  public Optional<byte[]> accessRow(String name) {
+    return tables.get(Table.CATALOG, Keys.access(name));
+  }
+
+  /** The remembered reply to a command. */
+  public Optional<Reply> reply(CommandOrigin origin) {
+    return tables.get(Table.DEDUP, Keys.reply(origin)).map(Rows::reply);
   }
 
   /** The group's feature level. */

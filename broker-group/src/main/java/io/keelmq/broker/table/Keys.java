@@ -29,6 +29,7 @@ import java.util.Arrays;
  *            C version, kind, id              a topic or consumer group that changed; name if deleted
  *            c kind, id                       the version of its last change
  *            D version, kind, id              deletions by age
+ *            U name                           a user or a quota
  * RUNS       topic id, queue, first offset    position of the run in the log
  * DEDUP      p producer id                    epoch, last sequence, when last used
  *            q producer id, slot              receipt of one batch
@@ -218,6 +219,10 @@ public final class Keys {
 
   public static byte[] brokerGroups() {
     return new byte[] {'B'};
+  }
+
+  public static byte[] access(String name) {
+    return new RowWriter(3 + name.length()).int8('U').text(name).done();
   }
 
   public static byte[] catalogue() {

@@ -1,14 +1,19 @@
 package io.keelmq.broker.app;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.keelmq.broker.api.testing.EveryRpc;
+import io.keelmq.common.OpsServer;
+import io.keelmq.edge.AccessRules;
 import io.keelmq.raftlog.disk.RealDisk;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -25,6 +30,14 @@ class OpenCallsTest {
               "keelmq.v1.Polls/ReportReached", "keelmq.v1.Inspect/", "apache.rocketmq.v2.Admin/")) {
         assertTrue(answers.keySet().stream().anyMatch(rpc -> rpc.startsWith(service)), service);
       }
+
+      assertEquals(
+          List.of(),
+          Stream.concat(answers.keySet().stream(), OpsServer.PAGES.stream())
+              .filter(name -> !AccessRules.hasRule(name))
+              .toList(),
+          "add a rule to AccessRules");
+      assertFalse(AccessRules.hasRule("keelmq.v1.Admin/Planted"));
 
       answers.values().removeIf(answer -> answer.contains("asks for credentials"));
       answers.values().removeIf(answer -> answer.contains("only brokers and name servers"));

@@ -5,7 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 
 import io.keelmq.broker.peers.FakeNameServer;
-import io.keelmq.common.CallSignature;
+import io.keelmq.edge.MemberCalls;
 import io.keelmq.v1.BrokerGroupRoute;
 import io.keelmq.v1.Routes;
 import java.util.List;
@@ -34,7 +34,7 @@ class RouteWatchTest {
     try (var one = new FakeNameServer(0);
         var other = new FakeNameServer(0);
         var watch =
-            new RouteWatch(List.of(one.address(), other.address()), () -> 0, CallSignature.NONE)) {
+            new RouteWatch(List.of(one.address(), other.address()), () -> 0, MemberCalls.PLAIN)) {
       var changes = new AtomicInteger();
       watch.onChange(changes::incrementAndGet);
       watch.start();
@@ -56,7 +56,7 @@ class RouteWatchTest {
   void keepsTheRoutesOfANameServerThatRestarts() throws Exception {
     var before = new FakeNameServer(0);
     before.setRoutes(routes("n1", 3));
-    try (var watch = new RouteWatch(List.of(before.address()), () -> 0, CallSignature.NONE)) {
+    try (var watch = new RouteWatch(List.of(before.address()), () -> 0, MemberCalls.PLAIN)) {
       watch.start();
       await().until(() -> leader(watch).equals("n1"));
 

@@ -82,6 +82,7 @@ class LogEntryBytesTest {
               OptionalLong.of(Command.PlaceTopic.WHOLE)),
           new Command.CatalogueFollowed(Long.MAX_VALUE),
           new Command.DrainBrokerGroup("g1", true),
+          new Command.PutAccess(0, "user anna", ByteBuffer.wrap(new byte[] {1, 2, 3})),
           new Command.RemoveBrokerGroup("g1", 77),
           new Command.EarlierQueuesConsumed(new Subscription(3, 4, 5), 6),
           new Command.AdoptMessageIds(

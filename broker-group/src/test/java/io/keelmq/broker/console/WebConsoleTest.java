@@ -10,7 +10,7 @@ import io.keelmq.common.HostPort;
 import io.keelmq.common.Json;
 import io.keelmq.common.Metrics;
 import io.keelmq.common.OpsServer;
-import io.keelmq.edge.Users;
+import io.keelmq.edge.EdgeSecurity;
 import io.keelmq.v1.Code;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -43,25 +43,28 @@ class WebConsoleTest {
     server.close();
   }
 
-  private static KeelClient noCluster() {
-    throw new Unavailable(Code.NO_LEADER, "no cluster");
+  private static final class NoCluster implements WebConsole.Clients {
+    @Override
+    public KeelClient ofBroker() {
+      throw new Unavailable(Code.NO_LEADER, "no cluster");
+    }
+
+    @Override
+    public KeelClient of(String user, InetAddress from) {
+      return ofBroker();
+    }
   }
 
-  private void start(Users users) throws IOException {
+  private void start(EdgeSecurity security) throws IOException {
     server.mount(
         WebConsole.PATH,
         new WebConsole(
-            "n1",
-            "broker.example",
-            users,
-            WebConsoleTest::noCluster,
-            InstantSource.system(),
-            nanos::get));
+            "n1", "broker.example", security, new NoCluster(), InstantSource.system(), nanos::get));
     server.start();
   }
 
   private void startWithUsers() throws IOException {
-    start(Users.read(Files.writeString(folder.resolve("users"), "anna=secret")));
+    start(EdgeSecurity.plaintext(Files.writeString(folder.resolve("users"), "anna=secret")));
   }
 
   private String request(String line, String headers, String body) throws IOException {
@@ -102,7 +105,7 @@ class WebConsoleTest {
 
   @Test
   void refusesRequestsOfOtherSites() throws IOException {
-    start(Users.none());
+    start(EdgeSecurity.none());
 
     assertEquals(503, call("delete-topic", OWN));
     assertEquals(403, call("delete-topic", "Host: 127.0.0.1"));
@@ -113,14 +116,14 @@ class WebConsoleTest {
 
   @Test
   void withoutUsersOtherMachinesOnlyRead() throws IOException {
-    start(Users.none());
+    start(EdgeSecurity.none());
 
     for (String headers :
         List.of(
             OWN.replace("127.0.0.1", "broker.example"), OWN + "\r\nX-Forwarded-For: 192.0.2.1")) {
       assertEquals(503, call("activity", headers));
       for (String change :
-          new ConsoleChanges(WebConsoleTest::noCluster, InstantSource.system()).byName().keySet()) {
+          new ConsoleChanges(new NoCluster()::ofBroker, InstantSource.system()).byName().keySet()) {
         assertEquals(403, call(change, headers), change);
       }
     }
@@ -160,7 +163,7 @@ class WebConsoleTest {
 
   @Test
   void refusesBadInput() throws IOException {
-    start(Users.none());
+    start(EdgeSecurity.none());
 
     for (String body : List.of("", "{", "[]", "{\"text\":[]}", "[".repeat(100_000))) {
       assertEquals(400, status(request("POST /console/api/parse", OWN, body)));

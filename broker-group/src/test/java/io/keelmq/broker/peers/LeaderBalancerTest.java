@@ -13,9 +13,9 @@ import io.grpc.ServerInterceptors;
 import io.grpc.netty.shaded.io.grpc.netty.NettyServerBuilder;
 import io.grpc.stub.StreamObserver;
 import io.keelmq.broker.cluster.KnownRoutes;
-import io.keelmq.common.CallSignature;
 import io.keelmq.common.GroupHeader;
 import io.keelmq.common.StatusDetails;
+import io.keelmq.edge.MemberCalls;
 import io.keelmq.route.RouteTable;
 import io.keelmq.v1.AdminGrpc;
 import io.keelmq.v1.BrokerGroupRoute;
@@ -86,7 +86,7 @@ class LeaderBalancerTest {
         };
     balancer =
         new LeaderBalancer(
-            routes, () -> leadsFirstGroup, CallSignature.NONE, () -> seconds * 1_000_000_000);
+            routes, () -> leadsFirstGroup, MemberCalls.PLAIN, () -> seconds * 1_000_000_000);
   }
 
   @AfterEach

@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import io.keelmq.common.HostPort;
+import io.keelmq.tls.Certificates;
 import java.io.IOException;
 import java.net.ServerSocket;
 import java.net.Socket;
@@ -28,7 +29,7 @@ class RaftFramesTest {
     try (var free = new ServerSocket(0)) {
       address = new HostPort("127.0.0.1", free.getLocalPort());
     }
-    server = RaftServer.join(address, group);
+    server = RaftServer.join(address, Certificates.NONE, group);
   }
 
   @AfterEach

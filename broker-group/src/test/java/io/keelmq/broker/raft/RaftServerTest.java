@@ -5,12 +5,14 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import io.keelmq.broker.memory.MemoryBudget;
 import io.keelmq.broker.snapshot.GroupSnapshots.Published;
 import io.keelmq.common.HostPort;
+import io.keelmq.tls.Certificates;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
 import java.net.SocketTimeoutException;
 import java.util.ArrayList;
+import java.util.Optional;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
@@ -33,7 +35,7 @@ class RaftServerTest {
       for (int round = 0; round < ROUNDS; round++) {
         HostPort address = freeAddress();
         GroupRequests group = requests("g0");
-        RaftServer server = RaftServer.join(address, group);
+        RaftServer server = RaftServer.join(address, Certificates.NONE, group);
         var begun = new CountDownLatch(PEERS / 2);
         var connecting = new ArrayList<Future<Boolean>>();
         for (int i = 0; i < PEERS; i++) {
@@ -61,7 +63,8 @@ class RaftServerTest {
         () -> false,
         () -> Published.NONE,
         reader -> false,
-        peer -> {});
+        peer -> {},
+        peer -> Optional.empty());
   }
 
   private static HostPort freeAddress() throws IOException {

@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.keelmq.common.HostPort;
+import io.keelmq.tls.Certificates;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
@@ -177,7 +178,8 @@ class SharedAddressTest {
     try (var group = new ReplicaCluster(folder, 1).begin()) {
       GroupRequests again = RaftServerTest.requests(group.plan().brokerGroup());
 
-      assertThrows(IOException.class, () -> RaftServer.join(address(group), again));
+      assertThrows(
+          IOException.class, () -> RaftServer.join(address(group), Certificates.NONE, again));
 
       assertFalse(isFree(address(group)));
       group.createTopic();

@@ -11,7 +11,7 @@ import io.keelmq.broker.cluster.KnownRoutes;
 import io.keelmq.broker.cluster.ReachableGroups;
 import io.keelmq.broker.memory.MemoryBudget;
 import io.keelmq.broker.rpc.LeaderRoute.Step;
-import io.keelmq.common.CallSignature;
+import io.keelmq.edge.MemberCalls;
 import io.keelmq.v1.Code;
 import java.util.ArrayList;
 import java.util.List;
@@ -26,7 +26,7 @@ class LeaderRouteTest {
   private final LeadershipWatch watch = new LeadershipWatch(group.replica(0), Runnable::run, timer);
   private final PortContext port =
       new PortContext(timer, Runnable::run, System::nanoTime, MemoryBudget.standard());
-  private final LeaderForwarder forwarder = new LeaderForwarder(CallSignature.NONE);
+  private final LeaderForwarder forwarder = new LeaderForwarder(MemberCalls.PLAIN);
   private final ApiStats stats = new ApiStats();
   private final ServerContext context =
       new ServerContext(

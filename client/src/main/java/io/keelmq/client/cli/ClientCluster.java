@@ -144,7 +144,7 @@ final class ClientCluster implements Cluster {
 
   @Override
   public Examination.Eyes eyes(InstantSource clock) {
-    return new NetworkEyes(client.admin()::clusterStatus, clock);
+    return new NetworkEyes(client.admin(), clock);
   }
 
   @Override

@@ -10,6 +10,7 @@ import io.keelmq.client.cli.base.Failures;
 import io.keelmq.client.cli.base.Table;
 import io.keelmq.client.doctor.Examination;
 import io.keelmq.client.doctor.Finding;
+import io.keelmq.client.doctor.ProductionExamination;
 import io.keelmq.common.Json;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -49,14 +50,27 @@ final class DoctorCommand extends CliCommand {
       description = "pause between checks, of which there are up to three; default 2s")
   Duration pause;
 
+  @Option(
+      names = "--production",
+      description = "also check the list in docs/production.md: users, TLS, secrets, replicas")
+  boolean production;
+
   @Override
   public Integer call() {
     try (Cluster cluster = root().connect()) {
       awaitNameServer(cluster);
       Examination examination =
           Examination.by(cluster.eyes(console().clock()), this::waitForTheNextLook);
-      print(examination);
-      return examination.isSound() ? ExitCodes.OK : NEEDS_ACTION;
+      var findings = new ArrayList<>(examination.findings());
+      if (production) {
+        findings.addAll(
+            ProductionExamination.of(
+                examination.sight().status(),
+                address -> cluster.client().admin().describeServer(address, false)));
+      }
+      boolean sound = findings.stream().noneMatch(finding -> finding.severity().needsAction());
+      print(examination, findings, sound);
+      return sound ? ExitCodes.OK : NEEDS_ACTION;
     } catch (KeelException e) {
       throw new CliError(
           COULD_NOT_LOOK,
@@ -75,7 +89,7 @@ final class DoctorCommand extends CliCommand {
     }
   }
 
-  private void print(Examination examination) {
+  private void print(Examination examination, List<Finding> findings, boolean sound) {
     int servers = examination.sight().status().nameServers().size();
     long replicas =
         examination.sight().status().groups().stream()
@@ -85,19 +99,17 @@ final class DoctorCommand extends CliCommand {
       out()
           .line(
               new Json()
-                  .put("sound", examination.isSound())
+                  .put("sound", sound)
                   .put("name_servers", servers)
                   .put("replicas", replicas)
                   .put("looks", examination.looks())
-                  .putObjects(
-                      "findings", examination.findings().stream().map(DoctorCommand::json).toList())
+                  .putObjects("findings", findings.stream().map(DoctorCommand::json).toList())
                   .toString());
       return;
     }
     boolean several = examination.sight().status().groups().size() > 1;
-    lines(examination.findings(), several).forEach(out()::line);
-    long toDo =
-        examination.findings().stream().filter(finding -> finding.severity().needsAction()).count();
+    lines(findings, several).forEach(out()::line);
+    long toDo = findings.stream().filter(finding -> finding.severity().needsAction()).count();
     out()
         .line(
             "checked %d name servers and %d replicas: %s"
@@ -125,8 +137,11 @@ final class DoctorCommand extends CliCommand {
     }
     var lines = new ArrayList<String>();
     for (List<Finding> alike : kinds.values()) {
-      alike.stream().limit(SHOWN_OF_A_KIND).flatMap(DoctorCommand::lines).forEach(lines::add);
-      if (alike.size() > SHOWN_OF_A_KIND) {
+      // The items of the checklist differ from each other.
+      int shown =
+          alike.get(0).kind() == Finding.Kind.NOT_FOR_PRODUCTION ? alike.size() : SHOWN_OF_A_KIND;
+      alike.stream().limit(shown).flatMap(DoctorCommand::lines).forEach(lines::add);
+      if (alike.size() > shown) {
         List<String> subjects =
             alike.stream().skip(SHOWN_OF_A_KIND).map(Finding::subject).distinct().toList();
         lines.add(

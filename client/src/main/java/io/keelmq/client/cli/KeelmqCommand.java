@@ -1,5 +1,9 @@
 package io.keelmq.client.cli;
 
+import io.keelmq.client.cli.access.AclCommand;
+import io.keelmq.client.cli.access.CertCommand;
+import io.keelmq.client.cli.access.QuotaCommand;
+import io.keelmq.client.cli.access.UserCommand;
 import io.keelmq.client.cli.base.CliError;
 import io.keelmq.client.cli.base.Cluster;
 import io.keelmq.client.cli.base.Console;
@@ -33,9 +37,10 @@ import picocli.CommandLine.Spec;
       "0:done",
       "1:failed",
       "2:wrong usage",
-      "3:no such topic, queue, consumer group or pending message",
+      "3:no such topic, queue, consumer group, pending message, user, rule or quota",
       "4:unavailable, try again: no leader, no answer in time, disks full, outcome unknown",
       "5:conflicts with the current state",
+      "6:the user lacks a right",
     })
 final class KeelmqCommand extends SharedOptions implements Runnable {
 
@@ -50,6 +55,10 @@ final class KeelmqCommand extends SharedOptions implements Runnable {
           DlqCommand.class,
           TimerCommand.class,
           TxCommand.class,
+          UserCommand.class,
+          AclCommand.class,
+          QuotaCommand.class,
+          CertCommand.class,
           ClusterCommand.class,
           DoctorCommand.class,
           BackupCommand.class,

@@ -65,7 +65,8 @@ public record Finding(Severity severity, Kind kind, String subject, String found
     WRONG_GROUP_KIND,
     TRANSACTION_UNDECIDED,
     DEAD_LETTERS_GROW,
-    LEADER_OVERLOADED
+    LEADER_OVERLOADED,
+    NOT_FOR_PRODUCTION
   }
 
   static Finding critical(Kind kind, String subject, String found, String action) {

@@ -1,7 +1,9 @@
 package io.keelmq.client.doctor;
 
+import io.keelmq.client.Admin;
 import io.keelmq.client.ClusterStatus;
 import io.keelmq.client.ClusterStatus.ReplicaState;
+import io.keelmq.client.KeelException;
 import io.keelmq.client.doctor.Sight.AddressSeen;
 import io.keelmq.client.doctor.Sight.Place;
 import io.keelmq.common.HostPort;
@@ -17,10 +19,12 @@ import java.net.UnknownHostException;
 import java.nio.charset.StandardCharsets;
 import java.time.InstantSource;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.function.Function;
 import java.util.function.Supplier;
 
 /**
@@ -38,9 +42,26 @@ public final class NetworkEyes implements Examination.Eyes {
   private static final int MAX_LINES = 300_000;
 
   private final Supplier<ClusterStatus> status;
+  private final Function<String, List<String>> metrics;
   private final InstantSource clock;
 
+  public NetworkEyes(Admin admin, InstantSource clock) {
+    this(
+        admin::clusterStatus,
+        address -> admin.describeServer(address, true).getMetricsList(),
+        clock);
+  }
+
   public NetworkEyes(Supplier<ClusterStatus> status, InstantSource clock) {
+    this(status, address -> List.of(), clock);
+  }
+
+  /**
+   * @param metrics asks the broker at a client address, for a page that needs TLS or a login
+   */
+  private NetworkEyes(
+      Supplier<ClusterStatus> status, Function<String, List<String>> metrics, InstantSource clock) {
+    this.metrics = metrics;
     this.status = status;
     this.clock = clock;
   }
@@ -61,7 +82,13 @@ public final class NetworkEyes implements Examination.Eyes {
         if (addresses.containsKey(ops)
             && addresses.get(ops).problem().isEmpty()
             && asked.add(ops)) {
-          page(ops).ifPresent(page -> pages.put(ops, page));
+          page(ops)
+              .or(
+                  () ->
+                      replica.reachable()
+                          ? asked(replica.route().getClientAddress())
+                          : Optional.empty())
+              .ifPresent(page -> pages.put(ops, page));
         }
       }
     }
@@ -89,6 +116,17 @@ public final class NetworkEyes implements Examination.Eyes {
       return new AddressSeen(place, "");
     } catch (IOException e) {
       return new AddressSeen(place, String.valueOf(e.getMessage()));
+    }
+  }
+
+  private Optional<OpsPage> asked(String clientAddress) {
+    long asked = clock.millis();
+    try {
+      return Optional.of(new OpsPage(metrics.apply(clientAddress), asked, clock.millis()))
+          .filter(page -> !page.lines().isEmpty());
+    } catch (KeelException e) {
+      // The doctor reports the values as missing.
+      return Optional.empty();
     }
   }
 

@@ -83,7 +83,8 @@ final class PublishStream {
                         .setProducerId(producerId)
                         .setEpoch(epoch)
                         .addAllCheckTopics(checkTopics)
-                        .setTakesBusy(true))
+                        .setTakesBusy(true)
+                        .setTakesForbidden(true))
                 .build()));
   }
 

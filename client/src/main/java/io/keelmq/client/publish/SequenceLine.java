@@ -85,6 +85,9 @@ final class SequenceLine {
   /** True if a batch was rejected: the later ones of the epoch cannot be stored. */
   private boolean hasGap;
 
+  /** True if an earlier copy of a forbidden batch may still fill the gap. */
+  private boolean gapMayClose;
+
   private long numberedBytes;
 
   /**
@@ -162,7 +165,7 @@ final class SequenceLine {
           // The broker temporarily refused an earlier batch: republish all, in order.
           yield Next.REOPEN;
         }
-        regroup(batch);
+        afterGap(batch, receipt);
         yield Next.GO_ON;
       }
       case SEQUENCE_TOO_OLD -> {
@@ -173,7 +176,7 @@ final class SequenceLine {
       case PRODUCER_UNKNOWN, PRODUCER_FENCED -> {
         if (hasGap && code == Code.PRODUCER_UNKNOWN) {
           // The rejected batch was the producer's first, so the group does not know the producer.
-          regroup(batch);
+          afterGap(batch, receipt);
           yield Next.GO_ON;
         }
         closing = true;
@@ -187,6 +190,7 @@ final class SequenceLine {
         yield Next.GO_ON;
       }
       case QUEUE_MOVED -> queueMoved(batch, receipt);
+      case FORBIDDEN -> forbidden(batch, receipt);
       default -> {
         if (!Failures.isDefinite(code)) {
           yield Next.REOPEN;
@@ -196,6 +200,30 @@ final class SequenceLine {
         yield Next.GO_ON;
       }
     };
+  }
+
+  private void afterGap(Batch batch, BatchReceipt receipt) {
+    if (gapMayClose && batch.copies > 1) {
+      remove(batch);
+      fail(batch, unknown(receipt.getCode(), "an earlier copy may still be stored", receipt));
+    } else {
+      regroup(batch);
+    }
+  }
+
+  /**
+   * The broker has not compared the batch with what is stored, so no part of a repeated one may be
+   * sent again.
+   */
+  private Next forbidden(Batch batch, BatchReceipt receipt) {
+    leaveGap(batch);
+    if (batch.copies > 1) {
+      gapMayClose = true;
+      fail(batch, unknown(Code.FORBIDDEN, "forbidden, but an earlier copy may be stored", receipt));
+    } else {
+      rejected(batch, receipt);
+    }
+    return Next.GO_ON;
   }
 
   private Next queueMoved(Batch batch, BatchReceipt receipt) {
@@ -261,6 +289,7 @@ final class SequenceLine {
     nextSequence = 1;
     closing = false;
     hasGap = false;
+    gapMayClose = false;
     producerForgotten = false;
     return true;
   }
@@ -405,7 +434,8 @@ final class SequenceLine {
       }
       return;
     }
-    boolean wholeRun = code == Code.TOPIC_NOT_FOUND || code == Code.QUEUE_NOT_FOUND;
+    boolean wholeRun =
+        code == Code.TOPIC_NOT_FOUND || code == Code.QUEUE_NOT_FOUND || code == Code.FORBIDDEN;
     if (left.size() > 1 && !wholeRun) {
       regrouped.add(unnumbered(left.subList(0, left.size() / 2)));
       regrouped.add(unnumbered(left.subList(left.size() / 2, left.size())));

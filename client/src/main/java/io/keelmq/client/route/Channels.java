@@ -12,6 +12,7 @@ import io.keelmq.common.SocketBuffers;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.Iterator;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -35,7 +36,7 @@ public final class Channels {
   static final long FORGET_AFTER_SECONDS = 60;
 
   private final ChannelCredentials credentials;
-  private final ClientInterceptor signer;
+  private final List<ClientInterceptor> interceptors;
   private final Admission admission;
   private final ClientLoop loop;
   private final Map<String, Entry> open = new HashMap<>();
@@ -43,15 +44,15 @@ public final class Channels {
 
   /**
    * @param credentials the transport credentials
-   * @param signer signs each call with the user's credentials
+   * @param interceptors of each call, such as the one that signs it
    */
   Channels(
       ChannelCredentials credentials,
-      ClientInterceptor signer,
+      List<ClientInterceptor> interceptors,
       Admission admission,
       ClientLoop loop) {
     this.credentials = credentials;
-    this.signer = signer;
+    this.interceptors = interceptors;
     this.admission = admission;
     this.loop = loop;
   }
@@ -140,7 +141,8 @@ public final class Channels {
     return SocketBuffers.channel(HostPort.parse(address), credentials)
         // Callbacks only pass events to the loop or to a bounded queue.
         .directExecutor()
-        .intercept(signer, admission.listener(address))
+        .intercept(interceptors)
+        .intercept(admission.listener(address))
         .keepAliveTime(KEEP_ALIVE_SECONDS, TimeUnit.SECONDS)
         .keepAliveTimeout(KEEP_ALIVE_TIMEOUT_SECONDS, TimeUnit.SECONDS)
         .maxInboundMessageSize(MAX_INBOUND_BYTES)

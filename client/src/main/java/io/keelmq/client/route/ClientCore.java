@@ -1,8 +1,8 @@
 package io.keelmq.client.route;
 
 import io.grpc.ChannelCredentials;
+import io.grpc.ClientInterceptor;
 import io.keelmq.client.ClientClosed;
-import io.keelmq.common.CallSignature;
 import io.keelmq.common.Credentials;
 import io.keelmq.common.HostPort;
 import io.keelmq.v1.Code;
@@ -12,6 +12,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.stream.Stream;
 
 /** The shared parts of a client: the loop, connections, routes and calls. Thread-safe. */
 public final class ClientCore {
@@ -47,13 +48,15 @@ public final class ClientCore {
       List<HostPort> nameServers,
       Duration callTimeout,
       ChannelCredentials credentials,
-      Optional<Credentials> user) {
+      Optional<Credentials> user,
+      List<ClientInterceptor> interceptors) {
     this.callTimeout = callTimeout;
     this.nameServers = List.copyOf(nameServers);
     channels =
         new Channels(
             credentials,
-            user.map(known -> known.signer(clock)).orElse(CallSignature.NONE),
+            Stream.concat(user.map(known -> known.signer(clock)).stream(), interceptors.stream())
+                .toList(),
             new Admission(nameServers),
             loop);
     routes = new RouteCache(nameServers, loop, channels);

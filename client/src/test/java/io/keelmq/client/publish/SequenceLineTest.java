@@ -48,6 +48,30 @@ class SequenceLineTest {
   }
 
   @Test
+  void sendsNothingAgainThatMayBeStoredBeforeARightWasLost() {
+    BufferedMessage forbidden = message("a", 1, 1_000);
+    BufferedMessage beside = message("b", 2, 1_000);
+    BufferedMessage repeated = message("c", 2, 1_000);
+    BufferedMessage fresh = message("d", 2, 1_000);
+    Batch first = written(forbidden, beside);
+    Batch second = written(repeated);
+    Batch third = written(fresh);
+    first.copies = 2;
+    second.copies = 2;
+
+    line.onReceipt(first, receipt(first, Code.FORBIDDEN));
+    line.onReceipt(second, receipt(second, Code.SEQUENCE_GAP));
+    line.onReceipt(third, receipt(third, Code.SEQUENCE_GAP));
+
+    for (BufferedMessage message : List.of(forbidden, beside, repeated)) {
+      assertInstanceOf(OutcomeUnknown.class, message.result.handle((ok, no) -> no).getNow(null));
+    }
+    assertTrue(line.renew());
+    assertEquals(List.of(fresh), line.pollWaiting().messages());
+    assertNull(line.pollWaiting());
+  }
+
+  @Test
   void republishesAfterAGapWhileNoNumberWasRejected() {
     written(message("a", 1_000));
     Batch second = written(message("b", 1_000));

@@ -13,5 +13,8 @@ public final class ExitCodes {
   /** The request is valid but does not fit the current state. */
   public static final int PRECONDITION = 5;
 
+  /** The user lacks a right. */
+  public static final int FORBIDDEN = 6;
+
   private ExitCodes() {}
 }

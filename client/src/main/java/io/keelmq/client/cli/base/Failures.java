@@ -22,8 +22,13 @@ public final class Failures {
 
   static int exitCode(Code code) {
     return switch (code) {
-      case TOPIC_NOT_FOUND, QUEUE_NOT_FOUND, CONSUMER_GROUP_NOT_FOUND, HELD_NOT_FOUND ->
+      case TOPIC_NOT_FOUND,
+          QUEUE_NOT_FOUND,
+          CONSUMER_GROUP_NOT_FOUND,
+          HELD_NOT_FOUND,
+          ACCESS_NOT_FOUND ->
           ExitCodes.NOT_FOUND;
+      case FORBIDDEN -> ExitCodes.FORBIDDEN;
       case INTERNAL, OK, CODE_UNSPECIFIED, UNRECOGNIZED -> ExitCodes.FAILED;
       default ->
           switch (code.getNumber() / 100) {
@@ -70,6 +75,7 @@ public final class Failures {
       case QUEUE_NOT_FOUND -> "`keelmq topic describe NAME` shows the queues";
       case CONSUMER_GROUP_NOT_FOUND -> "`keelmq group list` shows the consumer groups";
       case HELD_NOT_FOUND -> "`keelmq timer list` and `keelmq tx list` show pending messages";
+      case FORBIDDEN -> "a super user grants rights with `keelmq acl set`";
       case MESSAGE_TYPE_CONFLICT ->
           "`keelmq topic create NAME --type TYPE` creates a topic for this type";
       case ILLEGAL_TOPIC -> "use 1 to 127 of the characters a-z A-Z 0-9 _ - %";

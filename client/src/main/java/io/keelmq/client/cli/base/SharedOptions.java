@@ -2,8 +2,10 @@ package io.keelmq.client.cli.base;
 
 import io.keelmq.common.Credentials;
 import io.keelmq.common.Json;
+import io.keelmq.tls.ClientTls;
 import java.time.Duration;
 import java.util.HashMap;
+import java.util.Map;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.ScopeType;
 
@@ -49,6 +51,28 @@ public abstract class SharedOptions {
           "file with the secret of the access key; default: KEELMQ_SECRET_FILE, else the secret in"
               + " KEELMQ_SECRET")
   private String secretFile;
+
+  @Option(
+      names = "--tls-ca",
+      paramLabel = "FILE",
+      scope = ScopeType.INHERIT,
+      description = "connect with TLS, and trust this authority; default: KEELMQ_TLS_CA")
+  private String tlsAuthority;
+
+  @Option(
+      names = "--tls-certificate",
+      paramLabel = "FILE",
+      scope = ScopeType.INHERIT,
+      description =
+          "a user's certificate, instead of an access key; default: KEELMQ_TLS_CERTIFICATE")
+  private String tlsCertificate;
+
+  @Option(
+      names = "--tls-key",
+      paramLabel = "FILE",
+      scope = ScopeType.INHERIT,
+      description = "its private key; default: KEELMQ_TLS_KEY")
+  private String tlsKey;
 
   @Option(
       names = "--timeout",
@@ -99,18 +123,27 @@ public abstract class SharedOptions {
    */
   private void setUser() {
     var given = new HashMap<>(console.variables());
-    if (accessKey != null) {
-      given.put(Credentials.ACCESS_KEY_VARIABLE, accessKey);
-      System.setProperty("keelmq.access.key", accessKey);
-    }
-    if (secretFile != null) {
-      given.put(Credentials.SECRET_FILE_VARIABLE, secretFile);
-      System.setProperty("keelmq.secret.file", secretFile);
+    pass(given, Credentials.ACCESS_KEY_VARIABLE, accessKey);
+    pass(given, Credentials.SECRET_FILE_VARIABLE, secretFile);
+    pass(given, ClientTls.CA_VARIABLE, tlsAuthority);
+    pass(given, ClientTls.CERTIFICATE_VARIABLE, tlsCertificate);
+    pass(given, ClientTls.KEY_VARIABLE, tlsKey);
+    try {
+      ClientTls.of(given::get);
+    } catch (IllegalArgumentException e) {
+      throw CliError.usage(e.getMessage() + " (see --tls-ca, --tls-certificate and --tls-key)");
     }
     try {
       Credentials.of(given::get);
     } catch (IllegalArgumentException e) {
       throw CliError.usage(e.getMessage() + " (or give --access-key KEY and --secret-file FILE)");
+    }
+  }
+
+  private static void pass(Map<String, String> given, String variable, String option) {
+    if (option != null) {
+      given.put(variable, option);
+      System.setProperty(Credentials.propertyFor(variable), option);
     }
   }
 

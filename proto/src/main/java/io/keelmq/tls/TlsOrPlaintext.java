@@ -1,4 +1,4 @@
-package io.keelmq.edge;
+package io.keelmq.tls;
 
 import io.grpc.ServerCredentials;
 import io.grpc.netty.shaded.io.grpc.netty.GrpcHttp2ConnectionHandler;
@@ -7,12 +7,11 @@ import io.grpc.netty.shaded.io.grpc.netty.InternalNettyServerCredentials;
 import io.grpc.netty.shaded.io.grpc.netty.InternalProtocolNegotiator;
 import io.grpc.netty.shaded.io.grpc.netty.InternalProtocolNegotiators;
 import io.grpc.netty.shaded.io.netty.channel.ChannelHandler;
+import io.grpc.netty.shaded.io.netty.handler.ssl.ClientAuth;
 import io.grpc.netty.shaded.io.netty.handler.ssl.SslContext;
+import io.grpc.netty.shaded.io.netty.handler.ssl.SslContextBuilder;
 import io.grpc.netty.shaded.io.netty.util.AsciiString;
-import java.io.ByteArrayInputStream;
 import java.io.IOException;
-import java.io.InputStream;
-import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 
 /**
@@ -39,7 +38,9 @@ public final class TlsOrPlaintext {
     SslContext context;
     try {
       context =
-          GrpcSslContexts.forServer(pem(certificate.chainPem()), pem(certificate.keyPem())).build();
+          GrpcSslContexts.forServer(
+                  Pem.stream(certificate.chainPem()), Pem.stream(certificate.keyPem()))
+              .build();
     } catch (IOException | RuntimeException e) {
       throw new IOException(
           certificate.source()
@@ -48,14 +49,24 @@ public final class TlsOrPlaintext {
               + deepest(e),
           e);
     }
+    return credentials(context);
+  }
+
+  /** With an authority, clients are asked for a certificate, which they need not have. */
+  public static ServerCredentials credentials(Certificates configured) throws IOException {
+    SslContextBuilder builder =
+        GrpcSslContexts.configure(SslContextBuilder.forServer(configured.keys()));
+    if (configured.options().authority().isPresent()) {
+      builder.trustManager(configured.ofClients()).clientAuth(ClientAuth.OPTIONAL);
+    }
+    return credentials(builder.build());
+  }
+
+  private static ServerCredentials credentials(SslContext context) {
     return InternalNettyServerCredentials.create(
         new Negotiator(
             InternalProtocolNegotiators.serverTls(context),
             InternalProtocolNegotiators.serverPlaintext()));
-  }
-
-  private static InputStream pem(String text) {
-    return new ByteArrayInputStream(text.getBytes(StandardCharsets.US_ASCII));
   }
 
   private static String deepest(Throwable failure) {

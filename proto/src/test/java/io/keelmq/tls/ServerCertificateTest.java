@@ -1,4 +1,4 @@
-package io.keelmq.edge;
+package io.keelmq.tls;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
@@ -110,10 +110,12 @@ class ServerCertificateTest {
     String message =
         assertThrows(
                 ConfigurationException.class,
-                () -> ServerCertificate.of(folder.resolve("a.crt"), folder.resolve("a.key")))
+                () -> Pem.read("tls.certificate", folder.resolve("a.crt")))
             .getMessage();
 
-    assertTrue(message.contains("a.crt") && message.contains("expected"), message);
+    assertTrue(
+        message.contains("tls.certificate") && message.endsWith("a.crt: there is no such file"),
+        message);
   }
 
   private static X509Certificate parse(ServerCertificate certificate) throws Exception {

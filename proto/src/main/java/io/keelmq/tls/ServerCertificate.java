@@ -1,6 +1,5 @@
-package io.keelmq.edge;
+package io.keelmq.tls;
 
-import io.keelmq.common.ConfigurationException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
@@ -28,22 +27,6 @@ public record ServerCertificate(String chainPem, String keyPem, String source) {
   private static final long MAX_FILE_BYTES = 1 << 20;
 
   /**
-   * Reads the configured certificate.
-   *
-   * @throws ConfigurationException naming the file that cannot be read
-   */
-  public static ServerCertificate of(Path chain, Path key) {
-    try {
-      return new ServerCertificate(read(chain), read(key), chain + " and " + key);
-    } catch (IOException e) {
-      throw new ConfigurationException(
-          "tls.certificate=%s tls.key=%s: expected two readable PEM files: %s"
-              .formatted(chain, key, e),
-          e);
-    }
-  }
-
-  /**
    * Reads the self-signed certificate of a folder, or creates it. Only the owner of the process can
    * read the key. Durable on return, so that the server has the same certificate after a power
    * loss.
@@ -68,7 +51,7 @@ public record ServerCertificate(String chainPem, String keyPem, String source) {
 
   /** Creates a self-signed certificate that is not stored. */
   public static ServerCertificate fresh(List<String> hosts, Instant now) {
-    SelfSigned made = SelfSigned.make(hosts, now);
+    NewCertificate made = NewCertificate.selfSigned(hosts, now);
     return new ServerCertificate(
         made.certificatePem(), made.keyPem(), "the certificate created at startup");
   }
@@ -91,7 +74,7 @@ public record ServerCertificate(String chainPem, String keyPem, String source) {
   }
 
   /** Writes a file atomically and durably. It has its final permissions from the start. */
-  private static void write(Path file, String text, String rights) throws IOException {
+  static void write(Path file, String text, String rights) throws IOException {
     Path draft = file.resolveSibling(file.getFileName() + ".new");
     Files.deleteIfExists(draft);
     boolean posix = Files.getFileStore(file.getParent()).supportsFileAttributeView("posix");

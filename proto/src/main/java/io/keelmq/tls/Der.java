@@ -1,4 +1,4 @@
-package io.keelmq.edge;
+package io.keelmq.tls;
 
 import java.io.ByteArrayOutputStream;
 import java.math.BigInteger;
@@ -35,6 +35,10 @@ final class Der {
   static byte[] bitString(byte[] bytes) {
     // The first byte is the number of unused bits in the last one.
     return value(0x03, new byte[] {0}, bytes);
+  }
+
+  static byte[] yes() {
+    return value(0x01, new byte[] {(byte) 0xff});
   }
 
   static byte[] octets(byte[] bytes) {

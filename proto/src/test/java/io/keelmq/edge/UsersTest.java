@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.keelmq.access.SecretKeys;
 import io.keelmq.common.CallSignature;
 import io.keelmq.common.ConfigurationException;
 import java.nio.file.Files;
@@ -18,7 +19,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Users and authorization headers. {@link SignedCallsTest} tests that a server refuses calls. */
-class SignatureCheckTest {
+class UsersTest {
 
   private static final String TIME = "20261126T040000Z";
 
@@ -31,13 +32,13 @@ class SignatureCheckTest {
   void verifiesSignatures() throws Exception {
     Users users = users("# ours\n\nalice=secret-1\nbob = secret=2 \n");
 
-    assertTrue(users.hasSigned(signed("alice", SIGNATURE), TIME));
-    assertTrue(users.hasSigned(signed("alice", SIGNATURE.toLowerCase(Locale.ROOT)), TIME));
-    assertTrue(users.hasSigned(signed("alice/region/RocketMQ", SIGNATURE), TIME));
-    assertFalse(users.hasSigned(signed("alice", SIGNATURE), "20261126T040001Z"));
-    assertFalse(users.hasSigned(signed("bob", SIGNATURE), TIME));
-    assertFalse(users.hasSigned(signed("eve", SIGNATURE), TIME));
-    assertFalse(users.hasSigned(signed("alice", "0".repeat(40)), TIME));
+    assertTrue(hasSigned(users, signed("alice", SIGNATURE), TIME));
+    assertTrue(hasSigned(users, signed("alice", SIGNATURE.toLowerCase(Locale.ROOT)), TIME));
+    assertTrue(hasSigned(users, signed("alice/region/RocketMQ", SIGNATURE), TIME));
+    assertFalse(hasSigned(users, signed("alice", SIGNATURE), "20261126T040001Z"));
+    assertFalse(hasSigned(users, signed("bob", SIGNATURE), TIME));
+    assertFalse(hasSigned(users, signed("eve", SIGNATURE), TIME));
+    assertFalse(hasSigned(users, signed("alice", "0".repeat(40)), TIME));
   }
 
   @ParameterizedTest
@@ -94,9 +95,10 @@ class SignatureCheckTest {
   void acceptsSpecialCharactersInSecrets() throws Exception {
     Users users = users("alice=secret-1\nbob=a#b'c\"d=e f\r\n");
 
-    assertTrue(users.hasSigned(signed("alice", SIGNATURE), TIME));
+    assertTrue(hasSigned(users, signed("alice", SIGNATURE), TIME));
     assertTrue(
-        users.hasSigned(
+        hasSigned(
+            users,
             signed(
                 "bob",
                 HexFormat.of().formatHex(CallSignature.of("a#b'c\"d=e f".getBytes(UTF_8), TIME))),
@@ -105,7 +107,7 @@ class SignatureCheckTest {
 
   @Test
   void skipsAByteOrderMark() throws Exception {
-    assertTrue(users("\ufeffalice=secret-1\n").hasSigned(signed("alice", SIGNATURE), TIME));
+    assertTrue(hasSigned(users("\ufeffalice=secret-1\n"), signed("alice", SIGNATURE), TIME));
   }
 
   @Test
@@ -126,5 +128,9 @@ class SignatureCheckTest {
             + credential
             + ", SignedHeaders=x-mq-date-time, Signature="
             + signature);
+  }
+
+  private static boolean hasSigned(Users users, Authorization signed, String time) {
+    return new Accounts(users, SecretKeys.NONE).signer(signed, time).isPresent();
   }
 }

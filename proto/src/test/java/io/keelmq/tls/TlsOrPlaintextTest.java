@@ -1,4 +1,4 @@
-package io.keelmq.edge;
+package io.keelmq.tls;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;

@@ -1,4 +1,4 @@
-package io.keelmq.edge;
+package io.keelmq.tls;
 
 import io.grpc.netty.shaded.io.grpc.netty.InternalProtocolNegotiationEvent;
 import io.grpc.netty.shaded.io.netty.buffer.ByteBuf;

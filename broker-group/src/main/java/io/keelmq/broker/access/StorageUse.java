@@ -1,0 +1,92 @@
+package io.keelmq.broker.access;
+
+import io.keelmq.access.Meter;
+import io.keelmq.access.Need;
+import io.keelmq.access.QuotaKind;
+import io.keelmq.access.Quotas;
+import io.keelmq.broker.model.Topic;
+import io.keelmq.broker.state.StateView;
+import io.keelmq.edge.Accounts;
+import io.keelmq.v1.AccessRule.Action;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+
+/**
+ * Measures what storage quotas limit: the retained messages of a topic in the replicas on this
+ * broker. A user's are those of all topics to which its rules let it send. Owned by one thread.
+ */
+final class StorageUse {
+
+  private static final int RUNS_PER_READ = 1_000;
+
+  /** A large topic takes several rounds when its quota is new. */
+  private static final int READS_PER_ROUND = 100;
+
+  private record Queue(String brokerGroup, long topicId, int number) {}
+
+  private final Quotas quotas;
+  private final Accounts accounts;
+  private final Map<Queue, QueueBytes> queues = new HashMap<>();
+  private int readsLeft;
+
+  StorageUse(Quotas quotas, Accounts accounts) {
+    this.quotas = quotas;
+    this.accounts = accounts;
+  }
+
+  /**
+   * @param states by broker group
+   */
+  void measure(Map<String, StateView> states) {
+    List<Meter> meters =
+        quotas.all().filter(meter -> meter.kind() == QuotaKind.STORAGE_BYTES).toList();
+    var totals = new HashMap<Meter, Long>();
+    var seen = new HashSet<Queue>();
+    readsLeft = READS_PER_ROUND;
+    states.forEach(
+        (group, state) -> {
+          for (Topic topic : meters.isEmpty() ? List.<Topic>of() : state.topics()) {
+            List<Meter> paying =
+                meters.stream().filter(meter -> pays(meter.subject(), topic.name())).toList();
+            for (int number : paying.isEmpty() ? List.<Integer>of() : topic.ownQueues()) {
+              var queue = new Queue(group, topic.id(), number);
+              seen.add(queue);
+              long bytes = retained(state, queue);
+              paying.forEach(meter -> totals.merge(meter, bytes, Long::sum));
+            }
+          }
+        });
+    queues.keySet().retainAll(seen);
+    meters.forEach(meter -> meter.setStored(totals.getOrDefault(meter, 0L)));
+  }
+
+  private boolean pays(String subject, String topic) {
+    return subject.startsWith(Quotas.USER)
+        ? accounts
+            .find(subject.substring(Quotas.USER.length()))
+            .filter(
+                user ->
+                    user.isSuper() || user.rights().allowSomewhere(Need.topic(topic, Action.PUB)))
+            .isPresent()
+        : subject.equals(Need.TOPIC + topic);
+  }
+
+  private long retained(StateView state, Queue queue) {
+    QueueBytes size = queues.computeIfAbsent(queue, first -> new QueueBytes());
+    StateView.QueueBounds bounds = state.bounds(queue.topicId(), queue.number());
+    for (long next = Math.max(bounds.firstOffset(), size.nextOffset());
+        next < bounds.endOffset() && readsLeft > 0;
+        next = size.nextOffset()) {
+      List<StateView.StoredRun> runs =
+          state.runs(queue.topicId(), queue.number(), next, RUNS_PER_READ);
+      runs.forEach(run -> size.add(run.firstOffset(), run.count(), run.bytes()));
+      if (runs.size() < RUNS_PER_READ) {
+        break;
+      }
+      readsLeft--;
+    }
+    return size.retained(bounds.firstOffset());
+  }
+}

@@ -1,0 +1,211 @@
+// Users, their rules, and quotas.
+import { html } from "../lib/lit-html.js";
+import { ask, call, parse } from "../api.js";
+import { count, size, words } from "../format.js";
+import { choice, confirmDeletion, dialog, field } from "../forms.js";
+import { action, address, alert, badge, card, figures, heading } from "../parts.js";
+import { table } from "../table.js";
+
+const SECRET_BYTES = 24;
+
+/** @param {object} change */
+const apply = (change) => call("change-access", { change }).then(() => {});
+
+/** @param {string} text */
+const listOf = (text) => text.split(/[\s,]+/).filter(Boolean);
+
+/** @param {AccessUser} user */
+const typeOf = (user) => (user.superUser ? "super" : "normal");
+
+/** @type {Page} */
+export const users = () => async () => {
+  const { users } = await ask("access");
+  return () => [
+    heading("Users", action("Create user", createUser, "primary")),
+    card(
+      "",
+      table("users", users, "This cluster has no users: all who reach its ports can use it.", [
+        {
+          head: "Access key",
+          value: (row) => row.name,
+          show: ({ name, fromFile }) =>
+            fromFile ? name : html`<a href=${address("user", { user: name })}>${name}</a>`,
+        },
+        { head: "Type", value: typeOf },
+        {
+          head: "Status",
+          value: (row) => String(row.disabled),
+          show: (row) => (row.disabled ? badge("warn", "disabled") : badge("good", "enabled")),
+        },
+        { head: "Stored in", value: (row) => (row.fromFile ? "users.file" : "catalogue") },
+        { head: "Secrets", value: (row) => row.secrets },
+        { head: "Rules", value: (row) => row.rules.length },
+      ]),
+    ),
+  ];
+};
+
+/** @type {Page} */
+export const user =
+  ({ user: name }) =>
+  async () => {
+    const found = (await ask("access")).users.find((each) => each.name === name);
+    return () =>
+      found
+        ? [
+            heading(name, ...userActions(found)),
+            figures({ Type: typeOf(found), Status: found.disabled ? "disabled" : "enabled", Secrets: found.secrets }),
+            rules(found),
+          ]
+        : alert(`There is no user ${name}.`);
+  };
+
+/** @param {AccessUser} user */
+function userActions({ name, disabled, secrets }) {
+  const verb = disabled ? "Enable" : "Disable";
+  return [
+    secrets < 2
+      ? action("Add secret", () => withSecret(`Add a secret to ${name}`, [], "Add", () => ({ addSecret: name })))
+      : action("Drop old secret", () =>
+          confirm(`Drop the old secret of ${name}`, "Clients that still use it are refused.", "Drop", {
+            dropOldSecret: name,
+          }),
+        ),
+    action(verb, () =>
+      confirm(`${verb} ${name}`, `Its calls are ${disabled ? "accepted again" : "refused"} within a second.`, verb, {
+        alterUser: { name, disabled: !disabled },
+      }),
+    ),
+    action(
+      "Delete",
+      () => confirmDeletion(name, "Its rules and secrets are deleted.", () => apply({ deleteUser: name }), "users"),
+      "danger",
+    ),
+    action("Set rule", () => setRule(name), "primary"),
+  ];
+}
+
+/** @param {AccessUser} user */
+const rules = ({ name, rules, superUser }) =>
+  card(
+    "Rules",
+    table("rules", rules, superUser ? "A super user needs no rules." : "Without rules, this user may do nothing.", [
+      { head: "Resource", value: (row) => row.resource },
+      { head: "Actions", value: (row) => row.actions.map(words).join(", ") },
+      { head: "From", value: (row) => row.sourceIps.join(", ") || "all addresses" },
+      {
+        head: "Decision",
+        value: (row) => String(row.deny),
+        show: (row) => (row.deny ? badge("bad", "deny") : badge("good", "allow")),
+      },
+      {
+        head: "Change",
+        value: () => "",
+        show: ({ resource }) =>
+          action("Remove", () =>
+            confirm(
+              `Remove the rule for ${resource}`,
+              "A less specific rule then decides, if there is one.",
+              "Remove",
+              { deleteRules: { user: name, rules: [{ resource }] } },
+            ),
+          ),
+      },
+    ]),
+  );
+
+/** @param {string} title @param {string} consequence @param {string} verb @param {object} change */
+const confirm = (title, consequence, verb, change) =>
+  dialog(title, html`<p>${consequence}</p>`, verb, () => apply(change));
+
+/**
+ * The page chooses the secret, so that a second click after an error is the same change.
+ * @param {string} title @param {unknown[]} fields @param {string} verb @param {(fields: Fields) => object} change
+ */
+function withSecret(title, fields, verb, change) {
+  const random = Array.from(crypto.getRandomValues(new Uint8Array(SECRET_BYTES)), (byte) =>
+    byte.toString(16).padStart(2, "0"),
+  );
+  dialog(
+    title,
+    [
+      fields,
+      field("Secret", "secret", random.join("")),
+      html`<p class="quiet">Copy the secret. It is not shown again.</p>`,
+    ],
+    verb,
+    (given) => apply({ secret: given.secret, ...change(given) }),
+  );
+}
+
+const createUser = () =>
+  withSecret(
+    "Create user",
+    [field("Access key", "name"), choice("Type", "type", ["normal", "super"])],
+    "Create",
+    ({ name, type }) => ({ createUser: { name, superUser: type === "super" } }),
+  );
+
+/** @param {string} user */
+const setRule = (user) =>
+  dialog(
+    `Set a rule of ${user}`,
+    [
+      field("Resources", "resources", "", "Topic:shop-*, Group:shop-*"),
+      field("Actions", "actions", "", "Pub, Sub, Create, Update, Delete, Get, List or All"),
+      field("From", "from", "", "all addresses, or such as 10.0.0.0/8"),
+      choice("Decision", "decision", ["allow", "deny"]),
+    ],
+    "Set",
+    async ({ resources, actions, from, decision }) => {
+      if (!listOf(resources).length) throw new Error("Name at least one resource.");
+      const rule = { actions: listOf(actions.toUpperCase()), sourceIps: listOf(from), deny: decision === "deny" };
+      await apply({ putRules: { user, rules: listOf(resources).map((resource) => ({ resource, ...rule })) } });
+    },
+  );
+
+/** @type {Page} */
+export const quotas = () => async () => {
+  const rows = await ask("quotas");
+  /** @type {(row: QuotaUse, value: number) => string} */
+  const amount = ({ kind }, value) =>
+    (kind.endsWith("_bytes") ? size(value) : count(value)) + (/^(send|receive)/.test(kind) ? "/s" : "");
+  return () => [
+    heading("Quotas", action("Set quota", setQuota, "primary")),
+    card(
+      "",
+      table("quotas", rows, "No user, topic or consumer group has a limit.", [
+        { head: "Subject", value: (row) => row.subject },
+        { head: "Limit of", value: (row) => words(row.kind) },
+        { head: "Limit", value: (row) => row.limit, show: (row) => amount(row, row.limit) },
+        { head: "Used", value: (row) => row.used, show: (row) => amount(row, row.used) },
+        { head: "Delayed", value: (row) => row.delayed },
+        { head: "Refused", value: (row) => row.refused },
+      ]),
+    ),
+    html`<p class="quiet">A limit applies at each broker. The use is that of the busiest one.</p>`,
+  ];
+};
+
+const setQuota = () =>
+  dialog(
+    "Set quota",
+    [
+      field("Subject", "subject", "", "User:NAME, Topic:NAME or Group:NAME"),
+      choice("Limit of", "kind", [
+        "send bytes",
+        "send messages",
+        "receive bytes",
+        "receive messages",
+        "connections",
+        "storage bytes",
+      ]),
+      field("Limit", "limit", "", "such as 10MiB or 500; rates are per second; 0 removes it"),
+    ],
+    "Set",
+    async ({ subject, kind, limit }) => {
+      if (!limit.trim()) throw new Error("Give a limit, or 0 to remove it.");
+      const value = kind.endsWith("bytes") ? await parse("size", limit) : limit.trim();
+      await apply({ putQuota: { subject, [kind.replace(" ", "_")]: value } });
+    },
+  );

@@ -1,0 +1,134 @@
+package io.keelmq.client.cli.access;
+
+import io.keelmq.access.QuotaSummary;
+import io.keelmq.client.cli.base.CliError;
+import io.keelmq.client.cli.base.ParentCommand;
+import io.keelmq.client.cli.base.Table;
+import io.keelmq.common.Json;
+import io.keelmq.common.Sizes;
+import io.keelmq.v1.Quota;
+import io.keelmq.v1.QuotaUse;
+import java.util.ArrayList;
+import java.util.Optional;
+import java.util.function.LongFunction;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** {@code keelmq quota}: the limits of users, topics and consumer groups. */
+@Command(
+    name = "quota",
+    description = "Sets, lists and deletes limits of users, topics and consumer groups.",
+    subcommands = {QuotaCommand.Put.class, QuotaCommand.ListAll.class, QuotaCommand.Delete.class})
+public final class QuotaCommand extends ParentCommand {
+
+  private static final String SUBJECTS = "User:NAME, Topic:NAME or Group:NAME";
+
+  @Command(
+      name = "set",
+      description = "Sets limits, which apply at each broker. 0 removes one; the others stay.")
+  static final class Put extends AccessCommand {
+    @Parameters(paramLabel = "SUBJECT", description = SUBJECTS)
+    String subject;
+
+    @Option(names = "--send-bytes", paramLabel = "SIZE", description = "per second, e.g. 10MiB")
+    String sendBytes;
+
+    @Option(names = "--send-messages", paramLabel = "N", description = "per second")
+    Long sendMessages;
+
+    @Option(names = "--receive-bytes", paramLabel = "SIZE", description = "per second")
+    String receiveBytes;
+
+    @Option(names = "--receive-messages", paramLabel = "N", description = "per second")
+    Long receiveMessages;
+
+    @Option(
+        names = "--connections",
+        paramLabel = "N",
+        description = "that send or receive messages")
+    Long connections;
+
+    @Option(
+        names = "--storage",
+        paramLabel = "SIZE",
+        description = "of retained messages; at the limit, sends are refused")
+    String storage;
+
+    @Override
+    public Integer call() {
+      Quota.Builder quota = Quota.newBuilder();
+      size("--send-bytes", sendBytes).ifPresent(quota::setSendBytes);
+      Optional.ofNullable(sendMessages).ifPresent(quota::setSendMessages);
+      size("--receive-bytes", receiveBytes).ifPresent(quota::setReceiveBytes);
+      Optional.ofNullable(receiveMessages).ifPresent(quota::setReceiveMessages);
+      Optional.ofNullable(connections).ifPresent(quota::setConnections);
+      size("--storage", storage).ifPresent(quota::setStorageBytes);
+      if (quota.build().equals(Quota.getDefaultInstance())) {
+        throw CliError.usage("nothing to set: see `keelmq quota set --help`");
+      }
+      return apply(
+          change().setPutQuota(quota.setSubject(subject)),
+          new Json().put("subject", subject),
+          "set the quota of " + subject);
+    }
+
+    private static Optional<Long> size(String option, String given) {
+      return Optional.ofNullable(given)
+          .map(
+              text ->
+                  Sizes.parse(text)
+                      .orElseThrow(
+                          () ->
+                              CliError.usage(
+                                  "%s %s: expected a size such as 10MiB".formatted(option, text))));
+    }
+  }
+
+  @Command(name = "list", description = "Lists the limits, each with its highest use at a broker.")
+  static final class ListAll extends AccessCommand {
+    @Override
+    public Integer call() {
+      return withAdmin(
+          admin -> {
+            var table = new Table("SUBJECT", "KIND", "LIMIT", "USED", "DELAYED", "REFUSED");
+            var objects = new ArrayList<Json>();
+            for (QuotaUse use :
+                QuotaSummary.of(admin.access().getQuotasList(), admin.quotaUse().values())) {
+              LongFunction<String> text =
+                  use.getKind().endsWith("_bytes") ? Sizes::text : Long::toString;
+              table.row(
+                  use.getSubject(),
+                  use.getKind(),
+                  text.apply(use.getLimit()),
+                  text.apply(use.getUsed()),
+                  use.getDelayed(),
+                  use.getRefused());
+              objects.add(
+                  new Json()
+                      .put("subject", use.getSubject())
+                      .put("kind", use.getKind())
+                      .put("limit", use.getLimit())
+                      .put("used", use.getUsed())
+                      .put("delayed", use.getDelayed())
+                      .put("refused", use.getRefused()));
+            }
+            return print(objects, table);
+          });
+    }
+  }
+
+  @Command(name = "delete", description = "Removes all limits of a subject.")
+  static final class Delete extends AccessCommand {
+    @Parameters(paramLabel = "SUBJECT", description = SUBJECTS)
+    String subject;
+
+    @Override
+    public Integer call() {
+      return apply(
+          change().setDeleteQuota(subject),
+          new Json().put("subject", subject).put("deleted", true),
+          "deleted the quota of " + subject);
+    }
+  }
+}

@@ -1,0 +1,171 @@
+package io.keelmq.access;
+
+import io.keelmq.common.Json;
+import io.keelmq.common.Metrics;
+import io.keelmq.common.Pools;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.nio.file.Files;
+import java.nio.file.LinkOption;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.nio.file.StandardOpenOption;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.LongAdder;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Changes and refusals at one server, as JSON lines in a rotated file. Thread-safe. A thread of its
+ * own writes, so no call waits for the disk. A crash can lose the last lines.
+ */
+public final class AuditLog implements AutoCloseable {
+
+  static final int OLD_FILES = 4;
+  static final int REFUSALS_PER_MINUTE = 100;
+
+  /** So that one client with a wrong secret does not hide all others. */
+  static final int REFUSALS_PER_CALLER = 5;
+
+  private static final Logger LOG = LoggerFactory.getLogger(AuditLog.class);
+  private static final int MAX_QUEUED = 1_024;
+  private static final int MAX_TEXT = 2_000;
+  private static final long CLOSE_SECONDS = 2;
+
+  private final Optional<Path> file;
+  private final long fileBytes;
+  private final InstantSource wall;
+  private final ExecutorService writer = Pools.bounded("audit", 1, MAX_QUEUED);
+  private final LongAdder refusals = new LongAdder();
+  private final LongAdder lost = new LongAdder();
+
+  // Guarded by this.
+  private final List<String> refusedCallers = new ArrayList<>();
+  private long minute;
+  private long skipped;
+
+  /** Owned by the writer. */
+  private boolean failing;
+
+  /**
+   * @param file empty: only counts
+   */
+  public AuditLog(Optional<Path> file, long fileBytes, InstantSource wall) {
+    this.file = file;
+    this.fileBytes = fileBytes;
+    this.wall = wall;
+  }
+
+  /**
+   * @param request without secrets and message bodies
+   */
+  public void change(String user, InetAddress from, String call, String request, String result) {
+    write(line("change", user, from, call, result).put("request", shorten(request)));
+  }
+
+  public void login(String user, InetAddress from) {
+    write(line("login", user, from, "console", "OK"));
+  }
+
+  /**
+   * @param user as the caller claims it
+   */
+  public synchronized void refusal(String user, InetAddress from, String call, String reason) {
+    refusals.increment();
+    long now = TimeUnit.MILLISECONDS.toMinutes(wall.millis());
+    if (now != minute) {
+      minute = now;
+      refusedCallers.clear();
+    }
+    String caller = from.getHostAddress() + " " + shorten(user);
+    if (refusedCallers.size() >= REFUSALS_PER_MINUTE
+        || Collections.frequency(refusedCallers, caller) >= REFUSALS_PER_CALLER) {
+      skipped++;
+      return;
+    }
+    refusedCallers.add(caller);
+    write(line("refusal", user, from, call, reason).put("skipped", skipped));
+    skipped = 0;
+  }
+
+  public void register(Metrics metrics) {
+    metrics.counter(
+        "keelmq_access_refused_total",
+        "Calls and logins without valid credentials or rights.",
+        refusals::doubleValue);
+    metrics.counter(
+        "keelmq_audit_lost_total",
+        "Lines that could not be written to the audit log.",
+        lost::doubleValue);
+  }
+
+  private Json line(String event, String user, InetAddress from, String call, String result) {
+    return new Json()
+        .put("time", Instant.ofEpochMilli(wall.millis()).toString())
+        .put("event", event)
+        .put("user", shorten(user))
+        .put("from", from.getHostAddress())
+        .put("call", call)
+        .put("result", shorten(result));
+  }
+
+  private static String shorten(String text) {
+    return text.length() <= MAX_TEXT ? text : text.substring(0, MAX_TEXT) + "...";
+  }
+
+  private void write(Json line) {
+    try {
+      file.ifPresent(path -> writer.execute(() -> append(path, line + "\n")));
+    } catch (RejectedExecutionException e) {
+      lost.increment();
+    }
+  }
+
+  private void append(Path path, String line) {
+    try {
+      if (!Files.exists(path)) {
+        Files.createDirectories(path.toAbsolutePath().getParent());
+      } else if (Files.isRegularFile(path, LinkOption.NOFOLLOW_LINKS)
+          && Files.size(path) >= fileBytes) {
+        rotate(path);
+      }
+      Files.writeString(path, line, StandardOpenOption.CREATE, StandardOpenOption.APPEND);
+      failing = false;
+    } catch (IOException e) {
+      lost.increment();
+      if (!failing) {
+        LOG.warn("the audit log cannot be written file={} error={}", path, e.toString());
+      }
+      failing = true;
+    }
+  }
+
+  private static void rotate(Path path) throws IOException {
+    for (int number = OLD_FILES; number > 0; number--) {
+      Path newer = number == 1 ? path : Path.of(path + "." + (number - 1));
+      if (Files.exists(newer)) {
+        Files.move(newer, Path.of(path + "." + number), StandardCopyOption.REPLACE_EXISTING);
+      }
+    }
+  }
+
+  @Override
+  public void close() {
+    writer.shutdown();
+    try {
+      if (!writer.awaitTermination(CLOSE_SECONDS, TimeUnit.SECONDS)) {
+        LOG.warn("the last lines of the audit log are not written yet");
+      }
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    }
+  }
+}

@@ -1,0 +1,125 @@
+package io.keelmq.access;
+
+import io.keelmq.v1.QuotaUse;
+import java.util.HashSet;
+import java.util.Set;
+import java.util.function.LongSupplier;
+
+/**
+ * One limit of one subject, and its use at this broker. A rate is a token bucket that holds one
+ * second and may go into debt, so that a request of any size can pass. Thread-safe.
+ */
+public final class Meter {
+
+  private static final double SECOND = 1e9;
+
+  /** The rate that is shown is a moving average over about this many seconds. */
+  private static final double AVERAGE_SECONDS = 5;
+
+  private final String subject;
+  private final QuotaKind kind;
+  private final LongSupplier nanos;
+  private final Set<Object> connections = new HashSet<>();
+  private long limit;
+  private long lastNanos;
+  private double spent;
+  private double rate;
+  private long stored;
+  private long delayed;
+  private long refused;
+
+  Meter(String subject, QuotaKind kind, LongSupplier nanos) {
+    this.subject = subject;
+    this.kind = kind;
+    this.nanos = nanos;
+    this.lastNanos = nanos.getAsLong();
+  }
+
+  public String subject() {
+    return subject;
+  }
+
+  public QuotaKind kind() {
+    return kind;
+  }
+
+  public synchronized long limit() {
+    return limit;
+  }
+
+  synchronized void setLimit(long newLimit) {
+    refill();
+    limit = newLimit;
+  }
+
+  /** The time until a rate has no debt. */
+  public synchronized long waitNanos() {
+    refill();
+    return (long) (Math.max(0, spent - limit) / limit * SECOND);
+  }
+
+  public synchronized void charge(long amount) {
+    refill();
+    spent += (double) amount;
+    rate += amount / AVERAGE_SECONDS;
+  }
+
+  private void refill() {
+    long now = nanos.getAsLong();
+    double seconds = (now - lastNanos) / SECOND;
+    lastNanos = now;
+    spent = Math.max(0, spent - seconds * limit);
+    rate *= Math.exp(-seconds / AVERAGE_SECONDS);
+  }
+
+  public synchronized boolean has(Object connection) {
+    return connections.contains(connection);
+  }
+
+  /** Returns false if there are too many. */
+  public synchronized boolean connect(Object connection) {
+    return connections.size() < limit && connections.add(connection);
+  }
+
+  public synchronized void disconnect(Object connection) {
+    connections.remove(connection);
+  }
+
+  public synchronized void setStored(long bytes) {
+    stored = bytes;
+  }
+
+  /** The part of a storage limit that is used; 1 is all. */
+  public synchronized double fullness() {
+    return (double) stored / limit;
+  }
+
+  public synchronized void countDelayed() {
+    delayed++;
+  }
+
+  /** Counts a refusal, and returns its reason. */
+  public synchronized String refuse() {
+    refused++;
+    return "%s has reached its quota %s=%d at this broker"
+        .formatted(subject, kind.fieldName(), limit);
+  }
+
+  public synchronized QuotaUse use() {
+    refill();
+    long used =
+        switch (kind) {
+          case CONNECTIONS -> connections.size();
+          case STORAGE_BYTES -> stored;
+          default -> Math.round(rate);
+        };
+    return QuotaUse.newBuilder()
+        .setSubject(subject)
+        .setKind(kind.fieldName())
+        .setLimit(limit)
+        .setUsed(used)
+        .setDelayed(delayed)
+        .setRefused(refused)
+        .build();
+  }
+}

@@ -1,0 +1,92 @@
+package io.keelmq.edge;
+
+import io.keelmq.access.Need;
+import io.keelmq.rocketmq.NameScope;
+import io.keelmq.rocketmq.v2.Resource;
+import io.keelmq.v1.AccessRule.Action;
+import java.util.ArrayList;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.function.Function;
+
+/**
+ * Collects the rights that one request needs, and the messages that it sends. For one thread.
+ *
+ * <p>A name with a namespace may mean two topics, depending on which of them exists when the leader
+ * looks. The caller needs the right on both.
+ */
+final class Needs {
+
+  /** Messages for a topic, which is named as a resource. */
+  record Load(String topic, long messages, long bytes) {}
+
+  final Set<Need> rights = new LinkedHashSet<>();
+  final List<Load> loads = new ArrayList<>();
+  private final Function<Resource, List<NameScope>> scopes;
+  private boolean ambiguous;
+
+  Needs(Function<Resource, List<NameScope>> scopes) {
+    this.scopes = scopes;
+  }
+
+  void cluster(Action action) {
+    rights.add(Need.cluster(action));
+  }
+
+  void topic(String name, Action... anyOf) {
+    rights.add(Need.topic(name, anyOf));
+  }
+
+  void topic(Resource topic, Action... anyOf) {
+    scopesOf(topic).forEach(scope -> topic(scope.topic(topic.getName()), anyOf));
+  }
+
+  void group(String name, Action... anyOf) {
+    rights.add(Need.group(name, anyOf));
+  }
+
+  void group(Resource group, Action... anyOf) {
+    scopesOf(group).forEach(scope -> group(scope.group(group.getName()), anyOf));
+  }
+
+  void both(String group, String topic, Action... anyOf) {
+    topic(topic, anyOf);
+    group(group, anyOf);
+  }
+
+  /** The group of an SDK is in the namespace of its topic. */
+  void consume(Resource group, Resource topic) {
+    scopesOf(topic)
+        .forEach(
+            scope -> both(scope.group(group.getName()), scope.topic(topic.getName()), Action.SUB));
+  }
+
+  void send(String topic, long messages, long bytes) {
+    topic(topic, Action.PUB);
+    loads.add(new Load(Need.TOPIC + topic, Math.max(0, Math.min(messages, bytes)), bytes));
+  }
+
+  void send(Resource topic, long bytes) {
+    topic(topic, Action.PUB);
+    send(scopesOf(topic).get(0).topic(topic.getName()), 1, bytes);
+  }
+
+  void requireOf(Principal caller) throws Refusal {
+    for (Need need : rights) {
+      if (!caller.may(need)) {
+        throw caller.lacks(
+            need
+                + (ambiguous
+                    ? ": with namespaces=fallback, a client needs its rights with and without its namespace"
+                    : ""));
+      }
+    }
+  }
+
+  private List<NameScope> scopesOf(Resource resource) {
+    List<NameScope> found = scopes.apply(resource);
+    ambiguous |= found.size() > 1;
+    return found;
+  }
+}

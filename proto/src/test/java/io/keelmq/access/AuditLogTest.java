@@ -1,0 +1,73 @@
+package io.keelmq.access;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import java.io.IOException;
+import java.net.InetAddress;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+class AuditLogTest {
+
+  private static final InetAddress FROM = InetAddress.getLoopbackAddress();
+
+  @TempDir Path folder;
+  private long millis;
+
+  @Test
+  void aNameCannotAddALine() throws IOException {
+    try (AuditLog log = open(1 << 20)) {
+      log.refusal("eve\"}\n{\"event\":\"change", FROM, "console", "no");
+    }
+
+    assertEquals(
+        List.of(
+            "{\"time\":\"1970-01-01T00:00:00Z\",\"event\":\"refusal\",\"user\":\"eve\\\"}\\n{\\\"event\\\":\\\"change\",\"from\":\""
+                + FROM.getHostAddress()
+                + "\",\"call\":\"console\",\"result\":\"no\",\"skipped\":0}"),
+        lines());
+  }
+
+  @Test
+  void limitsRefusalsAndCountsTheSkippedOnes() throws IOException {
+    try (AuditLog log = open(1 << 20)) {
+      IntStream.range(0, 50).forEach(i -> log.refusal("eve", FROM, "call", "no"));
+      IntStream.range(0, 200).forEach(i -> log.refusal("user" + i, FROM, "call", "no"));
+      millis += 60_000;
+      log.refusal("eve", FROM, "call", "no");
+    }
+
+    List<String> lines = lines();
+    assertEquals(AuditLog.REFUSALS_PER_MINUTE + 1, lines.size());
+    assertTrue(lines.get(AuditLog.REFUSALS_PER_CALLER).contains("user0"));
+    assertTrue(lines.get(lines.size() - 1).endsWith("\"skipped\":105}"), lines::toString);
+  }
+
+  @Test
+  void keepsFourOlderFiles() throws IOException {
+    try (AuditLog log = open(1)) {
+      IntStream.range(0, 8).forEach(i -> log.change("anna", FROM, "call", "number " + i, "OK"));
+    }
+
+    assertTrue(lines().get(0).contains("number 7"));
+    assertTrue(Files.readString(folder.resolve("audit.log.4")).contains("number 3"));
+    assertFalse(Files.exists(folder.resolve("audit.log.5")));
+  }
+
+  private AuditLog open(long fileBytes) {
+    return new AuditLog(
+        Optional.of(folder.resolve("audit.log")), fileBytes, () -> Instant.ofEpochMilli(millis));
+  }
+
+  private List<String> lines() throws IOException {
+    return Files.readAllLines(folder.resolve("audit.log"));
+  }
+}
