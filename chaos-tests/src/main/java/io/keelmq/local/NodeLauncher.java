@@ -34,6 +34,9 @@ public record NodeLauncher(
   /** A system property with one JVM option for all brokers; for tests with short-lived brokers. */
   private static final String ALL_BROKERS = "keelmq.brokers.jvm";
 
+  /** In the value of a setting, it stands for the name of each node. */
+  private static final String NODE = "{node}";
+
   private static final int MAX_TAIL_BYTES = 64 * 1024;
 
   /**
@@ -91,11 +94,11 @@ public record NodeLauncher(
     settings.put("ops.listen", node.ops().toString());
     if (!node.isBroker()) {
       settings.put("listen", node.client().toString());
-      // All nodes have the same users.
+      // All nodes have the same users and kind of TLS.
       brokerSettings.forEach(
           (key, value) -> {
-            if (key.startsWith("users.")) {
-              settings.put(key, value);
+            if (key.startsWith("users.") || key.startsWith("tls.")) {
+              settings.put(key, value.replace(NODE, node.id()));
             }
           });
       return settings;
@@ -105,7 +108,7 @@ public record NodeLauncher(
     settings.put("client.listen", node.client().toString());
     settings.put("raft.listen", node.raft().toString());
     settings.put("name.servers", nameServers(nodes));
-    settings.putAll(brokerSettings);
+    brokerSettings.forEach((key, value) -> settings.put(key, value.replace(NODE, node.id())));
     return settings;
   }
 

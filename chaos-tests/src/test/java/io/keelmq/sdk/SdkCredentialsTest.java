@@ -2,7 +2,6 @@ package io.keelmq.sdk;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.keelmq.client.KeelClient;
 import io.keelmq.local.LocalCluster;
@@ -57,15 +56,7 @@ class SdkCredentialsTest {
   @ParameterizedTest
   @EnumSource(Toolchain.class)
   void onlyTheCorrectSecretCanSend(Toolchain toolchain) throws Exception {
-    toolchain.missing().ifPresent(why -> assumeTrue(false, why));
-    List<String> command;
-    try {
-      toolchain.prepare();
-      command = toolchain.program("credentials", "5.2.0");
-    } catch (Toolchain.RegistryUnreachable e) {
-      assumeTrue(false, e.getMessage());
-      return;
-    }
+    List<String> command = toolchain.programOrSkip("credentials");
     String name = toolchain.lowerCase();
     LocalCluster cluster = scratch.cluster();
     try (var client = KeelClient.connect(cluster.endpoints())) {

@@ -19,6 +19,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Assumptions;
 import org.opentest4j.AssertionFailedError;
 
 /**
@@ -162,7 +163,7 @@ enum Toolchain {
   /**
    * The command that runs a program of {@code src/test/sdk}.
    *
-   * @param name scenarios, faults, starts or credentials
+   * @param name scenarios, faults, starts, credentials or teams
    * @param javaVersion of the Java SDK; the others have their version in their sources
    */
   List<String> program(String name, String javaVersion) throws IOException, InterruptedException {
@@ -174,6 +175,20 @@ enum Toolchain {
           case JAVA -> ".java";
         };
     return program(folder().resolve(name + ending));
+  }
+
+  /**
+   * Prepares the SDK, and returns the command of a program. Skips the test if the SDK cannot be
+   * had.
+   */
+  List<String> programOrSkip(String name) throws IOException, InterruptedException {
+    missing().ifPresent(Assumptions::abort);
+    try {
+      prepare();
+      return program(name, "5.2.0");
+    } catch (RegistryUnreachable e) {
+      return Assumptions.abort(e.getMessage());
+    }
   }
 
   /** The nodes in the format that the SDK expects. Node's SDK accepts only one address. */
