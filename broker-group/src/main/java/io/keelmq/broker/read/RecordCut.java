@@ -51,14 +51,16 @@ public record RecordCut(int from, int to, int count) {
   private static int behindRecord(ByteBuffer entry, int at, int to) {
     long length = 0;
     int i = at;
-    for (int shift = 0; shift < 35; shift += 7) {
+    // Protobuf allows any number to be padded to 10 bytes, and records are stored as they were
+    // sent.
+    for (int shift = 0; shift < 70; shift += 7) {
       if (i >= to) {
         break;
       }
       byte b = entry.get(i++);
       length |= (long) (b & 0x7f) << shift;
       if (b >= 0) {
-        if (length > to - i) {
+        if (length < 0 || length > to - i) {
           break;
         }
         return i + (int) length;

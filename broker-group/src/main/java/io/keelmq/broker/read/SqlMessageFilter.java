@@ -6,7 +6,9 @@ import io.keelmq.broker.filter.SqlFilter;
 import io.keelmq.broker.model.FilterText;
 import io.keelmq.v1.Message;
 import java.io.IOException;
+import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
@@ -24,6 +26,8 @@ public final class SqlMessageFilter implements MessageFilter {
   private static final int MESSAGE_GROUP = Message.MESSAGE_GROUP_FIELD_NUMBER << 3 | LENGTH_TYPE;
   private static final int KEY = 1 << 3 | LENGTH_TYPE;
   private static final int VALUE = 2 << 3 | LENGTH_TYPE;
+
+  private static final String KEYS_NAME = "KEYS";
 
   private final SqlFilter filter;
 
@@ -53,13 +57,14 @@ public final class SqlMessageFilter implements MessageFilter {
     CodedInputStream in = CodedInputStream.newInstance(record.message());
     String tag = "";
     var properties = new HashMap<String, String>();
+    var keys = new ArrayList<String>();
     try {
       for (int field = in.readTag(); field != 0; field = in.readTag()) {
         switch (field) {
           case TAG -> tag = in.readStringRequireUtf8();
           case PROPERTIES -> property(in, properties);
           case MESSAGE_ID -> properties.put("UNIQ_KEY", in.readStringRequireUtf8());
-          case KEYS -> properties.merge("KEYS", in.readStringRequireUtf8(), (a, b) -> a + " " + b);
+          case KEYS -> key(in, properties, keys);
           case MESSAGE_GROUP -> properties.put("__SHARDINGKEY", in.readStringRequireUtf8());
           default -> in.skipField(field);
         }
@@ -67,7 +72,21 @@ public final class SqlMessageFilter implements MessageFilter {
     } catch (IOException e) {
       throw new IllegalStateException("a stored record is not a message: " + e.getMessage(), e);
     }
+    if (!keys.isEmpty()) {
+      // Joined once, because a message can have thousands of keys.
+      properties.putIfAbsent(KEYS_NAME, String.join(" ", keys));
+    }
     return filter.matches(tag, properties);
+  }
+
+  /** A property with the name of the keys replaces the keys before it, and precedes later ones. */
+  private static void key(CodedInputStream in, Map<String, String> properties, List<String> keys)
+      throws IOException {
+    if (properties.containsKey(KEYS_NAME)) {
+      keys.clear();
+      keys.add(properties.remove(KEYS_NAME));
+    }
+    keys.add(in.readStringRequireUtf8());
   }
 
   private static void property(CodedInputStream in, Map<String, String> properties)
