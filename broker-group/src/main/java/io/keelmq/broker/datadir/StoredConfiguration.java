@@ -28,6 +28,17 @@ public record StoredConfiguration(long index, List<PeerId> voters, List<PeerId> 
     return new StoredConfiguration(entry.getId().getIndex(), voters, others);
   }
 
+  /** Whether every member is an address. A listing without a seal may be damaged anywhere. */
+  static boolean isReadable(SnapshotMeta meta) {
+    return Stream.of(
+            meta.getPeersList(),
+            meta.getLearnersList(),
+            meta.getOldPeersList(),
+            meta.getOldLearnersList())
+        .flatMap(List::stream)
+        .allMatch(peer -> new PeerId().parse(peer));
+  }
+
   static StoredConfiguration of(SnapshotMeta meta) {
     var others =
         Stream.of(meta.getLearnersList(), meta.getOldPeersList(), meta.getOldLearnersList())

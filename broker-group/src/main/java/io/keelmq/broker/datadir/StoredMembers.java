@@ -93,7 +93,10 @@ public final class StoredMembers {
   /** For some kinds of damage JRaft throws, for others it returns false. */
   private static boolean loads(LocalSnapshotMetaTable table, Path file) {
     try {
-      return Files.isRegularFile(file) && table.loadFromFile(file.toString()) && table.hasMeta();
+      JraftFile.requireWhole(file);
+      return table.loadFromFile(file.toString())
+          && table.hasMeta()
+          && StoredConfiguration.isReadable(table.getMeta());
     } catch (IOException | RuntimeException e) {
       LOG.warn("cannot read {}: {}", file, e.toString());
       return false;

@@ -99,6 +99,7 @@ public final class VoteFile {
   private Vote readJrafts() throws UnusableFolderException {
     StablePBMeta found;
     try {
+      JraftFile.requireWhole(jraftsFile);
       found = new ProtoBufFile(jraftsFile.toString()).load();
     } catch (IOException | RuntimeException e) {
       throw damaged(jraftsFile, "it cannot be read (" + e.getMessage() + ")");
@@ -113,10 +114,19 @@ public final class VoteFile {
 
   private static PeerId peer(Path file, String text) throws UnusableFolderException {
     var peer = new PeerId();
-    if (!peer.parse(text)) {
+    if (!parses(peer, text)) {
       throw damaged(file, "it holds a vote for \"" + ChecksummedText.abridged(text) + "\"");
     }
     return peer;
+  }
+
+  /** JRaft returns false for most invalid addresses, but throws for one in brackets. */
+  private static boolean parses(PeerId peer, String text) {
+    try {
+      return peer.parse(text);
+    } catch (IllegalArgumentException e) {
+      return false;
+    }
   }
 
   /** Returns when the vote is on disk. */
