@@ -69,6 +69,12 @@ record LogBounds(long logicalFirst, long durableFloor, State state) {
     if (bytes.limit() != BYTES) {
       throw new CorruptLogException(file, 0, BYTES + " bytes", bytes.limit() + " bytes");
     }
-    return new LogBounds(bytes.getLong(16), bytes.getLong(24), State.ofCode(bytes.get(32), file));
+    long logicalFirst = bytes.getLong(16);
+    long durableFloor = bytes.getLong(24);
+    if (logicalFirst < 1 || durableFloor < 0) {
+      throw new CorruptLogException(
+          file, 16, "first index >= 1 and floor >= 0", logicalFirst + " and " + durableFloor);
+    }
+    return new LogBounds(logicalFirst, durableFloor, State.ofCode(bytes.get(32), file));
   }
 }

@@ -3,6 +3,7 @@ package io.keelmq.raftlog;
 import java.nio.ByteBuffer;
 import java.nio.IntBuffer;
 import java.nio.file.Path;
+import java.util.Optional;
 
 /**
  * A sealed segment's {@code .idx} file: its index and its checksums. Immutable.
@@ -24,7 +25,8 @@ record Sidecar(SegmentIndex index, int checksum, int contentChecksum) {
   ByteBuffer encode() {
     long[] runs = index.termRuns();
     long[] specials = index.specials();
-    var bytes = ByteBuffer.allocate(bytes(index.count(), runs.length / 2, specials.length / 2));
+    long length = bytes(index.count(), runs.length / 2, specials.length / 2);
+    var bytes = ByteBuffer.allocate(Math.toIntExact(length));
     bytes
         .putLong(BASE_INDEX, index.baseIndex())
         .putInt(RECORDS, index.count())
@@ -84,14 +86,46 @@ record Sidecar(SegmentIndex index, int checksum, int contentChecksum) {
     long[] termRuns = longs(rest, 2 * runs);
     long[] specialPairs = longs(rest, 2 * specials);
     IntBuffer positions = rest.slice().asIntBuffer();
-    return new Sidecar(
-        new SegmentIndex(baseIndex, records, positions, termRuns, specialPairs),
-        bytes.getInt(CHECKSUM),
-        bytes.getInt(CONTENT_CHECKSUM));
+    var index = new SegmentIndex(baseIndex, records, positions, termRuns, specialPairs);
+    Optional<Flaw> flaw = impossiblePosition(index).or(() -> impossibleType(index));
+    if (flaw.isPresent()) {
+      throw new CorruptLogException(file, FIXED_BYTES, flaw.get());
+    }
+    return new Sidecar(index, bytes.getInt(CHECKSUM), bytes.getInt(CONTENT_CHECKSUM));
   }
 
-  private static int bytes(int records, int runs, int specials) {
-    return Math.toIntExact(FIXED_BYTES + 16L * runs + 16L * specials + 4L * (records + 1L));
+  /** Readers allocate the distance between two positions before they can check the record. */
+  private static Optional<Flaw> impossiblePosition(SegmentIndex index) {
+    long least = SegmentHeader.BYTES;
+    for (int slot = 0; slot <= index.count(); slot++) {
+      int position = index.position(index.baseIndex() + slot);
+      if (position < least) {
+        return Optional.of(new Flaw("a position of at least " + least, "" + position));
+      }
+      least = (long) position + RecordCodec.HEADER_BYTES;
+    }
+    return Optional.empty();
+  }
+
+  private static Optional<Flaw> impossibleType(SegmentIndex index) {
+    long[] pairs = index.specials();
+    long least = index.baseIndex();
+    for (int i = 0; i < pairs.length; i += 2) {
+      if (pairs[i] < least
+          || pairs[i] > index.lastIndex()
+          || LogRecord.Type.ofCode((int) pairs[i + 1]).isEmpty()) {
+        return Optional.of(
+            new Flaw(
+                "a known type of a record from " + least + " to " + index.lastIndex(),
+                "type " + pairs[i + 1] + " of record " + pairs[i]));
+      }
+      least = pairs[i] + 1;
+    }
+    return Optional.empty();
+  }
+
+  private static long bytes(int records, int runs, int specials) {
+    return FIXED_BYTES + 16L * runs + 16L * specials + 4L * (records + 1L);
   }
 
   private static long[] longs(ByteBuffer source, int count) {
