@@ -69,7 +69,7 @@ final class BlockFolder {
       file.seek(position);
       file.readFully(header.array());
       int length = header.getInt();
-      if (length < 1 || length > MAX_BLOCK_BYTES) {
+      if (length < 1 || length > Math.min(MAX_BLOCK_BYTES, file.length() - position)) {
         return Optional.empty();
       }
       var block = new byte[length];

@@ -145,7 +145,7 @@ final class DeliveryHistory {
 
   private static boolean concerns(HistoryBlock.Entry entry, KeyIndex.QueueId queue, long offset) {
     if (entry.getTopicId() == queue.topicId() && entry.getQueue() == queue.queue()) {
-      for (int i = 0; i < entry.getRangesCount(); i += 2) {
+      for (int i = 0; i + 1 < entry.getRangesCount(); i += 2) {
         if (offset >= entry.getRanges(i) && offset < entry.getRanges(i + 1)) {
           return true;
         }
