@@ -111,6 +111,10 @@ public final class Settings {
     if (text.startsWith("~")) {
       throw SettingsFile.bad(name, text, source, "the full path, because only a shell replaces ~");
     }
+    if (text.indexOf('\0') >= 0) {
+      throw SettingsFile.bad(
+          name, text.replace("\0", "\\u0000"), source, "text without the character NUL");
+    }
     ProcessCharset.require("%s=%s (%s)".formatted(name, text, source), text);
     values.put(name, new Value(text, source));
   }
