@@ -44,6 +44,9 @@ public record BackupSet(List<Part> parts) {
     if (parts.isEmpty()) {
       throw new IllegalArgumentException("it lists no broker group");
     }
+    if (parts.stream().map(Part::brokerGroup).distinct().count() < parts.size()) {
+      throw new IllegalArgumentException("it lists a broker group twice");
+    }
   }
 
   /** Where a set has the backup of a group. */
