@@ -22,6 +22,7 @@
       <excludes>
         <exclude>format</exclude>
         <exclude>check</exclude>
+        <exclude>fuzz</exclude>
         <exclude>*.sh</exclude>
       </excludes>
       <fileMode>0755</fileMode>
