@@ -159,6 +159,9 @@ final class Broker {
     var servers =
         new GrpcServers(
             options.brokerGroup(), options.clientListen(), security, memory, nanos, routes);
+    if (!options.sharesFairly()) {
+      servers.port().quietSenders().ignore();
+    }
     var rocketmq = new RocketmqProtocols(options.rocketmq(), wall);
     var client = new OwnClients(options.nameServers(), security.memberCalls(), nanos);
     var adminApi = new AdminApi(rocketmq, client::ofBroker, options.rocketmq(), wall);

@@ -34,6 +34,7 @@ import java.util.stream.Stream;
  * @param levels the feature levels that this replica supports
  * @param retention how disk space is freed
  * @param balancesLeaders whether this broker spreads the leaders of all groups over the brokers
+ * @param sharesFairly whether busy producers slow down for quiet ones
  * @param security how clients are authenticated
  * @param rocketmq the operator's settings for RocketMQ's SDKs
  */
@@ -58,6 +59,7 @@ record BrokerOptions(
     LevelRange levels,
     RetentionPolicy retention,
     boolean balancesLeaders,
+    boolean sharesFairly,
     SecurityOptions security,
     RocketmqOptions rocketmq,
     InspectOptions inspect,
@@ -89,6 +91,7 @@ record BrokerOptions(
               "raft.election.timeout", "1000ms", "time without heartbeats until an election"),
           Settings.key(
               "balance.leaders", ON, "on: brokers that return after a failure lead again; or off"),
+          Settings.key("send.fair", ON, "on: busy producers slow down for quiet ones; or off"),
           Settings.key("log.segment.bytes", "256MiB", "size of a log segment"),
           Settings.key("log.sync", SYNC_FSYNC, "fsync, or os: not safe against power loss"),
           Settings.key(
@@ -183,6 +186,7 @@ record BrokerOptions(
             settings.integer("feature.level.max", LevelRange.FIRST, LevelRange.NEWEST)),
         retention(settings),
         settings.oneOf("balance.leaders", ON, OFF).equals(ON),
+        settings.oneOf("send.fair", ON, OFF).equals(ON),
         SecurityOptions.of(settings),
         RocketmqOptions.of(settings),
         InspectOptions.of(settings),

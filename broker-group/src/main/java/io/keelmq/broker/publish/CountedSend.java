@@ -26,6 +26,13 @@ final class CountedSend {
       List<ByteBuffer> records,
       Consumer<ProposalOutcome> done) {
     long began = context.now();
+    if (!(send.dedup() instanceof Command.ProducerSequence)) {
+      // Single calls count as one sender.
+      context
+          .port()
+          .quietSenders()
+          .sends(context.group(), "", send.runs().stream().mapToLong(Command.Run::bytes).sum());
+    }
     context
         .replica()
         .propose(

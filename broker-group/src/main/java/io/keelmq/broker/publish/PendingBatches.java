@@ -65,6 +65,15 @@ final class PendingBatches {
     return handedOver < batches.size() ? Optional.of(batches.get(handedOver)) : Optional.empty();
   }
 
+  /** Whether the published batches have at least this many bytes. */
+  boolean hasPublished(long leastBytes) {
+    long sum = 0;
+    for (int i = 0; i < handedOver && sum < leastBytes; i++) {
+      sum += batches.get(i).bytes();
+    }
+    return sum >= leastBytes;
+  }
+
   /** Marks {@link #next} as published. */
   void advance() {
     handedOver++;

@@ -6,6 +6,7 @@ import io.grpc.stub.StreamObserver;
 import io.keelmq.broker.model.Limits;
 import io.keelmq.broker.rpc.InFlightBytes;
 import io.keelmq.broker.rpc.LeaderRoute;
+import io.keelmq.broker.rpc.QuietSenders;
 import io.keelmq.broker.rpc.RequestChecks;
 import io.keelmq.broker.rpc.RpcError;
 import io.keelmq.broker.rpc.ServerContext;
@@ -298,7 +299,7 @@ public final class PublishSession implements StreamObserver<PublishRequest>, Pub
       if (target.isEmpty()) {
         findTarget();
       }
-      if (target.isEmpty()) {
+      if (target.isEmpty() || (target.get() instanceof LocalTarget && waitsForOthers())) {
         return;
       }
       PendingBatch batch = next.get();
@@ -309,6 +310,14 @@ public final class PublishSession implements StreamObserver<PublishRequest>, Pub
       pending.advance();
       target.get().publish(batch, batch.newCopy());
     }
+  }
+
+  /** If so, the next receipt continues the session. */
+  private boolean waitsForOthers() {
+    QuietSenders quiet = context.port().quietSenders();
+    String id = producer.orElseThrow().getProducerId();
+    quiet.sends(context.group(), id, pending.bytes());
+    return pending.hasPublished(QuietSenders.QUIET_BYTES) && quiet.areBeside(context.group(), id);
   }
 
   /** Chooses the replica to send batches to. Keeps the batches waiting if no leader is known. */

@@ -29,6 +29,7 @@ public final class PortContext {
   private final Traffic traffic = new Traffic();
   private final KnownClients clients = new KnownClients();
   private final Incidents incidents;
+  private final QuietSenders quietSenders;
   private final AtomicInteger producers = new AtomicInteger();
   private final AtomicInteger readers = new AtomicInteger();
   private final AtomicInteger consumers = new AtomicInteger();
@@ -45,6 +46,7 @@ public final class PortContext {
     this.nanoClock = nanoClock;
     this.memory = memory;
     this.incidents = new Incidents(nanoClock);
+    this.quietSenders = new QuietSenders(nanoClock);
     this.batches = new InFlightBytes(memory.share(MemoryUse.BATCHES), new LongAdder());
     this.deliveries = new InFlightBytes(memory.share(MemoryUse.DELIVERIES), new LongAdder());
     this.unread =
@@ -77,6 +79,10 @@ public final class PortContext {
 
   public Incidents incidents() {
     return incidents;
+  }
+
+  public QuietSenders quietSenders() {
+    return quietSenders;
   }
 
   public MemoryBudget memory() {
