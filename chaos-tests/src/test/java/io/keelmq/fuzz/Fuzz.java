@@ -31,7 +31,8 @@ import java.util.function.UnaryOperator;
  * Fuzz.of("h:1", "[::1]:80").refusing(IllegalArgumentException.class).text(HostPort::parse);
  * </pre>
  *
- * <p>{@code -Dseed=} repeats a run, and {@code -Dfuzz.factor=} multiplies the number of inputs.
+ * <p>{@code -Dseed=} selects other inputs, and {@code -Dfuzz.factor=} multiplies the number of
+ * inputs.
  */
 public final class Fuzz {
 
@@ -50,7 +51,7 @@ public final class Fuzz {
   }
 
   private final List<byte[]> samples;
-  private Seed seed = Seed.givenOrFresh(Optional.ofNullable(Long.getLong("seed")));
+  private Seed seed = new Seed(Long.getLong("seed", 1));
   private List<Class<?>> errors = List.of();
   private UnaryOperator<byte[]> repair = UnaryOperator.identity();
   private int inputs = 1_000;

@@ -1,5 +1,6 @@
 package io.keelmq.sdk;
 
+import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -7,6 +8,7 @@ import io.keelmq.chaos.access.SecureSetup;
 import io.keelmq.client.KeelClient;
 import io.keelmq.local.ScratchCluster;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -87,11 +89,27 @@ class SdkTeamsTest {
                 assertTrue(
                     lines.stream()
                         .anyMatch(
-                            line -> line.startsWith(step + " FAILED") && line.contains(reason)),
+                            line ->
+                                line.startsWith(step + " FAILED")
+                                    && (line.contains(reason) || hidesTheReason(toolchain, line))),
                     () -> step + ": " + lines));
+    Path audit = scratch.cluster().dataDir(scratch.cluster().leader()).resolve("audit/audit.log");
+    await()
+        .atMost(DEADLINE)
+        .until(
+            () ->
+                Files.readString(audit)
+                    .contains(
+                        "user " + team + " at 127.0.0.1 needs Pub or Sub or Get on Topic:bank-t"));
     assertEquals(0, root.admin().describeTopic("bank-t").getQueues(0).getEndOffset());
     assertTrue(
         root.admin().consumerGroups().stream()
             .noneMatch(group -> group.getConsumerGroup().equals("bank-g")));
+  }
+
+  /** These SDKs replace the error of a route query with their own. */
+  private static boolean hidesTheReason(Toolchain toolchain, String line) {
+    return (toolchain == Toolchain.PYTHON && line.contains("failed to fetch topic:bank-t route"))
+        || (toolchain == Toolchain.NODE && line.contains("Failed to fetch topic routes"));
   }
 }

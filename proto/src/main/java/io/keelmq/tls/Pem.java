@@ -8,6 +8,7 @@ import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
+import java.security.InvalidKeyException;
 import java.security.PrivateKey;
 import java.security.Signature;
 import java.security.cert.CertificateException;
@@ -49,9 +50,8 @@ public final class Pem {
   }
 
   /** The two files are replaced one after the other, so they may not belong together. */
-  static PrivateKey keyOf(X509Certificate certificate, String pem)
-      throws GeneralSecurityException, IOException {
-    PrivateKey key = CertificateUtils.getPrivateKey(stream(pem));
+  static PrivateKey keyOf(X509Certificate certificate, String pem) throws GeneralSecurityException {
+    PrivateKey key = key(pem);
     var signature =
         Signature.getInstance(
             key.getAlgorithm().equals("EC") ? "SHA256withECDSA" : "SHA256withRSA");
@@ -62,5 +62,13 @@ public final class Pem {
       throw new CertificateException("the key of another certificate");
     }
     return key;
+  }
+
+  private static PrivateKey key(String pem) throws GeneralSecurityException {
+    try {
+      return CertificateUtils.getPrivateKey(stream(pem));
+    } catch (IOException | IllegalArgumentException e) {
+      throw new InvalidKeyException("a key that is not Base64", e);
+    }
   }
 }
