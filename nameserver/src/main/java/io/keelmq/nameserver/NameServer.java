@@ -235,7 +235,7 @@ final class NameServer implements AutoCloseable {
     try {
       directory.tick();
       queries.answerHeld();
-      if (!security.accounts().keys().isEmpty()) {
+      if (!security.accounts().file().isEmpty()) {
         users.follow(directory.brokers());
       }
     } catch (RuntimeException e) {

@@ -154,7 +154,7 @@ public final class AccessRules {
   }
 
   private static void publish(PublishRequest request, Needs needs) {
-    // A transaction check contains its message.
+    // A transaction check contains its message. GuardedCall has removed the forbidden topics.
     request.getOpen().getCheckTopicsList().forEach(topic -> needs.topic(topic, PUB));
     request
         .getBatch()
@@ -322,7 +322,12 @@ public final class AccessRules {
     add(CHANGES_CLUSTER, getChangeLogLevelMethod());
     // They reach any client by its id.
     add(SUPER_CHANGE, getPrintThreadStackTraceMethod(), getVerifyMessageMethod());
-    add(ANY_USER, getListSubscriptionMethod(), getDescribeSubscriptionMethod());
+    call(
+        getListSubscriptionMethod(),
+        (request, needs) -> subscriptions(request.getGroup(), request.getTopic(), needs));
+    call(
+        getDescribeSubscriptionMethod(),
+        (request, needs) -> subscriptions(request.getGroup(), request.getTopic(), needs));
     call(getDescribeTopicStatusMethod(), (request, needs) -> needs.topic(request.getTopic()));
     call(getGetTopicRouteMethod(), (request, needs) -> needs.topic(request.getTopic()));
     call(getQueryMessageMethod(), (request, needs) -> needs.topic(request.getTopic(), GET));
@@ -347,6 +352,16 @@ public final class AccessRules {
         getResetGroupOffsetMethod(),
         (request, needs) ->
             progress(request.getGroup(), List.of(request.getTopic()), UPDATE, needs));
+  }
+
+  /** An empty name means all, and {@link VisibleParts} filters them. */
+  private static void subscriptions(Resource group, Resource topic, Needs needs) {
+    if (!group.getName().isEmpty()) {
+      needs.group(group, SUB, GET);
+    }
+    if (!topic.getName().isEmpty()) {
+      needs.topic(topic);
+    }
   }
 
   private static void progress(Resource group, List<Resource> topics, Action action, Needs needs) {

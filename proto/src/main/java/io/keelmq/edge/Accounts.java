@@ -149,7 +149,7 @@ public final class Accounts {
   /** An imported user knows its line of the file, and must not become a member by it. */
   boolean isMember(String fullMethodName, String signature) {
     return file.memberLine(fullMethodName, signature)
-        .filter(name -> !known.users().containsKey(name))
+        .filter(name -> canDecide(name) && !known.users().containsKey(name))
         .isPresent();
   }
 }

@@ -120,6 +120,11 @@ public final class CallGuard implements ServerInterceptor {
     }
 
     private ServerCall.Listener<Q> as(Principal caller, AccessList checked) {
+      if (caller.isRestricted()) {
+        // Services trust what a forwarded call says.
+        headers.discardAll(MemberCalls.HOP);
+        headers.discardAll(MemberCalls.ELSEWHERE);
+      }
       // A stream may still be open when the first quota is set.
       boolean isFree =
           caller.kind() == Principal.Kind.CLIENT

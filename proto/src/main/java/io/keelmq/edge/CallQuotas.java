@@ -74,7 +74,8 @@ public final class CallQuotas {
     }
     var costs = new LinkedHashMap<Meter, Long>();
     for (Needs.Load load : needs.loads) {
-      meters(List.of(user, load.topic())).forEach(meter -> addCost(costs, meter, load));
+      Stream.concat(quotas.of(user).stream(), meters(load.topics()))
+          .forEach(meter -> addCost(costs, meter, load));
     }
     if (polls) {
       receiveMeters().forEach(meter -> costs.put(meter, 0L));

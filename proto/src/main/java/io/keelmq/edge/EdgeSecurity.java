@@ -146,9 +146,13 @@ public record EdgeSecurity(
         "keelmq_access_version",
         "The version of users, rights and quotas in use; -1: none yet.",
         () -> (double) accounts.list().getVersion());
-    metrics.gauges(
+    metrics.gauge(
         "keelmq_certificate_expiry_seconds",
-        "When tls.certificate expires, in seconds since 1970.",
-        out -> certificates.expiry().ifPresent(time -> out.call((double) time.getEpochSecond())));
+        "When tls.certificate expires, in seconds since 1970; +Inf without one.",
+        () ->
+            certificates
+                .expiry()
+                .map(time -> (double) time.getEpochSecond())
+                .orElse(Double.POSITIVE_INFINITY));
   }
 }

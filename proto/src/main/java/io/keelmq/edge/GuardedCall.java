@@ -50,7 +50,8 @@ final class GuardedCall<Q, R> extends ServerCall.Listener<Q> {
   private final Context context;
   private final GuardedResponses<Q, R> responses;
   private final Set<Need> openedWith = new HashSet<>();
-  private final Runnable accountsChanged = () -> later(0, this::checkAgain);
+  // A field, because removing the listener takes the same object that was added.
+  private final Runnable accountsChanged;
   private final AtomicBoolean pausing = new AtomicBoolean();
 
   /** What arrives while a request waits. A service asks for at most two requests at a time. */
@@ -64,7 +65,6 @@ final class GuardedCall<Q, R> extends ServerCall.Listener<Q> {
   private boolean running;
   private boolean delaying;
   private boolean ended;
-  private boolean takesForbidden;
 
   /** The oldest batch that a quota has refused, and why. */
   private Optional<Batch> overQuota = Optional.empty();
@@ -78,6 +78,7 @@ final class GuardedCall<Q, R> extends ServerCall.Listener<Q> {
       Metadata headers,
       Channel connection) {
     this.guard = guard;
+    this.accountsChanged = () -> later(0, this::checkAgain);
     this.claim = claim;
     this.rule = rule;
     this.sdk = AccessRules.isOfSdk(claim.method()) ? Caller.of(call, headers) : Caller.UNKNOWN;
@@ -111,7 +112,7 @@ final class GuardedCall<Q, R> extends ServerCall.Listener<Q> {
 
   @Override
   public void onMessage(Q request) {
-    inOrder(() -> check(request));
+    inOrder(() -> check(withoutForbiddenChecks(request)));
   }
 
   @Override
@@ -163,6 +164,24 @@ final class GuardedCall<Q, R> extends ServerCall.Listener<Q> {
     }
   }
 
+  /** A producer that has lost one topic can still send to its others. Q is PublishRequest. */
+  @SuppressWarnings("unchecked")
+  private Q withoutForbiddenChecks(Q request) {
+    if (!(request instanceof PublishRequest publish
+        && publish.hasOpen()
+        && responses.caller.isRestricted())) {
+      return request;
+    }
+    List<String> allowed =
+        publish.getOpen().getCheckTopicsList().stream()
+            .filter(topic -> responses.caller.may(Need.topic(topic, Action.PUB)))
+            .toList();
+    return (Q)
+        publish.toBuilder()
+            .setOpen(publish.getOpen().toBuilder().clearCheckTopics().addAllCheckTopics(allowed))
+            .build();
+  }
+
   private void check(Q request) {
     if (request == null) {
       // The bytes are not a request, which the service reports.
@@ -197,8 +216,6 @@ final class GuardedCall<Q, R> extends ServerCall.Listener<Q> {
 
   private void remember(Q request, Needs needs) throws Refusal {
 
-    takesForbidden |=
-        request instanceof PublishRequest publish && publish.getOpen().getTakesForbidden();
     if (!(request instanceof PublishRequest publish && publish.hasBatch())
         && responses.caller.account().isPresent()
         && openedWith.addAll(needs.rights)
@@ -224,7 +241,12 @@ final class GuardedCall<Q, R> extends ServerCall.Listener<Q> {
   }
 
   private void pass(Q request, long delayNanos) {
-    if (delayNanos == 0) {
+    if (delayNanos > 0 && request instanceof PublishRequest) {
+      // The next batch waits instead of this one, which no memory limit would count here.
+      responses.readsWait();
+      later(delayNanos, responses::readsContinue);
+    }
+    if (delayNanos == 0 || request instanceof PublishRequest) {
       service.onMessage(request);
       return;
     }
@@ -240,9 +262,7 @@ final class GuardedCall<Q, R> extends ServerCall.Listener<Q> {
 
   private void refuse(Q request, Refusal why) {
     boolean quota = why.kind == Refusal.Kind.QUOTA;
-    if (request instanceof PublishRequest publish
-        && publish.hasBatch()
-        && (quota || takesForbidden)) {
+    if (request instanceof PublishRequest publish && publish.hasBatch()) {
       if (quota) {
         overQuota = Optional.of(withoutRuns(publish, why.detail()));
       }

@@ -21,6 +21,8 @@ final class GuardedResponses<Q, R> extends SimpleForwardingServerCall<Q, R> {
   private volatile boolean refused;
   private boolean headersAreSent;
   private boolean closed;
+  private int waits;
+  private int withheldRequests;
 
   /**
    * @param pauses whether the service has to wait with the next response
@@ -58,6 +60,34 @@ final class GuardedResponses<Q, R> extends SimpleForwardingServerCall<Q, R> {
       closed = true;
       audit.ifPresent(line -> line.closed(status));
       super.close(status, trailers);
+    }
+  }
+
+  @Override
+  public void request(int messages) {
+    synchronized (this) {
+      if (waits > 0) {
+        withheldRequests += messages;
+        return;
+      }
+    }
+    super.request(messages);
+  }
+
+  /** Reads no request until {@link #readsContinue}. */
+  synchronized void readsWait() {
+    waits++;
+  }
+
+  void readsContinue() {
+    int messages;
+    synchronized (this) {
+      waits--;
+      messages = withheldRequests;
+      withheldRequests = 0;
+    }
+    if (messages > 0) {
+      request(messages);
     }
   }
 

@@ -18,8 +18,8 @@ import java.util.function.Function;
  */
 final class Needs {
 
-  /** Messages for a topic, which is named as a resource. */
-  record Load(String topic, long messages, long bytes) {}
+  /** Messages for one of these topics, which are named as resources. */
+  record Load(List<String> topics, long messages, long bytes) {}
 
   final Set<Need> rights = new LinkedHashSet<>();
   final List<Load> loads = new ArrayList<>();
@@ -64,12 +64,18 @@ final class Needs {
 
   void send(String topic, long messages, long bytes) {
     topic(topic, Action.PUB);
-    loads.add(new Load(Need.TOPIC + topic, Math.max(0, Math.min(messages, bytes)), bytes));
+    loads.add(new Load(List.of(Need.TOPIC + topic), Math.max(0, Math.min(messages, bytes)), bytes));
   }
 
   void send(Resource topic, long bytes) {
     topic(topic, Action.PUB);
-    send(scopesOf(topic).get(0).topic(topic.getName()), 1, bytes);
+    loads.add(
+        new Load(
+            scopesOf(topic).stream()
+                .map(scope -> Need.TOPIC + scope.topic(topic.getName()))
+                .toList(),
+            1,
+            bytes));
   }
 
   void requireOf(Principal caller) throws Refusal {

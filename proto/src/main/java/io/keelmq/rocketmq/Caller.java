@@ -79,6 +79,14 @@ public record Caller(String clientId, Sdk sdk, String version, String host, Meta
     return text(headers, REQUEST_ID);
   }
 
+  /**
+   * Unlike {@link #sdk}, this is the same at each server, because a forwarded call has another user
+   * agent.
+   */
+  boolean saysNode() {
+    return Sdk.of(text(headers, LANGUAGE), "", false) == Sdk.NODE;
+  }
+
   /** The namespace of the client's configuration; empty if it has none. */
   public String namespace() {
     return text(headers, NAMESPACE);

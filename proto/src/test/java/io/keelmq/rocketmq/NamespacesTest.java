@@ -52,8 +52,14 @@ class NamespacesTest {
     headers.put(Metadata.Key.of("x-mq-namespace", Metadata.ASCII_STRING_MARSHALLER), "ns");
 
     assertEquals(
+        List.of("orders"),
+        names(Namespaces.PREFIX, topic, new Caller("c", Sdk.NODE, "1.0.8", "", headers)),
+        "the leader would not see the user agent, and serve another topic than the checked one");
+    headers.put(Metadata.Key.of("x-mq-language", Metadata.ASCII_STRING_MARSHALLER), "HTTP");
+    assertEquals(
         List.of("ns%orders", "orders"),
         names(Namespaces.FALLBACK, topic, new Caller("c", Sdk.NODE, "1.0.8", "", headers)));
+    headers.discardAll(Metadata.Key.of("x-mq-language", Metadata.ASCII_STRING_MARSHALLER));
     assertEquals(
         List.of("orders"),
         names(Namespaces.FALLBACK, topic, new Caller("c", Sdk.OTHER, "5.2.0", "", headers)));

@@ -14,8 +14,9 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Measures what storage quotas limit: the retained messages of a topic in the replicas on this
- * broker. A user's are those of all topics to which its rules let it send. Owned by one thread.
+ * Measures what storage quotas limit: the retained and pending messages of a topic in the replicas
+ * on this broker. A user's are those of all topics to which its rules let it send. Owned by one
+ * thread.
  */
 final class StorageUse {
 
@@ -24,11 +25,14 @@ final class StorageUse {
   /** A large topic takes several rounds when its quota is new. */
   private static final int READS_PER_ROUND = 100;
 
+  private static final int NO_QUEUE = -1;
+
   private record Queue(String brokerGroup, long topicId, int number) {}
 
   private final Quotas quotas;
   private final Accounts accounts;
   private final Map<Queue, QueueBytes> queues = new HashMap<>();
+  private final Map<Queue, PendingBytes> pending = new HashMap<>();
   private int readsLeft;
 
   StorageUse(Quotas quotas, Accounts accounts) {
@@ -50,6 +54,15 @@ final class StorageUse {
           for (Topic topic : meters.isEmpty() ? List.<Topic>of() : state.topics()) {
             List<Meter> paying =
                 meters.stream().filter(meter -> pays(meter.subject(), topic.name())).toList();
+            if (!paying.isEmpty() && (topic.type().takesDelayed() || topic.type().takesHalf())) {
+              var key = new Queue(group, topic.id(), NO_QUEUE);
+              seen.add(key);
+              long bytes =
+                  pending
+                      .computeIfAbsent(key, first -> new PendingBytes())
+                      .advance(state, topic.id());
+              paying.forEach(meter -> totals.merge(meter, bytes, Long::sum));
+            }
             for (int number : paying.isEmpty() ? List.<Integer>of() : topic.ownQueues()) {
               var queue = new Queue(group, topic.id(), number);
               seen.add(queue);
@@ -59,6 +72,7 @@ final class StorageUse {
           }
         });
     queues.keySet().retainAll(seen);
+    pending.keySet().retainAll(seen);
     meters.forEach(meter -> meter.setStored(totals.getOrDefault(meter, 0L)));
   }
 

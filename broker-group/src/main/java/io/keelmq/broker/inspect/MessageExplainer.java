@@ -99,7 +99,7 @@ final class MessageExplainer {
     }
     for (ConsumerGroup group : state.consumersOf(topic.id())) {
       if (answer.getStandingsCount() >= LEAST_GROUPS && isLate.getAsBoolean()) {
-        answer.addNotes("There was no time for the groups from " + group.name() + " on.");
+        answer.addNotes("There was no time for all consumer groups.");
         break;
       }
       MessageEvent last = lastEvents.getOrDefault(group.id(), MessageEvent.getDefaultInstance());

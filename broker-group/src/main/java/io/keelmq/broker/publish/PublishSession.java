@@ -227,8 +227,10 @@ public final class PublishSession implements StreamObserver<PublishRequest>, Pub
       return;
     }
     giveReceipts();
-    handOver();
-    giveReceipts();
+    if (!ended) {
+      handOver();
+      giveReceipts();
+    }
     if (ended) {
       return;
     }
@@ -246,6 +248,11 @@ public final class PublishSession implements StreamObserver<PublishRequest>, Pub
 
   private void giveReceipts() {
     for (PendingBatch batch : pending.takeDecided()) {
+      if (batch.receipt().getCode() == Code.FORBIDDEN
+          && !producer.orElseThrow().getTakesForbidden()) {
+        refuse(new RpcError(Code.FORBIDDEN, batch.receipt().getMessage()));
+        return;
+      }
       count(batch);
       producerSide.onNext(PublishResponse.newBuilder().setReceipt(batch.receipt()).build());
       answered = true;

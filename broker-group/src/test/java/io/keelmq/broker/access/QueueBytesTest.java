@@ -15,8 +15,8 @@ class QueueBytesTest {
 
     assertEquals(1_000_000, size.nextOffset());
     assertEquals(505_000_000, size.retained(0));
-    assertEquals(500_000_000, size.retained(500_000), 500_000_000 / 32.0);
-    assertEquals(100_000_000, size.retained(900_000), 1);
+    assertEquals(500_000_000, (double) size.retained(500_000), 500_000_000 / 32.0);
+    assertEquals(100_000_000, (double) size.retained(900_000), 1);
     assertEquals(0, size.retained(1_000_000));
   }
 }

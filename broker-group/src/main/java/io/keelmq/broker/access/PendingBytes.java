@@ -1,0 +1,33 @@
+package io.keelmq.broker.access;
+
+import io.keelmq.broker.model.HeldId;
+import io.keelmq.broker.state.StateView;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * The size of a topic's delayed and half messages. It reads them a page at a time, again and again.
+ * Owned by one thread.
+ */
+final class PendingBytes {
+
+  private static final int RUNS_PER_READ = 2_000;
+
+  private Optional<HeldId> after = Optional.empty();
+  private long counted;
+  private long lastTotal;
+
+  /** Reads the next page, and returns the best figure so far. */
+  long advance(StateView state, long topicId) {
+    List<StateView.HeldRun> page = state.held(topicId, after, RUNS_PER_READ);
+    counted += page.stream().mapToLong(held -> held.run().bytes()).sum();
+    if (page.size() < RUNS_PER_READ) {
+      lastTotal = counted;
+      counted = 0;
+      after = Optional.empty();
+    } else {
+      after = Optional.of(page.get(page.size() - 1).id());
+    }
+    return Math.max(lastTotal, counted);
+  }
+}
