@@ -37,6 +37,14 @@ groups:
         for: 5m
         labels: { severity: warning }
         annotations: { summary: "The clock of {{ $labels.instance }} is off." }
+      - alert: KeelMQCertificateExpires
+        expr: keelmq_certificate_expiry_seconds - time() < 14 * 86400
+        labels: { severity: warning }
+        annotations: { summary: "The certificate of {{ $labels.instance }} expires within 14 days." }
+      - alert: KeelMQAuditLinesLost
+        expr: increase(keelmq_audit_lost_total[10m]) > 0
+        labels: { severity: warning }
+        annotations: { summary: "{{ $labels.instance }} cannot write its audit log." }
       - alert: KeelMQConsumerLag
         expr: max by (cluster, consumer_group, topic) (rocketmq_consumer_lag_latency) / 1000 > 300
         for: 5m
