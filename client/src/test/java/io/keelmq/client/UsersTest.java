@@ -1,5 +1,7 @@
 package io.keelmq.client;
 
+import io.keelmq.edge.RequestGate;
+
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -40,9 +42,14 @@ class UsersTest {
   @BeforeEach
   void start() throws Exception {
     Path users = Files.writeString(folder.resolve("users"), "alice=wonderland\n");
+    var security = EdgeSecurity.plaintext(users);
+    RequestGate gate = RequestGate.unlimited();
     server =
-        NettyServerBuilder.forAddress(new InetSocketAddress("127.0.0.1", 0))
-            .intercept(EdgeSecurity.plaintext(users).callCheck())
+        NettyServerBuilder.forAddress(
+                new InetSocketAddress("127.0.0.1", 0), gate.guard(security.credentials()))
+            .directExecutor()
+            .addStreamTracerFactory(gate.tracer())
+            .intercept(security.callCheck())
             .addService(new OneGroup())
             .addService(new OneTopic())
             .build()

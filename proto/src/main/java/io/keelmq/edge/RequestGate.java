@@ -88,6 +88,24 @@ public final class RequestGate {
     this.streamsRequests = streamsRequests;
   }
 
+  /** Admits every request at once, for tests. */
+  public static RequestGate unlimited() {
+    var any =
+        new Memory() {
+          @Override
+          public boolean tryAcquire(long bytes) {
+            return true;
+          }
+
+          @Override
+          public void acquire(long bytes) {}
+
+          @Override
+          public void release(long bytes) {}
+        };
+    return new RequestGate(any, Integer.MAX_VALUE, 0, method -> true, Duration.ZERO);
+  }
+
   /** Wraps credentials so that the requests of their connections pass this gate. */
   public ServerCredentials guard(ServerCredentials credentials) {
     ServerFactory behind = InternalNettyServerCredentials.toNegotiator(credentials);

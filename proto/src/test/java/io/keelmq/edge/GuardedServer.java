@@ -7,21 +7,16 @@ import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
 import io.grpc.netty.shaded.io.grpc.netty.NettyServerBuilder;
 import java.io.IOException;
 import java.net.InetSocketAddress;
-import java.time.Duration;
 import java.util.List;
 
 /** A port with the check of calls in front of some services. */
 final class GuardedServer implements AutoCloseable {
 
-  private static final int MAX_BYTES = 1 << 20;
-
   final ManagedChannel channel;
   private final Server server;
 
   GuardedServer(EdgeSecurity security, BindableService... services) throws IOException {
-    var gate =
-        new RequestGate(
-            new Unlimited(), MAX_BYTES, MAX_BYTES, method -> true, Duration.ofSeconds(5));
+    RequestGate gate = RequestGate.unlimited();
     NettyServerBuilder builder =
         NettyServerBuilder.forAddress(
                 new InetSocketAddress("127.0.0.1", 0), gate.guard(security.credentials()))
@@ -37,18 +32,5 @@ final class GuardedServer implements AutoCloseable {
   public void close() {
     channel.shutdownNow();
     server.shutdownNow();
-  }
-
-  private static final class Unlimited implements RequestGate.Memory {
-    @Override
-    public boolean tryAcquire(long bytes) {
-      return true;
-    }
-
-    @Override
-    public void acquire(long bytes) {}
-
-    @Override
-    public void release(long bytes) {}
   }
 }

@@ -4,13 +4,16 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.keelmq.client.Unavailable;
 import io.keelmq.client.doctor.Finding.Kind;
 import io.keelmq.client.doctor.Finding.Severity;
 import io.keelmq.client.doctor.Sight.AddressSeen;
 import io.keelmq.client.doctor.Sight.Place;
+import io.keelmq.v1.Code;
 import io.keelmq.v1.MemberStage;
 import io.keelmq.v1.Problem;
 import io.keelmq.v1.ReplicaRole;
+import io.keelmq.v1.ServerDescription;
 import io.keelmq.v1.StateDigest;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -61,6 +64,37 @@ class ExaminationTest {
   @Test
   void nameServerThatHasJustStartedIsNoNeedForAction() {
     only(cluster.warmingUp(), Severity.NOTE, Kind.NAME_SERVER_WARMING_UP, "ns2");
+  }
+
+  @Test
+  void theChecklistNamesEachGapOnceAndServersThatDoNotAnswer() {
+    var gap =
+        ServerDescription.Gap.newBuilder()
+            .setFound("accepts clients without TLS")
+            .setAction("set tls.clients=require");
+
+    List<Finding> findings =
+        ProductionExamination.of(
+            cluster.sight().status(),
+            address -> {
+              if (address.startsWith("ns2")) {
+                throw new Unavailable(Code.NO_LEADER, "no answer");
+              }
+              return address.startsWith("ns1")
+                  ? ServerDescription.getDefaultInstance()
+                  : ServerDescription.newBuilder().addGaps(gap).build();
+            });
+
+    findings.forEach(finding -> FOUND.add(finding.kind()));
+    assertEquals(
+        List.of(
+            "ns2:9876 could not be checked: no answer",
+            "each of n1, n2, n3 accepts clients without TLS"),
+        findings.stream().map(finding -> finding.subject() + " " + finding.found()).toList());
+    assertEquals(
+        List.of(),
+        ProductionExamination.of(
+            cluster.sight().status(), address -> ServerDescription.getDefaultInstance()));
   }
 
   @Test
