@@ -122,6 +122,7 @@ class AccessTest {
           "super user",
           () -> shop.admin().changeAccess(SecureSetup.rules("shop", false, Action.ALL, "*")));
       assertForbidden("Cluster:*", () -> shop.admin().transferLeadership("g0", ""));
+      assertForbidden("Get on Cluster:*", () -> shop.admin().clusterStatus());
     }
   }
 

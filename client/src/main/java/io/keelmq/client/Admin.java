@@ -323,7 +323,8 @@ public final class Admin {
 
   /**
    * Queries all name servers and replicas in parallel. Those that do not answer within a third of
-   * the timeout are reported as unreachable. Throws only if no name server answers.
+   * the timeout are reported as unreachable. Throws if no name server answers, or if the user may
+   * not see replicas.
    */
   public ClusterStatus clusterStatus() {
     return new ClusterSurvey(core).run(timeout);

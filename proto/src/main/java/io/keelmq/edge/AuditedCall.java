@@ -45,11 +45,11 @@ final class AuditedCall {
     request.getAllFields().keySet().stream()
         .filter(field -> LEFT_OUT.contains(field.getName()))
         .forEach(shown::clearField);
-    this.request =
-        (shown.build().getSerializedSize() > MAX_REQUEST_BYTES
-                ? "a large request that needs " + needs.rights
-                : TextFormat.printer().emittingSingleLine(true).printToString(shown).strip())
-            + group.map(name -> " in broker group " + name).orElse("");
+    String text =
+        shown.build().getSerializedSize() > MAX_REQUEST_BYTES
+            ? "a large request that needs " + needs.rights
+            : TextFormat.printer().emittingSingleLine(true).printToString(shown).strip();
+    this.request = (text + group.map(name -> " in broker group " + name).orElse("")).strip();
   }
 
   /** RocketMQ's services have their errors in the response. */

@@ -1,5 +1,6 @@
 package io.keelmq.broker.codec;
 
+import com.google.protobuf.ByteString;
 import com.google.protobuf.Descriptors.FieldDescriptor;
 import com.google.protobuf.Message;
 import io.keelmq.fuzz.Fuzz;
@@ -61,6 +62,7 @@ class EntryFuzzTest {
       case LONG -> 2L;
       case BOOLEAN -> !field.getName().equals("alter");
       case STRING -> "a";
+      case BYTE_STRING -> ByteString.copyFromUtf8("a");
       case ENUM -> field.getEnumType().findValueByNumber(1);
       case MESSAGE -> filled(parent.newBuilderForField(field));
       default -> throw new IllegalArgumentException("no sample for " + field.getFullName());

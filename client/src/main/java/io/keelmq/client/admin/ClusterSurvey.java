@@ -123,6 +123,10 @@ public final class ClusterSurvey {
       return new ClusterStatus.ReplicaState(
           replica, Optional.of(core.calls().join(asked, step)), "");
     } catch (OutcomeUnknown | Unavailable | RequestRejected | Overloaded e) {
+      if (e.code() == Code.FORBIDDEN) {
+        // The replica answers, so it must not be reported as down.
+        throw e;
+      }
       return new ClusterStatus.ReplicaState(replica, Optional.empty(), e.getMessage());
     }
   }

@@ -86,7 +86,7 @@ final class BenchConsume extends CliCommand {
       fill(cluster, scope.countOr(DEFAULT_PREFILL));
     }
     long wanted = scope.countOr(prefill ? DEFAULT_PREFILL : Long.MAX_VALUE);
-    List<String> brokers = ServerCost.opsAddresses(cluster.brokerGroups().status());
+    List<String> brokers = ServerCost.opsAddresses(cluster.brokerGroups()::status);
     var tally = new Tally(console().clock());
     var options = new Cluster.ReceiverOptions(group, scope.topic, "", inFlight);
     var progress = new Progress(console(), tally.messages::sum, () -> 0);

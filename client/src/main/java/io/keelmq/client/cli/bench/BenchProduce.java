@@ -76,7 +76,7 @@ final class BenchProduce extends CliCommand {
 
   private int measure(Cluster cluster) {
     bodies.make(cluster, scope.topic);
-    List<String> brokers = ServerCost.opsAddresses(cluster.brokerGroups().status());
+    List<String> brokers = ServerCost.opsAddresses(cluster.brokerGroups()::status);
     var sinks = new ArrayList<Cluster.Sink>();
     for (int i = 0; i < producers; i++) {
       sinks.add(cluster.openSink(new Cluster.SinkOptions(BUFFER_BYTES, DRAIN)));

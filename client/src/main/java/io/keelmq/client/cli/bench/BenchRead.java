@@ -46,7 +46,7 @@ final class BenchRead extends CliCommand {
   }
 
   private void measure(Cluster cluster, StartAt start) {
-    List<String> brokers = ServerCost.opsAddresses(cluster.brokerGroups().status());
+    List<String> brokers = ServerCost.opsAddresses(cluster.brokerGroups()::status);
     var waits = new Histogram(MAX_WAIT_NANOS, 3);
     long most = scope.countOr(Long.MAX_VALUE);
     long messages = 0;

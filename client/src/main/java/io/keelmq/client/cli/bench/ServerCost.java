@@ -1,6 +1,8 @@
 package io.keelmq.client.cli.bench;
 
 import io.keelmq.client.ClusterStatus;
+import io.keelmq.client.RequestRejected;
+import io.keelmq.v1.Code;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
@@ -10,6 +12,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.function.Supplier;
 
 /**
  * The resources that brokers have used, from their metrics. The difference between two readings is
@@ -41,7 +44,17 @@ record ServerCost(TreeMap<String, Counters> brokers) {
     }
   }
 
-  static List<String> opsAddresses(ClusterStatus status) {
+  static List<String> opsAddresses(Supplier<ClusterStatus> cluster) {
+    ClusterStatus status;
+    try {
+      status = cluster.get();
+    } catch (RequestRejected e) {
+      if (e.code() != Code.FORBIDDEN) {
+        throw e;
+      }
+      // A user who may not see replicas can still measure its own topics.
+      return List.of();
+    }
     return status.groups().stream()
         .flatMap(group -> group.replicas().stream())
         .map(replica -> replica.route().getOpsAddress())
