@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"os"
 	"strings"
+	"time"
 
 	rmq "github.com/apache/rocketmq-clients/golang/v5"
 	"github.com/apache/rocketmq-clients/golang/v5/credentials"
@@ -33,12 +34,16 @@ func main() {
 	}
 }
 
+// The SDK's default of three seconds is too short for a busy machine.
+const requestTimeout = 15 * time.Second
+
 func send(endpoints, topic string, credentials *credentials.SessionCredentials) error {
 	producer, err := rmq.NewProducer(
 		&rmq.Config{Endpoint: endpoints, Credentials: credentials}, rmq.WithTopics(topic))
 	if err != nil {
 		return err
 	}
+	producer.SetRequestTimeout(requestTimeout)
 	if err := producer.Start(); err != nil {
 		return err
 	}

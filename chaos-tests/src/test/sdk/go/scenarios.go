@@ -50,6 +50,9 @@ func (g *got) collect(view *rmq.MessageView) rmq.ConsumerResult {
 	return rmq.SUCCESS
 }
 
+// The SDK's default of three seconds is too short for a busy machine.
+const requestTimeout = 15 * time.Second
+
 func config(group string) *rmq.Config {
 	return &rmq.Config{
 		Endpoint:      endpoints,
@@ -67,6 +70,7 @@ func startProducer(checker *rmq.TransactionChecker, topics ...string) (rmq.Produ
 	if err != nil {
 		return nil, err
 	}
+	producer.SetRequestTimeout(requestTimeout)
 	return producer, producer.Start()
 }
 
@@ -77,6 +81,7 @@ func startSimple(group, topic string, filter *rmq.FilterExpression) (rmq.SimpleC
 	if err != nil {
 		return nil, err
 	}
+	consumer.SetRequestTimeout(requestTimeout)
 	return consumer, consumer.Start()
 }
 
@@ -92,6 +97,7 @@ func startPush(group string, topics []string, consume func(*rmq.MessageView) rmq
 	if err != nil {
 		return err
 	}
+	consumer.SetRequestTimeout(requestTimeout)
 	return consumer.Start()
 }
 

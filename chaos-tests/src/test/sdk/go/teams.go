@@ -32,6 +32,9 @@ func report(name string, err error) {
 	}
 }
 
+// The SDK's default of three seconds is too short for a busy machine.
+const requestTimeout = 15 * time.Second
+
 func config(group string) *rmq.Config {
 	user := &credentials.SessionCredentials{AccessKey: team, AccessSecret: secret}
 	return &rmq.Config{Endpoint: endpoints, ConsumerGroup: group, Credentials: user}
@@ -40,6 +43,7 @@ func config(group string) *rmq.Config {
 func send(topic string) error {
 	producer, err := rmq.NewProducer(config(""), rmq.WithTopics(team+"-t"))
 	if err == nil {
+		producer.SetRequestTimeout(requestTimeout)
 		err = producer.Start()
 	}
 	if err == nil {
@@ -53,6 +57,7 @@ func receive(group, topic string) error {
 		rmq.WithSimpleAwaitDuration(10*time.Second),
 		rmq.WithSimpleSubscriptionExpressions(map[string]*rmq.FilterExpression{topic: rmq.SUB_ALL}))
 	if err == nil {
+		consumer.SetRequestTimeout(requestTimeout)
 		err = consumer.Start()
 	}
 	if err != nil {

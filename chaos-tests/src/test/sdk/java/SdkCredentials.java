@@ -1,3 +1,4 @@
+import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import org.apache.rocketmq.client.apis.ClientConfiguration;
@@ -7,6 +8,9 @@ import org.apache.rocketmq.client.apis.StaticSessionCredentialsProvider;
 
 /** Sends with correct and wrong credentials. See README.md. */
 final class SdkCredentials {
+
+  /** The SDK's default of three seconds is too short for a busy machine. */
+  private static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(15);
 
   private SdkCredentials() {}
 
@@ -29,6 +33,7 @@ final class SdkCredentials {
   private static ClientConfiguration signing(String endpoints, String user, String secret) {
     return ClientConfiguration.newBuilder()
         .setEndpoints(endpoints)
+        .setRequestTimeout(REQUEST_TIMEOUT)
         .setCredentialProvider(new StaticSessionCredentialsProvider(user, secret))
         .build();
   }

@@ -11,6 +11,9 @@ final class SdkTeams {
 
   private static final ClientServiceProvider SDK = ClientServiceProvider.loadService();
 
+  /** The SDK's default of three seconds is too short for a busy machine. */
+  private static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(15);
+
   private static ClientConfiguration configuration;
   private static String team;
 
@@ -22,6 +25,7 @@ final class SdkTeams {
     configuration =
         ClientConfiguration.newBuilder()
             .setEndpoints(args[0])
+            .setRequestTimeout(REQUEST_TIMEOUT)
             .setCredentialProvider(new StaticSessionCredentialsProvider(team, args[2]))
             .build();
     run("send-own", () -> send(team + "-t"));

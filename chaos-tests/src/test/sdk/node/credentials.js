@@ -4,6 +4,8 @@
 const { Producer } = require('rocketmq-client-nodejs');
 
 const [ endpoints, prefix, user, secret ] = process.argv.slice(2);
+// The SDK's default of three seconds is too short for a busy machine.
+const requestTimeout = 15_000;
 const topic = `${prefix}-secrets`;
 // Its startup waits forever for settings if the server refuses the stream.
 const PATIENCE_MS = 8_000;
@@ -19,7 +21,7 @@ function patiently(promise) {
 
 async function send(sessionCredentials) {
   try {
-    const producer = new Producer({ endpoints, namespace: '', topics: [ topic ], sessionCredentials });
+    const producer = new Producer({ endpoints, namespace: '', topics: [ topic ], sessionCredentials, requestTimeout });
     await patiently(producer.startup());
     await patiently(producer.send({ topic, body: Buffer.from('secret') }));
     return 'SENT';

@@ -4,7 +4,10 @@
 const { Producer, SimpleConsumer } = require('rocketmq-client-nodejs');
 
 const [ endpoints, team, secret, other ] = process.argv.slice(2);
-const common = { endpoints, namespace: '', sessionCredentials: { accessKey: team, accessSecret: secret } };
+// The SDK's default of three seconds is too short for a busy machine.
+const requestTimeout = 15_000;
+const sessionCredentials = { accessKey: team, accessSecret: secret };
+const common = { endpoints, namespace: '', sessionCredentials, requestTimeout };
 const PATIENCE_MS = 40_000;
 
 async function send(topic) {

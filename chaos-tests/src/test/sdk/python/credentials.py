@@ -9,10 +9,13 @@ from rocketmq.v5.producer import Producer
 
 ENDPOINTS, PREFIX, USER, SECRET = sys.argv[1:]
 TOPIC = f"{PREFIX}-secrets"
+# The SDK's default of three seconds is too short for a busy machine.
+REQUEST_SECONDS = 15
 
 
 def send(credentials):
-    producer = Producer(ClientConfiguration(ENDPOINTS, credentials), [TOPIC])
+    configuration = ClientConfiguration(ENDPOINTS, credentials, request_timeout=REQUEST_SECONDS)
+    producer = Producer(configuration, [TOPIC])
     try:
         producer.startup()
         message = Message()

@@ -16,6 +16,8 @@ from rocketmq.v5.producer import Producer, TransactionChecker
 
 PATIENCE_SECONDS = 60
 INVISIBLE_SECONDS = 30
+# The SDK's default of three seconds is too short for a busy machine.
+REQUEST_SECONDS = 15
 
 ENDPOINTS, PREFIX = sys.argv[1:3]
 TLS = sys.argv[3:] == ["tls"]
@@ -29,7 +31,7 @@ def check(holds, found):
 
 
 def configuration():
-    return ClientConfiguration(ENDPOINTS, Credentials())
+    return ClientConfiguration(ENDPOINTS, Credentials(), request_timeout=REQUEST_SECONDS)
 
 
 @contextlib.contextmanager

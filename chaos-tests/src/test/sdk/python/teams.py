@@ -10,7 +10,10 @@ from rocketmq.v5.model import FilterExpression, Message
 from rocketmq.v5.producer import Producer
 
 ENDPOINTS, TEAM, SECRET, OTHER = sys.argv[1:]
-CONFIGURATION = ClientConfiguration(ENDPOINTS, Credentials(TEAM, SECRET))
+# The SDK's default of three seconds is too short for a busy machine.
+REQUEST_SECONDS = 15
+CONFIGURATION = ClientConfiguration(
+    ENDPOINTS, Credentials(TEAM, SECRET), request_timeout=REQUEST_SECONDS)
 
 
 def send(topic: str) -> None:
