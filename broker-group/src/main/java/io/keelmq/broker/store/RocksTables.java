@@ -28,6 +28,7 @@ public final class RocksTables implements Tables, AutoCloseable {
   private final Path folder;
   private final CommittedRows committed;
   private final RowBatch batch = new RowBatch();
+  private final RecentRows recent = new RecentRows();
   private final LongAdder commits = new LongAdder();
   private final LongAdder flushes = new LongAdder();
 
@@ -68,7 +69,7 @@ public final class RocksTables implements Tables, AutoCloseable {
   public Optional<byte[]> get(Table table, byte[] key) {
     Optional<byte[]> change = batch.changes(table).get(key);
     // Null: the batch does not change the row. Empty: the batch deletes it.
-    return change != null ? change : committed.get(table, key);
+    return change != null ? change : recent.get(table, key, committed);
   }
 
   @Override
@@ -101,11 +102,13 @@ public final class RocksTables implements Tables, AutoCloseable {
   @Override
   public void put(Table table, byte[] key, byte[] value) {
     batch.put(table, key, value);
+    recent.set(table, key, Optional.of(value));
   }
 
   @Override
   public void delete(Table table, byte[] key) {
     batch.delete(table, key);
+    recent.set(table, key, Optional.empty());
   }
 
   /**
@@ -300,6 +303,7 @@ public final class RocksTables implements Tables, AutoCloseable {
     RocksFolder.prepare(folder, checkpoint);
     raised = false;
     batch.clear();
+    recent.clear();
     committed.replace(
         old -> {
           old.close();
@@ -325,6 +329,7 @@ public final class RocksTables implements Tables, AutoCloseable {
   @Override
   public synchronized void close() {
     committed.close();
+    recent.clear();
     if (!closed) {
       closed = true;
       setUnflushed(0);

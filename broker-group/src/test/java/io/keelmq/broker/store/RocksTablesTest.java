@@ -3,6 +3,7 @@ package io.keelmq.broker.store;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertSame;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -21,6 +22,7 @@ import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Optional;
 import java.util.Random;
+import java.util.SplittableRandom;
 import java.util.TreeMap;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
@@ -52,6 +54,44 @@ class RocksTablesTest {
       assertArrayEquals(value("a"), tables.committed().get(Table.META, key(1)).orElseThrow());
       assertArrayEquals(value("b"), tables.committed().get(Table.RUNS, key(1)).orElseThrow());
       assertEquals(0, tables.batchBytes());
+    }
+  }
+
+  @Test
+  void readsTheSameAsItsReadersAfterEveryCommit() {
+    long seed = Long.getLong("seed", System.nanoTime());
+    var random = new SplittableRandom(seed);
+    try (var tables = RocksTables.open(store())) {
+      for (int step = 0; step < 20_000; step++) {
+        Table table = random.nextBoolean() ? Table.META : Table.RUNS;
+        byte[] key = key(random.nextInt(RecentRows.SLOTS));
+        switch (random.nextInt(4)) {
+          case 0 -> tables.delete(table, key);
+          case 1 -> tables.put(table, key, new byte[random.nextInt(2 * RecentRows.MAX_ROW_BYTES)]);
+          default -> {
+            tables.commit();
+            assertArrayEquals(
+                tables.committed().get(table, key).orElse(null),
+                tables.get(table, key).orElse(null),
+                "-Dseed=" + seed);
+          }
+        }
+      }
+    }
+  }
+
+  @Test
+  void forgetsRecentRowsWhenACheckpointIsRestored() {
+    try (var tables = RocksTables.open(store())) {
+      tables.put(Table.META, key(1), value("old"));
+      tables.commit();
+      tables.checkpoint(folder.resolve("checkpoint"));
+      tables.put(Table.META, key(1), value("new"));
+      tables.commit();
+
+      tables.restore(folder.resolve("checkpoint"));
+
+      assertArrayEquals(value("old"), tables.get(Table.META, key(1)).orElseThrow());
     }
   }
 
