@@ -1,6 +1,7 @@
 package io.keelmq.broker.consume;
 
 import io.keelmq.broker.model.GroupSettings;
+import io.keelmq.broker.model.Limits;
 import io.keelmq.broker.read.MessageFilter;
 import io.keelmq.broker.read.TagFilter;
 import io.keelmq.v1.ConsumerOpened;
@@ -20,6 +21,7 @@ final class Attachment {
   private final PollWish wish;
   private final boolean poll;
   private final boolean renews;
+  private final int backlogBatchMessages;
   private final List<LeaseKey> held;
   private final StreamOrder order;
 
@@ -62,6 +64,7 @@ final class Attachment {
       PollWish wish,
       boolean poll,
       boolean renews,
+      int backlogBatchMessages,
       List<LeaseKey> held,
       StreamOrder order) {
     this.consumer = consumer;
@@ -69,6 +72,7 @@ final class Attachment {
     this.wish = wish;
     this.poll = poll;
     this.renews = renews;
+    this.backlogBatchMessages = backlogBatchMessages;
     this.held = held;
     this.order = order;
     this.use = new FilterUse(wish.filter());
@@ -94,12 +98,14 @@ final class Attachment {
         wish,
         false,
         open.getRenew(),
+        Math.min(open.getBacklogBatchMessages(), Limits.MAX_GRANT_MESSAGES),
         open.getHeldList().stream().map(LeaseKey::of).toList(),
         StreamOrder.of(open));
   }
 
   static Attachment poll(PlannedConsumer consumer, ConsumerChanges changes, PollWish wish) {
-    var poll = new Attachment(consumer, changes, wish, true, false, List.of(), StreamOrder.UNKNOWN);
+    var poll =
+        new Attachment(consumer, changes, wish, true, false, 0, List.of(), StreamOrder.UNKNOWN);
     poll.credit = wish.messages();
     return poll;
   }
@@ -152,6 +158,11 @@ final class Attachment {
 
   int maxBatchMessages() {
     return wish.messages();
+  }
+
+  /** The most messages of a delivery from a long queue, if that is more than usual. */
+  int backlogBatchMessages() {
+    return backlogBatchMessages;
   }
 
   List<LeaseKey> held() {

@@ -34,10 +34,10 @@ final class DeliveryPlanner {
   /**
    * Bytes granted or delivered to a consumer and not taken by it. A single message may be larger.
    */
-  static final long MAX_UNSENT_BYTES = 512 << 10;
+  static final long MAX_UNSENT_BYTES = 1 << 20;
 
   /** Record bytes that one grant is planned for. */
-  private static final long GRANT_BYTES = 256 << 10;
+  private static final long GRANT_BYTES = 512 << 10;
 
   /** Plans and tasks of one pass. After that, other planners run. */
   private static final int PLANS_PER_PASS = 16;
@@ -441,10 +441,7 @@ final class DeliveryPlanner {
       grants.decided(stream);
     } else {
       Optional<GrantPlan> plan =
-          queues.plan(
-              stream,
-              (int) Math.min(stream.credit, stream.maxBatchMessages()),
-              Math.min(GRANT_BYTES, MAX_UNSENT_BYTES - stream.unsentBytes));
+          queues.plan(stream, Math.min(GRANT_BYTES, MAX_UNSENT_BYTES - stream.unsentBytes));
       if (plan.isEmpty()) {
         return true;
       }

@@ -149,6 +149,12 @@ final class PlannedQueue {
     waiting.values().forEach(batches -> batches.lookFrom(fromOffset));
   }
 
+  /** The number of messages after the last planned one. */
+  long unplanned(Planning in) {
+    long planned = generation == UNKNOWN ? cursor(in).nextOffset() : next;
+    return in.state().bounds(in.topicId(), queue).endOffset() - planned;
+  }
+
   /** Plans the next messages for one consumer. */
   Optional<GrantPlan> plan(Planning in, Attachment consumer, int messages, long bytes) {
     hasMore = false;
@@ -156,7 +162,7 @@ final class PlannedQueue {
     paused = Optional.empty();
     better = Optional.empty();
     inspected = 0;
-    Cursor cursor = in.state().cursor(in.groupId(), in.topicId(), queue).orElse(NEW);
+    Cursor cursor = cursor(in);
     follow(cursor);
     followFilters(in);
     QueueBounds bounds = in.state().bounds(in.topicId(), queue);
@@ -181,7 +187,7 @@ final class PlannedQueue {
 
   /** Plans a grant that only moves the cursor past filtered messages. */
   Optional<GrantPlan> planFiltered(Planning in, Attachment consumer) {
-    follow(in.state().cursor(in.groupId(), in.topicId(), queue).orElse(NEW));
+    follow(cursor(in));
     followFilters(in);
     if (inDoubt || next == from) {
       return Optional.empty();
@@ -190,6 +196,10 @@ final class PlannedQueue {
     draft.endFromCursor(from, next, List.of());
     from = next;
     return Optional.of(reserve(in, draft, consumer));
+  }
+
+  private Cursor cursor(Planning in) {
+    return in.state().cursor(in.groupId(), in.topicId(), queue).orElse(NEW);
   }
 
   /** Messages that were not compared with a new filter are inspected again. */

@@ -154,13 +154,14 @@ final class PlannerQueues {
   }
 
   /** Plans the next messages for one consumer, from the next queue. */
-  Optional<GrantPlan> plan(Attachment stream, int messages, long bytes) {
+  Optional<GrantPlan> plan(Attachment stream, long bytes) {
     BitSet active = stream.use().active;
     PlannedQueue queue = queues.get(pick(stream.use()));
     if (!earlier.areConsumed(queue.queue(), () -> activate(queue.queue()))) {
       active.clear(queue.queue());
       return Optional.empty();
     }
+    int messages = (int) Math.min(stream.credit, batchMessages(stream, queue));
     Optional<GrantPlan> plan = queue.plan(planning.with(filters), stream, messages, bytes);
     queue
         .better()
@@ -184,6 +185,16 @@ final class PlannerQueues {
       filteredDueNanos = context.now() + FILTERED_NANOS;
     }
     return plan;
+  }
+
+  /** Small batches share a short queue among the consumers. Large ones save work for a long one. */
+  private int batchMessages(Attachment stream, PlannedQueue queue) {
+    int usual = stream.maxBatchMessages();
+    if (stream.backlogBatchMessages() <= usual || byPriority || planning.fifo()) {
+      return usual;
+    }
+    long share = queue.unplanned(planning) / Math.max(1, streams.waiting());
+    return (int) Math.max(usual, Math.min(share, stream.backlogBatchMessages()));
   }
 
   /** Not every protocol can report this to the client, so it is also logged for operators. */

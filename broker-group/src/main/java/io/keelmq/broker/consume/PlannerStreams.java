@@ -92,6 +92,11 @@ final class PlannerStreams {
     return open.stream().findFirst();
   }
 
+  /** The number of consumers that can take messages. */
+  int waiting() {
+    return waiting;
+  }
+
   List<Attachment> all() {
     return new ArrayList<>(open);
   }

@@ -10,6 +10,9 @@ import java.util.concurrent.atomic.AtomicBoolean;
 /** A proposal with its encoded command. Its caller is notified exactly once. */
 public final class PendingCommand {
 
+  /** Only a consumer that works through a backlog settles this many messages at once. */
+  static final int LARGE_SETTLEMENT = 128;
+
   private final Proposal proposal;
   private final LogCommand encoded;
   private final int bytes;
@@ -56,6 +59,16 @@ public final class PendingCommand {
   /** The approximate size of the command in an entry, within a few bytes. */
   int bytes() {
     return bytes;
+  }
+
+  /**
+   * Whether the command may wait a moment to share its entry. A large settlement frees credit, so
+   * the next grant follows it closely.
+   */
+  boolean mayWait() {
+    return proposal.command() instanceof Command.SettleLeases settle
+        && settle.settlements().stream().mapToLong(each -> each.offsets().size()).sum()
+            >= LARGE_SETTLEMENT;
   }
 
   /** Notifies the caller, unless this has been done. */

@@ -20,6 +20,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.ReentrantLock;
@@ -32,10 +33,11 @@ import org.slf4j.LoggerFactory;
  * Group commit: batches commands into entries and passes them to Raft, in the order in which they
  * arrive.
  *
- * <p>An idle proposer sends a command at once. While {@link #PARTIAL_WINDOW} entries are in flight,
- * commands are collected, and a batch is sent when it is full or when an entry completes. One
- * dedicated thread encodes entries and calls Raft; it never waits for disk or network. Any thread
- * may propose. The lock guards the queue and the counts; no callback runs under it.
+ * <p>An idle proposer sends a command at once. While {@link #PARTIAL_WINDOW} entries or many
+ * commands are in flight, commands are collected, and a batch is sent when it is full or when an
+ * entry completes. One dedicated thread encodes entries and calls Raft; it never waits for disk or
+ * network. Any thread may propose. The lock guards the queue and the counts; no callback runs under
+ * it.
  */
 public final class Proposer {
 
@@ -57,10 +59,13 @@ public final class Proposer {
   static final int FULL_WINDOW = 1_024;
 
   /**
-   * Bytes in flight at which all batches wait while a follower catches up. It gets four times as
-   * many in one request.
+   * Bytes in flight at which all batches wait while a follower catches up. That follower gets
+   * several requests at a time.
    */
   static final int SLOW_WINDOW_BYTES = 240 << 10;
+
+  /** How long commands that {@link PendingCommand#mayWait} wait for one that may not. */
+  private static final long SHARING_NANOS = TimeUnit.MILLISECONDS.toNanos(3);
 
   private static final long CLOSE_MILLIS = 5_000;
 
@@ -78,6 +83,7 @@ public final class Proposer {
   private final Deque<PendingCommand> queue = new ArrayDeque<>();
   private long queuedBytes;
   private int entriesInFlight;
+  private int commandsInFlight;
   private long sentBytes;
   private boolean slow;
   private boolean closing;
@@ -192,8 +198,15 @@ public final class Proposer {
   private boolean maySend() {
     return !queue.isEmpty()
         && !(slow && sentBytes >= SLOW_WINDOW_BYTES)
-        && (entriesInFlight < PARTIAL_WINDOW
-            || (queuedBytes >= BATCH_BYTES && entriesInFlight < FULL_WINDOW));
+        && (mayFollow() || (queuedBytes >= BATCH_BYTES && entriesInFlight < FULL_WINDOW));
+  }
+
+  /**
+   * An entry costs the group about the same whatever its size, so a few commands do not follow many
+   * on their own. Guarded by the lock.
+   */
+  private boolean mayFollow() {
+    return entriesInFlight < PARTIAL_WINDOW && queue.size() + 1 >= commandsInFlight;
   }
 
   /** Called when this replica may serve as leader of {@code newTerm}. */
@@ -234,6 +247,7 @@ public final class Proposer {
       while (!maySend() && !closing) {
         work.awaitUninterruptibly();
       }
+      awaitUrgentCommand();
       var batch = new ArrayList<PendingCommand>();
       if (closing) {
         return batch;
@@ -246,10 +260,24 @@ public final class Proposer {
       }
       queuedBytes -= bytes;
       entriesInFlight++;
+      commandsInFlight += batch.size();
       sentBytes += bytes;
       return batch;
     } finally {
       lock.unlock();
+    }
+  }
+
+  /** Guarded by the lock. */
+  private void awaitUrgentCommand() {
+    long left = SHARING_NANOS;
+    try {
+      while (left > 0 && !closing && queue.stream().allMatch(PendingCommand::mayWait)) {
+        left = work.awaitNanos(left);
+      }
+    } catch (InterruptedException e) {
+      // Only stop() ends this thread. The batch is sent early.
+      LOG.debug("the proposer was interrupted", e);
     }
   }
 
@@ -316,6 +344,7 @@ public final class Proposer {
     lock.lock();
     try {
       entriesInFlight--;
+      commandsInFlight -= entry.commands().size();
       sentBytes -= entry.bytes();
       if (maySend()) {
         work.signal();

@@ -107,7 +107,9 @@ class ConsumeBoundsTest {
         reading.credit(TestConsumer.messages(delivery));
       }
     }
-    assertTrue(200 - got < 15, "the idle one has " + (200 - got));
+    assertTrue(
+        200 - got < 2 * DeliveryPlanner.MAX_UNSENT_BYTES / BIG + 5,
+        "the idle one has " + (200 - got));
     assertTrue(
         cluster.stats(0).undeliveredBytes()
             < 2 * DeliveryPlanner.MAX_UNSENT_BYTES + 2 * LeaseDeliveries.MAX_DELIVERY_BYTES);

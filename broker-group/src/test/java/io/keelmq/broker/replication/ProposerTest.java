@@ -3,6 +3,7 @@ package io.keelmq.broker.replication;
 import static java.util.concurrent.TimeUnit.SECONDS;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -18,6 +19,8 @@ import io.keelmq.broker.codec.LogEntryBytes.Decoded;
 import io.keelmq.broker.memory.MemoryShare;
 import io.keelmq.broker.model.BodyAddress;
 import io.keelmq.broker.model.Command;
+import io.keelmq.broker.model.LeaseId;
+import io.keelmq.broker.model.OffsetSet;
 import io.keelmq.broker.model.Reply;
 import io.keelmq.broker.state.StateView;
 import io.keelmq.broker.state.testing.MapTables;
@@ -162,6 +165,20 @@ class ProposerTest {
     assertEquals(
         IntStream.range(100, 100 + gathered).boxed().toList(),
         batch.stream().map(one -> bytesOf(one.command())).toList());
+  }
+
+  @Test
+  void aFewCommandsDoNotFollowMany() {
+    proposer.lead(7);
+    fillPartialWindow();
+    IntStream.range(0, 20).forEach(i -> propose(1));
+    IntStream.range(0, Proposer.PARTIAL_WINDOW).forEach(this::applied);
+    awaitEntries(Proposer.PARTIAL_WINDOW + 1);
+
+    IntStream.range(0, 19).forEach(i -> propose(1));
+
+    awaitEntries(Proposer.PARTIAL_WINDOW + 2);
+    assertEquals(19, decoded(Proposer.PARTIAL_WINDOW + 1).commands().size());
   }
 
   @Test
@@ -378,6 +395,34 @@ class ProposerTest {
     awaitOutcomes(1);
     assertEquals(new ProposalOutcome.Applied(0, new Reply.Done()), outcomes.get(0));
     assertEquals(AckPolicy.AFTER_APPLY, AckPolicy.fromProperties());
+  }
+
+  @Test
+  void sendsALargeSettlementAlsoIfNoCommandFollows() {
+    proposer.lead(7);
+
+    proposer.propose(settlement(PendingCommand.LARGE_SETTLEMENT));
+
+    awaitEntries(1);
+    assertInstanceOf(Command.SettleLeases.class, decoded(0).commands().get(0).command());
+  }
+
+  @Test
+  void onlyLargeSettlementsWaitForOtherCommands() {
+    assertTrue(new PendingCommand(settlement(PendingCommand.LARGE_SETTLEMENT)).mayWait());
+    assertFalse(new PendingCommand(settlement(PendingCommand.LARGE_SETTLEMENT - 1)).mayWait());
+  }
+
+  private Proposal settlement(int messages) {
+    var offsets = new OffsetSet.Builder();
+    offsets.add(0, messages);
+    var ack =
+        new Command.Settlement(Command.SettlementKind.ACK, new LeaseId(1, 0), offsets.build(), 0);
+    return new Proposal(
+        Optional.empty(),
+        new Command.SettleLeases("g", "t", 0, 0, List.of(ack)),
+        List.of(),
+        outcomes::add);
   }
 
   private void fillPartialWindow() {
