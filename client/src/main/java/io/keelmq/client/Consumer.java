@@ -143,7 +143,10 @@ public final class Consumer implements AutoCloseable {
       return this;
     }
 
-    /** Pushes messages to this listener, on the consumer's threads. */
+    /**
+     * Pushes messages to this listener, on the consumer's threads. While more messages wait, an
+     * acknowledgement waits up to 10 ms for theirs, except in a FIFO group.
+     */
     public Builder listener(MessageListener listener) {
       Objects.requireNonNull(listener, "listener");
       this.listener = Optional.of(leased -> listener.consume(new ConsumedMessage(leased)));

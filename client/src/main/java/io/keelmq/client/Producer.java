@@ -6,6 +6,7 @@ import io.keelmq.client.route.ClientCore;
 import io.keelmq.client.route.TopicLookup;
 import java.time.Duration;
 import java.util.Objects;
+import java.util.OptionalInt;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 
@@ -133,8 +134,17 @@ public final class Producer implements AutoCloseable {
     /** The broker accepts up to 8 MiB of records in a batch. */
     private static final int MAX_BATCH_BYTES = 4 << 20;
 
-    /** The broker accepts up to 4,096. */
-    private static final int MAX_BATCH_MESSAGES = 1_024;
+    /** The broker's limit. */
+    private static final int MAX_BATCH_MESSAGES = 4_096;
+
+    private static final int LEAST_DEFAULT_BATCH_BYTES = 256 << 10;
+    private static final int MOST_DEFAULT_BATCH_BYTES = 1 << 20;
+
+    /** More bytes in flight only wait at the broker, unless the network's round trip is long. */
+    private static final int DEFAULT_IN_FLIGHT_BYTES = 8 << 20;
+
+    private static final int LEAST_DEFAULT_IN_FLIGHT_BATCHES = 8;
+    private static final int MOST_DEFAULT_IN_FLIGHT_BATCHES = 32;
 
     /** The broker remembers the last 64 batches of a producer. */
     private static final int MAX_IN_FLIGHT_BATCHES = 64;
@@ -143,9 +153,9 @@ public final class Producer implements AutoCloseable {
     private static final int MAX_CHECK_TOPICS = 256;
 
     private final ClientCore core;
-    private int batchBytes = 256 << 10;
+    private OptionalInt batchBytes = OptionalInt.empty();
     private int batchMessages = MAX_BATCH_MESSAGES;
-    private int maxInFlightBatches = 32;
+    private OptionalInt maxInFlightBatches = OptionalInt.empty();
     private long bufferBytes = 32L << 20;
     private Duration maxBlock = Duration.ofSeconds(10);
     private Duration deliveryTimeout = Duration.ofSeconds(30);
@@ -157,23 +167,27 @@ public final class Producer implements AutoCloseable {
     }
 
     /**
-     * Size at which a batch is full, 1 KiB to 4 MiB; default 256 KiB. A larger message is sent
-     * alone.
+     * Size at which a batch is full, 1 KiB to 4 MiB; by default a quarter of the buffer, between
+     * 256 KiB and 1 MiB. A larger message is sent alone. A batch does not wait until it is full.
      */
     public Builder batchBytes(int bytes) {
-      batchBytes = Options.inRange("batchBytes", bytes, 1 << 10, MAX_BATCH_BYTES);
+      batchBytes = OptionalInt.of(Options.inRange("batchBytes", bytes, 1 << 10, MAX_BATCH_BYTES));
       return this;
     }
 
-    /** Messages at which a batch is full, 1 to 1,024; default 1,024. */
+    /** Messages at which a batch is full, 1 to 4,096; default 4,096. */
     public Builder batchMessages(int messages) {
       batchMessages = Options.inRange("batchMessages", messages, 1, MAX_BATCH_MESSAGES);
       return this;
     }
 
-    /** Batches that may wait for receipts, 1 to 64; default 32; the broker may allow fewer. */
+    /**
+     * Batches that may wait for receipts, 1 to 64; by default as many as have 8 MiB, between 8 and
+     * 32. The broker may allow fewer.
+     */
     public Builder maxInFlightBatches(int batches) {
-      maxInFlightBatches = Options.inRange("maxInFlightBatches", batches, 1, MAX_IN_FLIGHT_BATCHES);
+      maxInFlightBatches =
+          OptionalInt.of(Options.inRange("maxInFlightBatches", batches, 1, MAX_IN_FLIGHT_BATCHES));
       return this;
     }
 
@@ -223,17 +237,30 @@ public final class Producer implements AutoCloseable {
     public Producer open() {
       var held = new HeldMessages(core, deliveryTimeout);
       CheckListener listener = checkListener;
+      int fullBytes =
+          batchBytes.orElse(
+              between(LEAST_DEFAULT_BATCH_BYTES, bufferBytes / 4, MOST_DEFAULT_BATCH_BYTES));
+      int inFlight =
+          maxInFlightBatches.orElse(
+              between(
+                  LEAST_DEFAULT_IN_FLIGHT_BATCHES,
+                  DEFAULT_IN_FLIGHT_BYTES / fullBytes,
+                  MOST_DEFAULT_IN_FLIGHT_BATCHES));
       var options =
           new PublishOptions(
-              batchBytes,
+              fullBytes,
               batchMessages,
-              maxInFlightBatches,
+              inFlight,
               bufferBytes,
               maxBlock,
               deliveryTimeout,
               checkTopics,
               check -> held.answer(check, listener));
       return new Producer(Sender.open(core, options), held);
+    }
+
+    private static int between(int least, long value, int most) {
+      return (int) Math.max(least, Math.min(value, most));
     }
   }
 }

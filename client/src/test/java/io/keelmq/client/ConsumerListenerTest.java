@@ -13,6 +13,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -384,5 +385,42 @@ class ConsumerListenerTest extends ConsumerFixture {
       refused.get(60, TimeUnit.SECONDS);
       assertThrows(IllegalStateException.class, () -> consumer.receive(1, Duration.ZERO));
     }
+  }
+
+  @Test
+  void acknowledgesAMessageWhileTheListenerIsBusyWithTheNext() {
+    fill(0, "quick", "slow");
+    var finished = new CountDownLatch(1);
+    MessageListener listener =
+        message -> {
+          if (message.bodyText().equals("slow")) {
+            finished.await();
+          }
+          return Verdict.ACK;
+        };
+
+    try (Consumer consumer = consumer().listener(listener).open()) {
+      await().atMost(LONG).until(() -> consumer.stats().acknowledgedMessages() == 1);
+      finished.countDown();
+
+      await().atMost(LONG).until(() -> group.consumers.leases.acknowledged() == 2);
+    }
+  }
+
+  @Test
+  void closeSendsTheAcknowledgementsThatWaitForOthers() {
+    fill(400);
+    var processed = new AtomicInteger();
+    MessageListener listener =
+        message -> {
+          processed.incrementAndGet();
+          return Verdict.ACK;
+        };
+
+    Consumer consumer = consumer().listener(listener).open();
+    await().pollInterval(Duration.ofMillis(1)).atMost(LONG).until(() -> processed.get() > 0);
+    consumer.close();
+
+    assertEquals(processed.get(), group.consumers.leases.acknowledged());
   }
 }

@@ -22,6 +22,8 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 class ProducerTest {
 
@@ -139,6 +141,30 @@ class ProducerTest {
     }
     assertEquals(294, new TreeSet<>(group.log.allBodies("orders")).size());
     assertEquals(294, group.log.allBodies("orders").size());
+  }
+
+  @ParameterizedTest
+  @CsvSource({"0, 1024", "100, 100", "4000, 1024"})
+  void fillsBatchesUpToTheSizeThatTheBrokerPrefers(int preferredKib, int expectedKib) {
+    var sent = new CompletableFuture<Void>();
+    var mostBytes = new AtomicInteger();
+    group.preferredBatchBytes = preferredKib << 10;
+
+    try (Producer producer = client.producer().open()) {
+      producer.sendSync(keyed("a", "first"));
+      group.fates(
+          (replica, batch) -> {
+            sent.join();
+            mostBytes.accumulateAndGet(batch.getRuns(0).getRecords().size(), Math::max);
+            return Fate.STORED;
+          });
+      for (int i = 0; i < 3_000; i++) {
+        producer.send(keyed("a", "x".repeat(1_000)));
+      }
+      sent.complete(null);
+    }
+
+    assertEquals(expectedKib - 1, mostBytes.get() >> 10, 1);
   }
 
   @Test

@@ -2,6 +2,7 @@ package io.keelmq.broker.publish;
 
 import io.keelmq.broker.ProposalOutcome;
 import io.keelmq.broker.model.Reply;
+import io.keelmq.broker.rpc.QuietSenders;
 import io.keelmq.broker.rpc.ReplyMapper;
 import io.keelmq.broker.rpc.RpcError;
 import io.keelmq.broker.rpc.ServerContext;
@@ -52,8 +53,11 @@ final class LocalTarget implements PublishTarget {
 
   private BatchReceipt.Builder receipt(Reply reply) {
     if (reply instanceof Reply.Stored stored) {
+      boolean shares =
+          context.port().quietSenders().areBeside(context.group(), producer.getProducerId());
       return BatchReceipt.newBuilder()
           .setCode(Code.OK)
+          .setPreferredBatchBytes(shares ? QuietSenders.BUSY_BATCH_BYTES : 0)
           .addAllFirstOffsets(stored.firstOffsets())
           .setDuplicate(stored.duplicate())
           .addAllHeldIds(

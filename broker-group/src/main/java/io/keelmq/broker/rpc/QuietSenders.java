@@ -8,12 +8,15 @@ import java.util.function.LongSupplier;
 /**
  * Knows whether a broker group has senders that send little. The log stores in order, so their
  * messages wait for all that a busy producer has in flight. While there are such senders, each busy
- * producer stores one batch at a time. Thread-safe.
+ * producer stores one small batch at a time. Thread-safe.
  */
 public final class QuietSenders {
 
   /** A sender is quiet while it has fewer bytes without an answer. */
   public static final int QUIET_BYTES = 64 << 10;
+
+  /** The size of the batches that a busy producer is asked for meanwhile. */
+  public static final int BUSY_BATCH_BYTES = 256 << 10;
 
   static final long REMEMBERED_NANOS = TimeUnit.SECONDS.toNanos(2);
 

@@ -7,6 +7,7 @@ import io.keelmq.broker.api.testing.FakeGroup;
 import io.keelmq.broker.api.testing.TestProducer;
 import io.keelmq.broker.memory.MemoryUse;
 import io.keelmq.broker.rpc.QuietSenders;
+import io.keelmq.v1.BatchReceipt;
 import io.keelmq.v1.Code;
 import java.time.Duration;
 import java.util.stream.IntStream;
@@ -21,7 +22,7 @@ class FairnessTest {
 
   @ParameterizedTest
   @CsvSource({"false, 6", "true, 1"})
-  void aBusyProducerStoresOneBatchAtATimeOnlyBesideAQuietOne(boolean hasCompany, int inTheLog)
+  void aBusyProducerStoresOneSmallBatchAtATimeOnlyBesideAQuietOne(boolean hasCompany, int inTheLog)
       throws Exception {
     try (var cluster = new ApiCluster(new FakeGroup(1, 1), 1, () -> 1)) {
       cluster.createTopic("t", 1);
@@ -47,7 +48,10 @@ class FairnessTest {
       cluster.group.pauseApply(false);
 
       for (int i = 0; i < BATCHES; i++) {
-        assertEquals(Code.OK, busy.receipt().getCode());
+        BatchReceipt receipt = busy.receipt();
+        assertEquals(Code.OK, receipt.getCode());
+        assertEquals(
+            hasCompany ? QuietSenders.BUSY_BATCH_BYTES : 0, receipt.getPreferredBatchBytes());
       }
       assertEquals(inTheLog, cluster.group.mostQueued());
     }

@@ -49,6 +49,11 @@ public record ConsumeOptions(
         Math.min(MAX_BATCH_MESSAGES, maxInFlight / BATCHES_IN_FLIGHT));
   }
 
+  /** The broker leases one half of the window while the application works on the other. */
+  int backlogBatchMessages() {
+    return maxInFlight / 2;
+  }
+
   /** The delay before redelivery after the listener failed. */
   long backoffMillis(int attempt) {
     long first = firstBackoff.toMillis();

@@ -22,6 +22,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -40,6 +41,9 @@ final class ConsumeSession implements ConsumeLink.Events {
   /** How often the session frees the credit of expired leases. */
   private static final long LAPSE_MILLIS = 250;
 
+  /** The longest time for which an acknowledgement waits for others. */
+  private static final long GATHER_MILLIS = 10;
+
   private final ClientCore core;
   private final ConsumeOptions options;
   private final Inbox inbox;
@@ -53,6 +57,12 @@ final class ConsumeSession implements ConsumeLink.Events {
   private final ConcurrentLinkedQueue<Settling> submitted = new ConcurrentLinkedQueue<>();
   private final AtomicBoolean awake = new AtomicBoolean();
 
+  /** Acknowledgements that were submitted without waking the loop. */
+  private final AtomicInteger gathered = new AtomicInteger();
+
+  /** How often that has begun. */
+  private final AtomicInteger gatherings = new AtomicInteger();
+
   private final long id = ThreadLocalRandom.current().nextLong(1, Long.MAX_VALUE);
   private boolean started;
   private int streams;
@@ -61,6 +71,7 @@ final class ConsumeSession implements ConsumeLink.Events {
   private boolean closing;
   private boolean closeWanted;
   private int window;
+
   private volatile boolean ending;
   private volatile boolean done;
 
@@ -125,19 +136,44 @@ final class ConsumeSession implements ConsumeLink.Events {
     return credit;
   }
 
-  /** Submits a decision on a message, from any thread. */
-  void settle(Settling settling) {
+  /**
+   * Submits a decision on a message, from any thread.
+   *
+   * @param mayWait true if no caller waits for the result
+   */
+  void settle(Settling settling, boolean mayWait) {
     if (ending) {
       settling.fail(closed());
       return;
     }
     submitted.add(settling);
-    if (awake.compareAndSet(false, true)) {
+    if (!(mayWait && waitsForMore()) && awake.compareAndSet(false, true)) {
       core.loop().execute(this::takeSubmitted);
     }
     if (done) {
       // The loop may have emptied the queue for the last time before.
       failSubmitted();
+    }
+  }
+
+  /**
+   * A request costs the group about the same whatever its size. So acknowledgements wait while the
+   * listener has more messages, until they are half of the window.
+   */
+  private boolean waitsForMore() {
+    int count = gathered.incrementAndGet();
+    boolean waits = count < credit.undecided() && count < credit.limit() / 2;
+    if (waits && count == 1) {
+      int round = gatherings.incrementAndGet();
+      core.loop().schedule(() -> takeGathered(round), GATHER_MILLIS);
+    }
+    return waits;
+  }
+
+  /** Does nothing if later acknowledgements are waiting by now: they have their own timer. */
+  private void takeGathered(int round) {
+    if (round == gatherings.get()) {
+      takeSubmitted();
     }
   }
 
@@ -203,6 +239,7 @@ final class ConsumeSession implements ConsumeLink.Events {
         .setInvisibleMillis(options.invisible().toMillis())
         .setRenew(options.renew())
         .setMaxBatchMessages(options.batchMessages())
+        .setBacklogBatchMessages(options.backlogBatchMessages())
         .addAllHeld(leases.refs())
         .setConsumerId(id)
         .setStreamNumber(++streams)
@@ -321,6 +358,7 @@ final class ConsumeSession implements ConsumeLink.Events {
 
   private void takeSubmitted() {
     awake.set(false);
+    gathered.set(0);
     if (done || link.endIsAsked()) {
       // Too late: messages that were not settled by then are released.
       failSubmitted();

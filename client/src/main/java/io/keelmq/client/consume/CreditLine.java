@@ -15,7 +15,7 @@ final class CreditLine {
   /** Credit is granted in steps of at least this fraction of the limit, to save requests. */
   private static final int PARTS = 8;
 
-  private int limit;
+  private volatile int limit;
   private long limitBytes;
   private final AtomicInteger allowance = new AtomicInteger();
   private final AtomicInteger occupied = new AtomicInteger();
@@ -84,6 +84,10 @@ final class CreditLine {
   /** Undecided messages have reached the size limit: the client stops reading from the stream. */
   boolean isFull() {
     return undecidedBytes.get() >= limitBytes;
+  }
+
+  int limit() {
+    return limit;
   }
 
   int allowance() {

@@ -96,13 +96,22 @@ public final class LeasedMessage {
    *     that is of the same kind, otherwise a failed one
    */
   public CompletableFuture<Void> settle(SettlementKind kind, long millis) {
+    return settle(kind, millis, false);
+  }
+
+  /** Acknowledges the message soon, in one request with the messages that follow it. */
+  void acknowledgeWithOthers() {
+    settle(SettlementKind.ACK, 0, true);
+  }
+
+  private CompletableFuture<Void> settle(SettlementKind kind, long millis, boolean mayWait) {
     var mine = new Settling(this, kind, millis);
     if (decision.compareAndSet(null, mine)) {
       if (kind == SettlementKind.NACK || kind == SettlementKind.RELEASE) {
         // At once: a thread that checks a later message of the lease can be faster than the loop.
         lease.returned(offset());
       }
-      session.settle(mine);
+      session.settle(mine, mayWait);
       return mine.decided();
     }
     Settling first = decision.get();
@@ -122,7 +131,7 @@ public final class LeasedMessage {
           new IllegalStateException(this + " is settled: its lease cannot be extended"));
     }
     var settling = new Settling(this, SettlementKind.EXTEND, millis);
-    session.settle(settling);
+    session.settle(settling, false);
     return settling.extended();
   }
 

@@ -223,7 +223,10 @@ final class ListenerPool implements Inbox {
   }
 
   private void settle(LeasedMessage message, Verdict verdict, Exception failure) {
-    if (verdict instanceof Verdict.Ack) {
+    if (verdict instanceof Verdict.Ack && !fifo) {
+      message.acknowledgeWithOthers();
+    } else if (verdict instanceof Verdict.Ack) {
+      // The broker has more messages of the message group, which wait for this.
       message.settle(SettlementKind.ACK, 0);
     } else if (verdict instanceof Verdict.Nack nack) {
       message.settle(SettlementKind.NACK, nack.delay().toMillis());

@@ -2,7 +2,9 @@ package io.keelmq.client.publish;
 
 import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
 import java.util.function.Predicate;
 
 /**
@@ -21,10 +23,31 @@ final class Accumulator {
     NO
   }
 
+  /** Counts the runs that a {@link Batch} of some messages has at most. */
+  private static final class Runs {
+
+    private final Set<Batch.TopicQueue> queues = new HashSet<>();
+    private Batch.TopicQueue last;
+    private int pending;
+
+    void add(BufferedMessage message) {
+      if (message.isPending()) {
+        pending++;
+      } else if (last == null || !message.isFor(last)) {
+        last = new Batch.TopicQueue(message.topic, message.queue);
+        queues.add(last);
+      }
+    }
+
+    int count() {
+      return pending + queues.size();
+    }
+  }
+
   /** No number of bytes wakes the loop, because an event on the stream will. */
   static final long NEVER = Long.MAX_VALUE;
 
-  private final int batchBytes;
+  private int batchBytes;
   private final int batchMessages;
   private final ArrayDeque<BufferedMessage> waiting = new ArrayDeque<>();
   private long bytes;
@@ -33,6 +56,15 @@ final class Accumulator {
   Accumulator(int batchBytes, int batchMessages) {
     this.batchBytes = batchBytes;
     this.batchMessages = batchMessages;
+  }
+
+  /** The size of a full batch. */
+  synchronized int batchBytes() {
+    return batchBytes;
+  }
+
+  synchronized void batchBytes(int bytes) {
+    batchBytes = bytes;
   }
 
   /**
@@ -99,11 +131,13 @@ final class Accumulator {
     }
     var taken = new ArrayList<BufferedMessage>(Math.min(waiting.size(), batchMessages));
     long takenBytes = 0;
-    while (!waiting.isEmpty() && taken.size() < batchMessages) {
+    var runs = new Runs();
+    while (!waiting.isEmpty() && taken.size() < batchMessages && runs.count() < Batch.MAX_RUNS) {
       int next = waiting.peekFirst().record.length;
       if (!taken.isEmpty() && takenBytes + next > batchBytes) {
         break;
       }
+      runs.add(waiting.peekFirst());
       taken.add(waiting.pollFirst());
       takenBytes += next;
     }

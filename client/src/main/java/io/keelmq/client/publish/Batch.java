@@ -17,6 +17,9 @@ final class Batch {
   /** The {@link #sequence} of a batch without a number. */
   static final long UNNUMBERED = 0;
 
+  /** The broker's limit. */
+  static final int MAX_RUNS = 1_024;
+
   private final List<BufferedMessage> messages;
   private final List<List<BufferedMessage>> runs;
 
@@ -27,6 +30,9 @@ final class Batch {
 
   /** How often it was written to a stream with its number. */
   int copies;
+
+  /** When the last copy was written. */
+  long writtenNanos;
 
   /** A queue of a topic. */
   record TopicQueue(String topic, int queue) {}
@@ -52,7 +58,7 @@ final class Batch {
         }
         message.queue = lastChosen.queue();
       }
-      if (message.placing.half() || message.placing.deliverAtMillis() != 0) {
+      if (message.isPending()) {
         // Pending messages are recalled and decided by run, so each has its own.
         ordered.add(List.of(message));
         continue;

@@ -81,6 +81,11 @@ final class BufferedMessage {
     this.queues = queues;
   }
 
+  /** Whether it is a delayed or half message. */
+  boolean isPending() {
+    return placing.half() || placing.deliverAtMillis() != 0;
+  }
+
   boolean isFor(Batch.TopicQueue wanted) {
     return queue == wanted.queue() && topic.equals(wanted.topic());
   }

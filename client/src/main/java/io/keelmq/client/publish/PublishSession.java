@@ -35,6 +35,9 @@ final class PublishSession implements PublishStream.Events, GroupTurns.Backlog {
   /** Batches in flight up to which the session sends batches that are not full. */
   static final int PARTIAL_IN_FLIGHT = 2;
 
+  /** From this round trip on, the network takes longer than the group needs for a batch. */
+  private static final long FAR_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
+
   /** Without an answer for this long, a stream is left if the routes name another leader. */
   static final long SUSPECT_MILLIS = 3_000;
 
@@ -264,12 +267,16 @@ final class PublishSession implements PublishStream.Events, GroupTurns.Backlog {
 
   /**
    * A batch costs the group about the same whatever its size, so a few messages do not follow many
-   * on their own: they wait for the receipt.
+   * on their own: they wait for the receipt. At a near group, a second small batch would only wait
+   * for the first and slow it down.
    */
   private long leastBatchBytes() {
-    return stream.unansweredCount() >= PARTIAL_IN_FLIGHT || callers.areAwaited()
-        ? options.batchBytes()
-        : Math.min(options.batchBytes(), 1 + line.numberedBytes() / 2);
+    boolean mayFollow =
+        stream.isAlmostIdle()
+            || (stream.roundTripNanos() >= FAR_NANOS
+                && stream.unansweredCount() < PARTIAL_IN_FLIGHT);
+    int full = accumulator.batchBytes();
+    return mayFollow && !callers.areAwaited() ? Math.min(full, 1 + line.numberedBytes() / 2) : full;
   }
 
   private Batch newBatch(List<BufferedMessage> messages) {
@@ -334,6 +341,9 @@ final class PublishSession implements PublishStream.Events, GroupTurns.Backlog {
   public void receipt(PublishStream from, Batch batch, BatchReceipt receipt) {
     if (receipt.getCode() == Code.OK) {
       backoff.reset();
+      int preferred = receipt.getPreferredBatchBytes();
+      accumulator.batchBytes(
+          preferred > 0 ? Math.min(preferred, options.batchBytes()) : options.batchBytes());
     } else {
       lastError = from.target().node() + ": " + receipt.getCode() + ": " + receipt.getMessage();
     }

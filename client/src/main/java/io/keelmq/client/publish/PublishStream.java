@@ -41,8 +41,10 @@ final class PublishStream {
   private final ArrayDeque<Batch> unanswered = new ArrayDeque<>();
   private boolean opened;
   private boolean over;
+
   private long lastProgressNanos;
   private long lastWaitNanos;
+  private long roundTripNanos = Long.MAX_VALUE;
 
   PublishStream(ClientLoop loop, Channels channels, LeaderRouting.Target target, Events events) {
     this.loop = loop;
@@ -100,10 +102,17 @@ final class PublishStream {
     return unanswered.size();
   }
 
+  /** Whether at most one message waits for its receipt. */
+  boolean isAlmostIdle() {
+    return unanswered.isEmpty()
+        || (unanswered.size() == 1 && unanswered.peekFirst().messages().size() == 1);
+  }
+
   void write(Batch batch) {
     if (unanswered.isEmpty()) {
       lastProgressNanos = loop.nanoTime();
     }
+    batch.writtenNanos = loop.nanoTime();
     unanswered.addLast(batch);
     batch.copies++;
     call.sendMessage(RequestBytes.of(batch));
@@ -117,6 +126,11 @@ final class PublishStream {
   /** How long the last answer was overdue when it came. */
   long lastWaitNanos() {
     return lastWaitNanos;
+  }
+
+  /** The shortest time from a batch to its receipt; the largest value before the first receipt. */
+  long roundTripNanos() {
+    return roundTripNanos;
   }
 
   /** Leaves the stream. Batches that were written may still be stored. */
@@ -136,6 +150,7 @@ final class PublishStream {
     switch (response.getResponseCase()) {
       case OPENED -> {
         opened = true;
+
         events.opened(this, response.getOpened());
       }
       case RECEIPT -> {
@@ -149,6 +164,7 @@ final class PublishStream {
           end(Status.INTERNAL.withDescription(text).asRuntimeException());
           return;
         }
+        roundTripNanos = Math.min(roundTripNanos, lastProgressNanos - batch.writtenNanos);
         events.receipt(this, batch, receipt);
       }
       case CHECK -> events.check(this, response.getCheck());

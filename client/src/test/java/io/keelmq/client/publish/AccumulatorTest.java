@@ -12,6 +12,8 @@ import java.util.BitSet;
 import java.util.List;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 class AccumulatorTest {
 
@@ -57,6 +59,21 @@ class AccumulatorTest {
         ids(accumulator.take(each -> each.canBeFor(new TopicQueue("orders", 0)))));
     assertEquals(1, accumulator.nextBatchBytes());
     assertEquals(List.of("other"), ids(accumulator.takeAll()));
+  }
+
+  @ParameterizedTest
+  @CsvSource({"4, 0, 4096", "2000, 0, 1024", "1, 5, 1024"})
+  void aBatchHasNoMoreRunsThanTheBrokerAccepts(int queues, long deliverAtMillis, int expected) {
+    var large = new Accumulator(1 << 20, 4_096);
+    var placing = new Placing(deliverAtMillis, false, 0);
+    for (int i = 0; i < 5_000; i++) {
+      large.add(new BufferedMessage("orders", i % queues, "m" + i, new byte[1], i, placing), open);
+    }
+
+    var batch = new Batch(large.takeBatch(), any -> 0);
+
+    assertEquals(expected, batch.messages().size());
+    assertTrue(batch.runs().size() <= Batch.MAX_RUNS);
   }
 
   private static List<String> ids(List<BufferedMessage> messages) {

@@ -54,6 +54,9 @@ public final class FakeGroup implements AutoCloseable {
   public final AtomicInteger openedStreams = new AtomicInteger();
   public final AtomicInteger openedReads = new AtomicInteger();
 
+  /** What receipts ask of producers. */
+  public volatile int preferredBatchBytes;
+
   /** Copies of batches that will be applied later. Guarded by itself. */
   final List<Runnable> lingering = new ArrayList<>();
 

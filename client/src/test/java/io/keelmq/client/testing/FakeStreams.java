@@ -191,7 +191,10 @@ final class FakeStreams extends StreamsGrpc.StreamsImplBase {
       }
 
       private void receipt(BatchReceipt receipt) {
-        answer(PublishResponse.newBuilder().setReceipt(receipt).build());
+        answer(
+            PublishResponse.newBuilder()
+                .setReceipt(receipt.toBuilder().setPreferredBatchBytes(group.preferredBatchBytes))
+                .build());
       }
 
       private void answer(PublishResponse response) {
