@@ -14,6 +14,8 @@
 
   <properties>
     <jmh.skip>false</jmh.skip>
+    <!-- Most of these tests wait for timeouts. -->
+    <test.forks>2</test.forks>
   </properties>
 
   <dependencies>

@@ -40,6 +40,7 @@ import org.junit.jupiter.api.Test;
  * tests damage that is found at the start.
  */
 @Tag("chaos")
+@Tag("long")
 class DamageTest {
 
   private static final Duration PROGRESS = Duration.ofSeconds(60);

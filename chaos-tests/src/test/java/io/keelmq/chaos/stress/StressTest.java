@@ -26,18 +26,27 @@ class StressTest {
   @TempDir Path folder;
 
   @Test
+  void survivesManyProducersAndReadersThatStop() throws IOException, InterruptedException {
+    run(List.of("producers", "readers"));
+  }
+
+  @Test
+  @Tag("long")
   void survivesEveryCaseForSomeSeconds() throws IOException, InterruptedException {
+    // Leaves out the case with small messages, which only serves as a comparison, and the one that
+    // runs all cases together, which needs the whole machine.
+    run(
+        StressCase.labels().stream()
+            .filter(each -> !each.equals("small") && !each.equals("all"))
+            .toList());
+  }
+
+  private void run(List<String> cases) throws IOException, InterruptedException {
     List<String> command =
         Distribution.find()
             .javaCommand(
                 Stress.class,
                 List.of("-Xmx1g", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", brokerOptions()));
-    // Leaves out the case with small messages, which only serves as a comparison, and the one that
-    // runs all cases together, which needs the whole machine.
-    List<String> cases =
-        StressCase.labels().stream()
-            .filter(each -> !each.equals("small") && !each.equals("all"))
-            .toList();
     command.addAll(
         List.of("--cases", String.join(",", cases), "--seconds", "3", "--backlog", "50000"));
     File output = folder.resolve("stress").toFile();
