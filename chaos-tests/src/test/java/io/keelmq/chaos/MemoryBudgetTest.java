@@ -17,9 +17,6 @@ import io.keelmq.local.LocalCluster;
 import io.keelmq.local.Node;
 import io.keelmq.local.PortPlan;
 import io.keelmq.local.Waiting;
-import java.io.IOException;
-import java.io.UncheckedIOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -127,7 +124,9 @@ class MemoryBudgetTest {
                         pids.get(node.id()),
                         cluster.pid(node),
                         () -> node.id() + " died: " + String.join("\n", cluster.tail(node, 20)));
-                    peaks.put(node.id(), peakResidentMebibytes(cluster.pid(node)));
+                    peaks.put(
+                        node.id(),
+                        ProcessStatus.peakResidentBytes(cluster.pid(node)).orElse(0) >> 20);
                   }
                 });
 
@@ -177,22 +176,5 @@ class MemoryBudgetTest {
           .ifPresent(bytes -> inFlight.merge(node.id(), bytes, Math::max));
     }
     return inFlight.values().stream().anyMatch(bytes -> bytes >= FULL_LOAD_BYTES);
-  }
-
-  /** The peak resident memory as the kernel reports it (VmHWM), or 0 if it does not. */
-  private static long peakResidentMebibytes(long pid) {
-    Path status = Path.of("/proc/" + pid + "/status");
-    if (!Files.exists(status)) {
-      return 0;
-    }
-    try {
-      return Files.readAllLines(status).stream()
-          .filter(line -> line.startsWith("VmHWM:"))
-          .mapToLong(line -> Long.parseLong(line.replaceAll("[^0-9]", "")) >> 10)
-          .findFirst()
-          .orElse(0);
-    } catch (IOException e) {
-      throw new UncheckedIOException(e);
-    }
   }
 }

@@ -1,15 +1,11 @@
 package io.keelmq.chaos.growth;
 
+import io.keelmq.chaos.ProcessStatus;
 import io.keelmq.common.Json;
 import io.keelmq.local.LocalCluster;
 import io.keelmq.local.LocalProgram;
-import io.keelmq.local.Node;
 import io.keelmq.local.ScratchCluster;
-import java.io.IOException;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.time.Duration;
-import java.util.List;
 import java.util.concurrent.Callable;
 import java.util.concurrent.TimeUnit;
 import java.util.function.UnaryOperator;
@@ -71,7 +67,7 @@ public final class IdleGroupsBench implements Callable<Integer> {
   }
 
   @Override
-  public Integer call() throws IOException, InterruptedException {
+  public Integer call() throws InterruptedException {
     try (var scratch = ScratchCluster.create(UnaryOperator.identity())) {
       LocalCluster cluster = scratch.cluster();
       cluster.start(DEADLINE);
@@ -87,13 +83,13 @@ public final class IdleGroupsBench implements Callable<Integer> {
     }
   }
 
-  private Cost measure(LocalCluster cluster) throws IOException, InterruptedException {
+  private Cost measure(LocalCluster cluster) throws InterruptedException {
     TimeUnit.SECONDS.sleep(settleSeconds);
     long began = System.nanoTime();
     double cpuBefore = meanCpuNanos(cluster);
     TimeUnit.SECONDS.sleep(seconds);
     double cores = (meanCpuNanos(cluster) - cpuBefore) / (System.nanoTime() - began);
-    return new Cost(100 * cores, mean(cluster, "VmRSS:") / 1_024, mean(cluster, "Threads:"));
+    return new Cost(100 * cores, mean(cluster, "VmRSS") / 1_024, mean(cluster, "Threads"));
   }
 
   private static double meanCpuNanos(LocalCluster cluster) {
@@ -105,13 +101,10 @@ public final class IdleGroupsBench implements Callable<Integer> {
   }
 
   /** The mean of a field of {@code /proc/PID/status}. */
-  private static double mean(LocalCluster cluster, String field) throws IOException {
-    double sum = 0;
-    for (Node broker : cluster.brokers()) {
-      List<String> lines = Files.readAllLines(Path.of("/proc/" + cluster.pid(broker) + "/status"));
-      String line = lines.stream().filter(each -> each.startsWith(field)).findFirst().orElseThrow();
-      sum += Double.parseDouble(line.replaceAll("\\D", ""));
-    }
-    return sum / cluster.brokers().size();
+  private static double mean(LocalCluster cluster, String field) {
+    return cluster.brokers().stream()
+        .mapToLong(broker -> ProcessStatus.field(cluster.pid(broker), field).orElseThrow())
+        .average()
+        .orElseThrow();
   }
 }

@@ -1,17 +1,16 @@
 package io.keelmq.chaos.speed;
 
+import io.keelmq.chaos.ProcessStatus;
 import io.keelmq.chaos.workload.Fill;
 import io.keelmq.client.KeelClient;
 import io.keelmq.common.Json;
 import io.keelmq.local.LocalCluster;
 import io.keelmq.local.LocalProgram;
-import io.keelmq.local.Node;
 import io.keelmq.local.ScratchCluster;
 import io.keelmq.v1.ReplicaStatus;
 import io.keelmq.v1.TopicType;
 import java.io.IOException;
 import java.nio.file.Files;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.LongSummaryStatistics;
@@ -100,15 +99,10 @@ public final class LastingLoadBench implements Callable<Integer> {
     return replicas.stream().mapToLong(ReplicaStatus::getTerm).max().orElseThrow();
   }
 
-  private static long peakResidentMib(LocalCluster cluster) throws IOException {
-    long kib = 0;
-    for (Node broker : cluster.brokers()) {
-      for (String line : Files.readAllLines(Path.of("/proc/" + cluster.pid(broker) + "/status"))) {
-        if (line.startsWith("VmHWM:")) {
-          kib = Math.max(kib, Long.parseLong(line.replaceAll("\\D", "")));
-        }
-      }
-    }
-    return kib >> 10;
+  private static long peakResidentMib(LocalCluster cluster) {
+    return cluster.brokers().stream()
+        .mapToLong(broker -> ProcessStatus.peakResidentBytes(cluster.pid(broker)).orElse(0) >> 20)
+        .max()
+        .orElseThrow();
   }
 }

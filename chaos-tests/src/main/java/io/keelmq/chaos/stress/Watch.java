@@ -3,6 +3,7 @@ package io.keelmq.chaos.stress;
 import com.google.protobuf.ByteString;
 import io.grpc.ManagedChannel;
 import io.grpc.StatusRuntimeException;
+import io.keelmq.chaos.ProcessStatus;
 import io.keelmq.local.LocalCluster;
 import io.keelmq.local.Node;
 import io.keelmq.local.Waiting;
@@ -15,13 +16,10 @@ import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.net.http.HttpResponse.BodyHandlers;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
@@ -65,7 +63,6 @@ final class Watch implements AutoCloseable {
   private static final long CALL_SECONDS = 30;
   private static final Pattern PEAK =
       Pattern.compile("keelmq_memory_peak_bytes\\{[^}]*share=\"([^\"]+)\"[^}]*\\} (\\S+)");
-  private static final Pattern RESIDENT_PEAK = Pattern.compile("VmHWM:\\s+(\\d+) kB");
 
   private final LocalCluster cluster;
   private final Tally tally;
@@ -174,26 +171,13 @@ final class Watch implements AutoCloseable {
       while (peak.find()) {
         peaks.merge(peak.group(1), (long) Double.parseDouble(peak.group(2)), Math::max);
       }
-      Optional.of(Path.of("/proc", Long.toString(cluster.pid(node)), "status"))
-          .filter(Files::isReadable)
-          .ifPresent(this::noteResident);
+      ProcessStatus.peakResidentBytes(cluster.pid(node))
+          .ifPresent(bytes -> peaks.merge("resident", bytes, Math::max));
     } catch (IOException e) {
       // The broker has ended or is too busy to respond; the polls show this.
       return;
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
-    }
-  }
-
-  private void noteResident(Path status) {
-    try {
-      Matcher peak = RESIDENT_PEAK.matcher(Files.readString(status));
-      if (peak.find()) {
-        peaks.merge("resident", Long.parseLong(peak.group(1)) << 10, Math::max);
-      }
-    } catch (IOException e) {
-      // The process ended meanwhile.
-      return;
     }
   }
 
