@@ -63,15 +63,10 @@ final class OwnClients implements WebConsole.Clients {
     long now = nanos.getAsLong();
     var visitor = new Visitor(user, from);
     Used known = ofVisitors.remove(visitor);
-    ofVisitors
-        .values()
-        .forEach(
-            used -> {
-              if (now - used.lastNanos() > IN_USE_NANOS) {
-                used.client().close();
-              }
-            });
-    ofVisitors.values().removeIf(used -> now - used.lastNanos() > IN_USE_NANOS);
+    List<Used> idle =
+        ofVisitors.values().stream().filter(used -> now - used.lastNanos() > IN_USE_NANOS).toList();
+    ofVisitors.values().removeAll(idle);
+    idle.forEach(used -> used.client().close());
     if (ofVisitors.size() >= MAX_VISITORS) {
       throw new Overloaded(
           Code.TOO_MANY_REQUESTS,

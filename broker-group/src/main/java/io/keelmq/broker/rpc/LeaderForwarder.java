@@ -34,10 +34,6 @@ import java.util.function.Consumer;
  */
 public final class LeaderForwarder implements AutoCloseable {
 
-  static final Metadata.Key<String> HOP = MemberCalls.HOP;
-
-  private static final Metadata.Key<String> ELSEWHERE = MemberCalls.ELSEWHERE;
-
   /**
    * More addresses than a broker's groups usually have members. Beyond this, the oldest connection
    * is closed.
@@ -60,7 +56,7 @@ public final class LeaderForwarder implements AutoCloseable {
     this(
         new ReplicaChannels(MAX_PEERS, "the server is stopping", memberCalls.credentials()),
         memberCalls,
-        List.of(new Writes(HOP), memberCalls));
+        List.of(new Writes(MemberCalls.HOP), memberCalls));
   }
 
   private LeaderForwarder(
@@ -73,7 +69,9 @@ public final class LeaderForwarder implements AutoCloseable {
   /** Uses the same connections for calls that name a broker group. */
   public LeaderForwarder naming(String group) {
     return new LeaderForwarder(
-        channels, memberCalls, List.of(new Writes(HOP), memberCalls, GroupHeader.naming(group)));
+        channels,
+        memberCalls,
+        List.of(new Writes(MemberCalls.HOP), memberCalls, GroupHeader.naming(group)));
   }
 
   /** Whether the call that is being started was forwarded by another replica. */
@@ -91,7 +89,7 @@ public final class LeaderForwarder implements AutoCloseable {
 
   /** Whether a call with these headers comes from another broker, which found this one. */
   public static boolean isFromBroker(Metadata headers) {
-    return headers.containsKey(HOP) || headers.containsKey(ELSEWHERE);
+    return headers.containsKey(MemberCalls.HOP) || headers.containsKey(MemberCalls.ELSEWHERE);
   }
 
   /** Marks forwarded calls, and calls that name their broker group. */
@@ -100,7 +98,7 @@ public final class LeaderForwarder implements AutoCloseable {
       @Override
       public <Q, R> ServerCall.Listener<Q> interceptCall(
           ServerCall<Q, R> call, Metadata headers, ServerCallHandler<Q, R> next) {
-        if (headers.containsKey(HOP)) {
+        if (headers.containsKey(MemberCalls.HOP)) {
           return Contexts.interceptCall(
               Context.current().withValue(FORWARDED, true), call, headers, next);
         }
@@ -139,7 +137,8 @@ public final class LeaderForwarder implements AutoCloseable {
    * @param address host:port
    */
   public Channel elsewhere(String address) {
-    return ClientInterceptors.intercept(channels.to(address), memberCalls, new Writes(ELSEWHERE));
+    return ClientInterceptors.intercept(
+        channels.to(address), memberCalls, new Writes(MemberCalls.ELSEWHERE));
   }
 
   /** Makes a call over a channel. */
