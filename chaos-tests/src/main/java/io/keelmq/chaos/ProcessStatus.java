@@ -1,6 +1,7 @@
 package io.keelmq.chaos;
 
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.OptionalLong;
@@ -17,12 +18,16 @@ public final class ProcessStatus {
 
   /** A number of {@code /proc/PID/status}; empty on other systems, or if the process has ended. */
   public static OptionalLong field(long pid, String name) {
+    Path status = Path.of("/proc/" + pid + "/status");
     try {
-      return Files.readAllLines(Path.of("/proc/" + pid + "/status")).stream()
+      return Files.readAllLines(status).stream()
           .filter(line -> line.startsWith(name + ":"))
           .mapToLong(line -> Long.parseLong(line.replaceAll("\\D", "")))
           .findFirst();
     } catch (IOException e) {
+      if (Files.exists(status)) {
+        throw new UncheckedIOException(e);
+      }
       return OptionalLong.empty();
     }
   }
