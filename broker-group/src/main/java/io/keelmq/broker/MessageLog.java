@@ -10,9 +10,10 @@ public interface MessageLog {
    * The bytes of an entry, checked against their checksum, from byte 0 of the entry to its limit.
    * May read from disk.
    *
-   * @return a buffer that the caller owns. It is writable, because protobuf copies a read-only one
-   *     twice. Absent if the entry is not retained, or if it is applied here but not yet in the
-   *     local log (the other replicas can commit an entry first): retry shortly
+   * @return a buffer whose bytes other callers share, and nobody changes. It is writable, because
+   *     protobuf copies a read-only one twice. Absent if the entry is not retained, or if it is
+   *     applied here but not yet in the local log (the other replicas can commit an entry first):
+   *     retry shortly
    */
   Optional<ByteBuffer> entry(long index);
 }

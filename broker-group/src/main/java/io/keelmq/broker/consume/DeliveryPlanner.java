@@ -294,7 +294,6 @@ final class DeliveryPlanner {
     more |= plans == PLANS_PER_PASS;
     settles.flush();
     if (!more) {
-      planning.records().clear();
       if (streams.areOver()) {
         filters.rest();
         if (isIdle()) {

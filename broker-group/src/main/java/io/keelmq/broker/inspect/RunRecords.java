@@ -3,7 +3,6 @@ package io.keelmq.broker.inspect;
 import io.keelmq.broker.MessageLog;
 import io.keelmq.broker.read.RecordCut;
 import io.keelmq.broker.read.RecordHead;
-import io.keelmq.broker.read.RecordSource;
 import io.keelmq.broker.state.StateView;
 import io.keelmq.broker.state.StateView.StoredRun;
 import java.nio.ByteBuffer;
@@ -20,19 +19,19 @@ final class RunRecords {
     }
   }
 
-  private final RecordSource source;
+  private final MessageLog log;
   private final RecordHead head = new RecordHead();
   private ByteBuffer entry;
   private int at;
   private int end;
 
   RunRecords(MessageLog log) {
-    source = new RecordSource(log);
+    this.log = log;
   }
 
   /** Goes to before the message with this offset. */
   void seek(StoredRun run, long offset) throws NotReadable {
-    entry = source.entry(run.logIndex()).orElseThrow(() -> new NotReadable(run.logIndex()));
+    entry = log.entry(run.logIndex()).orElseThrow(() -> new NotReadable(run.logIndex()));
     end = run.position() + run.bytes();
     at = RecordCut.skip(entry, run.position(), end, run.skip() + offset - run.firstOffset());
   }

@@ -86,8 +86,6 @@ public final class ReadStream implements UnreadBytes.Reader {
   private boolean countedAsParked;
   private boolean toldCaughtUp;
   private long unreadBytes;
-  private long entryIndex;
-  private Optional<ByteBuffer> entry = Optional.empty();
 
   public ReadStream(
       ServerContext context,
@@ -212,9 +210,7 @@ public final class ReadStream implements UnreadBytes.Reader {
       return false;
     }
     boolean more = !ready.isEmpty() && maySend();
-    if (!more) {
-      entry = Optional.empty();
-    }
+
     if (cursors.isEmpty()) {
       end();
       caller.onCompleted();
@@ -338,14 +334,19 @@ public final class ReadStream implements UnreadBytes.Reader {
       return;
     }
     StoredRun run = cursor.runs.peek();
-    Optional<ByteBuffer> bytes = entry(run.logIndex());
+    Optional<ByteBuffer> bytes = context.replica().log().entry(run.logIndex());
     if (bytes.isEmpty()) {
       entryIsMissing(cursor, run);
       return;
     }
     cursor.tries = 0;
     send(cursor, bytes.get());
-    ready.add(cursor);
+    if (!cursor.runs.isEmpty() && cursor.runs.peek().logIndex() == run.logIndex()) {
+      // After the turns of all other queues, the entry might have to be read from disk again.
+      ready.addFirst(cursor);
+    } else {
+      ready.add(cursor);
+    }
   }
 
   /**
@@ -400,14 +401,6 @@ public final class ReadStream implements UnreadBytes.Reader {
     cursor.runs.clear();
     cursor.next = firstOffset;
     toldCaughtUp = false;
-  }
-
-  private Optional<ByteBuffer> entry(long index) {
-    if (entry.isEmpty() || entryIndex != index) {
-      entry = context.replica().log().entry(index);
-      entryIndex = index;
-    }
-    return entry;
   }
 
   private void entryIsMissing(ReadCursor cursor, StoredRun run) {
@@ -475,7 +468,6 @@ public final class ReadStream implements UnreadBytes.Reader {
     cursors.clear();
     ready.clear();
     woken.clear();
-    entry = Optional.empty();
     onEnd.run();
   }
 }

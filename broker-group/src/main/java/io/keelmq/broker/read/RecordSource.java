@@ -6,26 +6,15 @@ import io.keelmq.broker.MessageLog;
 import io.keelmq.broker.model.OffsetSet;
 import io.keelmq.broker.state.StateView;
 import io.keelmq.broker.state.StateView.StoredRun;
-import java.lang.ref.WeakReference;
 import java.nio.ByteBuffer;
-import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Objects;
 import java.util.Optional;
 
-/**
- * Reads records of one topic by offset, in the format of the log, and caches the entries read last.
- * Owned by a planner's pass.
- */
+/** Reads records of one topic by offset, in the format of the log. Thread-safe. */
 public final class RecordSource {
 
-  /** Size of the cached entries. The last one is kept whatever its size. */
-  static final long MAX_KEPT_BYTES = 1L << 20;
-
   private static final int RUNS_PER_LOOKUP = 64;
-
-  private record Kept(long index, ByteBuffer bytes) {}
 
   /**
    * The records found for a set of offsets.
@@ -43,11 +32,6 @@ public final class RecordSource {
       Optional<Long> missingEntry) {}
 
   private final MessageLog log;
-  private final ArrayDeque<Kept> kept = new ArrayDeque<>();
-  private long keptBytes;
-
-  /** Consumers take an entry in many small parts, each in another pass. */
-  private WeakReference<List<Kept>> dropped = new WeakReference<>(List.of());
 
   public RecordSource(MessageLog log) {
     this.log = log;
@@ -55,42 +39,7 @@ public final class RecordSource {
 
   /** Returns an entry. Empty if it cannot be read now; see {@link MessageLog#entry}. */
   public Optional<ByteBuffer> entry(long index) {
-    if (kept.isEmpty()) {
-      takeBackDropped();
-    }
-    for (Kept one : kept) {
-      if (one.index() == index) {
-        return Optional.of(one.bytes());
-      }
-    }
-    Optional<ByteBuffer> read = log.entry(index);
-    if (read.isPresent()) {
-      kept.addFirst(new Kept(index, read.get()));
-      keptBytes += read.get().limit();
-      while (keptBytes > MAX_KEPT_BYTES && kept.size() > 1) {
-        keptBytes -= kept.removeLast().bytes().limit();
-      }
-    }
-    return read;
-  }
-
-  private void takeBackDropped() {
-    for (Kept one : Objects.requireNonNullElse(dropped.get(), List.<Kept>of())) {
-      kept.add(one);
-      keptBytes += one.bytes().limit();
-    }
-  }
-
-  /**
-   * Leaves the cached entries to the garbage collector, so that an idle planner uses no memory for
-   * them.
-   */
-  public void clear() {
-    if (!kept.isEmpty()) {
-      dropped = new WeakReference<>(List.copyOf(kept));
-    }
-    kept.clear();
-    keptBytes = 0;
+    return log.entry(index);
   }
 
   /**

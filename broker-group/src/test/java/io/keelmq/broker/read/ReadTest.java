@@ -233,6 +233,20 @@ class ReadTest {
   }
 
   @Test
+  void sendsAllOfAnEntryBeforeTheNextQueueHasItsTurn() throws Exception {
+    String large = "x".repeat(ReadStream.MAX_EVENT_BYTES);
+    publish(run("t", 0, "a" + large, "b" + large));
+    publish(run("t", 1, "x" + large, "y" + large));
+    publish(run("t", 0, "c"));
+
+    List<String> bodies = open(0, ReadRequest.newBuilder().setTopic("t")).bodies();
+
+    assertEquals(
+        List.of("a", "b", "x", "y", "c"),
+        bodies.stream().map(body -> body.substring(0, 1)).toList());
+  }
+
+  @Test
   void cutsLongRunsIntoEvents() throws Exception {
     String[] bodies = new String[2_000];
     for (int i = 0; i < bodies.length; i++) {

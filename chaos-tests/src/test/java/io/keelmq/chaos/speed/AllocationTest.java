@@ -31,7 +31,7 @@ import org.junit.jupiter.api.TestInstance;
 /**
  * Goal: a change that costs speed fails at once. Method: the heap bytes for a message of 1 KiB are
  * compared with stored figures. Another copy adds 1,024. A busy machine only adds bytes, so the
- * best round counts.
+ * best round counts. In that round, reads find their entries in the cache.
  */
 @Tag("chaos")
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
@@ -45,9 +45,9 @@ class AllocationTest {
     }
   }
 
-  private static final Cost SEND = new Cost(9_300, 2_280);
-  private static final Cost READ = new Cost(1_640, 1_290);
-  private static final Cost RECEIVE = new Cost(2_800, 1_640);
+  private static final Cost SEND = new Cost(9_200, 2_200);
+  private static final Cost READ = new Cost(560, 1_290);
+  private static final Cost RECEIVE = new Cost(1_200, 1_590);
 
   private static final int TOLERANCE_BYTES = 700;
   private static final int MESSAGES = 2_000;
