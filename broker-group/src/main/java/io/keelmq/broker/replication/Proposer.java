@@ -65,7 +65,7 @@ public final class Proposer {
   static final int SLOW_WINDOW_BYTES = 240 << 10;
 
   /** How long commands that {@link PendingCommand#mayWait} wait for one that may not. */
-  private static final long SHARING_NANOS = TimeUnit.MILLISECONDS.toNanos(3);
+  static final long SHARING_NANOS = TimeUnit.MILLISECONDS.toNanos(3);
 
   private static final long CLOSE_MILLIS = 5_000;
 

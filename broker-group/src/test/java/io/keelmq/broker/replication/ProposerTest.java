@@ -49,6 +49,7 @@ class ProposerTest {
   private final Replies replies = new Replies("test");
   private volatile AckPolicy acks = AckPolicy.AFTER_APPLY;
   private Optional<String> noRoom = Optional.empty();
+  private volatile long lastSentNanos;
   private Proposer proposer;
 
   @BeforeEach
@@ -61,7 +62,10 @@ class ProposerTest {
     var made =
         new Proposer(
             "test",
-            raft::add,
+            task -> {
+              lastSentNanos = System.nanoTime();
+              raft.add(task);
+            },
             clock,
             replies,
             (c, s) -> acks.early(c, s),
@@ -398,12 +402,14 @@ class ProposerTest {
   }
 
   @Test
-  void sendsALargeSettlementAlsoIfNoCommandFollows() {
+  void sendsALargeSettlementAloneOnlyAfterWaitingForAnotherCommand() {
     proposer.lead(7);
+    long began = System.nanoTime();
 
     proposer.propose(settlement(PendingCommand.LARGE_SETTLEMENT));
 
     awaitEntries(1);
+    assertTrue(lastSentNanos - began >= Proposer.SHARING_NANOS);
     assertInstanceOf(Command.SettleLeases.class, decoded(0).commands().get(0).command());
   }
 
