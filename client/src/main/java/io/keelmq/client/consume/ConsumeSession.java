@@ -71,7 +71,6 @@ final class ConsumeSession implements ConsumeLink.Events {
   private boolean closing;
   private boolean closeWanted;
   private int window;
-
   private volatile boolean ending;
   private volatile boolean done;
 

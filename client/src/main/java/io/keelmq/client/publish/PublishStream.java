@@ -41,7 +41,6 @@ final class PublishStream {
   private final ArrayDeque<Batch> unanswered = new ArrayDeque<>();
   private boolean opened;
   private boolean over;
-
   private long lastProgressNanos;
   private long lastWaitNanos;
   private long roundTripNanos = Long.MAX_VALUE;
@@ -150,7 +149,6 @@ final class PublishStream {
     switch (response.getResponseCase()) {
       case OPENED -> {
         opened = true;
-
         events.opened(this, response.getOpened());
       }
       case RECEIPT -> {
