@@ -452,6 +452,7 @@ public final class RaftReplica implements Replica, ReplicaControl {
       }
       closed = true;
     }
+    departure.closing();
     Pulse.OF_PROCESS.remove(beat);
     parts.timer().shutdownNow();
     if (departure.isOfFullDisk()) {

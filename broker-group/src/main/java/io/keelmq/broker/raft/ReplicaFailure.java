@@ -22,6 +22,7 @@ final class ReplicaFailure implements Consumer<Throwable> {
   private final Consumer<Throwable> told;
   private final AtomicReference<ReplicaFolder> folder = new AtomicReference<>();
   private final AtomicReference<Throwable> first = new AtomicReference<>();
+  private volatile boolean closing;
 
   ReplicaFailure(Consumer<Throwable> told) {
     this.told = told;
@@ -42,6 +43,11 @@ final class ReplicaFailure implements Consumer<Throwable> {
     }
   }
 
+  /** Closing interrupts threads, and their writes fail then. That must not start a repair. */
+  void closing() {
+    closing = true;
+  }
+
   Optional<Throwable> cause() {
     return Optional.ofNullable(first.get());
   }
@@ -52,6 +58,11 @@ final class ReplicaFailure implements Consumer<Throwable> {
 
   @Override
   public void accept(Throwable reported) {
+    if (closing) {
+      first.compareAndSet(null, reported);
+      LOG.info("a task failed while this replica was closing: {}", reported.toString());
+      return;
+    }
     Throwable cause = root(reported);
     if (first.compareAndSet(null, cause) || isWorse(cause)) {
       log(cause);

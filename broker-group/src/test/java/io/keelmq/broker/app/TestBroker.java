@@ -26,7 +26,7 @@ import java.util.concurrent.TimeUnit;
 final class TestBroker implements AutoCloseable {
 
   private final BrokerOptions options;
-  private final Shutdown shutdown = new Shutdown();
+  private final Shutdown shutdown = new Shutdown().ofPart("broker", reason -> {});
   private final ManagedChannel channel;
 
   private TestBroker(BrokerOptions options) {

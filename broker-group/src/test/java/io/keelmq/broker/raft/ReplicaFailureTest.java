@@ -20,10 +20,12 @@ import io.keelmq.broker.model.Reply;
 import io.keelmq.broker.model.TopicType;
 import io.keelmq.broker.state.StateView;
 import java.nio.ByteBuffer;
+import java.nio.channels.ClosedByInterruptException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -67,6 +69,19 @@ class ReplicaFailureTest {
       cluster.commonState();
       assertEquals(1, cluster.fatal.size());
       assertToldTheTruth(pending, cluster);
+    }
+  }
+
+  /** A repair would open the data folder again, while its next owner starts. */
+  @Test
+  void asksForNoRepairWhenClosingInterruptsAWrite() throws Exception {
+    try (var cluster = new ReplicaCluster(folder, 1).begin()) {
+      RaftReplica replica = cluster.leader();
+
+      cluster.close("n1");
+      replica.leave(new ClosedByInterruptException());
+
+      assertEquals(Map.of(), cluster.fatal);
     }
   }
 
