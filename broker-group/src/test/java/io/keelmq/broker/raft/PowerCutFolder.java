@@ -318,12 +318,30 @@ public final class PowerCutFolder {
 
   private void look() throws IOException {
     var seen = new HashSet<Object>();
-    look(root, seen);
+    while (!looksAtAll(seen)) {
+      seen.clear();
+    }
     var gone = new HashSet<>(nodes.keySet());
     gone.removeAll(seen);
     for (Object key : gone) {
       // Deleting a folder deletes its content. The file system may reuse the key for a new file.
       nodes.remove(key).names = new TreeMap<>();
+    }
+  }
+
+  /**
+   * False if another thread renamed or deleted something meanwhile. The files of a renamed folder
+   * would be missed, and then count as new files that were never forced.
+   */
+  private boolean looksAtAll(Set<Object> seen) throws IOException {
+    try {
+      look(root, seen);
+      return true;
+    } catch (NoSuchFileException | NotDirectoryException e) {
+      if (!Files.isDirectory(root)) {
+        throw e;
+      }
+      return false;
     }
   }
 
@@ -345,11 +363,7 @@ public final class PowerCutFolder {
     }
     var names = new TreeMap<String, Node>();
     for (Path child : children(path)) {
-      try {
-        names.put(child.getFileName().toString(), look(child, seen));
-      } catch (NoSuchFileException | NotDirectoryException e) {
-        // Another thread has just deleted it.
-      }
+      names.put(child.getFileName().toString(), look(child, seen));
     }
     node.names = names;
     return node;
