@@ -3,12 +3,14 @@ package io.keelmq.house;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.keelmq.house.Sources.Source;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 /** Rules for source files: forbidden code, and limits for files and packages. */
@@ -72,11 +74,12 @@ class TidyTest {
 
   @Test
   void noPackageHasTooManyFiles() {
-    Map<String, Long> sizes =
-        Sources.of("src/main/java").stream()
-            .filter(source -> !source.name().endsWith("package-info.java"))
-            .collect(
-                Collectors.groupingBy(Source::packageName, TreeMap::new, Collectors.counting()));
+    Map<Path, Long> sizes =
+        Stream.of("src/main/java", "src/test/java")
+            .flatMap(tree -> Sources.of(tree).stream())
+            .map(source -> Path.of(source.name()))
+            .filter(file -> !file.endsWith("package-info.java"))
+            .collect(Collectors.groupingBy(Path::getParent, TreeMap::new, Collectors.counting()));
     sizes.entrySet().removeIf(size -> size.getValue() <= MAX_FILES);
 
     assertEquals(Map.of(), sizes);
