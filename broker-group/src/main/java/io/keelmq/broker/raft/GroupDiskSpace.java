@@ -2,7 +2,6 @@ package io.keelmq.broker.raft;
 
 import io.keelmq.broker.Proposal;
 import io.keelmq.broker.membership.LeadershipView;
-import io.keelmq.broker.replication.CommittedLog;
 import io.keelmq.broker.retention.GroupRetention;
 import io.keelmq.broker.snapshot.GroupSnapshots;
 import io.keelmq.broker.snapshot.SnapshotCounters;
@@ -44,7 +43,7 @@ final class GroupDiskSpace implements GroupRetention.Host {
         options.segmentBytes(),
         folder.store(),
         parts.view(),
-        new CommittedLog(folder.log().reader(), parts.terms()),
+        parts.messages(),
         this,
         proposer,
         background,

@@ -62,7 +62,7 @@ public final class RaftReplica implements Replica, ReplicaControl {
   private final ReplicaParts parts;
   private final List<Consumer<List<Effect>>> listeners = new CopyOnWriteArrayList<>();
   private final ReplicaFailure departure;
-  private final MessageLog messages;
+
   private final ReplicaMembership membership;
   private final ReplicaReport report;
   private final Object stageLock = new Object();
@@ -87,7 +87,7 @@ public final class RaftReplica implements Replica, ReplicaControl {
     this.folder = folder;
     this.parts = parts;
     this.departure = departure;
-    this.messages = new CommittedLog(folder.log().reader(), parts.terms());
+
     this.membership = new ReplicaMembership(options, folder, this::running, parts, this::rejoin);
     this.report =
         new ReplicaReport(folder, parts.view(), departure, membership, options.version().levels());
@@ -124,12 +124,14 @@ public final class RaftReplica implements Replica, ReplicaControl {
               thread.setDaemon(true);
               return thread;
             });
+    var terms = new AppliedTerms();
     var parts =
         new ReplicaParts(
             new StateView(folder.store().committed()),
             new LogClock(folder.state().applied().timeMillis(), options.wall(), options.nanos()),
             new Replies(options.name()),
-            new AppliedTerms(),
+            terms,
+            new CommittedLog(folder.log().reader(), terms),
             timer,
             acks,
             restorer,
@@ -200,7 +202,7 @@ public final class RaftReplica implements Replica, ReplicaControl {
 
   @Override
   public MessageLog log() {
-    return messages;
+    return parts.messages();
   }
 
   @Override

@@ -3,6 +3,7 @@ package io.keelmq.broker.raft;
 import io.keelmq.broker.replication.AckPolicy;
 import io.keelmq.broker.replication.AppliedTerms;
 import io.keelmq.broker.replication.ApplyLoop;
+import io.keelmq.broker.replication.CommittedLog;
 import io.keelmq.broker.replication.LogClock;
 import io.keelmq.broker.replication.Replies;
 import io.keelmq.broker.state.StateView;
@@ -15,6 +16,7 @@ record ReplicaParts(
     LogClock clock,
     Replies replies,
     AppliedTerms terms,
+    CommittedLog messages,
     ScheduledExecutorService timer,
     AckPolicy acks,
     ApplyLoop.Restorer restorer,
