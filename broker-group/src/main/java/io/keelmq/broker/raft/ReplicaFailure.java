@@ -60,7 +60,7 @@ final class ReplicaFailure implements Consumer<Throwable> {
   public void accept(Throwable reported) {
     if (closing) {
       first.compareAndSet(null, reported);
-      LOG.info("a task failed while this replica was closing: {}", reported.toString());
+      LOG.warn("a task failed while this replica was closing: {}", reported.toString());
       return;
     }
     Throwable cause = root(reported);
