@@ -12,7 +12,7 @@ import java.util.Map;
  * @param brokerSettings for every broker, in addition to the addresses
  * @param jvmOptions for every broker, in addition to those of the distribution
  * @param nodeJvmOptions for single brokers, by node ID; added after {@code jvmOptions}
- * @param extraClassPath placed before the brokers' own class path
+ * @param extraClassPath placed after the brokers' own class path
  */
 public record ClusterOptions(
     Path dir,

@@ -77,16 +77,15 @@ public record Distribution(Path home) {
       command.add("--enable-native-access=ALL-UNNAMED");
       command.add("--sun-misc-unsafe-memory-access=allow");
     }
-    if (extraClassPath.isEmpty()) {
-      command.addAll(ClassArchive.jvmOptions(home));
-    }
+    command.addAll(ClassArchive.jvmOptions(home));
     command.addAll(jvmOptions);
     command.add("-cp");
-    var classPath = new StringBuilder();
+    // The class archive fits only if the jars come first.
+    var classPath = new StringBuilder(home.resolve("lib") + "/*");
     for (Path extra : extraClassPath) {
-      classPath.append(extra.toAbsolutePath()).append(File.pathSeparatorChar);
+      classPath.append(File.pathSeparatorChar).append(extra.toAbsolutePath());
     }
-    command.add(classPath.append(home.resolve("lib")).append("/*").toString());
+    command.add(classPath.toString());
     command.add(mainClass);
     return command;
   }

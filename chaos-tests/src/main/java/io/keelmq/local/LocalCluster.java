@@ -412,7 +412,8 @@ public final class LocalCluster {
    * @param groups of the cluster, if it is new
    */
   private void awaitReady(Collection<Node> wanted, int groups, Duration deadline) {
-    long endNanos = System.nanoTime() + deadline.toNanos();
+    long beganNanos = System.nanoTime();
+    long endNanos = beganNanos + deadline.toNanos();
     var waiting = new ArrayList<>(wanted);
     while (!waiting.isEmpty()) {
       var answers = new LinkedHashMap<Node, Optional<Readiness>>();
@@ -429,7 +430,7 @@ public final class LocalCluster {
         if (System.nanoTime() - endNanos > 0) {
           throw notReady(waiting, answers);
         }
-        Waiting.pause(Waiting.POLL);
+        Waiting.pauseBetweenPolls(beganNanos);
       }
     }
   }

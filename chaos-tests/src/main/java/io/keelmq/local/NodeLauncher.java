@@ -19,7 +19,7 @@ import java.util.stream.Collectors;
  *
  * @param jvmOptions for brokers, in addition to those of the distribution's conf
  * @param nodeJvmOptions added after {@code jvmOptions}, by node ID
- * @param extraClassPath for brokers, placed before the distribution's lib
+ * @param extraClassPath for brokers, placed after the distribution's lib
  */
 public record NodeLauncher(
     Path dir,

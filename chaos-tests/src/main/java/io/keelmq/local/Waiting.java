@@ -7,20 +7,31 @@ import java.util.function.BooleanSupplier;
 /** Waits for a condition of another process by polling. Stateless. */
 public final class Waiting {
 
-  static final Duration POLL = Duration.ofMillis(10);
+  private static final Duration POLL = Duration.ofMillis(10);
+  private static final Duration LONGEST_POLL = Duration.ofMillis(100);
 
   private Waiting() {}
 
   /** False if the deadline passed first. Checks the condition at least once. */
   public static boolean until(Duration deadline, BooleanSupplier condition) {
-    long endNanos = System.nanoTime() + deadline.toNanos();
+    long beganNanos = System.nanoTime();
+    long endNanos = beganNanos + deadline.toNanos();
     while (!condition.getAsBoolean()) {
       if (System.nanoTime() - endNanos > 0) {
         return false;
       }
-      pause(POLL);
+      pauseBetweenPolls(beganNanos);
     }
     return true;
+  }
+
+  /**
+   * Pauses for a fiftieth of the wait so far, within limits. Each poll takes CPU time from the
+   * process that is awaited.
+   */
+  static void pauseBetweenPolls(long beganNanos) {
+    long nanos = Math.min((System.nanoTime() - beganNanos) / 50, LONGEST_POLL.toNanos());
+    pause(Duration.ofNanos(Math.max(nanos, POLL.toNanos())));
   }
 
   /**
