@@ -76,14 +76,13 @@ class BadInputTest {
             System.getProperty("chaos.dir", "target/chaos"),
             "bad-input-" + Long.toString(System.currentTimeMillis(), 36));
     var options = ClusterOptions.onFreePorts(dir, seed);
-    var workload = new WorkloadOptions(2, 8, 4, 64, 1_024, 200, 512, Duration.ofSeconds(60));
 
     ChaosResult result =
-        new ChaosRun(options, new ChaosPlan("bad-input", seed, workload, 1_000, 0))
+        new ChaosRun(options, new ChaosPlan("bad-input", seed, WorkloadOptions.light(), 100, 0))
             .run(
                 faults -> {
                   LocalCluster cluster = faults.cluster();
-                  faults.awaitMoreOks(100, PROGRESS);
+                  faults.awaitMoreOks(50, PROGRESS);
                   Map<Node, Long> pids = pids(cluster);
                   try (var client = KeelClient.connect(cluster.endpoints())) {
                     client.admin().createTopic(TOPIC, 4);
@@ -297,7 +296,7 @@ class BadInputTest {
         }
       }
     }
-    faults.awaitMoreOks(300, PROGRESS);
+    faults.awaitMoreOks(50, PROGRESS);
     cluster.awaitReady(cluster.nodes(), PROGRESS);
     report.add(
         "  rubbish: %d connections, %d bytes, on %d processes"

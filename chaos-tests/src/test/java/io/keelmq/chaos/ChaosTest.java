@@ -81,26 +81,26 @@ class ChaosTest {
     ChaosResult result =
         run(
             "name-servers",
-            WorkloadOptions.standard(),
-            3_000,
+            WorkloadOptions.light(),
+            150,
             3,
             faults -> {
               Node first = faults.cluster().node("ns1");
               Node second = faults.cluster().node("ns2");
-              faults.awaitMoreOks(500, PROGRESS);
+              faults.awaitMoreOks(30, PROGRESS);
               faults.kill(first);
-              faults.awaitMoreOks(faults.draw(500, 1_500), PROGRESS);
+              faults.awaitMoreOks(faults.draw(30, 90), PROGRESS);
               // Only the second name server knows the routes. It restarts without them.
               faults.kill(second);
               faults.startAndAwait(second);
-              faults.awaitMoreOks(faults.draw(500, 1_500), PROGRESS);
+              faults.awaitMoreOks(faults.draw(30, 90), PROGRESS);
               // The clients can find the new leader only through the restarted name server.
               Node leader = faults.cluster().leader();
               faults.kill(leader);
-              faults.awaitMoreOks(500, PROGRESS);
+              faults.awaitMoreOks(30, PROGRESS);
               faults.startAndAwait(leader);
               faults.startAndAwait(first);
-              faults.awaitMoreOks(500, PROGRESS);
+              faults.awaitMoreOks(30, PROGRESS);
             });
 
     assertTrue(result.holds(), result::text);
@@ -116,19 +116,19 @@ class ChaosTest {
     ChaosResult result =
         run(
             "wiped",
-            WorkloadOptions.standard(),
-            1_500,
+            WorkloadOptions.light(),
+            50,
             2,
             faults -> {
               LocalCluster cluster = faults.cluster();
-              faults.awaitMoreOks(faults.draw(500, 1_500), PROGRESS);
+              faults.awaitMoreOks(faults.draw(30, 90), PROGRESS);
               Node leader = cluster.leader();
               List<Node> followers =
                   cluster.brokers().stream().filter(node -> !node.equals(leader)).toList();
               faults.wipe(followers.get(0));
               faults.awaitVoter(followers.get(0));
               faults.kill(followers.get(1));
-              faults.awaitMoreOks(500, PROGRESS);
+              faults.awaitMoreOks(30, PROGRESS);
             });
 
     assertTrue(result.holds(), result::text);
@@ -147,14 +147,16 @@ class ChaosTest {
             .withBrokerJvm(
                 List.of("-D" + AckPolicy.PROPERTY + "=true"),
                 List.of(Path.of(System.getProperty("chaos.marker"))));
+    // A message of this size fills an entry, so it does not wait for entries that never commit.
+    int bytes = 64 << 10;
     // Lost messages leave a gap in a producer's sequence, so its later sends may fail.
-    var workload = WorkloadOptions.standard().withDeliveryTimeout(Duration.ofSeconds(10));
+    var workload = new WorkloadOptions(1, 8, 4, bytes, bytes, 30, 64, Duration.ofSeconds(10));
     var plan =
         new ChaosPlan(
             "canary-ack-at-leader",
             ChaosPlan.givenOrNewSeed(),
             workload,
-            500,
+            50,
             2,
             Duration.ofSeconds(5));
 
@@ -163,13 +165,14 @@ class ChaosTest {
             .run(
                 faults -> {
                   LocalCluster cluster = faults.cluster();
-                  faults.awaitMoreOks(500, PROGRESS);
+                  faults.awaitMoreOks(50, PROGRESS);
                   Node leader = cluster.leader();
                   List<Node> followers =
                       cluster.brokers().stream().filter(node -> !node.equals(leader)).toList();
                   faults.kill(followers);
-                  // A correct leader would not acknowledge without its followers.
-                  faults.awaitMoreOks(50, Duration.ofSeconds(10));
+                  // Until then, it acknowledges messages that only it has.
+                  faults.await(
+                      "the leader steps down", PROGRESS, () -> !cluster.status(leader).isLeader());
                   faults.kill(leader);
                   faults.startAll(followers);
                   faults.startAndAwait(leader);

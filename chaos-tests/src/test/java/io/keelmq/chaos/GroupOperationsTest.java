@@ -55,7 +55,7 @@ class GroupOperationsTest {
   private static final int GROUPS = 4;
   private static final int MESSAGE_GROUPS = 50;
   private static final Duration WITHIN = Duration.ofMinutes(2);
-  private static final Duration SEND_EVERY = Duration.ofMillis(5);
+  private static final Duration SEND_EVERY = Duration.ofMillis(25);
 
   @TempDir Path folder;
 

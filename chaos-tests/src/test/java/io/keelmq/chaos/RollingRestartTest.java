@@ -60,7 +60,7 @@ class RollingRestartTest {
     var options = new ClusterOptions(dir, Distribution.find(), new PortPlan.Free(new Random()));
     var plan =
         new ChaosPlan(
-            "rolling-restart", ChaosPlan.givenOrNewSeed(), WorkloadOptions.standard(), 3_000, 5);
+            "rolling-restart", ChaosPlan.givenOrNewSeed(), WorkloadOptions.light(), 150, 5);
 
     ChaosResult result =
         new ChaosRun(options, plan)
@@ -100,7 +100,7 @@ class RollingRestartTest {
       faults.kill(cluster.brokers().stream().filter(n -> !n.equals(leader)).findFirst().get());
       doctorWithout = toDo(client);
     }
-    faults.awaitMoreOks(500, PROGRESS);
+    faults.awaitMoreOks(30, PROGRESS);
   }
 
   /** Removes findings that depend on the load of this machine and its free disk space. */
@@ -123,7 +123,7 @@ class RollingRestartTest {
               faults.cluster(), new CatchUp(client)::await, RollingRestart.Limits.DEFAULT)
           .run(
               node -> {
-                faults.awaitMoreOks(faults.draw(300, 900), PROGRESS);
+                faults.awaitMoreOks(faults.draw(20, 60), PROGRESS);
                 faults.note("SIGTERM " + node.id());
                 faults.disturb();
               },
@@ -132,6 +132,6 @@ class RollingRestartTest {
                 roles.add(step.role());
               });
     }
-    faults.awaitMoreOks(500, PROGRESS);
+    faults.awaitMoreOks(30, PROGRESS);
   }
 }

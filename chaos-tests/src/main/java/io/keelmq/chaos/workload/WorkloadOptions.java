@@ -38,15 +38,11 @@ public record WorkloadOptions(
     return new WorkloadOptions(3, 8, 4, 64, 1024, 500, 512, Duration.ofSeconds(60));
   }
 
-  public WorkloadOptions withDeliveryTimeout(Duration timeout) {
-    return new WorkloadOptions(
-        producers,
-        keysPerProducer,
-        queues,
-        minBodyBytes,
-        maxBodyBytes,
-        ratePerProducer,
-        maxInFlight,
-        timeout);
+  /**
+   * For runs that mostly wait for processes to start. The standard load takes all the CPU of a
+   * small machine, and a start then takes several times as long.
+   */
+  public static WorkloadOptions light() {
+    return new WorkloadOptions(3, 8, 4, 64, 1024, 20, 512, Duration.ofSeconds(60));
   }
 }
