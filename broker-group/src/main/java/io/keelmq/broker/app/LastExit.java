@@ -67,8 +67,8 @@ final class LastExit implements AutoCloseable {
     }
     buffer.flip();
     try {
-      file.truncate(0);
-      file.write(buffer, 0);
+      // In this order, so that the file has a reason whenever the process ends.
+      file.truncate(file.write(buffer, 0));
     } catch (IOException e) {
       LOG.warn("{} cannot be written: {}", NAME, e.toString());
     }

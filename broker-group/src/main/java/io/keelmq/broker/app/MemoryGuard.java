@@ -89,11 +89,12 @@ final class MemoryGuard implements AutoCloseable {
 
   private static void end(String reason) {
     try {
-      LOG.error("out of memory, this process ends: {}", reason);
+      // The file comes first, because logging needs memory.
       LastExit file = open;
       if (file != null) {
         file.write(reason);
       }
+      LOG.error("out of memory, this process ends: {}", reason);
     } finally {
       // No orderly shutdown: its steps need memory, and may wait for the part that failed.
       Runtime.getRuntime().halt(EXIT_CODE);

@@ -1,9 +1,12 @@
 package io.keelmq.broker.app;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -35,5 +38,26 @@ class LastExitTest {
 
       assertEquals("", without.before());
     }
+  }
+
+  /** The JVM can end the process at any moment of a write. */
+  @Test
+  void theFileIsNeverEmptyWhileItsReasonChanges() throws Exception {
+    try (var lastExit = new LastExit(folder)) {
+      lastExit.write("the first reason");
+      var writes =
+          CompletableFuture.runAsync(
+              () -> {
+                for (int i = 0; i < 2_000; i++) {
+                  lastExit.write("reason " + i);
+                }
+              });
+
+      while (!writes.isDone()) {
+        assertTrue(Files.size(folder.resolve(LastExit.NAME)) > 0);
+      }
+      writes.join();
+    }
+    assertEquals("reason 1999", Files.readString(folder.resolve(LastExit.NAME)));
   }
 }
