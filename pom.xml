@@ -48,6 +48,8 @@
 
     <!-- How many JVMs run the tests of a module. -->
     <test.forks>1</test.forks>
+    <!-- The order of a folder differs between machines, and can leave the longest class to run alone. -->
+    <surefire.runOrder>alphabetical</surefire.runOrder>
     <test.jvm.args>-Xmx768m -Dcom.google.protobuf.use_unsafe_pre22_gencode=true -Djava.net.preferIPv4Stack=true</test.jvm.args>
     <test.compiler>-XX:+TieredCompilation</test.compiler>
   </properties>

@@ -15,11 +15,9 @@
   <properties>
     <jmh.skip>false</jmh.skip>
     <!-- Most of these tests wait for elections, which costs time and no work. -->
-    <test.forks>3</test.forks>
+    <test.forks>5</test.forks>
     <!-- Everything lives for seconds: the second compiler would cost more than it brings. -->
     <test.compiler>-XX:TieredStopAtLevel=1</test.compiler>
-    <!-- In the order of the folder the longest class can be the last, and then runs alone. -->
-    <surefire.runOrder>alphabetical</surefire.runOrder>
   </properties>
 
   <dependencies>
