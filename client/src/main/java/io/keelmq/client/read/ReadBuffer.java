@@ -118,7 +118,11 @@ final class ReadBuffer {
     put(event);
   }
 
+  /** A mark that is followed by something else is outdated, and would only split a poll. */
   private void put(Event event) {
+    if (events.peekLast() instanceof CaughtUp) {
+      events.removeLast();
+    }
     events.addLast(event);
     notifyAll();
   }
