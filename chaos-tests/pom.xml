@@ -15,6 +15,10 @@
   <properties>
     <!-- Which tests of real processes run; with -Dchaos.groups=chaos those of many minutes too. -->
     <chaos.groups>chaos &amp; !long</chaos.groups>
+    <!-- They wait more than they work. -->
+    <test.forks>2</test.forks>
+    <!-- Everything lives for seconds: the second compiler would cost more than it brings. -->
+    <test.compiler>-XX:TieredStopAtLevel=1</test.compiler>
   </properties>
 
   <dependencies>
@@ -56,10 +60,6 @@
             <goals><goal>test</goal></goals>
             <configuration>
               <groups>${chaos.groups}</groups>
-              <!-- They wait more than they work. -->
-              <forkCount>2</forkCount>
-              <!-- Everything lives for seconds: the second compiler would cost more than it brings. -->
-              <argLine>${test.jvm.args} -XX:TieredStopAtLevel=1</argLine>
               <systemPropertyVariables>
                 <keelmq.brokers.jvm>-XX:TieredStopAtLevel=1</keelmq.brokers.jvm>
               </systemPropertyVariables>

@@ -112,6 +112,7 @@ class ChaosTest {
    * later acknowledgement then needs the wiped replica.
    */
   @Test
+  @Tag("long")
   void keepsItsPromisesWhenAFollowerIsWipedAndTheOtherKilled() {
     ChaosResult result =
         run(

@@ -79,6 +79,7 @@ class DamageRepairTest {
    * the other one.
    */
   @Test
+  @Tag("long")
   void noDataIsQuarantinedWhileAMajorityIsDamaged() {
     Seed seed = ChaosPlan.givenOrNewSeed();
     try (var scratch = ScratchCluster.create(given -> DamageRounds.cluster(given.dir(), seed))) {

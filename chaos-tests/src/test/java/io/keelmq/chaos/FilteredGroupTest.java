@@ -11,6 +11,7 @@ import org.junit.jupiter.api.Test;
 
 /** A short run of {@link FilteredGroupRun}. */
 @Tag("chaos")
+@Tag("long")
 class FilteredGroupTest {
 
   @Test

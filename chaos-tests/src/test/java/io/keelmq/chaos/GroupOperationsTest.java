@@ -154,6 +154,7 @@ class GroupOperationsTest {
   }
 
   @Test
+  @Tag("long")
   void balancingLeadersFailsNoSend() throws Exception {
     for (int i = 0; i < GROUPS; i++) {
       client.admin().transferLeadership("g" + i, "n1");

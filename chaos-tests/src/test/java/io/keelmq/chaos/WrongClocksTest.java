@@ -40,6 +40,7 @@ import org.junit.jupiter.api.Test;
  * <p>Half a second more is allowed, because the test cannot measure exactly when log time counts.
  */
 @Tag("chaos")
+@Tag("long")
 class WrongClocksTest {
 
   private static final String GROUP = "g0";

@@ -24,6 +24,7 @@ import org.junit.jupiter.params.provider.EnumSource;
  * with the correct secret, to brokers with one user.
  */
 @Tag("chaos")
+@Tag("long")
 class SdkCredentialsTest {
 
   private static final Duration RUN_WITHIN = Duration.ofMinutes(3);

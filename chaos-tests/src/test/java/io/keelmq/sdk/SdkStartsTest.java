@@ -24,6 +24,7 @@ import org.junit.jupiter.params.provider.EnumSource;
  * and clients with a namespace find topics outside it. Method: one program for each language.
  */
 @Tag("chaos")
+@Tag("long")
 class SdkStartsTest {
 
   private static final Duration RUN_WITHIN = Duration.ofMinutes(3);

@@ -19,6 +19,7 @@ import org.junit.jupiter.api.io.TempDir;
  * run the cases of {@code scripts/stress} for some seconds each, in a separate JVM.
  */
 @Tag("chaos")
+@Tag("long")
 class StressTest {
 
   private static final long DEADLINE_MINUTES = 10;
@@ -26,12 +27,6 @@ class StressTest {
   @TempDir Path folder;
 
   @Test
-  void survivesManyProducersAndReadersThatStop() throws IOException, InterruptedException {
-    run(List.of("producers", "readers"));
-  }
-
-  @Test
-  @Tag("long")
   void survivesEveryCaseForSomeSeconds() throws IOException, InterruptedException {
     // Leaves out the case with small messages, which only serves as a comparison, and the one that
     // runs all cases together, which needs the whole machine.
