@@ -117,19 +117,19 @@ class ChaosTest {
     ChaosResult result =
         run(
             "wiped",
-            WorkloadOptions.light(),
-            50,
+            WorkloadOptions.standard(),
+            1_500,
             2,
             faults -> {
               LocalCluster cluster = faults.cluster();
-              faults.awaitMoreOks(faults.draw(30, 90), PROGRESS);
+              faults.awaitMoreOks(faults.draw(500, 1_500), PROGRESS);
               Node leader = cluster.leader();
               List<Node> followers =
                   cluster.brokers().stream().filter(node -> !node.equals(leader)).toList();
               faults.wipe(followers.get(0));
               faults.awaitVoter(followers.get(0));
               faults.kill(followers.get(1));
-              faults.awaitMoreOks(30, PROGRESS);
+              faults.awaitMoreOks(500, PROGRESS);
             });
 
     assertTrue(result.holds(), result::text);
