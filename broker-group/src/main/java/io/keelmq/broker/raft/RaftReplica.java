@@ -62,7 +62,6 @@ public final class RaftReplica implements Replica, ReplicaControl {
   private final ReplicaParts parts;
   private final List<Consumer<List<Effect>>> listeners = new CopyOnWriteArrayList<>();
   private final ReplicaFailure departure;
-
   private final ReplicaMembership membership;
   private final ReplicaReport report;
   private final Object stageLock = new Object();
@@ -87,7 +86,6 @@ public final class RaftReplica implements Replica, ReplicaControl {
     this.folder = folder;
     this.parts = parts;
     this.departure = departure;
-
     this.membership = new ReplicaMembership(options, folder, this::running, parts, this::rejoin);
     this.report =
         new ReplicaReport(folder, parts.view(), departure, membership, options.version().levels());
