@@ -1,5 +1,6 @@
 package io.keelmq.broker.remoting.send;
 
+import com.google.common.base.Throwables;
 import io.grpc.Context;
 import io.grpc.Status;
 import io.grpc.stub.StreamObserver;
@@ -10,6 +11,7 @@ import io.keelmq.common.HostPort;
 import io.keelmq.v1.ConnectedProducersGrpc;
 import io.keelmq.v1.ConnectedProducersGrpc.ConnectedProducersStub;
 import io.keelmq.v1.ReplicaRoute;
+import java.net.ConnectException;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiConsumer;
@@ -35,6 +37,20 @@ record OtherBrokers(RemotingContext context) {
         .toList();
   }
 
+  /** Like {@link #call}, but tries a new connection if the open one has just ended. */
+  <R> CompletableFuture<R> callReconnecting(
+      HostPort broker,
+      long timeoutMillis,
+      BiConsumer<ConnectedProducersStub, StreamObserver<R>> call) {
+    return call(broker, timeoutMillis, call)
+        .exceptionallyCompose(
+            failure ->
+                Status.fromThrowable(failure).getCode() == Status.Code.UNAVAILABLE
+                        && mayBeAlive(failure)
+                    ? call(broker, timeoutMillis, call)
+                    : CompletableFuture.failedFuture(failure));
+  }
+
   /** Every failure is in the result. */
   <R> CompletableFuture<R> call(
       HostPort broker,
@@ -57,9 +73,17 @@ record OtherBrokers(RemotingContext context) {
         });
   }
 
-  /** Whether a call failed without a sign that the broker is gone, or has no Remoting. */
+  /**
+   * Whether a call failed without proof that the broker is gone, or has no Remoting. Only a refused
+   * connection proves that: a broker that is cut off from this one may still serve its clients.
+   */
   static boolean mayBeAlive(Throwable failure) {
-    Status.Code code = Status.fromThrowable(failure).getCode();
-    return code != Status.Code.UNAVAILABLE && code != Status.Code.UNIMPLEMENTED;
+    return Status.fromThrowable(failure).getCode() != Status.Code.UNIMPLEMENTED
+        && Throwables.getCausalChain(failure).stream().noneMatch(OtherBrokers::isRefusal);
+  }
+
+  private static boolean isRefusal(Throwable failure) {
+    return failure instanceof ConnectException
+        && String.valueOf(failure.getMessage()).contains("refused");
   }
 }

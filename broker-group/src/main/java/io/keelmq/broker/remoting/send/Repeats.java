@@ -151,8 +151,8 @@ final class Repeats {
   }
 
   /**
-   * A broker that is gone has no connections. One that is silent may have the earlier send, unless
-   * it is silent because it was the leader that failed.
+   * A broker that is gone has no connections. One that is silent or cut off may have the earlier
+   * send, unless it is silent because it was the leader that failed.
    */
   private CompletableFuture<Earlier> askOthers(
       long fingerprint, long ageMillis, boolean leaderChanged) {
@@ -198,7 +198,7 @@ final class Repeats {
     return brokers.addresses().stream()
         .map(
             broker ->
-                brokers.<FindEarlierSendResponse>call(
+                brokers.<FindEarlierSendResponse>callReconnecting(
                     broker, timeoutMillis, (stub, answer) -> stub.findEarlierSend(request, answer)))
         .toList();
   }

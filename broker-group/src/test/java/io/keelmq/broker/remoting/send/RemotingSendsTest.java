@@ -23,12 +23,15 @@ import io.keelmq.rocketmq.v2.ReceiveMessageResponse;
 import io.keelmq.rocketmq.v2.Resource;
 import io.keelmq.rocketmq.v2.SendMessageRequest;
 import io.keelmq.rocketmq.v2.SystemProperties;
+import io.keelmq.testing.FreePorts;
 import io.keelmq.testing.RemotingTestClient;
 import io.keelmq.testing.RemotingTestClient.Received;
 import io.keelmq.v1.Message;
 import java.io.ByteArrayOutputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
+import java.net.InetAddress;
+import java.net.ServerSocket;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -75,6 +78,7 @@ class RemotingSendsTest {
   void disconnect() {
     CLUSTER.group.pauseApply(false);
     CLUSTER.disconnectAll();
+    CLUSTER.report(List.of());
   }
 
   @AfterAll
@@ -171,6 +175,36 @@ class RemotingSendsTest {
     CLUSTER.disconnect(atLeader);
 
     assertEquals("0@1", place(atFollower.call(SEND, fields("UNIQ_KEY=A"), "same")));
+  }
+
+  @Test
+  void aRetryIsStoredOnceIfAnotherBrokerIsGone() {
+    sendAndLoseTheAnswer(fields("UNIQ_KEY=A"));
+    CLUSTER.report(FreePorts.take(1));
+
+    assertEquals("0@0", place(atFollower.call(SEND, fields("UNIQ_KEY=A"), "same")));
+  }
+
+  @Test
+  void aMessageIsNewIfABrokerThatMayHaveSentItIsCutOff() throws IOException {
+    sendAndLoseTheAnswer(fields("UNIQ_KEY=A"));
+
+    try (var firewall = new ServerSocket(0, 50, InetAddress.getLoopbackAddress())) {
+      new Thread(() -> closeEachConnection(firewall)).start();
+      CLUSTER.report(List.of(firewall.getLocalPort()));
+
+      assertEquals("0@1", place(atFollower.call(SEND, fields("UNIQ_KEY=A"), "same")));
+    }
+  }
+
+  private static void closeEachConnection(ServerSocket server) {
+    while (!server.isClosed()) {
+      try {
+        server.accept().close();
+      } catch (IOException e) {
+        // The test has closed the server.
+      }
+    }
   }
 
   @Test

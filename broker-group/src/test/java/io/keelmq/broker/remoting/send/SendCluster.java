@@ -46,13 +46,19 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
 
 /** Three brokers over a fake group. Their clocks stand still, so no call runs out of time. */
 final class SendCluster {
 
   static final int NODES = 3;
 
-  private record FixedRoutes(RouteTable table) implements KnownRoutes {
+  private final class Routes implements KnownRoutes {
+    @Override
+    public RouteTable table() {
+      return routes;
+    }
+
     @Override
     public boolean isComplete() {
       return true;
@@ -75,21 +81,28 @@ final class SendCluster {
       Grpc.newChannelBuilder("127.0.0.1:" + ports.get(1), InsecureChannelCredentials.create())
           .build();
   private volatile Connection latestCaller;
+  private volatile RouteTable routes;
 
   void start() throws IOException {
-    var route = BrokerGroupRoute.newBuilder().setBrokerGroup("g0").setClusterId("c");
+    report(List.of());
     for (int node = 0; node < NODES; node++) {
-      route.addReplicas(
-          ReplicaRoute.newBuilder()
-              .setNode("n" + node)
-              .setRole(ReplicaRole.FOLLOWER)
-              .setClientAddress("127.0.0.1:" + ports.get(node)));
-    }
-    for (int node = 0; node < NODES; node++) {
-      start(node, new FixedRoutes(RouteTable.EMPTY.with(List.of(route.build()))));
+      start(node, new Routes());
     }
     group.elect(0);
     group.raised();
+  }
+
+  /** The name servers know the three brokers, and others at these ports. */
+  void report(List<Integer> otherPorts) {
+    var route = BrokerGroupRoute.newBuilder().setBrokerGroup("g0").setClusterId("c");
+    for (int port : Stream.concat(ports.stream(), otherPorts.stream()).toList()) {
+      route.addReplicas(
+          ReplicaRoute.newBuilder()
+              .setNode("n" + route.getReplicasCount())
+              .setRole(ReplicaRole.FOLLOWER)
+              .setClientAddress("127.0.0.1:" + port));
+    }
+    routes = RouteTable.EMPTY.with(List.of(route.build()));
   }
 
   private void start(int node, KnownRoutes routes) throws IOException {
