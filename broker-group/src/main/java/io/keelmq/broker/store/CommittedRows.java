@@ -22,6 +22,8 @@ final class CommittedRows implements TableReads {
 
   private final Path folder;
 
+  final SettingsRows settings = new SettingsRows();
+
   /**
    * Every read takes the read lock, because a read of a closed database would crash the process.
    * The replacement of the database takes the write lock: it waits for the last reader, and the
@@ -41,9 +43,14 @@ final class CommittedRows implements TableReads {
 
   @Override
   public Optional<byte[]> get(Table table, byte[] key) {
-    return reading(
-        rocks ->
-            Optional.ofNullable(rocks.db().get(rocks.family(table), rocks.readOptions(), key)));
+    return settings.get(
+        table,
+        key,
+        () ->
+            reading(
+                rocks ->
+                    Optional.ofNullable(
+                        rocks.db().get(rocks.family(table), rocks.readOptions(), key))));
   }
 
   @Override

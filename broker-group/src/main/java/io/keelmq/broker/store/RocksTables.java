@@ -136,6 +136,19 @@ public final class RocksTables implements Tables, AutoCloseable {
           "store %s has %d unflushed bytes, at most %d are allowed: the log did not become durable in time"
               .formatted(folder, unflushed, RocksOptions.FLUSH_LIMIT_BYTES));
     }
+    if (batch.changesSettings()) {
+      committed.settings.change(this::writeBatch);
+    } else {
+      writeBatch();
+    }
+    Failpoint.ROWS_COMMITTED.hit();
+    setUnflushed(unflushed);
+    raised = false;
+    batch.clear();
+    commits.increment();
+  }
+
+  private void writeBatch() {
     try (var writes = new WriteBatch()) {
       committed.reading(
           rocks -> {
@@ -149,11 +162,6 @@ public final class RocksTables implements Tables, AutoCloseable {
             return null;
           });
     }
-    Failpoint.ROWS_COMMITTED.hit();
-    setUnflushed(unflushed);
-    raised = false;
-    batch.clear();
-    commits.increment();
   }
 
   private static void addChanges(
@@ -304,11 +312,13 @@ public final class RocksTables implements Tables, AutoCloseable {
     raised = false;
     batch.clear();
     recent.clear();
-    committed.replace(
-        old -> {
-          old.close();
-          return RocksFolder.swapInPrepared(folder);
-        });
+    committed.settings.change(
+        () ->
+            committed.replace(
+                old -> {
+                  old.close();
+                  return RocksFolder.swapInPrepared(folder);
+                }));
     setUnflushed(0);
   }
 
@@ -328,6 +338,7 @@ public final class RocksTables implements Tables, AutoCloseable {
   /** Waits for running reads, then closes the files. Rows that were not flushed are lost. */
   @Override
   public synchronized void close() {
+    committed.settings.turnOff();
     committed.close();
     recent.clear();
     if (!closed) {

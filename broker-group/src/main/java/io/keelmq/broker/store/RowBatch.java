@@ -1,5 +1,6 @@
 package io.keelmq.broker.store;
 
+import io.keelmq.broker.table.Keys;
 import io.keelmq.broker.table.Table;
 import io.keelmq.broker.table.TableReads.Row;
 import java.util.ArrayList;
@@ -22,6 +23,7 @@ final class RowBatch {
       new EnumMap<>(Table.class);
 
   private long bytes;
+  private boolean changesSettings;
 
   RowBatch() {
     for (Table table : Table.values()) {
@@ -31,11 +33,13 @@ final class RowBatch {
 
   void put(Table table, byte[] key, byte[] value) {
     bytes += key.length + value.length;
+    changesSettings |= Keys.isOfSettings(table, key);
     tables.get(table).put(key, Optional.of(value));
   }
 
   void delete(Table table, byte[] key) {
     bytes += key.length;
+    changesSettings |= Keys.isOfSettings(table, key);
     tables.get(table).put(key, Optional.empty());
   }
 
@@ -48,7 +52,13 @@ final class RowBatch {
     return bytes;
   }
 
+  /** See {@link SettingsRows}. */
+  boolean changesSettings() {
+    return changesSettings;
+  }
+
   void clear() {
+    changesSettings = false;
     tables.values().forEach(Map::clear);
     bytes = 0;
   }

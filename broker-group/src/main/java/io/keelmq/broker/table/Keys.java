@@ -43,6 +43,7 @@ import java.util.Arrays;
  *            m topic id, client id, msg id    receipt of one message
  *            m group id, "", position         a message that the group has sent back
  *            n time, index, ordinal           message ids by age
+ *            b index                          message ids of an entry; replaces m and n at level 5
  *            o origin id, sequence            reply to one command
  *            r time, origin id, sequence      replies by age
  *            d topic id, index, position      outcome of a half message
@@ -94,6 +95,14 @@ public final class Keys {
 
   static boolean isDigest(Table table, byte[] key) {
     return table == Table.META && key[0] == 'D';
+  }
+
+  /** Whether the row is a topic, a consumer group or the feature level. Their letters differ. */
+  public static boolean isOfSettings(Table table, byte[] key) {
+    return key.length > 0
+        && (table == Table.CATALOG
+            ? key[0] == 'T' || key[0] == 't' || key[0] == 'G' || key[0] == 'g'
+            : table == Table.META && key[0] == 'L');
   }
 
   public static byte[] counter(String name) {
@@ -203,6 +212,10 @@ public final class Keys {
 
   public static byte[] messageIdByAge(long timeMillis, long index, int ordinal) {
     return new RowWriter(21).int8('n').int64(timeMillis).int64(index).int32(ordinal).done();
+  }
+
+  public static byte[] messageIds(long index) {
+    return new RowWriter(9).int8('b').int64(index).done();
   }
 
   public static byte[] reply(CommandOrigin origin) {
