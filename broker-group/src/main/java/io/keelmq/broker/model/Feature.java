@@ -58,7 +58,10 @@ public enum Feature {
   CONVERTED_GROUPS(5),
 
   /** A topic can let the broker choose the queues of Remoting sends. */
-  BROKER_CHOOSES_QUEUE(5);
+  BROKER_CHOOSES_QUEUE(5),
+
+  /** The message ids of an entry share one row. */
+  ID_BLOCKS(5);
 
   private final int level;
 

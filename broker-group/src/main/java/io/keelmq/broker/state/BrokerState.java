@@ -48,6 +48,7 @@ public final class BrokerState {
   private final Grants grants;
   private final AwaitedMessageGroups awaited;
   private final Settlements settlements;
+  private final MessageIds messageIds;
   private final Sends sends;
   private final Replies replies;
   private final Members members;
@@ -88,7 +89,7 @@ public final class BrokerState {
     this.grants = new Grants(this.tables, leases);
     this.awaited = new AwaitedMessageGroups(this.tables, leases);
     this.settlements = new Settlements(this.tables, leases);
-    var messageIds = new MessageIds(this.tables, counters);
+    this.messageIds = new MessageIds(this.tables, counters);
     this.sends =
         new Sends(this.tables, queues, held, new Producers(this.tables, counters), messageIds);
     this.locks = new QueueLocks(this.tables, counters, deadlines, groups);
@@ -144,6 +145,7 @@ public final class BrokerState {
   /** Ends an entry: writes its index, log time and digest to the rows. */
   public void finish(LogEntryInfo entry) {
     LogEntryInfo stamped = neverBack(entry);
+    messageIds.finish(stamped);
     keepDigest(stamped);
     applied = new Applied(stamped.index(), stamped.term(), stamped.timeMillis(), tables.value());
     // Not part of the digest, because the row contains the digest itself.

@@ -1,6 +1,7 @@
 package io.keelmq.broker.state;
 
 import io.keelmq.broker.model.Command.StoredId;
+import io.keelmq.broker.model.Feature;
 import io.keelmq.broker.model.HeldId;
 import io.keelmq.broker.model.Limits;
 import io.keelmq.broker.model.LogEntryInfo;
@@ -9,16 +10,12 @@ import io.keelmq.broker.model.Rejection;
 import io.keelmq.broker.model.Reply;
 import io.keelmq.broker.state.StateView.MessageIdPage;
 import io.keelmq.broker.state.StateView.MessageIdPosition;
-import io.keelmq.broker.table.Keys;
-import io.keelmq.broker.table.OldestRows;
-import io.keelmq.broker.table.RowReader;
-import io.keelmq.broker.table.RowWriter;
-import io.keelmq.broker.table.Table;
+import io.keelmq.broker.table.Digest;
 import io.keelmq.broker.table.TableReads;
-import io.keelmq.broker.table.Tables;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.BiConsumer;
 
 /**
  * The offsets of recently stored messages, by client, topic and message id. A client's retry is
@@ -36,21 +33,45 @@ final class MessageIds {
    */
   record Place(int queue, long offset, Optional<HeldId> held) {}
 
-  private final Tables tables;
+  /**
+   * @param ordinal numbers the ids of an entry
+   * @param timeMillis when the message was stored, maybe by another broker group
+   */
+  record Id(
+      int ordinal, long timeMillis, long topicId, String clientId, String messageId, Place place) {
+
+    boolean is(long otherTopicId, String otherClientId, String otherMessageId) {
+      return topicId == otherTopicId
+          && messageId.equals(otherMessageId)
+          && clientId.equals(otherClientId);
+    }
+  }
+
+  private final Digest tables;
   private final Counters counters;
+  private final IdRows rows;
+  private final IdBlocks blocks;
 
-  private final OldestRows byAge;
+  /** Levels never fall, so the row of the level is not read again. */
+  private boolean writesBlocks;
 
-  MessageIds(Tables tables, Counters counters) {
+  /** The number of ids, and what the row of the counter has until the entry ends. */
+  private long count;
+
+  private long storedCount;
+
+  MessageIds(Digest tables, Counters counters) {
     this.tables = tables;
     this.counters = counters;
-    this.byAge = new OldestRows(tables, Table.DEDUP, Keys.prefix('n'));
+    this.rows = new IdRows(tables);
+    this.blocks = new IdBlocks(tables);
+    this.count = counters.get(Counters.MESSAGE_IDS);
+    this.storedCount = count;
   }
 
   Optional<Place> find(long topicId, String clientId, String messageId) {
-    return tables
-        .get(Table.DEDUP, Keys.messageId(topicId, clientId, messageId))
-        .map(MessageIds::place);
+    Optional<Place> found = blocks.find(topicId, clientId, messageId);
+    return found.isPresent() ? found : rows.find(topicId, clientId, messageId);
   }
 
   /** The rejection if {@code more} ids do not fit; otherwise empty. */
@@ -71,16 +92,13 @@ final class MessageIds {
    * Limits#DEDUP_MIN_MILLIS}.
    */
   private boolean hasRoom(LogEntryInfo entry, int more) {
-    long count = counters.get(Counters.MESSAGE_IDS);
-    if (count + more <= Limits.MAX_MESSAGE_IDS) {
-      return true;
-    }
-    var oldest = byAge.first(more);
-    return oldest.size() == more && ageOf(entry, oldest.get(more - 1)) >= Limits.DEDUP_MIN_MILLIS;
+    long oldMillis = entry.timeMillis() - Limits.DEDUP_MIN_MILLIS;
+    return count + more <= Limits.MAX_MESSAGE_IDS
+        || rows.countUpTo(oldMillis, more) + blocks.countUpTo(oldMillis, more) >= more;
   }
 
   /**
-   * @param ordinal number of the id within its entry, so that the keys by age are unique
+   * @param ordinal number of the id within its entry; each is higher than the one before
    */
   void remember(
       LogEntryInfo entry,
@@ -89,12 +107,7 @@ final class MessageIds {
       String clientId,
       String messageId,
       Place place) {
-    int forgotten = forget(entry);
-    put(
-        Keys.messageId(topicId, clientId, messageId),
-        Keys.messageIdByAge(entry.timeMillis(), entry.index(), ordinal),
-        place);
-    counters.add(Counters.MESSAGE_IDS, 1 - forgotten);
+    add(entry, new Id(ordinal, entry.timeMillis(), topicId, clientId, messageId, place));
   }
 
   /**
@@ -103,24 +116,54 @@ final class MessageIds {
    * @param firstOrdinal the first of consecutive numbers, one for each id
    */
   void adopt(LogEntryInfo entry, int firstOrdinal, long topicId, List<StoredId> ids) {
-    int ordinal = firstOrdinal;
-    for (StoredId id : ids) {
-      byte[] key = Keys.messageId(topicId, id.clientId(), id.messageId());
-      // The clocks of the groups may differ.
-      long timeMillis = Math.min(id.timeMillis(), entry.timeMillis());
-      byte[] age = Keys.messageIdByAge(timeMillis, entry.index(), ordinal++);
-      if (tables.get(Table.DEDUP, key).isEmpty()) {
-        int forgotten = forget(entry);
-        put(key, age, new Place(id.queue(), id.offset(), id.held()));
-        counters.add(Counters.MESSAGE_IDS, 1 - forgotten);
+    for (int i = 0; i < ids.size(); i++) {
+      StoredId id = ids.get(i);
+      if (find(topicId, id.clientId(), id.messageId()).isEmpty()) {
+        // The clocks of the groups may differ.
+        long timeMillis = Math.min(id.timeMillis(), entry.timeMillis());
+        var place = new Place(id.queue(), id.offset(), id.held());
+        add(
+            entry,
+            new Id(firstOrdinal + i, timeMillis, topicId, id.clientId(), id.messageId(), place));
       }
     }
   }
 
-  private void put(byte[] key, byte[] age, Place place) {
-    tables.put(Table.DEDUP, key, row(place));
-    tables.put(Table.DEDUP, age, key);
-    byAge.added(age);
+  private void add(LogEntryInfo entry, Id id) {
+    forget(entry);
+    count++;
+    if (writesBlocks()) {
+      blocks.add(entry, id);
+    } else {
+      rows.add(entry, id);
+      storeCount();
+    }
+  }
+
+  /** Ends an entry. Entries without ids remove old ones too, so that their memory becomes free. */
+  void finish(LogEntryInfo entry) {
+    if (writesBlocks()) {
+      blocks.finish(entry);
+      forget(entry);
+      storeCount();
+    }
+  }
+
+  private boolean writesBlocks() {
+    writesBlocks = writesBlocks || FeatureLevels.read(tables).allows(Feature.ID_BLOCKS);
+    return writesBlocks;
+  }
+
+  private void forget(LogEntryInfo entry) {
+    boolean full = count >= Limits.MAX_MESSAGE_IDS;
+    long oldMillis =
+        entry.timeMillis() - (full ? Limits.DEDUP_MIN_MILLIS : Limits.MESSAGE_ID_MILLIS);
+    count -= rows.forgetUpTo(oldMillis) + blocks.forgetUpTo(oldMillis);
+  }
+
+  private void storeCount() {
+    counters.add(Counters.MESSAGE_IDS, count - storedCount);
+    storedCount = count;
   }
 
   /**
@@ -130,73 +173,27 @@ final class MessageIds {
    */
   static MessageIdPage page(
       TableReads tables, long topicId, Optional<MessageIdPosition> after, int limit) {
-    byte[] from = after.map(MessageIds::keyAfter).orElse(Keys.prefix('n'));
-    var rows = tables.range(Table.DEDUP, from, Keys.after(Keys.prefix('n')), limit);
     var found = new ArrayList<StoredId>();
-    Optional<MessageIdPosition> last = after;
-    for (var row : rows) {
-      var age = new RowReader(row.key()).skip(1);
-      var position = new MessageIdPosition(age.int64(), age.int64(), age.int32());
-      last = Optional.of(position);
-      var id = new RowReader(row.value()).skip(1);
-      if (id.int64() == topicId) {
-        String clientId = id.text();
-        String messageId = id.text();
-        tables
-            .get(Table.DEDUP, row.value())
-            .map(MessageIds::place)
-            .map(
-                place ->
-                    new StoredId(
-                        clientId,
-                        messageId,
-                        position.timeMillis(),
-                        place.queue(),
-                        place.offset(),
-                        place.held()))
-            .ifPresent(found::add);
-      }
-    }
-    return new MessageIdPage(found, last, rows.size() < limit);
-  }
-
-  private static byte[] keyAfter(MessageIdPosition position) {
-    // Ordinals are far from the largest number.
-    return Keys.messageIdByAge(position.timeMillis(), position.logIndex(), position.ordinal() + 1);
-  }
-
-  private static byte[] row(Place place) {
-    var row = new RowWriter(12).int32(place.queue()).int64(place.offset());
-    place.held().ifPresent(id -> row.int64(id.logIndex()).int32(id.position()));
-    return row.done();
-  }
-
-  private static Place place(byte[] row) {
-    var in = new RowReader(row);
-    int queue = in.int32();
-    long offset = in.int64();
-    return new Place(
-        queue,
-        offset,
-        in.hasMore() ? Optional.of(new HeldId(in.int64(), in.int32())) : Optional.empty());
-  }
-
-  private int forget(LogEntryInfo entry) {
-    boolean full = counters.get(Counters.MESSAGE_IDS) >= Limits.MAX_MESSAGE_IDS;
-    long keepMillis = full ? Limits.DEDUP_MIN_MILLIS : Limits.MESSAGE_ID_MILLIS;
-    int forgotten = 0;
-    for (var row : byAge.first(Limits.FORGET_PER_INSERT)) {
-      if (ageOf(entry, row) < keepMillis) {
-        break;
-      }
-      tables.delete(Table.DEDUP, row.value());
-      tables.delete(Table.DEDUP, row.key());
-      forgotten++;
-    }
-    return forgotten;
-  }
-
-  private static long ageOf(LogEntryInfo entry, TableReads.Row byAge) {
-    return entry.timeMillis() - new RowReader(byAge.key()).skip(1).int64();
+    var positions = new ArrayList<>(after.stream().toList());
+    BiConsumer<MessageIdPosition, Id> visitor =
+        (position, id) -> {
+          positions.add(position);
+          if (id.topicId() == topicId) {
+            Place at = id.place();
+            found.add(
+                new StoredId(
+                    id.clientId(),
+                    id.messageId(),
+                    id.timeMillis(),
+                    at.queue(),
+                    at.offset(),
+                    at.held()));
+          }
+        };
+    // All ids with rows of their own are older than the first block.
+    int inspected = IdRows.visit(tables, after, limit, visitor);
+    inspected += IdBlocks.visit(tables, after, limit - inspected, visitor);
+    return new MessageIdPage(
+        found, positions.stream().reduce((earlier, later) -> later), inspected < limit);
   }
 }

@@ -18,6 +18,7 @@ import io.keelmq.broker.datadir.UnsupportedLevelException;
 import io.keelmq.broker.datadir.UnusableFolderException;
 import io.keelmq.broker.model.Command;
 import io.keelmq.broker.model.LevelRange;
+import io.keelmq.broker.model.Reply;
 import io.keelmq.broker.model.TopicType;
 import io.keelmq.broker.state.StateView;
 import io.keelmq.broker.state.testing.LevelFive;
@@ -110,6 +111,13 @@ class MixedLevelsTest {
       assertFalse(cluster.leader().state().features().reaches(end.neededLevel()));
       cluster.apply(new Command.CreateTopic("t", TopicType.NORMAL, 1, 0));
       proposesNoCommandOfLevelFive(cluster);
+      cluster.apply(new Command.CreateTopic("ids", TopicType.NORMAL, 1, 0));
+      var byId =
+          new Command.SendMessages(
+              new Command.ClientMessageIds("c"),
+              List.of(new Command.Run("ids", 0, 1, 0, 1, List.of("before the raise"))));
+      cluster.apply(byId, ByteBuffer.allocate(1));
+      cluster.commonState();
       cluster.close("n3");
       cluster.set("n3", options -> options.withVersion(level5));
       cluster.open("n3");
@@ -119,6 +127,7 @@ class MixedLevelsTest {
       cluster.apply(end);
       assertEquals(List.of(), queuesWithOffsetsAfterGrowth(cluster, 4));
       LevelFive.COMMANDS.forEach(command -> cluster.apply(command, LevelFive.records(command)));
+      assertTrue(((Reply.Stored) cluster.apply(byId, ByteBuffer.allocate(1)).reply()).duplicate());
       cluster.commonState();
       assertTrue(cluster.replica("n3").state().topic("a|b").isPresent());
       assertTrue(cluster.replica("n3").state().topic("%DLQ%r").isPresent());
