@@ -1,6 +1,6 @@
 package io.keelmq.broker.raft;
 
-import com.alipay.sofa.jraft.Node;
+import com.alipay.sofa.jraft.entity.Task;
 import io.keelmq.broker.membership.LeadershipView;
 import io.keelmq.broker.memory.MemoryUse;
 import io.keelmq.broker.model.Effect;
@@ -11,7 +11,6 @@ import io.keelmq.broker.replication.Proposer;
 import io.keelmq.broker.replication.SkippedEntries;
 import java.util.List;
 import java.util.function.Consumer;
-import java.util.function.Supplier;
 
 /** The way of a command through a running replica: proposed to Raft, committed, and applied. */
 final class CommandPath {
@@ -25,21 +24,21 @@ final class CommandPath {
   final ApplyLoop applyLoop;
 
   /**
-   * @param node throws {@link IllegalStateException} while there is no node
-   * @param onApplied receives the effects of applied commands, on the apply thread
+   * @param raft appends an entry, or fails it
+   * @param onApplied receives the effects of applied commands, in log order
    */
   CommandPath(
       RaftReplicaOptions options,
       ReplicaFolder folder,
       ReplicaParts parts,
-      Supplier<Node> node,
+      Consumer<Task> raft,
       LeadershipView leadership,
       StorageWatch storage,
       Consumer<List<Effect>> onApplied) {
     this.proposer =
         new Proposer(
             options.name(),
-            task -> node.get().apply(task),
+            raft,
             parts.clock(),
             parts.replies(),
             parts.acks(),

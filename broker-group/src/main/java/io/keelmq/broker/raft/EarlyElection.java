@@ -39,19 +39,10 @@ final class EarlyElection {
   /** Turns of each follower. After them, JRaft's own timer continues. */
   private static final int TURNS = 3;
 
-  private static final Field LEADER_HEARD_AT;
-  private static final Method ELECTION_TIMEOUT;
-
-  static {
-    try {
-      LEADER_HEARD_AT = NodeImpl.class.getDeclaredField("lastLeaderTimestamp");
-      LEADER_HEARD_AT.setAccessible(true);
-      ELECTION_TIMEOUT = NodeImpl.class.getDeclaredMethod("handleElectionTimeout");
-      ELECTION_TIMEOUT.setAccessible(true);
-    } catch (ReflectiveOperationException e) {
-      throw new IllegalStateException("expected the node of JRaft 1.4.1", e);
-    }
-  }
+  private static final Field LEADER_HEARD_AT =
+      JRaftFields.field(NodeImpl.class, "lastLeaderTimestamp");
+  private static final Method ELECTION_TIMEOUT =
+      JRaftFields.open(() -> NodeImpl.class.getDeclaredMethod("handleElectionTimeout"));
 
   private final Supplier<Optional<Node>> node;
   private final Roster roster;

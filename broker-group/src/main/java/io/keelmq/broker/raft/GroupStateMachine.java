@@ -12,6 +12,7 @@ import com.alipay.sofa.jraft.storage.snapshot.SnapshotWriter;
 import io.keelmq.broker.membership.LeadershipView;
 import io.keelmq.broker.replication.ApplyLoop;
 import io.keelmq.broker.replication.Proposer;
+import io.keelmq.broker.replication.ReadPoints;
 import io.keelmq.broker.snapshot.GroupSnapshots;
 import java.util.function.Consumer;
 import org.slf4j.Logger;
@@ -25,12 +26,16 @@ final class GroupStateMachine implements StateMachine {
 
   private static final Logger LOG = LoggerFactory.getLogger(GroupStateMachine.class);
 
+  /** A follower applies the entries of this time together, which costs little more than one. */
+  private static final long FOLLOWER_PAUSE_MILLIS = 5;
+
   private final String name;
   private final ApplyLoop applyLoop;
   private final GroupSnapshots snapshots;
   private final LeadershipView leadership;
   private final Proposer proposer;
   private final Runnable onLead;
+  private final ReadPoints reads;
   private final Consumer<Throwable> onFatal;
 
   /** Whether the apply thread has its name. Owned by that thread. */
@@ -46,6 +51,7 @@ final class GroupStateMachine implements StateMachine {
       LeadershipView leadership,
       Proposer proposer,
       Runnable onLead,
+      ReadPoints reads,
       Consumer<Throwable> onFatal) {
     this.name = name;
     this.applyLoop = applyLoop;
@@ -53,6 +59,7 @@ final class GroupStateMachine implements StateMachine {
     this.leadership = leadership;
     this.proposer = proposer;
     this.onLead = onLead;
+    this.reads = reads;
     this.onFatal = onFatal;
   }
 
@@ -73,6 +80,9 @@ final class GroupStateMachine implements StateMachine {
       // JRaft would stop too, but would not report the cause.
       onFatal.accept(e);
       throw e;
+    }
+    if (!leadership.current().isLeader()) {
+      reads.pauseUnlessAsked(FOLLOWER_PAUSE_MILLIS);
     }
   }
 

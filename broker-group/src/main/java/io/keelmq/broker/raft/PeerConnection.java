@@ -149,8 +149,13 @@ final class PeerConnection {
   }
 
   private static void fail(InvokeCallback done, Throwable why) {
+    completeLater(done, null, why);
+  }
+
+  /** Calls a callback by its own executor. */
+  static void completeLater(InvokeCallback done, Object result, Throwable failure) {
     try {
-      done.executor().execute(() -> done.complete(null, why));
+      done.executor().execute(() -> done.complete(result, failure));
     } catch (RejectedExecutionException e) {
       LOG.debug("the node has stopped", e);
     }

@@ -2,7 +2,6 @@ package io.keelmq.broker.raft;
 
 import com.alipay.sofa.jraft.Node;
 import com.alipay.sofa.jraft.core.ReadOnlyServiceImpl;
-import java.lang.reflect.Field;
 import java.util.concurrent.ExecutorService;
 
 /**
@@ -22,23 +21,13 @@ final class PendingReads {
 
   /** Ends the thread of an initialized node. The caller must call {@link #complete} regularly. */
   static PendingReads takeOver(Node node) {
-    var reads = (ReadOnlyServiceImpl) field(node, "readOnlyService");
-    ((ExecutorService) field(reads, "scheduledExecutorService")).shutdown();
+    var reads = JRaftFields.read(node, "readOnlyService", ReadOnlyServiceImpl.class);
+    JRaftFields.read(reads, "scheduledExecutorService", ExecutorService.class).shutdown();
     return new PendingReads(reads);
   }
 
   /** Completes the reads that wait for this entry or an earlier one. */
   void complete(long appliedIndex) {
     reads.onApplied(appliedIndex);
-  }
-
-  private static Object field(Object owner, String name) {
-    try {
-      Field field = owner.getClass().getDeclaredField(name);
-      field.setAccessible(true);
-      return field.get(owner);
-    } catch (ReflectiveOperationException e) {
-      throw new IllegalStateException("expected the node of JRaft 1.4.1", e);
-    }
   }
 }

@@ -5,7 +5,7 @@ import com.alipay.sofa.jraft.NodeManager;
 import com.alipay.sofa.jraft.RaftServiceFactory;
 import com.alipay.sofa.jraft.core.State;
 import com.alipay.sofa.jraft.entity.PeerId;
-import com.alipay.sofa.jraft.option.NodeOptions;
+import com.alipay.sofa.jraft.entity.Task;
 import io.keelmq.broker.Leadership;
 import io.keelmq.broker.ReplicaControl.Member;
 import io.keelmq.broker.ReplicaControl.Peer;
@@ -61,6 +61,7 @@ final class RaftMember {
   private final GroupRequests requests;
   private final RaftServer server;
   private final PeerConnections connections;
+  private final FollowerSpeeds speeds;
 
   private volatile boolean caughtUp;
 
@@ -69,6 +70,9 @@ final class RaftMember {
 
   /** Null until the node is initialized. */
   private volatile PendingReads pendingReads;
+
+  /** Null until the node is initialized. The proposer starts later. */
+  private volatile DirectAppend directAppend;
 
   /**
    * Starts the node.
@@ -90,7 +94,7 @@ final class RaftMember {
     this.storage = new StorageWatch(options, folder, this::node, group, parts.onFatal());
     this.commands =
         new CommandPath(
-            options, folder, parts, this::node, group.leadership, storage, this::applied);
+            options, folder, parts, this::append, group.leadership, storage, this::applied);
     RaftTransport.OfNode raft =
         RaftOptionsFactory.node(
             options.name(),
@@ -100,6 +104,7 @@ final class RaftMember {
             options.dialer());
     this.memory = (RaftMemory) raft.getRaftOptions();
     this.connections = raft.connections;
+    this.speeds = raft.speeds;
     this.snapshots =
         new ReplicaSnapshots(
             options, folder, parts, memory, view, group.leadership, storage, commands);
@@ -139,7 +144,7 @@ final class RaftMember {
     commands.proposer.start();
   }
 
-  private void start(String name, NodeOptions raft) throws IOException {
+  private void start(String name, RaftTransport.OfNode raft) throws IOException {
     storage.start();
     // JRaft starts a node only if it knows the address. It may know it forever, because the address
     // is that of all groups.
@@ -149,6 +154,7 @@ final class RaftMember {
       if (!node.init(raft)) {
         throw new IllegalStateException("JRaft's node was not initialized");
       }
+      directAppend = DirectAppend.install(node, raft);
       pendingReads = PendingReads.takeOver(node);
     } catch (RuntimeException e) {
       Optional<Exception> cause = snapshots.group.loadFailure();
@@ -163,12 +169,16 @@ final class RaftMember {
     }
   }
 
+  private void append(Task entry) {
+    directAppend.append(entry);
+  }
+
   private void leaderChanged() {
     parts.replies().tell(() -> listeners.accept(List.of()));
     later(this::tick);
   }
 
-  /** Called on the apply thread. */
+  /** Called in log order. */
   private void applied(List<Effect> effects) {
     if (effects.stream().anyMatch(Effect.MembersChanged.class::isInstance)) {
       group.leadership.refresh();
@@ -186,7 +196,7 @@ final class RaftMember {
     return started;
   }
 
-  private NodeOptions configured(NodeOptions raft, String name) {
+  private RaftTransport.OfNode configured(RaftTransport.OfNode raft, String name) {
     raft.setFsm(
         new GroupStateMachine(
             name,
@@ -195,6 +205,7 @@ final class RaftMember {
             group.leadership,
             commands.proposer,
             commands.ticker::leads,
+            readPoints,
             parts.onFatal()));
     raft.setServiceFactory(
         new RaftLogFactory(
@@ -340,10 +351,12 @@ final class RaftMember {
         new Watchdog.Progress(
             leadership().isLeader(), folder.log().last(), committedIndex(), view.appliedIndex()));
     pendingReads.complete(view.appliedIndex());
-    connections.keep(
+    List<Member> others =
         group.roster.voters().stream()
             .filter(voter -> !voter.node().equals(identity.node()))
-            .toList());
+            .toList();
+    connections.keep(others);
+    speeds.setVoters(others.stream().map(ReplicaIdentity::peerId).toList());
     List<Peer> peers = peers();
     peerWatch.look(peers);
     commands.proposer.slowDown(

@@ -21,7 +21,6 @@ import com.alipay.sofa.jraft.rpc.impl.BoltRpcClient;
 import com.alipay.sofa.jraft.util.Endpoint;
 import com.alipay.sofa.jraft.util.SPI;
 import io.keelmq.broker.memory.MemoryShare;
-import io.keelmq.broker.replication.FollowerLag;
 import io.keelmq.common.Dialer;
 import io.keelmq.tls.Certificates;
 import io.netty.channel.ChannelHandler;
@@ -52,6 +51,11 @@ public final class RaftTransport extends BoltRaftRpcFactory {
   /** JRaft's options of a node. The transport knows a node only by them. */
   static final class OfNode extends NodeOptions {
     final PeerConnections connections = new PeerConnections();
+    final FollowerSpeeds speeds = new FollowerSpeeds();
+
+    /** The last entry of the node's log, as far as it was appended since the start. */
+    volatile long lastIndex;
+
     final PreVotes preVotes = new PreVotes(System::nanoTime);
     private final Certificates certificates;
     private final Dialer dialer;
@@ -216,7 +220,6 @@ public final class RaftTransport extends BoltRaftRpcFactory {
                 ? done
                 : new Progress(
                     done,
-                    memory.followers,
                     entries.getPeerId(),
                     entries.getPrevLogIndex() + entries.getEntriesCount());
         return new Counted(noted, memory.replication(), bytes);
@@ -224,6 +227,42 @@ public final class RaftTransport extends BoltRaftRpcFactory {
         return new Counted(done, memory.snapshots(), RaftMemory.COPIES * memory.pieceBytes(piece));
       }
       return done;
+    }
+
+    /**
+     * The answer to entries. If a follower confirms the end of the log, JRaft neither reads nor
+     * writes a disk. So the connection's thread does that work, which saves a change of threads.
+     */
+    private final class Progress implements InvokeCallback {
+      private final InvokeCallback done;
+      private final String peer;
+      private final long lastIndex;
+      private final long sentNanos = System.nanoTime();
+
+      Progress(InvokeCallback done, String peer, long lastIndex) {
+        this.done = done;
+        this.peer = peer;
+        this.lastIndex = lastIndex;
+      }
+
+      @Override
+      public void complete(Object result, Throwable failure) {
+        boolean stored = result instanceof AppendEntriesResponse answer && answer.getSuccess();
+        if (stored) {
+          memory.followers.stored(peer, lastIndex);
+          node.speeds.measured(peer, System.nanoTime() - sentNanos);
+        }
+        if (stored && lastIndex == node.lastIndex) {
+          done.complete(result, failure);
+        } else {
+          PeerConnection.completeLater(done, result, failure);
+        }
+      }
+
+      @Override
+      public Executor executor() {
+        return Runnable::run;
+      }
     }
 
     /** A probe has empty data, and entries that change the members have none. */
@@ -264,23 +303,6 @@ public final class RaftTransport extends BoltRaftRpcFactory {
       } else {
         done.complete(result, failure);
       }
-    }
-
-    @Override
-    public Executor executor() {
-      return done.executor();
-    }
-  }
-
-  /** The answer to entries. */
-  private record Progress(InvokeCallback done, FollowerLag followers, String peer, long lastIndex)
-      implements InvokeCallback {
-    @Override
-    public void complete(Object result, Throwable failure) {
-      if (result instanceof AppendEntriesResponse answer && answer.getSuccess()) {
-        followers.stored(peer, lastIndex);
-      }
-      done.complete(result, failure);
     }
 
     @Override

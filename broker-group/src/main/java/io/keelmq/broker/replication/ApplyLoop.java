@@ -41,6 +41,9 @@ public final class ApplyLoop {
   /** Entries after which the progress is reported to JRaft, so that it can free its memory. */
   static final int ENTRIES_PER_COMMIT = 1_024;
 
+  /** After more commands the reply thread answers them, while this thread applies the next ones. */
+  private static final int FEW_COMMANDS = 8;
+
   /** How long the log may take to become durable before the apply thread fails. */
   private static final Duration DURABLE_LIMIT = Duration.ofSeconds(60);
 
@@ -86,12 +89,13 @@ public final class ApplyLoop {
 
   private final List<Applied> ended = new ArrayList<>();
   private final List<Effect> effects = new ArrayList<>();
+  private int untoldCommands;
   private final LongAdder entriesApplied = new LongAdder();
   private final LongAdder entriesSkipped = new LongAdder();
   private final LongAdder commandsApplied = new LongAdder();
 
   /**
-   * @param onEffects called on the reply thread
+   * @param onEffects called by {@link Replies}
    */
   public ApplyLoop(
       BrokerState state,
@@ -175,6 +179,7 @@ public final class ApplyLoop {
     }
     entriesApplied.increment();
     commandsApplied.add(told.size());
+    untoldCommands += told.size();
     Closure done = entries.done();
     if (done instanceof EntryInFlight inFlight) {
       ended.add(new Applied(index, inFlight, told));
@@ -219,7 +224,12 @@ public final class ApplyLoop {
     } finally {
       commitLock.unlock();
     }
-    tell();
+    if (untoldCommands <= FEW_COMMANDS) {
+      replies.tellHere(this::tell);
+    } else {
+      tell();
+    }
+    untoldCommands = 0;
   }
 
   private void tell() {

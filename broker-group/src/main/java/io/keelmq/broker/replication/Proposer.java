@@ -35,9 +35,9 @@ import org.slf4j.LoggerFactory;
  *
  * <p>An idle proposer sends a command at once. While {@link #PARTIAL_WINDOW} entries or many
  * commands are in flight, commands are collected, and a batch is sent when it is full or when an
- * entry completes. One dedicated thread encodes entries and calls Raft; it never waits for disk or
- * network. Any thread may propose. The lock guards the queue and the counts; no callback runs under
- * it.
+ * entry completes. One dedicated thread encodes entries and calls Raft; it may wait for the lock of
+ * the Raft node. Any thread may propose. The lock guards the queue and the counts; no callback runs
+ * under it.
  */
 public final class Proposer {
 
@@ -100,7 +100,7 @@ public final class Proposer {
 
   /**
    * @param name of the replica, for the thread
-   * @param raft accepts an entry without blocking, or fails it
+   * @param raft appends an entry, or fails it
    * @param memory for commands that were accepted and not yet answered
    * @param noRoom why no message bodies may be stored at the moment; empty if they may
    */

@@ -89,6 +89,7 @@ public final class ReadPoints {
         unanswered++;
         waiting.add(question);
         question = null;
+        notifyAll();
       }
     }
     if (question != null) {
@@ -98,6 +99,20 @@ public final class ReadPoints {
       return;
     }
     nextRound();
+  }
+
+  /**
+   * Blocks for this time, but not while a read waits. It may also return early without a reason.
+   */
+  @SuppressWarnings("WaitNotInLoop")
+  public synchronized void pauseUnlessAsked(long millis) {
+    try {
+      if (unanswered == 0) {
+        wait(millis);
+      }
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    }
   }
 
   private void nextRound() {

@@ -1,5 +1,6 @@
 package io.keelmq.broker.replication;
 
+import java.util.ArrayDeque;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.ThreadPoolExecutor;
@@ -8,7 +9,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The single thread that notifies callers and listeners, in log order.
+ * Notifies callers and listeners, one at a time and in log order. It has a thread, but after a
+ * small round the apply thread does the work itself.
  *
  * <p>The callers of this class limit its queue: answers to proposals by the bytes in flight,
  * answers to read points by their number, and batches of effects by {@link #MAX_BATCHES}, at which
@@ -23,6 +25,10 @@ public final class Replies {
 
   private final Semaphore batches = new Semaphore(MAX_BATCHES);
   private final ThreadPoolExecutor thread;
+
+  // Guarded by this object. While the queue is not empty, one thread is running it.
+  private final ArrayDeque<Runnable> queue = new ArrayDeque<>();
+  private boolean running;
 
   public Replies(String name) {
     this.thread =
@@ -42,7 +48,36 @@ public final class Replies {
 
   /** Queues an answer whose number is limited elsewhere. */
   public void tell(Runnable answer) {
-    thread.execute(() -> run(answer));
+    if (add(answer)) {
+      thread.execute(this::runAll);
+    }
+  }
+
+  /** Returns true if the caller has to get the queue run. */
+  private synchronized boolean add(Runnable answer) {
+    if (thread.isShutdown()) {
+      return false;
+    }
+    queue.add(answer);
+    return begin();
+  }
+
+  private synchronized boolean begin() {
+    boolean wasIdle = !running;
+    running = true;
+    return wasIdle;
+  }
+
+  /** Runs the answers that {@code queuing} queues on this thread, unless earlier ones wait. */
+  void tellHere(Runnable queuing) {
+    boolean isFirst = begin();
+    try {
+      queuing.run();
+    } finally {
+      if (isFirst && run(waiting())) {
+        thread.execute(this::runAll);
+      }
+    }
   }
 
   /**
@@ -50,7 +85,7 @@ public final class Replies {
    */
   void tellBatch(Runnable batch) throws InterruptedException {
     batches.acquire();
-    thread.execute(
+    tell(
         () -> {
           try {
             run(batch);
@@ -61,8 +96,35 @@ public final class Replies {
   }
 
   /** The number of queued answers. */
-  public int waiting() {
-    return thread.getQueue().size();
+  public synchronized int waiting() {
+    return queue.size();
+  }
+
+  /** An Error ends this thread, and the pool starts another one for the remaining answers. */
+  private void runAll() {
+    boolean more = true;
+    try {
+      more = run(Integer.MAX_VALUE);
+    } finally {
+      if (more) {
+        thread.execute(this::runAll);
+      }
+    }
+  }
+
+  /** Returns true if more answers wait, which the caller has to get run. */
+  private boolean run(int most) {
+    for (int done = 0; ; done++) {
+      Runnable next;
+      synchronized (this) {
+        running = !queue.isEmpty();
+        if (!running || done == most) {
+          return running;
+        }
+        next = queue.remove();
+      }
+      run(next);
+    }
   }
 
   private static void run(Runnable answer) {
@@ -79,6 +141,9 @@ public final class Replies {
     thread.shutdown();
     if (!thread.awaitTermination(CLOSE_SECONDS, TimeUnit.SECONDS)) {
       LOG.warn("callbacks still run after {} s, dropped={}", CLOSE_SECONDS, waiting());
+      synchronized (this) {
+        queue.clear();
+      }
       thread.shutdownNow();
     }
   }

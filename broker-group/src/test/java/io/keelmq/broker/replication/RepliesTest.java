@@ -1,0 +1,58 @@
+package io.keelmq.broker.replication;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNotEquals;
+
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+
+class RepliesTest {
+
+  private final Replies replies = new Replies("test");
+
+  @AfterEach
+  void stop() throws InterruptedException {
+    replies.stop();
+  }
+
+  @Test
+  void theCallerAnswersItselfWhenNothingWaits() {
+    var thread = new CompletableFuture<Thread>();
+
+    replies.tellHere(() -> replies.tell(() -> thread.complete(Thread.currentThread())));
+
+    assertEquals(Thread.currentThread(), thread.getNow(null));
+  }
+
+  @Test
+  void theCallerDoesNotOvertakeEarlierAnswers() {
+    var order = new CopyOnWriteArrayList<String>();
+    var release = new CompletableFuture<Void>();
+    var last = new CompletableFuture<Void>();
+    replies.tell(
+        () -> {
+          release.join();
+          order.add("first");
+        });
+
+    replies.tellHere(() -> replies.tell(() -> order.add("second")));
+    replies.tell(() -> last.complete(null));
+    release.complete(null);
+
+    last.join();
+    assertEquals(List.of("first", "second"), order);
+  }
+
+  @Test
+  void answersThatComeMeanwhileDoNotKeepTheCaller() {
+    var thread = new CompletableFuture<Thread>();
+    Runnable later = () -> thread.complete(Thread.currentThread());
+
+    replies.tellHere(() -> replies.tell(() -> replies.tell(later)));
+
+    assertNotEquals(Thread.currentThread(), thread.join());
+  }
+}
