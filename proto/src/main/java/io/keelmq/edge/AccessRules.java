@@ -36,6 +36,7 @@ import io.keelmq.v1.ConnectedProducersGrpc;
 import io.keelmq.v1.ConsumeRequest;
 import io.keelmq.v1.ExplainMessageRequest;
 import io.keelmq.v1.FindMessagesRequest;
+import io.keelmq.v1.ForwardsGrpc;
 import io.keelmq.v1.InspectGrpc;
 import io.keelmq.v1.NameServerGrpc;
 import io.keelmq.v1.OffsetsGrpc;
@@ -101,6 +102,7 @@ public final class AccessRules {
             BatchSendsGrpc.SERVICE_NAME,
             ChecksGrpc.SERVICE_NAME,
             ConnectedProducersGrpc.SERVICE_NAME,
+            ForwardsGrpc.SERVICE_NAME,
             PollsGrpc.SERVICE_NAME,
             OffsetsGrpc.SERVICE_NAME,
             PullsGrpc.SERVICE_NAME,

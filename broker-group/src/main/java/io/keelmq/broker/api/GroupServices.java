@@ -20,8 +20,10 @@ import io.keelmq.broker.model.Effect;
 import io.keelmq.broker.offsets.OffsetsService;
 import io.keelmq.broker.publish.ChecksService;
 import io.keelmq.broker.publish.HeardChecks;
+import io.keelmq.broker.publish.OwnerSend;
 import io.keelmq.broker.publish.TransactionChecks;
 import io.keelmq.broker.read.ParkedReads;
+import io.keelmq.broker.rpc.ForwardsService;
 import io.keelmq.broker.rpc.ReplicaIdentity;
 import io.keelmq.broker.rpc.ServerContext;
 import io.keelmq.broker.rpc.WireErrors;
@@ -51,6 +53,7 @@ final class GroupServices {
   private final DeliveryPlanners planners;
   private final TransactionChecks checks;
   private final StreamsService streams;
+  private final ForwardsService forwards;
   private final CatalogueFollower follower;
   private final Optional<TopicMoves> moves;
   private final List<GrpcServers.Protocol> protocols;
@@ -114,9 +117,13 @@ final class GroupServices {
     add(new StorageService(control).bindService());
     add(new ChecksService(context, heard).bindService());
     add(new CatalogueService(context, follower).bindService());
+    var forwarded = new ArrayList<>(OwnerSend.forwarded(context));
     for (GrpcServers.Protocol protocol : this.protocols) {
       protocol.services().forEach(this::add);
+      forwarded.addAll(protocol.forwarded());
     }
+    this.forwards = new ForwardsService(context, forwarded);
+    add(forwards.bindService());
   }
 
   /** A replica that is not a voter comes after the voters. */
@@ -184,6 +191,7 @@ final class GroupServices {
     follower.stop();
     moves.ifPresent(TopicMoves::stop);
     streams.stop();
+    forwards.stop();
     protocols.forEach(GrpcServers.Protocol::stop);
   }
 

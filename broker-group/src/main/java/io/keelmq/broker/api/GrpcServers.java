@@ -24,6 +24,7 @@ import io.keelmq.broker.model.Effect;
 import io.keelmq.broker.publish.TransactionChecks;
 import io.keelmq.broker.rpc.ApiStats;
 import io.keelmq.broker.rpc.BrokerGroups;
+import io.keelmq.broker.rpc.ForwardedMethod;
 import io.keelmq.broker.rpc.InFlightBytes;
 import io.keelmq.broker.rpc.LeaderForwarder;
 import io.keelmq.broker.rpc.PortContext;
@@ -88,6 +89,11 @@ public final class GrpcServers {
   public interface Protocol {
 
     List<ServerServiceDefinition> services();
+
+    /** The methods of these services that other brokers may forward on a stream. */
+    default List<ForwardedMethod<?, ?>> forwarded() {
+      return List.of();
+    }
 
     /** Called on the replica's listener thread. The list is empty if leadership changed. */
     default void applied(List<Effect> effects) {}

@@ -2,7 +2,6 @@ package io.keelmq.broker.publish;
 
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
-import io.keelmq.broker.rpc.RequestChecks;
 import io.keelmq.broker.rpc.ServerContext;
 import io.keelmq.v1.BatchSendsGrpc;
 import io.keelmq.v1.SendBatchRequest;
@@ -21,8 +20,7 @@ public final class BatchSendsService extends BatchSendsGrpc.BatchSendsImplBase {
   public void sendBatch(SendBatchRequest request, StreamObserver<SendResponse> caller) {
     ((ServerCallStreamObserver<SendResponse>) caller).setOnCancelHandler(() -> {});
     SendRun run = SendRun.of(request.getFirst(), request.getRestList());
-    RequestChecks.send(run.request(), run.serialized().get(0))
-        .or(run::checkMessages)
+    run.check()
         .ifPresentOrElse(
             why -> caller.onError(context.refuse(why)),
             () -> OwnerSend.start(context, run, caller));

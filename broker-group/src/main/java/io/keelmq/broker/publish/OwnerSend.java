@@ -2,6 +2,7 @@ package io.keelmq.broker.publish;
 
 import io.grpc.Context;
 import io.grpc.stub.StreamObserver;
+import io.keelmq.broker.rpc.ForwardedMethod;
 import io.keelmq.broker.rpc.LeaderCall;
 import io.keelmq.broker.rpc.LeaderForwarder;
 import io.keelmq.broker.rpc.RpcError;
@@ -15,8 +16,11 @@ import io.keelmq.v1.SendRequest;
 import io.keelmq.v1.SendResponse;
 import io.keelmq.v1.StreamsGrpc;
 import io.keelmq.v1.TopicType;
+import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalInt;
+import java.util.function.UnaryOperator;
 
 /**
  * Sends one message, or one batch, to the broker group that has its queue, for a client that names
@@ -88,15 +92,42 @@ public final class OwnerSend implements StreamObserver<SendResponse> {
     var atLeader = new SendCall(owner, run);
     // A leader of an earlier version lacks SendBatch, so it cannot store such a half message.
     if (run.rest().isEmpty() && !run.namesProducerGroup()) {
-      LeaderCall.start(owner, StreamsGrpc.getSendMethod(), run.request(), atLeader, caller);
+      LeaderCall.startFrequent(
+          owner,
+          StreamsGrpc.getSendMethod(),
+          run.request(),
+          atLeader,
+          caller,
+          UnaryOperator.identity(),
+          Map::of);
     } else {
-      LeaderCall.start(
+      LeaderCall.startFrequent(
           owner,
           BatchSendsGrpc.getSendBatchMethod(),
           SendBatchRequest.newBuilder().setFirst(run.request()).addAllRest(run.rest()).build(),
           atLeader,
-          caller);
+          caller,
+          UnaryOperator.identity(),
+          Map::of);
     }
+  }
+
+  /** The sends that other brokers forward to the leader of this group. */
+  public static List<ForwardedMethod<?, ?>> forwarded(ServerContext owner) {
+    return List.of(
+        new ForwardedMethod<>(
+            StreamsGrpc.getSendMethod(), (request, headers) -> checked(owner, SendRun.of(request))),
+        new ForwardedMethod<>(
+            BatchSendsGrpc.getSendBatchMethod(),
+            (request, headers) ->
+                checked(owner, SendRun.of(request.getFirst(), request.getRestList()))));
+  }
+
+  private static LeaderCall.AtLeader<SendResponse> checked(ServerContext owner, SendRun run) {
+    Optional<RpcError> wrong = run.check();
+    return wrong.isEmpty()
+        ? new SendCall(owner, run)
+        : done -> done.accept(new LeaderCall.Answer.Refused<>(wrong.get()));
   }
 
   private void attempt() {

@@ -28,6 +28,11 @@ public record SendRun(SendRequest request, List<Message> rest, List<byte[]> seri
     return new SendRun(request, rest, serialized);
   }
 
+  Optional<RpcError> check() {
+    return RequestChecks.send(request, serialized.get(0))
+        .or(() -> rest.isEmpty() ? Optional.empty() : checkMessages());
+  }
+
   /** Checks the limits of the messages, and not those of the request. */
   public Optional<RpcError> checkMessages() {
     return RequestChecks.messages(serialized);

@@ -3,6 +3,7 @@ package io.keelmq.broker.rocketmq;
 import io.grpc.ServerInterceptors;
 import io.grpc.ServerServiceDefinition;
 import io.keelmq.broker.api.GrpcServers;
+import io.keelmq.broker.rpc.ForwardedMethod;
 import io.keelmq.broker.rpc.ServerContext;
 import io.keelmq.rocketmq.Caller;
 import java.time.InstantSource;
@@ -42,6 +43,11 @@ final class RocketmqProtocol implements GrpcServers.Protocol {
   @Override
   public List<ServerServiceDefinition> services() {
     return List.of(definition, polls.bindService());
+  }
+
+  @Override
+  public List<ForwardedMethod<?, ?>> forwarded() {
+    return List.of(new SettleHandler(served, groups).forwardedAcks());
   }
 
   @Override

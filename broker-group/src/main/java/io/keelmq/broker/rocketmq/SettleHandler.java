@@ -5,6 +5,7 @@ import io.grpc.MethodDescriptor;
 import io.grpc.stub.StreamObserver;
 import io.keelmq.broker.model.Command;
 import io.keelmq.broker.model.Limits;
+import io.keelmq.broker.rpc.ForwardedMethod;
 import io.keelmq.broker.rpc.LeaderCall;
 import io.keelmq.rocketmq.Caller;
 import io.keelmq.rocketmq.Sdk;
@@ -24,6 +25,7 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import java.util.function.IntFunction;
 
@@ -50,8 +52,7 @@ final class SettleHandler {
         new Answering<>(
             from.sdk() == Sdk.GO ? new ErrorsForGo(observer) : observer,
             status -> AckMessageResponse.newBuilder().setStatus(status).build());
-    Optional<Status> refusal =
-        check(from, request.getGroup(), request.getTopic()).or(() -> checkEntries(request));
+    Optional<Status> refusal = check(from, request);
     if (refusal.isPresent()) {
       caller.refuse(refusal.get());
     } else {
@@ -114,16 +115,40 @@ final class SettleHandler {
         from,
         MessagingServiceGrpc.getAckMessageMethod(),
         request,
-        new Wanted(
-            request.getGroup(),
-            request.getTopic(),
-            request.getEntriesList().stream()
-                .map(entry -> ReceiptHandle.parse(entry.getReceiptHandle()))
-                .toList(),
-            release ? Command.SettlementKind.RELEASE : Command.SettlementKind.ACK,
-            0),
+        wanted(request, release),
         results -> acked(request, results),
         caller);
+  }
+
+  /** Acknowledgements that other brokers forward to the leader of this group. */
+  ForwardedMethod<AckMessageRequest, AckMessageResponse> forwardedAcks() {
+    return new ForwardedMethod<>(
+        MessagingServiceGrpc.getAckMessageMethod(),
+        (request, headers) -> {
+          Caller from = Caller.named(headers);
+          Optional<Status> refusal = check(from, request);
+          if (refusal.isPresent()) {
+            var response = AckMessageResponse.newBuilder().setStatus(refusal.get()).build();
+            return done -> done.accept(new LeaderCall.Answer.Final<>(response));
+          }
+          return atLeader(
+              served,
+              from,
+              wanted(request, ForwardHeaders.isRelease(headers)),
+              () -> ForwardHeaders.hasWaited(headers),
+              results -> acked(request, results));
+        });
+  }
+
+  private static Wanted wanted(AckMessageRequest request, boolean release) {
+    return new Wanted(
+        request.getGroup(),
+        request.getTopic(),
+        request.getEntriesList().stream()
+            .map(entry -> ReceiptHandle.parse(entry.getReceiptHandle()))
+            .toList(),
+        release ? Command.SettlementKind.RELEASE : Command.SettlementKind.ACK,
+        0);
   }
 
   private static Optional<Status> checkEntries(AckMessageRequest request) {
@@ -247,6 +272,10 @@ final class SettleHandler {
         caller);
   }
 
+  private static Optional<Status> check(Caller from, AckMessageRequest request) {
+    return check(from, request.getGroup(), request.getTopic()).or(() -> checkEntries(request));
+  }
+
   private static Optional<Status> check(Caller from, Resource group, Resource topic) {
     return CallerChecks.clientId(from.clientId())
         .or(() -> ResourceChecks.group(group))
@@ -269,36 +298,44 @@ final class SettleHandler {
       Function<List<Settling.Result>, R> answer,
       StreamObserver<R> caller) {
     long arrivedNanos = served.context().now();
-    served.clients().seen(from.clientId());
-    boolean waited = ForwardHeaders.hasWaited(from);
-    List<Settling.Target> targets =
-        served.topics().scopes(wanted.topic(), from).stream()
-            .map(
-                scope ->
-                    new Settling.Target(
-                        scope.group(wanted.group().getName()),
-                        scope.topic(wanted.topic().getName())))
-            .toList();
-    LeaderCall.AtLeader<R> atLeader =
-        done ->
-            new Settling<>(
-                    served.context(),
-                    served.planners(),
-                    targets,
-                    wanted.handles(),
-                    wanted.kind(),
-                    wanted.millis(),
-                    waited || ForwardHeaders.hasWaited(arrivedNanos, served.context()::now),
-                    answer)
-                .run(done);
+    boolean waitedBefore = ForwardHeaders.hasWaited(from);
+    BooleanSupplier waited =
+        () -> waitedBefore || ForwardHeaders.hasWaited(arrivedNanos, served.context()::now);
     boolean release = wanted.kind() == Command.SettlementKind.RELEASE;
-    LeaderCall.start(
+    LeaderCall.startFrequent(
         served.context(),
         method,
         request,
-        atLeader,
+        atLeader(served, from, wanted, waited, answer),
         caller,
-        ForwardHeaders.of(from, release, arrivedNanos, served.context()::now));
+        ForwardHeaders.of(from, release, arrivedNanos, served.context()::now),
+        () -> ForwardHeaders.onStream(from, release, waited.getAsBoolean()));
+  }
+
+  private static <R> LeaderCall.AtLeader<R> atLeader(
+      ServiceContext served,
+      Caller from,
+      Wanted wanted,
+      BooleanSupplier waited,
+      Function<List<Settling.Result>, R> answer) {
+    served.clients().seen(from.clientId());
+    return done ->
+        new Settling<>(
+                served.context(),
+                served.planners(),
+                served.topics().scopes(wanted.topic(), from).stream()
+                    .map(
+                        scope ->
+                            new Settling.Target(
+                                scope.group(wanted.group().getName()),
+                                scope.topic(wanted.topic().getName())))
+                    .toList(),
+                wanted.handles(),
+                wanted.kind(),
+                wanted.millis(),
+                waited.getAsBoolean(),
+                answer)
+            .run(done);
   }
 
   /** Joins the answers of several broker groups to one request. Thread-safe. */

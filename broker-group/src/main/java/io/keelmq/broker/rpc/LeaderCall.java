@@ -16,9 +16,12 @@ import io.keelmq.broker.model.Reply;
 import io.keelmq.common.StatusDetails;
 import io.keelmq.v1.Code;
 import io.keelmq.v1.ErrorDetail;
+import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -78,6 +81,10 @@ public final class LeaderCall<Q, R> {
   private final StreamObserver<R> caller;
   private final boolean repeatable;
   private final UnaryOperator<Channel> way;
+
+  /** The headers on a {@link ForwardStream}; empty if the call is rare. */
+  private Optional<Supplier<Map<String, String>>> streamHeaders = Optional.empty();
+
   private final SynchronizationContext turn;
   private final LeaderRoute route;
   private final long endNanos;
@@ -88,7 +95,9 @@ public final class LeaderCall<Q, R> {
   private RpcError lastWhy = RpcError.noLeader("no leader is known");
   // 0: not waiting for a leader.
   private long holdUntilNanos;
-  private ClientCall<Q, R> remote;
+
+  /** Gives up the attempt at another replica; null if there is none. */
+  private Runnable abandonRemote;
 
   private LeaderCall(
       ServerContext context,
@@ -159,6 +168,24 @@ public final class LeaderCall<Q, R> {
             context, method, request, atLeader, caller, false, UnaryOperator.identity()));
   }
 
+  /**
+   * Like {@link #start}, for a call that the leader also serves as a {@link ForwardedMethod}.
+   *
+   * @param headers say the same as {@code way}, at the time of each attempt
+   */
+  public static <Q, R> void startFrequent(
+      ServerContext context,
+      MethodDescriptor<Q, R> method,
+      Q request,
+      AtLeader<R> atLeader,
+      StreamObserver<R> caller,
+      UnaryOperator<Channel> way,
+      Supplier<Map<String, String>> headers) {
+    var call = new LeaderCall<>(context, method, request, atLeader, caller, true, way);
+    call.streamHeaders = Optional.of(headers);
+    start(call);
+  }
+
   private static void start(LeaderCall<?, ?> call) {
     call.route.watch();
     call.turn.execute(call::attempt);
@@ -205,14 +232,37 @@ public final class LeaderCall<Q, R> {
       return;
     }
     context.stats().forwards.increment();
+    if (streamHeaders.isPresent() && forwardOnStream(number)) {
+      abandonRemote = () -> {};
+    } else {
+      forwardAlone(number, leftNanos);
+    }
+  }
+
+  private boolean forwardOnStream(int number) {
+    return context
+        .forwarder()
+        .stream
+        .forward(
+            context,
+            route.chosen().leaderAddress().orElseThrow(),
+            method,
+            request,
+            streamHeaders.orElseThrow().get(),
+            endNanos,
+            answer -> turn.execute(() -> answered(number, answer)));
+  }
+
+  private void forwardAlone(int number, long leftNanos) {
     var left = new LeftTheHouse();
     Channel channel = way.apply(route.leader());
-    remote =
+    ClientCall<Q, R> remote =
         channel.newCall(
             method,
             CallOptions.DEFAULT
                 .withDeadline(context.port().deadline(leftNanos, TimeUnit.NANOSECONDS))
                 .withStreamTracerFactory(left));
+    abandonRemote = () -> remote.cancel("the leader changed", null);
     ClientCalls.asyncUnaryCall(
         remote,
         request,
@@ -258,7 +308,7 @@ public final class LeaderCall<Q, R> {
       return;
     }
     route.leave();
-    remote = null;
+    abandonRemote = null;
     if (answer instanceof Answer.Final<R> done) {
       end();
       caller.onNext(done.response());
@@ -304,10 +354,10 @@ public final class LeaderCall<Q, R> {
    * Abandons an attempt at a replica that is not the leader any more: its answer may never come.
    */
   private void leaderLost() {
-    if (remote != null && repeatable) {
-      ClientCall<Q, R> abandoned = remote;
+    if (abandonRemote != null && repeatable) {
+      Runnable abandon = abandonRemote;
       answered(tries, new Answer.Unclear<>("the leader changed during the call"));
-      abandoned.cancel("the leader changed", null);
+      abandon.run();
     }
   }
 

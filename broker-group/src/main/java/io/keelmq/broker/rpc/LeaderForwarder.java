@@ -51,6 +51,9 @@ public final class LeaderForwarder implements AutoCloseable {
   private final MemberCalls memberCalls;
   private final List<ClientInterceptor> headers;
 
+  /** For the one broker group that this forwarder names. */
+  final ForwardStream stream = new ForwardStream();
+
   /**
    * @param memberCalls proves to the other replicas that a call comes from a member
    */
