@@ -6,6 +6,10 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assertions.fail;
 
+import com.google.protobuf.ByteString;
+import io.grpc.Grpc;
+import io.grpc.InsecureChannelCredentials;
+import io.grpc.ManagedChannel;
 import io.keelmq.chaos.faults.OpsPage;
 import io.keelmq.chaos.workload.Fill;
 import io.keelmq.client.ConsumedMessage;
@@ -15,7 +19,11 @@ import io.keelmq.common.AllocatedBytes;
 import io.keelmq.local.LocalCluster;
 import io.keelmq.local.ScratchCluster;
 import io.keelmq.local.Waiting;
+import io.keelmq.route.RouteTable;
+import io.keelmq.v1.Message;
 import io.keelmq.v1.ReplicaStatus;
+import io.keelmq.v1.SendRequest;
+import io.keelmq.v1.StreamsGrpc;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -50,6 +58,13 @@ class AllocationTest {
   private static final Cost READ = new Cost(560, 1_290);
   private static final Cost RECEIVE = new Cost(1_200, 1_590);
 
+  /**
+   * On the brokers, for one call of {@code Streams.Send} to the leader. It has an entry of its own,
+   * and includes a part of what an idle broker allocates.
+   */
+  private static final long SINGLE_SEND_BYTES = 90_000;
+
+  private static final int SINGLE_SENDS = 200;
   private static final int TOLERANCE_BYTES = 700;
   private static final int MESSAGES = 2_000;
   private static final int MAX_ROUNDS = 30;
@@ -79,6 +94,39 @@ class AllocationTest {
   @Test
   void sending() {
     assertWithin(SEND, round -> send("sent"));
+  }
+
+  @Test
+  void sendingOneMessageAtATime() {
+    String address =
+        RouteTable.leaderOf(client.admin().clusterStatus().groups().get(0).route())
+            .orElseThrow()
+            .getClientAddress();
+    ManagedChannel leader =
+        Grpc.newChannelBuilder(address, InsecureChannelCredentials.create()).build();
+    var costs = new ArrayList<Long>();
+    try {
+      do {
+        assertTrue(costs.size() < MAX_ROUNDS, "expected " + SINGLE_SEND_BYTES + ", found " + costs);
+        long before = brokerBytes();
+        for (int i = 0; i < SINGLE_SENDS; i++) {
+          var message =
+              Message.newBuilder()
+                  .setMessageId(costs.size() + "/" + i)
+                  .setBody(ByteString.copyFrom(BODY));
+          StreamsGrpc.newBlockingStub(leader)
+              .send(
+                  SendRequest.newBuilder()
+                      .setClientId("single")
+                      .setTopic("sent")
+                      .setMessage(message)
+                      .build());
+        }
+        costs.add((brokerBytes() - before) / SINGLE_SENDS);
+      } while (costs.get(costs.size() - 1) > SINGLE_SEND_BYTES);
+    } finally {
+      leader.shutdownNow();
+    }
   }
 
   @Test
