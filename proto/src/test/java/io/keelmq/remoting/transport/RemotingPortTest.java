@@ -487,7 +487,10 @@ class RemotingPortTest {
 
   private Held unreadRequest() throws Exception {
     client().send(HOLD, Map.of(), NONE);
-    return next();
+    Held request = next();
+    // The loop waits for the answer only after the handler has returned.
+    request.connection().loop().submit(() -> {}).get(1, MINUTES);
+    return request;
   }
 
   private Connection connectionOf(RemotingTestClient client) throws InterruptedException {
