@@ -3,16 +3,20 @@ package io.keelmq.broker.raft;
 import com.alipay.sofa.jraft.Node;
 import com.alipay.sofa.jraft.ReplicatorGroup;
 import com.alipay.sofa.jraft.core.NodeImpl;
+import com.alipay.sofa.jraft.core.ReplicatorType;
 import com.alipay.sofa.jraft.entity.LogEntry;
+import com.alipay.sofa.jraft.entity.PeerId;
 import com.alipay.sofa.jraft.entity.Task;
 import com.alipay.sofa.jraft.option.ReplicatorOptions;
 import com.alipay.sofa.jraft.storage.LogManager;
+import com.alipay.sofa.jraft.util.ThreadId;
 import java.lang.reflect.Constructor;
 import java.lang.reflect.Field;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Method;
 import java.lang.reflect.Proxy;
 import java.util.List;
+import java.util.concurrent.locks.Lock;
 
 /**
  * Appends an entry, and sends it to the followers, on the proposer's thread.
@@ -42,8 +46,10 @@ final class DirectAppend {
   private final Node node;
   private final FollowerSends sends;
 
-  /** The thread that appends a small entry at the moment. It wakes the replicators itself. */
+  /** The thread that appends an entry at the moment. It wakes the replicators itself. */
   private volatile Thread appending;
+
+  private volatile long lastIndex;
 
   private DirectAppend(Node node, FollowerSends sends) {
     this.node = node;
@@ -57,14 +63,32 @@ final class DirectAppend {
     var sends =
         new FollowerSends(new ReplicatorsOfNode((NodeImpl) node, log, group), transport.speeds);
     var append = new DirectAppend(node, sends);
-    log.addLastLogIndexListener(
-        index -> {
-          transport.lastIndex = index;
-          append.logGrew();
-        });
+    log.addLastLogIndexListener(append::logGrew);
     JRaftFields.read(group, "commonOptions", ReplicatorOptions.class)
         .setLogManager(waitingIn(sends, log));
+    restartReplicators((NodeImpl) node, group);
+    transport.isIdleAt =
+        index ->
+            index == append.lastIndex
+                && group.listReplicators().stream().noneMatch(ThreadId::isLocked);
     return append;
+  }
+
+  /**
+   * A single voter leads from its start on, so its learners have replicators already. While one of
+   * them waits in JRaft's own log, that log calls no listener.
+   */
+  private static void restartReplicators(NodeImpl node, ReplicatorGroup group) {
+    Lock lock = JRaftFields.read(node, "writeLock", Lock.class);
+    lock.lock();
+    try {
+      for (PeerId learner : node.isLeader() ? node.listLearners() : List.<PeerId>of()) {
+        group.stopReplicator(learner);
+        group.addReplicator(learner, ReplicatorType.Learner);
+      }
+    } finally {
+      lock.unlock();
+    }
   }
 
   private static LogManager waitingIn(FollowerSends sends, LogManager log) {
@@ -93,7 +117,7 @@ final class DirectAppend {
     boolean isSmall = task.getData().remaining() < SMALL_BYTES;
     var entry = new LogEntry();
     entry.setData(task.getData());
-    appending = isSmall ? Thread.currentThread() : null;
+    appending = Thread.currentThread();
     try {
       Object event = NEW_EVENT.newInstance();
       ENTRY.set(event, entry);
@@ -106,12 +130,15 @@ final class DirectAppend {
       appending = null;
       if (isSmall) {
         sends.wakeMajority();
+      } else {
+        sends.wakeAll();
       }
     }
   }
 
   /** Called under the lock of the node, which must not be owned while a replicator is locked. */
-  private void logGrew() {
+  private void logGrew(long index) {
+    lastIndex = index;
     if (Thread.currentThread() != appending) {
       sends.wakeAll();
     }

@@ -137,15 +137,25 @@ final class PeerConnection {
         (connection, failure) -> {
           if (failure != null) {
             fail(done, failure);
-            return;
-          }
-          try {
-            bolt.invokeWithCallback(
-                connection, request, new Answer(connection, done), timeoutMillis);
-          } catch (RemotingException | RuntimeException e) {
-            fail(done, e);
+          } else if (connection.getChannel().eventLoop().inEventLoop()) {
+            // A write on this thread would overtake those that other threads have queued for it.
+            connection
+                .getChannel()
+                .eventLoop()
+                .execute(() -> write(connection, request, done, timeoutMillis));
+          } else {
+            write(connection, request, done, timeoutMillis);
           }
         });
+  }
+
+  private void write(
+      Connection connection, Object request, InvokeCallback done, int timeoutMillis) {
+    try {
+      bolt.invokeWithCallback(connection, request, new Answer(connection, done), timeoutMillis);
+    } catch (RemotingException | RuntimeException e) {
+      fail(done, e);
+    }
   }
 
   private static void fail(InvokeCallback done, Throwable why) {

@@ -36,6 +36,7 @@ import java.util.Optional;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.LongPredicate;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 
@@ -53,8 +54,8 @@ public final class RaftTransport extends BoltRaftRpcFactory {
     final PeerConnections connections = new PeerConnections();
     final FollowerSpeeds speeds = new FollowerSpeeds();
 
-    /** The last entry of the node's log, as far as it was appended since the start. */
-    volatile long lastIndex;
+    /** Whether the node's log ends at an index, and no replicator is at work. */
+    volatile LongPredicate isIdleAt = index -> false;
 
     final PreVotes preVotes = new PreVotes(System::nanoTime);
     private final Certificates certificates;
@@ -230,8 +231,9 @@ public final class RaftTransport extends BoltRaftRpcFactory {
     }
 
     /**
-     * The answer to entries. If a follower confirms the end of the log, JRaft neither reads nor
-     * writes a disk. So the connection's thread does that work, which saves a change of threads.
+     * The answer to entries. If a follower confirms the end of the log, JRaft has at most to send
+     * entries of the last moment. So the connection's thread does that work, which saves a change
+     * of threads.
      */
     private final class Progress implements InvokeCallback {
       private final InvokeCallback done;
@@ -252,7 +254,7 @@ public final class RaftTransport extends BoltRaftRpcFactory {
           memory.followers.stored(peer, lastIndex);
           node.speeds.measured(peer, System.nanoTime() - sentNanos);
         }
-        if (stored && lastIndex == node.lastIndex) {
+        if (stored && node.isIdleAt.test(lastIndex)) {
           done.complete(result, failure);
         } else {
           PeerConnection.completeLater(done, result, failure);

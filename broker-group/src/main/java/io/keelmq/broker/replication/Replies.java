@@ -74,8 +74,8 @@ public final class Replies {
     try {
       queuing.run();
     } finally {
-      if (isFirst && run(waiting())) {
-        thread.execute(this::runAll);
+      if (isFirst) {
+        runOrPassOn(waiting());
       }
     }
   }
@@ -100,11 +100,15 @@ public final class Replies {
     return queue.size();
   }
 
-  /** An Error ends this thread, and the pool starts another one for the remaining answers. */
   private void runAll() {
+    runOrPassOn(Integer.MAX_VALUE);
+  }
+
+  /** The reply thread gets the remaining answers, also after an Error. */
+  private void runOrPassOn(int most) {
     boolean more = true;
     try {
-      more = run(Integer.MAX_VALUE);
+      more = run(most);
     } finally {
       if (more) {
         thread.execute(this::runAll);

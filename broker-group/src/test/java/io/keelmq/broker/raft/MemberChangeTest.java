@@ -65,6 +65,27 @@ class MemberChangeTest {
   }
 
   @Test
+  void aSingleVoterSendsEntriesToItsLearnerAfterARestart() throws Exception {
+    try (var cluster = new ReplicaCluster(folder, 1).begin()) {
+      cluster.createTopic();
+      Member second = cluster.newNode("n2");
+      cluster.open("n2");
+      var announce =
+          new Command.AnnounceReplica("n2", second.raftAddress(), second.clientAddress(), true);
+      done(change(cluster, announce, false));
+      cluster.joinUntil(() -> cluster.phase("n2") == Membership.Phase.CATCHING_UP);
+      cluster.close("n1");
+      cluster.open("n1");
+
+      long index = cluster.send("after the restart").index();
+      cluster.joinUntil(() -> cluster.replica("n2").state().applied().index() >= index);
+      done(change(cluster, new Command.PromoteReplica("n2"), false));
+
+      cluster.joinUntilVoter("n2");
+    }
+  }
+
+  @Test
   void keepsALearnerUntilItIsPromoted() throws Exception {
     try (var cluster = withMessages()) {
       Member fourth = cluster.newNode("n4");

@@ -2,6 +2,7 @@ package io.keelmq.broker.replication;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -44,6 +45,20 @@ class RepliesTest {
 
     last.join();
     assertEquals(List.of("first", "second"), order);
+  }
+
+  @Test
+  void anErrorInAnAnswerDoesNotStopLaterOnes() {
+    var later = new CompletableFuture<Void>();
+    Runnable broken =
+        () -> {
+          throw new StackOverflowError();
+        };
+
+    assertThrows(StackOverflowError.class, () -> replies.tellHere(() -> replies.tell(broken)));
+    replies.tell(() -> later.complete(null));
+
+    later.join();
   }
 
   @Test
