@@ -118,7 +118,7 @@ final class MessageIds {
   void adopt(LogEntryInfo entry, int firstOrdinal, long topicId, List<StoredId> ids) {
     for (int i = 0; i < ids.size(); i++) {
       StoredId id = ids.get(i);
-      if (find(topicId, id.clientId(), id.messageId()).isEmpty()) {
+      if (!isCrowdedOut(entry, id) && find(topicId, id.clientId(), id.messageId()).isEmpty()) {
         // The clocks of the groups may differ.
         long timeMillis = Math.min(id.timeMillis(), entry.timeMillis());
         var place = new Place(id.queue(), id.offset(), id.held());
@@ -127,6 +127,13 @@ final class MessageIds {
             new Id(firstOrdinal + i, timeMillis, topicId, id.clientId(), id.messageId(), place));
       }
     }
+  }
+
+  /** A block is as young as its entry. Old ids in it could fill the table for a minute. */
+  private boolean isCrowdedOut(LogEntryInfo entry, StoredId id) {
+    return writesBlocks()
+        && count >= Limits.MAX_MESSAGE_IDS / 2
+        && entry.timeMillis() - id.timeMillis() >= Limits.DEDUP_MIN_MILLIS;
   }
 
   private void add(LogEntryInfo entry, Id id) {
@@ -190,9 +197,13 @@ final class MessageIds {
                     at.held()));
           }
         };
-    // All ids with rows of their own are older than the first block.
+    // All ids with rows of their own are older than the first block. The level is read first:
+    // if it allows blocks, no such row can be added between the two visits.
+    boolean hasBlocks = FeatureLevels.read(tables).allows(Feature.ID_BLOCKS);
     int inspected = IdRows.visit(tables, after, limit, visitor);
-    inspected += IdBlocks.visit(tables, after, limit - inspected, visitor);
+    if (hasBlocks) {
+      inspected += IdBlocks.visit(tables, after, limit - inspected, visitor);
+    }
     return new MessageIdPage(
         found, positions.stream().reduce((earlier, later) -> later), inspected < limit);
   }

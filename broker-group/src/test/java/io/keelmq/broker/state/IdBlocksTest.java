@@ -119,6 +119,19 @@ class IdBlocksTest {
   }
 
   @Test
+  void aHalfFullTableAdoptsOnlyTheIdsOfTheLastMinute() {
+    script.raised();
+    new Counters(script.tables).add(Counters.MESSAGE_IDS, Limits.MAX_MESSAGE_IDS / 2);
+    long oldMillis = script.restart().nowMillis() - Limits.DEDUP_MIN_MILLIS;
+    var old = new Command.StoredId("c", "old", oldMillis, 0, 1, Optional.empty());
+    var young = new Command.StoredId("c", "young", oldMillis + 1, 0, 2, Optional.empty());
+
+    script.apply(new Command.AdoptMessageIds("t", List.of(old, young)));
+
+    assertEquals(List.of(young), page(Optional.empty(), 9).ids());
+  }
+
+  @Test
   void pagesListEachIdOnceAcrossAnEntryThatRaisesTheLevel() {
     send("a", "b");
     script.entry(
