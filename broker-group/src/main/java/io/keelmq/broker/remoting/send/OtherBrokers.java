@@ -20,6 +20,8 @@ import java.util.stream.Stream;
 /** Calls to the other brokers at which a producer may be connected. Immutable; no call blocks. */
 record OtherBrokers(RemotingContext context) {
 
+  private static final long RECONNECT_MILLIS = 100;
+
   /** Without those whose machines the name servers take for dead. */
   List<HostPort> addresses() {
     Stream<HostPort> members =
@@ -37,7 +39,7 @@ record OtherBrokers(RemotingContext context) {
         .toList();
   }
 
-  /** Like {@link #call}, but tries a new connection if the open one has just ended. */
+  /** Like {@link #call}, but tries again: a channel may report the end of an earlier connection. */
   <R> CompletableFuture<R> callReconnecting(
       HostPort broker,
       long timeoutMillis,
@@ -46,9 +48,14 @@ record OtherBrokers(RemotingContext context) {
         .exceptionallyCompose(
             failure ->
                 Status.fromThrowable(failure).getCode() == Status.Code.UNAVAILABLE
-                        && mayBeAlive(failure)
-                    ? call(broker, timeoutMillis, call)
+                    ? pause(RECONNECT_MILLIS).thenCompose(over -> call(broker, timeoutMillis, call))
                     : CompletableFuture.failedFuture(failure));
+  }
+
+  CompletableFuture<Void> pause(long millis) {
+    var over = new CompletableFuture<Void>();
+    context.port().callLater(() -> over.complete(null), millis);
+    return over;
   }
 
   /** Every failure is in the result. */

@@ -109,7 +109,7 @@ final class Repeats {
         .thenCompose(
             earlier ->
                 earlier == Earlier.FOUND
-                    ? pause().thenCompose(over -> search.get())
+                    ? brokers.pause(SEARCH_AGAIN_MILLIS).thenCompose(over -> search.get())
                     : completedFuture(earlier))
         .thenApply(
             earlier -> {
@@ -129,12 +129,6 @@ final class Repeats {
             () -> found.complete(recent.hasOther(fingerprint, number, ageMillis)),
             full -> found.complete(true));
     return found;
-  }
-
-  private CompletableFuture<Void> pause() {
-    var over = new CompletableFuture<Void>();
-    context.port().callLater(() -> over.complete(null), SEARCH_AGAIN_MILLIS);
-    return over;
   }
 
   /**
