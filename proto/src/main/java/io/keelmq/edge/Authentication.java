@@ -10,6 +10,7 @@ import io.keelmq.edge.AccessRules.Callers;
 import io.keelmq.tls.Certificates;
 import io.keelmq.tls.Identity;
 import io.keelmq.tls.TlsOptions;
+import io.keelmq.v1.ForwardsGrpc;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.util.Objects;
@@ -110,7 +111,7 @@ final class Authentication {
     Principal caller = isMember(claim, callers) ? member(claim) : client(claim, callers);
     if (callers == Callers.MEMBERS
         && caller.kind() != Principal.Kind.MEMBER
-        && (caller.account().isPresent() || needsCertificate())) {
+        && (caller.account().isPresent() || needsCertificate() || carriesOthersCalls(claim))) {
       throw unknown(MEMBERS_ONLY);
     }
     if (callers == Callers.SUPER_USERS && caller.isRestricted()) {
@@ -162,6 +163,11 @@ final class Authentication {
   /**
    * A certificate alone is not enough: its server may lack the users, and forward calls unchecked.
    */
+  /** Such calls have no signatures, so the exemption of users.protect would cover SDKs too. */
+  private static boolean carriesOthersCalls(Claim claim) {
+    return ForwardsGrpc.SERVICE_NAME.equals(claim.method().getServiceName());
+  }
+
   private boolean isMember(Claim claim, Callers callers) {
     if (needsCertificate() && claim.certificate().filter(Identity::isMember).isEmpty()) {
       return false;

@@ -44,6 +44,7 @@ public final class GatedCall extends ServerStreamTracer implements RequestGate.W
   /** The costs of messages that were admitted but not read yet, in order. */
   private final Deque<Long> unread = new ArrayDeque<>();
 
+  private int smallBytes = RequestGate.SMALL_BYTES;
   private boolean begun;
   private boolean closed;
   private boolean single;
@@ -133,7 +134,8 @@ public final class GatedCall extends ServerStreamTracer implements RequestGate.W
     gate.release(more);
   }
 
-  void begin(boolean streamsRequests) {
+  void begin(boolean streamsRequests, int passingBytes) {
+    smallBytes = passingBytes;
     begun = true;
     single = !streamsRequests;
   }
@@ -229,7 +231,7 @@ public final class GatedCall extends ServerStreamTracer implements RequestGate.W
     long messageBytes = compressed ? gate.maxMessageBytes() : length;
     long cost = COPIES * messageBytes;
     waitsFor = cost;
-    if (messageBytes <= RequestGate.SMALL_BYTES) {
+    if (messageBytes <= smallBytes) {
       gate.acquire(cost);
       holds(cost);
       return true;

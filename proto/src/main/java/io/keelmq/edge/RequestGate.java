@@ -4,6 +4,7 @@ import io.grpc.Metadata;
 import io.grpc.ServerCredentials;
 import io.grpc.ServerStreamTracer;
 import io.keelmq.common.Negotiators;
+import io.keelmq.v1.ForwardsGrpc;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Deque;
@@ -56,6 +57,11 @@ public final class RequestGate {
 
   /** Messages up to this size always pass. */
   public static final int SMALL_BYTES = 4 << 10;
+
+  /** The same for the stream of forwarded calls, on which one that waits would delay all. */
+  public static final int SMALL_FORWARDED_BYTES = 24 << 10;
+
+  private static final String FORWARD = ForwardsGrpc.getForwardMethod().getFullMethodName();
 
   /** The call whose headers this thread reads. gRPC creates its tracer meanwhile. */
   private static final ThreadLocal<GatedCall> ARRIVING = new ThreadLocal<>();
@@ -137,7 +143,9 @@ public final class RequestGate {
         if (call == null) {
           return none;
         }
-        call.begin(streamsRequests.test(method));
+        call.begin(
+            streamsRequests.test(method),
+            FORWARD.equals(method) ? SMALL_FORWARDED_BYTES : SMALL_BYTES);
         return call;
       }
     };

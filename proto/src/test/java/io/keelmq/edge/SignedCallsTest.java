@@ -4,10 +4,12 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.grpc.CallOptions;
 import io.grpc.ClientInterceptor;
 import io.grpc.ManagedChannel;
 import io.grpc.Metadata;
 import io.grpc.StatusRuntimeException;
+import io.grpc.stub.ClientCalls;
 import io.grpc.stub.MetadataUtils;
 import io.grpc.stub.StreamObserver;
 import io.keelmq.common.CallSignature;
@@ -22,6 +24,8 @@ import io.keelmq.rocketmq.v2.ReceiveMessageResponse;
 import io.keelmq.rocketmq.v2.Status;
 import io.keelmq.v1.AdminGrpc;
 import io.keelmq.v1.CreateTopicRequest;
+import io.keelmq.v1.ForwardedCall;
+import io.keelmq.v1.ForwardsGrpc;
 import io.keelmq.v1.ReportLowDiskRequest;
 import io.keelmq.v1.ReportLowDiskResponse;
 import io.keelmq.v1.StorageGrpc;
@@ -56,6 +60,7 @@ class SignedCallsTest {
             EdgeSecurity.plaintext(SecurityOptions.parse(settings)),
             new SaysWhoCalls(),
             new Mails(),
+            new ForwardsGrpc.ForwardsImplBase() {},
             new Topics());
     channel = server.channel;
     return MessagingServiceGrpc.newBlockingStub(channel).withDeadlineAfter(60, TimeUnit.SECONDS);
@@ -159,6 +164,15 @@ class SignedCallsTest {
     assertEquals("", report(CallSignature.NONE));
     assertEquals("", topics(CallSignature.NONE));
     assertRefused("unknown to this cluster", () -> topics(eve));
+    // The stream of forwarded calls would carry those of SDKs without their signatures.
+    assertRefused(
+        "servers",
+        () ->
+            ClientCalls.blockingUnaryCall(
+                channel,
+                ForwardsGrpc.getForwardMethod(),
+                CallOptions.DEFAULT,
+                ForwardedCall.getDefaultInstance()));
     assertEquals(Code.UNAUTHORIZED, stub.queryRoute(anyRoute()).getStatus().getCode());
   }
 

@@ -8,6 +8,7 @@ import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.Status;
 import io.keelmq.broker.rpc.LeaderCall.Answer;
+import io.keelmq.edge.RequestGate;
 import io.keelmq.v1.ForwardedAnswer;
 import io.keelmq.v1.ForwardedCall;
 import io.keelmq.v1.ForwardsGrpc;
@@ -35,21 +36,25 @@ final class ForwardStream {
   /** A stream opens after this many calls in one {@link #PERIOD_NANOS}. */
   static final int FREQUENT_CALLS = 32;
 
-  /** A stream ends when it was unused or silent for this long. At most one opens in this time. */
+  /** Larger requests may have to wait for memory, so they are single calls. Headers add little. */
+  static final int MAX_REQUEST_BYTES = RequestGate.SMALL_FORWARDED_BYTES - (4 << 10);
+
+  /** Calls that follow a silence of this time take another way, and can overtake earlier ones. */
+  static final long SILENCE_NANOS = ServerContext.HOLD.toNanos();
+
+  /** Is answered as soon as the calls before it have started. */
+  private static final int NO_METHOD = -1;
+
+  /** A stream ends when it was unused for this long. At most one opens in this time. */
   static final long PERIOD_NANOS = TimeUnit.SECONDS.toNanos(1);
 
   /** Timeouts are up to this much late, which is within the margin of deadlines. */
   private static final long CHECK_MILLIS = 50;
 
-  private record Pending<R>(
-      MethodDescriptor<?, R> method, long sentNanos, long endNanos, Consumer<Answer<R>> done) {
-
-    void answered(ForwardedAnswer answer) {
-      done.accept(ForwardedMethod.decode(method, answer));
-    }
+  private record Pending(long sentNanos, long endNanos, Consumer<ForwardedAnswer> done) {
 
     void lost(String why) {
-      done.accept(new Answer.Unclear<>(why));
+      done.accept(ForwardedAnswer.newBuilder().setUnclear(why).build());
     }
   }
 
@@ -59,8 +64,13 @@ final class ForwardStream {
   private long periodStartNanos;
   private int callsInPeriod;
 
+  static boolean isSmall(Object request) {
+    return ((MessageLite) request).getSerializedSize() <= MAX_REQUEST_BYTES;
+  }
+
   /**
    * @param leader host:port
+   * @param request {@link #isSmall}
    * @param done called once if the result is true, on any thread
    * @return false if the caller has to forward the call by itself
    */
@@ -72,14 +82,24 @@ final class ForwardStream {
       Map<String, String> headers,
       long endNanos,
       Consumer<Answer<R>> done) {
+
     long now = context.now();
     synchronized (this) {
       if (current != null && !current.leader.equals(leader)) {
         current.retire();
       }
       if (current != null) {
-        return current.send(
-            (MessageLite) request, headers, new Pending<>(method, now, endNanos, done));
+        int number = current.methods.indexOf(method.getFullMethodName());
+        if (number >= 0) {
+          current.send(
+              ForwardedCall.newBuilder()
+                  .setMethod(number)
+                  .setRequest(((MessageLite) request).toByteString())
+                  .putAllHeaders(headers),
+              new Pending(
+                  now, endNanos, answer -> done.accept(ForwardedMethod.decode(method, answer))));
+        }
+        return number >= 0;
       }
       if (callsInPeriod == 0 || now - periodStartNanos > PERIOD_NANOS) {
         periodStartNanos = now;
@@ -94,10 +114,23 @@ final class ForwardStream {
     }
   }
 
+  /** Runs a task when a single call cannot overtake the calls on the stream, or they are lost. */
+  void afterEarlierCalls(long nowNanos, long endNanos, Runnable task) {
+    synchronized (this) {
+      if (current != null && !current.pending.isEmpty()) {
+        current.send(
+            ForwardedCall.newBuilder().setMethod(NO_METHOD),
+            new Pending(nowNanos, endNanos, refusal -> task.run()));
+        return;
+      }
+    }
+    task.run();
+  }
+
   private final class Stream extends ClientCall.Listener<ForwardedAnswer> {
     private final ServerContext context;
     private final String leader;
-    private final Map<Long, Pending<?>> pending = new LinkedHashMap<>();
+    private final Map<Long, Pending> pending = new LinkedHashMap<>();
     private ClientCall<ForwardedCall, ForwardedAnswer> call;
     private List<String> methods = List.of();
     private long lastId;
@@ -124,25 +157,14 @@ final class ForwardStream {
       }
     }
 
-    boolean send(MessageLite request, Map<String, String> headers, Pending<?> its) {
-      int method = methods.indexOf(its.method().getFullMethodName());
-      if (method < 0) {
-        return false;
-      }
+    void send(ForwardedCall.Builder request, Pending its) {
       pending.put(++lastId, its);
-      call.sendMessage(
-          ForwardedCall.newBuilder()
-              .setId(lastId)
-              .setMethod(method)
-              .setRequest(request.toByteString())
-              .putAllHeaders(headers)
-              .build());
-      return true;
+      call.sendMessage(request.setId(lastId).build());
     }
 
     @Override
     public void onMessage(ForwardedAnswer answer) {
-      Pending<?> its;
+      Pending its;
       synchronized (ForwardStream.this) {
         heardNanos = context.now();
         if (methods.isEmpty()) {
@@ -151,13 +173,13 @@ final class ForwardStream {
         its = pending.remove(answer.getId());
       }
       if (its != null) {
-        its.answered(answer);
+        its.done().accept(answer);
       }
     }
 
     @Override
     public void onClose(Status status, Metadata trailers) {
-      List<Pending<?>> unanswered;
+      List<Pending> unanswered;
       synchronized (ForwardStream.this) {
         closed = true;
         retire();
@@ -176,14 +198,18 @@ final class ForwardStream {
 
     private void check() {
       long now = context.now();
-      var late = new ArrayList<Pending<?>>();
+      var late = new ArrayList<Pending>();
       boolean isOver;
       synchronized (ForwardStream.this) {
         if (closed) {
           return;
         }
-        pending.values().removeIf(its -> now - its.endNanos() >= 0 && late.add(its));
-        if (!late.isEmpty() || silentNanos(now) > PERIOD_NANOS) {
+        pending
+            .values()
+            .removeIf(
+                its ->
+                    now - its.endNanos() >= context.port().deadlineSlackNanos() && late.add(its));
+        if (!late.isEmpty() || isQuiet(now)) {
           retire();
         }
         isOver = (current != this && pending.isEmpty()) || !checkLater();
@@ -197,11 +223,12 @@ final class ForwardStream {
       late.forEach(its -> its.lost("the leader did not answer in time"));
     }
 
-    /** Since the last answer, or since the oldest waiting call if that is later. */
-    private long silentNanos(long now) {
+    /** Silence counts from the last answer, or from the oldest waiting call if that is later. */
+    private boolean isQuiet(long now) {
       return pending.isEmpty()
-          ? now - heardNanos
-          : Math.min(now - heardNanos, now - pending.values().iterator().next().sentNanos());
+          ? now - heardNanos > PERIOD_NANOS
+          : Math.min(now - heardNanos, now - pending.values().iterator().next().sentNanos())
+              > SILENCE_NANOS + context.port().deadlineSlackNanos();
     }
 
     /** Returns false if this broker is shutting down. */

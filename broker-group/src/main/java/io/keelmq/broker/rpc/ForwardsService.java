@@ -10,12 +10,16 @@ import io.keelmq.v1.ForwardsGrpc;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * {@code keelmq.v1.Forwards}: the leader's end of each {@link ForwardStream}. A call gets one
  * attempt, and never waits here; the broker that has its client repeats it. Thread-safe.
  */
 public final class ForwardsService extends ForwardsGrpc.ForwardsImplBase {
+
+  private static final Logger LOG = LoggerFactory.getLogger(ForwardsService.class);
 
   /** Answers that the other broker has not read, beyond which its stream ends. */
   static final int MAX_UNREAD_ANSWERS = 1 << 16;
@@ -57,6 +61,7 @@ public final class ForwardsService extends ForwardsGrpc.ForwardsImplBase {
 
     synchronized void start() {
       caller.setOnCancelHandler(this::end);
+      caller.setOnCloseHandler(this::end);
       sessions.add(this);
       if (stopping) {
         finish();
@@ -82,7 +87,17 @@ public final class ForwardsService extends ForwardsGrpc.ForwardsImplBase {
       } else if (!context.replica().leadership().isLeader()) {
         answer(call, new Answer.NotDone<>(RpcError.noLeader("this replica does not lead")));
       } else {
+        run(call);
+      }
+    }
+
+    /** A defect in one call must not end the others. */
+    private void run(ForwardedCall call) {
+      try {
         methods.get(call.getMethod()).run(call, this::answer);
+      } catch (RuntimeException defect) {
+        LOG.error("a forwarded call failed", defect);
+        answer(call, new Answer.Refused<>(RpcError.internal(defect)));
       }
     }
 
@@ -120,7 +135,7 @@ public final class ForwardsService extends ForwardsGrpc.ForwardsImplBase {
 
     synchronized void finish() {
       finishing = true;
-      if (open == 0 && !ended) {
+      if (open <= 0 && !ended) {
         end();
         caller.onCompleted();
       }

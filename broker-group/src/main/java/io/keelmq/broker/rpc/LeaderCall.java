@@ -226,16 +226,24 @@ public final class LeaderCall<Q, R> {
   }
 
   private void forward(int number) {
-    long leftNanos = endNanos - context.now();
-    if (leftNanos <= 0) {
+    if (endNanos - context.now() <= 0) {
       giveUp();
       return;
     }
     context.stats().forwards.increment();
-    if (streamHeaders.isPresent() && forwardOnStream(number)) {
-      abandonRemote = () -> {};
-    } else {
-      forwardAlone(number, leftNanos);
+    abandonRemote = () -> {};
+    if (streamHeaders.isEmpty()) {
+      forwardAlone(number);
+    } else if (!ForwardStream.isSmall(request)) {
+      context
+          .forwarder()
+          .stream
+          .afterEarlierCalls(
+              context.now(),
+              endNanos,
+              Context.current().wrap(() -> turn.execute(() -> forwardAlone(number))));
+    } else if (!forwardOnStream(number)) {
+      forwardAlone(number);
     }
   }
 
@@ -253,7 +261,11 @@ public final class LeaderCall<Q, R> {
             answer -> turn.execute(() -> answered(number, answer)));
   }
 
-  private void forwardAlone(int number, long leftNanos) {
+  private void forwardAlone(int number) {
+    if (isOver(number)) {
+      return;
+    }
+    long leftNanos = endNanos - context.now();
     var left = new LeftTheHouse();
     Channel channel = way.apply(route.leader());
     ClientCall<Q, R> remote =
@@ -304,7 +316,7 @@ public final class LeaderCall<Q, R> {
   }
 
   private void answered(int number, Answer<R> answer) {
-    if (ended || number != tries || !route.isTaken()) {
+    if (isOver(number)) {
       return;
     }
     route.leave();
@@ -328,6 +340,10 @@ public final class LeaderCall<Q, R> {
         hold();
       }
     }
+  }
+
+  private boolean isOver(int attempt) {
+    return ended || attempt != tries || !route.isTaken();
   }
 
   private void hold() {

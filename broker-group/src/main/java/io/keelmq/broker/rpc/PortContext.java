@@ -109,6 +109,10 @@ public final class PortContext {
         unit.toNanos(duration) + slack.toNanos(), TimeUnit.NANOSECONDS, callClock);
   }
 
+  long deadlineSlackNanos() {
+    return slack.toNanos();
+  }
+
   /** For tests, in which a slow broker must not count as absent: extends each such deadline. */
   public void setDeadlineSlack(Duration slack) {
     this.slack = slack;

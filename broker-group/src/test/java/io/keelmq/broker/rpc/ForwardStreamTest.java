@@ -47,7 +47,7 @@ class ForwardStreamTest {
   @BeforeEach
   void openTheStream() throws IOException {
     cluster = new ApiCluster(new FakeGroup(1, 3), 3, nanos::get);
-    cluster.setDeadlineSlack(ApiCluster.SLACK);
+
     cluster.group.raised().apply(new Command.CreateTopic("t", TopicType.NORMAL, 1, 0));
     assertEquals(0, offset(awaitStream("first")));
   }
@@ -58,13 +58,24 @@ class ForwardStreamTest {
   }
 
   @Test
-  void storesSendsInTheirOrderWhateverTheirSize() {
-    var large = request("large").toBuilder();
-    large.getMessageBuilder().setBody(ByteString.copyFrom(new byte[1 << 20]));
-
-    var answers = List.of(send(large.build()).orElseThrow(), send("small"), send("first"));
+  void storesSendsInTheirOrderAndOnce() {
+    var answers = List.of(send("a"), send("b"), send("first"));
 
     assertEquals(List.of(1L, 2L, 0L), answers.stream().map(ForwardStreamTest::offset).toList());
+  }
+
+  @Test
+  void aLargeSendStartsAfterTheSmallOnesBeforeIt() {
+    cluster.setDeadlineSlack(ApiCluster.SLACK);
+    cluster.group.pauseApply(true);
+    var small = IntStream.range(0, 200).mapToObj(i -> send(request("m" + i, 16 << 10))).toList();
+    var large =
+        StreamsGrpc.newFutureStub(cluster.channel(1))
+            .send(request("large", ForwardStream.MAX_REQUEST_BYTES));
+    await().atMost(PATIENCE).until(() -> cluster.group.queuedSends() == small.size() + 1);
+    cluster.group.pauseApply(false);
+
+    assertEquals(small.size() + 1, Futures.getUnchecked(large).getOffset());
   }
 
   @Test
@@ -112,7 +123,7 @@ class ForwardStreamTest {
     cluster.group.pauseApply(true);
     var waiting = send("a");
 
-    nanos.addAndGet(2 * ForwardStream.PERIOD_NANOS);
+    nanos.addAndGet(ForwardStream.SILENCE_NANOS + 1);
     await().atMost(PATIENCE).until(() -> send(request("a")).isEmpty());
     cluster.group.pauseApply(false);
 
@@ -129,6 +140,7 @@ class ForwardStreamTest {
 
   @Test
   void clientsCallsOnTheStreamAreStoredOnceAcrossAnElection() {
+    cluster.setDeadlineSlack(ApiCluster.SLACK);
     cluster.group.pauseApply(true);
     var stub = StreamsGrpc.newFutureStub(cluster.channel(1));
     var calls = IntStream.range(0, 50).mapToObj(i -> stub.send(request("m" + i))).toList();
@@ -143,10 +155,19 @@ class ForwardStreamTest {
   }
 
   private CompletableFuture<Answer<SendResponse>> awaitStream(String id) {
+    var calls = new AtomicLong();
     return await()
         .pollInterval(Duration.ofMillis(1))
         .atMost(PATIENCE)
-        .until(() -> send(request(id)), Optional::isPresent)
+        .until(
+            () -> {
+              // If the stream could not connect in time, another one opens in the next period.
+              if (calls.incrementAndGet() % 5_000 == 0) {
+                nanos.addAndGet(ForwardStream.PERIOD_NANOS + 1);
+              }
+              return send(request(id));
+            },
+            Optional::isPresent)
         .orElseThrow();
   }
 
@@ -174,10 +195,15 @@ class ForwardStreamTest {
   }
 
   private static SendRequest request(String id) {
+    return request(id, 1);
+  }
+
+  private static SendRequest request(String id, int bytes) {
     return SendRequest.newBuilder()
         .setClientId("c")
         .setTopic("t")
-        .setMessage(Message.newBuilder().setMessageId(id).setBody(ByteString.copyFromUtf8("m")))
+        .setMessage(
+            Message.newBuilder().setMessageId(id).setBody(ByteString.copyFrom(new byte[bytes])))
         .build();
   }
 
