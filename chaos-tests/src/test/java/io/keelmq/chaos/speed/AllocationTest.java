@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assertions.fail;
 
+import com.google.common.util.concurrent.Futures;
 import com.google.protobuf.ByteString;
 import io.grpc.Grpc;
 import io.grpc.InsecureChannelCredentials;
@@ -20,13 +21,13 @@ import io.keelmq.local.LocalCluster;
 import io.keelmq.local.ScratchCluster;
 import io.keelmq.local.Waiting;
 import io.keelmq.route.RouteTable;
-import io.keelmq.v1.Message;
 import io.keelmq.v1.ReplicaStatus;
 import io.keelmq.v1.SendRequest;
 import io.keelmq.v1.StreamsGrpc;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.Future;
 import java.util.function.IntConsumer;
 import java.util.function.ToIntFunction;
 import java.util.function.UnaryOperator;
@@ -59,12 +60,12 @@ class AllocationTest {
   private static final Cost RECEIVE = new Cost(1_200, 1_590);
 
   /**
-   * On the brokers, for one call of {@code Streams.Send} to the leader. It has an entry of its own,
-   * and includes a part of what an idle broker allocates.
+   * For one call of {@code Streams.Send} to the leader, which is also the way of RocketMQ's
+   * clients. Its share of an entry varies, so this figure has a wider margin.
    */
-  private static final long SINGLE_SEND_BYTES = 90_000;
+  private static final Cost SINGLE_SEND = new Cost(41_000, 11_000);
 
-  private static final int SINGLE_SENDS = 200;
+  private static final int SINGLE_SENDS_IN_FLIGHT = 250;
   private static final int TOLERANCE_BYTES = 700;
   private static final int MESSAGES = 2_000;
   private static final int MAX_ROUNDS = 30;
@@ -97,36 +98,8 @@ class AllocationTest {
   }
 
   @Test
-  void sendingOneMessageAtATime() {
-    String address =
-        RouteTable.leaderOf(client.admin().clusterStatus().groups().get(0).route())
-            .orElseThrow()
-            .getClientAddress();
-    ManagedChannel leader =
-        Grpc.newChannelBuilder(address, InsecureChannelCredentials.create()).build();
-    var costs = new ArrayList<Long>();
-    try {
-      do {
-        assertTrue(costs.size() < MAX_ROUNDS, "expected " + SINGLE_SEND_BYTES + ", found " + costs);
-        long before = brokerBytes();
-        for (int i = 0; i < SINGLE_SENDS; i++) {
-          var message =
-              Message.newBuilder()
-                  .setMessageId(costs.size() + "/" + i)
-                  .setBody(ByteString.copyFrom(BODY));
-          StreamsGrpc.newBlockingStub(leader)
-              .send(
-                  SendRequest.newBuilder()
-                      .setClientId("single")
-                      .setTopic("sent")
-                      .setMessage(message)
-                      .build());
-        }
-        costs.add((brokerBytes() - before) / SINGLE_SENDS);
-      } while (costs.get(costs.size() - 1) > SINGLE_SEND_BYTES);
-    } finally {
-      leader.shutdownNow();
-    }
+  void sendingSingleMessages() {
+    assertWithin(SINGLE_SEND, this::sendSingleMessages);
   }
 
   @Test
@@ -159,6 +132,30 @@ class AllocationTest {
 
   private void send(String topic) {
     new Fill(topic, BODY, MESSAGES, DEADLINE).send(client, MESSAGES);
+  }
+
+  private void sendSingleMessages(int round) {
+    String address =
+        RouteTable.leaderOf(client.admin().clusterStatus().groups().get(0).route())
+            .orElseThrow()
+            .getClientAddress();
+    ManagedChannel leader =
+        Grpc.newChannelBuilder(address, InsecureChannelCredentials.create()).build();
+    var request = SendRequest.newBuilder().setClientId("single").setTopic("sent");
+    request.getMessageBuilder().setBody(ByteString.copyFrom(BODY));
+    var calls = new ArrayList<Future<?>>();
+    try {
+      for (int i = 1; i <= MESSAGES; i++) {
+        request.getMessageBuilder().setMessageId(round + "/" + i);
+        calls.add(StreamsGrpc.newFutureStub(leader).send(request.build()));
+        if (i % SINGLE_SENDS_IN_FLIGHT == 0) {
+          calls.forEach(Futures::getUnchecked);
+          calls.clear();
+        }
+      }
+    } finally {
+      leader.shutdownNow();
+    }
   }
 
   private void read(ToIntFunction<ReadMessage> size) {
