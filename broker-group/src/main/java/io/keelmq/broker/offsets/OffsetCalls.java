@@ -64,6 +64,7 @@ public record OffsetCalls(BrokerGroups groups) {
     }
     return groups.hosted().stream()
         .flatMap(name -> groups.context(name).stream())
+        // A replica that has left meanwhile has a context without a state.
         .filter(context -> groups.hosted().contains(context.group()))
         .map(context -> context.replica().state().brokerGroups())
         .filter(all -> queue < all.names().size() && all.stage(all.names().get(queue)).stays())

@@ -1,5 +1,6 @@
 package io.keelmq.broker.remoting.message;
 
+import io.keelmq.common.ResourceNames;
 import java.util.Optional;
 import java.util.OptionalLong;
 
@@ -18,7 +19,6 @@ public record MessageAddress(boolean retry, int topicHash, int queue, long lowOf
   /** Stands for a delayed or half message, which has no offset. No retry topic has its queue. */
   public static final long PENDING = Long.MAX_VALUE;
 
-  private static final String RETRY_TOPICS = "%RETRY%";
   private static final int OFFSET_BITS = 36;
   private static final int QUEUE_BITS = 10;
   private static final int HASH_BITS = 16;
@@ -32,7 +32,7 @@ public record MessageAddress(boolean retry, int topicHash, int queue, long lowOf
    */
   public static MessageAddress of(String topic, int queue, long offset) {
     return new MessageAddress(
-        topic.startsWith(RETRY_TOPICS), hash(topic), queue, offset & OFFSET_MASK);
+        topic.startsWith(ResourceNames.RETRIES), hash(topic), queue, offset & OFFSET_MASK);
   }
 
   /** Empty if the number is not the address of a message in a queue. */
@@ -57,7 +57,7 @@ public record MessageAddress(boolean retry, int topicHash, int queue, long lowOf
 
   /** Whether the message may be in this topic. */
   public boolean isOf(String topic) {
-    return topicHash == hash(topic) && retry == topic.startsWith(RETRY_TOPICS);
+    return topicHash == hash(topic) && retry == topic.startsWith(ResourceNames.RETRIES);
   }
 
   /** The latest offset with these low bits in a queue that ends at {@code endOffset}, exclusive. */
