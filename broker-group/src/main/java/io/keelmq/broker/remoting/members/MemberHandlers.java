@@ -32,6 +32,7 @@ import java.util.function.Function;
 record MemberHandlers(
     LocalClients local,
     Reporter reporter,
+    MissingTopics missing,
     Function<ListMemberIdsRequest, CompletableFuture<MemberIds>> leader,
     Members.LeaveListener leaving) {
 
@@ -42,7 +43,13 @@ record MemberHandlers(
 
   /** The answer follows the report, so that the client finds itself in the next list. */
   CompletionStage<Answer> heartbeat(Request request) {
-    local.heartbeat(request.connection(), announced(request));
+    Announced announced = announced(request);
+    local.heartbeat(request.connection(), announced);
+    announced
+        .consumers()
+        .forEach(
+            (group, member) ->
+                member.subscriptions().keySet().forEach(topic -> missing.subscribed(group, topic)));
     return afterReport();
   }
 

@@ -57,6 +57,7 @@ public final class RemotingMembers implements Members {
   private final RosterLeader leader;
   private final ClientRequests requests;
   private final PullFilters filters;
+  private final MissingTopics missing;
   private final List<LeaveListener> leaveListeners = new CopyOnWriteArrayList<>();
   private final List<Consumer<String>> producerListeners = new CopyOnWriteArrayList<>();
   private final AtomicBoolean ticking = new AtomicBoolean();
@@ -72,6 +73,7 @@ public final class RemotingMembers implements Members {
     this.leader = new RosterLeader(context, problemAge, events);
     this.requests = new ClientRequests(local, this::find, this::deliver);
     this.filters = new PullFilters(this::consumers, context.port().nanoClock());
+    this.missing = new MissingTopics(topic -> context.groups().topic(topic).isPresent());
   }
 
   public void addTo(Handlers handlers) {
@@ -79,6 +81,7 @@ public final class RemotingMembers implements Members {
         new MemberHandlers(
             local,
             reporter,
+            missing,
             this::memberIds,
             (connection, group, member) ->
                 leaveListeners.forEach(listener -> listener.left(connection, group, member)));
@@ -285,6 +288,7 @@ public final class RemotingMembers implements Members {
         leader.sweep();
       }
       filters.expire();
+      requests.rebalance(missing.check());
       reporter.report();
     } finally {
       if (isNeeded()) {

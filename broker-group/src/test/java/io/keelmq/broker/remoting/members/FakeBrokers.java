@@ -65,6 +65,7 @@ final class FakeBrokers {
           new MemberHandlers(
               local,
               reporter,
+              new MissingTopics(topic -> true),
               request -> lead(() -> memberIds(request)),
               (connection, group, member) -> events.add(member.client().id() + " left " + group));
       requests =
