@@ -117,7 +117,7 @@ keelmq_cores() {
 
 keelmq_exec() {
   local flags=("@$KEELMQ_DIST/conf/$1") few=$KEELMQ_DIST/conf/${1%.jvm}-few-cores.jvm
-  if [[ -r $few ]] && (($(keelmq_cores /sys/fs/cgroup/cpu.max) <= 4)); then
+  if [[ -r $few ]] && (($(keelmq_cores /sys/fs/cgroup/cpu.max) <= 2)); then
     flags+=("@$few")
   fi
   shift

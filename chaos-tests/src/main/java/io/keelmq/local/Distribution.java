@@ -16,7 +16,7 @@ import java.util.List;
 public record Distribution(Path home) {
 
   /** As in {@code scripts/launch.sh}. */
-  private static final int FEW_CORES = 4;
+  private static final int FEW_CORES = 2;
 
   /**
    * Options for a JVM that lives for seconds or minutes. The second compiler and a concurrent
