@@ -160,14 +160,14 @@ final class Authentication {
     return certificates.options().members() == TlsOptions.Members.REQUIRE;
   }
 
-  /**
-   * A certificate alone is not enough: its server may lack the users, and forward calls unchecked.
-   */
   /** Such calls have no signatures, so the exemption of users.protect would cover SDKs too. */
   private static boolean carriesOthersCalls(Claim claim) {
     return ForwardsGrpc.SERVICE_NAME.equals(claim.method().getServiceName());
   }
 
+  /**
+   * A certificate alone is not enough: its server may lack the users, and forward calls unchecked.
+   */
   private boolean isMember(Claim claim, Callers callers) {
     if (needsCertificate() && claim.certificate().filter(Identity::isMember).isEmpty()) {
       return false;

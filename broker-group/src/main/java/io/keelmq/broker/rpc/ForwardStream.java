@@ -82,7 +82,6 @@ final class ForwardStream {
       Map<String, String> headers,
       long endNanos,
       Consumer<Answer<R>> done) {
-
     long now = context.now();
     synchronized (this) {
       if (current != null && !current.leader.equals(leader)) {
@@ -144,7 +143,6 @@ final class ForwardStream {
     }
 
     void start() {
-
       call =
           context
               .forwarder()

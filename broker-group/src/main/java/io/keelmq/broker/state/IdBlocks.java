@@ -3,7 +3,7 @@ package io.keelmq.broker.state;
 import io.keelmq.broker.model.HeldId;
 import io.keelmq.broker.model.Limits;
 import io.keelmq.broker.model.LogEntryInfo;
-import io.keelmq.broker.state.MessageIds.Id;
+import io.keelmq.broker.state.MessageIds.KnownId;
 import io.keelmq.broker.state.MessageIds.Place;
 import io.keelmq.broker.state.StateView.MessageIdPosition;
 import io.keelmq.broker.table.Digest;
@@ -35,7 +35,7 @@ final class IdBlocks {
   private final IdIndex index = new IdIndex();
 
   /** The ids of the entry that is being applied, which have no row yet. */
-  private final List<Id> open = new ArrayList<>();
+  private final List<KnownId> open = new ArrayList<>();
 
   private long openIndex;
 
@@ -53,7 +53,7 @@ final class IdBlocks {
     for (List<Row> rows = read(tables, 0); !rows.isEmpty(); rows = read(tables, newestIndex + 1)) {
       for (Row row : rows) {
         newestIndex = summary(row).logIndex();
-        for (Id id : ids(row.value())) {
+        for (KnownId id : ids(row.value())) {
           index.add(id.topicId(), id.clientId(), id.messageId(), newestIndex);
         }
       }
@@ -69,16 +69,16 @@ final class IdBlocks {
             idsOf(logIndex).stream()
                 .filter(id -> id.is(topicId, clientId, messageId))
                 .findFirst()
-                .map(Id::place));
+                .map(KnownId::place));
   }
 
-  private List<Id> idsOf(long logIndex) {
+  private List<KnownId> idsOf(long logIndex) {
     return logIndex == openIndex && !open.isEmpty()
         ? open
         : tables.get(Table.DEDUP, Keys.messageIds(logIndex)).map(IdBlocks::ids).orElse(List.of());
   }
 
-  void add(LogEntryInfo entry, Id id) {
+  void add(LogEntryInfo entry, KnownId id) {
     openIndex = entry.index();
     open.add(id);
     index.seedIfEmpty(tables.value());
@@ -129,7 +129,7 @@ final class IdBlocks {
       TableReads tables,
       Optional<MessageIdPosition> after,
       int limit,
-      BiConsumer<MessageIdPosition, Id> visitor) {
+      BiConsumer<MessageIdPosition, KnownId> visitor) {
     long firstIndex = after.map(MessageIdPosition::logIndex).orElse(0L);
     int lastOrdinal = after.map(MessageIdPosition::ordinal).orElse(-1);
     int visited = 0;
@@ -138,7 +138,7 @@ final class IdBlocks {
         rows = read(tables, summary(rows.get(rows.size() - 1)).logIndex() + 1)) {
       for (Row row : rows) {
         Summary block = summary(row);
-        for (Id id : ids(row.value())) {
+        for (KnownId id : ids(row.value())) {
           if (visited == limit) {
             return visited;
           }
@@ -158,9 +158,9 @@ final class IdBlocks {
         Table.DEDUP, Keys.messageIds(fromIndex), Keys.messageIds(Long.MAX_VALUE), ROWS_PER_READ);
   }
 
-  private static byte[] row(long timeMillis, List<Id> ids) {
+  private static byte[] row(long timeMillis, List<KnownId> ids) {
     var row = new RowWriter(12 + USUAL_ID_BYTES * ids.size()).int64(timeMillis).int32(ids.size());
-    for (Id id : ids) {
+    for (KnownId id : ids) {
       Place place = id.place();
       row.varint(id.ordinal()).varint(timeMillis - id.timeMillis()).varint(id.topicId());
       row.text(id.clientId()).text(id.messageId()).varint(place.queue()).varint(place.offset());
@@ -175,14 +175,14 @@ final class IdBlocks {
     return new Summary(new RowReader(row.key()).skip(1).int64(), in.int64(), in.int32());
   }
 
-  private static List<Id> ids(byte[] row) {
+  private static List<KnownId> ids(byte[] row) {
     var in = new RowReader(row);
     long timeMillis = in.int64();
     int count = in.int32();
-    var ids = new ArrayList<Id>(count);
+    var ids = new ArrayList<KnownId>(count);
     for (int i = 0; i < count; i++) {
       ids.add(
-          new Id(
+          new KnownId(
               (int) in.varint(),
               timeMillis - in.varint(),
               in.varint(),

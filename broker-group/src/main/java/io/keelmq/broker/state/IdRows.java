@@ -3,7 +3,7 @@ package io.keelmq.broker.state;
 import io.keelmq.broker.model.HeldId;
 import io.keelmq.broker.model.Limits;
 import io.keelmq.broker.model.LogEntryInfo;
-import io.keelmq.broker.state.MessageIds.Id;
+import io.keelmq.broker.state.MessageIds.KnownId;
 import io.keelmq.broker.state.MessageIds.Place;
 import io.keelmq.broker.state.StateView.MessageIdPosition;
 import io.keelmq.broker.table.Keys;
@@ -38,7 +38,7 @@ final class IdRows {
         : tables.get(Table.DEDUP, Keys.messageId(topicId, clientId, messageId)).map(IdRows::place);
   }
 
-  void add(LogEntryInfo entry, Id id) {
+  void add(LogEntryInfo entry, KnownId id) {
     byte[] key = Keys.messageId(id.topicId(), id.clientId(), id.messageId());
     byte[] age = Keys.messageIdByAge(id.timeMillis(), entry.index(), id.ordinal());
     tables.put(Table.DEDUP, key, row(id.place()));
@@ -76,7 +76,7 @@ final class IdRows {
       TableReads tables,
       Optional<MessageIdPosition> after,
       int limit,
-      BiConsumer<MessageIdPosition, Id> visitor) {
+      BiConsumer<MessageIdPosition, KnownId> visitor) {
     byte[] from = after.map(IdRows::keyAfter).orElse(Keys.prefix('n'));
     var rows = tables.range(Table.DEDUP, from, Keys.after(Keys.prefix('n')), limit);
     for (var row : rows) {
@@ -88,7 +88,7 @@ final class IdRows {
           .map(IdRows::place)
           .map(
               place ->
-                  new Id(
+                  new KnownId(
                       at.ordinal(), at.timeMillis(), name.int64(), name.text(), name.text(), place))
           .ifPresent(id -> visitor.accept(at, id));
     }

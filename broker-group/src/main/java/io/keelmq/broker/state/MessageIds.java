@@ -37,7 +37,7 @@ final class MessageIds {
    * @param ordinal numbers the ids of an entry
    * @param timeMillis when the message was stored, maybe by another broker group
    */
-  record Id(
+  record KnownId(
       int ordinal, long timeMillis, long topicId, String clientId, String messageId, Place place) {
 
     boolean is(long otherTopicId, String otherClientId, String otherMessageId) {
@@ -107,7 +107,7 @@ final class MessageIds {
       String clientId,
       String messageId,
       Place place) {
-    add(entry, new Id(ordinal, entry.timeMillis(), topicId, clientId, messageId, place));
+    add(entry, new KnownId(ordinal, entry.timeMillis(), topicId, clientId, messageId, place));
   }
 
   /**
@@ -124,7 +124,8 @@ final class MessageIds {
         var place = new Place(id.queue(), id.offset(), id.held());
         add(
             entry,
-            new Id(firstOrdinal + i, timeMillis, topicId, id.clientId(), id.messageId(), place));
+            new KnownId(
+                firstOrdinal + i, timeMillis, topicId, id.clientId(), id.messageId(), place));
       }
     }
   }
@@ -136,7 +137,7 @@ final class MessageIds {
         && entry.timeMillis() - id.timeMillis() >= Limits.DEDUP_MIN_MILLIS;
   }
 
-  private void add(LogEntryInfo entry, Id id) {
+  private void add(LogEntryInfo entry, KnownId id) {
     forget(entry);
     count++;
     if (writesBlocks()) {
@@ -182,7 +183,7 @@ final class MessageIds {
       TableReads tables, long topicId, Optional<MessageIdPosition> after, int limit) {
     var found = new ArrayList<StoredId>();
     var positions = new ArrayList<>(after.stream().toList());
-    BiConsumer<MessageIdPosition, Id> visitor =
+    BiConsumer<MessageIdPosition, KnownId> visitor =
         (position, id) -> {
           positions.add(position);
           if (id.topicId() == topicId) {
