@@ -95,6 +95,7 @@ final class NameServer implements AutoCloseable {
   private final RouteService routeService;
   private final RegistryService registryService;
   private final RouteQueries queries;
+  private final BrokerQueries brokerQueries;
   private final BrokerChannels channels;
   private final SdkService sdkService;
   private final SecurityService securityService;
@@ -124,8 +125,10 @@ final class NameServer implements AutoCloseable {
     this.directory = new RouteDirectory(options, clockMillis, this::routesChanged);
     this.routeService = new RouteService(directory, routesThread, clockMillis, metrics);
     this.registryService = new RegistryService(directory, clockMillis, metrics);
-    this.queries = new RouteQueries(directory, options, hostNames, routesThread, clockMillis);
     this.channels = new BrokerChannels(security.memberCalls());
+    this.brokerQueries = new BrokerQueries(directory, channels);
+    this.queries =
+        new RouteQueries(directory, brokerQueries, options, hostNames, routesThread, clockMillis);
     this.sdkService =
         new SdkService(
             directory, options.namespaces(), queries, channels, routesThread, clockMillis);
@@ -274,12 +277,7 @@ final class NameServer implements AutoCloseable {
     }
     var routes =
         new RemotingRoutes(
-            directory,
-            new BrokerQueries(directory, channels),
-            options.resolveNames(),
-            hostNames,
-            routesThread,
-            clockMillis);
+            directory, brokerQueries, options.resolveNames(), hostNames, routesThread, clockMillis);
     return Optional.of(
         security.remotingGuard(
             routes.handlers(), options.namespaces(), () -> directory.offered().cluster(), metrics));

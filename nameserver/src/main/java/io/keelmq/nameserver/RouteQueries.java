@@ -20,13 +20,14 @@ import io.keelmq.v1.TopicType;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.LongSupplier;
 
 /**
  * Answers QueryRoute. A query waits for a while if it cannot be answered yet, because this name
  * server has just started or no replica has reported: a starting SDK treats any other answer as a
- * failure.
+ * failure. A query also waits for the report of a topic that was created a moment ago.
  *
  * <p>The {@code routes} thread owns the waiting queries.
  */
@@ -42,6 +43,7 @@ final class RouteQueries {
       long untilMillis) {}
 
   private final RouteDirectory directory;
+  private final BrokerQueries brokers;
   private final Namespaces namespaces;
   private final ResolveNames resolveNames;
   private final HostNames hostNames;
@@ -52,11 +54,13 @@ final class RouteQueries {
 
   RouteQueries(
       RouteDirectory directory,
+      BrokerQueries brokers,
       NameServerOptions options,
       HostNames hostNames,
       Executor routesThread,
       LongSupplier clockMillis) {
     this.directory = directory;
+    this.brokers = brokers;
     this.namespaces = options.namespaces();
     this.resolveNames = options.resolveNames();
     this.hostNames = hostNames;
@@ -67,15 +71,50 @@ final class RouteQueries {
 
   void query(QueryRouteRequest request, Caller caller, StreamObserver<QueryRouteResponse> out) {
     QueryRouteResponse answer = answer(request, caller, false);
-    if (!isForLater(answer)) {
-      reply(out, answer);
-      return;
-    }
     var query = new Held(request, caller, out, clockMillis.getAsLong() + HOLD_MILLIS);
+    if (isMissing(answer)) {
+      mayExist(query)
+          .thenAccept(
+              may -> {
+                if (may) {
+                  hold(query);
+                } else {
+                  reply(out, answer);
+                }
+              });
+    } else if (isForLater(answer)) {
+      hold(query);
+    } else {
+      reply(out, answer);
+    }
+  }
+
+  /** Asks a broker. A broker that is too slow to answer is also slow to report. */
+  private CompletableFuture<Boolean> mayExist(Held query) {
+    Resource topic = query.request().getTopic();
+    if (directory.calls().isEmpty()) {
+      return CompletableFuture.completedFuture(false);
+    }
+    return namespaces.scopes(topic, query.caller()).stream()
+        .map(scope -> scope.topic(topic.getName()))
+        .filter(ResourceNames::isTopic)
+        .map(
+            name ->
+                brokers
+                    .topic(name)
+                    .handle((found, failure) -> failure != null || found.isPresent()))
+        .reduce(
+            CompletableFuture.completedFuture(false),
+            (one, other) -> one.thenCombine(other, Boolean::logicalOr));
+  }
+
+  private void hold(Held query) {
     routesThread.execute(
         () -> {
           if (held.size() == MAX_HELD) {
-            reply(out, status(Code.TOO_MANY_REQUESTS, MAX_HELD + " queries wait for routes here"));
+            reply(
+                query.out(),
+                status(Code.TOO_MANY_REQUESTS, MAX_HELD + " queries wait for routes here"));
             return;
           }
           held.add(query);
@@ -96,7 +135,7 @@ final class RouteQueries {
     for (Held query : held) {
       boolean last = nowMillis >= query.untilMillis();
       QueryRouteResponse answer = answer(query.request(), query.caller(), last);
-      if (isForLater(answer) && !last) {
+      if ((isForLater(answer) || isMissing(answer)) && !last) {
         waiting.add(query);
       } else {
         reply(query.out(), answer);
@@ -176,6 +215,10 @@ final class RouteQueries {
                     .setStatus(Status.newBuilder().setCode(Code.OK).setMessage("OK")))
         .orElseGet(() -> QueryAssignmentResponse.newBuilder().setStatus(otherwise))
         .build();
+  }
+
+  private static boolean isMissing(QueryRouteResponse answer) {
+    return answer.getStatus().getCode() == Code.TOPIC_NOT_FOUND;
   }
 
   private static boolean isForLater(QueryRouteResponse answer) {

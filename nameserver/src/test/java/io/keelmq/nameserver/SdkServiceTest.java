@@ -24,6 +24,7 @@ import io.grpc.stub.MetadataUtils;
 import io.grpc.stub.StreamObserver;
 import io.keelmq.common.HostPort;
 import io.keelmq.common.Metrics;
+import io.keelmq.common.StatusDetails;
 import io.keelmq.edge.EdgeSecurity;
 import io.keelmq.edge.SecurityOptions;
 import io.keelmq.rocketmq.v2.Address;
@@ -40,11 +41,14 @@ import io.keelmq.rocketmq.v2.Resource;
 import io.keelmq.rocketmq.v2.Status;
 import io.keelmq.rocketmq.v2.TelemetryCommand;
 import io.keelmq.testing.FreePorts;
+import io.keelmq.v1.AdminGrpc;
+import io.keelmq.v1.DescribeTopicRequest;
 import io.keelmq.v1.GetRoutesRequest;
 import io.keelmq.v1.NameServerGrpc;
 import io.keelmq.v1.ReplicaReport;
 import io.keelmq.v1.ReplicaRole;
 import io.keelmq.v1.ReportReply;
+import io.keelmq.v1.TopicDescription;
 import io.keelmq.v1.TopicRoute;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -242,6 +246,59 @@ class SdkServiceTest {
 
     Code code = early.get().getStatus().getCode();
     assertTrue(code == Code.HA_NOT_AVAILABLE || code == Code.TOPIC_NOT_FOUND, code::name);
+  }
+
+  /** An application creates a topic and starts its SDK, which fails if it gets no route. */
+  @Test
+  void aQueryWaitsForTheReportOfANewTopic() throws Exception {
+    var asked = new CompletableFuture<Void>();
+    var catalogue =
+        new AdminGrpc.AdminImplBase() {
+          @Override
+          public void describeTopic(
+              DescribeTopicRequest request, StreamObserver<TopicDescription> out) {
+            if (request.getTopic().equals("fresh")) {
+              out.onNext(
+                  TopicDescription.newBuilder()
+                      .setTopic(io.keelmq.v1.Topic.newBuilder().setTopic("fresh").setQueues(4))
+                      .build());
+              out.onCompleted();
+              asked.complete(null);
+            } else {
+              out.onError(StatusDetails.toException(io.keelmq.v1.Code.TOPIC_NOT_FOUND, "absent"));
+            }
+          }
+        };
+    broker =
+        NettyServerBuilder.forAddress(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0))
+            .addService(catalogue)
+            .build()
+            .start();
+    clockMillis.addAndGet(WARM_UP_MILLIS);
+    nameServer.tick();
+    ReplicaStream leader = report(inGroup("g0", broker.getPort()), "orders");
+    awaitReplicas(1);
+
+    // The first question opens the connection to the broker, and may time out.
+    ListenableFuture<QueryRouteResponse> early =
+        await().atMost(DEADLINE).until(() -> askAsync("fresh"), query -> asked.isDone());
+    assertFalse(early.isDone());
+    // The clock stands still, so only the broker's answer can end such a query.
+    var absent = new CopyOnWriteArrayList<ListenableFuture<QueryRouteResponse>>();
+    await()
+        .atMost(DEADLINE)
+        .until(
+            () ->
+                absent.add(askAsync("absent"))
+                    && absent.stream().anyMatch(ListenableFuture::isDone));
+    assertFalse(early.isDone());
+
+    leader.send(
+        inGroup("g0", broker.getPort())
+            .setTopicsVersion(8)
+            .setHasTopics(true)
+            .addTopics(topic("fresh")));
+    assertEquals(Code.OK, early.get(60, TimeUnit.SECONDS).getStatus().getCode());
   }
 
   @Test
