@@ -27,6 +27,14 @@ final class JRaftFields {
     return type.cast(call(() -> field(owner.getClass(), name).get(owner)));
   }
 
+  static void write(Object owner, Field field, Object value) {
+    call(
+        () -> {
+          field.set(owner, value);
+          return value;
+        });
+  }
+
   static <T> T call(Lookup<T> lookup) {
     try {
       return lookup.find();

@@ -394,7 +394,7 @@ final class RaftMember {
     storage.stop();
     try {
       if (node != null) {
-        node.shutdown();
+        NodeShutdown.begin(node);
         view.awaitEnd(JOIN_MILLIS);
       }
     } finally {
