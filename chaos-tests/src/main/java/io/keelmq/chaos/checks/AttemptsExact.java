@@ -76,7 +76,9 @@ public final class AttemptsExact implements LeaseCheck {
       // A dead consumer is granted messages until its broker notices.
       long grantedUntil =
           lastLeft.getOrDefault(life.group.group(), Long.MIN_VALUE) + NeverHidden.SESSION_NANOS;
-      boolean died = grantedUntil >= since || timeline.pausedNanos(since, took.nanos()) > 0;
+      boolean died =
+          grantedUntil >= since
+              || timeline.pausedNanos(earliestGrant(took, life), took.nanos()) > 0;
       if (died || ranOut(took, life, took.attempt() - highest)) {
         unseen += took.attempt() - highest;
       } else {
@@ -85,6 +87,18 @@ public final class AttemptsExact implements LeaseCheck {
                 .formatted(took.attempt(), highest, took));
       }
     }
+  }
+
+  /**
+   * When the first lost attempt may have been granted. A message can be granted before any reader
+   * has seen it, and comes again when that lease has ended.
+   */
+  private static long earliestGrant(Event.Took took, Life life) {
+    long leasesNanos =
+        TimeUnit.MILLISECONDS.toNanos(life.group.leaseMillis()) * (took.attempt() - 1);
+    return life.deliveries > 0
+        ? life.grantedNanos
+        : Math.min(life.visibleNanos, took.nanos() - leasesNanos);
   }
 
   /**

@@ -225,6 +225,15 @@ class LeaseVerdictTest extends LeaseVerdictFixture {
     breaks(AttemptsExact.class);
   }
 
+  /** The reader has not seen the message yet when its second attempt arrives. */
+  @ParameterizedTest
+  @CsvSource({"3000, true", "5000, false"})
+  void acceptsALostFirstAttemptOnlyWithinOneLeaseOfAPause(long atMillis, boolean accepted) {
+    script.at(0).joinsRenewing(1, PLAIN).pause(1_000, 2_000);
+    script.at(atMillis).sends(PLAIN, 1).acks(script.took(1, PLAIN, 0, 2));
+    assertEquals(accepted ? List.of() : List.of("AttemptsExact"), script.verdict().broken());
+  }
+
   @Test
   void acceptsASkippedAttemptOfADeadConsumer() {
     script.at(0).joins(1, PLAIN).joins(2, PLAIN).sends(PLAIN, 1);
