@@ -9,6 +9,8 @@ enum Figure {
   RATE("messages/s", "messages_per_second", "msgs_per_s"),
   CPU("server CPU s per million", "servers.cpu_seconds_per_million_messages", "server_cpu_s_per_M"),
   P99("p99 ms", "latency_ms.p99", "ack_ms.p99"),
+  DELIVERY_MEDIAN("median ms", "", "e2e_ms.p50"),
+  DELIVERY_P99("p99 ms", "", "e2e_ms.p99"),
   PAUSE("pause ms", "longest_gap_ms.median", "gap_ms.median");
 
   final String title;

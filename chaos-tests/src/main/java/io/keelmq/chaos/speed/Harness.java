@@ -18,8 +18,7 @@ record Harness(Path script) {
       return List.of();
     }
     var command =
-        new ArrayList<>(
-            List.of(script.toString(), "duel", Sample.KEELMQ, peer, "rounds=" + rounds));
+        new ArrayList<>(List.of(script.toString(), "duel", ours(peer), peer, "rounds=" + rounds));
     scenarios.forEach(each -> command.add(each.harnessTest));
     List<JsonObject> results = JsonLines.of(command);
     int perScenario = 2 * rounds;
@@ -37,5 +36,13 @@ record Harness(Path script) {
                     scenarios.get(i / perScenario),
                     results.get(i)))
         .toList();
+  }
+
+  /** KeelMQ meets RocketMQ with RocketMQ's own client, and other brokers with KeelMQ's. */
+  private static String ours(String peer) {
+    if (peer.startsWith("rocketmq")) {
+      return peer.startsWith("rocketmq-grpc") ? "keelmq-sdk" : "keelmq-remoting";
+    }
+    return Sample.KEELMQ;
   }
 }

@@ -43,7 +43,7 @@ final class MeasuredCluster implements AutoCloseable {
 
   /** The failover has a cluster of its own, with one group. */
   boolean supports(Scenario scenario) {
-    return scenario != Scenario.FAILOVER || groups == 1;
+    return !scenario.needsHarness() && (scenario != Scenario.FAILOVER || groups == 1);
   }
 
   Sample measure(Scenario scenario, int seconds) throws IOException, InterruptedException {
@@ -62,6 +62,8 @@ final class MeasuredCluster implements AutoCloseable {
     return switch (scenario) {
       case LARGE -> bench(FULL_SPEED + 1024 + time);
       case SMALL -> bench(FULL_SPEED + 256 + time);
+      case SINGLE -> bench("produce --size 1024 --in-flight 1" + time);
+      case DELIVERY, BACKLOG -> throw new IllegalArgumentException(scenario + " needs a harness");
       case SYNC -> bench("produce --size 1024 --in-flight 64" + time);
       case LATENCY -> bench("produce --size 1024 --rate 2000" + time);
       case READ -> {
