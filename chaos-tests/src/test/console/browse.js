@@ -12,6 +12,8 @@ const MENU = [
   "Dead letters",
   "Delayed and pending",
   "Brokers",
+  "Connections",
+  "Audit log",
   "Users",
   "Quotas",
   "Overview",
@@ -308,6 +310,86 @@ async function full() {
   console.log(`the lists took ${times.join(", ")} ms`);
 }
 
+async function chores() {
+  await follow("Topics");
+  await page.getByRole("cell", { name: "MiB" }).waitFor();
+  await press("Size");
+  await picture("sizes");
+  await page.locator("tbody a").first().click();
+  await opened("orders");
+  await findOrder();
+  await purgeHalf();
+  await finishLetters();
+  await go("group?group=analytics");
+  await press("Pause");
+  await press("Pause");
+  await page.locator("td", { hasText: "paused" }).waitFor();
+  await picture("paused");
+  await press("Resume");
+  await press("Resume");
+  await page.locator("td", { hasText: "caught up" }).waitFor();
+  await follow("Brokers");
+  await sees("Busy cores");
+  await picture("brokers");
+  await follow("Settings of n1");
+  await sees("problem.age");
+  await picture("settings");
+  await follow("Connections");
+  await page.getByRole("cell", { name: "producer" }).first().waitFor();
+  await picture("connections");
+  await follow("Audit log");
+  await sees("PurgeQueue");
+  await picture("audit");
+  await follow("Overview");
+  await Promise.all([sees("Busiest topics"), sees("Replicas ready")]);
+  await picture("overview");
+}
+
+async function findOrder() {
+  await press("Browse messages");
+  const newest = await page.locator("td > code").first().innerText();
+  await press("Older");
+  await page.getByText(newest).waitFor({ state: "detached" });
+  await picture("older");
+  await press("Newer");
+  await sees(newest);
+  await type("Text in the body", "sextant");
+  await page.keyboard.press("Enter");
+  await sees('"order":876543');
+  await sees("Searched: 1,000,000");
+  await picture("found");
+}
+
+async function purgeHalf() {
+  await go("topic?topic=orders");
+  await press("Purge");
+  await type("Up to", "125000");
+  await press("Preview");
+  await sees("500,000 of 1,000,000 messages");
+  await picture("purge");
+  await press("Purge");
+  await page.locator("dd", { hasText: /^500,000$/ }).waitFor();
+  await picture("purged");
+  await press("Dismiss");
+}
+
+async function finishLetters() {
+  await follow("Dead letters");
+  await follow("billing");
+  await sees(MARKUP);
+  await page.locator("tbody [type=checkbox]").first().check();
+  await picture("dead letters");
+  await press("Discard 1 selected");
+  await press("Discard");
+  await dismiss(1);
+  await press("Redeliver all");
+  await sees("Redeliver 119 dead letters of billing");
+  await picture("redeliver");
+  await press("Redeliver");
+  await sees("No message was found");
+  await dismiss(119);
+}
+
 /** The page loads again, which would clear what is typed before. @param {string} user */
 const logOut = (user) => Promise.all([page.waitForEvent("load"), press(`Log out ${user}`)]);
 
@@ -423,7 +505,7 @@ async function useAsViewer() {
 
 try {
   await page.goto(address);
-  await ({ empty, full, login }[scenario] ?? assert.fail)();
+  await ({ empty, full, chores, login }[scenario] ?? assert.fail)();
 } catch (failure) {
   console.error(errors);
   await page.screenshot({ path: `${pictures}/failed.png` });

@@ -7,6 +7,7 @@ import { DEAD_LETTERS } from "./format.js";
 import { alert, button } from "./parts.js";
 import { quotas, user, users } from "./pages/access.js";
 import { brokers } from "./pages/brokers.js";
+import { audit, connections, settings } from "./pages/servers.js";
 import { group } from "./pages/group.js";
 import { deadLetters, groups, pending, topics } from "./pages/lists.js";
 import { message } from "./pages/message.js";
@@ -27,6 +28,9 @@ const PAGES = new Map(
     "dead-letters": deadLetters,
     pending,
     brokers,
+    broker: settings,
+    connections,
+    audit,
     users,
     user,
     quotas,
@@ -40,6 +44,8 @@ const MENU = Object.entries({
   "dead-letters": "Dead letters",
   pending: "Delayed and pending",
   brokers: "Brokers",
+  connections: "Connections",
+  audit: "Audit log",
   users: "Users",
   quotas: "Quotas",
 });
@@ -89,7 +95,7 @@ async function load() {
 }
 
 function draw() {
-  const hidden = [...(session.isSuper ? [] : ["users", "quotas"]), ...(session.seesCluster ? [] : ["brokers"])];
+  const hidden = [...(session.isSuper ? [] : ["users", "quotas", "audit"]), ...(session.seesCluster ? [] : ["brokers", "connections"])];
   const links = MENU.filter(([name]) => !hidden.includes(name)).map(
     ([name, title]) => html`<a href="#${name}" aria-current=${name === open.menu ? "page" : "false"}>${title}</a>`,
   );

@@ -35,6 +35,9 @@ export function size(bytes) {
   return `${NUMBER.format(bytes / 1024 ** power)} ${SIZE_UNITS[power]}`;
 }
 
+/** @param {TopicActivity} topic */
+export const topicSize = (topic, bytes = topic.bytes) => `${topic.bytesEstimated ? "about " : ""}${size(bytes)}`;
+
 /** @param {number} millis */
 export function age(millis) {
   const [unit, length] = UNITS.find(([, length]) => millis >= 2 * length) ?? ["s", 1_000];
@@ -49,6 +52,9 @@ export function duration(millis) {
 
 /** In the browser's time zone. @param {number} millis */
 export const time = (millis) => `${new Date(millis).toLocaleString("sv")}.${String(millis % 1000).padStart(3, "0")}`;
+
+/** How often a dead letter was delivered; 0 if that is not known. @param {Source} source */
+export const attempts = (source) => Math.max(source.attempts, source.reconsumeTimes);
 
 /** @param {string} constant */
 export const words = (constant) => constant.toLowerCase().replaceAll("_", " ");

@@ -22,6 +22,9 @@ export async function loadJobs() {
   jobs = now;
 }
 
+/** A page loads its rows again when one more job has ended. */
+export const endedJobs = () => jobs.filter((job) => job.state === "ENDED").map((job) => job.id);
+
 export const jobCards = () => [...lost, ...jobs].map(jobCard);
 
 /** @param {Job} job */

@@ -19,11 +19,13 @@ const OF_GROUPS = [
   "OFFSET_HELD",
   "MORE_MEMBERS_THAN_QUEUES",
   "MODES_DIFFER",
+  "FALLING_BEHIND",
+  "GROUP_PAUSED",
 ];
 
 /** The pages that show what a command prints. @type {[RegExp, (name: string) => [string, string]][]} */
 const COMMAND_PAGES = [
-  [/^keelmq group (?:show|lag) (\S+)$/, (group) => [`the page of ${group}`, address("group", { group })]],
+  [/^keelmq group (?:show|lag|trend) (\S+)$/, (group) => [`the page of ${group}`, address("group", { group })]],
   [
     /^keelmq dlq list (\S+)$/,
     (group) => [`the dead letters of ${group}`, address("messages", { topic: DEAD_LETTERS + group })],

@@ -4,7 +4,6 @@ import uPlot from "./lib/uplot.js";
 import { count } from "./format.js";
 
 const HEIGHT = 190;
-const MAX_POINTS = 1_200;
 const LEAST_MILLIS = 60_000;
 const COMPACT = new Intl.NumberFormat("en", { notation: "compact" });
 
@@ -83,13 +82,3 @@ export const plot = (labels, points) =>
     .labels=${labels}
     .points=${points}
   ></time-plot>`;
-
-/** A plot that gets a point at each refresh of an open page. @param {string[]} labels */
-export function livePlot(...labels) {
-  /** @type {number[][]} */
-  let points = [];
-  return (/** @type {number[]} */ ...values) => {
-    points = [...points.slice(-MAX_POINTS), [Date.now(), ...values]];
-    return plot(labels, points);
-  };
-}

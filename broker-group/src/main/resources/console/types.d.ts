@@ -9,6 +9,9 @@ interface TopicActivity {
   delayed: number;
   half: number;
   pendingIncomplete: boolean;
+  bytes: number;
+  bytesEstimated: boolean;
+  queueBytes: Record<number, number>;
 }
 interface GroupSettings {
   consumerGroup: string;
@@ -16,6 +19,7 @@ interface GroupSettings {
   fifo: boolean;
   maxAttempts: number;
   retryDelaysMillis: number[];
+  paused: boolean;
 }
 interface Backlog {
   consumerGroup: string;
@@ -26,18 +30,29 @@ interface Backlog {
   consumedPerSecond: number;
   members: number;
   expired: number;
+  trend: string;
+  minuteStoredPerSecond: number;
+  minuteConsumedPerSecond: number;
+  catchUpMillis: number;
 }
 interface Problem {
   cause: string;
   topic: string;
   consumerGroup: string;
 }
+interface Sample {
+  timeMillis: number;
+  storedPerSecond: number;
+  consumedPerSecond: number;
+  lag: number;
+}
 interface Activity {
   topics: TopicActivity[];
   consumerGroups: GroupSettings[];
   backlogs: Backlog[];
   problems: Problem[];
-  samples: { timeMillis: number; storedPerSecond: number; consumedPerSecond: number; lag: number }[];
+  samples: Sample[];
+  history: Sample[];
   elections: { timeMillis: number; brokerGroup: string; term: number; leaderNode: string }[];
   unreachableGroups: string[];
 }
@@ -86,10 +101,15 @@ interface Place {
   queue: number;
   offset: number;
 }
+interface Source extends Place {
+  attempts: number;
+  reconsumeTimes: number;
+  lastError: string;
+}
 interface Found extends Place {
   storedMillis: number;
   bodyBytes: number;
-  source?: Place;
+  source?: Source;
   message: {
     messageId: string;
     keys: string[];
@@ -110,6 +130,7 @@ interface TopicLoss {
   pending: number;
   unconsumed: Record<string, number>;
   incomplete: boolean;
+  purged: object[];
   unreachableGroups: string[];
 }
 /** The effect of a change, or the reason why it is unknown. */
@@ -128,6 +149,27 @@ interface Job {
   failed: number;
   left: number;
   error: string;
+}
+
+interface Process {
+  uptimeMillis: number;
+  cores: number;
+  busyCores: number;
+  heapBytes: number;
+  maxHeapBytes: number;
+  residentBytes: number;
+  settings: { key: string; value: string; isDefault: boolean }[];
+}
+interface Connection {
+  address: string;
+  protocol: string;
+  user: string;
+  clientId: string;
+  client: string;
+  openedMillis: number;
+  calledMillis: number;
+  produces: boolean;
+  consumes: boolean;
 }
 
 interface Answers {
@@ -161,6 +203,10 @@ interface Answers {
     offsets: Record<string, number>;
     unreachableGroups: string[];
   };
+  "preview-purge": TopicLoss;
+  processes: Record<string, Process>;
+  connections: Record<string, { connections: Connection[]; total: number }>;
+  audit: Record<string, string[]>;
   "all-dead-letters": { ranges: object[]; count: number };
   "set-rule": string[];
   jobs: Job[];
@@ -181,6 +227,7 @@ interface Answers {
     complete: boolean;
     read: number;
     ruledOut: number;
+    remaining?: number;
   };
   explain: {
     events: {

@@ -67,7 +67,7 @@ groups:
         labels: { severity: warning }
         annotations: { summary: "Retention deleted messages of {{ $labels.topic }} before {{ $labels.consumer_group }} consumed them." }
       - alert: KeelMQProblem
-        expr: sum by (cluster, cause, consumer_group, topic) (keelmq_problem{cause!~"GROUP_NOT_FIFO|MORE_MEMBERS_THAN_QUEUES"}) > 0
+        expr: sum by (cluster, cause, consumer_group, topic) (keelmq_problem{cause!~"GROUP_NOT_FIFO|GROUP_PAUSED|MORE_MEMBERS_THAN_QUEUES"}) > 0
         for: 2m
         labels: { severity: warning }
         annotations: { summary: "{{ $labels.cause }} {{ $labels.consumer_group }} {{ $labels.topic }}. Run keelmq doctor." }

@@ -6,14 +6,17 @@ import { action, dialog } from "../forms.js";
 import { alert, badge, card, findings, heading, pair } from "../parts.js";
 import { table } from "../table.js";
 import { later } from "../later.js";
+import { processTable } from "./servers.js";
 
 const SHOWN_ELECTIONS = 30;
 
 /** @type {Page} */
 export function brokers() {
   const activity = later(() => ask("activity", { samples: true }));
+  const processes = later(() => ask("processes"));
   return async () => {
     activity.update();
+    processes.update();
     const health = await ask("health");
     const elections = () =>
       activity.value?.elections
@@ -36,6 +39,7 @@ export function brokers() {
         ),
       ),
       card("Replicas", replicaTable(health.replicas)),
+ card("Processes", alert(processes.error), processes.value ? processTable(processes.value) : ""),
       pair(
         card(
           "Elections",

@@ -6,6 +6,7 @@ import { action, checkBox, choice, confirmDeletion, dialog, field } from "../for
 import {
   address,
   alert,
+  badge,
   card,
   figures,
   findings,
@@ -13,37 +14,38 @@ import {
   messageLink,
   missingGroups,
   only,
+  pair,
   topicLink,
 } from "../parts.js";
-import { livePlot } from "../plot.js";
+import { plot } from "../plot.js";
 import { table } from "../table.js";
 import { later } from "../later.js";
+import { trend } from "./backlogs.js";
 import { reset } from "./reset.js";
 
 const NAMED_MEMBERS = 10;
 
 /** @type {Page} */
 export function group({ group }) {
-  const lags = livePlot("Lag", "In flight");
   const health = later(() => ask("health"));
   return async () => {
     health.update();
-    const [description, activity] = await Promise.all([ask("group", { group }), ask("activity")]);
+    const [description, activity] = await Promise.all([ask("group", { group }), ask("activity", { group })]);
     const { consumerGroup: settings, queues, members } = description;
     const topics = [...new Set(queues.map((row) => row.topic))];
     const may = await ask("group-rights", { group, topics: topics.map((topic) => ({ topic })) });
     const backlogs = activity.backlogs.filter((row) => row.consumerGroup === group);
     const lag = sum(backlogs, (row) => row.lag);
-    const course = lags(
-      lag,
-      sum(backlogs, (row) => row.inFlight),
-    );
+    const lags = plot(["Messages"], activity.history.map((at) => [at.timeMillis, at.lag]));
+    const rates = plot(["Stored", "Consumed"], activity.history.map((at) => [at.timeMillis, at.storedPerSecond, at.consumedPerSecond]));
     const dead = activity.topics.find((row) => row.topic === DEAD_LETTERS + group);
     const leases = settings.kind === "LEASE";
 
     return () => [
       heading(
         group,
+        only(settings.paused, badge("warn", "paused")),
+        only(may.update, action(settings.paused ? "Resume" : "Pause", () => pause(settings))),
         only(
           may.resetTopics.length,
           action("Reset", () => reset(group, may.resetTopics)),
@@ -69,7 +71,8 @@ export function group({ group }) {
         Attempts: leases ? settings.maxAttempts : "–",
       }),
       findings(health.value?.findings.filter((finding) => finding.subject === group) ?? []),
-      card(
+      pair(card("Lag, last hour", lags), card("Messages per second, last hour", rates)),
+card(
         "Members",
         table(
           "members",
@@ -87,7 +90,6 @@ export function group({ group }) {
       ),
       only(backlogs.length, card("Topics", topicTable(backlogs, may.delete))),
       card("Queues", queueTable(queues)),
-      card("Lag, live", course),
     ];
   };
 }
@@ -96,7 +98,10 @@ export function group({ group }) {
 const topicTable = (backlogs, mayRemove) =>
   table("topics", backlogs, "", [
     { head: "Topic", value: (row) => row.topic, show: (row) => topicLink(row.topic) },
+    { head: "State", value: (row) => words(row.trend), show: trend },
     { head: "Lag", value: (row) => row.lag },
+    { head: "Stored/s", value: (row) => row.minuteStoredPerSecond },
+    { head: "Consumed/s", value: (row) => row.minuteConsumedPerSecond },
     { head: "Expired unconsumed", value: (row) => row.expired },
     { head: "Members", value: (row) => row.members },
     {
@@ -161,6 +166,15 @@ function alter({ consumerGroup: group, maxAttempts, retryDelaysMillis }) {
   dialog(`Settings of ${group}`, retryFields(maxAttempts, retryDelaysMillis), "Save", async (fields) => {
     await call("alter-group", { group, ...fields });
     return "Saved";
+  });
+}
+
+/** @param {GroupSettings} now */
+function pause({ consumerGroup: group, paused }) {
+  const verb = paused ? "Resume" : "Pause";
+  const effect = paused ? "Its consumers get messages again." : "Its consumers stay connected, finish what they have, and get no more messages.";
+  dialog(`${verb} ${group}`, html`<p>${effect}</p>`, verb, async () => {
+    await call("pause-group", { group, paused: !paused });
   });
 }
 

@@ -1,7 +1,7 @@
 // The pages that are one list.
 import { html } from "../lib/lit-html.js";
 import { ask, session } from "../api.js";
-import { DEAD_LETTERS, atLeast, ownTopics, sum, words } from "../format.js";
+import { DEAD_LETTERS, atLeast, ownTopics, sum, topicSize, words } from "../format.js";
 import { action } from "../forms.js";
 import { address, card, heading, missingGroups, only, topicLink } from "../parts.js";
 import { table } from "../table.js";
@@ -26,6 +26,7 @@ export const topics = ofActivity((activity) => {
         { head: "Type", value: (row) => words(row.type) },
         { head: "Queues", value: (row) => row.queues },
         { head: "Messages", value: (row) => row.messages },
+        { head: "Size", value: (row) => row.bytes, show: (row) => topicSize(row) },
         { head: "Pending", value: (row) => row.delayed + row.half, show: (row) => pendingCount(row) },
         { head: "Stored/s", value: (row) => row.storedPerSecond },
         { head: "Groups", value: (row) => backlogs.get(row.topic)?.length ?? 0 },
@@ -48,6 +49,7 @@ export const groups = ofActivity((activity) => {
       consumedPerSecond: 0,
       members: 0,
       expired: 0,
+ trend: "", minuteStoredPerSecond: 0, minuteConsumedPerSecond: 0, catchUpMillis: 0,
     }));
   return [
     heading("Consumer groups", only(session.mayCreateGroup, action("Create group", createGroup, "primary"))),
@@ -75,6 +77,7 @@ export const deadLetters = ofActivity((activity) => {
           show: ({ topic }) => html`<a href=${address("messages", { topic })}>${topic.slice(DEAD_LETTERS.length)}</a>`,
         },
         { head: "Dead letters", value: (row) => row.messages },
+{ head: "Size", value: (row) => row.bytes, show: (row) => topicSize(row) },
         { head: "New/s", value: (row) => row.storedPerSecond },
       ]),
     ),

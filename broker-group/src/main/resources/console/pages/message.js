@@ -1,8 +1,8 @@
 // One message: its content, its history, and why it is not delivered.
 import { html } from "../lib/lit-html.js";
-import { ask, call, newMessageId, redraw, session } from "../api.js";
+import { ask, call, newMessageId, redraw } from "../api.js";
 import { download } from "../export.js";
-import { bytesOf, hex, indented, size, sum, textOf, time, words } from "../format.js";
+import { attempts, bytesOf, hex, indented, size, sum, textOf, time, words } from "../format.js";
 import { action, dialog } from "../forms.js";
 import {
   address,
@@ -19,7 +19,7 @@ import {
 } from "../parts.js";
 import { table } from "../table.js";
 import { decisions, findPending, waitsFor } from "./pending.js";
-import { resend } from "./resend.js";
+import { letterVerbs, onLetters } from "./letters.js";
 
 const SHOWN_BYTES = 256 << 10;
 
@@ -32,18 +32,16 @@ export function message(params) {
   let chosenForm;
   return async () => {
     const { found, forms, truncated } = (loaded ??= await read(params));
-    const [{ events, standings, notes }, may] = await Promise.all([
+    const [{ events, standings, notes }, may, verbs] = await Promise.all([
       ask("explain", { found: { ...found, message: undefined } }),
       ask("topic-rights", { topic }),
+ letterVerbs(topic),
     ]);
     const decided = () => (location.hash = address("messages", { topic, pending: "yes" }));
     const actions = found.pending
       ? only(may.send, decisions(found, decided))
       : found.source
-        ? only(
-            session.maySend,
-            action("Resend", () => resend([found])),
-          )
+ ? verbs.map((verb) => onLetters(verb, [found], verb))
         : only(
             may.send,
             action("Send again", () => sendAgain(found)),
@@ -95,10 +93,7 @@ export function message(params) {
         html`<ol class="timeline">
           ${events.map(step)}
         </ol>`,
-        only(
-          standings.length,
-          notes.map((note) => html`<p class="quiet">${sentence(note)}</p>`),
-        ),
+        only(standings.length, notes.map((note) => html`<p class="quiet">${sentence(note)}</p>`)),
       ),
     ];
   };
@@ -151,7 +146,9 @@ function facts(found) {
     Position: pending ? `queue ${queue}, no offset yet` : `queue ${queue}, offset ${offset}`,
     "Waits for": pending && waitsFor(found),
     "Dead letter of": source?.topic && messageLink(source, `${source.topic}, offset ${source.offset}`),
-    Stored: time(storedMillis),
+    Attempts: source && attempts(source),
+"Last error": source?.lastError,
+Stored: time(storedMillis),
     Created: message.bornTimeMillis && time(message.bornTimeMillis),
     Producer: message.bornHost,
     Keys: message.keys.join(" "),

@@ -1,14 +1,15 @@
 // Search and live tail, also of dead letters and pending messages.
 import { html } from "../lib/lit-html.js";
-import { ask, reason, refresh, session } from "../api.js";
+import { ask, reason, redraw, refresh, session } from "../api.js";
 import { exportMessages } from "../export.js";
-import { DEAD_LETTERS, bytesOf, count, size, textOf, time } from "../format.js";
-import { action, choice, dialog, field, onSubmit } from "../forms.js";
+import { DEAD_LETTERS, attempts, bytesOf, count, size, textOf, time } from "../format.js";
+import { choice, dialog, field, onSubmit } from "../forms.js";
 import { address, alert, button, card, heading, messageLink, only } from "../parts.js";
 import { table } from "../table.js";
 import { later } from "../later.js";
+import { endedJobs } from "../jobs.js";
 import { decisions, pendingLink, waitsFor } from "./pending.js";
-import { resend, resendAll } from "./resend.js";
+import { letterVerbs, onAllLetters, onLetters } from "./letters.js";
 
 const PAGE = 50;
 const MAX_SHOWN = 1_000;
@@ -20,7 +21,7 @@ const CALLS_PER_SEARCH = 10;
 /** @type {Page} */
 export function messages(params) {
   const names = later(async () => (await ask("activity")).topics.map((row) => row.topic));
-  const newest = !["key", "id", "tags", "from", "offset", "pending"].some((name) => params[name]);
+  const browses = !["key", "id", "tags", "text", "sql", "from", "offset", "pending"].some((name) => params[name]);
   const isDead = params.topic?.startsWith(DEAD_LETTERS);
   /** @type {Found[]} */
   let rows = [];
@@ -32,21 +33,28 @@ export function messages(params) {
   let wanted = Boolean(params.topic);
   let tail = false;
   let mayDecide = false;
+  /** @type {Awaited<ReturnType<typeof letterVerbs>>} */
+  let verbs = [];
+  /** Where the pages after the newest one begin, up to the open one. @type {(object | undefined)[]} */
+  let pages = [];
+  let knownJobs = endedJobs();
+  let busy = false;
 
   async function search() {
+    verbs = await letterVerbs(params.topic.trim());
     if (params.pending)
       mayDecide = session.mayChange && (await ask("topic-rights", { topic: params.topic.trim() })).send;
-    const request = { ...(resolved ??= await ask("search", params)), max: PAGE, maxBodyBytes: PREVIEW_BYTES };
+    const request = { ...(resolved ??= await ask("search", params)), maxBodyBytes: PREVIEW_BYTES, backward: browses };
+    let position = browses ? pages.at(-1) : (last?.position ?? request.position);
+    let shown = browses ? [] : rows;
     for (let calls = 0, found = 0; calls < CALLS_PER_SEARCH && found < PAGE; calls++) {
-      // The tail of a whole topic shows the newest messages, however many arrive.
-      const afresh = newest && calls === 0;
-      last = await ask("find", {
-        search: { ...request, newest: afresh, position: afresh ? undefined : (last?.position ?? request.position) },
-      });
-      rows = [...(afresh ? [] : rows), ...last.messages].slice(-MAX_SHOWN);
+      last = await ask("find", { search: { ...request, position, max: PAGE - found } });
+      rows = shown = [...shown, ...last.messages].slice(-MAX_SHOWN);
+      position = last.position;
       found += last.messages.length;
       searched += last.read + last.ruledOut;
       if (last.complete) break;
+      redraw();
     }
   }
 
@@ -56,57 +64,62 @@ export function messages(params) {
   };
   const toggleTail = () => {
     tail = !tail;
+    pages = [];
     refresh();
   };
   const restart = () => {
-    [rows, last, resolved, searched] = [[], undefined, undefined, 0];
+    if (busy) return;
+    [rows, last, resolved, searched, pages] = [[], undefined, undefined, 0, []];
     more();
   };
+  const turn = (/** @type {typeof pages} */ next) => {
+    [pages, tail] = [next, false];
+    more();
+  };
+  const paging = () =>
+    html`<span class="grow quiet">Page ${pages.length + 1}, the newest first</span>
+      <button ?disabled=${busy || !pages.length} @click=${() => turn(pages.slice(0, -1))}>Newer</button>
+      <button ?disabled=${busy || last?.complete} @click=${() => turn([...pages, last?.position])}>Older</button>`;
+  const progress = (/** @type {number} */ left) =>
+    html`<span class="grow quiet">Searched: ${count(searched)}${last?.complete ? "" : left ? ` of ${count(searched + left)}` : ", and there are more"}</span>
+      ${only(left, html`<progress max=${searched + left} value=${searched}></progress>`)}
+      ${only(!last?.complete && !busy, button("Search on", more))}`;
   const results = () =>
     card(
       "",
       html`<div class="row tools">
-        <span class="grow quiet"
-          >${newest
-            ? `The newest ${PAGE} at most`
-            : `Searched: ${count(searched)}${last?.complete ? "" : ", and there are more"}`}</span
-        >
-        ${newest || last?.complete ? "" : button("Search on", more)}
+        ${browses ? paging() : progress(last?.remaining ?? 0)}
         ${params.pending ? "" : html`<button aria-pressed=${tail} @click=${toggleTail}>Live tail</button>`}
         ${button("Export", () => offerExport(params))}
-        ${only(
-          isDead && session.maySend,
-          action("Resend all", () => resendAll(params.topic)),
-        )}
+        ${verbs.map((verb) => onAllLetters(verb, params.topic))}
       </div>`,
-      messageTable(newest || tail ? rows.toReversed() : rows, mayDecide, restart),
+      messageTable(tail && !browses ? rows.toReversed() : rows, mayDecide, verbs, restart),
     );
   let error = "";
   names.update();
+  const view = () => [
+    heading(params.pending ? "Delayed and pending messages" : isDead ? `Dead letters of ${params.topic.slice(DEAD_LETTERS.length)}` : "Messages"),
+    card("", form(params, names.value ?? [], restart)),
+    alert(error),
+    last ? results() : only(!error, html`<p class="empty">${busy ? "Searching…" : "Choose a topic to see its newest messages, or search it by key, content or time."}</p>`),
+  ];
   return async () => {
-    if (wanted || tail) {
-      wanted = false;
-      error = await search().then(
-        () => "",
-        (failure) => reason(failure),
-      );
+    if (isDead && !busy && endedJobs().some((id) => !knownJobs.includes(id))) {
+      knownJobs = endedJobs();
+      [rows, last, searched, wanted] = [[], undefined, 0, true];
     }
-    return () => [
-      heading(
-        params.pending
-          ? "Delayed and pending messages"
-          : isDead
-            ? `Dead letters of ${params.topic.slice(DEAD_LETTERS.length)}`
-            : "Messages",
-      ),
-      card("", form(params, names.value ?? [], restart)),
-      alert(error),
-      last
-        ? results()
-        : error
-          ? ""
-          : html`<p class="empty">Choose a topic to see its newest messages, or search it by key, id or time.</p>`,
-    ];
+    // The page does not wait for a search, so that it shows the progress.
+    if ((wanted || tail) && !busy) {
+      [wanted, busy] = [false, true];
+      search()
+        .then(() => "", reason)
+        .then((failure) => {
+          [error, busy] = [failure, false];
+          if (wanted) refresh();
+          else redraw();
+        });
+    }
+    return view;
   };
 }
 
@@ -121,6 +134,8 @@ function form(params, topics, restart) {
     <label>Topic<input name="topic" list="topics" value=${params.topic ?? ""} required autocomplete="off" /></label>
     <datalist id="topics">${topics.map((topic) => html`<option value=${topic}></option>`)}</datalist>
     ${[
+      field("Text in the body", "text", params.text),
+      field("Properties", "sql", params.sql, "region = 'eu'"),
       field("Key", "key", params.key),
       field("Message id", "id", params.id),
       field("Tags", "tags", params.tags, "a || b"),
@@ -137,8 +152,11 @@ function form(params, topics, restart) {
 const preview = ({ message, bodyBytes }) =>
   textOf(bytesOf(message.body), true) ?? `(${size(bodyBytes)}, ${message.gzip ? "gzip" : "binary"})`;
 
-/** @param {Found[]} rows @param {boolean} mayDecide @param {() => void} changed */
-function messageTable(rows, mayDecide, changed) {
+/**
+ * @param {Found[]} rows @param {boolean} mayDecide
+ * @param {Awaited<ReturnType<typeof letterVerbs>>} verbs @param {() => void} changed
+ */
+function messageTable(rows, mayDecide, verbs, changed) {
   /** @type {Column<Found>[]} */
   const columns = [
     { head: "Stored", value: (row) => time(row.storedMillis) },
@@ -152,18 +170,21 @@ function messageTable(rows, mayDecide, changed) {
     { head: "Tag", value: (row) => row.message.tag, narrow: true },
     { head: "Body", value: preview, show: (row) => html`<code>${preview(row)}</code>` },
   ];
-  if (rows[0]?.source) columns.push({ head: "From topic", value: (row) => row.source?.topic ?? "", narrow: true });
+  if (rows[0]?.source)
+    columns.push(
+      { head: "Last error", value: (row) => row.source?.lastError.replace(/^[a-z.]+\.(?=[A-Z])/, "") ?? "", narrow: true },
+      { head: "Attempts", value: (row) => (row.source ? attempts(row.source) : 0) },
+      { head: "From topic", value: (row) => row.source?.topic ?? "", narrow: true },
+    );
   if (rows[0]?.pending) columns.push({ head: "Waits for", value: waitsFor });
   else columns.push({ head: "Queue", value: (row) => row.queue }, { head: "Offset", value: (row) => row.offset });
   if (mayDecide) columns.push({ head: "Decide", value: () => "", show: (row) => decisions(row, changed) });
   /** @type {Checking<Found>} */
   const checking = {
     key: ({ queue, offset }) => `queue ${queue}, offset ${offset}`,
-    actions: (selected) =>
-      action(`Resend ${selected.length} selected`, () => resend(selected), "primary", selected.length > 0),
+    actions: (selected) => verbs.map((verb) => onLetters(verb, selected)),
   };
-  const mayResend = rows[0]?.source && session.mayChange && session.maySend;
-  return table("messages", rows, "No message was found.", columns, mayResend ? checking : undefined);
+  return table("messages", rows, "No message was found.", columns, verbs.length ? checking : undefined);
 }
 
 /** @param {Fields} params */

@@ -1,16 +1,15 @@
 // One topic, and the changes of topics.
 import { html } from "../lib/lit-html.js";
 import { ask, call, newMessageId } from "../api.js";
-import { RETRIES, amount, atLeast, count, duration, exactSize, isOfGroup, size, sum, words } from "../format.js";
+import { RETRIES, amount, atLeast, count, duration, exactSize, isOfGroup, size, topicSize, words } from "../format.js";
 import { action, checkBox, choice, confirmDeletion, dialog, field, textArea } from "../forms.js";
 import { address, button, card, figures, heading, missingGroups, only, pair, uncounted } from "../parts.js";
-import { livePlot } from "../plot.js";
+import { plot } from "../plot.js";
 import { table } from "../table.js";
 import { backlogTable } from "./backlogs.js";
 
 /** @type {Page} */
 export function topic({ topic }) {
-  const rates = livePlot("Stored", "Consumed");
   return async () => {
     const [
       {
@@ -19,14 +18,11 @@ export function topic({ topic }) {
       },
       activity,
       may,
-    ] = await Promise.all([ask("topic", { topic }), ask("activity"), ask("topic-rights", { topic })]);
+    ] = await Promise.all([ask("topic", { topic }), ask("activity", { topic }), ask("topic-rights", { topic })]);
     const backlogs = activity.backlogs.filter((row) => row.topic === topic);
     const counts = activity.topics.find((row) => row.topic === topic);
     const stored = counts?.storedPerSecond ?? 0;
-    const course = rates(
-      stored,
-      sum(backlogs, (row) => row.consumedPerSecond),
-    );
+    const course = plot(["Stored", "Consumed"], activity.history.map((at) => [at.timeMillis, at.storedPerSecond, at.consumedPerSecond]));
 
     return () => [
       heading(
@@ -43,15 +39,13 @@ export function topic({ topic }) {
           may.update && !topic.startsWith(RETRIES),
           action("Settings", () => alter(settings, openQueues)),
         ),
-        only(
-          may.delete,
-          action("Delete", () => remove(topic), "bad"),
-        ),
+        only(may.delete, [action("Purge", () => purge(topic), "bad"), action("Delete", () => remove(topic), "bad")]),
       ),
       missingGroups(activity),
       figures({
         Messages: counts ? count(counts.messages) : "–",
-        Pending: counts ? pendingCount(counts, may.seePending) : "–",
+        Size: counts ? topicSize(counts) : "–",
+Pending: counts ? pendingCount(counts, may.seePending) : "–",
         "Stored/s": count(stored),
         Type: words(settings.type),
         Retention: duration(settings.retentionMillis) || "unlimited",
@@ -59,7 +53,7 @@ export function topic({ topic }) {
       }),
       card("Consumer groups", backlogTable(activity, backlogs, "No group consumes this topic.")),
       pair(
-        card("Messages per second, live", course),
+        card("Messages per second, last hour", course),
         card(
           "Queues",
           table("queues", queues, "No queue answers.", [
@@ -74,6 +68,7 @@ export function topic({ topic }) {
             { head: "Broker group", value: (row) => row.brokerGroup },
             { head: "First offset", value: (row) => row.firstOffset },
             { head: "End offset", value: (row) => row.endOffset },
+{ head: "Size", value: (row) => counts?.queueBytes[row.queue] ?? 0, show: (row) => (counts ? topicSize(counts, counts.queueBytes[row.queue] ?? 0) : "–") },
           ]),
         ),
       ),
@@ -145,6 +140,23 @@ function alter({ topic, retentionMillis, retentionBytes }, queues) {
 async function remove(topic) {
   const preview = await ask("preview-delete-topic", { topic });
   confirmDeletion(topic, loss(preview), () => call("delete-topic", { topic }), "topics");
+}
+
+/** @param {string} topic */
+function purge(topic) {
+  const fields = [
+    field("Up to", "to", "", "an offset, a time such as -7d, or latest"),
+    field("Queue", "queue", "", "all"),
+    html`<p class="quiet">Older messages are deleted, consumed or not. Delayed and half messages stay.</p>`,
+  ];
+  dialog(`Purge ${topic}`, fields, "Preview", async (given) => {
+    const effect = await ask("preview-purge", { topic, ...given });
+    if (!effect.purged.length) throw new Error("No message is older than that.");
+    const id = newMessageId();
+    dialog(`Purge ${topic}`, [loss({ effect }), html`<p>This cannot be undone.</p>`], "Purge", async () => {
+      await call("purge", { id, topic, ranges: effect.purged });
+    });
+  });
 }
 
 /** @param {Preview<TopicLoss>} preview */

@@ -106,6 +106,7 @@ final class GoldenContent {
     namesAndDeadLetterSettings();
     removeGroup();
     locksAndRetries();
+    housekeeping();
     send(TopicType.NORMAL, 0, 30);
     sendByMessageId(TopicType.FIFO, 1, 5);
   }
@@ -367,6 +368,48 @@ final class GoldenContent {
     apply(
         new Command.ConvertConsumerGroup(
             "golden-converted", GroupSettings.of(GroupKind.LEASE), List.of()));
+  }
+
+  /**
+   * Leaves a purged run, a paused group, and dead letters with an error: open, discarded and
+   * redelivered.
+   */
+  private void housekeeping() {
+    String topic = "golden-purged";
+    String group = "golden-paused";
+    replica.apply(
+        Reply.TopicSettings.class, new Command.CreateTopic(topic, TopicType.NORMAL, 1, 0));
+    var records = new ByteBuffer[] {record(), record(), record(), record()};
+    var run =
+        new Run(
+            topic,
+            0,
+            records.length,
+            0,
+            Stream.of(records).mapToInt(ByteBuffer::remaining).sum(),
+            List.of());
+    replica.apply(
+        Reply.Stored.class,
+        new Command.SendMessages(
+            new Command.ProducerSequence(producer, 1, ++sequence), List.of(run)),
+        records);
+    long id = replica.replica().state().topic(topic).orElseThrow().id();
+    apply(new Command.TrimQueues(List.of(new Command.Trim(id, 0, 1, new Command.ByPurge()))));
+    apply(new Command.CreateConsumerGroup(group, GroupKind.LEASE));
+    apply(new Command.SubscribeGroup(group, topic));
+    LeaseId lease =
+        lease(
+            group, topic, new FromCursor(1, 4, List.of(new Candidates(0, OffsetSet.range(1, 3)))));
+    var failure =
+        new Settlement(SettlementKind.DEAD_LETTER, lease, OffsetSet.EMPTY, 0, "golden error");
+    replica.apply(
+        Reply.Settled.class, new Command.SettleLeases(group, topic, 0, 0, List.of(failure)));
+    for (int letter = 1; letter <= 2; letter++) {
+      apply(
+          new Command.FinishDeadLetters(
+              group, 0, List.of(new Candidates(0, OffsetSet.of(letter))), letter == 2));
+    }
+    apply(new Command.PauseConsumerGroup(group, true));
   }
 
   /** Removes g3, whose queue is consumed. */

@@ -72,6 +72,9 @@ final class GoldenManifest {
       for (int queue = 0; queue < topic.queues(); queue++) {
         var bounds = state.bounds(topic.id(), queue);
         line("  queue %d from %d to %d", queue, bounds.firstOffset(), bounds.endOffset());
+        if (!state.finishedLetters(topic, queue).isEmpty()) {
+          line("    finished letters %s", state.finishedLetters(topic, queue));
+        }
         for (StoredRun run : state.runs(topic.id(), queue, bounds.firstOffset(), MOST)) {
           line(
               "    run %d count %d at %d %d skip %d time %d of %s bytes %s",
@@ -84,6 +87,12 @@ final class GoldenManifest {
               run.source().map(StateView.Source::offset),
               bytes(run));
           retry(run);
+          run.source()
+              .map(StateView.Source::failure)
+              .filter(failure -> !failure.equals(StateView.Failure.UNKNOWN))
+              .ifPresent(
+                  failure ->
+                      line("      failed %d times with %s.", failure.attempts(), failure.error()));
         }
       }
       for (HeldRun held : state.held(topic.id(), Optional.empty(), MOST)) {
@@ -168,6 +177,9 @@ final class GoldenManifest {
           settings.fifo(),
           settings.maxAttempts(),
           settings.fromLatest());
+      if (group.paused()) {
+        line("  is paused");
+      }
       for (Progress progress : state.progress(group.name())) {
         line(
             "  topic %d queue %d epoch %d committed %d",

@@ -73,6 +73,13 @@ class GoldenFolderTest {
         "SendBack of level 5",
         "OpenGroupTopic of level 5",
         "ConvertConsumerGroup of level 5",
+        "FinishDeadLetters of level 5",
+        "PauseConsumerGroup of level 5",
+        "TrimQueues of level 5",
+        "SettleLeases of level 5",
+        "with golden error",
+        "finished letters",
+        "is paused",
         "CreateTopic of level 5",
         "CreateConsumerGroup of level 5"
       })

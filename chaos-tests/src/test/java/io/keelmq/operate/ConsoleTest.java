@@ -88,6 +88,26 @@ class ConsoleTest {
     }
   }
 
+  @Test
+  void anOperatorPurgesSearchesAndRepairs() throws Exception {
+    try (var scratch = ScratchCluster.create(options -> options)) {
+      scratch.cluster().start(DEADLINE);
+      String console = "http://" + scratch.cluster().followers().get(0).ops();
+      try (var client =
+              KeelClient.builder()
+                  .endpoints(scratch.cluster().endpoints())
+                  .callTimeout(DEADLINE)
+                  .build();
+          var shop = new Shop(client)) {
+        shop.repairBilling();
+        browse(console, "chores");
+        shop.assertOnlyBillingGotItsLettersAgain();
+      } finally {
+        NodeLogs.keep(scratch.cluster(), "ConsoleTest-chores");
+      }
+    }
+  }
+
   @Nested
   class WithUsers {
     @RegisterExtension

@@ -25,6 +25,7 @@ import com.google.protobuf.ByteString;
 import io.keelmq.client.Admin;
 import io.keelmq.client.KeelClient;
 import io.keelmq.client.StartAt;
+import io.keelmq.client.cli.CommandRun;
 import io.keelmq.embedded.TestCluster;
 import io.keelmq.embedded.TestClusters;
 import io.keelmq.remoting.BrokerNames;
@@ -172,6 +173,22 @@ class RemotingConsumersTest {
     }
   }
 
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aPausedGroupPullsNothing(boolean relayed) throws IOException {
+    try (var reader = new Reader(0, topic(relayed, "a")).joined("CLUSTERING")) {
+      admin.commitOffsets(reader.group, reader.topic, 0, Map.of(0, 0L));
+      await().atMost(DEADLINE).until(() -> reader.ask(PULL, reader.pull(0)).code() == 0);
+
+      admin.pauseConsumerGroup(reader.group, true);
+      await().atMost(DEADLINE).until(() -> reader.ask(PULL, reader.pull(0)).code() != 0);
+      assertNext(ResponseCode.NOTHING_NEW, 0, reader.ask(PULL, reader.pull(0)));
+
+      admin.pauseConsumerGroup(reader.group, false);
+      await().atMost(DEADLINE).until(() -> reader.ask(PULL, reader.pull(0)).code() == 0);
+    }
+  }
+
   @Test
   void filtersByTagsAndSql() throws IOException {
     try (var reader = new Reader(0, topic(false, "a", "b", "a", "c"))) {
@@ -315,6 +332,18 @@ class RemotingConsumersTest {
       assertEquals(0, reader.sendBack(retry, "id0").code());
       Map<String, String> dead = reader.pull(0, "topic", "%DLQ%" + reader.group, "queueId", queue);
       await().atMost(DEADLINE).until(() -> bodies(reader.ask(PULL, dead)).equals(List.of("0a")));
+
+      CommandRun.at(
+              cluster.endpoints(), "dlq", "redeliver", reader.group, "--all", "--timeout", "60s")
+          .succeeded();
+      retries.put("queueOffset", "1");
+      Received repaired =
+          await()
+              .atMost(DEADLINE)
+              .until(() -> reader.ask(PULL, retries), answer -> answer.code() == 0);
+      assertEquals(List.of("0a"), bodies(repaired));
+      assertEquals(0, messages(repaired).get(0).reconsumeTimes());
+      assertHas(repaired.text(), "RETRY_TOPIC\u0001" + reader.topic);
     }
   }
 

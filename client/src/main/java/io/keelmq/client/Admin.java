@@ -10,6 +10,7 @@ import io.keelmq.client.admin.SpreadQueries;
 import io.keelmq.client.route.Calls;
 import io.keelmq.client.route.ClientCore;
 import io.keelmq.common.BackupManifest;
+import io.keelmq.common.ResourceNames;
 import io.keelmq.v1.AccessList;
 import io.keelmq.v1.AddReplicaRequest;
 import io.keelmq.v1.AdminGrpc;
@@ -28,14 +29,21 @@ import io.keelmq.v1.DeleteConsumerGroupRequest;
 import io.keelmq.v1.DeleteTopicRequest;
 import io.keelmq.v1.DescribeServerRequest;
 import io.keelmq.v1.DrainBrokerGroupRequest;
+import io.keelmq.v1.FinishDeadLettersRequest;
+import io.keelmq.v1.FinishDeadLettersResponse;
 import io.keelmq.v1.GroupReplica;
 import io.keelmq.v1.ListAccessRequest;
 import io.keelmq.v1.ListBrokerGroupsRequest;
+import io.keelmq.v1.ListConnectionsRequest;
+import io.keelmq.v1.ListConnectionsResponse;
 import io.keelmq.v1.ListConsumerGroupsRequest;
 import io.keelmq.v1.ListReplicasRequest;
 import io.keelmq.v1.Message;
+import io.keelmq.v1.PauseConsumerGroupRequest;
 import io.keelmq.v1.PromoteReplicaRequest;
+import io.keelmq.v1.PurgeQueueRequest;
 import io.keelmq.v1.QuotaUse;
+import io.keelmq.v1.ReadAuditRequest;
 import io.keelmq.v1.ReadFrom;
 import io.keelmq.v1.RemoveBrokerGroupRequest;
 import io.keelmq.v1.RemoveReplicaRequest;
@@ -207,6 +215,52 @@ public final class Admin {
 
   public TopicDescription describeTopic(String topic) {
     return spread().topic(topic);
+  }
+
+  /**
+   * Deletes some of the messages before an offset, the oldest first.
+   *
+   * @return where the queue begins afterwards; repeat the call until that is {@code toOffset}
+   */
+  public long purgeQueue(String topic, int queue, long toOffset) {
+    var request =
+        PurgeQueueRequest.newBuilder()
+            .setTopic(topic)
+            .setQueue(queue)
+            .setToOffset(toOffset)
+            .build();
+    return spread()
+        .changeQueue(topic, queue, AdminGrpc.getPurgeQueueMethod(), request)
+        .getFirstOffset();
+  }
+
+  /**
+   * Discards the first dead letters of a range, or delivers them again to their consumer group.
+   * Repeat the call from the answer's offset until that is the end of the range.
+   */
+  public FinishDeadLettersResponse finishDeadLetters(FinishDeadLettersRequest request) {
+    return spread()
+        .changeQueue(
+            ResourceNames.DEAD_LETTERS + request.getConsumerGroup(),
+            request.getQueue(),
+            AdminGrpc.getFinishDeadLettersMethod(),
+            request);
+  }
+
+  /**
+   * Stops the deliveries to a consumer group. Its consumers stay connected, and can settle what
+   * they have. A {@link Reader} is not stopped.
+   *
+   * @param paused false: the group gets messages again
+   */
+  public ConsumerGroup pauseConsumerGroup(String consumerGroup, boolean paused) {
+    return change(
+        AdminGrpc.getPauseConsumerGroupMethod(),
+        PauseConsumerGroupRequest.newBuilder()
+            .setOrigin(core.calls().newOrigin())
+            .setConsumerGroup(consumerGroup)
+            .setResume(!paused)
+            .build());
   }
 
   public ConsumerGroup createConsumerGroup(String consumerGroup, ConsumerGroupKind kind) {
@@ -669,30 +723,54 @@ public final class Admin {
    * @param withMetrics also the values of its metrics page
    */
   public ServerDescription describeServer(String clientAddress, boolean withMetrics) {
+    return askServer(
+        clientAddress,
+        SecurityGrpc.getDescribeServerMethod(),
+        DescribeServerRequest.newBuilder().setWithMetrics(withMetrics).build());
+  }
+
+  /** The clients that are connected to the broker or name server at this address. */
+  public ListConnectionsResponse connections(String clientAddress) {
+    return askServer(
+        clientAddress,
+        SecurityGrpc.getListConnectionsMethod(),
+        ListConnectionsRequest.getDefaultInstance());
+  }
+
+  /**
+   * The last lines of a server's audit log, the oldest first. For super users.
+   *
+   * @param max 1 to 1,000
+   */
+  public List<String> auditLog(String clientAddress, int max) {
+    return askServer(
+            clientAddress,
+            SecurityGrpc.getReadAuditMethod(),
+            ReadAuditRequest.newBuilder().setMax(max).build())
+        .getLinesList();
+  }
+
+  private <Q, R> R askServer(String clientAddress, MethodDescriptor<Q, R> method, Q request) {
     return core.calls()
-        .join(
-            core.calls()
-                .callAt(
-                    "",
-                    clientAddress,
-                    SecurityGrpc.getDescribeServerMethod(),
-                    DescribeServerRequest.newBuilder().setWithMetrics(withMetrics).build(),
-                    timeout),
-            timeout);
+        .join(core.calls().callAt("", clientAddress, method, request, timeout), timeout);
+  }
+
+  /** The client addresses of the brokers that answer, by node. */
+  public SortedMap<String, String> reachableBrokers() {
+    var addresses = new TreeMap<String, String>();
+    clusterStatus().groups().stream()
+        .flatMap(group -> group.replicas().stream())
+        .filter(ClusterStatus.ReplicaState::reachable)
+        .map(ClusterStatus.ReplicaState::route)
+        .forEach(route -> addresses.putIfAbsent(route.getNode(), route.getClientAddress()));
+    return addresses;
   }
 
   /** The use of all quotas at each broker that answers, by node. */
   public SortedMap<String, List<QuotaUse>> quotaUse() {
     var use = new TreeMap<String, List<QuotaUse>>();
-    clusterStatus().groups().stream()
-        .flatMap(group -> group.replicas().stream())
-        .filter(ClusterStatus.ReplicaState::reachable)
-        .map(ClusterStatus.ReplicaState::route)
-        .forEach(
-            route ->
-                use.computeIfAbsent(
-                    route.getNode(),
-                    node -> describeServer(route.getClientAddress(), false).getQuotasList()));
+    reachableBrokers()
+        .forEach((node, address) -> use.put(node, describeServer(address, false).getQuotasList()));
     return use;
   }
 

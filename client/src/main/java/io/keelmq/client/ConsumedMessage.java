@@ -69,12 +69,30 @@ public final class ConsumedMessage extends ReadMessage {
    * @param delay 0 to 12 hours
    */
   public CompletableFuture<Void> nack(Duration delay) {
-    return leased.settle(SettlementKind.NACK, Options.delay(delay).toMillis());
+    return nack(delay, "");
+  }
+
+  /**
+   * As {@link #nack(Duration)}.
+   *
+   * @param error for operators: if this was the last attempt, the dead letter keeps 200 characters
+   */
+  public CompletableFuture<Void> nack(Duration delay, String error) {
+    return leased.settle(SettlementKind.NACK, Options.delay(delay).toMillis(), error);
   }
 
   /** Moves the message to the dead letter topic {@code %DLQ%<group>} at once. */
   public CompletableFuture<Void> deadLetter() {
-    return leased.settle(SettlementKind.DEAD_LETTER, 0);
+    return deadLetter("");
+  }
+
+  /**
+   * As {@link #deadLetter()}.
+   *
+   * @param error for operators: the dead letter keeps 200 characters
+   */
+  public CompletableFuture<Void> deadLetter(String error) {
+    return leased.settle(SettlementKind.DEAD_LETTER, 0, error);
   }
 
   /**

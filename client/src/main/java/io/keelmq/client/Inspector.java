@@ -6,6 +6,7 @@ import io.keelmq.v1.Explanation;
 import io.keelmq.v1.FindMessagesRequest;
 import io.keelmq.v1.FindMessagesResponse;
 import io.keelmq.v1.FoundMessage;
+import io.keelmq.v1.GetActivityRequest;
 import io.keelmq.v1.PreviewTopicChangeRequest;
 import io.keelmq.v1.SearchPosition;
 import io.keelmq.v1.SeekEffect;
@@ -25,6 +26,11 @@ public interface Inspector {
    */
   Activity activity(boolean withSamples);
 
+  /** The same, also with the history of one topic or consumer group. */
+  default Activity activity(GetActivityRequest request) {
+    throw new UnsupportedOperationException("this inspector has no histories");
+  }
+
   /**
    * Searches for about a second. Unless the answer is complete, its position continues the search.
    */
@@ -40,7 +46,7 @@ public interface Inspector {
     throw new UnsupportedOperationException("this inspector cannot describe consumer groups");
   }
 
-  /** Counts what the deletion of a topic, or a new retention, would delete. */
+  /** Counts what the deletion of a topic, a purge or a new retention would delete. */
   default TopicLoss preview(PreviewTopicChangeRequest change) {
     throw new UnsupportedOperationException("this inspector cannot preview topic changes");
   }

@@ -34,6 +34,9 @@ public sealed class ReadMessage permits ConsumedMessage {
   /** Null if the topic is not a dead letter topic. */
   private final MessagePlace source;
 
+  private final int failedAttempts;
+  private final String lastError;
+
   private volatile Message decoded;
 
   /**
@@ -59,6 +62,21 @@ public sealed class ReadMessage permits ConsumedMessage {
       long storeTimeMillis,
       ByteString record,
       MessagePlace source) {
+    this(topic, queue, offset, storeTimeMillis, record, source, 0, "");
+  }
+
+  /** A dead letter with its {@link #failedAttempts} and {@link #lastError}. */
+  public ReadMessage(
+      String topic,
+      int queue,
+      long offset,
+      long storeTimeMillis,
+      ByteString record,
+      MessagePlace source,
+      int failedAttempts,
+      String lastError) {
+    this.failedAttempts = failedAttempts;
+    this.lastError = lastError;
     this.topic = topic;
     this.queue = queue;
     this.offset = offset;
@@ -78,12 +96,22 @@ public sealed class ReadMessage permits ConsumedMessage {
         found.getMessage().toByteString(),
         found.hasSource()
             ? new MessagePlace(from.getTopic(), from.getQueue(), from.getOffset())
-            : null);
+            : null,
+        Math.max(from.getAttempts(), from.getReconsumeTimes()),
+        from.getLastError());
   }
 
   /** Shares the decoded fields too. */
   ReadMessage(ReadMessage same) {
-    this(same.topic, same.queue, same.offset, same.storeTimeMillis, same.record, same.source);
+    this(
+        same.topic,
+        same.queue,
+        same.offset,
+        same.storeTimeMillis,
+        same.record,
+        same.source,
+        same.failedAttempts,
+        same.lastError);
     decoded = same.decoded;
   }
 
@@ -109,6 +137,16 @@ public sealed class ReadMessage permits ConsumedMessage {
    */
   public Optional<MessagePlace> source() {
     return Optional.ofNullable(source);
+  }
+
+  /** For a message read from a dead letter topic: its deliveries; 0 if they are not known. */
+  public int failedAttempts() {
+    return failedAttempts;
+  }
+
+  /** For such a message: what its consumer reported about the last delivery; may be empty. */
+  public String lastError() {
+    return lastError;
   }
 
   /** When the producer created the message; 1970 if the producer did not set it. */

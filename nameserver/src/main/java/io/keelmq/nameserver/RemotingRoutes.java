@@ -245,7 +245,8 @@ final class RemotingRoutes {
 
   private CompletionStage<Answer> whenKnown(
       Request request, Function<View, CompletionStage<Answer>> answer) {
-    if (directory.knowsBrokers()) {
+    // While no broker reports, the last routes are the best ones. A client waits only 3 s for them.
+    if (directory.knowsBrokers() || (!directory.isWarmingUp() && !directory.offered().isEmpty())) {
       return answer(request, answer);
     }
     if (!waiting.tryAcquire()) {

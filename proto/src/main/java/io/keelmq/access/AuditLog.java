@@ -4,7 +4,9 @@ import io.keelmq.common.Json;
 import io.keelmq.common.Metrics;
 import io.keelmq.common.Pools;
 import java.io.IOException;
+import java.io.InputStream;
 import java.net.InetAddress;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.Path;
@@ -38,6 +40,7 @@ public final class AuditLog implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(AuditLog.class);
   private static final int MAX_QUEUED = 1_024;
   private static final int MAX_TEXT = 2_000;
+  private static final int MAX_TAIL_BYTES = 1 << 20;
   private static final long CLOSE_SECONDS = 2;
 
   private final Optional<Path> file;
@@ -94,6 +97,39 @@ public final class AuditLog implements AutoCloseable {
     refusedCallers.add(caller);
     write(line("refusal", user, from, call, reason).put("skipped", skipped));
     skipped = 0;
+  }
+
+  /**
+   * The last lines of the file and of the one before it, at most 1 MiB of each. Blocks on the disk.
+   *
+   * @return the oldest first
+   */
+  public List<String> tail(int maxLines) throws IOException {
+    var lines = new ArrayList<String>();
+    if (file.isPresent()) {
+      lines.addAll(tail(file.get()));
+      if (lines.size() < maxLines
+          && (lines.isEmpty() || Files.size(file.get()) <= MAX_TAIL_BYTES)) {
+        lines.addAll(0, tail(Path.of(file.get() + ".1")));
+      }
+    }
+    return lines.subList(Math.max(0, lines.size() - maxLines), lines.size());
+  }
+
+  /** A log that goes to a device or a pipe cannot be read. */
+  private static List<String> tail(Path path) throws IOException {
+    if (!Files.isRegularFile(path, LinkOption.NOFOLLOW_LINKS)) {
+      return List.of();
+    }
+    try (InputStream in = Files.newInputStream(path)) {
+      long skipped = in.skip(Math.max(0, Files.size(path) - MAX_TAIL_BYTES));
+      String text = new String(in.readNBytes(MAX_TAIL_BYTES), StandardCharsets.UTF_8);
+      // The first and the last line may be incomplete.
+      return text.substring(0, text.lastIndexOf('\n') + 1)
+          .lines()
+          .skip(skipped > 0 ? 1 : 0)
+          .toList();
+    }
   }
 
   public void register(Metrics metrics) {

@@ -16,16 +16,15 @@ import java.util.stream.LongStream;
 
 /** Adds up the activity of broker groups. Stateless. */
 public final class Activities {
+  /** A group whose oldest open message is younger has caught up. */
+  private static final long CAUGHT_UP_MILLIS = 5_000;
+
+  /** Rates that differ by less than this part count as equal. */
+  private static final double SAME_RATE = 0.05;
+
   private Activities() {}
 
   public static Activity sum(List<Activity> parts) {
-    // A later sample would lack the part of a group.
-    long lastSample =
-        parts.stream()
-            .filter(part -> part.getSamplesCount() > 0)
-            .mapToLong(part -> part.getSamples(part.getSamplesCount() - 1).getTimeMillis())
-            .min()
-            .orElse(0);
     return Activity.newBuilder()
         .addAllTopics(
             merge(parts, Activity::getTopicsList, TopicActivity::getTopic, Activities::plus))
@@ -48,17 +47,49 @@ public final class Activities {
                 each -> each.getCause() + " " + each.getConsumerGroup() + " " + each.getTopic(),
                 (one, other) ->
                     one.toBuilder().setCount(one.getCount() + other.getCount()).build()))
-        .addAllSamples(
-            merge(parts, Activity::getSamplesList, ActivitySample::getTimeMillis, Activities::plus)
-                .stream()
-                .filter(sample -> sample.getTimeMillis() <= lastSample)
-                .toList())
+        .addAllSamples(sumOfSamples(parts, Activity::getSamplesList))
+        .addAllHistory(sumOfSamples(parts, Activity::getHistoryList))
         .addAllElections(
             parts.stream()
                 .flatMap(part -> part.getElectionsList().stream())
                 .sorted(Comparator.comparingLong(Election::getTimeMillis))
                 .toList())
         .build();
+  }
+
+  private static List<ActivitySample> sumOfSamples(
+      List<Activity> parts, Function<Activity, List<ActivitySample>> samples) {
+    // A later sample would lack the part of a group.
+    long last =
+        parts.stream()
+            .map(samples)
+            .filter(part -> !part.isEmpty())
+            .mapToLong(part -> part.get(part.size() - 1).getTimeMillis())
+            .min()
+            .orElse(0);
+    return merge(parts, samples, ActivitySample::getTimeMillis, Activities::plus).stream()
+        .filter(sample -> sample.getTimeMillis() <= last)
+        .toList();
+  }
+
+  /** Judges a backlog by its age and by its rates of the last minute. */
+  public static Backlog withTrend(Backlog.Builder backlog, boolean isPaused) {
+    double gain = backlog.getMinuteConsumedPerSecond() - backlog.getMinuteStoredPerSecond();
+    backlog.clearCatchUpMillis();
+    if (isPaused) {
+      backlog.setTrend(Backlog.Trend.PAUSED);
+    } else if (backlog.getLag() == 0 || backlog.getLagMillis() < CAUGHT_UP_MILLIS) {
+      backlog.setTrend(Backlog.Trend.CAUGHT_UP);
+    } else if (Math.abs(gain) <= SAME_RATE * backlog.getMinuteStoredPerSecond()) {
+      backlog.setTrend(Backlog.Trend.STEADY);
+    } else if (gain < 0) {
+      backlog.setTrend(Backlog.Trend.FALLING_BEHIND);
+    } else {
+      backlog
+          .setTrend(Backlog.Trend.CATCHING_UP)
+          .setCatchUpMillis(Math.round(1_000.0 * backlog.getLag() / gain));
+    }
+    return backlog.build();
   }
 
   private static <V, K extends Comparable<K>> Collection<V> merge(
@@ -77,6 +108,9 @@ public final class Activities {
     return one.toBuilder()
         .setQueues(one.getQueues() + other.getQueues())
         .setMessages(one.getMessages() + other.getMessages())
+        .setBytes(one.getBytes() + other.getBytes())
+        .setBytesEstimated(one.getBytesEstimated() || other.getBytesEstimated())
+        .putAllQueueBytes(other.getQueueBytesMap())
         .setStoredPerSecond(one.getStoredPerSecond() + other.getStoredPerSecond())
         .setDelayed(one.getDelayed() + other.getDelayed())
         .setHalf(one.getHalf() + other.getHalf())
@@ -94,18 +128,25 @@ public final class Activities {
    * not add up.
    */
   public static Backlog plus(Backlog one, Backlog other) {
-    return one.toBuilder()
-        .setLag(one.getLag() + other.getLag())
-        .setReady(one.getReady() + other.getReady())
-        .setInFlight(one.getInFlight() + other.getInFlight())
-        .setBlocked(one.getBlocked() + other.getBlocked())
-        .setWaiting(one.getWaiting() + other.getWaiting())
-        .setExpired(one.getExpired() + other.getExpired())
-        .setConsumedPerSecond(one.getConsumedPerSecond() + other.getConsumedPerSecond())
-        .setLagMillis(Math.max(one.getLagMillis(), other.getLagMillis()))
-        .setMembers(Math.max(one.getMembers(), other.getMembers()))
-        .setAcknowledgedMillis(Math.max(one.getAcknowledgedMillis(), other.getAcknowledgedMillis()))
-        .build();
+    Backlog.Builder sum =
+        one.toBuilder()
+            .setLag(one.getLag() + other.getLag())
+            .setMinuteStoredPerSecond(
+                one.getMinuteStoredPerSecond() + other.getMinuteStoredPerSecond())
+            .setMinuteConsumedPerSecond(
+                one.getMinuteConsumedPerSecond() + other.getMinuteConsumedPerSecond())
+            .setReady(one.getReady() + other.getReady())
+            .setInFlight(one.getInFlight() + other.getInFlight())
+            .setBlocked(one.getBlocked() + other.getBlocked())
+            .setWaiting(one.getWaiting() + other.getWaiting())
+            .setExpired(one.getExpired() + other.getExpired())
+            .setConsumedPerSecond(one.getConsumedPerSecond() + other.getConsumedPerSecond())
+            .setLagMillis(Math.max(one.getLagMillis(), other.getLagMillis()))
+            .setMembers(Math.max(one.getMembers(), other.getMembers()))
+            .setAcknowledgedMillis(
+                Math.max(one.getAcknowledgedMillis(), other.getAcknowledgedMillis()));
+    return withTrend(
+        sum, one.getTrend() == Backlog.Trend.PAUSED || other.getTrend() == Backlog.Trend.PAUSED);
   }
 
   private static ActivitySample plus(ActivitySample one, ActivitySample other) {

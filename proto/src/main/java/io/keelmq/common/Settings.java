@@ -1,5 +1,6 @@
 package io.keelmq.common;
 
+import io.keelmq.v1.ServerProcess;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Arrays;
@@ -297,5 +298,18 @@ public final class Settings {
                   key.defaultValue().isEmpty() ? "" : " (" + key.defaultValue() + ")"));
     }
     return text.toString();
+  }
+
+  /** Every setting with its value, for operators. */
+  public List<ServerProcess.Setting> list() {
+    return values.entrySet().stream()
+        .map(
+            each ->
+                ServerProcess.Setting.newBuilder()
+                    .setKey(each.getKey())
+                    .setValue(each.getValue().text())
+                    .setIsDefault(each.getValue().source().equals("default"))
+                    .build())
+        .toList();
   }
 }

@@ -36,11 +36,14 @@ import io.keelmq.v1.ConnectedProducersGrpc;
 import io.keelmq.v1.ConsumeRequest;
 import io.keelmq.v1.ExplainMessageRequest;
 import io.keelmq.v1.FindMessagesRequest;
+import io.keelmq.v1.FinishDeadLettersRequest;
 import io.keelmq.v1.ForwardsGrpc;
+import io.keelmq.v1.GetActivityRequest;
 import io.keelmq.v1.InspectGrpc;
 import io.keelmq.v1.NameServerGrpc;
 import io.keelmq.v1.OffsetsGrpc;
 import io.keelmq.v1.PollsGrpc;
+import io.keelmq.v1.PreviewTopicChangeRequest;
 import io.keelmq.v1.PublishRequest;
 import io.keelmq.v1.PullsGrpc;
 import io.keelmq.v1.RemotingClientsGrpc;
@@ -115,7 +118,11 @@ public final class AccessRules {
         AdminGrpc.getJoinReplicaMethod(),
         SecurityGrpc.getWatchAccessMethod());
     add(ANY_USER, NameServerGrpc.getGetRoutesMethod(), NameServerGrpc.getWatchRoutesMethod());
-    add(READS_CLUSTER, SecurityGrpc.getDescribeServerMethod());
+    add(
+        READS_CLUSTER,
+        SecurityGrpc.getDescribeServerMethod(),
+        SecurityGrpc.getListConnectionsMethod());
+    add(SUPER_QUERY, SecurityGrpc.getReadAuditMethod());
     streams();
     admin();
     sdks();
@@ -196,6 +203,13 @@ public final class AccessRules {
     change(
         AdminGrpc.getDeleteTopicMethod(),
         (request, needs) -> needs.topic(request.getTopic(), DELETE));
+    change(
+        AdminGrpc.getPurgeQueueMethod(),
+        (request, needs) -> needs.topic(request.getTopic(), DELETE));
+    change(AdminGrpc.getFinishDeadLettersMethod(), AccessRules::finish);
+    change(
+        AdminGrpc.getPauseConsumerGroupMethod(),
+        (request, needs) -> needs.group(request.getConsumerGroup(), UPDATE));
     // Clients find the queues of a topic with it.
     call(AdminGrpc.getDescribeTopicMethod(), (request, needs) -> needs.topic(request.getTopic()));
     change(
@@ -248,15 +262,36 @@ public final class AccessRules {
         AdminGrpc.getAddBrokerGroupMethod(),
         AdminGrpc.getRemoveBrokerGroupMethod(),
         AdminGrpc.getHostGroupMethod());
-    add(ANY_USER, InspectGrpc.getGetActivityMethod());
+    call(InspectGrpc.getGetActivityMethod(), AccessRules::activity);
     call(InspectGrpc.getFindMessagesMethod(), AccessRules::search);
-    call(
-        InspectGrpc.getPreviewTopicChangeMethod(),
-        (request, needs) -> needs.topic(request.getTopic(), GET));
+    call(InspectGrpc.getPreviewTopicChangeMethod(), AccessRules::preview);
     call(
         InspectGrpc.getPreviewSeekMethod(),
         (request, needs) -> needs.both(request.getConsumerGroup(), request.getTopic(), SUB, GET));
     call(InspectGrpc.getExplainMessageMethod(), AccessRules::explain);
+  }
+
+  private static void finish(FinishDeadLettersRequest request, Needs needs) {
+    needs.group(request.getConsumerGroup(), request.getRedeliver() ? UPDATE : DELETE);
+  }
+
+  /** {@link VisibleParts} filters the lists. */
+  private static void activity(GetActivityRequest request, Needs needs) {
+    if (!request.getTopic().isEmpty()) {
+      needs.topic(request.getTopic());
+    }
+    if (!request.getConsumerGroup().isEmpty()) {
+      needs.group(request.getConsumerGroup());
+    }
+  }
+
+  /** A purge cannot do without its preview, which has the offsets. */
+  private static void preview(PreviewTopicChangeRequest request, Needs needs) {
+    if (request.hasPurgeTo()) {
+      needs.topic(request.getTopic(), GET, DELETE);
+    } else {
+      needs.topic(request.getTopic(), GET);
+    }
   }
 
   private static void explain(ExplainMessageRequest request, Needs needs) {
@@ -268,6 +303,9 @@ public final class AccessRules {
   }
 
   private static void search(FindMessagesRequest request, Needs needs) {
+    if (!request.getText().isEmpty() || !request.getSql().isEmpty()) {
+      needs.contents(request.getTopic());
+    }
     if (request.getPending()) {
       needs.pendingBodies(request.getTopic());
     } else {

@@ -16,9 +16,15 @@ import io.grpc.Status;
 import io.keelmq.common.CallSignature;
 import io.keelmq.edge.AccessRules.Rule;
 import io.keelmq.edge.Authentication.Claim;
+import io.keelmq.edge.OpenConnections.Use;
+import io.keelmq.rocketmq.v2.MessagingServiceGrpc;
 import io.keelmq.tls.Identity;
 import io.keelmq.v1.AccessList;
+import io.keelmq.v1.StreamsGrpc;
 import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
@@ -44,6 +50,15 @@ public final class CallGuard implements ServerInterceptor {
    * none.
    */
   private static final Context.Key<Claim> SIGNED = Context.key("keelmq-signed");
+
+  private static final Map<String, Use> USES =
+      Map.of(
+          StreamsGrpc.getPublishMethod().getFullMethodName(), Use.PRODUCES,
+          StreamsGrpc.getSendMethod().getFullMethodName(), Use.PRODUCES,
+          MessagingServiceGrpc.getSendMessageMethod().getFullMethodName(), Use.PRODUCES,
+          StreamsGrpc.getConsumeMethod().getFullMethodName(), Use.CONSUMES,
+          StreamsGrpc.getReadMethod().getFullMethodName(), Use.CONSUMES,
+          MessagingServiceGrpc.getReceiveMessageMethod().getFullMethodName(), Use.CONSUMES);
 
   private static final Logger LOG = LoggerFactory.getLogger(CallGuard.class);
 
@@ -118,6 +133,9 @@ public final class CallGuard implements ServerInterceptor {
         headers.discardAll(MemberCalls.HOP);
         headers.discardAll(MemberCalls.ELSEWHERE);
       }
+      if (caller.kind() == Principal.Kind.CLIENT && !headers.containsKey(MemberCalls.HOP)) {
+        GatedCall.current().ifPresent(gated -> list(gated.channel(), caller));
+      }
       // A stream may still be open when the first quota is set.
       boolean isFree =
           caller.kind() == Principal.Kind.CLIENT
@@ -136,6 +154,34 @@ public final class CallGuard implements ServerInterceptor {
                   new GuardedCall<>(
                           CallGuard.this, claim, rule, caller, call, headers, connection())
                       .start(headers, next, checked));
+    }
+
+    private void list(io.grpc.netty.shaded.io.netty.channel.Channel channel, Principal caller) {
+      OpenConnections.Entry entry = security.connections().find(channel);
+      if (entry == null && channel.remoteAddress() instanceof InetSocketAddress from) {
+        boolean isSdk = AccessRules.isOfSdk(claim.method());
+        entry =
+            security
+                .connections()
+                .add(
+                    channel,
+                    from,
+                    isSdk ? "rocketmq-grpc" : "keelmq",
+                    header("x-mq-client-id"),
+                    isSdk
+                        ? header("x-mq-language") + " " + header("x-mq-client-version")
+                        : header("user-agent"),
+                    task -> channel.closeFuture().addListener(closed -> task.run()));
+      }
+      if (entry != null) {
+        entry.called(
+            caller.name(), USES.getOrDefault(claim.method().getFullMethodName(), Use.OTHER));
+      }
+    }
+
+    private String header(String name) {
+      return Objects.toString(
+          headers.get(Metadata.Key.of(name, Metadata.ASCII_STRING_MARSHALLER)), "");
     }
   }
 

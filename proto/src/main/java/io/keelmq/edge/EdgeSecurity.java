@@ -39,6 +39,7 @@ public record EdgeSecurity(
     Accounts accounts,
     Quotas quotas,
     AuditLog audit,
+    OpenConnections connections,
     Dialer dialer) {
 
   /** The folders in a broker's data folder. */
@@ -82,6 +83,7 @@ public record EdgeSecurity(
         accountsOf(options),
         new Quotas(nanos),
         new AuditLog(auditFile, options.auditFileBytes(), wall),
+        new OpenConnections(wall),
         Dialer.DIRECT);
   }
 
@@ -104,6 +106,7 @@ public record EdgeSecurity(
         accountsOf(options),
         new Quotas(System::nanoTime),
         new AuditLog(options.auditFile(), options.auditFileBytes(), InstantSource.system()),
+        new OpenConnections(InstantSource.system()),
         Dialer.DIRECT);
   }
 
@@ -114,7 +117,8 @@ public record EdgeSecurity(
 
   /** The same, with another dialer. */
   public EdgeSecurity through(Dialer other) {
-    return new EdgeSecurity(options, certificates, credentials, accounts, quotas, audit, other);
+    return new EdgeSecurity(
+        options, certificates, credentials, accounts, quotas, audit, connections, other);
   }
 
   /** Checks each call before any service sees it. */

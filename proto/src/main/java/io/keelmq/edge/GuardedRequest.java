@@ -3,6 +3,7 @@ package io.keelmq.edge;
 import io.keelmq.edge.FrameGuard.Session;
 import io.keelmq.edge.FrameRules.Kind;
 import io.keelmq.edge.FrameRules.Rule;
+import io.keelmq.edge.OpenConnections.Use;
 import io.keelmq.remoting.Answer;
 import io.keelmq.remoting.Connection;
 import io.keelmq.remoting.Frame;
@@ -112,6 +113,7 @@ final class GuardedRequest {
   private void admit(Principal caller) throws Refusal {
     session.isProven().set(true);
     Rule rule = guard.rules.of(code);
+    list(caller, rule.kind());
     var quotas = new CallQuotas(guard.security.quotas(), caller.name(), session.client());
     var permit = new FramePermit(guard, code, caller, quotas);
     // The rule and the handler read the same fields in the same scope.
@@ -158,6 +160,24 @@ final class GuardedRequest {
     } catch (RuntimeException e) {
       thrown(e);
     }
+  }
+
+  private void list(Principal caller, Kind kind) {
+    OpenConnections all = guard.security.connections();
+    OpenConnections.Entry entry = all.find(connection);
+    if (entry == null) {
+      entry =
+          all.add(
+              connection,
+              connection.remote(),
+              "remoting",
+              "",
+              frame.language(),
+              connection.closed()::thenRun);
+    }
+    entry.called(
+        caller.name(),
+        kind == Kind.SEND ? Use.PRODUCES : kind == Kind.RECEIVE ? Use.CONSUMES : Use.OTHER);
   }
 
   private void refuse(Refusal why) {

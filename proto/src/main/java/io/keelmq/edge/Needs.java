@@ -31,6 +31,7 @@ final class Needs {
 
   private final Function<Resource, List<NameScope>> scopes;
   private boolean ambiguous;
+  private boolean searchesCopies;
   private Optional<String> superUserFor = Optional.empty();
 
   Needs(Function<Resource, List<NameScope>> scopes) {
@@ -60,6 +61,11 @@ final class Needs {
 
   void bodies(Resource topic) {
     scopesOf(topic).forEach(scope -> bodies(scope.topic(topic.getName())));
+  }
+
+  /** For a search by content. Its position shows where a message matched, also a hidden one. */
+  void contents(String topic) {
+    searchesCopies |= ResourceNames.hasCopies(topic);
   }
 
   void pendingBodies(String topic) {
@@ -118,6 +124,9 @@ final class Needs {
   void requireOf(Principal caller) throws Refusal {
     if (superUserFor.isPresent() && caller.isRestricted()) {
       throw caller.lacks("to be a super user for " + superUserFor.get());
+    }
+    if (searchesCopies) {
+      caller.requireBodyFrom(Principal.UNKNOWN_SOURCE);
     }
     for (Need need : rights) {
       if (!caller.may(need)) {

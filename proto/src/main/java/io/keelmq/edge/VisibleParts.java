@@ -87,6 +87,7 @@ record VisibleParts(Principal caller) {
     Activity.Builder own =
         Activity.newBuilder()
             .addAllTopics(only(all.getTopicsList(), each -> topic(each.getTopic())))
+            .addAllHistory(all.getHistoryList())
             .addAllConsumerGroups(groups(all.getConsumerGroupsList()))
             .addAllBacklogs(
                 only(

@@ -40,7 +40,9 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.MethodSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Goal: no call gives a body of the topic payroll to a user who is denied Sub on it. Method: the
@@ -296,6 +298,42 @@ class BodiesTest {
     assertTrue(
         answer("rules { resource: 'Group:g' actions: SUB }", convert)
             .startsWith("PERMISSION_DENIED"));
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      quoteCharacter = '"',
+      value = {
+        "PurgeQueue | topic: 't' | Topic:t | DELETE",
+        "FinishDeadLetters | consumer_group: 'g' | Group:g | DELETE",
+        "FinishDeadLetters | consumer_group: 'g' redeliver: true | Group:g | UPDATE",
+        "PauseConsumerGroup | consumer_group: 'g' | Group:g | UPDATE"
+      })
+  void housekeepingNeedsItsRight(String method, String request, String resource, String action)
+      throws Exception {
+    var call = new Way("keelmq.v1.Admin/" + method, request, "");
+    String rule = " rules { resource: '%s' actions: %s".formatted(resource, action);
+
+    assertTrue(answer(rule + " }", call).startsWith("OK"));
+    assertTrue(answer(EVERYTHING + rule + " deny: true }", call).startsWith("PERMISSION_DENIED"));
+  }
+
+  /** Otherwise a user could guess a hidden body, byte by byte. */
+  @ParameterizedTest
+  @ValueSource(strings = {"payroll", "%DLQ%g"})
+  void aDenyOfSubForbidsASearchByContent(String topic) throws Exception {
+    var search = new Way(FIND, "topic: '" + topic + "' text: 's'", "");
+
+    assertTrue(answer(EVERYTHING, search).startsWith("OK"));
+    assertTrue(answer(BUT_PAYROLL, search).startsWith("PERMISSION_DENIED"));
+  }
+
+  @Test
+  void theAuditLogIsForSuperUsers() throws Exception {
+    assertEquals(
+        AccessRules.of("keelmq.v1.Admin/CopySnapshot").callers(),
+        AccessRules.of("keelmq.v1.Security/ReadAudit").callers());
   }
 
   @Test

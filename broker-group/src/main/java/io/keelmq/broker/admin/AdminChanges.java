@@ -24,6 +24,7 @@ import io.keelmq.v1.ConsumerGroup;
 import io.keelmq.v1.ConsumerGroupKind;
 import io.keelmq.v1.GetOffsetsResponse;
 import io.keelmq.v1.Origin;
+import io.keelmq.v1.PauseConsumerGroupRequest;
 import io.keelmq.v1.QueueOffset;
 import io.keelmq.v1.ReadRequest;
 import io.keelmq.v1.SeekOffsetsRequest;
@@ -187,6 +188,14 @@ public final class AdminChanges {
                 : Optional.empty());
     return propose(
         origin, alter, reply -> made(reply, name, GroupSettings.of(GroupKind.LEASE).with(alter)));
+  }
+
+  LeaderCall.AtLeader<ConsumerGroup> pauseGroup(PauseConsumerGroupRequest request) {
+    String name = request.getConsumerGroup();
+    return propose(
+        request.getOrigin(),
+        new Command.PauseConsumerGroup(name, !request.getResume()),
+        reply -> made(reply, name, GroupSettings.of(GroupKind.LEASE)));
   }
 
   /** Returns what is wrong with the settings to which a group is converted, if anything is. */

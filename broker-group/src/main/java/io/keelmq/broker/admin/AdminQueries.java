@@ -2,6 +2,7 @@ package io.keelmq.broker.admin;
 
 import io.keelmq.broker.model.FilterText;
 import io.keelmq.broker.model.GroupKind;
+import io.keelmq.broker.model.OffsetSet;
 import io.keelmq.broker.model.Topic;
 import io.keelmq.broker.read.ReadStarts;
 import io.keelmq.broker.rpc.ReplyMapper;
@@ -41,12 +42,19 @@ final class AdminQueries {
     var description = TopicDescription.newBuilder().setTopic(ReplyMapper.topic(topic));
     for (int queue : topic.ownQueues()) {
       StateView.QueueBounds bounds = state.bounds(topic.id(), queue);
-      description.addQueues(
-          QueueState.newBuilder()
+      QueueState.Builder its =
+          description
+              .addQueuesBuilder()
               .setQueue(queue)
               .setBrokerGroup(brokerGroup)
               .setFirstOffset(bounds.firstOffset())
-              .setEndOffset(bounds.endOffset()));
+              .setEndOffset(bounds.endOffset());
+      OffsetSet finished = state.finishedLetters(topic, queue);
+      for (int range = 0; range < finished.ranges(); range++) {
+        its.addFinishedBuilder()
+            .setFirst(finished.rangeFirst(range))
+            .setCount((int) (finished.rangeEnd(range) - finished.rangeFirst(range)));
+      }
     }
     return description.build();
   }

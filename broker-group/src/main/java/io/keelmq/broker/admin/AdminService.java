@@ -45,6 +45,8 @@ import io.keelmq.v1.DeleteTopicResponse;
 import io.keelmq.v1.DescribeConsumerGroupRequest;
 import io.keelmq.v1.DescribeTopicRequest;
 import io.keelmq.v1.DrainBrokerGroupRequest;
+import io.keelmq.v1.FinishDeadLettersRequest;
+import io.keelmq.v1.FinishDeadLettersResponse;
 import io.keelmq.v1.GetOffsetsRequest;
 import io.keelmq.v1.GetOffsetsResponse;
 import io.keelmq.v1.GetReplicaStatusRequest;
@@ -64,9 +66,12 @@ import io.keelmq.v1.ListReplicasResponse;
 import io.keelmq.v1.ListTopicsRequest;
 import io.keelmq.v1.ListTopicsResponse;
 import io.keelmq.v1.Origin;
+import io.keelmq.v1.PauseConsumerGroupRequest;
 import io.keelmq.v1.PrepareReplicaResponse;
 import io.keelmq.v1.PromoteReplicaRequest;
 import io.keelmq.v1.PromoteReplicaResponse;
+import io.keelmq.v1.PurgeQueueRequest;
+import io.keelmq.v1.PurgeQueueResponse;
 import io.keelmq.v1.QueueProgress;
 import io.keelmq.v1.RebuildReplicaRequest;
 import io.keelmq.v1.RebuildReplicaResponse;
@@ -193,6 +198,40 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
         AdminGrpc.getDeleteTopicMethod(),
         request.toBuilder().setOrigin(origin).build(),
         () -> catalogue.delete(origin, request));
+  }
+
+  @Override
+  public void purgeQueue(PurgeQueueRequest request, StreamObserver<PurgeQueueResponse> caller) {
+    change(
+        caller,
+        RequestChecks.topic(request.getTopic()),
+        AdminGrpc.getPurgeQueueMethod(),
+        request,
+        () -> new QueueCleaning(context).purge(request));
+  }
+
+  @Override
+  public void finishDeadLetters(
+      FinishDeadLettersRequest request, StreamObserver<FinishDeadLettersResponse> caller) {
+    change(
+        caller,
+        QueueCleaning.check(request),
+        AdminGrpc.getFinishDeadLettersMethod(),
+        request,
+        () -> new QueueCleaning(context).finish(request));
+  }
+
+  @Override
+  public void pauseConsumerGroup(
+      PauseConsumerGroupRequest request, StreamObserver<ConsumerGroup> caller) {
+    PauseConsumerGroupRequest named =
+        request.toBuilder().setOrigin(changes.name(request.getOrigin())).build();
+    change(
+        caller,
+        RequestChecks.consumerGroup(request.getConsumerGroup()).or(catalogue::checkIsFirst),
+        AdminGrpc.getPauseConsumerGroupMethod(),
+        named,
+        () -> catalogue.pause(named));
   }
 
   @Override

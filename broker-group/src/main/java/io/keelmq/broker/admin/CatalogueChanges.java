@@ -29,6 +29,7 @@ import io.keelmq.v1.DeleteTopicResponse;
 import io.keelmq.v1.DrainBrokerGroupRequest;
 import io.keelmq.v1.ListBrokerGroupsResponse;
 import io.keelmq.v1.Origin;
+import io.keelmq.v1.PauseConsumerGroupRequest;
 import io.keelmq.v1.RemoveBrokerGroupRequest;
 import io.keelmq.v1.Topic;
 import io.keelmq.v1.UnsubscribeRequest;
@@ -275,6 +276,10 @@ final class CatalogueChanges {
 
   LeaderCall.AtLeader<ConsumerGroup> alter(Origin origin, AlterConsumerGroupRequest request) {
     return placer.everywhere(changes.alterGroup(origin, request));
+  }
+
+  LeaderCall.AtLeader<ConsumerGroup> pause(PauseConsumerGroupRequest request) {
+    return placer.everywhere(changes.pauseGroup(request));
   }
 
   LeaderCall.AtLeader<DeleteConsumerGroupResponse> delete(

@@ -200,7 +200,11 @@ final class Broker {
         new AccessUpdates(
             security, servers.groups(), routes, options.clientAdvertised().toString());
     var securityService =
-        new SecurityService(security, new ProductionGaps(security, wall, ownGaps()), metrics);
+        new SecurityService(
+            security,
+            new ProductionGaps(security, wall, ownGaps()),
+            metrics,
+            Optional.of(new ProcessFigures(version, options.settings())));
     servers.addService(securityService.bindService());
     servers.add(shared -> listening(access::applied));
     servers.add(rocketmq);

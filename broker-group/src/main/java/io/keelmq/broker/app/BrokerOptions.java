@@ -12,6 +12,7 @@ import io.keelmq.common.Settings;
 import io.keelmq.common.Sizes;
 import io.keelmq.edge.SecurityOptions;
 import io.keelmq.remoting.RemotingOptions;
+import io.keelmq.v1.ServerProcess;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -65,7 +66,8 @@ record BrokerOptions(
     RocketmqOptions rocketmq,
     RemotingOptions remoting,
     InspectOptions inspect,
-    boolean hasConsole) {
+    boolean hasConsole,
+    List<ServerProcess.Setting> settings) {
 
   /** Of nodes and broker groups. */
   static final String NAME = "[a-zA-Z0-9_-]{1,63}";
@@ -198,7 +200,8 @@ record BrokerOptions(
         RocketmqOptions.of(settings),
         RemotingOptions.of(settings),
         InspectOptions.of(settings),
-        settings.oneOf("console", ON, OFF).equals(ON));
+        settings.oneOf("console", ON, OFF).equals(ON),
+        settings.list());
   }
 
   private static StorageLimits storage(Settings settings) {

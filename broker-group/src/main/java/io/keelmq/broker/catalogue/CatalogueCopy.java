@@ -63,6 +63,7 @@ record CatalogueCopy(String group, StateView state) {
     }
     for (ConsumerGroup consumerGroup : changes.getConsumerGroupsList()) {
       commands.addAll(copy(consumerGroup));
+      pause(consumerGroup).ifPresent(commands::add);
     }
     return commands;
   }
@@ -78,6 +79,15 @@ record CatalogueCopy(String group, StateView state) {
         // Waiting for the level would hold up all later changes. The first group reports the
         // setting.
         topic.getBrokerChoosesQueue() && state.features().allows(Feature.BROKER_CHOOSES_QUEUE));
+  }
+
+  private Optional<Command> pause(ConsumerGroup wanted) {
+    String name = wanted.getConsumerGroup();
+    boolean isPaused =
+        state.consumerGroup(name).filter(StateView.ConsumerGroup::paused).isPresent();
+    return isPaused != wanted.getPaused() && state.features().allows(Feature.PAUSED_GROUPS)
+        ? Optional.of(new Command.PauseConsumerGroup(name, wanted.getPaused()))
+        : Optional.empty();
   }
 
   private List<Command> copy(ConsumerGroup wanted) {

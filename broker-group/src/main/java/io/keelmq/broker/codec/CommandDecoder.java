@@ -23,6 +23,7 @@ import io.keelmq.v1.log.LogEndTransaction;
 import io.keelmq.v1.log.LogHeardCheck;
 import io.keelmq.v1.log.LogHeldId;
 import io.keelmq.v1.log.LogQueueOffset;
+import io.keelmq.v1.log.PauseConsumerGroup;
 import io.keelmq.v1.log.ProducerSequence;
 import io.keelmq.v1.log.PutConsumerGroup;
 import io.keelmq.v1.log.PutTopic;
@@ -100,6 +101,8 @@ final class CommandDecoder {
       case GRANT_LEASES -> leases.grant(log.getGrantLeases());
       case UPDATE_FILTERS -> update(known(log.getUpdateFilters()));
       case ALTER_CONSUMER_GROUP -> alterGroup(known(log.getAlterConsumerGroup()));
+      case FINISH_DEAD_LETTERS -> leases.finish(log.getFinishDeadLetters());
+      case PAUSE_CONSUMER_GROUP -> pause(known(log.getPauseConsumerGroup()));
       case SETTLE_LEASES -> leases.settle(log.getSettleLeases());
       case RECALL_MESSAGE -> recall(known(log.getRecallMessage()));
       case END_TRANSACTION -> end(known(log.getEndTransaction()));
@@ -240,6 +243,10 @@ final class CommandDecoder {
         log.hasCatalogueVersion()
             ? OptionalLong.of(log.getCatalogueVersion())
             : OptionalLong.empty());
+  }
+
+  private static Command pause(PauseConsumerGroup log) {
+    return new Command.PauseConsumerGroup(log.getConsumerGroup(), log.getPaused());
   }
 
   private static Command alterGroup(AlterConsumerGroup log) {

@@ -88,6 +88,12 @@ public final class CommandEncoder {
       log.setAdoptMessageIds(CatalogueCodec.encode(adopt));
     } else if (command instanceof Command.CreateConsumerGroup create) {
       log.setPutConsumerGroup(create(create));
+    } else if (command instanceof Command.FinishDeadLetters finish) {
+      log.setFinishDeadLetters(LeaseCommands.encode(finish));
+    } else if (command instanceof Command.PauseConsumerGroup pause) {
+      log.getPauseConsumerGroupBuilder()
+          .setConsumerGroup(pause.consumerGroup())
+          .setPaused(pause.paused());
     } else if (command instanceof Command.AlterConsumerGroup alter) {
       log.setAlterConsumerGroup(alterGroup(alter));
     } else if (command instanceof Command.DeleteConsumerGroup delete) {

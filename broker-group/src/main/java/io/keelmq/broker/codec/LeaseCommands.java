@@ -9,6 +9,7 @@ import io.keelmq.broker.model.Command.SettlementKind;
 import io.keelmq.broker.model.Command.Waits;
 import io.keelmq.broker.model.LeaseId;
 import io.keelmq.broker.model.OffsetSet;
+import io.keelmq.v1.log.FinishDeadLetters;
 import io.keelmq.v1.log.GrantLeases;
 import io.keelmq.v1.log.LogCandidates;
 import io.keelmq.v1.log.LogLeaseId;
@@ -62,12 +63,24 @@ final class LeaseCommands {
               .setOffsets(encode(waits.offsets()))
               .addAllFilters(waits.filters()));
     }
-    for (Candidates candidates : grant.candidates()) {
-      log.addCandidates(
-          LogCandidates.newBuilder()
-              .setMessageGroupHash(candidates.messageGroupHash())
-              .setOffsets(encode(candidates.offsets())));
-    }
+    grant.candidates().forEach(candidates -> log.addCandidates(encode(candidates)));
+    return log.build();
+  }
+
+  private static LogCandidates encode(Candidates candidates) {
+    return LogCandidates.newBuilder()
+        .setMessageGroupHash(candidates.messageGroupHash())
+        .setOffsets(encode(candidates.offsets()))
+        .build();
+  }
+
+  static FinishDeadLetters encode(Command.FinishDeadLetters finish) {
+    var log =
+        FinishDeadLetters.newBuilder()
+            .setConsumerGroup(finish.consumerGroup())
+            .setQueue(finish.queue())
+            .setRedeliver(finish.redeliver());
+    finish.letters().forEach(letters -> log.addLetters(encode(letters)));
     return log.build();
   }
 
@@ -83,7 +96,8 @@ final class LeaseCommands {
           SettleLeases.Settlement.newBuilder()
               .setKind(kind(settlement.kind()))
               .setLease(encode(settlement.lease()))
-              .setMillis(settlement.millis());
+              .setMillis(settlement.millis())
+              .setError(settlement.error());
       if (!settlement.offsets().isEmpty()) {
         one.setOffsets(encode(settlement.offsets()));
       }
@@ -130,10 +144,7 @@ final class LeaseCommands {
   }
 
   private Grant grant(GrantLeases.Grant log) {
-    List<Candidates> candidates = new ArrayList<>(log.getCandidatesCount());
-    for (LogCandidates one : log.getCandidatesList()) {
-      candidates.add(new Candidates(known(one).getMessageGroupHash(), offsets(one.getOffsets())));
-    }
+    List<Candidates> candidates = candidates(log.getCandidatesList());
     List<Waits> waits = new ArrayList<>(log.getWaitsCount());
     for (LogWaits one : log.getWaitsList()) {
       waits.add(
@@ -145,6 +156,22 @@ final class LeaseCommands {
         : new Command.FromCursor(log.getFromOffset(), log.getToOffset(), candidates, waits);
   }
 
+  private List<Candidates> candidates(List<LogCandidates> log) {
+    List<Candidates> candidates = new ArrayList<>(log.size());
+    for (LogCandidates one : log) {
+      candidates.add(new Candidates(known(one).getMessageGroupHash(), offsets(one.getOffsets())));
+    }
+    return candidates;
+  }
+
+  Command finish(FinishDeadLetters log) {
+    return new Command.FinishDeadLetters(
+        known(log).getConsumerGroup(),
+        log.getQueue(),
+        candidates(log.getLettersList()),
+        log.getRedeliver());
+  }
+
   Command settle(SettleLeases log) {
     known(log);
     var settlements = new ArrayList<Settlement>(log.getSettlementsCount());
@@ -154,7 +181,8 @@ final class LeaseCommands {
               kind(known(one).getKind(), one.getKindValue()),
               id(one.getLease()),
               offsets(one.getOffsets()),
-              one.getMillis()));
+              one.getMillis(),
+              one.getError()));
     }
     return new Command.SettleLeases(
         log.getConsumerGroup(), log.getTopic(), log.getQueue(), log.getGeneration(), settlements);

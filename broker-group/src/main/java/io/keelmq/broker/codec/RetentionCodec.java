@@ -59,6 +59,8 @@ final class RetentionCodec {
         to.setRetentionBytes(size.retentionBytes());
       } else if (trim.reason() instanceof Command.ByDisk disk) {
         to.setKeepMillis(disk.keepMillis());
+      } else {
+        to.setPurge(true);
       }
       log.addTrims(to);
     }
@@ -111,6 +113,7 @@ final class RetentionCodec {
     return switch (trim.getReasonCase()) {
       case RETENTION_BYTES -> new Command.BySize(trim.getRetentionBytes());
       case KEEP_MILLIS -> new Command.ByDisk(trim.getKeepMillis());
+      case PURGE -> new Command.ByPurge();
       case REASON_NOT_SET ->
           throw new UnreadableEntryException("entry %d: a trim without a reason".formatted(index));
     };

@@ -3,6 +3,7 @@ package io.keelmq.broker.console;
 import io.keelmq.access.AuditLog;
 import io.keelmq.client.KeelException;
 import io.keelmq.client.bulk.BulkRun;
+import io.keelmq.client.bulk.BulkWork;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -42,7 +43,7 @@ final class BulkJobs {
    * @param title for the operator
    * @param details for the audit log, without message bodies
    */
-  record Work(String call, String title, String details, BulkRun run) {}
+  record Work(String call, String title, String details, BulkWork run) {}
 
   /**
    * A job as the pages show it. The numbers are those of {@link BulkRun.Progress}.

@@ -21,7 +21,7 @@ record ConsoleChanges(
   }
 
   Map<String, Function<Arguments, Object>> byName() {
-    var topics = new TopicCalls(client);
+    var topics = new TopicCalls(client, wall);
     var groups = new GroupCalls(client, wall);
     var messages = new MessageCalls(client, wall);
     var access = new AccessCalls(client);
@@ -29,6 +29,14 @@ record ConsoleChanges(
         change("create-topic", topics::create),
         change("alter-topic", topics::alter),
         change("delete-topic", topics::delete),
+        change("purge", given -> jobs.start(caller, given.text("id"), topics.purge(given))),
+        change(
+            "pause-group",
+            given -> admin(client).pauseConsumerGroup(given.text("group"), given.flag("paused"))),
+        change(
+            "finish",
+            given ->
+                jobs.start(caller, given.text("id"), new DeadLetterCalls(client).finish(given))),
         change("create-group", groups::create),
         change("alter-group", groups::alter),
         change("delete-group", groups::delete),

@@ -5,6 +5,7 @@ import io.keelmq.client.KeelClient;
 import io.keelmq.client.KeelException;
 import io.keelmq.v1.FindMessagesRequest;
 import io.keelmq.v1.FoundMessage;
+import io.keelmq.v1.GetActivityRequest;
 import java.time.InstantSource;
 import java.util.Map;
 import java.util.function.Function;
@@ -27,15 +28,29 @@ record ConsoleQueries(
   }
 
   Map<String, Function<Arguments, Object>> byName() {
-    var topics = new TopicCalls(client);
+    var topics = new TopicCalls(client, wall);
+    var brokers = new BrokerCalls(client);
     return Map.ofEntries(
-        Map.entry("activity", given -> inspector().activity(given.flag("samples"))),
+        Map.entry(
+            "activity",
+            given ->
+                inspector()
+                    .activity(
+                        GetActivityRequest.newBuilder()
+                            .setWithSamples(given.flag("samples"))
+                            .setTopic(given.text("topic"))
+                            .setConsumerGroup(given.text("group"))
+                            .build())),
         Map.entry("topic", topics::describe),
         Map.entry("topic-rights", given -> caller.rightsOnTopic(given.text("topic"))),
         Map.entry("group", given -> inspector().consumerGroup(given.text("group"))),
         Map.entry("group-rights", this::groupRights),
         Map.entry("preview-alter-topic", topics::previewAlter),
         Map.entry("preview-delete-topic", topics::previewDelete),
+        Map.entry("preview-purge", topics::previewPurge),
+        Map.entry("processes", given -> brokers.processes()),
+        Map.entry("connections", given -> brokers.connections()),
+        Map.entry("audit", given -> brokers.audit()),
         Map.entry("preview-reset", new GroupCalls(client, wall)::previewReset),
         Map.entry("all-dead-letters", new DeadLetterCalls(client)::all),
         Map.entry("jobs", given -> jobs.reports(caller)),

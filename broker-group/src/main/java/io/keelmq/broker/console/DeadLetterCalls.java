@@ -5,6 +5,7 @@ import io.keelmq.client.DeadLetterCopies;
 import io.keelmq.client.KeelClient;
 import io.keelmq.client.ReadMessage;
 import io.keelmq.client.bulk.BulkRun;
+import io.keelmq.client.bulk.Cleaning;
 import io.keelmq.client.bulk.Resending;
 import io.keelmq.client.bulk.Selection;
 import io.keelmq.common.Quantities;
@@ -25,7 +26,7 @@ import java.util.function.Supplier;
  * @param client asked for each step, because a client that nothing asks for is closed
  */
 record DeadLetterCalls(Supplier<KeelClient> client) {
-  private static final int MAX_RANGES = 2_000;
+  private static final int MAX_RANGES = 5_000;
   private static final int PAGE = 256;
 
   /** The selection of all dead letters that are stored now, with its size. */
@@ -52,6 +53,22 @@ record DeadLetterCalls(Supplier<KeelClient> client) {
         new BulkRun(selection, source(given), resending));
   }
 
+  BulkJobs.Work finish(Arguments given) {
+    Selection selection = selection(given);
+    boolean redeliver = given.flag("redeliver");
+    return new BulkJobs.Work(
+        redeliver ? "console/redeliver" : "console/discard",
+        (redeliver ? "Redeliver" : "Discard")
+            + " dead letters of "
+            + selection.topic().substring(Names.DEAD_LETTERS.length()),
+        "count=%d %s".formatted(selection.count(), selection),
+        Cleaning.finish(
+            () -> ConsoleChanges.admin(client),
+            selection,
+            redeliver,
+            given.typed("newestMillis", "newestMillis", Quantities::count).orElse(0L)));
+  }
+
   private static String topic(Arguments given) {
     String topic = given.text("topic");
     if (!topic.startsWith(Names.DEAD_LETTERS)) {
@@ -61,6 +78,11 @@ record DeadLetterCalls(Supplier<KeelClient> client) {
   }
 
   private static Selection selection(Arguments given) {
+    return selection(topic(given), given);
+  }
+
+  /** The ranges that a page has confirmed. */
+  static Selection selection(String topic, Arguments given) {
     List<Selection.Range> ranges =
         given.objects("ranges").stream()
             .map(
@@ -73,7 +95,7 @@ record DeadLetterCalls(Supplier<KeelClient> client) {
     if (ranges.isEmpty() || ranges.size() > MAX_RANGES) {
       throw new HttpRefusal(400, "ranges: expected 1 to " + MAX_RANGES);
     }
-    return new Selection(topic(given), ranges);
+    return new Selection(topic, ranges);
   }
 
   /**

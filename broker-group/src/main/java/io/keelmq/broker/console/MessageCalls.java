@@ -29,6 +29,8 @@ record MessageCalls(Supplier<KeelClient> client, InstantSource wall) {
             .setKey(given.text("key"))
             .setMessageId(given.text("id"))
             .setTags(given.text("tags"))
+            .setText(given.text("text"))
+            .setSql(given.text("sql"))
             .setPending(!given.text("pending").isEmpty());
     millis(given, "from", "From").ifPresent(search::setFromMillis);
     millis(given, "to", "Until").ifPresent(search::setToMillis);

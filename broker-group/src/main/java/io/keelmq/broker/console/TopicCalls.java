@@ -2,13 +2,18 @@ package io.keelmq.broker.console;
 
 import io.keelmq.broker.model.Limits;
 import io.keelmq.client.KeelClient;
+import io.keelmq.client.bulk.Cleaning;
+import io.keelmq.client.bulk.Selection;
 import io.keelmq.common.Quantities;
 import io.keelmq.route.TopicLayout;
 import io.keelmq.v1.PreviewTopicChangeRequest;
+import io.keelmq.v1.ReadFrom;
 import io.keelmq.v1.Topic;
 import io.keelmq.v1.TopicDescription;
+import io.keelmq.v1.TopicLoss;
 import io.keelmq.v1.TopicType;
 import java.time.Duration;
+import java.time.InstantSource;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -16,8 +21,8 @@ import java.util.OptionalInt;
 import java.util.OptionalLong;
 import java.util.function.Supplier;
 
-/** The forms that create, change and delete a topic. Thread-safe; the calls block. */
-record TopicCalls(Supplier<KeelClient> client) {
+/** The forms that create, change, purge and delete a topic. Thread-safe; the calls block. */
+record TopicCalls(Supplier<KeelClient> client, InstantSource wall) {
   /** An empty field is absent: it has its default in a new topic, and no change in another. */
   private record Form(
       Optional<Integer> queues, Optional<Duration> retention, Optional<Long> bytes) {
@@ -77,6 +82,27 @@ record TopicCalls(Supplier<KeelClient> client) {
 
   void delete(Arguments given) {
     ConsoleChanges.admin(client).deleteTopic(given.text("topic"));
+  }
+
+  /** Turns the form's target into offsets, and counts the messages before them. */
+  TopicLoss previewPurge(Arguments given) {
+    ReadFrom to =
+        given.required(
+            "to", "Up to", text -> Quantities.position(text, wall.instant(), given.zone()));
+    var change =
+        PreviewTopicChangeRequest.newBuilder().setTopic(given.text("topic")).setPurgeTo(to);
+    given.queue().ifPresent(change::setQueue);
+    return client.get().inspector().preview(change.build());
+  }
+
+  /** Takes the offsets that the preview has shown. */
+  BulkJobs.Work purge(Arguments given) {
+    Selection selection = DeadLetterCalls.selection(given.text("topic"), given);
+    return new BulkJobs.Work(
+        "console/purge",
+        "Purge " + selection.topic(),
+        "count=%d %s".formatted(selection.count(), selection),
+        Cleaning.purge(() -> ConsoleChanges.admin(client), selection));
   }
 
   private Map<String, Object> preview(PreviewTopicChangeRequest.Builder change) {

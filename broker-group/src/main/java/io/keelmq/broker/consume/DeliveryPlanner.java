@@ -162,7 +162,7 @@ final class DeliveryPlanner {
     return leadership;
   }
 
-  /** Requests the first pass of a planner that has leases to renew, but perhaps no consumers. */
+  /** Requests a pass that no consumer asks for: there are leases to renew, or a pause has ended. */
   void start() {
     mail.call();
   }
@@ -297,7 +297,8 @@ final class DeliveryPlanner {
       streams.endStuck();
     }
     int plans = 0;
-    while (plans < PLANS_PER_PASS && planOne()) {
+    boolean delivers = streams.anybodyWaits() && !isPaused();
+    while (delivers && plans < PLANS_PER_PASS && planOne()) {
       plans++;
     }
     more |= plans == PLANS_PER_PASS;
@@ -321,6 +322,15 @@ final class DeliveryPlanner {
 
   private static long earlier(long oneNanos, long otherNanos) {
     return oneNanos - otherNanos < 0 ? oneNanos : otherNanos;
+  }
+
+  private boolean isPaused() {
+    return context
+        .replica()
+        .state()
+        .consumerGroup(consumerGroup)
+        .filter(StateView.ConsumerGroup::paused)
+        .isPresent();
   }
 
   private boolean isGroupTheSame() {

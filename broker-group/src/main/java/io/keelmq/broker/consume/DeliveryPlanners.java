@@ -207,6 +207,13 @@ public final class DeliveryPlanners {
         if (planner != null) {
           planner.readied(ready.queue(), ready.fromOffset());
         }
+      } else if (effect instanceof Effect.GroupResumed resumed) {
+        planners.forEach(
+            (key, planner) -> {
+              if (key.groupId() == resumed.groupId()) {
+                planner.start();
+              }
+            });
       } else if (effect instanceof Effect.LevelRaised) {
         planners.values().forEach(DeliveryPlanner::levelRaised);
       } else if (effect instanceof Effect.TopicsChanged) {

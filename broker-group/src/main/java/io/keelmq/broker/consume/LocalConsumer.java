@@ -4,8 +4,10 @@ import io.keelmq.broker.Leadership;
 import io.keelmq.broker.ProposalOutcome;
 import io.keelmq.broker.catalogue.SharedConsumerGroups;
 import io.keelmq.broker.model.Command;
+import io.keelmq.broker.model.Feature;
 import io.keelmq.broker.model.GroupKind;
 import io.keelmq.broker.model.GroupSettings;
+import io.keelmq.broker.model.Limits;
 import io.keelmq.broker.model.OffsetSet;
 import io.keelmq.broker.model.Reply;
 import io.keelmq.broker.model.Topic;
@@ -266,11 +268,26 @@ final class LocalConsumer implements ConsumeTarget, PlannedConsumer {
         settles.add(
             lease,
             new Command.Settlement(
-                kind(settlement), lease.id(), offsets(settlement), settlement.getMillis()),
+                kind(settlement),
+                lease.id(),
+                offsets(settlement),
+                settlement.getMillis(),
+                error(settlement)),
             decided);
       }
     }
     settles.flush();
+  }
+
+  /** The part of a client's error that the log can have. */
+  private String error(Settlement settlement) {
+    String error = settlement.getError();
+    if (error.isEmpty()
+        || !context.replica().state().features().allows(Feature.FINISHED_DEAD_LETTERS)) {
+      return "";
+    }
+    int end = Math.min(error.length(), Limits.MAX_ERROR);
+    return error.substring(0, Character.isHighSurrogate(error.charAt(end - 1)) ? end - 1 : end);
   }
 
   private static Command.SettlementKind kind(Settlement settlement) {

@@ -1,6 +1,8 @@
 package io.keelmq.broker.inspect;
 
+import io.keelmq.broker.Replica;
 import io.keelmq.broker.model.Topic;
+import io.keelmq.broker.retention.RetainedBytes;
 import io.keelmq.broker.state.QueueLag;
 import io.keelmq.broker.state.StateView;
 import io.keelmq.broker.state.StateView.ConsumerGroup;
@@ -58,10 +60,15 @@ record Census(
    */
   record Moved(long blocked, long unread) {}
 
-  static Census of(StateView state) {
+  /**
+   * @param sizes keeps what earlier counts have measured
+   */
+  static Census of(Replica replica, RetainedBytes sizes) {
+    StateView state = replica.state();
     long logIndex = state.applied().index();
     var topics = new LinkedHashMap<Long, OfTopic>();
-    state.topics().forEach(topic -> topics.put(topic.id(), count(state, topic)));
+    state.topics().forEach(topic -> topics.put(topic.id(), count(replica, topic, sizes)));
+    sizes.endRound();
     List<ConsumerGroup> groups = state.consumerGroups();
     var pairs = new LinkedHashMap<Pair, OfPair>();
     for (ConsumerGroup group : groups) {
@@ -95,7 +102,12 @@ record Census(
     return activity.setPendingIncomplete(runs.size() > MAX_PENDING_RUNS);
   }
 
-  private static OfTopic count(StateView state, Topic topic) {
+  boolean hasEstimates() {
+    return topics.values().stream().anyMatch(topic -> topic.activity().getBytesEstimated());
+  }
+
+  private static OfTopic count(Replica replica, Topic topic, RetainedBytes sizes) {
+    StateView state = replica.state();
     TopicActivity.Builder activity =
         pending(state, topic)
             .setTopic(topic.name())
@@ -104,7 +116,17 @@ record Census(
     for (int queue : topic.ownQueues()) {
       QueueBounds bounds = state.bounds(topic.id(), queue);
       stored += bounds.endOffset();
-      activity.setMessages(activity.getMessages() + bounds.endOffset() - bounds.firstOffset());
+      long messages =
+          bounds.endOffset() - bounds.firstOffset() - state.finishedLetters(topic, queue).size();
+      RetainedBytes.Size size = sizes.of("", replica, topic.id(), queue, bounds);
+      long bytes = size.measured() + size.estimated();
+      activity
+          .setMessages(activity.getMessages() + Math.max(0, messages))
+          .setBytes(activity.getBytes() + bytes)
+          .setBytesEstimated(activity.getBytesEstimated() || size.estimated() > 0);
+      if (bytes > 0) {
+        activity.putQueueBytes(queue, bytes);
+      }
       if (topic.spread().map(spread -> spread.takes(queue)).orElse(true)) {
         activity.setQueues(activity.getQueues() + 1);
       }

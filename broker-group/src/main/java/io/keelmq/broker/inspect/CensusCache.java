@@ -1,5 +1,6 @@
 package io.keelmq.broker.inspect;
 
+import io.keelmq.broker.retention.RetainedBytes;
 import io.keelmq.broker.rpc.ServerContext;
 import io.keelmq.broker.state.StateView;
 import java.util.concurrent.TimeUnit;
@@ -14,6 +15,7 @@ final class CensusCache {
   private static final int REUSE_PER_COUNT = 10;
 
   private final ServerContext context;
+  private final RetainedBytes sizes = new RetainedBytes();
   private Census last = Census.NONE;
   private long beganNanos;
   private long tookNanos;
@@ -29,9 +31,9 @@ final class CensusCache {
     StateView state = context.replica().state();
     boolean isShared =
         tookNanos > SLOW_NANOS && context.now() - beganNanos < REUSE_PER_COUNT * tookNanos;
-    if (!isShared && last.logIndex() != state.applied().index()) {
+    if (!isShared && (last.logIndex() != state.applied().index() || last.hasEstimates())) {
       beganNanos = context.now();
-      last = Census.of(state);
+      last = Census.of(context.replica(), sizes);
       tookNanos = context.now() - beganNanos;
     }
     if (!isShared) {

@@ -8,13 +8,17 @@ import io.keelmq.broker.rpc.RequestChecks;
 import io.keelmq.broker.rpc.RpcError;
 import io.keelmq.broker.state.QueueLag;
 import io.keelmq.broker.state.StateView;
+import io.keelmq.v1.Code;
 import io.keelmq.v1.PreviewTopicChangeRequest;
+import io.keelmq.v1.ReadFrom;
 import io.keelmq.v1.ReadRequest;
 import io.keelmq.v1.SeekEffect;
 import io.keelmq.v1.SeekOffsetsRequest;
 import io.keelmq.v1.TopicActivity;
 import io.keelmq.v1.TopicLoss;
+import java.util.Collections;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Optional;
 import java.util.function.BooleanSupplier;
 
@@ -26,8 +30,14 @@ final class ChangePreviews {
   private ChangePreviews() {}
 
   static Optional<RpcError> check(PreviewTopicChangeRequest request) {
-    if (request.getDelete() == (request.hasRetentionMillis() || request.hasRetentionBytes())) {
-      return Optional.of(RpcError.invalid("expected either delete or a retention"));
+    boolean hasRetention = request.hasRetentionMillis() || request.hasRetentionBytes();
+    if (Collections.frequency(
+            List.of(request.getDelete(), hasRetention, request.hasPurgeTo()), true)
+        != 1) {
+      return Optional.of(RpcError.invalid("expected one of delete, a retention and purge_to"));
+    }
+    if (request.getPurgeTo().getOffset() < 0 || request.getPurgeTo().getTimeMillis() < 0) {
+      return Optional.of(RpcError.invalid("expected an offset or a time from 0"));
     }
     if (request.getRetentionMillis() < 0 || request.getRetentionBytes() < 0) {
       return Optional.of(RpcError.invalid("expected a retention from 0"));
@@ -45,6 +55,9 @@ final class ChangePreviews {
       throws ReadStarts.Unfit {
 
     Topic topic = ReadStarts.topic(state, request.getTopic());
+    if (request.hasQueue() && (request.getQueue() < 0 || request.getQueue() >= topic.queues())) {
+      throw new ReadStarts.Unfit(Code.QUEUE_NOT_FOUND, topic.explainMissing(request.getQueue()));
+    }
     // Log time stands still in a quiet group; the change would advance it.
     long nowMillis = Math.max(wallMillis, state.applied().timeMillis());
 
@@ -62,6 +75,15 @@ final class ChangePreviews {
             QueueSizes.excess(state, topic.id(), queue, request.getRetentionBytes(), isLate);
         first = Math.max(first, excess.toOffset());
         loss.setIncomplete(loss.getIncomplete() || !excess.isComplete());
+      }
+      if (request.hasPurgeTo() && (!request.hasQueue() || request.getQueue() == queue)) {
+        first = Math.max(first, purgeEnd(state, topic, queue, bounds, request.getPurgeTo()));
+        if (first > bounds.firstOffset()) {
+          loss.addPurgedBuilder()
+              .setQueue(queue)
+              .setFromOffset(bounds.firstOffset())
+              .setToOffset(first);
+        }
       }
       first = Math.min(first, bounds.endOffset());
       loss.setRetained(loss.getRetained() + bounds.endOffset() - bounds.firstOffset())
@@ -85,6 +107,21 @@ final class ChangePreviews {
       }
     }
     return loss.build();
+  }
+
+  private static long purgeEnd(
+      StateView state, Topic topic, int queue, StateView.QueueBounds bounds, ReadFrom to)
+      throws ReadStarts.Unfit {
+    if (to.getOffset() > bounds.endOffset()) {
+      throw new ReadStarts.Unfit(
+          Code.OFFSET_OUT_OF_RANGE,
+          "offset %d: queue %d ends at offset %d; choose a lower one, or one queue"
+              .formatted(to.getOffset(), queue, bounds.endOffset()));
+    }
+    if (to.hasTimeMillis()) {
+      return state.offsetAt(topic.id(), queue, to.getTimeMillis());
+    }
+    return to.hasLatest() ? bounds.endOffset() : to.getOffset();
   }
 
   /** A group that has not consumed the topic has nothing to repeat or skip. */

@@ -6,6 +6,7 @@ import io.keelmq.v1.Problem;
 import io.keelmq.v1.Problem.Cause;
 import java.util.EnumMap;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 
 /**
@@ -114,5 +115,21 @@ final class ConsumerHealth {
                     .setConsumerGroup(backlog.getConsumerGroup())
                     .build())
         .toList();
+  }
+
+  /** For a group of either kind. One that consumes nothing has a problem with another cause. */
+  static Optional<Problem> ofTrend(Backlog backlog, long ageMillis) {
+    boolean isPaused = backlog.getTrend() == Backlog.Trend.PAUSED;
+    boolean isTooSlow =
+        backlog.getTrend() == Backlog.Trend.FALLING_BEHIND && backlog.getConsumedPerSecond() > 0;
+    return backlog.getLagMillis() > ageMillis && (isPaused || isTooSlow)
+        ? Optional.of(
+            Problem.newBuilder()
+                .setCause(isPaused ? Cause.GROUP_PAUSED : Cause.FALLING_BEHIND)
+                .setCount(backlog.getLag())
+                .setTopic(backlog.getTopic())
+                .setConsumerGroup(backlog.getConsumerGroup())
+                .build())
+        : Optional.empty();
   }
 }

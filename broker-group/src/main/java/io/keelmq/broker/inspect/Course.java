@@ -2,9 +2,13 @@ package io.keelmq.broker.inspect;
 
 import io.keelmq.v1.Activity;
 import io.keelmq.v1.ActivitySample;
+import io.keelmq.v1.Backlog;
 import io.keelmq.v1.Election;
 import java.util.ArrayDeque;
 import java.util.Deque;
+import java.util.List;
+import java.util.Set;
+import java.util.function.Predicate;
 
 /**
  * Rates, and the last hour of a broker group, from the differences between its counts. Every
@@ -17,6 +21,7 @@ final class Course {
 
   private final Deque<ActivitySample> samples = new ArrayDeque<>();
   private final Deque<Election> elections = new ArrayDeque<>();
+  private final Histories histories = new Histories();
   private Census before = Census.NONE;
   private Census last = Census.NONE;
   private long lastMillis;
@@ -41,6 +46,7 @@ final class Course {
             .setConsumedPerSecond(
                 now.pairs().keySet().stream().mapToDouble(this::consumedPerSecond).sum())
             .setLag(now.pairs().values().stream().mapToLong(pair -> pair.backlog().getLag()).sum());
+    histories.add(now, nowMillis, this::storedPerSecond, this::consumedPerSecond);
     long step = nowMillis / STEP_MILLIS;
     // Every step gets a sample, so that those of several groups add up. The clock may have gone
     // back.
@@ -73,6 +79,21 @@ final class Course {
     return from == null || to == null || from.epoch() != to.epoch()
         ? 0
         : Math.max(0, to.consumed() - from.consumed()) / seconds;
+  }
+
+  /** Adds the rates of a consumer group at a topic to its backlog. */
+  synchronized Backlog.Builder withRates(Census.Pair pair, Backlog backlog) {
+    double consumed = consumedPerSecond(pair);
+    return backlog.toBuilder()
+        .setConsumedPerSecond(consumed)
+        .setMinuteConsumedPerSecond(histories.consumedInLastMinute(pair, consumed))
+        .setMinuteStoredPerSecond(
+            histories.storedInLastMinute(pair.topicId(), storedPerSecond(pair.topicId())));
+  }
+
+  /** See {@link Histories#of}. */
+  synchronized List<ActivitySample> history(Set<Long> topicIds, Predicate<Census.Pair> pairs) {
+    return histories.of(topicIds, pairs);
   }
 
   synchronized void saw(Election now) {

@@ -6,7 +6,9 @@ import io.keelmq.broker.api.GrpcServers;
 import io.keelmq.broker.model.Effect;
 import io.keelmq.broker.model.GroupKind;
 import io.keelmq.broker.model.Subscription;
+import io.keelmq.broker.model.Topic;
 import io.keelmq.broker.read.ReadStarts;
+import io.keelmq.broker.read.RunRecords;
 import io.keelmq.broker.rpc.PullingMembers;
 import io.keelmq.broker.rpc.ReplyMapper;
 import io.keelmq.broker.rpc.ServerContext;
@@ -20,6 +22,7 @@ import io.keelmq.v1.ExplainMessageRequest;
 import io.keelmq.v1.Explanation;
 import io.keelmq.v1.FindMessagesRequest;
 import io.keelmq.v1.FindMessagesResponse;
+import io.keelmq.v1.GetActivityRequest;
 import io.keelmq.v1.PreviewTopicChangeRequest;
 import io.keelmq.v1.Problem;
 import io.keelmq.v1.SeekEffect;
@@ -34,9 +37,11 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
+import java.util.stream.Collectors;
 
 /** Follows one replica, and answers operators' questions about its broker group. Thread-safe. */
 final class GroupInspection {
@@ -187,8 +192,39 @@ final class GroupInspection {
     return now;
   }
 
+  Activity activity(GetActivityRequest request) {
+    Activity.Builder activity = activity();
+    activity.getTopicsBuilderList().stream()
+        .filter(topic -> !topic.getTopic().equals(request.getTopic()))
+        .forEach(TopicActivity.Builder::clearQueueBytes);
+    if (request.getWithSamples()) {
+      course.addTo(activity);
+    }
+    StateView state = context.replica().state();
+    if (!request.getTopic().isEmpty()) {
+      state
+          .topic(request.getTopic())
+          .ifPresent(
+              topic ->
+                  activity.addAllHistory(
+                      course.history(Set.of(topic.id()), pair -> pair.topicId() == topic.id())));
+    } else if (!request.getConsumerGroup().isEmpty()) {
+      state
+          .consumerGroup(request.getConsumerGroup())
+          .ifPresent(
+              group ->
+                  activity.addAllHistory(
+                      course.history(
+                          state.consumedTopics(group).stream()
+                              .map(Topic::id)
+                              .collect(Collectors.toSet()),
+                          pair -> pair.groupId() == group.id())));
+    }
+    return activity.build();
+  }
+
   /** Only the leader knows the members of consumer groups. */
-  Activity.Builder activity(boolean withSamples) {
+  Activity.Builder activity() {
     record();
     Census now = census();
     long nowMillis = wall.millis();
@@ -216,17 +252,20 @@ final class GroupInspection {
               // Only a consumer makes the leader ask the earlier queues. Without one, they may be
               // consumed.
               long unread = members > 0 ? counted.moved().unread() : 0;
-              Backlog backlog =
-                  counted.backlog().toBuilder()
+              Backlog.Builder figures =
+                  course
+                      .withRates(pair, counted.backlog())
                       .setReady(counted.backlog().getReady() - unread)
                       .setBlocked(counted.backlog().getBlocked() + unread)
                       .setLagMillis(Math.max(0, nowMillis - counted.oldestMillis()))
-                      .setConsumedPerSecond(course.consumedPerSecond(pair))
                       .setMembers(members)
-                      .setAcknowledgedMillis(healthOf(pair).acknowledgedMillis())
-                      .build();
+                      .setAcknowledgedMillis(healthOf(pair).acknowledgedMillis());
+              Backlog backlog = Activities.withTrend(figures, counted.group().paused());
               activity.addBacklogs(backlog);
-              if (counted.group().kind() == GroupKind.LEASE && isSettled) {
+              ConsumerHealth.ofTrend(backlog, ageMillis).ifPresent(activity::addProblems);
+              if (counted.group().kind() == GroupKind.LEASE
+                  && isSettled
+                  && !counted.group().paused()) {
                 activity.addAllProblems(
                     healthOf(pair)
                         .problems(
@@ -248,16 +287,20 @@ final class GroupInspection {
     if (context.group().equals(context.groups().first())) {
       addPullingMembers(activity, now);
     }
-    if (withSamples) {
-      course.addTo(activity);
-    }
     return activity;
   }
 
   /** They are known only here, also those of topics in other broker groups. */
   private void addPullingMembers(Activity.Builder activity, Census census) {
     PullingMembers pulling = context.port().clients().pulling();
-    activity.addAllProblems(pulling.problems());
+    Set<String> paused =
+        census.groups().stream()
+            .filter(StateView.ConsumerGroup::paused)
+            .map(StateView.ConsumerGroup::name)
+            .collect(Collectors.toSet());
+    pulling.problems().stream()
+        .filter(problem -> !paused.contains(problem.getConsumerGroup()))
+        .forEach(activity::addProblems);
     List<Backlog> counts = pulling.counts();
     if (counts.isEmpty()) {
       return;

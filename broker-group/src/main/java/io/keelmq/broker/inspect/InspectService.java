@@ -4,6 +4,7 @@ import io.grpc.MethodDescriptor;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import io.keelmq.broker.read.ReadStarts;
+import io.keelmq.broker.read.RunRecords;
 import io.keelmq.broker.rpc.LeaderCall;
 import io.keelmq.broker.rpc.LeaderCall.Answer;
 import io.keelmq.broker.rpc.RequestChecks;
@@ -60,9 +61,11 @@ final class InspectService extends InspectGrpc.InspectImplBase {
     serve(
         InspectGrpc.getGetActivityMethod(),
         request,
-        Optional.empty(),
+        request.getTopic().isEmpty() || request.getConsumerGroup().isEmpty()
+            ? Optional.empty()
+            : Optional.of(RpcError.invalid("expected a topic or a consumer group, found both")),
         caller,
-        isLate -> group.activity(request.getWithSamples()).build());
+        isLate -> group.activity(request));
   }
 
   @Override

@@ -3,6 +3,7 @@ package io.keelmq.broker.inspect;
 import io.grpc.ServerServiceDefinition;
 import io.keelmq.broker.api.GrpcServers;
 import io.keelmq.broker.model.Effect;
+import io.keelmq.broker.read.RunRecords;
 import io.keelmq.broker.state.StateView;
 import io.keelmq.common.Activities;
 import io.keelmq.common.Metrics;
@@ -153,7 +154,7 @@ public final class Inspections implements Function<GrpcServers.Shared, GrpcServe
     parts.add(Activity.newBuilder().addAllProblems(servers.port().incidents().current()).build());
     groups.stream()
         .filter(group -> group.context().replica().leadership().isLeader())
-        .forEach(group -> attempt(group, () -> parts.add(group.activity(false).build())));
+        .forEach(group -> attempt(group, () -> parts.add(group.activity().build())));
     Labels common = labels(servers.groups().clusterId().orElse(""), node);
     return TopicMetrics.of(
         common, servers.port().traffic(), Activities.sum(parts), options.maxSeries());

@@ -4,6 +4,7 @@ import io.keelmq.broker.Replica;
 import io.keelmq.broker.model.OffsetSet;
 import io.keelmq.broker.read.MessageGroupHash;
 import io.keelmq.broker.read.RecordSource;
+import io.keelmq.broker.read.RunRecords;
 import io.keelmq.broker.state.StateView;
 import io.keelmq.broker.state.StateView.StoredRun;
 import java.nio.ByteBuffer;

@@ -11,6 +11,7 @@ import io.keelmq.broker.model.WantedBy;
 import io.keelmq.broker.read.MessageGroupHash;
 import io.keelmq.broker.read.ReadStarts;
 import io.keelmq.broker.read.RecordHead;
+import io.keelmq.broker.read.RunRecords;
 import io.keelmq.broker.state.StateView;
 import io.keelmq.broker.state.StateView.ConsumerGroup;
 import io.keelmq.broker.state.StateView.OpenBatch;
@@ -186,7 +187,9 @@ final class MessageExplainer {
           (group.kind() == GroupKind.LEASE ? inLeaseGroup(group, last) : inOffsetGroup(group))
               .setConsumerGroup(group.name()));
     }
-    if (answer.getStandingsCount() == 0) {
+    if (state.finishedLetters(topic, queue).contains(offset)) {
+      answer.addNotes("This dead letter is finished: it was discarded or delivered again.");
+    } else if (answer.getStandingsCount() == 0) {
       answer.addNotes("No consumer group consumes this topic.");
     } else if (found.fromMillis().orElse(0) > run.timeMillis()) {
       answer.addNotes(
@@ -339,6 +342,9 @@ final class MessageExplainer {
   }
 
   private MessageStanding.Builder queued(ConsumerGroup group, String reason) {
+    if (group.paused()) {
+      return standing(State.QUEUED, "The group is paused.");
+    }
     return planners.memberCount(group.id(), topic.id()) == 0
         ? standing(State.NO_CONSUMER, "No consumer of the group is connected.")
         : standing(State.QUEUED, reason);

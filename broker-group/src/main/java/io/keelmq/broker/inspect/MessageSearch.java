@@ -3,12 +3,15 @@ package io.keelmq.broker.inspect;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.keelmq.broker.model.HeldId;
+import io.keelmq.broker.model.OffsetSet;
 import io.keelmq.broker.model.Topic;
 import io.keelmq.broker.read.ReadStarts;
 import io.keelmq.broker.read.RecordHead;
 import io.keelmq.broker.read.RecordSource;
+import io.keelmq.broker.read.RunRecords;
 import io.keelmq.broker.read.TagFilter;
 import io.keelmq.broker.rpc.HeldName;
+import io.keelmq.broker.rpc.ReplyMapper;
 import io.keelmq.broker.rpc.RequestChecks;
 import io.keelmq.broker.rpc.RpcError;
 import io.keelmq.broker.rpc.ServerContext;
@@ -20,8 +23,7 @@ import io.keelmq.v1.FindMessagesResponse;
 import io.keelmq.v1.FoundMessage;
 import io.keelmq.v1.HeldMessage;
 import io.keelmq.v1.Message;
-import java.nio.ByteBuffer;
-import java.nio.charset.StandardCharsets;
+import java.util.ArrayDeque;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
@@ -44,6 +46,9 @@ final class MessageSearch {
   /** The message that reaches it is the last one. */
   private static final int MAX_ANSWER_BYTES = 1 << 20;
 
+  /** A backward search reads so many messages before it looks at the time. */
+  private static final int BACKWARD_STEP = 64;
+
   private static final int PENDING_PAGE = 100;
 
   /** The run of a queue that is to be searched next. */
@@ -59,19 +64,16 @@ final class MessageSearch {
   private final FindMessagesRequest request;
   private final BooleanSupplier isLate;
   private final Topic topic;
-  private final TagFilter tags;
+  private final SearchTerms terms;
   private final int max;
-
-  /** The id, else the key, as UTF-8; may be empty. */
-  private final ByteBuffer name;
 
   private final RunRecords records;
   private final Map<Integer, Long> offsets = new TreeMap<>();
   private final Map<Integer, Long> ends = new HashMap<>();
+  private final Map<Integer, OffsetSet> finished = new HashMap<>();
   private final Map<Integer, Long> matchingBlocks = new HashMap<>();
   private final FindMessagesResponse.Builder answer = FindMessagesResponse.newBuilder();
   private int answerBytes;
-  private boolean hasName;
 
   MessageSearch(
       ServerContext context,
@@ -84,12 +86,9 @@ final class MessageSearch {
     this.request = request;
     this.isLate = isLate;
     this.topic = ReadStarts.topic(state, request.getTopic());
-    this.tags = TagFilter.of(request.getTags());
+    this.terms = new SearchTerms(request);
     this.max = request.getMax() == 0 ? DEFAULT_MAX : request.getMax();
-    this.name =
-        StandardCharsets.UTF_8.encode(
-            request.getMessageId().isEmpty() ? request.getKey() : request.getMessageId());
-    this.index = name.hasRemaining() ? index : Optional.empty();
+    this.index = terms.name().hasRemaining() && !request.getBackward() ? index : Optional.empty();
     this.records = new RunRecords(context.replica().log());
   }
 
@@ -105,6 +104,14 @@ final class MessageSearch {
     if (request.getNewest() && request.hasPosition()) {
       return Optional.of(RpcError.invalid("expected newest or position, found both"));
     }
+    if (request.getBackward() && (request.getNewest() || request.getPending())) {
+      return Optional.of(RpcError.invalid("backward excludes newest and pending"));
+    }
+    if (request.getTextBytes().size() > SearchTerms.MAX_TEXT_BYTES) {
+      return Optional.of(
+          RpcError.invalid(
+              "the text of a search has at most " + SearchTerms.MAX_TEXT_BYTES + " bytes"));
+    }
     return RequestChecks.topic(request.getTopic()).or(() -> TagFilter.check(request.getTags()));
   }
 
@@ -112,11 +119,21 @@ final class MessageSearch {
     if (request.hasQueue() && (request.getQueue() < 0 || request.getQueue() >= topic.queues())) {
       throw new ReadStarts.Unfit(Code.QUEUE_NOT_FOUND, topic.explainMissing(request.getQueue()));
     }
-    return answer.setComplete(request.getPending() ? searchPending() : searchQueues()).build();
+    if (request.getPending()) {
+      return answer.setComplete(searchPending()).setRemaining(0).build();
+    }
+    topic.readableQueues().stream().filter(this::isWanted).forEach(this::bound);
+    answer.setComplete(request.getBackward() ? searchBackward() : searchForward());
+    answer.getPositionBuilder().putAllOffsets(request.getBackward() ? ends : offsets);
+    return answer
+        .setRemaining(
+            ends.keySet().stream()
+                .mapToLong(queue -> Math.max(0, ends.get(queue) - offsets.get(queue)))
+                .sum())
+        .build();
   }
 
-  private boolean searchQueues() throws RunRecords.NotReadable {
-    topic.readableQueues().stream().filter(this::isWanted).forEach(this::bound);
+  private boolean searchForward() throws RunRecords.NotReadable {
     if (request.getNewest()) {
       beginBeforeTheEnd();
     }
@@ -134,8 +151,58 @@ final class MessageSearch {
       }
       next(next.queue()).ifPresent(queues::add);
     }
-    answer.getPositionBuilder().putAllOffsets(offsets);
     return queues.isEmpty();
+  }
+
+  /** Lowers the ends, while a forward search raises the offsets. */
+  private boolean searchBackward() throws RunRecords.NotReadable {
+    var queues = new PriorityQueue<>(OLDEST_FIRST.reversed());
+    for (int queue : ends.keySet()) {
+      previous(queue).ifPresent(queues::add);
+    }
+    for (boolean first = true;
+        !queues.isEmpty() && !isFull() && (first || !isLate.getAsBoolean());
+        first = false) {
+      Next next = queues.remove();
+      searchBackward(next);
+      previous(next.queue()).ifPresent(queues::add);
+    }
+    return queues.isEmpty();
+  }
+
+  private Optional<Next> previous(int queue) {
+    return ends.get(queue) <= offsets.get(queue)
+        ? Optional.empty()
+        : RunRecords.runAt(state, topic.id(), queue, ends.get(queue) - 1)
+            .map(run -> new Next(queue, run));
+  }
+
+  /** Records can only be read forward, so it finds the matches of a stretch first. */
+  private void searchBackward(Next next) throws RunRecords.NotReadable {
+    int queue = next.queue();
+    long end = ends.get(queue);
+    long from =
+        Math.max(Math.max(offsets.get(queue), next.run().firstOffset()), end - BACKWARD_STEP);
+    var matches = new ArrayDeque<Long>();
+    records.seek(next.run(), from);
+    for (long offset = from; offset < end; offset++) {
+      if (terms.match(records.next()) && !isFinished(queue, offset)) {
+        matches.push(offset);
+      }
+    }
+    while (!matches.isEmpty() && !isFull()) {
+      long offset = matches.pop();
+      records.seek(next.run(), offset);
+      add(found(records.next(), next, offset));
+    }
+    ends.put(queue, matches.isEmpty() ? from : matches.getFirst() + 1);
+    answer.setRead(answer.getRead() + end - ends.get(queue));
+  }
+
+  private boolean isFinished(int queue, long offset) {
+    return finished
+        .computeIfAbsent(queue, first -> state.finishedLetters(topic, queue))
+        .contains(offset);
   }
 
   private boolean isWanted(int queue) {
@@ -148,12 +215,17 @@ final class MessageSearch {
         request.getFromMillis() == 0
             ? bounds.firstOffset()
             : state.offsetAt(topic.id(), queue, request.getFromMillis());
-    offsets.put(queue, Math.max(first, request.getPosition().getOffsetsOrDefault(queue, 0)));
-    ends.put(
-        queue,
+    long end =
         request.getToMillis() == 0
             ? bounds.endOffset()
-            : state.offsetAt(topic.id(), queue, request.getToMillis()));
+            : state.offsetAt(topic.id(), queue, request.getToMillis());
+    if (request.getBackward()) {
+      end = Math.min(end, request.getPosition().getOffsetsOrDefault(queue, end));
+    } else {
+      first = Math.max(first, request.getPosition().getOffsetsOrDefault(queue, 0));
+    }
+    offsets.put(queue, first);
+    ends.put(queue, end);
   }
 
   /** Goes back from the ends by {@link #max} messages, the newest first. */
@@ -197,7 +269,7 @@ final class MessageSearch {
         || matchingBlocks.getOrDefault(queue, -1L) == block) {
       return false;
     }
-    if (index.get().mayContain(new KeyIndex.QueueId(topic.id(), queue), block, name)) {
+    if (index.get().mayContain(new KeyIndex.QueueId(topic.id(), queue), block, terms.name())) {
       matchingBlocks.put(queue, block);
       return false;
     }
@@ -215,24 +287,19 @@ final class MessageSearch {
     long offset = offsets.get(next.queue());
     long end =
         Math.min(RecordSource.endOf(run), Math.min(blockEnd(next.queue()), ends.get(next.queue())));
-    records.seek(run, offset);
-    for (; offset < end && !isFull(); offset++) {
-      Optional<FoundMessage.Builder> found = nextMatch(next.queue(), run);
-      if (found.isPresent()) {
-        long inRun = offset - run.firstOffset();
-        run.source()
-            .ifPresent(
-                source ->
-                    found
-                        .get()
-                        .getSourceBuilder()
-                        .setTopic(state.topic(source.topicId()).map(Topic::name).orElse(""))
-                        .setQueue(source.queue())
-                        .setOffset(source.offset() + inRun)
-                        .setReconsumeTimes(source.reconsumeTimes()));
-        add(found.get().setOffset(offset).build());
-      }
+    if (offset >= end) {
+      // Retention has passed the end of the search.
+      return;
     }
+    records.seek(run, offset);
+    do {
+      RecordHead record = nextRecord();
+      if (terms.match(record) && !isFinished(next.queue(), offset)) {
+        add(found(record, next, offset));
+      }
+      offset++;
+      // Unpacking makes single messages slow.
+    } while (offset < end && !isFull() && (request.getText().isEmpty() || !isLate.getAsBoolean()));
     offsets.put(next.queue(), offset);
   }
 
@@ -272,24 +339,33 @@ final class MessageSearch {
             .setHeardChecks(held.heard());
     records.seek(held.run(), held.run().firstOffset());
     for (int i = 0; i < held.run().count() && answerBytes < 4 * MAX_ANSWER_BYTES; i++) {
-      nextMatch(held.queue(), held.run())
-          .ifPresent(found -> add(found.setOffset(-1).setPending(pending).build()));
+      RecordHead record = nextRecord();
+      if (terms.match(record)) {
+        add(found(record, held.queue(), held.run()).setOffset(-1).setPending(pending).build());
+      }
     }
   }
 
-  private Optional<FoundMessage.Builder> nextMatch(int queue, StoredRun run) {
-    RecordHead record = records.next();
+  private RecordHead nextRecord() {
     answer.setRead(answer.getRead() + 1);
-    hasName = !name.hasRemaining();
-    record.forEachName(each -> hasName |= each.equals(name));
-    if (!hasName || !(tags.takesAll() || tags.takes(record))) {
-      return Optional.empty();
-    }
+    return records.next();
+  }
+
+  private FoundMessage found(RecordHead record, Next at, long offset) {
+    FoundMessage.Builder found = found(record, at.queue(), at.run()).setOffset(offset);
+    at.run()
+        .source()
+        .ifPresent(
+            source ->
+                found.setSource(
+                    ReplyMapper.source(
+                        source.plus(offset - at.run().firstOffset()),
+                        state.topic(source.topicId()).map(Topic::name).orElse(""))));
+    return found.build();
+  }
+
+  private FoundMessage.Builder found(RecordHead record, int queue, StoredRun run) {
     Message message = parse(record);
-    if (!(request.getMessageId().isEmpty() || request.getMessageId().equals(message.getMessageId()))
-        || !(request.getKey().isEmpty() || message.getKeysList().contains(request.getKey()))) {
-      return Optional.empty();
-    }
     int bytes = message.getBody().size();
     if (request.hasMaxBodyBytes() && bytes > request.getMaxBodyBytes()) {
       // A copy, because a part of the body would keep all of it in memory.
@@ -300,13 +376,12 @@ final class MessageSearch {
                       message.getBody().asReadOnlyByteBuffer(), request.getMaxBodyBytes()))
               .build();
     }
-    return Optional.of(
-        FoundMessage.newBuilder()
-            .setTopic(topic.name())
-            .setQueue(queue)
-            .setStoredMillis(run.timeMillis())
-            .setMessage(message)
-            .setBodyBytes(bytes));
+    return FoundMessage.newBuilder()
+        .setTopic(topic.name())
+        .setQueue(queue)
+        .setStoredMillis(run.timeMillis())
+        .setMessage(message)
+        .setBodyBytes(bytes);
   }
 
   static Message parse(RecordHead record) {

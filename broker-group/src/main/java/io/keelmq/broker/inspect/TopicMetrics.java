@@ -86,6 +86,21 @@ final class TopicMetrics {
               "keelmq_pending_incomplete",
               "1 if the topic has more delayed or half messages than are counted",
               topic -> topic.getPendingIncomplete() ? 1 : 0));
+
+  private record QueueSize(String topic, int queue, long bytes) {}
+
+  private static final List<Gauge<TopicActivity>> OF_SIZE =
+      List.of(
+          new Gauge<>(
+              "keelmq_topic_bytes",
+              "size of the retained messages on one replica",
+              TopicActivity::getBytes));
+
+  private static final List<Gauge<QueueSize>> OF_QUEUE =
+      List.of(
+          new Gauge<>(
+              "keelmq_queue_bytes", "the same for each queue that has messages", QueueSize::bytes));
+
   private static final List<Gauge<Problem>> OF_PROBLEM =
       List.of(
           new Gauge<>(
@@ -115,7 +130,7 @@ final class TopicMetrics {
     traffic.delivered(Traffic.Key.OTHER, 1, 1, 1);
     Activity activity =
         Activity.newBuilder()
-            .addTopics(TopicActivity.newBuilder().setType(TopicType.MIXED))
+            .addTopics(TopicActivity.newBuilder().setType(TopicType.MIXED).putQueueBytes(0, 1))
             .addBacklogs(Backlog.getDefaultInstance())
             .addProblems(Problem.getDefaultInstance())
             .build();
@@ -205,11 +220,45 @@ final class TopicMetrics {
     gauges(
         OF_BACKLOG,
         backlogs,
-        seriesLeft,
+        seriesLeft - seriesLeft / 4,
         (each, name) ->
             Labels.of(
                 TOPIC, name.apply(each.getTopic()), GROUP, name.apply(each.getConsumerGroup())),
         Activities::plus);
+    addSizes(activity);
+  }
+
+  private void addSizes(Activity activity) {
+    List<TopicActivity> topics =
+        activity.getTopicsList().stream()
+            .sorted(Comparator.comparingLong(TopicActivity::getBytes).reversed())
+            .toList();
+    gauges(
+        OF_SIZE,
+        topics,
+        seriesLeft - 1,
+        (each, name) -> Labels.of(TOPIC, name.apply(each.getTopic())),
+        (one, other) -> one.toBuilder().setBytes(one.getBytes() + other.getBytes()).build());
+    List<QueueSize> queues =
+        topics.stream()
+            .flatMap(
+                topic ->
+                    topic.getQueueBytesMap().entrySet().stream()
+                        .map(
+                            queue ->
+                                new QueueSize(topic.getTopic(), queue.getKey(), queue.getValue())))
+            .toList();
+    gauges(
+        OF_QUEUE,
+        queues,
+        seriesLeft,
+        (each, name) ->
+            Labels.of(
+                TOPIC,
+                name.apply(each.topic()),
+                "queue",
+                name.apply(Integer.toString(each.queue()))),
+        (one, other) -> new QueueSize(one.topic(), one.queue(), one.bytes() + other.bytes()));
   }
 
   private void counter(

@@ -865,8 +865,15 @@ public sealed interface Command {
    * @param offsets empty: all remaining messages of the lease
    * @param millis with {@link SettlementKind#NACK}, {@link SettlementKind#EXTEND} and {@link
    *     SettlementKind#DISOWN}
+   * @param error for the messages that become dead letters; may be empty
    */
-  record Settlement(SettlementKind kind, LeaseId lease, OffsetSet offsets, long millis) {}
+  record Settlement(
+      SettlementKind kind, LeaseId lease, OffsetSet offsets, long millis, String error) {
+    /** Without an error. */
+    public Settlement(SettlementKind kind, LeaseId lease, OffsetSet offsets, long millis) {
+      this(kind, lease, offsets, millis, "");
+    }
+  }
 
   /**
    * Settles leases of one queue, in order. Reply: {@link Reply.Settled}. An expired lease can still
@@ -878,6 +885,45 @@ public sealed interface Command {
 
     public SettleLeases {
       settlements = List.copyOf(settlements);
+    }
+
+    @Override
+    public int neededLevel() {
+      for (Settlement settlement : settlements) {
+        if (!settlement.error().isEmpty()) {
+          return Feature.FINISHED_DEAD_LETTERS.level();
+        }
+      }
+      return LevelRange.FIRST;
+    }
+  }
+
+  /**
+   * Finishes the dead letters that are open. A letter that cannot be delivered again stays open.
+   * Reply: {@link Reply.Done}, also for a repeat, which changes nothing.
+   *
+   * @param queue of the dead letter topic
+   * @param letters their offsets in it, by message group
+   * @param redeliver whether the consumer group gets them again; if not, they are discarded
+   */
+  record FinishDeadLetters(
+      String consumerGroup, int queue, List<Candidates> letters, boolean redeliver)
+      implements Command {
+    public FinishDeadLetters {
+      letters = List.copyOf(letters);
+    }
+
+    @Override
+    public int neededLevel() {
+      return Feature.FINISHED_DEAD_LETTERS.level();
+    }
+  }
+
+  /** A paused group gets no leases. Reply: {@link Reply.Done}, also for a repeat. */
+  record PauseConsumerGroup(String consumerGroup, boolean paused) implements Command {
+    @Override
+    public int neededLevel() {
+      return Feature.PAUSED_GROUPS.level();
     }
   }
 
@@ -976,7 +1022,7 @@ public sealed interface Command {
   }
 
   /** Why the oldest messages of a queue are deleted before their retention time is over. */
-  sealed interface TrimReason permits BySize, ByDisk {}
+  sealed interface TrimReason permits BySize, ByDisk, ByPurge {}
 
   /**
    * The queue exceeds the size limit of its topic. Has no effect if that limit is a different one.
@@ -985,6 +1031,9 @@ public sealed interface Command {
 
   /** A disk is nearly full: messages that are at least this old are deleted. */
   record ByDisk(long keepMillis) implements TrimReason {}
+
+  /** An operator purges the queue. A run that contains the offset is cut there. */
+  record ByPurge() implements TrimReason {}
 
   /**
    * @param toOffset runs that end at or before this offset are deleted
@@ -1004,7 +1053,8 @@ public sealed interface Command {
 
     @Override
     public int neededLevel() {
-      return Feature.RETENTION_BY_SIZE.level();
+      boolean purges = trims.stream().anyMatch(trim -> trim.reason() instanceof ByPurge);
+      return (purges ? Feature.PURGE : Feature.RETENTION_BY_SIZE).level();
     }
   }
 

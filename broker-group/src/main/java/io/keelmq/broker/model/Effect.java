@@ -60,6 +60,9 @@ public sealed interface Effect {
    */
   record OffsetsReset(long groupId, long topicId) implements Effect {}
 
+  /** A consumer group that was paused gets messages again. */
+  record GroupResumed(long groupId) implements Effect {}
+
   /** Topics were created, altered or deleted; the routes must be updated. */
   record TopicsChanged() implements Effect {}
 

@@ -61,7 +61,16 @@ public enum Feature {
   BROKER_CHOOSES_QUEUE(5),
 
   /** The message ids of an entry share one row. */
-  ID_BLOCKS(5);
+  ID_BLOCKS(5),
+
+  /** An operator deletes the messages of a queue up to an offset. */
+  PURGE(5),
+
+  /** Dead letters have their attempts and last error, and can be finished. */
+  FINISHED_DEAD_LETTERS(5),
+
+  /** A consumer group can be paused. */
+  PAUSED_GROUPS(5);
 
   private final int level;
 

@@ -241,6 +241,15 @@ public final class Limits {
    */
   public static final int DEAD_LETTER_ROWS = 200;
 
+  /** Dead letters that one command finishes. */
+  public static final int MAX_FINISHED_AT_ONCE = 200;
+
+  /** Separate ranges of finished dead letters between the open ones of a queue. */
+  public static final int MAX_FINISHED_RANGES = 4_096;
+
+  /** Characters of the error that a dead letter keeps. */
+  public static final int MAX_ERROR = 200;
+
   /** The maximum number of rows in one {@link Command.RelocateBodies}. */
   public static final int MAX_RELOCATED_ROWS = 512;
 

@@ -111,7 +111,13 @@ final class QueueFetch {
             .setFirstOffset(bounds.firstOffset())
             .setEndOffset(bounds.endOffset())
             .setNextOffset(bounds.firstOffset());
-    if (offset >= bounds.firstOffset() && offset <= bounds.endOffset()) {
+    boolean isPaused =
+        !request.getConsumerGroup().isEmpty()
+            && state
+                .consumerGroup(request.getConsumerGroup())
+                .filter(StateView.ConsumerGroup::paused)
+                .isPresent();
+    if (offset >= bounds.firstOffset() && offset <= bounds.endOffset() && !isPaused) {
       var scan = new QueueScan(state, context.replica().log(), topic.get().id(), request, filter);
       if (!scan.readTo(bounds.endOffset())) {
         return tryAgain();
@@ -119,7 +125,7 @@ final class QueueFetch {
       response.addAllBatches(scan.batches()).setNextOffset(scan.nextOffset());
     }
     if (!request.getConsumerGroup().isEmpty()) {
-      response.setProgress(progress(state, topic.get()));
+      response.setProgress(progress(state, topic.get()).toBuilder().setPaused(isPaused));
     }
     return Optional.of(new Answer.Final<>(response.build()));
   }

@@ -1,9 +1,9 @@
 package io.keelmq.broker.read;
 
 import com.google.protobuf.UnsafeByteOperations;
+import io.keelmq.broker.rpc.ReplyMapper;
 import io.keelmq.broker.state.StateView.StoredRun;
 import io.keelmq.v1.CaughtUp;
-import io.keelmq.v1.MessageSource;
 import io.keelmq.v1.ReadBatch;
 import io.keelmq.v1.ReadOpened;
 import io.keelmq.v1.ReadResponse;
@@ -93,11 +93,9 @@ final class ReadEvents {
         .ifPresent(
             source ->
                 batch.setSource(
-                    MessageSource.newBuilder()
-                        .setTopic(topicNames.apply(source.topicId()))
-                        .setQueue(source.queue())
-                        .setReconsumeTimes(source.reconsumeTimes())
-                        .setOffset(source.offset() + cursor.next - first.firstOffset())));
+                    ReplyMapper.source(
+                        source.plus(cursor.next - first.firstOffset()),
+                        topicNames.apply(source.topicId()))));
     return batch.build();
   }
 

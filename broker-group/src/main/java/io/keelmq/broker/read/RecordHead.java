@@ -19,6 +19,8 @@ public final class RecordHead {
   private static final int KEY = 2 << 3 | LENGTH;
   private static final int TAG = 3 << 3 | LENGTH;
   private static final int MESSAGE_GROUP = 6 << 3 | LENGTH;
+  private static final int GZIP = 10 << 3 | VARINT;
+  private static final int BODY = 15 << 3 | LENGTH;
 
   private ByteBuffer entry;
   private int from;
@@ -104,6 +106,29 @@ public final class RecordHead {
         skip(key & 7);
       }
     }
+  }
+
+  /**
+   * @param bytes a view of the entry
+   */
+  public record Body(ByteBuffer bytes, boolean gzip) {}
+
+  public Body body() {
+    ByteBuffer bytes = entry.slice(from, 0);
+    boolean gzip = false;
+    for (at = from; at < end; ) {
+      int key = (int) varint();
+      if (key == BODY) {
+        int length = length();
+        bytes = entry.slice(at, length);
+        at += length;
+      } else if (key == GZIP) {
+        gzip = varint() != 0;
+      } else {
+        skip(key & 7);
+      }
+    }
+    return new Body(bytes, gzip);
   }
 
   private void skip(int wireType) {

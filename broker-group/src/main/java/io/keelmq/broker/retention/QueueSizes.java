@@ -18,7 +18,7 @@ import java.util.function.Predicate;
  *
  * <p>A row has the size of its batch. That is the size of its messages, except for dead letters,
  * which point into the batch that they were sent in. Their records are measured in the log. Their
- * topics have no size limit, only quotas.
+ * topics have no size limit, only quotas. A run that a purge has cut is measured there too.
  *
  * <p>Stateless.
  */
@@ -34,9 +34,14 @@ public final class QueueSizes {
 
   private QueueSizes() {}
 
+  /** Whether a run may have only some of the records at its address. */
+  static boolean isPart(StoredRun run) {
+    return run.source().isPresent() || run.skip() > 0;
+  }
+
   /** Empty if the log entry cannot be read at the moment. May read from disk. */
   public static OptionalInt bytes(MessageLog log, StoredRun run) {
-    if (run.source().isEmpty()) {
+    if (!isPart(run)) {
       return OptionalInt.of(run.bytes());
     }
     Optional<ByteBuffer> entry = log.entry(run.logIndex());

@@ -11,6 +11,7 @@ import io.keelmq.v1.Code;
 import io.keelmq.v1.ConsumerGroup;
 import io.keelmq.v1.ConsumerGroupKind;
 import io.keelmq.v1.EndTransactionResponse;
+import io.keelmq.v1.MessageSource;
 import io.keelmq.v1.Topic;
 import io.keelmq.v1.TopicRoute;
 import io.keelmq.v1.TopicType;
@@ -140,7 +141,7 @@ public final class ReplyMapper {
   }
 
   public static ConsumerGroup group(StateView.ConsumerGroup group) {
-    return group(group.name(), group.settings());
+    return group(group.name(), group.settings()).toBuilder().setPaused(group.paused()).build();
   }
 
   public static ConsumerGroup group(String name, GroupSettings settings) {
@@ -177,5 +178,19 @@ public final class ReplyMapper {
                 : GroupSettings.DEFAULT_FILTER_KEEP_MILLIS,
             group.getRetryDelaysMillisList())
         : GroupSettings.of(GroupKind.OFFSET);
+  }
+
+  /**
+   * @param topic the name of the source's topic; empty if it is deleted
+   */
+  public static MessageSource source(StateView.Source source, String topic) {
+    return MessageSource.newBuilder()
+        .setTopic(topic)
+        .setQueue(source.queue())
+        .setOffset(source.offset())
+        .setReconsumeTimes(source.reconsumeTimes())
+        .setAttempts(source.failure().attempts())
+        .setLastError(source.failure().error())
+        .build();
   }
 }

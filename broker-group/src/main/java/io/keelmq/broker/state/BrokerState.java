@@ -58,6 +58,7 @@ public final class BrokerState {
   private final QueueLocks locks;
   private final Retries retries;
   private final Conversions conversions;
+  private final FinishedLetters finishedLetters;
 
   private Applied applied;
 
@@ -102,6 +103,9 @@ public final class BrokerState {
     this.levels = new FeatureLevels(this.tables);
     this.relocations = new Relocations(this.tables);
     this.trims = new Trims(this.tables);
+    this.finishedLetters =
+        new FinishedLetters(
+            this.tables, trims, new Redeliveries(this.tables, leases, queues, retryTopics));
   }
 
   /**
@@ -236,6 +240,10 @@ public final class BrokerState {
       return filters.update(entry, update);
     } else if (command instanceof Command.AlterConsumerGroup alter) {
       return groups.alter(entry, alter);
+    } else if (command instanceof Command.PauseConsumerGroup pause) {
+      return groups.pause(entry, pause);
+    } else if (command instanceof Command.FinishDeadLetters finish) {
+      return finishedLetters.apply(entry, finish);
     } else if (command instanceof Command.SettleLeases settle) {
       return settlements.apply(entry, settle);
     } else if (command instanceof Command.RecallMessage recall) {

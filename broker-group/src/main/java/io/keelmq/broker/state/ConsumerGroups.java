@@ -66,7 +66,7 @@ final class ConsumerGroups {
   }
 
   static Optional<ConsumerGroup> findNamed(TableReads tables, String name) {
-    return find(tables, name).map(row -> new ConsumerGroup(name, row.id(), row.settings()));
+    return find(tables, name).map(row -> row.named(name));
   }
 
   static Optional<ConsumerGroup> find(TableReads tables, long groupId) {
@@ -185,8 +185,33 @@ final class ConsumerGroups {
   }
 
   void put(LogEntryInfo entry, String name, long id, GroupSettings settings) {
-    tables.put(Table.CATALOG, Keys.group(name), Rows.group(new GroupRow(id, settings)));
-    catalogue.changed(entry, CatalogueRows.Kind.CONSUMER_GROUP, id);
+    put(
+        entry,
+        name,
+        new GroupRow(id, settings, find(tables, name).filter(GroupRow::paused).isPresent()));
+  }
+
+  private void put(LogEntryInfo entry, String name, GroupRow row) {
+    tables.put(Table.CATALOG, Keys.group(name), Rows.group(row));
+    catalogue.changed(entry, CatalogueRows.Kind.CONSUMER_GROUP, row.id());
+  }
+
+  Outcome pause(LogEntryInfo entry, Command.PauseConsumerGroup command) {
+    Optional<GroupRow> found = find(tables, command.consumerGroup());
+    if (found.isEmpty()) {
+      return notFound(command.consumerGroup());
+    }
+    GroupRow group = found.get();
+    if (group.paused() == command.paused()) {
+      return Outcome.of(new Reply.Done());
+    }
+    put(
+        entry,
+        command.consumerGroup(),
+        new GroupRow(group.id(), group.settings(), command.paused()));
+    return new Outcome(
+        new Reply.Done(),
+        command.paused() ? List.of() : List.of(new Effect.GroupResumed(group.id())));
   }
 
   Outcome delete(LogEntryInfo entry, Command.DeleteConsumerGroup command) {

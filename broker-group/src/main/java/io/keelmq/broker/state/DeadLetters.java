@@ -1,11 +1,13 @@
 package io.keelmq.broker.state;
 
 import io.keelmq.broker.model.Effect;
+import io.keelmq.broker.model.Feature;
 import io.keelmq.broker.model.LogEntryInfo;
 import io.keelmq.broker.model.Names;
 import io.keelmq.broker.model.OffsetSet;
 import io.keelmq.broker.model.Topic;
 import io.keelmq.broker.state.StateView.ConsumerGroup;
+import io.keelmq.broker.state.StateView.Failure;
 import io.keelmq.broker.state.StateView.Source;
 import io.keelmq.broker.state.StateView.StoredRun;
 import io.keelmq.broker.table.Tables;
@@ -62,6 +64,7 @@ final class DeadLetters {
       int queue,
       ConsumerGroup group,
       OffsetSet offsets,
+      Failure failure,
       int mostRows,
       List<Effect> effects) {
     if (from.name().startsWith(TOPIC_PREFIX)) {
@@ -71,6 +74,10 @@ final class DeadLetters {
     if (!hasPlace(group)) {
       return new Buried(OffsetSet.EMPTY, 0);
     }
+    Failure kept =
+        FeatureLevels.read(tables).allows(Feature.FINISHED_DEAD_LETTERS)
+            ? failure
+            : Failure.UNKNOWN;
     var letters = new ArrayList<StoredRun>();
     var done = new OffsetSet.Builder();
     long gone = 0;
@@ -84,7 +91,8 @@ final class DeadLetters {
         if (run.isPresent()) {
           behind = Math.min(end, run.get().firstOffset() + run.get().count());
           letters.add(
-              run.get().part(next, (int) (behind - next), new Source(from.id(), queue, next)));
+              run.get()
+                  .part(next, (int) (behind - next), new Source(from.id(), queue, next, 0, kept)));
         } else {
           behind = Math.min(end, Math.max(next + 1, retained));
           gone += behind - next;

@@ -100,7 +100,7 @@ final class Grants {
     LeaseStep step = leases.begin(entry);
     var granted = new ArrayList<Reply.Lease>();
     step.open(topic.get(), group.get(), command.queue())
-        .filter(queue -> queue.generation() == command.generation())
+        .filter(queue -> queue.generation() == command.generation() && !group.get().paused())
         .ifPresent(
             queue ->
                 grant(

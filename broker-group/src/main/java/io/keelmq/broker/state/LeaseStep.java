@@ -9,6 +9,7 @@ import io.keelmq.broker.model.Subscription;
 import io.keelmq.broker.model.Topic;
 import io.keelmq.broker.state.Deadlines.Deadline;
 import io.keelmq.broker.state.StateView.ConsumerGroup;
+import io.keelmq.broker.state.StateView.Failure;
 import io.keelmq.broker.table.Tables;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -100,10 +101,10 @@ final class LeaseStep {
     } else if (batch.hash() != 0) {
       // Messages of a message group are processed in order, so the attempt counts for the first one
       // only.
-      Settlements.nackInOrder(queue, batch, batch.offsets().first(), 0, last);
+      Settlements.nackInOrder(queue, batch, batch.offsets().first(), 0, last, "");
     } else if (last) {
       queue.take(batch, batch.offsets());
-      queue.bury(batch.offsets(), batch.attempt());
+      queue.bury(batch.offsets(), new Failure(batch.attempt(), ""));
     } else {
       queue.replace(batch, batch.madeReady());
     }
@@ -137,10 +138,17 @@ final class LeaseStep {
    *
    * @return the messages that need no further step
    */
-  OffsetSet bury(QueueLeases from, OffsetSet offsets) {
+  OffsetSet bury(QueueLeases from, OffsetSet offsets, Failure failure) {
     var buried =
         deadLetters.bury(
-            entry, from.topic(), from.at().queue(), from.group(), offsets, deadLetterRows, effects);
+            entry,
+            from.topic(),
+            from.at().queue(),
+            from.group(),
+            offsets,
+            failure,
+            deadLetterRows,
+            effects);
     deadLetterRows -= buried.rows();
     report(Effect.Step.DEAD_LETTERED, from.at(), buried.offsets(), 0, "");
     return buried.offsets();

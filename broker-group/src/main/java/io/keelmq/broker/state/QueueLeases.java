@@ -10,6 +10,7 @@ import io.keelmq.broker.state.Deadlines.Deadline;
 import io.keelmq.broker.state.Rows.QueueRow;
 import io.keelmq.broker.state.StateView.ConsumerGroup;
 import io.keelmq.broker.state.StateView.Cursor;
+import io.keelmq.broker.state.StateView.Failure;
 import io.keelmq.broker.table.Table;
 import io.keelmq.broker.table.Tables;
 import java.util.Optional;
@@ -172,16 +173,19 @@ final class QueueLeases {
   }
 
   /** Moves messages that are in no batch to the dead letter topic, at once or step by step. */
-  void bury(OffsetSet offsets, int attempt) {
-    OffsetSet left = offsets.minus(step.bury(this, offsets));
+  void bury(OffsetSet offsets, Failure failure) {
+    OffsetSet left = offsets.minus(step.bury(this, offsets, failure));
     if (!left.isEmpty()) {
-      add(LeaseBatch.doomed(nextId(), left, attempt, step.buryAgainMillis(this)));
+      add(LeaseBatch.doomed(nextId(), left, failure.attempts(), step.buryAgainMillis(this)));
     }
   }
 
   /** Continues with a batch of pending dead letters whose deadline is due. */
   void buryMore(LeaseBatch doomed) {
-    OffsetSet left = doomed.offsets().minus(step.bury(this, doomed.offsets()));
+    OffsetSet left =
+        doomed
+            .offsets()
+            .minus(step.bury(this, doomed.offsets(), new Failure(doomed.attempt(), "")));
     // Not replaced: its old deadline row is already deleted, and the new deadline may be the same.
     remove(doomed);
     if (!left.isEmpty()) {

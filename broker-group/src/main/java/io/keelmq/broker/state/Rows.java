@@ -12,6 +12,7 @@ import io.keelmq.broker.model.Reply;
 import io.keelmq.broker.model.Spread;
 import io.keelmq.broker.model.Topic;
 import io.keelmq.broker.model.TopicType;
+import io.keelmq.broker.state.StateView.Failure;
 import io.keelmq.broker.state.StateView.Source;
 import io.keelmq.broker.state.StateView.StoredRun;
 import io.keelmq.broker.table.RowReader;
@@ -40,7 +41,15 @@ public final class Rows {
     }
   }
 
-  record GroupRow(long id, GroupSettings settings) {
+  record GroupRow(long id, GroupSettings settings, boolean paused) {
+    GroupRow(long id, GroupSettings settings) {
+      this(id, settings, false);
+    }
+
+    StateView.ConsumerGroup named(String name) {
+      return new StateView.ConsumerGroup(name, id, settings, paused);
+    }
+
     GroupKind kind() {
       return settings.kind();
     }
@@ -260,15 +269,25 @@ public final class Rows {
     if (source.isPresent()) {
       Source from = source.get();
       out.int64(from.topicId()).int32(from.queue()).int64(from.offset());
-      if (from.reconsumeTimes() > 0) {
+      boolean hasFailure = !from.failure().equals(Failure.UNKNOWN);
+      if (from.reconsumeTimes() > 0 || hasFailure) {
         out.int32(from.reconsumeTimes());
+      }
+      if (hasFailure) {
+        out.int32(from.failure().attempts()).text(from.failure().error());
       }
     }
   }
 
   private static Optional<Source> source(RowReader in) {
     return in.hasMore()
-        ? Optional.of(new Source(in.int64(), in.int32(), in.int64(), in.hasMore() ? in.int32() : 0))
+        ? Optional.of(
+            new Source(
+                in.int64(),
+                in.int32(),
+                in.int64(),
+                in.hasMore() ? in.int32() : 0,
+                in.hasMore() ? new Failure(in.int32(), in.text()) : Failure.UNKNOWN))
         : Optional.empty();
   }
 
@@ -284,9 +303,15 @@ public final class Rows {
         firstOffset, count, logIndex, position, bytes, timeMillis, skip, source(in));
   }
 
+  /** Added to the code of a group's kind, because the end of its row is taken by the delays. */
+  private static final int PAUSED = 0x40;
+
   static byte[] group(GroupRow group) {
     var settings = group.settings();
-    var out = new RowWriter(15).int64(group.id()).int8(settings.kind().code());
+    var out =
+        new RowWriter(15)
+            .int64(group.id())
+            .int8(settings.kind().code() | (group.paused() ? PAUSED : 0));
     if (settings.kind() == GroupKind.LEASE) {
       out.int8(settings.fifo() ? 1 : 0)
           .int32(settings.maxAttempts())
@@ -303,9 +328,11 @@ public final class Rows {
   static GroupRow group(byte[] row) {
     var in = new RowReader(row);
     long id = in.int64();
-    GroupKind kind = GroupKind.ofCode(in.int8());
+    int code = in.int8();
+    GroupKind kind = GroupKind.ofCode(code & ~PAUSED);
+    boolean paused = (code & PAUSED) != 0;
     if (!in.hasMore()) {
-      return new GroupRow(id, GroupSettings.of(kind));
+      return new GroupRow(id, GroupSettings.of(kind), paused);
     }
     return new GroupRow(
         id,
@@ -315,7 +342,8 @@ public final class Rows {
             in.int32(),
             in.int8() == 1,
             in.hasMore() ? in.int64() : GroupSettings.DEFAULT_FILTER_KEEP_MILLIS,
-            remainingNumbers(in)));
+            remainingNumbers(in)),
+        paused);
   }
 
   private static List<Long> remainingNumbers(RowReader in) {

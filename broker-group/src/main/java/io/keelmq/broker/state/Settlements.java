@@ -13,6 +13,7 @@ import io.keelmq.broker.model.Reply;
 import io.keelmq.broker.model.Reply.SettledPart;
 import io.keelmq.broker.model.Topic;
 import io.keelmq.broker.state.StateView.ConsumerGroup;
+import io.keelmq.broker.state.StateView.Failure;
 import io.keelmq.broker.table.Tables;
 import java.util.ArrayList;
 import java.util.Map;
@@ -91,11 +92,11 @@ final class Settlements {
     }
     switch (settlement.kind()) {
       case ACK -> queue.take(batch, chosen);
-      case NACK -> nack(queue, batch, chosen, settlement.millis());
+      case NACK -> nack(queue, batch, chosen, settlement);
       case RELEASE -> release(queue, batch, chosen);
       case DEAD_LETTER -> {
         queue.take(batch, chosen);
-        queue.bury(chosen, batch.attempt());
+        queue.bury(chosen, new Failure(batch.attempt(), settlement.error()));
       }
       case DISOWN -> {
         return disown(queue, batch, settlement.millis());
@@ -111,13 +112,21 @@ final class Settlements {
     return new SettledPart(chosen.size(), Optional.empty(), 0);
   }
 
-  private static void nack(QueueLeases queue, LeaseBatch batch, OffsetSet chosen, long millis) {
+  private static void nack(
+      QueueLeases queue, LeaseBatch batch, OffsetSet chosen, Settlement settlement) {
+    long millis = settlement.millis();
     boolean last = batch.attempt() >= queue.maxAttempts();
     if (batch.hash() != 0) {
-      nackInOrder(queue, unheld(queue, batch, chosen.first()), chosen.first(), millis, last);
+      nackInOrder(
+          queue,
+          unheld(queue, batch, chosen.first()),
+          chosen.first(),
+          millis,
+          last,
+          settlement.error());
     } else if (last) {
       queue.take(batch, chosen);
-      queue.bury(chosen, batch.attempt());
+      queue.bury(chosen, new Failure(batch.attempt(), settlement.error()));
     } else {
       apart(queue, batch, chosen, givenBack(queue, batch.ofNobody(), millis));
     }
@@ -140,7 +149,7 @@ final class Settlements {
 
   /** Returns one message of a message group. Later messages of the batch count as not processed. */
   static void nackInOrder(
-      QueueLeases queue, LeaseBatch batch, long offset, long millis, boolean last) {
+      QueueLeases queue, LeaseBatch batch, long offset, long millis, boolean last, String error) {
     MessageGroups groups = queue.messageGroups();
     OffsetSet one = OffsetSet.of(offset);
     OffsetSet below = batch.offsets().between(0, offset);
@@ -148,7 +157,7 @@ final class Settlements {
     groups.block(batch.hash(), above, batch.attempt() - 1);
     if (last) {
       queue.take(batch, one.plus(above));
-      queue.bury(one, batch.attempt());
+      queue.bury(one, new Failure(batch.attempt(), error));
     } else if (below.isEmpty()) {
       queue.replace(batch, givenBack(queue, batch.with(one), millis));
     } else {
@@ -231,6 +240,11 @@ final class Settlements {
                   + Limits.MAX_SETTLEMENTS));
     }
     for (Settlement settlement : command.settlements()) {
+      if (settlement.error().length() > Limits.MAX_ERROR) {
+        return Optional.of(
+            Outcome.rejected(
+                Rejection.INVALID, "an error has at most " + Limits.MAX_ERROR + " characters"));
+      }
       long millis = settlement.millis();
       if (settlement.kind() == SettlementKind.NACK
           && (millis < 0 || millis > Limits.MAX_INVISIBLE_MILLIS)) {

@@ -87,6 +87,20 @@ public final class StateView {
           Optional.of(from));
     }
 
+    /** The messages from an offset on. */
+    StoredRun from(long offset) {
+      int cut = (int) (offset - firstOffset);
+      return new StoredRun(
+          offset,
+          count - cut,
+          logIndex,
+          position,
+          bytes,
+          timeMillis,
+          skip + cut,
+          source.map(first -> first.plus(cut)));
+    }
+
     StoredRun movedTo(BodyAddress to) {
       return new StoredRun(
           firstOffset, count, to.logIndex(), to.position(), bytes, timeMillis, skip, source);
@@ -98,7 +112,12 @@ public final class StateView {
    *
    * @param reconsumeTimes the count of {@link Command.SendBack}; 0 for a dead letter of a lease
    */
-  public record Source(long topicId, int queue, long offset, int reconsumeTimes) {
+  public record Source(long topicId, int queue, long offset, int reconsumeTimes, Failure failure) {
+
+    public Source(long topicId, int queue, long offset, int reconsumeTimes) {
+      this(topicId, queue, offset, reconsumeTimes, Failure.UNKNOWN);
+    }
+
     public Source(long topicId, int queue, long offset) {
       this(topicId, queue, offset, 0);
     }
@@ -106,6 +125,20 @@ public final class StateView {
     Source withReconsumeTimes(int times) {
       return new Source(topicId, queue, offset, times);
     }
+
+    /** The source of a later message of the same run. */
+    public Source plus(long messages) {
+      return new Source(topicId, queue, offset + messages, reconsumeTimes, failure);
+    }
+  }
+
+  /**
+   * How a dead letter of a lease group has failed.
+   *
+   * @param error what the consumer reported about the last attempt; may be empty
+   */
+  public record Failure(int attempts, String error) {
+    public static final Failure UNKNOWN = new Failure(0, "");
   }
 
   /**
@@ -113,7 +146,10 @@ public final class StateView {
    */
   public record QueueLock(LockOwner owner, long deadlineMillis) {}
 
-  public record ConsumerGroup(String name, long id, GroupSettings settings) {
+  public record ConsumerGroup(String name, long id, GroupSettings settings, boolean paused) {
+    public ConsumerGroup(String name, long id, GroupSettings settings) {
+      this(name, id, settings, false);
+    }
 
     public GroupKind kind() {
       return settings.kind();
@@ -390,6 +426,11 @@ public final class StateView {
     return runs;
   }
 
+  /** The retained offsets of a dead letter topic's queue that are finished. */
+  public OffsetSet finishedLetters(Topic topic, int queue) {
+    return FinishedLetters.find(tables, topic, queue);
+  }
+
   /** The first offset whose log time is {@code timeMillis} or later; the end if there is none. */
   public long offsetAt(long topicId, int queue, long timeMillis) {
     QueueBounds bounds = bounds(topicId, queue);
@@ -412,8 +453,7 @@ public final class StateView {
   }
 
   public Optional<ConsumerGroup> consumerGroup(String name) {
-    return ConsumerGroups.find(tables, name)
-        .map(row -> new ConsumerGroup(name, row.id(), row.settings()));
+    return ConsumerGroups.findNamed(tables, name);
   }
 
   public Optional<ConsumerGroup> consumerGroup(long groupId) {
@@ -426,8 +466,7 @@ public final class StateView {
     var groups = new ArrayList<ConsumerGroup>();
     for (var row : tables.range(Table.CATALOG, all, Keys.after(all), Limits.MAX_CONSUMER_GROUPS)) {
       String name = new RowReader(row.key()).skip(1).text();
-      var group = Rows.group(row.value());
-      groups.add(new ConsumerGroup(name, group.id(), group.settings()));
+      groups.add(Rows.group(row.value()).named(name));
     }
     groups.sort(Comparator.comparing(ConsumerGroup::name));
     return groups;

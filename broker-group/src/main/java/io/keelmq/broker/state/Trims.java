@@ -13,9 +13,9 @@ import io.keelmq.broker.table.Table;
 import io.keelmq.broker.table.Tables;
 
 /**
- * Deletes the oldest messages of queues that are too large, or when free disk space is low. The
- * state may have changed since it was measured, so this class compares the topic's size limit and
- * checks the age of messages again.
+ * Deletes the oldest messages of queues that are too large or purged, or when free disk space is
+ * low. The state may have changed since it was measured, so this class compares the topic's size
+ * limit and checks the age of messages again.
  *
  * <p>Owned by the apply thread.
  */
@@ -55,7 +55,7 @@ final class Trims {
   }
 
   /** Returns the number of rows to count towards the limit. */
-  private int trim(LogEntryInfo entry, Command.Trim trim, int most) {
+  int trim(LogEntryInfo entry, Command.Trim trim, int most) {
     QueueRow row = Queues.find(tables, trim.topicId(), trim.queue());
     byte[] first = Keys.run(trim.topicId(), trim.queue(), row.firstOffset());
     byte[] end = Keys.after(Keys.runs(trim.topicId(), trim.queue()));
@@ -64,12 +64,22 @@ final class Trims {
     for (var candidate : tables.range(Table.RUNS, first, end, most)) {
       StoredRun run = Queues.read(candidate);
       long behind = run.firstOffset() + run.count();
-      if (behind > trim.toOffset() || isTooYoung(entry, run, trim.reason())) {
+      boolean isCut =
+          behind > trim.toOffset()
+              && run.firstOffset() < trim.toOffset()
+              && trim.reason() instanceof Command.ByPurge;
+      if ((behind > trim.toOffset() && !isCut) || isTooYoung(entry, run, trim.reason())) {
         break;
       }
       tables.delete(Table.RUNS, candidate.key());
-      firstOffset = behind;
+      firstOffset = isCut ? trim.toOffset() : behind;
       gone++;
+      if (isCut) {
+        tables.put(
+            Table.RUNS,
+            Keys.run(trim.topicId(), trim.queue(), firstOffset),
+            Rows.run(run.from(firstOffset)));
+      }
     }
     if (gone > 0) {
       tables.put(

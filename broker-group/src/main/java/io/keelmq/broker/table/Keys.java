@@ -18,7 +18,8 @@ import java.util.Arrays;
  * CATALOG    T topic name                     topic
  *            t topic id                       topic name
  *            Q topic id, queue                first offset, end offset, last run
- *            G consumer group name            id, kind
+ *            Q topic id, queue, F             the finished dead letters
+ *            G consumer group name            id, kind and whether it is paused
  *            g consumer group id              name
  *            E consumer group id, topic id    epoch; its complement after the subscription has ended
  *            O topic id, group id, queue      committed offset
@@ -119,6 +120,10 @@ public final class Keys {
 
   public static byte[] queue(long topicId, int queue) {
     return new RowWriter(13).int8('Q').int64(topicId).int32(queue).done();
+  }
+
+  public static byte[] finishedLetters(long topicId, int queue) {
+    return new RowWriter(14).int8('Q').int64(topicId).int32(queue).int8('F').done();
   }
 
   public static byte[] queues(long topicId) {

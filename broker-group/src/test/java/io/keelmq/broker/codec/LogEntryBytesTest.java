@@ -100,6 +100,18 @@ class LogEntryBytesTest {
           new Command.SendBack("g", "t", 1, 2, 3, OptionalLong.of(0)),
           new Command.SendBack("g", "t", 1, 2, 3, OptionalLong.empty()),
           new Command.OpenGroupTopic("g", true),
+          new Command.FinishDeadLetters(
+              "g", 2, List.of(new Command.Candidates(-7, OffsetSet.of(3, 5))), true),
+          new Command.PauseConsumerGroup("g", true),
+          new Command.TrimQueues(List.of(new Command.Trim(1, 2, 3, new Command.ByPurge()))),
+          new Command.SettleLeases(
+              "g",
+              "t",
+              1,
+              2,
+              List.of(
+                  new Command.Settlement(
+                      SettlementKind.NACK, new LeaseId(3, 4), OffsetSet.EMPTY, 5, "größe"))),
           new Command.ConvertConsumerGroup(
               "g", new GroupSettings(GroupKind.LEASE, true, 3, false), List.of("t", "u")),
           new Command.PutDeadLetterSettings(new DeadLetterSettings("%DLQ%g", 5_000, 2)),

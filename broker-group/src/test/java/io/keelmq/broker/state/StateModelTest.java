@@ -299,7 +299,8 @@ class StateModelTest {
     String topic = random.nextInt(20) == 0 ? "?" : TOPICS[random.nextInt(TOPICS.length)];
     String group = random.nextInt(20) == 0 ? "?" : "g" + random.nextInt(3);
     var offsets = List.of(new QueueOffset(random.nextInt(4) - 1, random.nextInt(40) - 2));
-    return switch (random.nextInt(33)) {
+    return switch (random.nextInt(35)) {
+      case 33, 34 -> randomHousekeeping(group);
       case 30, 31, 32 -> randomOfOffsetGroup(group, topic);
       case 26, 27 -> randomPlacement(topic);
       case 28 ->
@@ -383,6 +384,30 @@ class StateModelTest {
               random.nextInt(2),
               random.nextInt(300),
               run(topic, random.nextInt(4) - 1, random.nextInt(4)));
+    };
+  }
+
+  private Command randomHousekeeping(String group) {
+    int queue = random.nextInt(3) - 1;
+    return switch (random.nextInt(4)) {
+      case 0 -> new Command.PauseConsumerGroup(group, random.nextInt(4) == 0);
+      case 1 ->
+          new Command.TrimQueues(
+              List.of(
+                  new Command.Trim(
+                      random.nextInt(6) - 1,
+                      queue,
+                      random.nextInt(60) - 1,
+                      new Command.ByPurge())));
+      default ->
+          new Command.FinishDeadLetters(
+              group,
+              queue,
+              List.of(
+                  new Command.Candidates(
+                      random.nextInt(3),
+                      OffsetSet.range(random.nextInt(9), 1 + random.nextInt(4)))),
+              random.nextBoolean());
     };
   }
 

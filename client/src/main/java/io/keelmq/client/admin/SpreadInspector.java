@@ -10,6 +10,7 @@ import io.keelmq.client.route.ClientCore;
 import io.keelmq.common.Activities;
 import io.keelmq.v1.Activity;
 import io.keelmq.v1.BrokerGroupRoute;
+import io.keelmq.v1.Code;
 import io.keelmq.v1.ConsumerGroupDescription;
 import io.keelmq.v1.EarlierMessages;
 import io.keelmq.v1.ExplainMessageRequest;
@@ -51,7 +52,11 @@ public record SpreadInspector(ClientCore core, Duration timeout) implements Insp
 
   @Override
   public Activity activity(boolean withSamples) {
-    var request = GetActivityRequest.newBuilder().setWithSamples(withSamples).build();
+    return activity(GetActivityRequest.newBuilder().setWithSamples(withSamples).build());
+  }
+
+  @Override
+  public Activity activity(GetActivityRequest request) {
     Reached<Activity> reached =
         queries()
             .reach(
@@ -79,15 +84,19 @@ public record SpreadInspector(ClientCore core, Duration timeout) implements Insp
     Reached<TopicLoss> reached =
         queries()
             .reach(
-                queries().groupsOf(change.getTopic()),
+                change.hasQueue()
+                    ? List.of(queries().groupOf(change.getTopic(), change.getQueue()))
+                    : queries().groupsOf(change.getTopic()),
                 InspectGrpc.getPreviewTopicChangeMethod(),
                 group -> change,
-                SpreadInspector::isMissing);
+                // A group that refuses the target of a purge must not pass for one that is away.
+                change.hasPurgeTo() ? Unavailable.class::isInstance : SpreadInspector::isMissing);
     var all = TopicLoss.newBuilder().addAllUnreachableGroups(reached.unreachable());
     for (TopicLoss part : reached.answers().values()) {
       all.setMessages(all.getMessages() + part.getMessages())
           .setRetained(all.getRetained() + part.getRetained())
           .setPending(all.getPending() + part.getPending())
+          .addAllPurged(part.getPurgedList())
           .setIncomplete(all.getIncomplete() || part.getIncomplete());
       part.getUnconsumedMap()
           .forEach(
@@ -127,7 +136,7 @@ public record SpreadInspector(ClientCore core, Duration timeout) implements Insp
   public FindMessagesResponse find(FindMessagesRequest request) {
     List<String> groups =
         request.hasQueue()
-            ? List.of(groupOf(request.getTopic(), request.getQueue()))
+            ? List.of(queries().groupOf(request.getTopic(), request.getQueue()))
             : List.copyOf(queries().groupsOf(request.getTopic()));
     if (!request.getBrokerGroup().isEmpty()) {
       // In a cluster with one group, calls name no group.
@@ -155,7 +164,9 @@ public record SpreadInspector(ClientCore core, Duration timeout) implements Insp
                   Calls.Repeat.QUERY,
                   group -> request)
               .values()) {
+        requireSupport(request, part);
         all.addAllMessages(part.getMessagesList())
+            .setRemaining(all.getRemaining() + part.getRemaining())
             .mergePosition(part.getPosition())
             .setComplete(all.getComplete() && part.getComplete())
             .setRead(all.getRead() + part.getRead())
@@ -168,12 +179,24 @@ public record SpreadInspector(ClientCore core, Duration timeout) implements Insp
     return all.build();
   }
 
-  /** Keeps the oldest messages, and moves the position back to the others. */
+  private static void requireSupport(FindMessagesRequest request, FindMessagesResponse part) {
+    if (!part.hasRemaining()
+        && (request.getBackward() || !request.getText().isEmpty() || !request.getSql().isEmpty())) {
+      throw new RequestRejected(
+          Code.PRECONDITION_FAILED,
+          "a leader cannot search backward, by text or by SQL92: upgrade the brokers");
+    }
+  }
+
+  /** Keeps the first messages, and moves the position back to the others. */
   private static void limit(FindMessagesResponse.Builder all, FindMessagesRequest request) {
     int max = request.getMax() == 0 ? DEFAULT_MAX : request.getMax();
     List<FoundMessage> sorted =
         all.getMessagesList().stream()
-            .sorted(Comparator.comparingLong(FoundMessage::getStoredMillis))
+            .sorted(
+                Comparator.comparingLong(
+                    found ->
+                        request.getBackward() ? -found.getStoredMillis() : found.getStoredMillis()))
             .skip(request.getNewest() ? Math.max(0, all.getMessagesCount() - max) : 0)
             .toList();
     all.clearMessages();
@@ -184,17 +207,15 @@ public record SpreadInspector(ClientCore core, Duration timeout) implements Insp
         bytes += found.getSerializedSize();
       } else {
         SearchPosition.Builder position = all.setComplete(false).getPositionBuilder();
-        position.putOffsets(
-            found.getQueue(),
-            Math.min(found.getOffset(), position.getOffsetsOrThrow(found.getQueue())));
+        long reached = position.getOffsetsOrThrow(found.getQueue());
+        long next =
+            request.getBackward()
+                ? Math.max(found.getOffset() + 1, reached)
+                : Math.min(found.getOffset(), reached);
+        position.putOffsets(found.getQueue(), next);
+        all.setRemaining(all.getRemaining() + Math.abs(next - reached));
       }
     }
-  }
-
-  /** Any group of the topic can refuse an unknown queue. */
-  private String groupOf(String topic, int queue) {
-    String any = queries().groupsOf(topic).iterator().next();
-    return core.routes().topic(topic).flatMap(layout -> layout.groupOf(queue)).orElse(any);
   }
 
   @Override
@@ -252,7 +273,7 @@ public record SpreadInspector(ClientCore core, Duration timeout) implements Insp
                     InspectGrpc.getExplainMessageMethod(),
                     request,
                     Calls.Repeat.QUERY,
-                    groupOf(request.getTopic(), request.getQueue()),
+                    queries().groupOf(request.getTopic(), request.getQueue()),
                     timeout),
             timeout);
   }

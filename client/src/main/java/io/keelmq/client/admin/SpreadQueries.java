@@ -79,6 +79,21 @@ public record SpreadQueries(ClientCore core, Duration timeout) {
         : core.topics().find(topic, timeout).groups();
   }
 
+  /** Any group of the topic can refuse an unknown queue. */
+  String groupOf(String topic, int queue) {
+    String any = groupsOf(topic).iterator().next();
+    return core.routes().topic(topic).flatMap(layout -> layout.groupOf(queue)).orElse(any);
+  }
+
+  /** Calls the group that has a queue, with a change that is safe to repeat. */
+  public <Q, R> R changeQueue(String topic, int queue, MethodDescriptor<Q, R> method, Q request) {
+    return core.calls()
+        .join(
+            core.calls()
+                .call(method, request, Calls.Repeat.NAMED_CHANGE, groupOf(topic, queue), timeout),
+            timeout);
+  }
+
   /** The groups that decide about a topic: each one for its dead letters, else the first. */
   private Collection<String> deciding(String topic) {
     return routes()

@@ -13,7 +13,7 @@ import java.util.function.Predicate;
  * outcomes. Messages of one message group are handled one after the other, so that they keep their
  * order. One thread runs it; any thread may ask for its progress.
  */
-public final class BulkRun {
+public final class BulkRun implements BulkWork {
   static final int MAX_IN_FLIGHT = 64;
   static final int MAX_BYTES_IN_FLIGHT = 8 << 20;
 
@@ -93,6 +93,7 @@ public final class BulkRun {
    *
    * @param isStopped asked before each message
    */
+  @Override
   public void run(BooleanSupplier isStopped) {
     BooleanSupplier endsEarly = () -> isStopped.getAsBoolean() || hasFailedTooOften();
     try {
@@ -114,6 +115,7 @@ public final class BulkRun {
     }
   }
 
+  @Override
   public synchronized Progress progress() {
     return new Progress(selection.count(), done, duplicates, gone, failed, firstFailure);
   }

@@ -2,7 +2,10 @@ package io.keelmq.client.bulk;
 
 import io.keelmq.client.Unavailable;
 import io.keelmq.v1.Code;
+import io.keelmq.v1.OffsetRange;
+import io.keelmq.v1.QueueState;
 import io.keelmq.v1.TopicDescription;
+import io.keelmq.v1.TopicLoss;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -34,7 +37,7 @@ public record Selection(String topic, List<Range> ranges) {
   }
 
   /**
-   * All retained messages of a topic.
+   * All retained messages of a topic, without finished dead letters.
    *
    * @throws Unavailable if the description lacks the queues of a broker group
    */
@@ -49,8 +52,26 @@ public record Selection(String topic, List<Range> ranges) {
     }
     return new Selection(
         topic.getTopic().getTopic(),
-        topic.getQueuesList().stream()
-            .map(queue -> new Range(queue.getQueue(), queue.getFirstOffset(), queue.getEndOffset()))
+        topic.getQueuesList().stream().flatMap(queue -> open(queue).stream()).toList());
+  }
+
+  private static List<Range> open(QueueState queue) {
+    var ranges = new ArrayList<Range>();
+    long from = queue.getFirstOffset();
+    for (OffsetRange finished : queue.getFinishedList()) {
+      ranges.add(new Range(queue.getQueue(), from, Math.max(from, finished.getFirst())));
+      from = Math.max(from, finished.getFirst() + finished.getCount());
+    }
+    ranges.add(new Range(queue.getQueue(), from, Math.max(from, queue.getEndOffset())));
+    return ranges;
+  }
+
+  /** The messages that the preview of a purge has counted. */
+  public static Selection purged(String topic, TopicLoss preview) {
+    return new Selection(
+        topic,
+        preview.getPurgedList().stream()
+            .map(queue -> new Range(queue.getQueue(), queue.getFromOffset(), queue.getToOffset()))
             .toList());
   }
 

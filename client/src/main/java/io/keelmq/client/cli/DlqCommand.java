@@ -7,6 +7,8 @@ import io.keelmq.client.ReadMessage;
 import io.keelmq.client.RequestRejected;
 import io.keelmq.client.StartAt;
 import io.keelmq.client.bulk.BulkRun;
+import io.keelmq.client.bulk.BulkWork;
+import io.keelmq.client.bulk.Cleaning;
 import io.keelmq.client.bulk.Resending;
 import io.keelmq.client.bulk.Selection;
 import io.keelmq.client.cli.base.CliCommand;
@@ -37,13 +39,18 @@ import picocli.CommandLine.Parameters;
 /** {@code keelmq dlq}: the dead letters of consumer groups. */
 @Command(
     name = "dlq",
-    description = "Shows and resends the dead letters of a consumer group.",
-    subcommands = {DlqCommand.ListAll.class, DlqCommand.Resend.class})
+    description = "Shows, redelivers, discards and resends the dead letters of a consumer group.",
+    subcommands = {
+      DlqCommand.ListAll.class,
+      DlqCommand.Redeliver.class,
+      DlqCommand.Discard.class,
+      DlqCommand.Resend.class
+    })
 final class DlqCommand extends ParentCommand {
   private static final Duration POLL = Duration.ofMillis(200);
   private static final int MAX_POLL = 256;
   private static final long MAX_MESSAGES = 1_000_000;
-  private static final long PROGRESS_MILLIS = 2_000;
+  private static final int ERROR_COLUMNS = 40;
   private static final String PREFIX = "%DLQ%";
 
   private static final int MAX_QUEUE = 1_023;
@@ -73,6 +80,10 @@ final class DlqCommand extends ParentCommand {
               var options =
                   new Cluster.SourceOptions(
                       PREFIX + group, List.of(), StartAt.earliest(), false, MAX_POLL);
+              List<QueueState> queues =
+                  ifTopicExists(cluster, group, () -> cluster.topics().describe(PREFIX + group))
+                      .map(TopicDescription::getQueuesList)
+                      .orElse(List.of());
               ifTopicExists(cluster, group, () -> cluster.openSource(options))
                   .ifPresent(
                       source ->
@@ -80,8 +91,12 @@ final class DlqCommand extends ParentCommand {
                               this,
                               source,
                               message -> {
-                                writer.write(message, source(message));
-                                return ++printed < max;
+                                if (!isFinished(queues, message)) {
+                                  writer.write(
+                                      message, source(message), attempts(message), error(message));
+                                  printed++;
+                                }
+                                return printed < max;
                               }));
               return ExitCodes.OK;
             });
@@ -91,14 +106,8 @@ final class DlqCommand extends ParentCommand {
     }
   }
 
-  @Command(
-      name = "resend",
-      description = {
-        "Sends dead letters to their original topics as new messages.",
-        "Repeating it within ten minutes sends no duplicates: the new message id is derived from"
-            + " the group, offset and time of the dead letter. Dead letters stay in their topic."
-      })
-  static final class Resend extends CliCommand {
+  /** Does something to the dead letters that its options select. */
+  abstract static class OnSelection extends CliCommand {
     @Parameters(paramLabel = "GROUP")
     String group;
 
@@ -119,16 +128,17 @@ final class DlqCommand extends ParentCommand {
     @Option(names = "--all", description = "all dead letters stored now")
     boolean all;
 
-    @Option(
-        names = "--to",
-        paramLabel = "TOPIC",
-        converter = Converters.TopicName.class,
-        description = "send to this topic instead")
-    String to;
-
     @Mixin private Confirmation confirmation;
 
-    private long reportedMillis;
+    /** Completes "this ...". */
+    abstract String effect(String letters);
+
+    abstract BulkWork work(Cluster cluster, Selection selection);
+
+    abstract void print(BulkRun.Progress result);
+
+    /** What is done to a letter, such as "resent". */
+    abstract String done();
 
     @Override
     public Integer call() {
@@ -150,14 +160,21 @@ final class DlqCommand extends ParentCommand {
                     .orElse(new Selection(PREFIX + group, List.of()));
             if (selection.count() > 0) {
               confirmation.ask(
-                  "resends %d %s of %s to all consumer groups of %s"
-                      .formatted(
-                          selection.count(),
-                          selection.count() == 1 ? "dead letter" : "dead letters",
-                          group,
-                          to == null ? "the original topics" : "topic " + to));
+                  effect(
+                      "%d %s of %s"
+                          .formatted(
+                              selection.count(),
+                              selection.count() == 1 ? "dead letter" : "dead letters",
+                              group)));
             }
-            return end(resend(cluster, selection));
+            BulkWork work = work(cluster, selection);
+            try {
+              new BulkProgress(console()).run(work);
+            } finally {
+              // Also after an error: the operator needs to know what was done.
+              print(work.progress());
+            }
+            return end(work.progress());
           });
     }
 
@@ -234,73 +251,16 @@ final class DlqCommand extends ParentCommand {
           problem + (queues.isEmpty() ? "" : ": choose with --queue from " + queues));
     }
 
-    private BulkRun.Progress resend(Cluster cluster, Selection selection) {
-      var run =
-          new BulkRun(
-              selection,
-              (topic, range, each) ->
-                  read(
-                      this,
-                      cluster.openSource(
-                          new Cluster.SourceOptions(
-                              topic,
-                              List.of(range.queue()),
-                              StartAt.offset(range.fromOffset()),
-                              false,
-                              MAX_POLL)),
-                      each),
-              new Resending(
-                  group,
-                  Optional.ofNullable(to),
-                  cluster.openOnce(DeadLetterCopies.CLIENT_ID)::send));
-      reportedMillis = console().clock().millis();
-      try {
-        run.run(
-            () -> {
-              report(run);
-              return console().stop().requested();
-            });
-      } finally {
-        // Also after an error: the operator needs to know what was sent.
-        print(run.progress());
-      }
-      return run.progress();
-    }
-
-    private void report(BulkRun run) {
-      long now = console().clock().millis();
-      if (console().errIsTerminal() && now - reportedMillis >= PROGRESS_MILLIS) {
-        reportedMillis = now;
-        BulkRun.Progress progress = run.progress();
-        console()
-            .err()
-            .println(
-                "keelmq: %d of %d".formatted(progress.total() - progress.left(), progress.total()));
-      }
-    }
-
-    private void print(BulkRun.Progress result) {
-      long read = result.done() + result.duplicates() + result.failed();
-      printResult(
-          new Json()
-              .put("consumer_group", group)
-              .put("read", read)
-              .put("resent", result.done())
-              .put("duplicates", result.duplicates())
-              .put("failed", result.failed()),
-          "read %d, resent %d, duplicates %d, failed %d"
-              .formatted(read, result.done(), result.duplicates(), result.failed()));
-    }
-
     private int end(BulkRun.Progress result) {
       if (result.firstFailure().isPresent()) {
         BulkRun.Failure first = result.firstFailure().get();
         throw new CliError(
             Failures.exitCode(first.cause()),
             Failures.code(first.cause()),
-            "%d dead letters were not resent, the first in queue %d at offset %d: %s"
+            "%d dead letters were not %s, the first in queue %d at offset %d: %s"
                 .formatted(
                     result.failed() + result.left(),
+                    done(),
                     first.queue(),
                     first.offset(),
                     Failures.line(first.cause(), root().endpoints())),
@@ -308,7 +268,7 @@ final class DlqCommand extends ParentCommand {
       }
       if (result.gone() > 0) {
         String gone =
-            result.gone() + " of the dead letters were deleted before they could be resent";
+            result.gone() + " of the dead letters were deleted before they could be " + done();
         if (!all) {
           throw outOfRange(gone);
         }
@@ -323,6 +283,129 @@ final class DlqCommand extends ParentCommand {
     private void warn(String text) {
       console().err().println("keelmq: warning: " + text);
     }
+  }
+
+  /** Takes dead letters out of the lists and counts. */
+  abstract static class Finish extends OnSelection {
+    @Override
+    void print(BulkRun.Progress result) {
+      printResult(
+          new Json()
+              .put("consumer_group", group)
+              .put(done(), result.done())
+              .put("failed", result.failed()),
+          "%s %d, failed %d".formatted(done(), result.done(), result.failed()));
+    }
+  }
+
+  @Command(
+      name = "redeliver",
+      description =
+          "Delivers dead letters again to their consumer group, and to no other. They leave the list.")
+  static final class Redeliver extends Finish {
+    @Override
+    String effect(String letters) {
+      return "delivers " + letters + " to that group again";
+    }
+
+    @Override
+    BulkWork work(Cluster cluster, Selection selection) {
+      return Cleaning.finish(cluster.client()::admin, selection, true, 0);
+    }
+
+    @Override
+    String done() {
+      return "redelivered";
+    }
+  }
+
+  @Command(name = "discard", description = "Deletes dead letters.")
+  static final class Discard extends Finish {
+    @Override
+    String effect(String letters) {
+      return "deletes " + letters;
+    }
+
+    @Override
+    BulkWork work(Cluster cluster, Selection selection) {
+      return Cleaning.finish(cluster.client()::admin, selection, false, 0);
+    }
+
+    @Override
+    String done() {
+      return "discarded";
+    }
+  }
+
+  @Command(
+      name = "resend",
+      description = {
+        "Sends dead letters to their original topics as new messages.",
+        "Repeating it within ten minutes sends no duplicates: the new message id is derived from"
+            + " the group, offset and time of the dead letter. Dead letters stay in their topic."
+      })
+  static final class Resend extends OnSelection {
+
+    @Option(
+        names = "--to",
+        paramLabel = "TOPIC",
+        converter = Converters.TopicName.class,
+        description = "send to this topic instead")
+    String to;
+
+    @Override
+    String effect(String letters) {
+      return "resends %s to all consumer groups of %s"
+          .formatted(letters, to == null ? "the original topics" : "topic " + to);
+    }
+
+    @Override
+    BulkWork work(Cluster cluster, Selection selection) {
+      return new BulkRun(
+          selection,
+          (topic, range, each) ->
+              read(
+                  this,
+                  cluster.openSource(
+                      new Cluster.SourceOptions(
+                          topic,
+                          List.of(range.queue()),
+                          StartAt.offset(range.fromOffset()),
+                          false,
+                          MAX_POLL)),
+                  each),
+          new Resending(
+              group, Optional.ofNullable(to), cluster.openOnce(DeadLetterCopies.CLIENT_ID)::send));
+    }
+
+    @Override
+    void print(BulkRun.Progress result) {
+      long read = result.done() + result.duplicates() + result.failed();
+      printResult(
+          new Json()
+              .put("consumer_group", group)
+              .put("read", read)
+              .put("resent", result.done())
+              .put("duplicates", result.duplicates())
+              .put("failed", result.failed()),
+          "read %d, resent %d, duplicates %d, failed %d"
+              .formatted(read, result.done(), result.duplicates(), result.failed()));
+    }
+
+    @Override
+    String done() {
+      return "resent";
+    }
+  }
+
+  private static boolean isFinished(List<QueueState> queues, ReadMessage letter) {
+    return queues.stream()
+        .filter(queue -> queue.getQueue() == letter.queue())
+        .flatMap(queue -> queue.getFinishedList().stream())
+        .anyMatch(
+            range ->
+                letter.offset() >= range.getFirst()
+                    && letter.offset() < range.getFirst() + range.getCount());
   }
 
   /** Empty if the group has no dead letter topic yet: its first dead letter creates the topic. */
@@ -378,6 +461,29 @@ final class DlqCommand extends ParentCommand {
             json.putNull("source_topic").putNull("source_queue").putNull("source_offset");
           }
         });
+  }
+
+  private static MessageWriter.Extra attempts(ReadMessage letter) {
+    int attempts = letter.failedAttempts();
+    return new MessageWriter.Extra(
+        "ATTEMPTS",
+        8,
+        attempts == 0 ? "-" : Integer.toString(attempts),
+        json -> json.put("attempts", attempts));
+  }
+
+  private static MessageWriter.Extra error(ReadMessage letter) {
+    String error = letter.lastError();
+    // The end of a Java exception has its message.
+    String cell =
+        error.length() > ERROR_COLUMNS
+            ? "..." + error.substring(error.length() - ERROR_COLUMNS + 3)
+            : error;
+    return new MessageWriter.Extra(
+        "LAST_ERROR",
+        ERROR_COLUMNS,
+        error.isEmpty() ? "-" : cell,
+        json -> json.put("last_error", error));
   }
 
   private static String name(MessagePlace place) {

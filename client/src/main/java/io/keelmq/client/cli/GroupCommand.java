@@ -42,6 +42,9 @@ import picocli.CommandLine.Parameters;
       GroupCommand.Describe.class,
       GroupCommand.Lag.class,
       GroupCommand.Reset.class,
+      GroupFlow.Trend.class,
+      GroupFlow.Pause.class,
+      GroupFlow.Resume.class,
       GroupRemoval.Unsubscribe.class,
       GroupRemoval.Delete.class,
     })
@@ -429,6 +432,9 @@ final class GroupCommand extends ParentCommand {
     }
     table.print(command.out());
     for (ConsumerGroup group : groups) {
+      if (group.getPaused()) {
+        command.out().line(group.getConsumerGroup() + " is paused");
+      }
       if (group.getRetryDelaysMillisCount() > 0) {
         command
             .out()
@@ -452,6 +458,9 @@ final class GroupCommand extends ParentCommand {
           .put("from", from(group));
     } else {
       json.putNull("fifo").putNull("max_attempts").putNull("from");
+    }
+    if (group.getPaused()) {
+      json.put("paused", true);
     }
     if (group.getRetryDelaysMillisCount() > 0) {
       json.putNumbers("retry_delays_ms", group.getRetryDelaysMillisList());

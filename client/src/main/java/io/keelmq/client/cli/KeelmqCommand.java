@@ -61,6 +61,7 @@ final class KeelmqCommand extends SharedOptions implements Runnable {
           QuotaCommand.class,
           CertCommand.class,
           ClusterCommand.class,
+          BrokerCommand.class,
           DoctorCommand.class,
           BackupCommand.class,
           ImportCommand.class,

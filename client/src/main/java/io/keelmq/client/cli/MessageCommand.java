@@ -24,9 +24,12 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeMap;
+import java.util.stream.Collectors;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
@@ -84,7 +87,7 @@ final class MessageCommand extends ParentCommand {
       name = "query",
       description = {
         "Prints the matching messages of a time range, and how many were checked.",
-        "--id and --key use the index of the brokers."
+        "--id and --key use the index of the brokers. The brokers also search for --text and --sql."
       })
   static final class Query extends CliCommand {
     private static final int MAX_POLL = 1_024;
@@ -114,6 +117,29 @@ final class MessageCommand extends ParentCommand {
     String tag;
 
     @Option(
+        names = "--text",
+        paramLabel = "TEXT",
+        description = "with this text in the body; case matters")
+    String text;
+
+    @Option(
+        names = "--sql",
+        paramLabel = "CONDITION",
+        description = "whose properties meet this SQL92 condition")
+    String sql;
+
+    @Option(names = "--newest-first", description = "search backward from the end")
+    boolean backward;
+
+    @Option(
+        names = "--continue",
+        paramLabel = "POSITION",
+        split = ",",
+        description =
+            "continue at the position that the same query has printed, such as 0=512,1=498")
+    Map<Integer, Long> position = new TreeMap<>();
+
+    @Option(
         names = "--begin",
         paramLabel = "TIME",
         description =
@@ -136,12 +162,16 @@ final class MessageCommand extends ParentCommand {
     @Option(
         names = "--scan",
         paramLabel = "N",
-        description = "read the messages, at most so many; default 1000000 without --id and --key")
+        description =
+            "read the messages, at most so many; default 1000000 unless the brokers search")
     Optional<Long> scan = Optional.empty();
 
     private long lookedAt;
     private long found;
     private long trimmed;
+
+    /** Where a search by the brokers has stopped; empty if it is complete. */
+    private String next = "";
 
     @Override
     public Integer call() {
@@ -155,13 +185,15 @@ final class MessageCommand extends ParentCommand {
       return withCluster(
           cluster -> {
             // Pending messages first: one that gets its offset meanwhile is found afterwards.
-            Pending pending = pending(cluster, from, until);
+            Pending pending =
+                position.isEmpty() ? pending(cluster, from, until) : new Pending(List.of(), true);
             boolean complete =
                 lookUp(cluster, from, until).orElseGet(() -> look(cluster, from, until));
             if (json()) {
+              Json summary = next.isEmpty() ? new Json() : new Json().put("continue", next);
               out()
                   .line(
-                      new Json()
+                      summary
                           .put("looked_at", lookedAt)
                           .put("found", found)
                           .put("complete", complete)
@@ -188,6 +220,9 @@ final class MessageCommand extends ParentCommand {
                                       ? ""
                                       : ", and " + pending.matches().size() + " pending")
                                   + (complete ? "" : "; stopped before it had checked all")));
+              if (!next.isEmpty()) {
+                console().err().println("keelmq: --continue " + next + " searches on");
+              }
             }
             return ExitCodes.OK;
           });
@@ -250,16 +285,23 @@ final class MessageCommand extends ParentCommand {
           .setTopic(topic)
           .setMessageId(Objects.toString(id, ""))
           .setKey(Objects.toString(key, ""))
+          .setText(Objects.toString(text, ""))
+          .setSql(Objects.toString(sql, ""))
           .setFromMillis(((StartAt.Fixed) from).from().getTimeMillis())
           .setToMillis(end == null ? 0 : Math.max(1, until.toEpochMilli()));
     }
 
-    /** As {@link #look}, with the index; empty if that cannot be used. */
+    /** As {@link #look}, at the brokers; empty if they are not needed, or cannot do it. */
     private Optional<Boolean> lookUp(Cluster cluster, StartAt from, Instant until) {
-      if (scan.isPresent() || (id == null && key == null)) {
+      boolean needsBrokers = text != null || sql != null || backward || !position.isEmpty();
+      if (!needsBrokers && (scan.isPresent() || (id == null && key == null))) {
         return Optional.empty();
       }
-      FindMessagesRequest.Builder request = search(from, until);
+      FindMessagesRequest.Builder request = search(from, until).setBackward(backward);
+      if (!position.isEmpty()) {
+        request.getPositionBuilder().putAllOffsets(position);
+      }
+      var progress = new BulkProgress(console());
       MessageWriter writer = writer(this);
       FindMessagesResponse page;
       do {
@@ -269,7 +311,7 @@ final class MessageCommand extends ParentCommand {
                   .inspector()
                   .find(request.setMax((int) Math.min(MAX_PAGE, max - found)).build());
         } catch (RequestRejected e) {
-          if (e.code() == Code.INVALID_ARGUMENT && !request.hasPosition()) {
+          if (e.code() == Code.INVALID_ARGUMENT && !request.hasPosition() && !needsBrokers) {
             // The brokers have an earlier version.
             return Optional.empty();
           }
@@ -281,7 +323,17 @@ final class MessageCommand extends ParentCommand {
         matches.forEach(writer::write);
         found += matches.size();
         request.setPosition(page.getPosition());
-      } while (!page.getComplete() && found < max && !console().stop().requested());
+        out().flush();
+        progress.report(lookedAt, lookedAt + page.getRemaining());
+      } while (!page.getComplete()
+          && found < max
+          && lookedAt < scan.orElse(Long.MAX_VALUE)
+          && !console().stop().requested());
+      if (!page.getComplete() && needsBrokers) {
+        next =
+            new TreeMap<>(page.getPosition().getOffsetsMap())
+                .entrySet().stream().map(Object::toString).collect(Collectors.joining(","));
+      }
       return Optional.of(page.getComplete());
     }
 

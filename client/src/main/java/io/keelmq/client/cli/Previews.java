@@ -157,7 +157,10 @@ record Previews(Cluster cluster) {
   }
 
   private Optional<String> loss(PreviewTopicChangeRequest change) {
-    TopicLoss loss = cluster.inspector().preview(change);
+    return text(change, cluster.inspector().preview(change));
+  }
+
+  static Optional<String> text(PreviewTopicChangeRequest change, TopicLoss loss) {
     boolean isExact = !loss.getIncomplete() && loss.getUnreachableGroupsCount() == 0;
     if (isExact && loss.getMessages() + loss.getPending() == 0) {
       return Optional.empty();

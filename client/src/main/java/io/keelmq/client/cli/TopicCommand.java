@@ -34,6 +34,8 @@ import picocli.CommandLine.Parameters;
       TopicCommand.ListAll.class,
       TopicCommand.Describe.class,
       TopicCommand.Alter.class,
+      TopicSpace.ShowSizes.class,
+      TopicSpace.Purge.class,
       TopicCommand.Delete.class,
     })
 final class TopicCommand extends ParentCommand {

@@ -96,16 +96,22 @@ public final class LeasedMessage {
    *     that is of the same kind, otherwise a failed one
    */
   public CompletableFuture<Void> settle(SettlementKind kind, long millis) {
-    return settle(kind, millis, false);
+    return settle(kind, millis, "");
+  }
+
+  /** The same with an error, which the message keeps if it becomes a dead letter. */
+  public CompletableFuture<Void> settle(SettlementKind kind, long millis, String error) {
+    return settle(kind, millis, error, false);
   }
 
   /** Acknowledges the message soon, in one request with the messages that follow it. */
   void acknowledgeWithOthers() {
-    settle(SettlementKind.ACK, 0, true);
+    settle(SettlementKind.ACK, 0, "", true);
   }
 
-  private CompletableFuture<Void> settle(SettlementKind kind, long millis, boolean mayWait) {
-    var mine = new Settling(this, kind, millis);
+  private CompletableFuture<Void> settle(
+      SettlementKind kind, long millis, String error, boolean mayWait) {
+    var mine = new Settling(this, kind, millis, error);
     if (decision.compareAndSet(null, mine)) {
       if (kind == SettlementKind.NACK || kind == SettlementKind.RELEASE) {
         // At once: a thread that checks a later message of the lease can be faster than the loop.

@@ -8,6 +8,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
@@ -258,7 +259,10 @@ final class ListenerPool implements Inbox {
           counters.listenerFailures.sum(),
           failure);
     }
-    message.settle(SettlementKind.NACK, message.session().retryDelayMillis(message.attempt()));
+    message.settle(
+        SettlementKind.NACK,
+        message.session().retryDelayMillis(message.attempt()),
+        Objects.toString(failure, ""));
   }
 
   private synchronized boolean isStopped() {

@@ -60,7 +60,7 @@ final class SettleLine {
     BREACH
   }
 
-  private record Key(LeaseRef lease, SettlementKind kind, long millis) {}
+  private record Key(LeaseRef lease, SettlementKind kind, long millis, String error) {}
 
   /** Decisions that are sent together. The parts are those without an answer. */
   static final class Request {
@@ -102,7 +102,11 @@ final class SettleLine {
   private record Part(Key key, List<Settling> settled) {
     Settlement toProto() {
       var settlement =
-          Settlement.newBuilder().setKind(key.kind()).setLease(key.lease()).setMillis(key.millis());
+          Settlement.newBuilder()
+              .setKind(key.kind())
+              .setLease(key.lease())
+              .setMillis(key.millis())
+              .setError(key.error());
       // Always listed, even for a whole lease: a repeated request must not cover more messages.
       long[] offsets =
           settled.stream().mapToLong(settling -> settling.message().offset()).toArray();
@@ -130,7 +134,9 @@ final class SettleLine {
   }
 
   void add(Settling settling) {
-    var key = new Key(settling.message().lease().ref(), settling.kind(), settling.millis());
+    var key =
+        new Key(
+            settling.message().lease().ref(), settling.kind(), settling.millis(), settling.error());
     gathering.computeIfAbsent(key, unused -> new ArrayList<>()).add(settling);
   }
 

@@ -10,9 +10,13 @@ import java.util.concurrent.CompletableFuture;
  */
 final class Settling {
 
+  /** Brokers keep no more characters. */
+  private static final int MAX_ERROR = 200;
+
   private final LeasedMessage message;
   private final SettlementKind kind;
   private final long millis;
+  private final String error;
   private final CompletableFuture<Void> decided;
   private final CompletableFuture<Instant> extended;
 
@@ -22,6 +26,11 @@ final class Settling {
   int companions;
 
   Settling(LeasedMessage message, SettlementKind kind, long millis) {
+    this(message, kind, millis, "");
+  }
+
+  Settling(LeasedMessage message, SettlementKind kind, long millis, String error) {
+    this.error = error.substring(0, Math.min(error.length(), MAX_ERROR));
     this.message = message;
     this.kind = kind;
     this.millis = millis;
@@ -40,6 +49,10 @@ final class Settling {
 
   long millis() {
     return millis;
+  }
+
+  String error() {
+    return error;
   }
 
   boolean isExtension() {

@@ -77,7 +77,9 @@ public record Finding(Severity severity, Kind kind, String subject, String found
     QUEUE_NOT_PULLED,
     OFFSET_HELD,
     MORE_MEMBERS_THAN_QUEUES,
-    MODES_DIFFER
+    MODES_DIFFER,
+    FALLING_BEHIND,
+    GROUP_PAUSED
   }
 
   static Finding critical(Kind kind, String subject, String found, String action) {

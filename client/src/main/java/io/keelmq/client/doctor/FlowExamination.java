@@ -141,7 +141,7 @@ final class FlowExamination {
       case DEAD_LETTERS_GROW ->
           Advice.of(
               "has recently dead-lettered " + messages,
-              "see `keelmq dlq list " + group + "`, repair the consumer, then resend them");
+              "see `keelmq dlq list " + group + "`, repair the consumer, then redeliver them");
       case CLIENT_ID_REPEATED ->
           Advice.of(
               "has processes that share a client id, so they get the same messages; such ids: "
@@ -182,6 +182,16 @@ final class FlowExamination {
                   + count
                   + " members in different modes, so messages come twice or out of order",
               "give all members the same message model and kind of listener, or use a group for each");
+      case FALLING_BEHIND ->
+          Advice.of(
+              "consumes more slowly than messages arrive, and is " + messages + " behind",
+              "add consumers or make them faster; `keelmq group trend "
+                  + group
+                  + "` has both rates");
+      case GROUP_PAUSED ->
+          Advice.of(
+              "is paused, and " + messages + " wait",
+              "`keelmq group resume " + group + "` continues the deliveries");
       case LEADER_OVERLOADED, CAUSE_UNSPECIFIED, UNRECOGNIZED -> Optional.empty();
     };
   }

@@ -69,7 +69,14 @@ final class ReadBuffer {
         ByteString record = records.substring(from, from + size);
         return batch.hasSource()
             ? new ReadMessage(
-                topic, queue, offset, stored, record, source(batch.getSource(), index))
+                topic,
+                queue,
+                offset,
+                stored,
+                record,
+                source(batch.getSource(), index),
+                Math.max(batch.getSource().getAttempts(), batch.getSource().getReconsumeTimes()),
+                batch.getSource().getLastError())
             : new ReadMessage(topic, queue, offset, stored, record);
       } catch (IOException e) {
         throw new IllegalStateException(

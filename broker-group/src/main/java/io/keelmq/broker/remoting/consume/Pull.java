@@ -34,6 +34,9 @@ final class Pull {
 
   private static final long HELD_BACK_PAUSE_MILLIS = 20;
 
+  /** A pull of a paused group checks this often whether the pause has ended. */
+  private static final long PAUSED_MILLIS = 1_000;
+
   /** Keeps a client from pulling in a loop until it has handled a reset. */
   private static final long RESET_PAUSE_MILLIS = 1_000;
 
@@ -163,6 +166,12 @@ final class Pull {
     }
     if (wish.offset() < 0 && pulled.found().hasProgress()) {
       return resume(pulled.found());
+    }
+    if (progress.getPaused()) {
+      return after(
+          PAUSED_MILLIS,
+          changed -> {},
+          () -> millisLeft() > 0 ? attempt() : nothingNew(pulled.found()));
     }
     if (!pulled.found().hasProgress() || !session.differsFrom(progress.getEpoch())) {
       return deliver(home, pulled);

@@ -5,6 +5,7 @@ import io.keelmq.broker.model.DeadLetterSettings;
 import io.keelmq.broker.model.GroupKind;
 import io.keelmq.broker.model.GroupSettings;
 import io.keelmq.broker.model.LockOwner;
+import io.keelmq.broker.model.OffsetSet;
 import io.keelmq.broker.model.Spread;
 import io.keelmq.broker.model.TopicType;
 import java.nio.ByteBuffer;
@@ -57,6 +58,10 @@ public final class LevelFive {
           new Command.UnlockQueues("r", "t", new LockOwner("c", "10.0.0.1"), List.of(0)),
           new Command.OpenGroupTopic("r", false),
           new Command.SendBack("r", "t", 0, 0, 1, OptionalLong.empty()),
+          new Command.FinishDeadLetters(
+              "r", 0, List.of(new Command.Candidates(0, OffsetSet.of(0))), false),
+          new Command.PauseConsumerGroup("r", true),
+          new Command.TrimQueues(List.of(new Command.Trim(1, 0, 1, new Command.ByPurge()))),
           new Command.ConvertConsumerGroup("r", GroupSettings.of(GroupKind.LEASE), List.of("t")));
 
   private LevelFive() {}

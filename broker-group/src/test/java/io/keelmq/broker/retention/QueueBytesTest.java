@@ -1,4 +1,4 @@
-package io.keelmq.broker.access;
+package io.keelmq.broker.retention;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 

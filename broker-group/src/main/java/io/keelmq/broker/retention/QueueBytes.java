@@ -1,4 +1,4 @@
-package io.keelmq.broker.access;
+package io.keelmq.broker.retention;
 
 import java.util.ArrayDeque;
 

@@ -1,17 +1,15 @@
-package io.keelmq.broker.inspect;
+package io.keelmq.broker.read;
 
 import io.keelmq.broker.MessageLog;
-import io.keelmq.broker.read.RecordCut;
-import io.keelmq.broker.read.RecordHead;
 import io.keelmq.broker.state.StateView;
 import io.keelmq.broker.state.StateView.StoredRun;
 import java.nio.ByteBuffer;
 import java.util.Optional;
 
 /** Steps through the records of runs without parsing them. For one thread. */
-final class RunRecords {
+public final class RunRecords {
   /** An entry is applied and not in the local log yet, or its records were just relocated. */
-  static final class NotReadable extends Exception {
+  public static final class NotReadable extends Exception {
     private static final long serialVersionUID = 1L;
 
     NotReadable(long index) {
@@ -25,25 +23,25 @@ final class RunRecords {
   private int at;
   private int end;
 
-  RunRecords(MessageLog log) {
+  public RunRecords(MessageLog log) {
     this.log = log;
   }
 
   /** Goes to before the message with this offset. */
-  void seek(StoredRun run, long offset) throws NotReadable {
+  public void seek(StoredRun run, long offset) throws NotReadable {
     entry = log.entry(run.logIndex()).orElseThrow(() -> new NotReadable(run.logIndex()));
     end = run.position() + run.bytes();
     at = RecordCut.skip(entry, run.position(), end, run.skip() + offset - run.firstOffset());
   }
 
   /** Valid until the next call. */
-  RecordHead next() {
+  public RecordHead next() {
     at = head.read(entry, at, end);
     return head;
   }
 
   /** Empty if retention has deleted the message, or it is not stored yet. */
-  static Optional<StoredRun> runAt(StateView state, long topicId, int queue, long offset) {
+  public static Optional<StoredRun> runAt(StateView state, long topicId, int queue, long offset) {
     return state.runs(topicId, queue, offset, 1).stream()
         .filter(run -> run.firstOffset() <= offset)
         .findFirst();
