@@ -64,6 +64,7 @@ class ArchitectureTest {
           broker.catalogue       broker broker.codec broker.model broker.rpc broker.state common
           broker.catalogue       broker.read route v1
           broker.read            broker broker.filter broker.model broker.rpc broker.state v1
+          broker.read            common edge route
           broker.publish         broker broker.model broker.rpc broker.state common edge route v1
           broker.consume         broker broker.catalogue broker.filter broker.memory broker.model
           broker.consume         broker.read broker.rpc broker.state common edge v1
@@ -99,6 +100,10 @@ class ArchitectureTest {
           broker.inspect         broker broker.api broker.consume broker.model broker.read
           broker.inspect         broker.retention broker.rpc broker.state common v1
           broker.console         access broker.model client client.doctor common edge v1
+          client.json            remoting
+          client.definitions     access client client.json common route v1
+          client.cli             client.definitions client.json
+          broker.console         client.definitions
           client.migrate         client v1
           client.bulk            client v1
           client.cli             client.bulk
@@ -150,6 +155,7 @@ class ArchitectureTest {
           com.google.protobuf.   access broker.access common edge nameserver
           com.google.protobuf.   client client.consume client.publish client.read
           com.google.protobuf.   broker.admin broker.cluster broker.codec broker.datadir
+          com.google.protobuf.   client.cli client.json
           com.google.protobuf.   broker.retention
           com.google.protobuf.   broker.publish broker.raft broker.read broker.rocketmq broker.rpc
           com.google.protobuf.   broker.snapshot broker.console broker.inspect broker.rocketmq.admin

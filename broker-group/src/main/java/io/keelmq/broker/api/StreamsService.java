@@ -13,6 +13,7 @@ import io.keelmq.broker.publish.OwnerSend;
 import io.keelmq.broker.publish.PublishSession;
 import io.keelmq.broker.publish.SendRun;
 import io.keelmq.broker.publish.TransactionChecks;
+import io.keelmq.broker.read.MergedRead;
 import io.keelmq.broker.read.ParkedReads;
 import io.keelmq.broker.read.ReadStream;
 import io.keelmq.broker.rpc.HeldName;
@@ -67,6 +68,7 @@ final class StreamsService extends StreamsGrpc.StreamsImplBase {
   private final BusyProducers busy;
   private final Set<ConsumeSession> consumers = ConcurrentHashMap.newKeySet();
   private final Set<ReadStream> reads = ConcurrentHashMap.newKeySet();
+  private final Set<MergedRead> mergedReads = ConcurrentHashMap.newKeySet();
   private volatile boolean stopping;
 
   /**
@@ -212,8 +214,10 @@ final class StreamsService extends StreamsGrpc.StreamsImplBase {
 
   @Override
   public void read(ReadRequest request, StreamObserver<ReadResponse> caller) {
+    boolean merges = MergedRead.isNeeded(context, request);
     Optional<RpcError> refusal =
-        RequestChecks.read(request).or(() -> context.checkWhole(request.getTopic()));
+        RequestChecks.read(request)
+            .or(() -> merges ? Optional.empty() : context.checkWhole(request.getTopic()));
     if (stopping) {
       refusal = Optional.of(RpcError.shuttingDown());
     } else if (refusal.isEmpty() && !context.initialized()) {
@@ -227,6 +231,10 @@ final class StreamsService extends StreamsGrpc.StreamsImplBase {
     }
     if (refusal.isPresent()) {
       caller.onError(context.refuse(refusal.get()));
+      return;
+    }
+    if (merges) {
+      merge(request, caller);
       return;
     }
     var read = new ReadStream[1];
@@ -247,6 +255,19 @@ final class StreamsService extends StreamsGrpc.StreamsImplBase {
     }
   }
 
+  private void merge(ReadRequest request, StreamObserver<ReadResponse> caller) {
+    var read = new MergedRead[1];
+    read[0] =
+        new MergedRead(
+            context, request, caller, () -> remove(read[0], mergedReads, context.port().readers()));
+    mergedReads.add(read[0]);
+    context.port().readers().incrementAndGet();
+    read[0].start();
+    if (stopping) {
+      read[0].stop();
+    }
+  }
+
   /**
    * @param all counts the streams of all groups
    */
@@ -258,13 +279,17 @@ final class StreamsService extends StreamsGrpc.StreamsImplBase {
 
   /** Whether any stream is open. */
   boolean isInUse() {
-    return !sessions.isEmpty() || !consumers.isEmpty() || !reads.isEmpty();
+    return !sessions.isEmpty()
+        || !consumers.isEmpty()
+        || !reads.isEmpty()
+        || !mergedReads.isEmpty();
   }
 
   /** Refuses new calls, ends read and consume streams, and lets producers get their receipts. */
   void stop() {
     stopping = true;
     reads.forEach(ReadStream::stop);
+    mergedReads.forEach(MergedRead::stop);
     consumers.forEach(ConsumeSession::stop);
     sessions.forEach(PublishSession::stop);
   }

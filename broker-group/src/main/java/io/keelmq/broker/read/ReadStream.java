@@ -5,6 +5,7 @@ import io.grpc.stub.StreamObserver;
 import io.keelmq.broker.Leadership;
 import io.keelmq.broker.ReadPoint;
 import io.keelmq.broker.model.Topic;
+import io.keelmq.broker.rpc.LeaderForwarder;
 import io.keelmq.broker.rpc.RpcError;
 import io.keelmq.broker.rpc.ServerContext;
 import io.keelmq.broker.rpc.UnreadBytes;
@@ -61,6 +62,7 @@ public final class ReadStream implements UnreadBytes.Reader {
   private final ReadRequest request;
   private final ServerCallStreamObserver<ReadResponse> caller;
   private final Runnable onEnd;
+  private final boolean namesGroup = LeaderForwarder.namesGroup();
   private final Runnable topicsChanged = this::topicsChanged;
   private final Runnable roomMade = this::call;
 
@@ -304,11 +306,18 @@ public final class ReadStream implements UnreadBytes.Reader {
     call();
   }
 
-  /** Ends the stream if its topic was deleted, and adds new queues. */
+  /** Ends the stream if its topic was deleted or spread, and adds new queues. */
   private void refresh() {
     Optional<Topic> topic = context.replica().state().topic(topicId);
     if (topic.isEmpty()) {
       refuseDeleted();
+    } else if (request.getQueuesCount() == 0 && !namesGroup && isAlsoElsewhere()) {
+      // A code that clients of all versions answer with a new call.
+      refuse(
+          new RpcError(
+              Code.SHUTTING_DOWN,
+              "topic %s got queues in another broker group: call again to read all queues"
+                  .formatted(request.getTopic())));
     } else if (request.getQueuesCount() == 0) {
       for (int queue : topic.get().readableQueues()) {
         if (!queuesKnown.get(queue)) {
@@ -316,6 +325,14 @@ public final class ReadStream implements UnreadBytes.Reader {
         }
       }
     }
+  }
+
+  private boolean isAlsoElsewhere() {
+    return context
+        .groups()
+        .topic(request.getTopic())
+        .filter(layout -> MergedRead.readsElsewhere(context.group(), layout, request))
+        .isPresent();
   }
 
   private void refuseDeleted() {

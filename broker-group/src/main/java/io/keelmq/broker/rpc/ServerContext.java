@@ -110,7 +110,7 @@ public record ServerContext(
   private static RpcError needsUpgrade(TopicLayout layout) {
     return new RpcError(
         Code.PRECONDITION_FAILED,
-        "topic %s is spread over the broker groups %s, which this client does not support: upgrade its library"
+        "topic %s is spread over the broker groups %s, and this call names none: upgrade the client library, or call each group with the header keelmq-group"
             .formatted(layout.topic(), layout.groups()));
   }
 
