@@ -16,6 +16,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Function;
+import java.util.function.LongConsumer;
 import java.util.regex.Pattern;
 import java.util.zip.CRC32C;
 
@@ -209,11 +210,19 @@ public record BackupManifest(
 
   /** Reads every byte of a backup and returns the problems found. Empty if it is intact. */
   public List<String> flaws(Path backup) throws IOException {
+    return flaws(backup, bytes -> {});
+  }
+
+  /**
+   * @param checked gets the size of each file after its check
+   */
+  public List<String> flaws(Path backup, LongConsumer checked) throws IOException {
     var flaws = new ArrayList<String>();
     Set<String> listed = new HashSet<>();
     for (Entry file : files) {
       listed.add(file.name());
       flaw(backup, file).ifPresent(flaws::add);
+      checked.accept(file.bytes());
     }
     try (var there = Files.walk(backup)) {
       there

@@ -6,8 +6,8 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import io.keelmq.client.cli.base.Console;
 import io.keelmq.client.cli.base.Output;
 import io.keelmq.client.cli.base.Stop;
+import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
-import java.io.InputStream;
 import java.io.PrintStream;
 import java.time.InstantSource;
 import java.util.List;
@@ -19,11 +19,18 @@ import java.util.stream.Stream;
 public record CommandRun(int exitCode, List<String> output, List<String> errors) {
 
   public static CommandRun of(List<String> arguments) {
+    return of(arguments, "");
+  }
+
+  /**
+   * @param input the text of standard input
+   */
+  public static CommandRun of(List<String> arguments, String input) {
     var out = new ByteArrayOutputStream();
     var err = new ByteArrayOutputStream();
     var console =
         new Console(
-            InputStream.nullInputStream(),
+            new ByteArrayInputStream(input.getBytes(UTF_8)),
             new Output(out),
             new PrintStream(err, true, UTF_8),
             Map.of(),

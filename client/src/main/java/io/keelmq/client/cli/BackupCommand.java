@@ -9,15 +9,20 @@ import io.keelmq.client.cli.base.Converters;
 import io.keelmq.client.cli.base.ExitCodes;
 import io.keelmq.client.cli.base.Failures;
 import io.keelmq.client.cli.base.ParentCommand;
+import io.keelmq.client.cli.base.ProgressLine;
 import io.keelmq.common.BackupManifest;
 import io.keelmq.common.BackupRestorer;
 import io.keelmq.common.BackupRestorer.Layout;
 import io.keelmq.common.BackupRestorer.Member;
 import io.keelmq.common.BackupSet;
 import io.keelmq.common.Json;
+import io.keelmq.common.Sizes;
 import io.keelmq.v1.BrokerGroup;
 import io.keelmq.v1.ReplicaRole;
+import java.io.File;
 import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.time.Duration;
@@ -31,6 +36,8 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.stream.Stream;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
@@ -98,7 +105,7 @@ final class BackupCommand extends ParentCommand {
       // Fails before the first download if a group cannot be saved.
       List<String> sources = groups.stream().map(group -> source(running, group)).toList();
       if (groups.size() == 1) {
-        print(folder, cluster.backup(groups.get(0), sources.get(0), folder, limit));
+        print(folder, download(cluster, groups.get(0), sources.get(0), folder, limit));
       } else {
         createSet(cluster, groups);
       }
@@ -132,7 +139,7 @@ final class BackupCommand extends ParentCommand {
         String group = groups.get(number);
         String replica = source(cluster.status().groups(), group);
         Duration left = limit.minusNanos(System.nanoTime() - beganNanos);
-        saved.add(0, cluster.backup(group, replica, BackupSet.folder(folder, group), left));
+        saved.add(0, download(cluster, group, replica, BackupSet.folder(folder, group), left));
       }
       if (!groups.containsAll(listed(cluster))) {
         throw new IOException(
@@ -141,6 +148,15 @@ final class BackupCommand extends ParentCommand {
       new BackupSet(saved.stream().map(BackupSet.Part::of).toList()).write(folder);
       for (BackupManifest manifest : saved) {
         print(BackupSet.folder(folder, manifest.brokerGroup()), manifest);
+      }
+    }
+
+    private BackupManifest download(
+        BrokerGroups cluster, String group, String replica, Path target, Duration left)
+        throws IOException {
+      var progress = ProgressLine.start(console(), () -> "group " + group + ": " + written(target));
+      try (progress) {
+        return cluster.backup(group, replica, target, left);
       }
     }
 
@@ -223,7 +239,20 @@ final class BackupCommand extends ParentCommand {
 
     private boolean verify(Path backup) throws IOException {
       BackupManifest manifest = BackupManifest.read(backup);
-      List<String> flaws = manifest.flaws(backup);
+      var checked = new AtomicLong();
+      List<String> flaws;
+      var progress =
+          ProgressLine.start(
+              console(),
+              () ->
+                  "group %s: %s of %s checked"
+                      .formatted(
+                          manifest.brokerGroup(),
+                          Sizes.text(checked.get()),
+                          Sizes.text(manifest.bytes())));
+      try (progress) {
+        flaws = manifest.flaws(backup, checked::addAndGet);
+      }
       if (json()) {
         out()
             .line(
@@ -305,7 +334,8 @@ final class BackupCommand extends ParentCommand {
       var random = new byte[CLUSTER_ID_BYTES];
       new SecureRandom().nextBytes(random);
       String clusterId = HexFormat.of().formatHex(random);
-      try {
+      var progress = ProgressLine.start(console(), () -> "restoring: " + written(target));
+      try (progress) {
         restorer.restore(folders, target, clusterId, new Layout(parsed, placed, without));
       } catch (IllegalArgumentException e) {
         throw CliError.usage(Failures.oneLine(e.getMessage()));
@@ -370,6 +400,17 @@ final class BackupCommand extends ParentCommand {
         .put("index", manifest.index())
         .put("files", manifest.files().size())
         .put("bytes", manifest.bytes());
+  }
+
+  /** The size of the files in a folder that is being filled. */
+  private static String written(Path folder) {
+    try (Stream<Path> files = Files.walk(folder)) {
+      return Sizes.text(files.map(Path::toFile).filter(File::isFile).mapToLong(File::length).sum())
+          + " written";
+    } catch (IOException | UncheckedIOException e) {
+      // The folder does not exist yet, or a file was just renamed.
+      return "working";
+    }
   }
 
   private static CliError failed(String what, IOException why) {

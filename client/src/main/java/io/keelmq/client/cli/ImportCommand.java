@@ -8,6 +8,7 @@ import io.keelmq.client.cli.base.CliError;
 import io.keelmq.client.cli.base.ExitCodes;
 import io.keelmq.client.cli.base.Failures;
 import io.keelmq.client.cli.base.ParentCommand;
+import io.keelmq.client.cli.base.ProgressLine;
 import io.keelmq.client.migrate.ImportReport;
 import io.keelmq.client.migrate.ImportSource;
 import io.keelmq.client.migrate.Omission;
@@ -24,6 +25,7 @@ import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.Collectors;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -73,10 +75,18 @@ final class ImportCommand extends ParentCommand {
     Set<Kind> skip = Set.of();
 
     private final Report report = new Report();
+    private final AtomicLong copied = new AtomicLong();
+    private volatile String step = "reading RocketMQ's topics and groups";
+    private ProgressLine progress;
 
     @Override
     public Integer call() {
-      return withCluster(cluster -> copyTo(cluster.client()));
+      progress = ProgressLine.start(console(), () -> copied.get() + " copied; " + step);
+      try {
+        return withCluster(cluster -> copyTo(cluster.client()));
+      } finally {
+        progress.close();
+      }
     }
 
     private int copyTo(KeelClient client) {
@@ -98,11 +108,13 @@ final class ImportCommand extends ParentCommand {
         Collection<String> chosen = only.isEmpty() ? topics.keySet() : only;
         // Before the copy: a message that enters its queue meanwhile is then copied or new.
         List<Omission> outside = outsideQueues(source, chosen);
+        int number = 0;
         for (String topic : chosen) {
+          step = "topic %d of %d, %s".formatted(++number, chosen.size(), topic);
           try {
-            print(
-                topic,
-                new TopicImport(source, client, topic, report).run(topics.get(topic), groups));
+            TopicImport.Result result =
+                new TopicImport(source, client, topic, report).run(topics.get(topic), groups);
+            progress.without(() -> print(topic, result));
           } catch (IOException | RequestRejected e) {
             report.failed("topic " + topic + " is not copied completely", e);
           }
@@ -186,19 +198,26 @@ final class ImportCommand extends ParentCommand {
           note("skipped " + what);
           return;
         }
-        root().tell(Failures.oneLine("not copied " + what), "IMPORT_INCOMPLETE");
+        progress.without(
+            () -> root().tell(Failures.oneLine("not copied " + what), "IMPORT_INCOMPLETE"));
         incomplete = true;
         failed |= kind.isLoss();
       }
 
       @Override
       public synchronized void note(String text) {
-        console().err().println(Failures.oneLine(text));
+        progress.without(() -> console().err().println(Failures.oneLine(text)));
+      }
+
+      @Override
+      public void copied() {
+        copied.incrementAndGet();
       }
 
       /** The other topics and groups are still copied. */
       synchronized void failed(String what, Exception why) {
-        root().tell(Failures.oneLine(what + ": " + why.getMessage()), "IMPORT_FAILED");
+        progress.without(
+            () -> root().tell(Failures.oneLine(what + ": " + why.getMessage()), "IMPORT_FAILED"));
         failed = true;
       }
 

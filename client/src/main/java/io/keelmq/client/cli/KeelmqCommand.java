@@ -64,7 +64,10 @@ final class KeelmqCommand extends SharedOptions implements Runnable {
           DoctorCommand.class,
           BackupCommand.class,
           ImportCommand.class,
+          DefinitionsCommand.class,
           BenchCommand.class,
+          ProfileCommand.class,
+          CompletionCommand.class,
           VersionCommand.class);
 
   @Option(
@@ -108,6 +111,8 @@ final class KeelmqCommand extends SharedOptions implements Runnable {
   /** Reading the options of all commands would take longer than most commands run. */
   private static CommandLine withCommands(CommandLine root, String... args) {
     COMMANDS.stream()
+        // Its script has all commands.
+        .filter(command -> command != CompletionCommand.class)
         .filter(
             command ->
                 args.length > 0 && command.getAnnotation(Command.class).name().equals(args[0]))

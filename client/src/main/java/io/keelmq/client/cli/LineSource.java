@@ -28,6 +28,7 @@ final class LineSource {
 
   private final InputStream in;
   private final boolean exact;
+  private final int maxLineBytes;
   private final byte[] block = new byte[BLOCK_BYTES];
   private final ByteArrayOutputStream begun = new ByteArrayOutputStream();
 
@@ -48,6 +49,12 @@ final class LineSource {
    *     UTF-8, and marks and blank lines are dropped.
    */
   LineSource(InputStream in, boolean exact) {
+    this(in, exact, MAX_LINE_BYTES);
+  }
+
+  /** For lines that are longer than their messages. */
+  LineSource(InputStream in, boolean exact, int maxLineBytes) {
+    this.maxLineBytes = maxLineBytes;
     this.in = in;
     this.exact = exact;
   }
@@ -120,7 +127,7 @@ final class LineSource {
   private void keep(int end) {
     begun.write(block, from, end - from);
     from = end;
-    if (begun.size() > MAX_LINE_BYTES * unitBytes) {
+    if (begun.size() > maxLineBytes * unitBytes) {
       throw new CliError(
           ExitCodes.USAGE,
           "MESSAGE_BODY_TOO_LARGE",

@@ -9,6 +9,7 @@ import io.keelmq.client.cli.base.Cluster;
 import io.keelmq.client.cli.base.Converters;
 import io.keelmq.client.cli.base.ExitCodes;
 import io.keelmq.client.cli.base.Failures;
+import io.keelmq.client.cli.base.ProgressLine;
 import io.keelmq.client.cli.base.Table;
 import io.keelmq.common.Durations;
 import io.keelmq.common.Json;
@@ -28,6 +29,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Supplier;
 import picocli.CommandLine.ArgGroup;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -85,6 +87,19 @@ final class SendCommand extends CliCommand {
       description =
           "end lines only at LF, and keep CR, byte-order marks, UTF-16 and blank lines as they are")
   boolean exactBytes;
+
+  /** What a line of standard input is. */
+  enum Input {
+    TEXT,
+    JSON
+  }
+
+  @Option(
+      names = "--input",
+      paramLabel = "FORM",
+      description =
+          "what each line is: text (default), a body; or json, a message as `read -o json` prints it")
+  Input input = Input.TEXT;
 
   @Option(names = "--tag", paramLabel = "TAG", description = "tag to filter by")
   String tag;
@@ -163,6 +178,14 @@ final class SendCommand extends CliCommand {
       throw CliError.usage(
           "--key-separator applies to lines of standard input: leave out BODY and --file");
     }
+    if (input == Input.JSON
+        && (body != null || file != null || keySeparator != null || exactBytes)) {
+      throw CliError.usage(
+          "--input json reads standard input: leave out BODY, --file, --key-separator and --exact-bytes");
+    }
+    if (input == Input.JSON && (when.delay != null || when.at != null || when.half)) {
+      throw CliError.usage("--input json sends at once: leave out --delay, --at and --half");
+    }
     if (queue != null && queue < 0) {
       throw CliError.usage("--queue " + queue + ": queues count from 0");
     }
@@ -205,13 +228,24 @@ final class SendCommand extends CliCommand {
   private int send(Cluster cluster, byte[] single) {
     var receipts = new Receipts(this::print, out()::flush);
     Duration timeout = root().timeout();
-    try (Cluster.Sink sink = cluster.openSink(new Cluster.SinkOptions(BUFFER_BYTES, timeout))) {
+    // The line would disturb a user who types, and receipts show the progress by themselves.
+    boolean showsProgress =
+        single == null && !console().inIsTerminal() && (quiet || !console().outIsTerminal());
+    var progress =
+        ProgressLine.startIf(
+            showsProgress,
+            console(),
+            () -> "sent %d, failed %d".formatted(receipts.sent(), receipts.failed()));
+    try (progress;
+        Cluster.Sink sink = cluster.openSink(new Cluster.SinkOptions(BUFFER_BYTES, timeout))) {
       receipts.start();
       // The main thread cannot be interrupted while it reads standard input.
       console().stop().instead(() -> receipts.finishWithin(STOP_MILLIS));
       try {
         if (single != null) {
           send(sink, receipts, 1, message(single));
+        } else if (input == Input.JSON) {
+          sendJson(cluster, sink, receipts);
         } else {
           sendLines(sink, receipts);
         }
@@ -238,10 +272,47 @@ final class SendCommand extends CliCommand {
     }
   }
 
+  private void sendJson(Cluster cluster, Cluster.Sink sink, Receipts receipts) {
+    var lines = new LineSource(console().in(), false, JsonMessage.MAX_LINE_BYTES);
+    var alone = new SingleSends(cluster, sink, root().timeout(), console().clock());
+    while (!receipts.giveUp() && !console().stop().requested()) {
+      Optional<byte[]> line = lines.next();
+      if (line.isEmpty()) {
+        return;
+      }
+      parsed(line.get(), lines.lineNumber())
+          .ifPresent(
+              read -> {
+                OutgoingMessage message = withOptions(read.builder(topic.name).keys(keys)).build();
+                send(
+                    receipts,
+                    lines.lineNumber(),
+                    () ->
+                        read.fitsProducer()
+                            ? sink.send(message)
+                            : alone.send(message, read.traceContext(), read.gzip()));
+              });
+    }
+  }
+
+  private static Optional<JsonMessage> parsed(byte[] line, long number) {
+    try {
+      return JsonMessage.parse(line);
+    } catch (IllegalArgumentException e) {
+      throw CliError.usage(
+          "line %d: %s; the lines before it were sent".formatted(number, e.getMessage()));
+    }
+  }
+
   private void send(Cluster.Sink sink, Receipts receipts, long line, OutgoingMessage message) {
+    send(receipts, line, () -> when.half ? sendHalf(sink, message) : sink.send(message));
+  }
+
+  private static void send(
+      Receipts receipts, long line, Supplier<CompletableFuture<Receipt>> sending) {
     CompletableFuture<Receipt> receipt;
     try {
-      receipt = when.half ? sendHalf(sink, message) : sink.send(message);
+      receipt = sending.get();
     } catch (KeelException e) {
       // Counted as a failed send, so that the other lines are still sent.
       receipt = CompletableFuture.failedFuture(e);
@@ -298,7 +369,10 @@ final class SendCommand extends CliCommand {
   }
 
   private OutgoingMessage.Builder builder() {
-    var builder = OutgoingMessage.builder(topic.name);
+    return withOptions(OutgoingMessage.builder(topic.name));
+  }
+
+  private OutgoingMessage.Builder withOptions(OutgoingMessage.Builder builder) {
     if (tag != null) {
       builder.tag(tag);
     }

@@ -10,4 +10,7 @@ public interface ImportReport {
 
   /** Something that the operator should know, though no message is left out. */
   void note(String text);
+
+  /** One more copy is stored. */
+  default void copied() {}
 }

@@ -224,6 +224,7 @@ final class QueueCopy {
                 .formatted(offset, target.getQueue(), nextCopyOffset()));
       }
       copied++;
+      report.copied();
     }
   }
 

@@ -23,6 +23,7 @@ final class CommandLineRun {
   InputStream in = new ByteArrayInputStream(new byte[0]);
   OutputStream outStream;
   boolean outIsCaptured;
+  boolean inIsRedirected;
   private boolean terminal;
   private ByteArrayOutputStream out;
   private ByteArrayOutputStream err;
@@ -36,7 +37,7 @@ final class CommandLineRun {
             new Output(outStream == null ? out : outStream),
             new PrintStream(err, true, StandardCharsets.UTF_8),
             variables,
-            terminal,
+            terminal && !inIsRedirected,
             terminal && !outIsCaptured,
             terminal,
             () -> NOW,

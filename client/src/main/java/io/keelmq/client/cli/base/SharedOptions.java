@@ -6,6 +6,7 @@ import io.keelmq.tls.ClientTls;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.Objects;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.ScopeType;
 
@@ -26,6 +27,14 @@ public abstract class SharedOptions {
       defaultValue = "table",
       description = "table (default) or json, one object per line")
   protected Form form;
+
+  @Option(
+      names = "--profile",
+      paramLabel = "NAME",
+      scope = ScopeType.INHERIT,
+      description =
+          "take endpoints and user from this profile, not from variables; default: KEELMQ_PROFILE")
+  private String profile;
 
   @Option(
       names = "--endpoints",
@@ -88,9 +97,13 @@ public abstract class SharedOptions {
   private final Console console;
   private final Cluster.Connector connector;
 
+  /** The variables, or after {@link #connect} what a profile has in their place. */
+  private Map<String, String> defaults;
+
   protected SharedOptions(Console console, Cluster.Connector connector) {
     this.console = console;
     this.connector = connector;
+    this.defaults = console.variables();
   }
 
   public Console console() {
@@ -119,10 +132,31 @@ public abstract class SharedOptions {
     return timeout;
   }
 
+  /** Empty if no profile is chosen. */
+  public String profileName() {
+    return profile != null
+        ? profile
+        : console.variables().getOrDefault("KEELMQ_PROFILE", "").strip();
+  }
+
+  /** The options of this command line that a profile can have. */
+  public Map<Profiles.Key, String> connectionOptions() {
+    var given = new HashMap<Profiles.Key, String>();
+    given.put(Profiles.Key.ENDPOINTS, endpoints);
+    given.put(Profiles.Key.ACCESS_KEY, accessKey);
+    given.put(Profiles.Key.SECRET_FILE, secretFile);
+    given.put(Profiles.Key.TLS_CA, tlsAuthority);
+    given.put(Profiles.Key.TLS_CERTIFICATE, tlsCertificate);
+    given.put(Profiles.Key.TLS_KEY, tlsKey);
+    given.values().removeIf(Objects::isNull);
+    return given;
+  }
+
   public Cluster connect() {
     if (timeout.isZero()) {
       throw CliError.usage("--timeout 0: give a time above zero, e.g. 10s");
     }
+    useProfile();
     setUser();
     try {
       return connector.connect(endpoints(), timeout);
@@ -131,16 +165,46 @@ public abstract class SharedOptions {
     }
   }
 
+  /** A profile replaces all variables, so that one cluster never gets the user of another. */
+  private void useProfile() {
+    String name = profileName();
+    if (name.isEmpty()) {
+      return;
+    }
+    var values = new HashMap<String, String>();
+    new Profiles(console.variables())
+        .get(name)
+        .forEach((key, value) -> values.put(key.variable(), value));
+    defaults = values;
+    boolean hasUser = accessKey != null || values.containsKey(Credentials.ACCESS_KEY_VARIABLE);
+    if (hasUser && secretFile == null && !values.containsKey(Credentials.SECRET_FILE_VARIABLE)) {
+      throw CliError.usage(
+          "profile %s has no secret: run `keelmq profile set %s --secret-file FILE`"
+              .formatted(name, name));
+    }
+    // No property can hide this variable from the client library.
+    if (!hasUser && !console.variables().getOrDefault(Credentials.SECRET_VARIABLE, "").isBlank()) {
+      throw CliError.usage(
+          "profile %s has no user, but KEELMQ_SECRET is set: unset it".formatted(name));
+    }
+  }
+
   /**
-   * Passes the options on as system properties, which the client library prefers to the variables.
+   * Passes options and profile on as system properties, which the client library prefers to the
+   * variables.
    */
   private void setUser() {
-    var given = new HashMap<>(console.variables());
-    pass(given, Credentials.ACCESS_KEY_VARIABLE, accessKey);
-    pass(given, Credentials.SECRET_FILE_VARIABLE, secretFile);
-    pass(given, ClientTls.CA_VARIABLE, tlsAuthority);
-    pass(given, ClientTls.CERTIFICATE_VARIABLE, tlsCertificate);
-    pass(given, ClientTls.KEY_VARIABLE, tlsKey);
+    var given = new HashMap<>(defaults);
+    connectionOptions().forEach((key, value) -> given.put(key.variable(), value));
+    for (Profiles.Key key : Profiles.Key.values()) {
+      String value = given.getOrDefault(key.variable(), "");
+      boolean replacesVariable =
+          connectionOptions().containsKey(key)
+              || !value.equals(console.variables().getOrDefault(key.variable(), ""));
+      if (key != Profiles.Key.ENDPOINTS && replacesVariable) {
+        System.setProperty(Credentials.propertyFor(key.variable()), value);
+      }
+    }
     try {
       ClientTls.of(given::get);
     } catch (IllegalArgumentException e) {
@@ -153,19 +217,12 @@ public abstract class SharedOptions {
     }
   }
 
-  private static void pass(Map<String, String> given, String variable, String option) {
-    if (option != null) {
-      given.put(variable, option);
-      System.setProperty(Credentials.propertyFor(variable), option);
-    }
-  }
-
   public String endpoints() {
     if (endpoints != null) {
       return endpoints;
     }
     for (String variable : new String[] {"KEELMQ_ENDPOINTS", "NAMESRV_ADDR"}) {
-      String value = console.variables().get(variable);
+      String value = defaults.get(variable);
       if (value != null && !value.isBlank()) {
         return value;
       }

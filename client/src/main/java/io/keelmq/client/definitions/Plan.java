@@ -1,0 +1,103 @@
+package io.keelmq.client.definitions;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/** The difference between a file and a cluster. For one thread. */
+public final class Plan {
+  /**
+   * @param action {@code create}, {@code change} or {@code conflict}
+   * @param kind the field that begins the line, such as {@code topic}
+   * @param details the settings, their old and new values, or the reason of the conflict
+   */
+  public record Row(String action, String kind, String name, String details) {}
+
+  private final List<Row> changes = new ArrayList<>();
+  private final List<Runnable> steps = new ArrayList<>();
+  private final List<Row> conflicts = new ArrayList<>();
+  private int unchanged;
+  private volatile int applied;
+
+  Plan() {}
+
+  /** In the order in which they are made. */
+  public List<Row> changes() {
+    return List.copyOf(changes);
+  }
+
+  public List<Row> conflicts() {
+    return List.copyOf(conflicts);
+  }
+
+  /** The number of lines that the cluster matches already. */
+  public int unchanged() {
+    return unchanged;
+  }
+
+  /** The number of changes made so far. Any thread may ask. */
+  public int applied() {
+    return applied;
+  }
+
+  /**
+   * Makes the changes one after the other, and stops with the exception of the first that fails.
+   */
+  public void apply() {
+    if (!conflicts.isEmpty()) {
+      throw new IllegalStateException("a plan with conflicts cannot be applied");
+    }
+    for (int step = applied; step < steps.size(); step++) {
+      steps.get(step).run();
+      applied = step + 1;
+    }
+  }
+
+  /** Says where {@link #apply} has failed. */
+  public String whereItStopped() {
+    Row failed = changes.get(applied);
+    return "%d of %d changes were made, then %s %s failed"
+        .formatted(applied, changes.size(), failed.kind(), failed.name());
+  }
+
+  /** Compares one line with the cluster. */
+  <T> void add(Kind<T> kind, Optional<T> now, T wanted) {
+    Map<String, Object> before = now.map(kind::settings).orElse(Map.of());
+    Map<String, Object> after = kind.settings(wanted);
+    if (before.equals(after)) {
+      unchanged++;
+      return;
+    }
+    String name = kind.name(wanted);
+    Optional<String> conflict = kind.conflict(now, wanted);
+    if (conflict.isPresent()) {
+      addConflict(kind.word(), name, conflict.get());
+      return;
+    }
+    String details =
+        Stream.concat(after.keySet().stream(), before.keySet().stream())
+            .distinct()
+            .filter(field -> !text(before, field).equals(text(after, field)))
+            .map(
+                field ->
+                    field
+                        + " "
+                        + (now.isEmpty() ? "" : text(before, field) + " -> ")
+                        + text(after, field))
+            .collect(Collectors.joining(", "));
+    changes.add(new Row(now.isEmpty() ? "create" : "change", kind.word(), name, details));
+    steps.add(() -> kind.store(now, wanted));
+  }
+
+  void addConflict(String kind, String name, String reason) {
+    conflicts.add(new Row("conflict", kind, name, reason));
+  }
+
+  /** Only a limit of a quota can be absent. */
+  private static String text(Map<String, Object> settings, String field) {
+    return settings.getOrDefault(field, "none").toString();
+  }
+}
