@@ -7,6 +7,7 @@ import { DEAD_LETTERS } from "./format.js";
 import { alert, button } from "./parts.js";
 import { quotas, user, users } from "./pages/access.js";
 import { brokers } from "./pages/brokers.js";
+import { definitions } from "./pages/definitions.js";
 import { group } from "./pages/group.js";
 import { deadLetters, groups, pending, topics } from "./pages/lists.js";
 import { message } from "./pages/message.js";
@@ -30,6 +31,7 @@ const PAGES = new Map(
     users,
     user,
     quotas,
+    definitions,
   }),
 );
 const MENU = Object.entries({
@@ -42,6 +44,7 @@ const MENU = Object.entries({
   brokers: "Brokers",
   users: "Users",
   quotas: "Quotas",
+  definitions: "Definitions",
 });
 
 /** @type {{ menu: string, load: () => Promise<View>, view?: View, error: string, loading: boolean, again: boolean }} */

@@ -98,6 +98,7 @@ interface Found extends Place {
     properties: Record<string, string>;
     bornTimeMillis: number;
     bornHost: string;
+    traceContext: string;
     gzip: boolean;
     body: string;
   };
@@ -197,6 +198,8 @@ interface Answers {
   search: { topic: string; position?: object };
   access: { users: AccessUser[]; quotas: { subject: string }[] };
   quotas: QuotaUse[];
+  definitions: { lines: string[]; warnings: string[] };
+  "preview-definitions": { changes: Fields[]; conflicts: Fields[]; unchanged: number; mark: string };
 }
 
 interface AccessUser {

@@ -47,6 +47,8 @@ record ConsoleQueries(
         Map.entry(
             "explain",
             given -> inspector().explain(given.read("found", FoundMessage.newBuilder()).build())),
+        Map.entry("definitions", given -> new DefinitionCalls(client).export()),
+        Map.entry("preview-definitions", new DefinitionCalls(client)::preview),
         Map.entry("access", given -> client.get().admin().access()),
         Map.entry("quotas", given -> new AccessCalls(client).quotas()));
   }
