@@ -8,6 +8,7 @@ import { alert, button } from "./parts.js";
 import { quotas, user, users } from "./pages/access.js";
 import { brokers } from "./pages/brokers.js";
 import { audit, connections, settings } from "./pages/servers.js";
+import { definitions } from "./pages/definitions.js";
 import { group } from "./pages/group.js";
 import { deadLetters, groups, pending, topics } from "./pages/lists.js";
 import { message } from "./pages/message.js";
@@ -34,6 +35,7 @@ const PAGES = new Map(
     users,
     user,
     quotas,
+    definitions,
   }),
 );
 const MENU = Object.entries({
@@ -48,6 +50,7 @@ const MENU = Object.entries({
   audit: "Audit log",
   users: "Users",
   quotas: "Quotas",
+  definitions: "Definitions",
 });
 
 /** @type {{ menu: string, load: () => Promise<View>, view?: View, error: string, loading: boolean, again: boolean }} */
