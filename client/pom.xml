@@ -14,6 +14,9 @@
 
   <properties>
     <jmh.skip>false</jmh.skip>
+    <maven.javadoc.skip>false</maven.javadoc.skip>
+    <!-- The oldest that is tested. The program in docs/java-client.md uses a recent one. -->
+    <opentelemetry.version>1.44.1</opentelemetry.version>
     <!-- Most of these tests wait for timeouts. -->
     <test.forks>3</test.forks>
   </properties>
@@ -28,6 +31,9 @@
     <dependency><groupId>org.hdrhistogram</groupId><artifactId>HdrHistogram</artifactId><optional>true</optional></dependency>
     <dependency><groupId>org.slf4j</groupId><artifactId>slf4j-api</artifactId></dependency>
     <dependency><groupId>org.slf4j</groupId><artifactId>slf4j-simple</artifactId><scope>test</scope></dependency>
+    <!-- Only to compile OpenTelemetryTracing. An application that uses it has its own version. -->
+    <dependency><groupId>io.opentelemetry</groupId><artifactId>opentelemetry-api</artifactId><version>${opentelemetry.version}</version><scope>provided</scope></dependency>
+    <dependency><groupId>io.opentelemetry</groupId><artifactId>opentelemetry-sdk</artifactId><version>${opentelemetry.version}</version><scope>test</scope></dependency>
     <!-- Only to compile `keelmq import rocketmq`, which runs with the jars of the user's RocketMQ. -->
     <dependency>
       <groupId>org.apache.rocketmq</groupId><artifactId>rocketmq-tools</artifactId><version>${rocketmq.version}</version><scope>provided</scope>
@@ -52,6 +58,23 @@
   </dependencies>
 
   <profiles>
+    <profile>
+      <id>release</id>
+      <build>
+        <plugins>
+          <plugin>
+            <artifactId>maven-javadoc-plugin</artifactId>
+            <configuration>
+              <!-- The other packages are internal. -->
+              <sourceFileIncludes>
+                <sourceFileInclude>io/keelmq/client/*.java</sourceFileInclude>
+                <sourceFileInclude>io/keelmq/client/otel/*.java</sourceFileInclude>
+              </sourceFileIncludes>
+            </configuration>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
     <!-- scripts/check: programs compiled with an earlier client still run and compile. -->
     <profile>
       <id>checks</id>

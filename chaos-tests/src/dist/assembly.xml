@@ -58,4 +58,19 @@
       <fileMode>0644</fileMode>
     </fileSet>
   </fileSets>
+  <!-- For bin/maven-install. -->
+  <files>
+    <file>
+      <source>${maven.multiModuleProjectDirectory}/pom.xml</source>
+      <outputDirectory>maven</outputDirectory><destName>keelmq.pom</destName><fileMode>0644</fileMode>
+    </file>
+    <file>
+      <source>${maven.multiModuleProjectDirectory}/proto/pom.xml</source>
+      <outputDirectory>maven</outputDirectory><destName>keelmq-proto.pom</destName><fileMode>0644</fileMode>
+    </file>
+    <file>
+      <source>${maven.multiModuleProjectDirectory}/client/pom.xml</source>
+      <outputDirectory>maven</outputDirectory><destName>keelmq-client.pom</destName><fileMode>0644</fileMode>
+    </file>
+  </files>
 </assembly>

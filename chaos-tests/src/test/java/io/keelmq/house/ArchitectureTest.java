@@ -116,6 +116,7 @@ class ArchitectureTest {
           client.admin           client client.read client.route common route v1
           client                 client.admin client.consume client.publish client.read
           client                 client.route common route tls v1
+          client.otel            client
           client.doctor          client common v1
           client.cli.base        client client.doctor common tls v1
           client.cli.access      access client client.cli.base common edge tls v1
@@ -166,6 +167,7 @@ class ArchitectureTest {
           io.grpc.               broker.remoting remoting.transport
           org.apache.rocketmq.   client.migrate
           picocli.               client.cli client.cli.access client.cli.base client.cli.bench
+          io.opentelemetry.      client.otel
           io.netty.              broker.raft
           sun.
           """);

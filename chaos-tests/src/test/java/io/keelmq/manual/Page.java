@@ -14,7 +14,7 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /** A Markdown page of the manual. Immutable. */
-record Page(Path file, String text) {
+public record Page(Path file, String text) {
 
   /** The root of the checkout. Tests run in the folder of their module. */
   static final Path CHECKOUT = Path.of("..").toAbsolutePath().normalize();
@@ -26,7 +26,7 @@ record Page(Path file, String text) {
       Pattern.compile("(?m)(?:]\\(|^\\[[^]]+]: +|\\b(?:src|href)=\")([^)\"\\s]+)");
   private static final Pattern TABLE_HEADER = Pattern.compile("(?m)^ *(\\|.*\\|)\\R *\\|[-:| ]+$");
 
-  static Page read(Path file) {
+  public static Page read(Path file) {
     try {
       return new Page(file, Files.readString(file));
     } catch (IOException e) {
@@ -80,7 +80,7 @@ record Page(Path file, String text) {
   }
 
   /** The contents of the code blocks in this language. */
-  List<String> blocks(String language) {
+  public List<String> blocks(String language) {
     return BLOCK
         .matcher(text)
         .results()

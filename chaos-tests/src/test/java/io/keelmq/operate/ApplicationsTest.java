@@ -12,7 +12,6 @@ import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
 import java.util.List;
 import java.util.Set;
 import java.util.function.Predicate;
@@ -38,9 +37,6 @@ import org.junit.jupiter.params.provider.CsvSource;
 class ApplicationsTest {
   @RegisterExtension static final KeelExtension KEEL = new KeelExtension();
 
-  /** Not the user's repository, which must not get this build's jars. */
-  private static final Path REPOSITORY = Path.of("target/applications-repository").toAbsolutePath();
-
   private static final Predicate<String> CLIENT_LIBRARIES =
       Pattern.compile("^(com/google|io/grpc|io/keelmq|org/slf4j)/").asPredicate();
   private static final Pattern WARNING = Pattern.compile("WARN|ERROR|SEVERE|Exception|Error");
@@ -54,16 +50,15 @@ class ApplicationsTest {
             .getFileName()
             .toString()
             .replaceAll("^keelmq-client-|\\.jar$", "");
-    install(Path.of("../pom.xml"), "keelmq", version, ".pom");
-    for (String module : List.of("proto", "client")) {
-      install(Path.of("..", module, "pom.xml"), "keelmq-" + module, version, ".pom");
-      install(jar(Distribution.find().home(), module), "keelmq-" + module, version, ".jar");
-    }
+    Operator.run(
+        projects,
+        Distribution.find().home().resolve("bin/maven-install").toString(),
+        Maven.REPOSITORY.toString());
     PathUtils.copyDirectory(Path.of("src/test/applications").toRealPath(), projects);
 
     Maven.run(
         projects,
-        "-Dmaven.repo.local=" + REPOSITORY,
+        "-Dmaven.repo.local=" + Maven.REPOSITORY,
         "-Dkeelmq.version=" + version,
         "-Dendpoints=" + KEEL.endpoints(),
         "--projects=!:applications",
@@ -135,15 +130,5 @@ class ApplicationsTest {
         Files.newDirectoryStream(distribution.resolve("lib"), "keelmq-" + module + "-*.jar")) {
       return jars.iterator().next();
     }
-  }
-
-  private static void install(Path file, String artifact, String version, String extension)
-      throws IOException {
-    Path folder =
-        Files.createDirectories(REPOSITORY.resolve(Path.of("io/keelmq", artifact, version)));
-    Files.copy(
-        file,
-        folder.resolve(artifact + "-" + version + extension),
-        StandardCopyOption.REPLACE_EXISTING);
   }
 }

@@ -28,15 +28,7 @@ class InstallTest {
   @Tag("chaos")
   void archiveRunsABrokerForDevelopment() throws Exception {
     Operator.run(folder, "tar", "xzf", archive().toString(), "--strip-components=1");
-    int offset =
-        new SecureRandom()
-            .ints(1_000, 4_000)
-            .filter(
-                each ->
-                    IntStream.of(9876, 8081, 8091, 10911)
-                        .allMatch(port -> PortPlan.isFree(port + each)))
-            .findFirst()
-            .orElseThrow();
+    int offset = freePortOffset();
     Path out = folder.resolve("out");
     Process dev =
         Processes.builder(
@@ -120,7 +112,19 @@ class InstallTest {
     }
   }
 
-  private static Path archive() throws IOException {
+  /** For {@code bin/dev}. */
+  static int freePortOffset() {
+    return new SecureRandom()
+        .ints(1_000, 4_000)
+        .filter(
+            each ->
+                IntStream.of(9876, 8081, 8091, 10911)
+                    .allMatch(port -> PortPlan.isFree(port + each)))
+        .findFirst()
+        .orElseThrow();
+  }
+
+  static Path archive() throws IOException {
     try (var archives = Files.newDirectoryStream(Path.of("target"), "keelmq-*.tar.gz")) {
       return archives.iterator().next().toAbsolutePath();
     }

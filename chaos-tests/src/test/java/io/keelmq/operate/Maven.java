@@ -1,6 +1,7 @@
 package io.keelmq.operate;
 
 import io.keelmq.testing.Tools;
+import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.stream.Stream;
@@ -11,14 +12,24 @@ final class Maven {
   /** The options of this build's own Maven, which save much CPU time in a short run. */
   private static final Path JVM_OPTIONS = Path.of("../.mvn/jvm.config");
 
+  /** Stands for the user's home folder, whose repository must not get this build's jars. */
+  static final Path HOME = Path.of("target/applications-home").toAbsolutePath();
+
+  /** Only one Maven may use it at a time: see {@code ManyPrograms}. */
+  static final Path REPOSITORY = HOME.resolve(".m2/repository");
+
   private Maven() {}
 
   /** Fails unless Maven ends with 0, and returns its output. */
   static String run(Path project, String... arguments) throws Exception {
     String maven = Tools.require("mvn").toString();
-    Files.copy(JVM_OPTIONS, Files.createDirectories(project.resolve(".mvn")).resolve("jvm.config"));
+    addJvmOptions(project);
     return Operator.run(
         project,
         Stream.concat(Stream.of(maven, "-q", "-B"), Stream.of(arguments)).toArray(String[]::new));
+  }
+
+  static void addJvmOptions(Path project) throws IOException {
+    Files.copy(JVM_OPTIONS, Files.createDirectories(project.resolve(".mvn")).resolve("jvm.config"));
   }
 }

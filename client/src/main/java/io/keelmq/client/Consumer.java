@@ -100,9 +100,11 @@ public final class Consumer implements AutoCloseable {
     private static final int MAX_CLIENT_ID_BYTES = 255;
 
     private final ClientCore core;
+    private final Tracing tracing;
     private String group = "";
     private String topic = "";
     private String tags = "";
+    private String sql = "";
     private Optional<String> clientId = Optional.empty();
     private Optional<ConsumeOptions.Listener> listener = Optional.empty();
     private int concurrency = 1;
@@ -116,8 +118,9 @@ public final class Consumer implements AutoCloseable {
     private Duration closeTimeout = Duration.ofSeconds(10);
     private java.util.function.Consumer<MessagesTrimmed> onTrimmed = range -> {};
 
-    Builder(ClientCore core) {
+    Builder(ClientCore core, Tracing tracing) {
       this.core = core;
+      this.tracing = tracing;
       openTimeout = core.callTimeout();
     }
 
@@ -144,12 +147,26 @@ public final class Consumer implements AutoCloseable {
     }
 
     /**
+     * Only messages that match this SQL92 condition, such as {@code region = 'eu' AND amount >
+     * 100}. Its operands are properties, {@code TAGS} and {@code KEYS}. It replaces {@link #tags},
+     * and other messages are treated in the same way. A broker of a version without this filter
+     * refuses the consumer with {@code PRECONDITION_FAILED}.
+     */
+    public Builder sql(String condition) {
+      if (condition.isBlank()) {
+        throw new IllegalArgumentException("sql: expected a condition, found nothing");
+      }
+      sql = condition;
+      return this;
+    }
+
+    /**
      * Pushes messages to this listener, on the consumer's threads. While more messages wait, an
      * acknowledgement waits up to 10 ms for theirs, except in a FIFO group.
      */
     public Builder listener(MessageListener listener) {
       Objects.requireNonNull(listener, "listener");
-      this.listener = Optional.of(leased -> listener.consume(new ConsumedMessage(leased)));
+      this.listener = Optional.of(leased -> tracing.consume(new ConsumedMessage(leased), listener));
       return this;
     }
 
@@ -242,17 +259,22 @@ public final class Consumer implements AutoCloseable {
      * @throws RequestRejected the topic does not exist, the group is of another kind, or the filter
      *     is invalid
      * @throws Unavailable no replica answered in time
-     * @throws IllegalStateException without a group or a topic
+     * @throws IllegalStateException without a group or a topic, or with both tags and a condition
      */
     public Consumer open() {
       if (group.isEmpty() || topic.isEmpty()) {
         throw new IllegalStateException("a consumer needs a group and a topic");
+      }
+      if (!tags.isEmpty() && !sql.isEmpty()) {
+        throw new IllegalStateException(
+            "a consumer has tags or sql, not both: use TAGS in the condition");
       }
       var options =
           new ConsumeOptions(
               group,
               topic,
               tags,
+              sql,
               clientId.orElseGet(RandomIds::random),
               listener,
               concurrency,

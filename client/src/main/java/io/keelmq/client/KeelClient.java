@@ -28,8 +28,10 @@ public final class KeelClient implements AutoCloseable {
   static final int MAX_ENDPOINTS = 32;
 
   private final ClientCore core;
+  private final Tracing tracing;
 
   private KeelClient(Builder from) {
+    tracing = from.tracing;
     core =
         new ClientCore(
             from.endpoints,
@@ -56,7 +58,7 @@ public final class KeelClient implements AutoCloseable {
 
   /** Returns a builder for a producer. */
   public Producer.Builder producer() {
-    return new Producer.Builder(core);
+    return new Producer.Builder(core, tracing);
   }
 
   /** Returns a builder for a reader of one topic. */
@@ -71,7 +73,7 @@ public final class KeelClient implements AutoCloseable {
 
   /** Returns a builder for a consumer of a lease group. */
   public Consumer.Builder consumer() {
-    return new Consumer.Builder(core);
+    return new Consumer.Builder(core, tracing);
   }
 
   /**
@@ -114,6 +116,7 @@ public final class KeelClient implements AutoCloseable {
     private Supplier<Optional<Credentials>> user = Options::userOfProcess;
     private final List<ClientInterceptor> interceptors = new ArrayList<>();
     private LongSupplier nanos = System::nanoTime;
+    private Tracing tracing = new Tracing() {};
 
     private Builder() {}
 
@@ -177,7 +180,13 @@ public final class KeelClient implements AutoCloseable {
       return this;
     }
 
-    /** Adds an interceptor to all calls, for example for tracing. It must not block. */
+    /** Traces the sends of all producers and the calls of all listeners. Default: no tracing. */
+    public Builder tracing(Tracing tracing) {
+      this.tracing = Objects.requireNonNull(tracing, "tracing");
+      return this;
+    }
+
+    /** Adds an interceptor to all gRPC calls. It must not block. */
     public Builder interceptor(ClientInterceptor interceptor) {
       interceptors.add(Objects.requireNonNull(interceptor));
       return this;

@@ -29,6 +29,7 @@ public final class OutgoingMessage {
   private final Map<String, String> properties;
   private final String messageGroup;
   private final String messageId;
+  private final String traceContext;
   private final long bornTimeMillis;
   private final int queue;
   private final int priority;
@@ -47,6 +48,7 @@ public final class OutgoingMessage {
             : Collections.unmodifiableMap(new LinkedHashMap<>(from.properties));
     messageGroup = from.messageGroup;
     messageId = from.messageId;
+    traceContext = from.traceContext;
     bornTimeMillis = from.bornTimeMillis;
     queue = from.queue;
     priority = from.priority;
@@ -67,6 +69,24 @@ public final class OutgoingMessage {
 
   public static Builder builder(String topic) {
     return new Builder(topic);
+  }
+
+  /** Returns a builder with the fields of this message. It shares the body. */
+  public Builder toBuilder() {
+    var copy = new Builder(topic).keys(keys);
+    properties.forEach(copy::property);
+    copy.body = body;
+    copy.tag = tag;
+    copy.messageGroup = messageGroup;
+    copy.messageId = messageId;
+    copy.traceContext = traceContext;
+    copy.bornTimeMillis = bornTimeMillis;
+    copy.queue = queue;
+    copy.priority = priority;
+    copy.deliverAtMillis = deliverAtMillis;
+    copy.delayMillis = delayMillis;
+    copy.firstCheckMillis = firstCheckMillis;
+    return copy;
   }
 
   public String topic() {
@@ -99,6 +119,11 @@ public final class OutgoingMessage {
   /** Empty if the producer generates it. */
   public String messageId() {
     return messageId;
+  }
+
+  /** Empty if there is none. */
+  public String traceContext() {
+    return traceContext;
   }
 
   public OptionalInt queue() {
@@ -145,6 +170,7 @@ public final class OutgoingMessage {
     private Map<String, String> properties;
     private String messageGroup = "";
     private String messageId = "";
+    private String traceContext = "";
     private long bornTimeMillis;
     private int queue = NO_QUEUE;
     private int priority;
@@ -213,6 +239,12 @@ public final class OutgoingMessage {
     /** At most 128 bytes; unique among the producer's messages. Default: generated. */
     public Builder messageId(String messageId) {
       this.messageId = Objects.requireNonNull(messageId, "messageId");
+      return this;
+    }
+
+    /** For {@link ReadMessage#traceContext}, such as a W3C traceparent. At most 1,024 bytes. */
+    public Builder traceContext(String traceContext) {
+      this.traceContext = Objects.requireNonNull(traceContext, "traceContext");
       return this;
     }
 

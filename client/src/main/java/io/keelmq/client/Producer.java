@@ -29,10 +29,12 @@ public final class Producer implements AutoCloseable {
 
   private final Sender sender;
   private final HeldMessages held;
+  private final Tracing tracing;
 
-  private Producer(Sender sender, HeldMessages held) {
+  private Producer(Sender sender, HeldMessages held, Tracing tracing) {
     this.sender = sender;
     this.held = held;
+    this.tracing = tracing;
   }
 
   /**
@@ -49,7 +51,7 @@ public final class Producer implements AutoCloseable {
    * @throws ClientClosed if the producer is closed
    */
   public CompletableFuture<Receipt> send(OutgoingMessage message) {
-    return sender.send(message, false);
+    return tracing.send(message, traced -> sender.send(traced, false));
   }
 
   /**
@@ -57,7 +59,7 @@ public final class Producer implements AutoCloseable {
    * throws or completes with. Do not call it from a future's callback.
    */
   public Receipt sendSync(OutgoingMessage message) {
-    return sender.sendSync(message, false);
+    return sender.await(send(message));
   }
 
   /**
@@ -70,12 +72,12 @@ public final class Producer implements AutoCloseable {
    * such a producer connected, or about 22 hours without one.
    */
   public CompletableFuture<Receipt> sendHalf(OutgoingMessage message) {
-    return sender.send(message, true);
+    return tracing.send(message, traced -> sender.send(traced, true));
   }
 
   /** {@link #sendHalf}, and waits for the receipt. */
   public Receipt sendHalfSync(OutgoingMessage message) {
-    return sender.sendSync(message, true);
+    return sender.await(sendHalf(message));
   }
 
   /** Commits a half message; see {@link HeldMessages#commit}. */
@@ -153,6 +155,7 @@ public final class Producer implements AutoCloseable {
     private static final int MAX_CHECK_TOPICS = 256;
 
     private final ClientCore core;
+    private final Tracing tracing;
     private OptionalInt batchBytes = OptionalInt.empty();
     private int batchMessages = MAX_BATCH_MESSAGES;
     private OptionalInt maxInFlightBatches = OptionalInt.empty();
@@ -162,8 +165,9 @@ public final class Producer implements AutoCloseable {
     private Set<String> checkTopics = Set.of();
     private CheckListener checkListener = check -> TransactionDecision.UNKNOWN;
 
-    Builder(ClientCore core) {
+    Builder(ClientCore core, Tracing tracing) {
       this.core = core;
+      this.tracing = tracing;
     }
 
     /**
@@ -256,7 +260,7 @@ public final class Producer implements AutoCloseable {
               deliveryTimeout,
               checkTopics,
               check -> held.answer(check, listener));
-      return new Producer(Sender.open(core, options), held);
+      return new Producer(Sender.open(core, options), held, tracing);
     }
 
     private static int between(int least, long value, int most) {

@@ -48,6 +48,26 @@ class ConsumerTest extends ConsumerFixture {
   }
 
   @Test
+  void endsAtABrokerThatWouldIgnoreItsCondition() {
+    try (Consumer consumer = consumer().sql("a > 1").open()) {
+      assertEquals("a > 1", group.consumers.opens.get(0).getSql());
+      assertFalse(consumer.ended().isDone());
+    }
+    group.consumers.knowsSql = false;
+
+    var refused = assertThrows(RequestRejected.class, () -> consumer().sql("a > 1").open());
+
+    assertEquals(Code.PRECONDITION_FAILED, refused.code());
+    assertTrue(refused.getMessage().contains("upgrade all brokers"), refused.getMessage());
+  }
+
+  @Test
+  void refusesABlankConditionAndOneBesideTags() {
+    assertThrows(IllegalArgumentException.class, () -> consumer().sql(" "));
+    assertThrows(IllegalStateException.class, () -> consumer().sql("a > 1").tags("t").open());
+  }
+
+  @Test
   void mergesAcksIntoFewRequests() throws Exception {
     fill(1_000);
     var decided = new CompletableFuture<Void>();

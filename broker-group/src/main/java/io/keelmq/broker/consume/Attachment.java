@@ -3,7 +3,6 @@ package io.keelmq.broker.consume;
 import io.keelmq.broker.model.GroupSettings;
 import io.keelmq.broker.model.Limits;
 import io.keelmq.broker.read.MessageFilter;
-import io.keelmq.broker.read.TagFilter;
 import io.keelmq.v1.ConsumerOpened;
 import io.keelmq.v1.OpenConsumer;
 import java.util.ArrayDeque;
@@ -87,7 +86,7 @@ final class Attachment {
         new PollWish(
             open.getClientId(),
             "",
-            TagFilter.of(open.getTags()),
+            ConsumeChecks.filter(open),
             open.getInvisibleMillis() == 0
                 ? ConsumeChecks.DEFAULT_INVISIBLE_MILLIS
                 : open.getInvisibleMillis(),

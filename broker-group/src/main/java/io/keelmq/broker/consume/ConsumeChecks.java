@@ -1,9 +1,12 @@
 package io.keelmq.broker.consume;
 
+import io.keelmq.broker.model.FilterText;
 import io.keelmq.broker.model.Limits;
-import io.keelmq.broker.read.TagFilter;
+import io.keelmq.broker.read.MessageFilter;
+import io.keelmq.broker.read.ReadStarts;
 import io.keelmq.broker.rpc.RequestChecks;
 import io.keelmq.broker.rpc.RpcError;
+import io.keelmq.common.SqlConsumers;
 import io.keelmq.v1.Code;
 import io.keelmq.v1.Credit;
 import io.keelmq.v1.LeaseRef;
@@ -49,7 +52,7 @@ final class ConsumeChecks {
     Optional<RpcError> refusal =
         RequestChecks.consumerGroup(open.getConsumerGroup())
             .or(() -> RequestChecks.topic(open.getTopic()))
-            .or(() -> TagFilter.check(open.getTags()));
+            .or(() -> checkFilter(open));
     if (refusal.isPresent()) {
       return refusal;
     }
@@ -87,6 +90,36 @@ final class ConsumeChecks {
       }
     }
     return FINE;
+  }
+
+  /** The filter of a request that was checked. */
+  static MessageFilter filter(OpenConsumer open) {
+    try {
+      return MessageFilter.of(filterText(open));
+    } catch (ReadStarts.Unfit e) {
+      throw new IllegalArgumentException("the filter was not checked", e);
+    }
+  }
+
+  private static Optional<RpcError> checkFilter(OpenConsumer open) {
+    if (!open.getSql().isEmpty() && !open.getTags().equals(SqlConsumers.TAGS)) {
+      return invalid(
+          "with sql, tags must be \""
+              + SqlConsumers.TAGS
+              + "\"; select tags with TAGS in the condition");
+    }
+    try {
+      MessageFilter.of(filterText(open));
+      return FINE;
+    } catch (ReadStarts.Unfit e) {
+      return Optional.of(e.why());
+    }
+  }
+
+  private static FilterText filterText(OpenConsumer open) {
+    return open.getSql().isEmpty()
+        ? new FilterText(FilterText.Kind.TAG, open.getTags())
+        : new FilterText(FilterText.Kind.SQL, open.getSql());
   }
 
   static Optional<RpcError> credit(Credit credit) {

@@ -12,6 +12,7 @@ import io.keelmq.broker.api.testing.TestProducer;
 import io.keelmq.broker.model.Command;
 import io.keelmq.broker.model.GroupKind;
 import io.keelmq.broker.read.TagFilter;
+import io.keelmq.common.SqlConsumers;
 import io.keelmq.v1.Code;
 import io.keelmq.v1.ConsumeRequest;
 import io.keelmq.v1.Delivery;
@@ -78,6 +79,12 @@ class ConsumeInputTest {
             Map.entry(fine().setTags("a\nb"), Code.ILLEGAL_FILTER_EXPRESSION),
             Map.entry(fine().setTags(tooManyTags), Code.ILLEGAL_FILTER_EXPRESSION),
             Map.entry(fine().setTags("x".repeat(16_385)), Code.ILLEGAL_FILTER_EXPRESSION),
+            Map.entry(fine().setSql("a = 1"), Code.INVALID_ARGUMENT),
+            Map.entry(fine().setSql("a = 1").setTags("b"), Code.INVALID_ARGUMENT),
+            Map.entry(fine().setSql("a =").setTags("||"), Code.ILLEGAL_FILTER_EXPRESSION),
+            Map.entry(fine().setSql(" ").setTags("||"), Code.ILLEGAL_FILTER_EXPRESSION),
+            Map.entry(
+                fine().setSql("a".repeat(70_000)).setTags("||"), Code.ILLEGAL_FILTER_EXPRESSION),
             Map.entry(fine().setInvisibleMillis(999), Code.ILLEGAL_INVISIBLE_TIME),
             Map.entry(fine().setInvisibleMillis(-1), Code.ILLEGAL_INVISIBLE_TIME),
             Map.entry(fine().setInvisibleMillis(43_200_001), Code.ILLEGAL_INVISIBLE_TIME),
@@ -99,6 +106,15 @@ class ConsumeInputTest {
       }
     }
     assertEquals(0, cluster.stats(0).openConsumers());
+  }
+
+  /** A broker that does not know the field sees only the tags. */
+  @Test
+  void refusesTheTagsOfASqlConsumerWithoutItsCondition() throws Exception {
+    var refused =
+        TestConsumer.start(cluster.asyncStreams(0), fine().setTags(SqlConsumers.TAGS)).error();
+
+    assertTrue(SqlConsumers.isUnsupported(refused.getCode(), refused.getMessage()));
   }
 
   @Test

@@ -9,14 +9,17 @@ import static io.keelmq.broker.api.testing.TestConsumer.settlement;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import com.google.protobuf.ByteString;
 import io.keelmq.broker.api.testing.ApiCluster;
 import io.keelmq.broker.api.testing.FakeGroup;
 import io.keelmq.broker.api.testing.TestConsumer;
 import io.keelmq.broker.api.testing.TestProducer;
 import io.keelmq.broker.model.Command;
 import io.keelmq.broker.state.StateView;
+import io.keelmq.common.SqlConsumers;
 import io.keelmq.v1.Code;
 import io.keelmq.v1.Delivery;
+import io.keelmq.v1.Message;
 import io.keelmq.v1.OffsetRange;
 import io.keelmq.v1.OpenConsumer;
 import io.keelmq.v1.Run;
@@ -79,6 +82,27 @@ class ConsumeTest {
 
   private static void eventually(Callable<Boolean> condition) {
     Awaitility.await().atMost(Duration.ofSeconds(60)).until(condition);
+  }
+
+  @Test
+  void selectsBySqlThroughAFollower() throws Exception {
+    var records = ByteString.newOutput();
+    for (String amount : List.of("5", "500", "many", "101")) {
+      Message.newBuilder()
+          .putProperties("amount", amount)
+          .setBody(ByteString.copyFromUtf8(amount))
+          .build()
+          .writeDelimitedTo(records);
+    }
+    publish(Run.newBuilder().setTopic("t").setCount(4).setRecords(records.toByteString()).build());
+
+    var consumer =
+        TestConsumer.open(
+            cluster.asyncStreams(1),
+            consumer("c", "g", "t").setTags(SqlConsumers.TAGS).setSql("amount > 100"),
+            10);
+
+    assertEquals(List.of("500", "101"), bodies(consumer.delivery()));
   }
 
   @Test

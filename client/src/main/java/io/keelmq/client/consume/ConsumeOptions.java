@@ -15,6 +15,7 @@ public record ConsumeOptions(
     String consumerGroup,
     String topic,
     String tags,
+    String sql,
     String clientId,
     Optional<Listener> listener,
     int concurrency,

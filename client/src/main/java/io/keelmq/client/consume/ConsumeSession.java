@@ -7,6 +7,7 @@ import io.keelmq.client.MessagesTrimmed;
 import io.keelmq.client.RequestRejected;
 import io.keelmq.client.Unavailable;
 import io.keelmq.client.route.ClientCore;
+import io.keelmq.common.SqlConsumers;
 import io.keelmq.v1.ClientDetails;
 import io.keelmq.v1.Code;
 import io.keelmq.v1.ConsumePaused;
@@ -234,7 +235,8 @@ final class ConsumeSession implements ConsumeLink.Events {
         .setClientId(options.clientId())
         .setConsumerGroup(options.consumerGroup())
         .setTopic(options.topic())
-        .setTags(options.tags())
+        .setTags(options.sql().isEmpty() ? options.tags() : SqlConsumers.TAGS)
+        .setSql(options.sql())
         .setInvisibleMillis(options.invisible().toMillis())
         .setRenew(options.renew())
         .setMaxBatchMessages(options.batchMessages())
@@ -290,7 +292,13 @@ final class ConsumeSession implements ConsumeLink.Events {
   }
 
   @Override
-  public void refused(RequestRejected why) {
+  public void refused(RequestRejected refusal) {
+    RequestRejected why =
+        !options.sql().isEmpty() && SqlConsumers.isUnsupported(refusal.code(), refusal.getMessage())
+            ? new RequestRejected(
+                Code.PRECONDITION_FAILED,
+                "a broker's version has no SQL92 filters for this client: upgrade all brokers, or filter by tags")
+            : refusal;
     finish(() -> why, why.getMessage(), why);
   }
 

@@ -3,6 +3,7 @@ package io.keelmq.client.publish;
 import static io.keelmq.common.MessageLimits.MAX_BODY_BYTES;
 import static io.keelmq.common.MessageLimits.MAX_MESSAGE_GROUP_BYTES;
 import static io.keelmq.common.MessageLimits.MAX_MESSAGE_ID_BYTES;
+import static io.keelmq.common.MessageLimits.MAX_ORIGIN_BYTES;
 import static io.keelmq.common.MessageLimits.MAX_PROPERTIES_BYTES;
 
 import io.keelmq.client.OutgoingMessage;
@@ -47,6 +48,12 @@ final class MessageChecks {
           Code.ILLEGAL_MESSAGE_GROUP,
           "message group of %d bytes: expected at most %d"
               .formatted(utf8(message.messageGroup()), MAX_MESSAGE_GROUP_BYTES));
+    }
+    if (utf8(message.traceContext()) > MAX_ORIGIN_BYTES) {
+      throw new RequestRejected(
+          Code.MESSAGE_PROPERTIES_TOO_LARGE,
+          "trace context of %,d bytes: expected at most %,d"
+              .formatted(utf8(message.traceContext()), MAX_ORIGIN_BYTES));
     }
     checkTag(message.tag());
     checkKeys(message);

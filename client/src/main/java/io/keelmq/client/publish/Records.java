@@ -41,6 +41,7 @@ final class Records {
   private static boolean isPlain(OutgoingMessage message) {
     return message.tag().isEmpty()
         && message.messageGroup().isEmpty()
+        && message.traceContext().isEmpty()
         && message.priority() == 0
         && message.keys().isEmpty()
         && message.properties().isEmpty();
@@ -65,6 +66,7 @@ final class Records {
             .setTag(from.tag())
             .setBornTimeMillis(bornTimeMillis)
             .setMessageGroup(from.messageGroup())
+            .setTraceContext(from.traceContext())
             .setPriority(from.priority());
     if (!from.keys().isEmpty()) {
       head.addAllKeys(from.keys());

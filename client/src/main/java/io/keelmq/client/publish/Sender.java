@@ -144,8 +144,8 @@ public final class Sender implements ClientCore.Resource {
     return new Placing(until.toEpochMilli(), false, 0);
   }
 
-  public Receipt sendSync(OutgoingMessage message, boolean half) {
-    CompletableFuture<Receipt> result = send(message, half);
+  /** Waits for a result of {@link #send}. */
+  public Receipt await(CompletableFuture<Receipt> result) {
     return callers.await(result, () -> core.calls().join(result, options.deliveryTimeout()));
   }
 

@@ -35,6 +35,7 @@ class RecordsTest {
         assertWrites(expected.toBuilder().addKeys("k"), plain.get().key("k"));
         assertWrites(expected.toBuilder().setPriority(2), plain.get().priority(2));
         assertWrites(expected.toBuilder().setMessageGroup("g"), plain.get().messageGroup("g"));
+        assertWrites(expected.toBuilder().setTraceContext("c"), plain.get().traceContext("c"));
         assertWrites(expected.toBuilder().putProperties("p", "v"), plain.get().property("p", "v"));
       }
     }
