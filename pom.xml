@@ -23,6 +23,7 @@
     <module>broker-group</module>
     <module>nameserver</module>
     <module>client</module>
+    <module>chaos-tests/junit</module>
     <module>chaos-tests</module>
   </modules>
 
@@ -70,7 +71,7 @@
   </properties>
 
   <repositories>
-    <!-- Holds one file: the parent POM that jraft-core 1.4.1 names and nobody published. -->
+    <!-- Holds one file: a parent POM for jraft-core 1.4.1, so that the build also works where the published one is missing. -->
     <repository>
       <id>vendored</id>
       <url>file://${maven.multiModuleProjectDirectory}/.mvn/jraft-parent</url>
@@ -85,6 +86,7 @@
       <dependency><groupId>io.keelmq</groupId><artifactId>keelmq-broker-group</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.keelmq</groupId><artifactId>keelmq-nameserver</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.keelmq</groupId><artifactId>keelmq-client</artifactId><version>${project.version}</version></dependency>
+      <dependency><groupId>io.keelmq</groupId><artifactId>keelmq-junit</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.keelmq</groupId><artifactId>keelmq-test-support</artifactId><version>${project.version}</version></dependency>
 
       <dependency>
@@ -105,6 +107,12 @@
       </dependency>
       <dependency>
         <groupId>com.alipay.sofa</groupId><artifactId>jraft-core</artifactId><version>${jraft.version}</version>
+        <exclusions>
+          <!-- KeelMQ does not run them. Applications get the published parent of jraft-core, which would bring them. -->
+          <exclusion><groupId>org.ow2.asm</groupId><artifactId>asm</artifactId></exclusion>
+          <exclusion><groupId>net.java.dev.jna</groupId><artifactId>jna</artifactId></exclusion>
+          <exclusion><groupId>org.openjdk.jmh</groupId><artifactId>*</artifactId></exclusion>
+        </exclusions>
       </dependency>
       <dependency>
         <groupId>com.alipay.sofa</groupId><artifactId>bolt</artifactId><version>${bolt.version}</version>

@@ -28,12 +28,11 @@
     <dependency><groupId>io.keelmq</groupId><artifactId>keelmq-broker-group</artifactId></dependency>
     <dependency><groupId>io.keelmq</groupId><artifactId>keelmq-nameserver</artifactId></dependency>
     <dependency><groupId>io.keelmq</groupId><artifactId>keelmq-client</artifactId></dependency>
+    <dependency><groupId>io.keelmq</groupId><artifactId>keelmq-junit</artifactId></dependency>
     <dependency><groupId>info.picocli</groupId><artifactId>picocli</artifactId></dependency>
     <dependency><groupId>org.hdrhistogram</groupId><artifactId>HdrHistogram</artifactId></dependency>
     <dependency><groupId>com.google.code.gson</groupId><artifactId>gson</artifactId></dependency>
     <dependency><groupId>org.slf4j</groupId><artifactId>slf4j-simple</artifactId><scope>runtime</scope><optional>true</optional></dependency>
-    <!-- For KeelExtension; its users bring their own version. -->
-    <dependency><groupId>org.junit.jupiter</groupId><artifactId>junit-jupiter-api</artifactId><scope>provided</scope></dependency>
     <dependency><groupId>org.junit.jupiter</groupId><artifactId>junit-jupiter</artifactId><scope>test</scope></dependency>
     <dependency><groupId>org.awaitility</groupId><artifactId>awaitility</artifactId><scope>test</scope></dependency>
     <dependency><groupId>io.keelmq</groupId><artifactId>keelmq-test-support</artifactId><scope>test</scope></dependency>

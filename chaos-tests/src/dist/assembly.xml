@@ -72,5 +72,21 @@
       <source>${maven.multiModuleProjectDirectory}/client/pom.xml</source>
       <outputDirectory>maven</outputDirectory><destName>keelmq-client.pom</destName><fileMode>0644</fileMode>
     </file>
+    <file>
+      <source>${maven.multiModuleProjectDirectory}/raft-log/pom.xml</source>
+      <outputDirectory>maven</outputDirectory><destName>keelmq-raft-log.pom</destName><fileMode>0644</fileMode>
+    </file>
+    <file>
+      <source>${maven.multiModuleProjectDirectory}/broker-group/pom.xml</source>
+      <outputDirectory>maven</outputDirectory><destName>keelmq-broker-group.pom</destName><fileMode>0644</fileMode>
+    </file>
+    <file>
+      <source>${maven.multiModuleProjectDirectory}/nameserver/pom.xml</source>
+      <outputDirectory>maven</outputDirectory><destName>keelmq-nameserver.pom</destName><fileMode>0644</fileMode>
+    </file>
+    <file>
+      <source>${maven.multiModuleProjectDirectory}/chaos-tests/junit/pom.xml</source>
+      <outputDirectory>maven</outputDirectory><destName>keelmq-junit.pom</destName><fileMode>0644</fileMode>
+    </file>
   </files>
 </assembly>

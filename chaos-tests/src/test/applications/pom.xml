@@ -8,6 +8,7 @@
   <packaging>pom</packaging>
   <modules>
     <module>grpc</module>
+    <module>junit</module>
     <module>rocketmq-sdk</module>
     <module>spring-boot-3</module>
     <module>spring-boot-4</module>

@@ -1,18 +1,11 @@
 package io.keelmq.local;
 
+import io.keelmq.embedded.PortRuns;
 import java.io.IOException;
-import java.io.UncheckedIOException;
-import java.net.InetAddress;
-import java.net.InetSocketAddress;
-import java.net.ServerSocket;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Optional;
-import java.util.Queue;
 import java.util.Random;
-import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.function.UnaryOperator;
-import java.util.stream.IntStream;
 
 /** How to choose the ports of a new cluster. Immutable. */
 public sealed interface PortPlan {
@@ -54,48 +47,25 @@ public sealed interface PortPlan {
     }
   }
 
-  /**
-   * Unused ports: a run of consecutive ports that begins at random. This JVM listens on the first
-   * port of the run until it exits. So two JVMs that create clusters at the same moment never
-   * choose the same ports between the check and the use.
-   */
+  /** Unused ports, from one of the {@link PortRuns}. */
   record Free(Random random) implements PortPlan {
 
-    /**
-     * Below the ports for outgoing connections (from 32,768 on Linux): any connection could take
-     * one of those while a killed node is down.
-     */
-    private static final int LOWEST_PORT = 15_000;
-
-    private static final int HIGHEST_PORT = 32_000;
-    private static final int MAX_TRIES = 2_000;
-
-    /**
-     * A run begins only at multiples of this; otherwise overlapping runs could have different
-     * guards.
-     */
-    private static final int RUN = 64;
-
-    private static final int RUNS = (HIGHEST_PORT - LOWEST_PORT) / RUN - 1;
     private static final int BROKER_PORTS = 3;
     private static final int NAME_SERVER_PORTS = 2;
 
-    /** The guard sockets of this JVM's runs; never closed. */
-    private static final Queue<ServerSocket> GUARDS = new ConcurrentLinkedQueue<>();
-
     @Override
     public int maxBrokers() {
-      return RUN / BROKER_PORTS - 3;
+      return PortRuns.PORTS / BROKER_PORTS - 3;
     }
 
     @Override
     public List<Node> place(int brokers, int nameServers) {
       int needed = 1 + brokers * BROKER_PORTS + nameServers * NAME_SERVER_PORTS;
-      if (needed > RUN) {
+      if (needed > PortRuns.PORTS) {
         throw new ClusterFailure(
             ClusterFailure.Kind.USAGE,
             "%d brokers and %d name servers need %d ports, free ones come in runs of %d: use --port-offset"
-                .formatted(brokers, nameServers, needed, RUN));
+                .formatted(brokers, nameServers, needed, PortRuns.PORTS));
       }
       int port = reserveRun() + 1;
       var nodes = new ArrayList<Node>();
@@ -108,24 +78,12 @@ public sealed interface PortPlan {
       return List.copyOf(nodes);
     }
 
-    /**
-     * Reserves a run whose ports are all free: a stopped node of another cluster may need a port
-     * again.
-     */
     private int reserveRun() {
-      for (int i = 0; i < MAX_TRIES; i++) {
-        int first = LOWEST_PORT / RUN * RUN + RUN * (1 + random.nextInt(RUNS));
-        Optional<ServerSocket> guard = listen(first);
-        if (guard.isPresent()) {
-          if (IntStream.range(first + 1, first + RUN).allMatch(PortPlan::isFree)) {
-            GUARDS.add(guard.get());
-            return first;
-          }
-          close(guard.get());
-        }
+      try {
+        return PortRuns.reserve(random);
+      } catch (IOException e) {
+        throw new ClusterFailure(e.getMessage(), e);
       }
-      throw new ClusterFailure(
-          "no %d free ports in a row found in %d to %d".formatted(RUN, LOWEST_PORT, HIGHEST_PORT));
     }
   }
 
@@ -166,33 +124,7 @@ public sealed interface PortPlan {
   int maxBrokers();
 
   static boolean isFree(int port) {
-    Optional<ServerSocket> socket = listen(port);
-    socket.ifPresent(PortPlan::close);
-    return socket.isPresent();
-  }
-
-  private static Optional<ServerSocket> listen(int port) {
-    ServerSocket socket = null;
-    try {
-      socket = new ServerSocket();
-      // Without this, a port appears to be in use while connections of an earlier process linger.
-      socket.setReuseAddress(true);
-      socket.bind(new InetSocketAddress(InetAddress.getByName(Node.HOST), port));
-      return Optional.of(socket);
-    } catch (IOException e) {
-      if (socket != null) {
-        close(socket);
-      }
-      return Optional.empty();
-    }
-  }
-
-  private static void close(ServerSocket socket) {
-    try {
-      socket.close();
-    } catch (IOException e) {
-      throw new UncheckedIOException(e);
-    }
+    return PortRuns.isFree(port);
   }
 
   /**

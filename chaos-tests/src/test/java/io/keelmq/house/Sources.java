@@ -19,6 +19,7 @@ final class Sources {
           "nameserver",
           "client",
           "chaos-tests",
+          "chaos-tests/junit",
           "chaos-tests/support");
 
   /** A source file, or text that a test provides. */

@@ -55,6 +55,7 @@ class ManualTest {
             "nameserver/src/main",
             "client/src/main",
             "chaos-tests/src/main",
+            "chaos-tests/junit/src/main",
             "chaos-tests/src/dist",
             "scripts")) {
       for (Path file : files(CHECKOUT.resolve(tree))) {

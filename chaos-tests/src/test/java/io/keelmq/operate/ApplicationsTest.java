@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 
 import io.keelmq.embedded.KeelExtension;
 import io.keelmq.local.Distribution;
+import io.keelmq.manual.Page;
 import io.keelmq.sdk.CachedTool;
 import io.keelmq.testing.ManyPrograms;
 import java.io.File;
@@ -55,6 +56,9 @@ class ApplicationsTest {
         Distribution.find().home().resolve("bin/maven-install").toString(),
         Maven.REPOSITORY.toString());
     PathUtils.copyDirectory(Path.of("src/test/applications").toRealPath(), projects);
+    Files.writeString(
+        projects.resolve("sources/OrdersTest.java"),
+        Page.read(Path.of("../docs/developing.md")).blocks("java").get(0));
 
     Maven.run(
         projects,
@@ -87,6 +91,33 @@ class ApplicationsTest {
             Set.of(), linkage.missing(jar(Distribution.find().home(), module), CLIENT_LIBRARIES));
       }
     }
+  }
+
+  @Test
+  void theExtensionRunsTheTestOfTheManual() throws IOException {
+    assertHas(output("junit"), "tests passed: 1");
+  }
+
+  @Test
+  void theExtensionBringsOnlyTestedLibrariesAndNoFaultPrograms() throws IOException {
+    Path tested = Distribution.find().home().resolve("lib");
+    List<String> jars =
+        classPath("junit").stream()
+            .map(jar -> jar.getFileName().toString())
+            .filter(
+                name -> name.endsWith(".jar") && !name.matches("(junit|opentest4j|apiguardian)-.*"))
+            // It has no code that runs.
+            .filter(name -> !name.startsWith("error_prone_annotations"))
+            .toList();
+
+    assertHas(jars.toString(), "keelmq-junit", "disruptor");
+    assertEquals(
+        List.of(), jars.stream().filter(name -> !Files.exists(tested.resolve(name))).toList());
+    assertEquals(
+        List.of(),
+        jars.stream()
+            .filter(name -> name.matches("(keelmq-chaos|picocli|slf4j-simple).*"))
+            .toList());
   }
 
   /** The released client stands for the programs that are compiled with its message classes. */

@@ -1,8 +1,6 @@
 package io.keelmq.embedded;
 
 import io.keelmq.client.KeelClient;
-import io.keelmq.local.Node;
-import io.keelmq.local.PortPlan;
 import io.keelmq.v1.TopicType;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -16,7 +14,6 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
@@ -121,9 +118,8 @@ public final class KeelExtension
       return;
     }
     Path folder = Files.createTempDirectory("keelmq-");
-    SingleNode.Ports ports =
-        Objects.requireNonNullElseGet(RELEASED.poll(), KeelExtension::reservePorts);
-    var front = new ServerSocket(ports.advertised(), 0, InetAddress.getByName(Node.HOST));
+    SingleNode.Ports ports = takePorts();
+    var front = new ServerSocket(ports.advertised(), 0, InetAddress.getByName(PortRuns.HOST));
     // JUnit calls afterEach also if the start fails.
     running =
         Optional.of(
@@ -156,15 +152,12 @@ public final class KeelExtension
     afterEach(test);
   }
 
-  private static SingleNode.Ports reservePorts() {
-    List<Node> nodes = new PortPlan.Free(new SecureRandom()).place(1, 1);
-    Node names = nodes.get(0);
-    Node broker = nodes.get(1);
-    return new SingleNode.Ports(
-        names.clientPort(),
-        names.opsPort(),
-        broker.clientPort(),
-        broker.raftPort(),
-        broker.opsPort());
+  private static SingleNode.Ports takePorts() throws IOException {
+    SingleNode.Ports released = RELEASED.poll();
+    if (released != null) {
+      return released;
+    }
+    int guard = PortRuns.reserve(new SecureRandom());
+    return new SingleNode.Ports(guard + 1, guard + 2, guard + 3, guard + 4, guard + 5);
   }
 }

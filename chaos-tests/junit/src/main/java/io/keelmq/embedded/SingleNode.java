@@ -5,7 +5,6 @@ import io.keelmq.broker.console.WebConsole;
 import io.keelmq.client.KeelClient;
 import io.keelmq.common.Durations;
 import io.keelmq.edge.Users;
-import io.keelmq.local.Waiting;
 import io.keelmq.nameserver.NameServerMain;
 import io.keelmq.v1.ReplicaStatus;
 import java.io.IOException;
@@ -16,17 +15,19 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
 
 /** A name server and one broker in this JVM, on 127.0.0.1. For one thread. */
 final class SingleNode implements AutoCloseable {
-  static final String HOST = "127.0.0.1:";
+  static final String HOST = PortRuns.HOST + ":";
 
   /** Settings for a broker that shares the disk of a developer's machine. */
   static final Map<String, String> SMALL_DISK =
       Map.of("log.segment.bytes", "16MiB", "disk.min.free", "64MiB");
 
   private static final Duration DEADLINE = Duration.ofSeconds(60);
+  private static final long POLL_MILLIS = 20;
   private static final String USERS = "users.file";
 
   /**
@@ -85,15 +86,18 @@ final class SingleNode implements AutoCloseable {
   }
 
   private void await(Predicate<ReplicaStatus> condition) throws IOException {
-    if (!Waiting.until(
-        DEADLINE,
-        () ->
-            client()
-                .admin()
-                .replicaStatus(settings.get("client.advertised"))
-                .filter(condition)
-                .isPresent())) {
-      throw new IOException("the broker was not ready within " + Durations.text(DEADLINE));
+    long endNanos = System.nanoTime() + DEADLINE.toNanos();
+    String broker = settings.get("client.advertised");
+    while (client().admin().replicaStatus(broker).filter(condition).isEmpty()) {
+      if (System.nanoTime() - endNanos > 0) {
+        throw new IOException("the broker was not ready within " + Durations.text(DEADLINE));
+      }
+      try {
+        TimeUnit.MILLISECONDS.sleep(POLL_MILLIS);
+      } catch (InterruptedException e) {
+        Thread.currentThread().interrupt();
+        throw new IOException("interrupted while the broker was starting", e);
+      }
     }
   }
 
