@@ -23,6 +23,7 @@
     <module>broker-group</module>
     <module>nameserver</module>
     <module>client</module>
+    <module>chaos-tests/junit</module>
     <module>chaos-tests</module>
   </modules>
 
@@ -70,7 +71,7 @@
   </properties>
 
   <repositories>
-    <!-- Holds one file: the parent POM that jraft-core 1.4.1 names and nobody published. -->
+    <!-- Holds one file: a parent POM for jraft-core 1.4.1, so that the build also works where the published one is missing. -->
     <repository>
       <id>vendored</id>
       <url>file://${maven.multiModuleProjectDirectory}/.mvn/jraft-parent</url>
@@ -85,6 +86,7 @@
       <dependency><groupId>io.keelmq</groupId><artifactId>keelmq-broker-group</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.keelmq</groupId><artifactId>keelmq-nameserver</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.keelmq</groupId><artifactId>keelmq-client</artifactId><version>${project.version}</version></dependency>
+      <dependency><groupId>io.keelmq</groupId><artifactId>keelmq-junit</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.keelmq</groupId><artifactId>keelmq-test-support</artifactId><version>${project.version}</version></dependency>
 
       <dependency>
@@ -105,6 +107,12 @@
       </dependency>
       <dependency>
         <groupId>com.alipay.sofa</groupId><artifactId>jraft-core</artifactId><version>${jraft.version}</version>
+        <exclusions>
+          <!-- KeelMQ does not run them. Applications get the published parent of jraft-core, which would bring them. -->
+          <exclusion><groupId>org.ow2.asm</groupId><artifactId>asm</artifactId></exclusion>
+          <exclusion><groupId>net.java.dev.jna</groupId><artifactId>jna</artifactId></exclusion>
+          <exclusion><groupId>org.openjdk.jmh</groupId><artifactId>*</artifactId></exclusion>
+        </exclusions>
       </dependency>
       <dependency>
         <groupId>com.alipay.sofa</groupId><artifactId>bolt</artifactId><version>${bolt.version}</version>
@@ -254,6 +262,37 @@
                 <path><groupId>com.google.errorprone</groupId><artifactId>error_prone_core</artifactId><version>2.42.0</version></path>
               </annotationProcessorPaths>
             </configuration>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
+    <!-- mvn -Prelease install: adds a jar of sources to each module, and Javadoc to those that set maven.javadoc.skip to false. -->
+    <profile>
+      <id>release</id>
+      <properties>
+        <maven.javadoc.skip>true</maven.javadoc.skip>
+      </properties>
+      <build>
+        <plugins>
+          <plugin>
+            <artifactId>maven-source-plugin</artifactId>
+            <version>3.3.1</version>
+            <executions>
+              <execution><id>sources</id><goals><goal>jar-no-fork</goal></goals></execution>
+            </executions>
+          </plugin>
+          <plugin>
+            <artifactId>maven-javadoc-plugin</artifactId>
+            <version>3.12.0</version>
+            <configuration>
+              <doclint>all,-missing</doclint>
+              <quiet>true</quiet>
+              <notimestamp>true</notimestamp>
+              <detectOfflineLinks>false</detectOfflineLinks>
+            </configuration>
+            <executions>
+              <execution><id>javadoc</id><goals><goal>jar</goal></goals></execution>
+            </executions>
           </plugin>
         </plugins>
       </build>

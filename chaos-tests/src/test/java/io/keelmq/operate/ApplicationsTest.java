@@ -6,13 +6,13 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 
 import io.keelmq.embedded.KeelExtension;
 import io.keelmq.local.Distribution;
+import io.keelmq.manual.Page;
 import io.keelmq.sdk.CachedTool;
 import io.keelmq.testing.ManyPrograms;
 import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
 import java.util.List;
 import java.util.Set;
 import java.util.function.Predicate;
@@ -38,9 +38,6 @@ import org.junit.jupiter.params.provider.CsvSource;
 class ApplicationsTest {
   @RegisterExtension static final KeelExtension KEEL = new KeelExtension();
 
-  /** Not the user's repository, which must not get this build's jars. */
-  private static final Path REPOSITORY = Path.of("target/applications-repository").toAbsolutePath();
-
   private static final Predicate<String> CLIENT_LIBRARIES =
       Pattern.compile("^(com/google|io/grpc|io/keelmq|org/slf4j)/").asPredicate();
   private static final Pattern WARNING = Pattern.compile("WARN|ERROR|SEVERE|Exception|Error");
@@ -54,16 +51,18 @@ class ApplicationsTest {
             .getFileName()
             .toString()
             .replaceAll("^keelmq-client-|\\.jar$", "");
-    install(Path.of("../pom.xml"), "keelmq", version, ".pom");
-    for (String module : List.of("proto", "client")) {
-      install(Path.of("..", module, "pom.xml"), "keelmq-" + module, version, ".pom");
-      install(jar(Distribution.find().home(), module), "keelmq-" + module, version, ".jar");
-    }
+    Operator.run(
+        projects,
+        Distribution.find().home().resolve("bin/maven-install").toString(),
+        Maven.REPOSITORY.toString());
     PathUtils.copyDirectory(Path.of("src/test/applications").toRealPath(), projects);
+    Files.writeString(
+        projects.resolve("sources/OrdersTest.java"),
+        Page.read(Path.of("../docs/developing.md")).blocks("java").get(0));
 
     Maven.run(
         projects,
-        "-Dmaven.repo.local=" + REPOSITORY,
+        "-Dmaven.repo.local=" + Maven.REPOSITORY,
         "-Dkeelmq.version=" + version,
         "-Dendpoints=" + KEEL.endpoints(),
         "--projects=!:applications",
@@ -92,6 +91,33 @@ class ApplicationsTest {
             Set.of(), linkage.missing(jar(Distribution.find().home(), module), CLIENT_LIBRARIES));
       }
     }
+  }
+
+  @Test
+  void theExtensionRunsTheTestOfTheManual() throws IOException {
+    assertHas(output("junit"), "tests passed: 1");
+  }
+
+  @Test
+  void theExtensionBringsOnlyTestedLibrariesAndNoFaultPrograms() throws IOException {
+    Path tested = Distribution.find().home().resolve("lib");
+    List<String> jars =
+        classPath("junit").stream()
+            .map(jar -> jar.getFileName().toString())
+            .filter(
+                name -> name.endsWith(".jar") && !name.matches("(junit|opentest4j|apiguardian)-.*"))
+            // It has no code that runs.
+            .filter(name -> !name.startsWith("error_prone_annotations"))
+            .toList();
+
+    assertHas(jars.toString(), "keelmq-junit", "disruptor");
+    assertEquals(
+        List.of(), jars.stream().filter(name -> !Files.exists(tested.resolve(name))).toList());
+    assertEquals(
+        List.of(),
+        jars.stream()
+            .filter(name -> name.matches("(keelmq-chaos|picocli|slf4j-simple).*"))
+            .toList());
   }
 
   /** The released client stands for the programs that are compiled with its message classes. */
@@ -135,15 +161,5 @@ class ApplicationsTest {
         Files.newDirectoryStream(distribution.resolve("lib"), "keelmq-" + module + "-*.jar")) {
       return jars.iterator().next();
     }
-  }
-
-  private static void install(Path file, String artifact, String version, String extension)
-      throws IOException {
-    Path folder =
-        Files.createDirectories(REPOSITORY.resolve(Path.of("io/keelmq", artifact, version)));
-    Files.copy(
-        file,
-        folder.resolve(artifact + "-" + version + extension),
-        StandardCopyOption.REPLACE_EXISTING);
   }
 }
