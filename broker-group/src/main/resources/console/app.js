@@ -98,7 +98,10 @@ async function load() {
 }
 
 function draw() {
-  const hidden = [...(session.isSuper ? [] : ["users", "quotas", "audit"]), ...(session.seesCluster ? [] : ["brokers", "connections"])];
+  const hidden = [
+    ...(session.isSuper ? [] : ["users", "quotas", "audit"]),
+    ...(session.seesCluster ? [] : ["brokers", "connections"]),
+  ];
   const links = MENU.filter(([name]) => !hidden.includes(name)).map(
     ([name, title]) => html`<a href="#${name}" aria-current=${name === open.menu ? "page" : "false"}>${title}</a>`,
   );

@@ -18,7 +18,7 @@ export function backlogTable(activity, rows, empty) {
     (byGroup.get(row.consumerGroup) ?? [])
       .filter((problem) => !problem.topic || problem.topic === row.topic)
       .map((problem) => words(problem.cause));
-    const problemsFirst = rows.toSorted((a, b) => causes(b).length - causes(a).length);
+  const problemsFirst = rows.toSorted((a, b) => causes(b).length - causes(a).length);
   return table("consumer groups", problemsFirst, empty, [
     { head: "Group", value: (row) => row.consumerGroup, show: (row) => groupLink(row.consumerGroup) },
     { head: "Topic", value: (row) => row.topic, show: (row) => row.topic && topicLink(row.topic) },

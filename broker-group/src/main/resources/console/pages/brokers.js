@@ -39,7 +39,7 @@ export function brokers() {
         ),
       ),
       card("Replicas", replicaTable(health.replicas)),
- card("Processes", alert(processes.error), processes.value ? processTable(processes.value) : ""),
+      card("Processes", alert(processes.error), processes.value ? processTable(processes.value) : ""),
       pair(
         card(
           "Elections",

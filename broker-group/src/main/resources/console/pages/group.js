@@ -36,8 +36,14 @@ export function group({ group }) {
     const may = await ask("group-rights", { group, topics: topics.map((topic) => ({ topic })) });
     const backlogs = activity.backlogs.filter((row) => row.consumerGroup === group);
     const lag = sum(backlogs, (row) => row.lag);
-    const lags = plot(["Messages"], activity.history.map((at) => [at.timeMillis, at.lag]));
-    const rates = plot(["Stored", "Consumed"], activity.history.map((at) => [at.timeMillis, at.storedPerSecond, at.consumedPerSecond]));
+    const lags = plot(
+      ["Messages"],
+      activity.history.map((at) => [at.timeMillis, at.lag]),
+    );
+    const rates = plot(
+      ["Stored", "Consumed"],
+      activity.history.map((at) => [at.timeMillis, at.storedPerSecond, at.consumedPerSecond]),
+    );
     const dead = activity.topics.find((row) => row.topic === DEAD_LETTERS + group);
     const leases = settings.kind === "LEASE";
 
@@ -45,7 +51,10 @@ export function group({ group }) {
       heading(
         group,
         only(settings.paused, badge("warn", "paused")),
-        only(may.update, action(settings.paused ? "Resume" : "Pause", () => pause(settings))),
+        only(
+          may.update,
+          action(settings.paused ? "Resume" : "Pause", () => pause(settings)),
+        ),
         only(
           may.resetTopics.length,
           action("Reset", () => reset(group, may.resetTopics)),
@@ -72,7 +81,7 @@ export function group({ group }) {
       }),
       findings(health.value?.findings.filter((finding) => finding.subject === group) ?? []),
       pair(card("Lag, last hour", lags), card("Messages per second, last hour", rates)),
-card(
+      card(
         "Members",
         table(
           "members",
@@ -172,7 +181,9 @@ function alter({ consumerGroup: group, maxAttempts, retryDelaysMillis }) {
 /** @param {GroupSettings} now */
 function pause({ consumerGroup: group, paused }) {
   const verb = paused ? "Resume" : "Pause";
-  const effect = paused ? "Its consumers get messages again." : "Its consumers stay connected, finish what they have, and get no more messages.";
+  const effect = paused
+    ? "Its consumers get messages again."
+    : "Its consumers stay connected, finish what they have, and get no more messages.";
   dialog(`${verb} ${group}`, html`<p>${effect}</p>`, verb, async () => {
     await call("pause-group", { group, paused: !paused });
   });

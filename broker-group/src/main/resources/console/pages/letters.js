@@ -51,7 +51,13 @@ function confirm(verb, topic, count, scope, selection) {
     [effects[verb], html`<p class="quiet">The broker does the work, so you can leave this page.</p>`],
     verb,
     async ({ to }) => {
-      await call(verb === "Resend" ? "resend" : "finish", { id, topic, to, redeliver: verb === "Redeliver", ...selection });
+      await call(verb === "Resend" ? "resend" : "finish", {
+        id,
+        topic,
+        to,
+        redeliver: verb === "Redeliver",
+        ...selection,
+      });
     },
   );
 }

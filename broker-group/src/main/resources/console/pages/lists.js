@@ -49,7 +49,10 @@ export const groups = ofActivity((activity) => {
       consumedPerSecond: 0,
       members: 0,
       expired: 0,
- trend: "", minuteStoredPerSecond: 0, minuteConsumedPerSecond: 0, catchUpMillis: 0,
+      trend: "",
+      minuteStoredPerSecond: 0,
+      minuteConsumedPerSecond: 0,
+      catchUpMillis: 0,
     }));
   return [
     heading("Consumer groups", only(session.mayCreateGroup, action("Create group", createGroup, "primary"))),
@@ -77,7 +80,7 @@ export const deadLetters = ofActivity((activity) => {
           show: ({ topic }) => html`<a href=${address("messages", { topic })}>${topic.slice(DEAD_LETTERS.length)}</a>`,
         },
         { head: "Dead letters", value: (row) => row.messages },
-{ head: "Size", value: (row) => row.bytes, show: (row) => topicSize(row) },
+        { head: "Size", value: (row) => row.bytes, show: (row) => topicSize(row) },
         { head: "New/s", value: (row) => row.storedPerSecond },
       ]),
     ),

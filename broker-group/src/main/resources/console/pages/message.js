@@ -35,13 +35,13 @@ export function message(params) {
     const [{ events, standings, notes }, may, verbs] = await Promise.all([
       ask("explain", { found: { ...found, message: undefined } }),
       ask("topic-rights", { topic }),
- letterVerbs(topic),
+      letterVerbs(topic),
     ]);
     const decided = () => (location.hash = address("messages", { topic, pending: "yes" }));
     const actions = found.pending
       ? only(may.send, decisions(found, decided))
       : found.source
- ? verbs.map((verb) => onLetters(verb, [found], verb))
+        ? verbs.map((verb) => onLetters(verb, [found], verb))
         : only(
             may.send,
             action("Send again", () => sendAgain(found)),
@@ -93,7 +93,10 @@ export function message(params) {
         html`<ol class="timeline">
           ${events.map(step)}
         </ol>`,
-        only(standings.length, notes.map((note) => html`<p class="quiet">${sentence(note)}</p>`)),
+        only(
+          standings.length,
+          notes.map((note) => html`<p class="quiet">${sentence(note)}</p>`),
+        ),
       ),
     ];
   };
@@ -147,8 +150,8 @@ function facts(found) {
     "Waits for": pending && waitsFor(found),
     "Dead letter of": source?.topic && messageLink(source, `${source.topic}, offset ${source.offset}`),
     Attempts: source && attempts(source),
-"Last error": source?.lastError,
-Stored: time(storedMillis),
+    "Last error": source?.lastError,
+    Stored: time(storedMillis),
     Created: message.bornTimeMillis && time(message.bornTimeMillis),
     Producer: message.bornHost,
     Keys: message.keys.join(" "),

@@ -81,7 +81,10 @@ export function messages(params) {
       <button ?disabled=${busy || !pages.length} @click=${() => turn(pages.slice(0, -1))}>Newer</button>
       <button ?disabled=${busy || last?.complete} @click=${() => turn([...pages, last?.position])}>Older</button>`;
   const progress = (/** @type {number} */ left) =>
-    html`<span class="grow quiet">Searched: ${count(searched)}${last?.complete ? "" : left ? ` of ${count(searched + left)}` : ", and there are more"}</span>
+    html`<span class="grow quiet"
+        >Searched:
+        ${count(searched)}${last?.complete ? "" : left ? ` of ${count(searched + left)}` : ", and there are more"}</span
+      >
       ${only(left, html`<progress max=${searched + left} value=${searched}></progress>`)}
       ${only(!last?.complete && !busy, button("Search on", more))}`;
   const results = () =>
@@ -90,18 +93,30 @@ export function messages(params) {
       html`<div class="row tools">
         ${browses ? paging() : progress(last?.remaining ?? 0)}
         ${params.pending ? "" : html`<button aria-pressed=${tail} @click=${toggleTail}>Live tail</button>`}
-        ${button("Export", () => offerExport(params))}
-        ${verbs.map((verb) => onAllLetters(verb, params.topic))}
+        ${button("Export", () => offerExport(params))} ${verbs.map((verb) => onAllLetters(verb, params.topic))}
       </div>`,
       messageTable(tail && !browses ? rows.toReversed() : rows, mayDecide, verbs, restart),
     );
   let error = "";
   names.update();
   const view = () => [
-    heading(params.pending ? "Delayed and pending messages" : isDead ? `Dead letters of ${params.topic.slice(DEAD_LETTERS.length)}` : "Messages"),
+    heading(
+      params.pending
+        ? "Delayed and pending messages"
+        : isDead
+          ? `Dead letters of ${params.topic.slice(DEAD_LETTERS.length)}`
+          : "Messages",
+    ),
     card("", form(params, names.value ?? [], restart)),
     alert(error),
-    last ? results() : only(!error, html`<p class="empty">${busy ? "Searching…" : "Choose a topic to see its newest messages, or search it by key, content or time."}</p>`),
+    last
+      ? results()
+      : only(
+          !error,
+          html`<p class="empty">
+            ${busy ? "Searching…" : "Choose a topic to see its newest messages, or search it by key, content or time."}
+          </p>`,
+        ),
   ];
   return async () => {
     if (isDead && !busy && endedJobs().some((id) => !knownJobs.includes(id))) {
@@ -172,7 +187,11 @@ function messageTable(rows, mayDecide, verbs, changed) {
   ];
   if (rows[0]?.source)
     columns.push(
-      { head: "Last error", value: (row) => row.source?.lastError.replace(/^[a-z.]+\.(?=[A-Z])/, "") ?? "", narrow: true },
+      {
+        head: "Last error",
+        value: (row) => row.source?.lastError.replace(/^[a-z.]+\.(?=[A-Z])/, "") ?? "",
+        narrow: true,
+      },
       { head: "Attempts", value: (row) => (row.source ? attempts(row.source) : 0) },
       { head: "From topic", value: (row) => row.source?.topic ?? "", narrow: true },
     );

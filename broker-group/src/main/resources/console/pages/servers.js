@@ -7,29 +7,55 @@ import { table } from "../table.js";
 
 /** @param {Answers["processes"]} processes */
 export const processTable = (processes) =>
-  table("processes", Object.entries(processes).map(([node, process]) => ({ node, ...process })), "No broker answers.", [
-    { head: "Node", value: (row) => row.node },
-    { head: "Uptime", value: (row) => row.uptimeMillis, show: (row) => age(row.uptimeMillis) },
-    { head: "Busy cores", value: (row) => row.busyCores, show: (row) => `${row.busyCores.toFixed(2)} of ${row.cores}` },
-    { head: "Memory", value: (row) => row.residentBytes, show: (row) => (row.residentBytes ? size(row.residentBytes) : "–") },
-    { head: "Heap", value: (row) => row.heapBytes, show: (row) => `${size(row.heapBytes)} of ${size(row.maxHeapBytes)}` },
-    { head: "Settings", value: () => "", show: ({ node }) => html`<a href=${address("broker", { node })}>Settings of ${node}</a>` },
-  ]);
+  table(
+    "processes",
+    Object.entries(processes).map(([node, process]) => ({ node, ...process })),
+    "No broker answers.",
+    [
+      { head: "Node", value: (row) => row.node },
+      { head: "Uptime", value: (row) => row.uptimeMillis, show: (row) => age(row.uptimeMillis) },
+      {
+        head: "Busy cores",
+        value: (row) => row.busyCores,
+        show: (row) => `${row.busyCores.toFixed(2)} of ${row.cores}`,
+      },
+      {
+        head: "Memory",
+        value: (row) => row.residentBytes,
+        show: (row) => (row.residentBytes ? size(row.residentBytes) : "–"),
+      },
+      {
+        head: "Heap",
+        value: (row) => row.heapBytes,
+        show: (row) => `${size(row.heapBytes)} of ${size(row.maxHeapBytes)}`,
+      },
+      {
+        head: "Settings",
+        value: () => "",
+        show: ({ node }) => html`<a href=${address("broker", { node })}>Settings of ${node}</a>`,
+      },
+    ],
+  );
 
 /** @type {Page} */
-export const settings = ({ node }) => async () => {
-  const process = new Map(Object.entries(await ask("processes"))).get(node);
-  if (!process) throw new Error(`Broker ${node} does not answer.`);
-  const rows = process.settings.toSorted((a, b) => Number(a.isDefault) - Number(b.isDefault));
-  return () => [
-    heading(`Settings of ${node}`),
-    card("", table("settings", rows, "This broker does not report its settings.", [
-      { head: "Key", value: (row) => row.key },
-      { head: "Source", value: (row) => (row.isDefault ? "default" : "set") },
-      { head: "Value", value: (row) => row.value, show: (row) => html`<code>${row.value}</code>` },
-    ])),
-  ];
-};
+export const settings =
+  ({ node }) =>
+  async () => {
+    const process = new Map(Object.entries(await ask("processes"))).get(node);
+    if (!process) throw new Error(`Broker ${node} does not answer.`);
+    const rows = process.settings.toSorted((a, b) => Number(a.isDefault) - Number(b.isDefault));
+    return () => [
+      heading(`Settings of ${node}`),
+      card(
+        "",
+        table("settings", rows, "This broker does not report its settings.", [
+          { head: "Key", value: (row) => row.key },
+          { head: "Source", value: (row) => (row.isDefault ? "default" : "set") },
+          { head: "Value", value: (row) => row.value, show: (row) => html`<code>${row.value}</code>` },
+        ]),
+      ),
+    ];
+  };
 
 /** @param {Connection} row */
 const role = (row) => [row.produces && "producer", row.consumes && "consumer"].filter(Boolean).join(", ") || "other";
@@ -47,16 +73,19 @@ export const connections = () => async () => {
       Consumers: count(rows.filter((row) => row.consumes).length),
     }),
     only(total > rows.length, alert(`The list has only the oldest ${count(rows.length)}.`)),
-    card("", table("connections", rows, "No client is connected to a broker.", [
-      { head: "Broker", value: (row) => row.node },
-      { head: "Address", value: (row) => row.address },
-      { head: "Role", value: role },
-      { head: "Protocol", value: (row) => row.protocol },
-      { head: "User", value: (row) => row.user },
-      { head: "Client", value: (row) => `${row.client} ${row.clientId}` },
-      { head: "Opened", value: (row) => time(row.openedMillis) },
-      { head: "Last call", value: (row) => time(row.calledMillis) },
-    ])),
+    card(
+      "",
+      table("connections", rows, "No client is connected to a broker.", [
+        { head: "Broker", value: (row) => row.node },
+        { head: "Address", value: (row) => row.address },
+        { head: "Role", value: role },
+        { head: "Protocol", value: (row) => row.protocol },
+        { head: "User", value: (row) => row.user },
+        { head: "Client", value: (row) => `${row.client} ${row.clientId}` },
+        { head: "Opened", value: (row) => time(row.openedMillis) },
+        { head: "Last call", value: (row) => time(row.calledMillis) },
+      ]),
+    ),
   ];
 };
 
@@ -76,14 +105,21 @@ export const audit = () => async () => {
     .sort((a, b) => b.millis - a.millis);
   return () => [
     heading("Audit log"),
-    card("", table("audit log", rows, "No change, login or refusal is recorded.", [
-      { head: "Time", value: (row) => time(row.millis) },
-      { head: "Broker", value: (row) => row.node },
-      { head: "User", value: (row) => row.line.user, narrow: true },
-      { head: "From", value: (row) => row.line.from },
-      { head: "Call", value: (row) => row.line.call.replace(/^keelmq\.v1\./, "") },
-      { head: "Result", value: (row) => row.line.result, narrow: true },
-      { head: "Request", value: (row) => row.line.request ?? "", show: ({ line }) => html`<code title=${line.request ?? ""}>${line.request}</code>` },
-    ])),
+    card(
+      "",
+      table("audit log", rows, "No change, login or refusal is recorded.", [
+        { head: "Time", value: (row) => time(row.millis) },
+        { head: "Broker", value: (row) => row.node },
+        { head: "User", value: (row) => row.line.user, narrow: true },
+        { head: "From", value: (row) => row.line.from },
+        { head: "Call", value: (row) => row.line.call.replace(/^keelmq\.v1\./, "") },
+        { head: "Result", value: (row) => row.line.result, narrow: true },
+        {
+          head: "Request",
+          value: (row) => row.line.request ?? "",
+          show: ({ line }) => html`<code title=${line.request ?? ""}>${line.request}</code>`,
+        },
+      ]),
+    ),
   ];
 };

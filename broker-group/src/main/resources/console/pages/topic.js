@@ -22,7 +22,10 @@ export function topic({ topic }) {
     const backlogs = activity.backlogs.filter((row) => row.topic === topic);
     const counts = activity.topics.find((row) => row.topic === topic);
     const stored = counts?.storedPerSecond ?? 0;
-    const course = plot(["Stored", "Consumed"], activity.history.map((at) => [at.timeMillis, at.storedPerSecond, at.consumedPerSecond]));
+    const course = plot(
+      ["Stored", "Consumed"],
+      activity.history.map((at) => [at.timeMillis, at.storedPerSecond, at.consumedPerSecond]),
+    );
 
     return () => [
       heading(
@@ -45,7 +48,7 @@ export function topic({ topic }) {
       figures({
         Messages: counts ? count(counts.messages) : "–",
         Size: counts ? topicSize(counts) : "–",
-Pending: counts ? pendingCount(counts, may.seePending) : "–",
+        Pending: counts ? pendingCount(counts, may.seePending) : "–",
         "Stored/s": count(stored),
         Type: words(settings.type),
         Retention: duration(settings.retentionMillis) || "unlimited",
@@ -68,7 +71,11 @@ Pending: counts ? pendingCount(counts, may.seePending) : "–",
             { head: "Broker group", value: (row) => row.brokerGroup },
             { head: "First offset", value: (row) => row.firstOffset },
             { head: "End offset", value: (row) => row.endOffset },
-{ head: "Size", value: (row) => counts?.queueBytes[row.queue] ?? 0, show: (row) => (counts ? topicSize(counts, counts.queueBytes[row.queue] ?? 0) : "–") },
+            {
+              head: "Size",
+              value: (row) => counts?.queueBytes[row.queue] ?? 0,
+              show: (row) => (counts ? topicSize(counts, counts.queueBytes[row.queue] ?? 0) : "–"),
+            },
           ]),
         ),
       ),

@@ -245,8 +245,7 @@ final class RemotingRoutes {
 
   private CompletionStage<Answer> whenKnown(
       Request request, Function<View, CompletionStage<Answer>> answer) {
-    // While no broker reports, the last routes are the best ones. A client waits only 3 s for them.
-    if (directory.knowsBrokers() || (!directory.isWarmingUp() && !directory.offered().isEmpty())) {
+    if (directory.knowsBrokers()) {
       return answer(request, answer);
     }
     if (!waiting.tryAcquire()) {

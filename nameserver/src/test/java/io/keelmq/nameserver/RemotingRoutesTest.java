@@ -197,20 +197,6 @@ class RemotingRoutesTest {
     assertEquals(2, addresses(client.response(waiting)).size());
   }
 
-  /** The clock stands still during the query, so a query that waited would never end. */
-  @Test
-  void answersAtOnceWithTheLastRoutesWhileNoBrokerReports() throws IOException {
-    start("warm.up=0s");
-    reportTwo(Reports.topic("orders"));
-    // Small steps, because the name server takes a large one for a pause of its own.
-    for (int i = 0; i < 30; i++) {
-      clockMillis.addAndGet(500);
-      nameServer.tick();
-    }
-
-    assertEquals(2, addresses(route("orders")).size());
-  }
-
   @Test
   void closesTheConnectionIfNoBrokerReportsInTime() throws IOException {
     start();

@@ -591,6 +591,7 @@ class FrameGuardTest {
                 options.users(), options.keyFile().map(SecretKeys::read).orElse(SecretKeys.NONE)),
             new Quotas(() -> 0),
             new AuditLog(options.auditFile(), options.auditFileBytes(), InstantSource.system()),
+            new OpenConnections(InstantSource.system()),
             Dialer.DIRECT);
     var handlers = new Handlers();
     for (RequestCode code : RequestCode.values()) {

@@ -14,7 +14,10 @@ import io.keelmq.broker.table.Table;
 import io.keelmq.broker.table.TableReads;
 import io.keelmq.broker.table.TableReads.Row;
 import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.function.BiConsumer;
 
@@ -28,8 +31,11 @@ final class IdBlocks {
 
   private static final int ROWS_PER_READ = 64;
   private static final int USUAL_ID_BYTES = 96;
+  private static final int DECODED_BLOCKS = 4;
 
   private record Summary(long logIndex, long timeMillis, int ids) {}
+
+  private record Name(long topicId, String clientId, String messageId) {}
 
   private final Digest tables;
   private final IdIndex index = new IdIndex();
@@ -38,6 +44,13 @@ final class IdBlocks {
   private final List<KnownId> open = new ArrayList<>();
 
   private long openIndex;
+
+  /**
+   * The blocks that were searched last, by log index. The ids of a repeated batch, or of a topic
+   * that moves back, share blocks.
+   */
+  private final Map<Long, Map<Name, Place>> decoded =
+      new LinkedHashMap<>(2 * DECODED_BLOCKS, 1, true);
 
   /** The first blocks, read ahead. */
   private final List<Summary> oldest = new ArrayList<>();
@@ -66,16 +79,29 @@ final class IdBlocks {
         clientId,
         messageId,
         logIndex ->
-            idsOf(logIndex).stream()
-                .filter(id -> id.is(topicId, clientId, messageId))
-                .findFirst()
-                .map(KnownId::place));
+            logIndex == openIndex && !open.isEmpty()
+                ? open.stream()
+                    .filter(id -> id.is(topicId, clientId, messageId))
+                    .findFirst()
+                    .map(KnownId::place)
+                : Optional.ofNullable(block(logIndex).get(new Name(topicId, clientId, messageId))));
   }
 
-  private List<KnownId> idsOf(long logIndex) {
-    return logIndex == openIndex && !open.isEmpty()
-        ? open
-        : tables.get(Table.DEDUP, Keys.messageIds(logIndex)).map(IdBlocks::ids).orElse(List.of());
+  /** Empty if the block is deleted. */
+  private Map<Name, Place> block(long logIndex) {
+    Map<Name, Place> places = decoded.get(logIndex);
+    if (places == null) {
+      places = new HashMap<>();
+      for (KnownId id :
+          tables.get(Table.DEDUP, Keys.messageIds(logIndex)).map(IdBlocks::ids).orElse(List.of())) {
+        places.putIfAbsent(new Name(id.topicId(), id.clientId(), id.messageId()), id.place());
+      }
+      if (decoded.size() == DECODED_BLOCKS) {
+        decoded.remove(decoded.keySet().iterator().next());
+      }
+      decoded.put(logIndex, places);
+    }
+    return places;
   }
 
   void add(LogEntryInfo entry, KnownId id) {
@@ -110,6 +136,7 @@ final class IdBlocks {
       Summary block = oldest.remove(0);
       tables.delete(Table.DEDUP, Keys.messageIds(block.logIndex()));
       index.forgetUpTo(block.logIndex());
+      decoded.remove(block.logIndex());
       ids += block.ids();
     }
     return ids;

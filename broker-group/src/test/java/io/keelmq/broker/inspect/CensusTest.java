@@ -39,8 +39,8 @@ class CensusTest {
 
   /** Checks the topic's activity, and the preview of its deletion. */
   private void assertCounts(long pending, boolean incomplete) throws Exception {
-    long topicId = script.view.topic("t").orElseThrow().id();
-    TopicActivity activity = Census.of(script.view).topics().get(topicId).activity();
+    TopicActivity activity =
+        Census.pending(script.view, script.view.topic("t").orElseThrow()).build();
     assertEquals(pending, activity.getDelayed());
     assertEquals(incomplete, activity.getPendingIncomplete());
 

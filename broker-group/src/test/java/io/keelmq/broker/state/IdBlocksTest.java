@@ -104,6 +104,30 @@ class IdBlocksTest {
     assertEquals(List.of("2", "3"), send("c", "a"));
   }
 
+  /**
+   * A topic that moves back brings its ids again. To decode a block for each of them takes minutes.
+   */
+  @Test
+  void readsABlockOnceForAllOfItsIds() {
+    script.raised();
+    var adoption =
+        new Command.AdoptMessageIds(
+            "t",
+            IntStream.range(0, 500)
+                .mapToObj(
+                    i ->
+                        new Command.StoredId(
+                            "c", "m" + i, script.nowMillis(), 0, i, Optional.empty()))
+                .toList());
+    expect(Reply.Done.class, script.apply(adoption));
+    int before = script.tables.reads();
+
+    expect(Reply.Done.class, script.apply(adoption));
+
+    assertTrue(script.tables.reads() - before < 50, "reads: " + (script.tables.reads() - before));
+    assertEquals(1, script.tables.rows(Table.DEDUP));
+  }
+
   @Test
   void listsAdoptedIdsAsTheyCame() {
     script.raised();

@@ -19,6 +19,7 @@ public final class MapTables implements Tables {
 
   private final Map<Table, ConcurrentSkipListSet<byte[]>> deleted = new EnumMap<>(Table.class);
   private int changes;
+  private int reads;
   private int deletedRowsWalked;
 
   public MapTables() {
@@ -38,6 +39,11 @@ public final class MapTables implements Tables {
   /** The number of puts and deletes so far. */
   public int changes() {
     return changes;
+  }
+
+  /** The number of rows that were asked for by their key. */
+  public int reads() {
+    return reads;
   }
 
   /**
@@ -79,6 +85,7 @@ public final class MapTables implements Tables {
 
   @Override
   public Optional<byte[]> get(Table table, byte[] key) {
+    reads++;
     return Optional.ofNullable(tables.get(table).get(key));
   }
 
