@@ -16,6 +16,7 @@ const MENU = [
   "Audit log",
   "Users",
   "Quotas",
+  "Definitions",
   "Overview",
 ];
 const [address, scenario, pictures] = process.argv.slice(2);
@@ -332,7 +333,7 @@ async function chores() {
   await sees("Busy cores");
   await picture("brokers");
   await follow("Settings of n1");
-  await sees("problem.age");
+  await sees("name.servers");
   await picture("settings");
   await follow("Connections");
   await page.getByRole("cell", { name: "producer" }).first().waitFor();

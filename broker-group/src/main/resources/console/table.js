@@ -55,9 +55,14 @@ export function table(name, rows, empty, columns, checking) {
       .value=${chosen.filter}
       @input=${(/** @type {{ target: HTMLInputElement }} */ event) => choose({ filter: event.target.value })}
     />
-    <span class="quiet">${count(matching.length)} of ${count(rows.length)}, page ${page + 1} of ${lastPage + 1}</span>
-    <button ?disabled=${page === 0} @click=${() => choose({ page: page - 1 })}>Previous</button>
-    <button ?disabled=${page === lastPage} @click=${() => choose({ page: page + 1 })}>Next</button>
+    <span class="quiet"
+      >${count(matching.length)} of
+      ${count(rows.length)}${lastPage ? `, page ${page + 1} of ${lastPage + 1}` : ""}</span
+    >
+    ${lastPage
+      ? html`<button ?disabled=${page === 0} @click=${() => choose({ page: page - 1 })}>Previous</button>
+          <button ?disabled=${page === lastPage} @click=${() => choose({ page: page + 1 })}>Next</button>`
+      : ""}
   </div>`;
   const heads = columns.map((column, i) => {
     const [order, arrow] =

@@ -145,7 +145,7 @@ function form(params, topics, restart) {
     if (next === location.hash) restart();
     else location.hash = next;
   });
-  return html`<form class="row" @submit=${submit}>
+  return html`<form class="row search" @submit=${submit}>
     <label>Topic<input name="topic" list="topics" value=${params.topic ?? ""} required autocomplete="off" /></label>
     <datalist id="topics">${topics.map((topic) => html`<option value=${topic}></option>`)}</datalist>
     ${[
@@ -181,15 +181,17 @@ function messageTable(rows, mayDecide, verbs, changed) {
       narrow: true,
       show: (row) => (row.pending ? pendingLink(row, rows) : messageLink(row, row.message.messageId || "(none)")),
     },
-    { head: "Keys", value: (row) => row.message.keys.join(" "), narrow: true },
-    { head: "Tag", value: (row) => row.message.tag, narrow: true },
-    { head: "Body", value: preview, show: (row) => html`<code>${preview(row)}</code>` },
   ];
+  if (rows.some((row) => row.message.keys.length))
+    columns.push({ head: "Keys", value: (row) => row.message.keys.join(" "), narrow: true });
+  if (rows.some((row) => row.message.tag)) columns.push({ head: "Tag", value: (row) => row.message.tag, narrow: true });
+  columns.push({ head: "Body", value: preview, show: (row) => html`<code>${preview(row)}</code>` });
   if (rows[0]?.source)
     columns.push(
       {
         head: "Last error",
-        value: (row) => row.source?.lastError.replace(/^[a-z.]+\.(?=[A-Z])/, "") ?? "",
+        // The message says more than the name of the exception.
+        value: (row) => row.source?.lastError.replace(/^[\w.$]+: /, "") ?? "",
         narrow: true,
       },
       { head: "Attempts", value: (row) => (row.source ? attempts(row.source) : 0) },

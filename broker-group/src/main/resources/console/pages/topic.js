@@ -52,7 +52,7 @@ export function topic({ topic }) {
         "Stored/s": count(stored),
         Type: words(settings.type),
         Retention: duration(settings.retentionMillis) || "unlimited",
-        "Size limit of a queue": settings.retentionBytes ? size(settings.retentionBytes) : "unlimited",
+        "Limit of a queue": settings.retentionBytes ? size(settings.retentionBytes) : "unlimited",
       }),
       card("Consumer groups", backlogTable(activity, backlogs, "No group consumes this topic.")),
       pair(

@@ -105,7 +105,7 @@ class ArchitectureTest {
           client.cli             client.definitions client.json
           broker.console         client.definitions
           client.migrate         client v1
-          client.bulk            client v1
+          client.bulk            client common v1
           client.cli             client.bulk
           broker.console         client.bulk route
           broker.peers           broker broker.cluster broker.codec broker.model broker.rpc common

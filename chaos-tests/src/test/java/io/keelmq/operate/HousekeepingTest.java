@@ -52,7 +52,7 @@ class HousekeepingTest {
     assertEquals(List.of("100", "100"), values("messages", keelmq("topic sizes large -o json")));
     assertEquals(
         List.of("100"),
-        values("offset", keelmq("read large --queue 1 --from earliest --max 1 -o json")));
+        values("offset", keelmq("read --topic large --queue 1 --from earliest --max 1 -o json")));
     assertHas(keelmq("topic purge large --to 100"), "deletes no message");
   }
 
@@ -94,7 +94,10 @@ class HousekeepingTest {
 
       assertHas(keelmq("dlq discard billing --queue 1 --offset 10..19"), "discarded 10");
       eventually(() -> assertEquals(490, letters("billing").size()));
-      eventually(() -> assertEquals(490, metric("keelmq_topic_messages", "%DLQ%billing")));
+      eventually(
+          () ->
+              assertHas(
+                  keelmq("topic sizes -o json"), "\"topic\":\"%DLQ%billing\",\"messages\":490,"));
       assertHas(keelmq("dlq redeliver billing --all"), "redelivered 490, failed 0");
 
       List<ConsumedMessage> again = receive(billing, 490);
@@ -128,7 +131,7 @@ class HousekeepingTest {
 
     for (String direction : List.of("", " --newest-first")) {
       var ids = new ArrayList<String>();
-      for (String next = ""; ; ) {
+      for (String next = ""; ids.size() <= 297; ) {
         String page =
             keelmq("message query orders --text rope --max 70 -o json" + direction + next);
         ids.addAll(values("message_id", page));
@@ -198,10 +201,10 @@ class HousekeepingTest {
 
   /** The values of a JSON field, in all lines. */
   private static List<String> values(String field, String json) {
-    return Pattern.compile("\"" + field + "\":\"?([^\",}]*)")
+    return Pattern.compile("\"" + field + "\":(\"[^\"]*|[^,}]*)")
         .matcher(json)
         .results()
-        .map(each -> each.group(1))
+        .map(each -> each.group(1).replace("\"", ""))
         .toList();
   }
 

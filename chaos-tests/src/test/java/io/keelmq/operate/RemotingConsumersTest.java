@@ -177,7 +177,7 @@ class RemotingConsumersTest {
   @ValueSource(booleans = {false, true})
   void aPausedGroupPullsNothing(boolean relayed) throws IOException {
     try (var reader = new Reader(0, topic(relayed, "a")).joined("CLUSTERING")) {
-      admin.commitOffsets(reader.group, reader.topic, 0, Map.of(0, 0L));
+      assertEquals(0, reader.ask(SET_OFFSET, reader.fields("commitOffset", "0")).code());
       await().atMost(DEADLINE).until(() -> reader.ask(PULL, reader.pull(0)).code() == 0);
 
       admin.pauseConsumerGroup(reader.group, true);
