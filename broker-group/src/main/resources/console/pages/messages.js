@@ -198,7 +198,11 @@ function messageTable(rows, mayDecide, verbs, changed) {
       { head: "From topic", value: (row) => row.source?.topic ?? "", narrow: true },
     );
   if (rows[0]?.pending) columns.push({ head: "Waits for", value: waitsFor });
-  else columns.push({ head: "Queue", value: (row) => row.queue }, { head: "Offset", value: (row) => row.offset });
+  else {
+    // Dead letters need the space, and are in queue 0 unless there are several broker groups.
+    if (rows.some((row) => row.queue || !row.source)) columns.push({ head: "Queue", value: (row) => row.queue });
+    columns.push({ head: "Offset", value: (row) => row.offset });
+  }
   if (mayDecide) columns.push({ head: "Decide", value: () => "", show: (row) => decisions(row, changed) });
   /** @type {Checking<Found>} */
   const checking = {

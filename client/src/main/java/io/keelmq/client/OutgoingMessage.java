@@ -30,6 +30,7 @@ public final class OutgoingMessage {
   private final String messageGroup;
   private final String messageId;
   private final String traceContext;
+  private final boolean gzip;
   private final long bornTimeMillis;
   private final int queue;
   private final int priority;
@@ -49,6 +50,7 @@ public final class OutgoingMessage {
     messageGroup = from.messageGroup;
     messageId = from.messageId;
     traceContext = from.traceContext;
+    gzip = from.gzip;
     bornTimeMillis = from.bornTimeMillis;
     queue = from.queue;
     priority = from.priority;
@@ -80,6 +82,7 @@ public final class OutgoingMessage {
     copy.messageGroup = messageGroup;
     copy.messageId = messageId;
     copy.traceContext = traceContext;
+    copy.gzip = gzip;
     copy.bornTimeMillis = bornTimeMillis;
     copy.queue = queue;
     copy.priority = priority;
@@ -124,6 +127,11 @@ public final class OutgoingMessage {
   /** Empty if there is none. */
   public String traceContext() {
     return traceContext;
+  }
+
+  /** Whether the body is marked as compressed. */
+  public boolean isGzip() {
+    return gzip;
   }
 
   public OptionalInt queue() {
@@ -171,6 +179,7 @@ public final class OutgoingMessage {
     private String messageGroup = "";
     private String messageId = "";
     private String traceContext = "";
+    private boolean gzip;
     private long bornTimeMillis;
     private int queue = NO_QUEUE;
     private int priority;
@@ -239,6 +248,15 @@ public final class OutgoingMessage {
     /** At most 128 bytes; unique among the producer's messages. Default: generated. */
     public Builder messageId(String messageId) {
       this.messageId = Objects.requireNonNull(messageId, "messageId");
+      return this;
+    }
+
+    /**
+     * Marks a body that is compressed with gzip, so that consumers can unpack it. It compresses
+     * nothing.
+     */
+    public Builder gzip(boolean gzip) {
+      this.gzip = gzip;
       return this;
     }
 

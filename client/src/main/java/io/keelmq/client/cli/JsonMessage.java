@@ -58,14 +58,15 @@ record JsonMessage(
 
   OutgoingMessage.Builder builder(String topic) {
     var builder =
-        OutgoingMessage.builder(topic).body(body).keys(keys).tag(tag).messageGroup(messageGroup);
+        OutgoingMessage.builder(topic)
+            .body(body)
+            .keys(keys)
+            .tag(tag)
+            .messageGroup(messageGroup)
+            .traceContext(traceContext)
+            .gzip(gzip);
     properties.forEach(builder::property);
     return builder;
-  }
-
-  /** Whether {@link #builder} has all its fields. */
-  boolean fitsProducer() {
-    return traceContext.isEmpty() && !gzip;
   }
 
   private static byte[] decoded(String base64) {

@@ -29,7 +29,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.function.Supplier;
 import picocli.CommandLine.ArgGroup;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -245,7 +244,7 @@ final class SendCommand extends CliCommand {
         if (single != null) {
           send(sink, receipts, 1, message(single));
         } else if (input == Input.JSON) {
-          sendJson(cluster, sink, receipts);
+          sendJson(sink, receipts);
         } else {
           sendLines(sink, receipts);
         }
@@ -272,9 +271,9 @@ final class SendCommand extends CliCommand {
     }
   }
 
-  private void sendJson(Cluster cluster, Cluster.Sink sink, Receipts receipts) {
+  private void sendJson(Cluster.Sink sink, Receipts receipts) {
     var lines = new LineSource(console().in(), false, JsonMessage.MAX_LINE_BYTES);
-    var alone = new SingleSends(cluster, sink, root().timeout(), console().clock());
+
     while (!receipts.giveUp() && !console().stop().requested()) {
       Optional<byte[]> line = lines.next();
       if (line.isEmpty()) {
@@ -282,16 +281,12 @@ final class SendCommand extends CliCommand {
       }
       parsed(line.get(), lines.lineNumber())
           .ifPresent(
-              read -> {
-                OutgoingMessage message = withOptions(read.builder(topic.name).keys(keys)).build();
-                send(
-                    receipts,
-                    lines.lineNumber(),
-                    () ->
-                        read.fitsProducer()
-                            ? sink.send(message)
-                            : alone.send(message, read.traceContext(), read.gzip()));
-              });
+              read ->
+                  send(
+                      sink,
+                      receipts,
+                      lines.lineNumber(),
+                      withOptions(read.builder(topic.name).keys(keys)).build()));
     }
   }
 
@@ -305,14 +300,9 @@ final class SendCommand extends CliCommand {
   }
 
   private void send(Cluster.Sink sink, Receipts receipts, long line, OutgoingMessage message) {
-    send(receipts, line, () -> when.half ? sendHalf(sink, message) : sink.send(message));
-  }
-
-  private static void send(
-      Receipts receipts, long line, Supplier<CompletableFuture<Receipt>> sending) {
     CompletableFuture<Receipt> receipt;
     try {
-      receipt = sending.get();
+      receipt = when.half ? sendHalf(sink, message) : sink.send(message);
     } catch (KeelException e) {
       // Counted as a failed send, so that the other lines are still sent.
       receipt = CompletableFuture.failedFuture(e);

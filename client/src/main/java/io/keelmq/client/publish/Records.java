@@ -42,6 +42,7 @@ final class Records {
     return message.tag().isEmpty()
         && message.messageGroup().isEmpty()
         && message.traceContext().isEmpty()
+        && !message.isGzip()
         && message.priority() == 0
         && message.keys().isEmpty()
         && message.properties().isEmpty();
@@ -67,6 +68,7 @@ final class Records {
             .setBornTimeMillis(bornTimeMillis)
             .setMessageGroup(from.messageGroup())
             .setTraceContext(from.traceContext())
+            .setGzip(from.isGzip())
             .setPriority(from.priority());
     if (!from.keys().isEmpty()) {
       head.addAllKeys(from.keys());
