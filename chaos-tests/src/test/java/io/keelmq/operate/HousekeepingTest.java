@@ -62,7 +62,7 @@ class HousekeepingTest {
             .mapToLong(Long::parseLong)
             .sum();
     assertEquals(messages * 10_000.0, bytes, messages * 200.0);
-    assertEquals(bytes, metric("keelmq_topic_bytes", "large"));
+    assertEquals((double) bytes, metric("keelmq_topic_bytes", "large"));
   }
 
   /** A purge can end inside a batch. Its other messages must stay readable. */

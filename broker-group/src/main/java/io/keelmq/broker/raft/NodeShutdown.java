@@ -36,7 +36,7 @@ final class NodeShutdown {
         new Class<?>[] {RaftClientService.class},
         (proxy, method, args) -> {
           try {
-            return method.getName().equals("connect") ? Boolean.FALSE : method.invoke(client, args);
+            return method.getName().equals("connect") ? false : method.invoke(client, args);
           } catch (InvocationTargetException e) {
             throw e.getCause();
           }

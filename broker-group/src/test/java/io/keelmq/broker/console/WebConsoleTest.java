@@ -199,7 +199,8 @@ class WebConsoleTest {
       send                | delay      | soon   | Delay "soon": expected a duration
       send                | properties | color  | Properties "color": expected name=value
       set-quota           | limit      | 5MiB   | Limit "5MiB": expected a whole number
-      resend              | topic      | orders | ranges: expected a list
+      resend              | topic      | %DLQ%g | ranges: expected a list
+      resend              | topic      | orders | topic: expected a topic of dead letters
       """)
   void refusesATypedTextWithTheNameOfItsField(String call, String field, String text, String error)
       throws IOException {
