@@ -149,7 +149,7 @@ function facts(found) {
     Position: pending ? `queue ${queue}, no offset yet` : `queue ${queue}, offset ${offset}`,
     "Waits for": pending && waitsFor(found),
     "Dead letter of": source?.topic && messageLink(source, `${source.topic}, offset ${source.offset}`),
-    Attempts: source && attempts(source),
+    Attempts: source && (attempts(source) || "unknown"),
     "Last error": source?.lastError,
     Stored: time(storedMillis),
     Created: message.bornTimeMillis && time(message.bornTimeMillis),

@@ -194,7 +194,11 @@ function messageTable(rows, mayDecide, verbs, changed) {
         value: (row) => row.source?.lastError.replace(/^[\w.$]+: /, "") ?? "",
         narrow: true,
       },
-      { head: "Attempts", value: (row) => (row.source ? attempts(row.source) : 0) },
+      {
+        head: "Attempts",
+        value: (row) => (row.source ? attempts(row.source) : 0),
+        show: (row) => (row.source && attempts(row.source)) || "unknown",
+      },
       { head: "From topic", value: (row) => row.source?.topic ?? "", narrow: true },
     );
   if (rows[0]?.pending) columns.push({ head: "Waits for", value: waitsFor });

@@ -36,6 +36,8 @@ final class Shop implements AutoCloseable {
 
   /** The consumers end with the client. */
   Shop(KeelClient client) {
+    // At a lower level, dead letters keep no error.
+    Operator.awaitHighestLevel(client.admin(), "g0");
     client.admin().createTopic("orders", 4);
     client.admin().createTopic("clicks", 4);
     client.admin().createTopic("payments", 2);
