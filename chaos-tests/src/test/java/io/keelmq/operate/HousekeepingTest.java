@@ -61,8 +61,8 @@ class HousekeepingTest {
         values("bytes", keelmq("topic sizes large -o json")).stream()
             .mapToLong(Long::parseLong)
             .sum();
-    assertEquals(messages * 10_000.0, bytes, messages * 200.0);
-    assertEquals((double) bytes, metric("keelmq_topic_bytes", "large"));
+    assertEquals(messages * 10_000.0, (double) bytes, messages * 200.0);
+    assertEquals(bytes, metric("keelmq_topic_bytes", "large"));
   }
 
   /** A purge can end inside a batch. Its other messages must stay readable. */
