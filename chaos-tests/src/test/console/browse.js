@@ -35,11 +35,15 @@ page.on("console", (line) => line.text().includes("Content Security Policy") && 
 const sees = (/** @type {string} */ text) => page.getByText(text).first().waitFor();
 const follow = (/** @type {string} */ name) => page.getByRole("link", { name, exact: true }).first().click();
 const press = (/** @type {string} */ name) => page.getByRole("button", { name, exact: true }).last().click();
+// A dialog may load first, and the page behind it may have the same text or button.
+const dialog = page.getByRole("dialog");
+const asks = (/** @type {string} */ text) => dialog.getByText(text).first().waitFor();
+const approve = (/** @type {string} */ name) => dialog.getByRole("button", { name, exact: true }).click();
 const type = (/** @type {string} */ label, /** @type {string} */ text) =>
   page.getByLabel(label, { exact: true }).fill(text);
 const tick = (/** @type {string} */ label) => page.getByLabel(label, { exact: true }).check();
 const opened = (/** @type {string} */ name) => page.getByRole("heading", { name, level: 1 }).waitFor();
-const closed = () => page.getByRole("dialog").waitFor({ state: "detached" });
+const closed = () => dialog.waitFor({ state: "detached" });
 const current = () => page.locator("nav [aria-current=page]").textContent();
 const headerButtons = () => page.locator("main header button").allTextContents();
 const go = (/** @type {string} */ hash) => page.goto(new URL(`/console/#${hash}`, address).href);
@@ -55,7 +59,7 @@ async function picture(name) {
   await page.screenshot({
     path: `${pictures}/${scenario}-${name.toLowerCase().replaceAll(" ", "-")}.png`,
     // A dialog is in the middle of the window.
-    fullPage: !(await page.getByRole("dialog").count()),
+    fullPage: !(await dialog.count()),
   });
   await check();
 }
@@ -110,10 +114,10 @@ async function empty() {
   await sees("color");
   await go("topic?topic=fresh");
   await press("Delete");
-  await Promise.all([sees("1 of 1 message"), sees("1 pending message")]);
+  await Promise.all([asks("1 of 1 message"), asks("1 pending message")]);
   await picture("delete");
   await type("Type the name to confirm", "fresh");
-  await press("Delete");
+  await approve("Delete");
   await sees("There are no topics yet");
 
   // The check must notice markup.
@@ -176,11 +180,11 @@ async function resendPayments() {
   await press("Resend 1 selected");
   await sees("Resend 1 dead letter of payments");
   await picture("resend one");
-  await press("Resend");
+  await approve("Resend");
   await resent(1);
   await press("Resend all");
   await sees("Resend 120 dead letters of payments");
-  await press("Resend");
+  await approve("Resend");
   await closed();
   await page.reload();
   await resent(120, 1);
@@ -196,8 +200,8 @@ async function removeFromGroups() {
   await go("group?group=payments");
   await opened("payments");
   await press("Remove");
-  await sees("120 messages");
-  await press("Remove");
+  await asks("120 messages");
+  await approve("Remove");
   await sees("has not consumed a topic yet");
 
   await go("group?group=filtered");
@@ -205,13 +209,13 @@ async function removeFromGroups() {
   // The page follows the members, but the dialog loads them once.
   await page.locator("td", { hasText: "alert(1)>filtered" }).first().waitFor();
   await press("Delete");
-  await sees("1 consumer connected");
+  await asks("1 consumer connected");
   await type("Type the name to confirm", "filtered");
-  await press("Delete");
-  await page.getByRole("dialog").getByRole("alert").nth(1).waitFor();
+  await approve("Delete");
+  await dialog.getByRole("alert").nth(1).waitFor();
   await picture("delete group");
   await tick("Do it although consumers are connected");
-  await press("Delete");
+  await approve("Delete");
   await sees("Deleted filtered");
 }
 
@@ -242,7 +246,7 @@ async function useMessages() {
   await press("Live tail");
   await tick("Select all rows shown");
   await press("Resend 2 selected");
-  await press("Resend");
+  await approve("Resend");
   await resent(2);
   await page.getByRole("row").nth(4).waitFor();
   await picture("resent");
@@ -255,7 +259,8 @@ async function useMessages() {
   await picture("pending");
   for (const verb of ["Commit", "Recall"]) {
     await press(verb);
-    await press(verb);
+    await approve(verb);
+    await closed();
   }
   await sees("No message was found");
 }
@@ -275,7 +280,7 @@ async function useGroups() {
   await press("Preview");
   await sees("skips 2");
   await picture("reset");
-  await press("Reset");
+  await approve("Reset");
   await closed();
   await page.getByRole("link", { name: "offset 0" }).waitFor({ state: "detached" });
 }
@@ -293,7 +298,7 @@ async function full() {
   await removeFromGroups();
   await follow("Brokers");
   await press("Transfer here");
-  await press("Transfer");
+  await approve("Transfer");
   await page.locator(".timeline b").nth(1).waitFor();
   await press("Switch theme");
   await picture("transferred");
@@ -323,11 +328,11 @@ async function chores() {
   await finishLetters();
   await go("group?group=analytics");
   await press("Pause");
-  await press("Pause");
+  await approve("Pause");
   await page.locator("td", { hasText: "paused" }).waitFor();
   await picture("paused");
   await press("Resume");
-  await press("Resume");
+  await approve("Resume");
   await page.locator("td", { hasText: "caught up" }).waitFor();
   await follow("Brokers");
   await sees("Busy cores");
@@ -368,7 +373,7 @@ async function purgeHalf() {
   await press("Preview");
   await sees("500,000 of 1,000,000 messages");
   await picture("purge");
-  await press("Purge");
+  await approve("Purge");
   await page.locator("dd", { hasText: /^500,000$/ }).waitFor();
   await picture("purged");
   await press("Dismiss");
@@ -381,12 +386,12 @@ async function finishLetters() {
   await page.locator("tbody [type=checkbox]").first().check();
   await picture("dead letters");
   await press("Discard 1 selected");
-  await press("Discard");
+  await approve("Discard");
   await dismiss(1);
   await press("Redeliver all");
   await sees("Redeliver 119 dead letters of billing");
   await picture("redeliver");
-  await press("Redeliver");
+  await approve("Redeliver");
   await sees("No message was found");
   await dismiss(119);
 }

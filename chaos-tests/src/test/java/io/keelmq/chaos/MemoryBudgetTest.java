@@ -32,7 +32,7 @@ import org.junit.jupiter.api.Test;
  * Goal: if the load exceeds what the group can handle, callers wait, and no process runs out of
  * memory. Method: the brokers have the heap and direct memory of the distribution and exit on an
  * OutOfMemoryError. Producers always have more messages in flight than a broker may keep in memory.
- * One test uses large messages. The other one uses small messages, applies entries slowly, and
+ * Entries are applied slowly. One test uses large messages. The other one uses small messages, and
  * suspends a follower most of the time. No broker may die, and no acknowledged message may be lost.
  * The brokers must have reached their limits, otherwise the run proves nothing.
  */
@@ -52,6 +52,9 @@ class MemoryBudgetTest {
 
   private static final int APPLY_PAUSE_MICROS = 2_000;
 
+  /** Without a pause, brokers on a fast disk confirm large messages as fast as producers send. */
+  private static final int LARGE_APPLY_PAUSE_MICROS = 150_000;
+
   private static final int LARGE_BYTES = 3 << 20;
   private static final int LARGE_MESSAGES = 150;
 
@@ -59,11 +62,14 @@ class MemoryBudgetTest {
   void callersWaitWhenMessagesAreLarge() {
     var options =
         new ClusterOptions(
-            Path.of(
-                System.getProperty("chaos.dir", "target/chaos"),
-                "large-messages-" + Long.toString(System.currentTimeMillis(), 36)),
-            Distribution.find(),
-            new PortPlan.Free(Seeds.random(1)));
+                Path.of(
+                    System.getProperty("chaos.dir", "target/chaos"),
+                    "large-messages-" + Long.toString(System.currentTimeMillis(), 36)),
+                Distribution.find(),
+                new PortPlan.Free(Seeds.random(1)))
+            .withBrokerJvm(
+                List.of("-D" + ApplyPace.PROPERTY + "=" + LARGE_APPLY_PAUSE_MICROS),
+                List.of(Path.of(System.getProperty("chaos.marker"))));
     var workload =
         new WorkloadOptions(2, 4, 4, LARGE_BYTES / 2, LARGE_BYTES, 0, 16, Duration.ofMinutes(2));
     var plan = new ChaosPlan("large-messages", new Seed(Seeds.one(1)), workload, LARGE_MESSAGES, 0);
