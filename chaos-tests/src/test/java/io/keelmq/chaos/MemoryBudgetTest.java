@@ -60,16 +60,7 @@ class MemoryBudgetTest {
 
   @Test
   void callersWaitWhenMessagesAreLarge() {
-    var options =
-        new ClusterOptions(
-                Path.of(
-                    System.getProperty("chaos.dir", "target/chaos"),
-                    "large-messages-" + Long.toString(System.currentTimeMillis(), 36)),
-                Distribution.find(),
-                new PortPlan.Free(Seeds.random(1)))
-            .withBrokerJvm(
-                List.of("-D" + ApplyPace.PROPERTY + "=" + LARGE_APPLY_PAUSE_MICROS),
-                List.of(Path.of(System.getProperty("chaos.marker"))));
+    var options = applyingSlowly("large-messages", LARGE_APPLY_PAUSE_MICROS);
     var workload =
         new WorkloadOptions(2, 4, 4, LARGE_BYTES / 2, LARGE_BYTES, 0, 16, Duration.ofMinutes(2));
     var plan = new ChaosPlan("large-messages", new Seed(Seeds.one(1)), workload, LARGE_MESSAGES, 0);
@@ -104,16 +95,7 @@ class MemoryBudgetTest {
 
   @Test
   void callersWaitWhenAFollowerAndApplyingAreSlow() {
-    var options =
-        new ClusterOptions(
-                Path.of(
-                    System.getProperty("chaos.dir", "target/chaos"),
-                    "memory-budget-" + Long.toString(System.currentTimeMillis(), 36)),
-                Distribution.find(),
-                new PortPlan.Free(Seeds.random(1)))
-            .withBrokerJvm(
-                List.of("-D" + ApplyPace.PROPERTY + "=" + APPLY_PAUSE_MICROS),
-                List.of(Path.of(System.getProperty("chaos.marker"))));
+    var options = applyingSlowly("memory-budget", APPLY_PAUSE_MICROS);
     var workload = new WorkloadOptions(16, 4, 4, 8 << 10, 16 << 10, 0, 450, Duration.ofMinutes(2));
     var plan = new ChaosPlan("memory-budget", new Seed(Seeds.one(1)), workload, 2_000, 0);
     var pids = new TreeMap<String, Long>();
@@ -149,6 +131,18 @@ class MemoryBudgetTest {
         inFlight.values().stream().anyMatch(bytes -> bytes >= FULL_LOAD_BYTES),
         () -> "VOID: never more than " + inFlight + " bytes were being stored");
     ClusterFolder.delete(options.dir());
+  }
+
+  private static ClusterOptions applyingSlowly(String name, int pauseMicros) {
+    return new ClusterOptions(
+            Path.of(
+                System.getProperty("chaos.dir", "target/chaos"),
+                name + "-" + Long.toString(System.currentTimeMillis(), 36)),
+            Distribution.find(),
+            new PortPlan.Free(Seeds.random(1)))
+        .withBrokerJvm(
+            List.of("-D" + ApplyPace.PROPERTY + "=" + pauseMicros),
+            List.of(Path.of(System.getProperty("chaos.marker"))));
   }
 
   /**
