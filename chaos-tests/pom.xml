@@ -46,7 +46,6 @@
           <systemPropertyVariables>
             <keelmq.home>${project.build.directory}/keelmq</keelmq.home>
             <chaos.dir>${project.build.directory}/chaos</chaos.dir>
-            <chaos.marker>${project.build.testOutputDirectory}</chaos.marker>
           </systemPropertyVariables>
         </configuration>
         <executions>

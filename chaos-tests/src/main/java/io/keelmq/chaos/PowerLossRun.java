@@ -99,7 +99,7 @@ final class PowerLossRun {
     Map<String, String> settings = plan.expectsLoss() ? UNSYNCED : BUSY_DISK;
     return ClusterOptions.onFreePorts(folder, seed)
         .withBrokerSettings(settings)
-        .withBrokerJvm(Distribution.QUICK_START, List.of());
+        .withBrokerJvm(Distribution.QUICK_START);
   }
 
   private ChaosPlan chaosPlan() {

@@ -1,5 +1,6 @@
 package io.keelmq.chaos;
 
+import io.keelmq.chaos.growth.SlowDisk;
 import io.keelmq.chaos.workload.Fill;
 import io.keelmq.client.KeelClient;
 import io.keelmq.common.Json;
@@ -95,11 +96,14 @@ public final class ScalingBench implements Callable<Integer> {
   }
 
   private ScratchCluster start(int count) {
-    List<String> slow = List.of("-Dkeelmq.test.disk.bytes.per.second=" + diskKib * 1_024L);
+    List<String> slow = List.of("-D" + SlowDisk.BYTES_PER_SECOND + "=" + diskKib * 1_024L);
     ScratchCluster scratch =
         ScratchCluster.create(
             (ClusterOptions standard) ->
-                standard.withBrokers(count * BROKERS_PER_GROUP).withBrokerJvm(slow, List.of()));
+                standard
+                    .withBrokers(count * BROKERS_PER_GROUP)
+                    .withBrokerJvm(slow)
+                    .withBrokerMain(SlowDisk.class));
     scratch.cluster().start(count, DEADLINE);
     try (var client = KeelClient.connect(scratch.cluster().endpoints())) {
       client.admin().createTopic(TOPIC, count * QUEUES_PER_GROUP);

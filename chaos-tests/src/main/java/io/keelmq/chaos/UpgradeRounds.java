@@ -82,7 +82,7 @@ final class UpgradeRounds {
     var options =
         new ClusterOptions(dir, old.distribution(), new PortPlan.Free(plan.seed().random()))
             .withBrokerSettings(old.brokerSettings())
-            .withBrokerJvm(Distribution.QUICK_START, List.of());
+            .withBrokerJvm(Distribution.QUICK_START);
     var verdict = new UpgradeVerdict(options.brokers());
     var round = new UpgradeRound(releases, verdict);
     var growth = new Growth(old.distribution());

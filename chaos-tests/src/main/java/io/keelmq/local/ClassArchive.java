@@ -29,9 +29,7 @@ public final class ClassArchive {
     try (var scratch =
         ScratchCluster.create(
             options ->
-                options
-                    .withBrokers(1)
-                    .withBrokerJvm(List.of("-XX:DumpLoadedClassList=" + list), List.of()))) {
+                options.withBrokers(1).withBrokerJvm(List.of("-XX:DumpLoadedClassList=" + list)))) {
       scratch.cluster().start(LocalCluster.START_DEADLINE);
       sendAndReceive(scratch.cluster());
       classes.addAll(ofCommandLine(scratch.cluster()));

@@ -3,6 +3,7 @@ package io.keelmq.local;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 
 /**
  * The options of a new local cluster. Immutable.
@@ -12,7 +13,7 @@ import java.util.Map;
  * @param brokerSettings for every broker, in addition to the addresses
  * @param jvmOptions for every broker, in addition to those of the distribution
  * @param nodeJvmOptions for single brokers, by node ID; added after {@code jvmOptions}
- * @param extraClassPath placed after the brokers' own class path
+ * @param brokerMain replaces the main class of the brokers
  */
 public record ClusterOptions(
     Path dir,
@@ -23,7 +24,7 @@ public record ClusterOptions(
     Map<String, String> brokerSettings,
     List<String> jvmOptions,
     Map<String, List<String>> nodeJvmOptions,
-    List<Path> extraClassPath) {
+    Optional<Class<?>> brokerMain) {
 
   private static final int MAX_NAME_SERVERS = 5;
 
@@ -45,11 +46,10 @@ public record ClusterOptions(
     brokerSettings = Map.copyOf(brokerSettings);
     jvmOptions = List.copyOf(jvmOptions);
     nodeJvmOptions = Map.copyOf(nodeJvmOptions);
-    extraClassPath = List.copyOf(extraClassPath);
   }
 
   public ClusterOptions(Path dir, Distribution distribution, PortPlan ports) {
-    this(dir, distribution, 3, 2, ports, Map.of(), List.of(), Map.of(), List.of());
+    this(dir, distribution, 3, 2, ports, Map.of(), List.of(), Map.of(), Optional.empty());
   }
 
   /**
@@ -77,22 +77,26 @@ public record ClusterOptions(
   }
 
   public ClusterOptions withBrokers(int count) {
-    return with(count, brokerSettings, jvmOptions, nodeJvmOptions, extraClassPath);
+    return with(count, brokerSettings, jvmOptions, nodeJvmOptions, brokerMain);
   }
 
   public ClusterOptions withBrokerSettings(Map<String, String> settings) {
-    return with(brokers, settings, jvmOptions, nodeJvmOptions, extraClassPath);
+    return with(brokers, settings, jvmOptions, nodeJvmOptions, brokerMain);
   }
 
-  public ClusterOptions withBrokerJvm(List<String> options, List<Path> classPath) {
-    return with(brokers, brokerSettings, options, nodeJvmOptions, classPath);
+  public ClusterOptions withBrokerJvm(List<String> options) {
+    return with(brokers, brokerSettings, options, nodeJvmOptions, brokerMain);
+  }
+
+  public ClusterOptions withBrokerMain(Class<?> main) {
+    return with(brokers, brokerSettings, jvmOptions, nodeJvmOptions, Optional.of(main));
   }
 
   /**
    * @param options for single brokers, by node ID
    */
   public ClusterOptions withNodeJvm(Map<String, List<String>> options) {
-    return with(brokers, brokerSettings, jvmOptions, options, extraClassPath);
+    return with(brokers, brokerSettings, jvmOptions, options, brokerMain);
   }
 
   private ClusterOptions with(
@@ -100,8 +104,8 @@ public record ClusterOptions(
       Map<String, String> settings,
       List<String> jvm,
       Map<String, List<String>> nodeJvm,
-      List<Path> classPath) {
+      Optional<Class<?>> main) {
     return new ClusterOptions(
-        dir, distribution, count, nameServers, ports, settings, jvm, nodeJvm, classPath);
+        dir, distribution, count, nameServers, ports, settings, jvm, nodeJvm, main);
   }
 }

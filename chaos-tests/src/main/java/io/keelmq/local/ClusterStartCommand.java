@@ -4,6 +4,7 @@ import io.keelmq.local.ClusterFailure.Kind;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.concurrent.atomic.AtomicBoolean;
 import picocli.CommandLine;
@@ -111,7 +112,7 @@ final class ClusterStartCommand implements Callable<Integer> {
             settings,
             List.of(),
             Map.of(),
-            List.of());
+            Optional.empty());
     ClusterOptions.replicas(count, groups);
     return LocalCluster.create(options, new ClientBootstrap());
   }

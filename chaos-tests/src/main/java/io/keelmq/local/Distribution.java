@@ -2,10 +2,12 @@ package io.keelmq.local;
 
 import java.io.File;
 import java.io.IOException;
+import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 
 /**
  * The built programs: a folder with {@code lib/*.jar} and {@code conf/*.jvm}. Immutable.
@@ -56,7 +58,7 @@ public record Distribution(Path home) {
   }
 
   /** The java command of a node, up to and including the main class; uses this process's JVM. */
-  List<String> javaCommand(Node.Role role, List<String> jvmOptions, List<Path> extraClassPath) {
+  List<String> javaCommand(Node.Role role, List<String> jvmOptions, Optional<Class<?>> main) {
     var all = new ArrayList<String>();
     Path options = home.resolve("conf").resolve(role.jvmFile());
     if (Files.isRegularFile(options)) {
@@ -70,7 +72,14 @@ public record Distribution(Path home) {
       all.add("-XX:+UseTransparentHugePages");
     }
     all.addAll(jvmOptions);
-    return javaCommand(role.mainClass(), all, extraClassPath);
+    return javaCommand(
+        main.map(Class::getName).orElse(role.mainClass()),
+        all,
+        main.map(Distribution::jarOrFolder).stream().toList());
+  }
+
+  private static Path jarOrFolder(Class<?> type) {
+    return Path.of(URI.create(type.getProtectionDomain().getCodeSource().getLocation().toString()));
   }
 
   /** The same test as in {@code scripts/memory.sh}. */

@@ -65,7 +65,7 @@ public class LocalCluster {
             options.distribution(),
             options.jvmOptions(),
             options.nodeJvmOptions(),
-            options.extraClassPath());
+            options.brokerMain());
     return new LocalCluster(new NodeProcesses(launcher, file), bootstrap);
   }
 
@@ -84,7 +84,7 @@ public class LocalCluster {
               .formatted(dir));
     }
     var home = distribution.orElse(new Distribution(Path.of("")));
-    var launcher = new NodeLauncher(dir, home, List.of(), Map.of(), List.of());
+    var launcher = new NodeLauncher(dir, home, List.of(), Map.of(), Optional.empty());
     return new LocalCluster(new NodeProcesses(launcher, ClusterFile.load(dir)), bootstrap);
   }
 

@@ -19,14 +19,14 @@ import java.util.stream.Collectors;
  *
  * @param jvmOptions for brokers, in addition to those of the distribution's conf
  * @param nodeJvmOptions added after {@code jvmOptions}, by node ID
- * @param extraClassPath for brokers, placed after the distribution's lib
+ * @param brokerMain replaces the main class of the brokers
  */
 public record NodeLauncher(
     Path dir,
     Distribution distribution,
     List<String> jvmOptions,
     Map<String, List<String>> nodeJvmOptions,
-    List<Path> extraClassPath) {
+    Optional<Class<?>> brokerMain) {
 
   /** Starts the node in its own session, so that Ctrl-C in our terminal does not reach it. */
   private static final Path SETSID = Path.of("/usr/bin/setsid");
@@ -65,7 +65,7 @@ public record NodeLauncher(
               .javaCommand(
                   node.role(),
                   broker ? jvmOptions(node, release, more) : List.of(),
-                  broker ? extraClassPath : List.of()));
+                  broker ? brokerMain : Optional.empty()));
       settings(dir, node, nodes, release.brokerSettings())
           .forEach((key, value) -> command.add(key + "=" + value));
       var process = new ProcessBuilder(command);

@@ -3,9 +3,9 @@ package io.keelmq.chaos;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.keelmq.broker.app.TestDisk;
 import io.keelmq.chaos.disks.DiskFigures;
 import io.keelmq.chaos.disks.FailingDisks;
+import io.keelmq.chaos.disks.FaultyBroker;
 import io.keelmq.chaos.run.ChaosResult;
 import io.keelmq.chaos.run.ChaosRun;
 import io.keelmq.embedded.TestCluster;
@@ -32,7 +32,7 @@ class DiskErrorTest {
     var figures = new DiskFigures();
     var disks = new FailingDisks(cluster.dir(), figures);
     for (Node broker : cluster.brokers()) {
-      cluster.useDisk(broker, TestDisk.failingAs(disks.fault(broker.id())));
+      cluster.useDisk(broker, FaultyBroker.diskFailingAs(disks.fault(broker.id())));
     }
 
     cluster.expectErrors(

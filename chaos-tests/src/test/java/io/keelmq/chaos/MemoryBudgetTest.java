@@ -3,7 +3,7 @@ package io.keelmq.chaos;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.keelmq.broker.replica.replication.ApplyPace;
+import io.keelmq.broker.replica.jraft.SlowApply;
 import io.keelmq.chaos.faults.Faults;
 import io.keelmq.chaos.faults.OpsPage;
 import io.keelmq.chaos.run.ChaosPlan;
@@ -140,9 +140,8 @@ class MemoryBudgetTest {
                 name + "-" + Long.toString(System.currentTimeMillis(), 36)),
             Distribution.find(),
             new PortPlan.Free(Seeds.random(1)))
-        .withBrokerJvm(
-            List.of("-D" + ApplyPace.PROPERTY + "=" + pauseMicros),
-            List.of(Path.of(System.getProperty("chaos.marker"))));
+        .withBrokerJvm(List.of("-D" + SlowApply.PAUSE_MICROS + "=" + pauseMicros))
+        .withBrokerMain(SlowApply.class);
   }
 
   /**

@@ -4,7 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.keelmq.broker.replica.replication.AckPolicy;
+import io.keelmq.broker.replica.jraft.FalseQuorum;
 import io.keelmq.chaos.faults.Faults;
 import io.keelmq.chaos.faults.OpsPage;
 import io.keelmq.chaos.faults.ReplicaAccess;
@@ -151,16 +151,11 @@ class PartitionTest {
 
   /**
    * The planted fault: a leader acknowledges what only it has. It continues to do so after the cut
-   * until it steps down, and the next leader overwrites these messages.
+   * until it steps down, and then it loses its disk.
    */
   @Test
   void detectsTheLossOfBrokersThatAcknowledgeWithoutAQuorum() {
-    System.setProperty(AckPolicy.PROPERTY, "true");
-    try {
-      cluster = CLUSTERS.create(TestClusters.STEADY_LEADER).start();
-    } finally {
-      System.clearProperty(AckPolicy.PROPERTY);
-    }
+    cluster = CLUSTERS.create(TestClusters.STEADY_LEADER).start();
     // A message of this size fills an entry, so it does not wait for entries that never commit.
     int bytes = 64 << 10;
     // Lost messages leave a gap in a producer's sequence, so its later sends may fail.
@@ -173,9 +168,12 @@ class PartitionTest {
                   faults = given;
                   awaitSends(SENDS);
                   Node leader = cluster.leader();
+                  FalseQuorum.plant(leader.raftPort());
                   cut(Cut.around(leader).only(Link.RAFT));
                   awaitAnotherLeader(leader);
+                  cluster.wipe(leader, Duration.ZERO);
                   cluster.network().heal();
+                  cluster.awaitVoter(leader, PROGRESS);
                 });
 
     assertTrue(result.goneMessages() > 0, "the checks did not detect the loss: " + result.text());

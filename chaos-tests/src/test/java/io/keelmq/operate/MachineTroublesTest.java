@@ -3,7 +3,7 @@ package io.keelmq.operate;
 import static io.keelmq.operate.Operator.DEADLINE;
 import static io.keelmq.operate.Operator.assertHas;
 
-import io.keelmq.broker.app.BrokerMain;
+import io.keelmq.chaos.disks.FaultyBroker;
 import io.keelmq.client.KeelClient;
 import io.keelmq.client.OutgoingMessage;
 import io.keelmq.local.LocalCluster;
@@ -33,12 +33,13 @@ class MachineTroublesTest {
             options ->
                 options
                     .withBrokerSettings(Map.of("disk.stall", "10m"))
+                    .withBrokerMain(FaultyBroker.class)
                     .withNodeJvm(
                         Map.of(
                             "n1",
                             List.of(slowDisk),
                             "n2",
-                            List.of(slowDisk, "-D" + BrokerMain.CLOCK_OFFSET + "=-60000"),
+                            List.of(slowDisk, "-D" + FaultyBroker.CLOCK_OFFSET + "=-60000"),
                             "n3",
                             List.of("-Dkeelmq.test.disk.fault=" + stall))))) {
       LocalCluster cluster = scratch.cluster();

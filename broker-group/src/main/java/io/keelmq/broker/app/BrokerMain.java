@@ -8,11 +8,11 @@ import io.keelmq.common.GrpcLog;
 import io.keelmq.common.Settings;
 import io.keelmq.common.Shutdown;
 import io.keelmq.failpoint.Failpoint;
+import io.keelmq.raftlog.disk.Disk;
 import io.keelmq.raftlog.disk.RealDisk;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.time.InstantSource;
 import java.util.List;
 import org.slf4j.Logger;
@@ -24,16 +24,15 @@ import org.slf4j.LoggerFactory;
  */
 public final class BrokerMain {
 
-  /**
-   * For tests: milliseconds by which this broker's wall clock is ahead of the machine's; negative:
-   * behind it. Log time must not follow the clock faster than by a tenth, which cannot be tested on
-   * one machine otherwise.
-   */
-  public static final String CLOCK_OFFSET = "keelmq.test.clock.offset.millis";
-
   private BrokerMain() {}
 
   public static void main(String[] arguments) throws InterruptedException {
+    run(arguments, InstantSource.system(), new RealDisk());
+  }
+
+  /** Runs a broker that owns this process, with this wall clock and with its logs on this disk. */
+  public static void run(String[] arguments, InstantSource clock, Disk disk)
+      throws InterruptedException {
     if (List.of(arguments).contains("--help")) {
       System.out.print(
           "broker [--config FILE] [key=value ...]\n" + Settings.help(BrokerOptions.KEYS));
@@ -60,14 +59,7 @@ public final class BrokerMain {
         .ifPresent(
             name -> log.warn("this process exits at a failpoint, as a test requested, {}", name));
     var broker =
-        new Broker(
-            options,
-            shutdown,
-            wallClock(log),
-            System::nanoTime,
-            version(),
-            TestDisk.fromProperties(),
-            Dialer.DIRECT);
+        new Broker(options, shutdown, clock, System::nanoTime, version(), disk, Dialer.DIRECT);
     try {
       broker.start();
     } catch (IOException | UnusableFolderException | RuntimeException e) {
@@ -106,15 +98,6 @@ public final class BrokerMain {
       throw new ConfigurationException(
           "data.dir=%s: the size of its disk cannot be read: %s".formatted(folder, e), e);
     }
-  }
-
-  private static InstantSource wallClock(Logger log) {
-    long offsetMillis = Long.getLong(CLOCK_OFFSET, 0);
-    if (offsetMillis == 0) {
-      return InstantSource.system();
-    }
-    log.warn("the wall clock is shifted, as a test requested, offset_millis={}", offsetMillis);
-    return InstantSource.offset(InstantSource.system(), Duration.ofMillis(offsetMillis));
   }
 
   static String reason(Exception failure) {

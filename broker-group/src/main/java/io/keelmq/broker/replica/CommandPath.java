@@ -5,7 +5,6 @@ import io.keelmq.broker.memory.MemoryUse;
 import io.keelmq.broker.replica.jraft.CpuShortage;
 import io.keelmq.broker.replica.membership.LeadershipView;
 import io.keelmq.broker.replica.replication.ApplyLoop;
-import io.keelmq.broker.replica.replication.ApplyPace;
 import io.keelmq.broker.replica.replication.DeadlineTicker;
 import io.keelmq.broker.replica.replication.Proposer;
 import io.keelmq.broker.replica.replication.SkippedEntries;
@@ -42,7 +41,6 @@ final class CommandPath {
             raft,
             parts.clock(),
             parts.replies(),
-            parts.acks(),
             parts.view(),
             options.memory().share(MemoryUse.PROPOSALS),
             storage::refusal,
@@ -62,7 +60,6 @@ final class CommandPath {
             parts.replies(),
             skipped,
             parts.terms(),
-            ApplyPace.fromProperties(),
             options.version(),
             folder.rowProof().rowSums(),
             parts.restorer(),

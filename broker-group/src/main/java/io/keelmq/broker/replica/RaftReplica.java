@@ -16,7 +16,6 @@ import io.keelmq.broker.replica.datadir.ReplicaIdentity.Stage;
 import io.keelmq.broker.replica.datadir.ReserveFile;
 import io.keelmq.broker.replica.datadir.UnusableFolderException;
 import io.keelmq.broker.replica.jraft.RaftProperties;
-import io.keelmq.broker.replica.replication.AckPolicy;
 import io.keelmq.broker.replica.replication.AppliedTerms;
 import io.keelmq.broker.replica.replication.ApplyLoop;
 import io.keelmq.broker.replica.replication.CommittedLog;
@@ -122,7 +121,6 @@ public final class RaftReplica implements Replica, ReplicaControl {
   static RaftReplica open(RaftReplicaOptions options, ApplyLoop.Restorer restorer)
       throws IOException, UnusableFolderException {
     RaftProperties.ensure();
-    AckPolicy acks = AckPolicy.fromProperties();
     var departure = new ReplicaFailure(options.onFatal());
     ReplicaFolder folder = ReplicaFolder.open(options, departure::damaged);
     departure.of(folder);
@@ -142,7 +140,6 @@ public final class RaftReplica implements Replica, ReplicaControl {
             terms,
             new CommittedLog(folder.log().reader(), terms),
             timer,
-            acks,
             restorer,
             departure);
     var replica = new RaftReplica(options, folder, parts, departure);

@@ -1,6 +1,5 @@
 package io.keelmq.broker.replica;
 
-import io.keelmq.broker.replica.replication.AckPolicy;
 import io.keelmq.broker.replica.replication.AppliedTerms;
 import io.keelmq.broker.replica.replication.ApplyLoop;
 import io.keelmq.broker.replica.replication.CommittedLog;
@@ -18,6 +17,5 @@ record ReplicaParts(
     AppliedTerms terms,
     CommittedLog messages,
     ScheduledExecutorService timer,
-    AckPolicy acks,
     ApplyLoop.Restorer restorer,
     Consumer<Throwable> onFatal) {}

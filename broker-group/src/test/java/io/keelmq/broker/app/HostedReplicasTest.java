@@ -10,6 +10,7 @@ import io.grpc.StatusRuntimeException;
 import io.keelmq.broker.ReplicaControl.Member;
 import io.keelmq.broker.ReplicaControl.Plan;
 import io.keelmq.broker.operate.peers.FakeNameServer;
+import io.keelmq.broker.replica.FailingDisk;
 import io.keelmq.broker.replica.RaftReplica;
 import io.keelmq.broker.replica.RaftReplicaOptions;
 import io.keelmq.common.Dialer;
@@ -27,7 +28,6 @@ import io.keelmq.v1.ReplicaStatus;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.InstantSource;
 import java.util.List;
@@ -224,16 +224,15 @@ class HostedReplicasTest {
   /** Goal: a disk error of one group closes that group only. */
   @Test
   void repairsOneGroupWhileTheBrokerServes() throws Exception {
-    Path fault = folder.resolve("fault");
-    System.setProperty(TestDisk.FAULT_FILE, fault.toString());
+    var disk = new FailingDisk();
     BrokerOptions options = TestBroker.options(folder.resolve("data"));
     prepare(options, "g1");
-    try (var broker = TestBroker.start(options, TestDisk.fromProperties())) {
+    try (var broker = TestBroker.start(options, disk)) {
       eventually(() -> is(broker, "g1", ReplicaRole.UNINITIALIZED));
       broker.start("g1");
       eventually(() -> broker.admin("g1").getReplicaStatus(STATUS).getReady());
 
-      Files.writeString(fault, "eio");
+      disk.failNextForce();
 
       eventually(
           () ->
@@ -243,8 +242,6 @@ class HostedReplicasTest {
       // The port has stayed open.
       assertEquals("g0", broker.admin().getReplicaStatus(STATUS).getBrokerGroup());
       eventually(() -> broker.page("/ready").contains("\"ready\":true"));
-    } finally {
-      System.clearProperty(TestDisk.FAULT_FILE);
     }
   }
 }

@@ -9,6 +9,7 @@ import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
 
@@ -25,6 +26,12 @@ public final class FailingDisk implements Disk {
   private final AtomicInteger linksLeft = new AtomicInteger(Integer.MAX_VALUE);
   private final AtomicInteger failingReads = new AtomicInteger();
   private volatile String failingFile = "";
+  private final AtomicBoolean failsOnce = new AtomicBoolean();
+
+  /** Fails the next force of a file, and no other. */
+  public void failNextForce() {
+    failsOnce.set(true);
+  }
 
   public void failForces() {
     failing = true;
@@ -163,7 +170,7 @@ public final class FailingDisk implements Disk {
       beforeForce.getAndSet(() -> {}).run();
       awaitStall();
       fail();
-      if (name.equals(failingFile)) {
+      if (name.equals(failingFile) || failsOnce.getAndSet(false)) {
         throw new IOException("Input/output error");
       }
       file.force(metadata);

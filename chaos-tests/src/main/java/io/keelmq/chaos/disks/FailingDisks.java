@@ -47,8 +47,12 @@ public final class FailingDisks {
         Stream.of("n1", "n2", "n3")
             .collect(
                 Collectors.toMap(
-                    node -> node, node -> List.of("-Dkeelmq.test.disk.fault=" + fault(node))));
-    return options.withBrokerSettings(SETTINGS).withNodeJvm(faults);
+                    node -> node,
+                    node -> List.of("-D" + FaultyBroker.FAULT_FILE + "=" + fault(node))));
+    return options
+        .withBrokerSettings(SETTINGS)
+        .withBrokerMain(FaultyBroker.class)
+        .withNodeJvm(faults);
   }
 
   public static ChaosPlan plan(Seed seed, int rounds) {

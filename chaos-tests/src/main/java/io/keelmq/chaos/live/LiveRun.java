@@ -109,7 +109,7 @@ public final class LiveRun {
             new ClusterOptions(folder, Distribution.find(), ports(network))
                 .withBrokerSettings(
                     balancer.map(it -> Map.of("remoting.address", it.address())).orElse(Map.of()))
-                .withBrokerJvm(Distribution.QUICK_START, List.of()),
+                .withBrokerJvm(Distribution.QUICK_START),
             new ClientBootstrap());
     balancer.ifPresent(
         it ->

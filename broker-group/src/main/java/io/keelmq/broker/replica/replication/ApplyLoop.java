@@ -66,7 +66,6 @@ public final class ApplyLoop {
   private final Consumer<List<Effect>> onEffects;
   private final SkippedEntries skipped;
   private final AppliedTerms terms;
-  private final ApplyPace pace;
   private final ReplicaVersion version;
   private final RowSums rowSums;
 
@@ -105,7 +104,6 @@ public final class ApplyLoop {
       Replies replies,
       SkippedEntries skipped,
       AppliedTerms terms,
-      ApplyPace pace,
       ReplicaVersion version,
       RowSums rowSums,
       Restorer restorer,
@@ -117,7 +115,6 @@ public final class ApplyLoop {
     this.replies = replies;
     this.skipped = skipped;
     this.terms = terms;
-    this.pace = pace;
     this.version = version;
     this.rowSums = rowSums;
     this.restorer = restorer;
@@ -156,7 +153,6 @@ public final class ApplyLoop {
   }
 
   private void applyEntry(Iterator entries, long index) {
-    pace.beforeEntry();
     Decoded entry = LogEntryBytes.decode(index, entries.getData());
     var info = new LogEntryInfo(index, entries.getTerm(), entry.timeMillis());
     var results = new ArrayList<Reply>(entry.commands().size());

@@ -66,7 +66,6 @@ public final class Proposer {
   private final Consumer<Task> raft;
   private final LogClock clock;
   private final Replies replies;
-  private final AckPolicy acks;
   private final StateView state;
   private final MemoryShare memory;
   private final Supplier<Optional<String>> diskFull;
@@ -113,7 +112,6 @@ public final class Proposer {
       Consumer<Task> raft,
       LogClock clock,
       Replies replies,
-      AckPolicy acks,
       StateView state,
       MemoryShare memory,
       Supplier<Optional<String>> diskFull,
@@ -121,7 +119,6 @@ public final class Proposer {
     this.raft = raft;
     this.clock = clock;
     this.replies = replies;
-    this.acks = acks;
     this.state = state;
     this.memory = memory;
     this.diskFull = diskFull;
@@ -309,7 +306,6 @@ public final class Proposer {
     }
     try {
       ByteBuffer data = encode(batch);
-      answerEarly(batch);
       entriesSent.increment();
       commandsSent.add(batch.size());
       bytesSent.add(data.remaining());
@@ -331,16 +327,6 @@ public final class Proposer {
       records.addAll(command.proposal().records());
     }
     return LogEntryBytes.encode(clock.stamp(), commands, records);
-  }
-
-  private void answerEarly(List<PendingCommand> batch) {
-    if (acks == AckPolicy.AFTER_APPLY) {
-      return;
-    }
-    for (PendingCommand command : batch) {
-      acks.early(command.proposal().command(), state)
-          .ifPresent(reply -> command.complete(new ProposalOutcome.Applied(0, reply)));
-    }
   }
 
   /** An entry was applied or failed: notifies its callers and releases its place in the window. */

@@ -4,7 +4,6 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.keelmq.broker.replica.replication.AckPolicy;
 import org.junit.jupiter.api.Test;
 
 /** How a replica handles the system properties with which it is started. */
@@ -27,19 +26,6 @@ class StartPropertiesTest {
       }
     } finally {
       restore(HIGH, before);
-    }
-  }
-
-  @Test
-  void refusesToPlantAFaultThatThisBuildDoesNotHave() {
-    try {
-      System.setProperty(AckPolicy.PROPERTY, "true");
-      var refused = assertThrows(IllegalStateException.class, AckPolicy::fromProperties);
-      assertTrue(refused.getMessage().contains(AckPolicy.CANARY_CLASS), refused.getMessage());
-      System.setProperty(AckPolicy.PROPERTY, "false");
-      assertEquals(AckPolicy.AFTER_APPLY, AckPolicy.fromProperties());
-    } finally {
-      System.clearProperty(AckPolicy.PROPERTY);
     }
   }
 

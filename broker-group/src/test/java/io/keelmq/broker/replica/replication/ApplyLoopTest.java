@@ -75,7 +75,6 @@ class ApplyLoopTest {
         replies,
         passOver,
         terms,
-        ApplyPace.AT_ONCE,
         new ReplicaVersion("test", LevelRange.OF_THIS_VERSION),
         sums,
         RocksTables::restore,

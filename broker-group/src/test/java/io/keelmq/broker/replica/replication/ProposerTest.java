@@ -47,7 +47,7 @@ class ProposerTest {
 
   private final List<ProposalOutcome> outcomes = Collections.synchronizedList(new ArrayList<>());
   private final Replies replies = new Replies("test");
-  private volatile AckPolicy acks = AckPolicy.AFTER_APPLY;
+  private volatile boolean raftFails;
   private Optional<String> noRoom = Optional.empty();
   private volatile boolean cpuShortage;
   private volatile long lastSentNanos;
@@ -64,12 +64,14 @@ class ProposerTest {
         new Proposer(
             "test",
             task -> {
+              if (raftFails) {
+                throw new IllegalStateException("broken");
+              }
               lastSentNanos = System.nanoTime();
               raft.add(task);
             },
             clock,
             replies,
-            (c, s) -> acks.early(c, s),
             new StateView(new MapTables()),
             new MemoryShare(LIMIT),
             () -> noRoom,
@@ -259,15 +261,12 @@ class ProposerTest {
   @Test
   void goesOnAfterAnEntryThatCannotBeSent() {
     proposer.lead(7);
-    acks =
-        (command, state) -> {
-          throw new IllegalStateException("broken");
-        };
+    raftFails = true;
     propose(10);
     await().atMost(30, SECONDS).until(() -> outcomes.size() == 1);
     assertInstanceOf(ProposalOutcome.Unknown.class, outcomes.get(0));
 
-    acks = AckPolicy.AFTER_APPLY;
+    raftFails = false;
     propose(10);
 
     awaitEntries(1);
@@ -389,18 +388,6 @@ class ProposerTest {
             proposer.propose(
                 new Proposal(
                     Optional.empty(), send(10), List.of(ByteBuffer.allocate(9)), o -> {})));
-  }
-
-  @Test
-  void answersEarlyOnlyWhenAFaultIsPlanted() {
-    acks = (command, state) -> Optional.of(new Reply.Done());
-    proposer.lead(7);
-
-    propose(1);
-
-    awaitOutcomes(1);
-    assertEquals(new ProposalOutcome.Applied(0, new Reply.Done()), outcomes.get(0));
-    assertEquals(AckPolicy.AFTER_APPLY, AckPolicy.fromProperties());
   }
 
   @Test
