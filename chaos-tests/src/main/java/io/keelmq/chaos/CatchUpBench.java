@@ -1,7 +1,6 @@
 package io.keelmq.chaos;
 
 import io.keelmq.chaos.faults.OpsPage;
-import io.keelmq.chaos.faults.ReplicaAccess;
 import io.keelmq.chaos.workload.Fill;
 import io.keelmq.chaos.workload.Pauses;
 import io.keelmq.chaos.workload.SteadyLoad;
@@ -12,11 +11,13 @@ import io.keelmq.local.ClusterOptions;
 import io.keelmq.local.LocalCluster;
 import io.keelmq.local.LocalProgram;
 import io.keelmq.local.Node;
+import io.keelmq.local.ReplicaConnection;
 import io.keelmq.local.Seed;
 import io.keelmq.local.Waiting;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.TimeUnit;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
@@ -164,22 +165,28 @@ public final class CatchUpBench extends Bench {
 
   /** After the second snapshot, Raft drops the log before the first. */
   private long snapshotTwice(Node node, KeelClient client) {
-    try (var replica = new ReplicaAccess(node)) {
-      long first = replica.takeSnapshot().getMillis();
+    try (var replica = new ReplicaConnection(node)) {
+      long first = snapshotMillis(replica);
       long before = replica.status().getAppliedIndex();
       fill(client, 1);
       if (!Waiting.until(DEADLINE, () -> replica.status().getAppliedIndex() > before)) {
         throw new ClusterFailure(node.id() + " does not apply entries");
       }
-      return Math.max(first, replica.takeSnapshot().getMillis());
+      return Math.max(first, snapshotMillis(replica));
     }
+  }
+
+  private static long snapshotMillis(ReplicaConnection replica) {
+    long began = System.nanoTime();
+    replica.takeSnapshot();
+    return TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - began);
   }
 
   /** Waits until the node has applied everything that was committed shortly before. */
   private static void awaitInSync(LocalCluster cluster, Node node) {
     cluster.awaitReady(List.of(node), DEADLINE);
-    try (var replica = new ReplicaAccess(node);
-        var leader = new ReplicaAccess(cluster.leader())) {
+    try (var replica = new ReplicaConnection(node);
+        var leader = new ReplicaConnection(cluster.leader())) {
       boolean inSync =
           Waiting.until(
               DEADLINE,

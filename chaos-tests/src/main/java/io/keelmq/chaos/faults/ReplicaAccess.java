@@ -3,24 +3,17 @@ package io.keelmq.chaos.faults;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.CodedInputStream;
 import io.grpc.Context;
-import io.grpc.Grpc;
-import io.grpc.InsecureChannelCredentials;
-import io.grpc.ManagedChannel;
 import io.grpc.StatusRuntimeException;
 import io.keelmq.chaos.checks.Stored;
 import io.keelmq.chaos.workload.Payload;
 import io.keelmq.local.Node;
-import io.keelmq.v1.AdminGrpc;
-import io.keelmq.v1.GetReplicaStatusRequest;
+import io.keelmq.local.ReplicaConnection;
 import io.keelmq.v1.Message;
 import io.keelmq.v1.ReadBatch;
 import io.keelmq.v1.ReadFrom;
 import io.keelmq.v1.ReadRequest;
 import io.keelmq.v1.ReadResponse;
-import io.keelmq.v1.ReplicaStatus;
 import io.keelmq.v1.StreamsGrpc;
-import io.keelmq.v1.TakeSnapshotRequest;
-import io.keelmq.v1.TakeSnapshotResponse;
 import io.keelmq.v1.Trimmed;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -36,34 +29,23 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.zip.CRC32C;
 
-/** Access to one replica by its own address, without routing, retries or other replicas. */
-public final class ReplicaAccess implements AutoCloseable {
-
-  private static final int MAX_MESSAGE_BYTES = 16 << 20;
-  private static final long STATUS_SECONDS = 30;
+/**
+ * Reads the messages of one replica at its own address, without routing, retries or other replicas.
+ */
+public final class ReplicaAccess extends ReplicaConnection {
 
   /** For a queue with all messages of a long run, on a machine with other load. */
   private static final long READ_SECONDS = 600;
 
   private final String node;
-  private final ManagedChannel channel;
 
   public ReplicaAccess(Node node) {
+    super(node);
     this.node = node.id();
-    this.channel =
-        Grpc.newChannelBuilder(node.client().toString(), InsecureChannelCredentials.create())
-            .maxInboundMessageSize(MAX_MESSAGE_BYTES)
-            .build();
   }
 
   public String node() {
     return node;
-  }
-
-  public ReplicaStatus status() {
-    return AdminGrpc.newBlockingStub(channel)
-        .withDeadlineAfter(STATUS_SECONDS, TimeUnit.SECONDS)
-        .getReplicaStatus(GetReplicaStatusRequest.getDefaultInstance());
   }
 
   /** The number of messages that a read of a topic would return; empty if the read fails. */
@@ -86,13 +68,6 @@ public final class ReplicaAccess implements AutoCloseable {
         events.get(0).getOpened().getQueuesList().stream()
             .mapToLong(queue -> queue.getEndOffset())
             .sum());
-  }
-
-  /** Returns when the replica has published a new snapshot. */
-  public TakeSnapshotResponse takeSnapshot() {
-    return AdminGrpc.newBlockingStub(channel)
-        .withDeadlineAfter(READ_SECONDS, TimeUnit.SECONDS)
-        .takeSnapshot(TakeSnapshotRequest.getDefaultInstance());
   }
 
   /**
@@ -162,11 +137,6 @@ public final class ReplicaAccess implements AutoCloseable {
           }
         });
     return ends;
-  }
-
-  @Override
-  public void close() {
-    channel.shutdownNow();
   }
 
   private void unpack(ReadBatch batch, Consumer<Stored> to) {
