@@ -8,40 +8,46 @@ import io.keelmq.local.LocalCluster;
 import io.keelmq.local.Node;
 import io.keelmq.local.ScratchCluster;
 import java.time.Duration;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.Callable;
 import java.util.function.Consumer;
+import picocli.CommandLine.Option;
 
 /**
  * A program that measures a new cluster of processes on this machine and prints the figures as
  * JSON. The cluster is deleted at the end. Owned by one thread.
  */
-abstract class Bench implements Callable<Integer> {
+public abstract class Bench implements Callable<Integer> {
 
   private static final Duration RESTART_DEADLINE = Duration.ofMinutes(15);
+
+  @Option(names = "--set", paramLabel = "KEY=VALUE", description = "A setting of the brokers.")
+  private Map<String, String> settings = Map.of();
 
   private boolean holds = true;
 
   /** The options of the cluster: by default three brokers with the default settings. */
-  ClusterOptions options(ClusterOptions standard) {
+  protected ClusterOptions options(ClusterOptions standard) {
     return standard;
   }
 
-  void start(LocalCluster cluster) {
+  protected void start(LocalCluster cluster) {
     cluster.start(LocalCluster.START_DEADLINE);
   }
 
   /** Returns the figures. */
-  abstract Json measure(LocalCluster cluster, KeelClient client) throws Exception;
+  protected abstract Json measure(LocalCluster cluster, KeelClient client) throws Exception;
 
   /** Makes the exit code 1 if the condition is false. The figures are printed in both cases. */
-  final void require(boolean condition) {
+  protected final void require(boolean condition) {
     holds &= condition;
   }
 
   @Override
   public Integer call() throws Exception {
-    try (var scratch = ScratchCluster.create(this::options)) {
+    try (var scratch = ScratchCluster.create(standard -> withSettings(options(standard)))) {
       LocalCluster cluster = scratch.cluster();
       start(cluster);
       try (var client = KeelClient.connect(cluster.endpoints())) {
@@ -51,12 +57,18 @@ abstract class Bench implements Callable<Integer> {
     return holds ? 0 : 1;
   }
 
+  private ClusterOptions withSettings(ClusterOptions options) {
+    var all = new HashMap<>(options.brokerSettings());
+    all.putAll(settings);
+    return options.withBrokerSettings(all);
+  }
+
   /**
    * Ends a broker and starts it again.
    *
    * @return milliseconds from its start until it was ready
    */
-  static double restart(LocalCluster cluster, Node node, Consumer<Node> end) {
+  protected static double restart(LocalCluster cluster, Node node, Consumer<Node> end) {
     end.accept(node);
     long began = System.nanoTime();
     cluster.startNode(node);

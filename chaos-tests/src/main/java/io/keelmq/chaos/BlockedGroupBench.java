@@ -9,7 +9,6 @@ import io.keelmq.client.Unavailable;
 import io.keelmq.common.Json;
 import io.keelmq.local.ClusterFailure;
 import io.keelmq.local.LocalCluster;
-import io.keelmq.local.LocalProgram;
 import io.keelmq.local.Waiting;
 import io.keelmq.v1.ConsumerGroup;
 import io.keelmq.v1.ConsumerGroupKind;
@@ -30,11 +29,10 @@ import picocli.CommandLine.Option;
  * blocked messages. The other has a message that its consumer never settles, followed by very many
  * messages of the same message group. The two alternate for several rounds, each with a new topic
  * of one queue.
- *
- * <p>{@code java -cp 'chaos-tests/target/keelmq/lib/*' io.keelmq.chaos.BlockedGroupBench}
  */
 @Command(
-    name = "blocked-group-bench",
+    name = "blocked-group",
+    showDefaultValues = true,
     description = "Throughput with and without a blocked message group, as JSON.")
 public final class BlockedGroupBench extends Bench {
 
@@ -46,34 +44,23 @@ public final class BlockedGroupBench extends Bench {
   @Option(
       names = "--blocked",
       defaultValue = "1000000",
-      description = "Messages of the blocked message group (default: ${DEFAULT-VALUE}).")
+      description = "Messages of the blocked message group.")
   int blocked;
 
   @Option(
       names = "--messages",
       defaultValue = "100000",
-      description =
-          "Messages of other message groups in each measurement (default: ${DEFAULT-VALUE}).")
+      description = "Messages of other message groups in each measurement.")
   int messages;
 
-  @Option(
-      names = "--rounds",
-      defaultValue = "3",
-      description = "Measurements of each kind (default: ${DEFAULT-VALUE}).")
+  @Option(names = "--rounds", defaultValue = "3", description = "Measurements of each kind.")
   int rounds;
 
-  @Option(
-      names = "--body",
-      defaultValue = "256",
-      description = "Bytes of a message (default: ${DEFAULT-VALUE}).")
+  @Option(names = "--body", defaultValue = "256", description = "Bytes of a message.")
   int bodyBytes;
 
-  public static void main(String[] args) {
-    LocalProgram.main(new BlockedGroupBench(), args);
-  }
-
   @Override
-  Json measure(LocalCluster cluster, KeelClient client) throws InterruptedException {
+  protected Json measure(LocalCluster cluster, KeelClient client) throws InterruptedException {
     var free = new ArrayList<Double>();
     var beside = new ArrayList<Double>();
     // The first run is a warm-up and does not count.

@@ -9,7 +9,6 @@ import io.keelmq.common.Json;
 import io.keelmq.local.ClusterFailure;
 import io.keelmq.local.ClusterOptions;
 import io.keelmq.local.LocalCluster;
-import io.keelmq.local.LocalProgram;
 import io.keelmq.local.Node;
 import io.keelmq.local.ReplicaConnection;
 import io.keelmq.local.Seed;
@@ -26,12 +25,10 @@ import picocli.CommandLine.Option;
  * that was down for the last third of the log, one that was wiped, and a new fourth member. A
  * producer sends at a fixed rate meanwhile. Then measures how long brokers with that log take to
  * start.
- *
- * <p>{@code java -Dkeelmq.home=chaos-tests/target/keelmq -cp 'chaos-tests/target/keelmq/lib/*'
- * io.keelmq.chaos.CatchUpBench --log-mib 2048}
  */
 @Command(
-    name = "catch-up-bench",
+    name = "catch-up",
+    showDefaultValues = true,
     description = "Time that replicas need to catch up after the log has been truncated, as JSON.")
 public final class CatchUpBench extends Bench {
 
@@ -42,51 +39,37 @@ public final class CatchUpBench extends Bench {
   private static final Duration DEADLINE = Duration.ofMinutes(15);
   private static final Duration GRACEFUL = Duration.ofSeconds(30);
 
-  @Option(
-      names = "--log-mib",
-      defaultValue = "2048",
-      description = "Size of the log, MiB (default: ${DEFAULT-VALUE}).")
+  @Option(names = "--log-mib", defaultValue = "2048", description = "Size of the log, MiB.")
   long logMib;
 
-  @Option(
-      names = "--segment-mib",
-      defaultValue = "256",
-      description = "Size of its segments, MiB (default: ${DEFAULT-VALUE}).")
+  @Option(names = "--segment-mib", defaultValue = "256", description = "Size of its segments, MiB.")
   long segmentMib;
 
   @Option(
       names = "--rate",
       defaultValue = "500",
-      description = "Messages per second during the measurement (default: ${DEFAULT-VALUE}).")
+      description = "Messages per second during the measurement.")
   int rate;
 
-  @Option(
-      names = "--body",
-      defaultValue = "1024",
-      description = "Bytes of each of these messages (default: ${DEFAULT-VALUE}).")
+  @Option(names = "--body", defaultValue = "1024", description = "Bytes of each of these messages.")
   int bodyBytes;
 
   @Option(
       names = "--before-seconds",
       defaultValue = "10",
-      description =
-          "How long to measure the load without a returning replica (default: ${DEFAULT-VALUE}).")
+      description = "How long to measure the load without a returning replica.")
   int beforeSeconds;
 
-  @Option(names = "--seed", defaultValue = "1", description = "Default: ${DEFAULT-VALUE}.")
+  @Option(names = "--seed", defaultValue = "1")
   long seed;
 
-  public static void main(String[] args) {
-    LocalProgram.main(new CatchUpBench(), args);
-  }
-
   @Override
-  ClusterOptions options(ClusterOptions standard) {
+  protected ClusterOptions options(ClusterOptions standard) {
     return standard.withBrokerSettings(Map.of("log.segment.bytes", segmentMib + "MiB"));
   }
 
   @Override
-  Json measure(LocalCluster cluster, KeelClient client) {
+  protected Json measure(LocalCluster cluster, KeelClient client) {
     client.admin().createTopic(FILL, 4);
     client.admin().createTopic(STEADY, 4);
     Node away = cluster.followers().get(0);

@@ -1,16 +1,18 @@
 package io.keelmq.chaos;
 
-import io.keelmq.chaos.faults.Faults;
-import io.keelmq.chaos.run.ChaosRun;
-import io.keelmq.chaos.workload.History;
 import io.keelmq.chaos.workload.Pauses;
 import io.keelmq.chaos.workload.Pauses.Pause;
-import io.keelmq.chaos.workload.Workload;
+import io.keelmq.chaos.workload.SteadyLoad;
 import io.keelmq.client.KeelClient;
 import io.keelmq.common.Json;
+import io.keelmq.local.ClusterFailure;
 import io.keelmq.local.ClusterOptions;
-import io.keelmq.local.LocalProgram;
+import io.keelmq.local.LocalCluster;
 import io.keelmq.local.Node;
+import io.keelmq.local.Seed;
+import io.keelmq.local.Waiting;
+import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -19,54 +21,74 @@ import picocli.CommandLine.Option;
 
 /**
  * Measures how long sends pause when the leader is killed with -9. Kills and restarts it repeatedly
- * under a steady load that does not slow down with the responses (open loop).
- *
- * <p>{@code java -cp 'chaos-tests/target/keelmq/lib/*' io.keelmq.chaos.FailoverBench --kills 10}
+ * under a steady load that does not slow down with the responses (open loop). The exit code is 1 if
+ * a send failed.
  */
 @Command(
-    name = "failover-bench",
+    name = "failover",
+    showDefaultValues = true,
     description = "Pause around kill -9 of the leader, over many kills, as JSON.")
-public final class FailoverBench extends PauseBench {
+public final class FailoverBench extends Bench {
 
-  @Option(names = "--kills", defaultValue = "10", description = "Default: ${DEFAULT-VALUE}.")
+  private static final String TOPIC = "pauses";
+  private static final Duration PROGRESS = Duration.ofSeconds(60);
+
+  @Option(names = "--rate", defaultValue = "1000", description = "Messages per second.")
+  int rate;
+
+  @Option(names = "--body", defaultValue = "256", description = "Bytes of a message.")
+  int bodyBytes;
+
+  @Option(names = "--brokers", defaultValue = "3", description = "Number of brokers, 3 or 5.")
+  int brokers;
+
+  @Option(names = "--kills", defaultValue = "10")
   int kills;
 
   @Option(
       names = "--election-timeout",
       defaultValue = "1000ms",
-      description = "Election timeout of the brokers (default: ${DEFAULT-VALUE}).")
+      description = "Election timeout of the brokers.")
   String electionTimeout;
 
-  public static void main(String[] args) {
-    LocalProgram.main(new FailoverBench(), args);
-  }
-
   @Override
-  ClusterOptions options(ClusterOptions standard) {
-    return super.options(standard)
+  protected ClusterOptions options(ClusterOptions standard) {
+    return standard
+        .withBrokers(brokers)
         .withBrokerSettings(Map.of("raft.election.timeout", electionTimeout));
   }
 
   @Override
-  void disturb(Faults faults, KeelClient client) {
-    for (int i = 0; i < kills; i++) {
-      killOnce(faults, i + 1);
+  protected Json measure(LocalCluster cluster, KeelClient client) {
+    client.admin().createTopic(TOPIC, 4);
+    var killedNanos = new ArrayList<Long>();
+    var load = new SteadyLoad(client, TOPIC, rate, bodyBytes, new Seed(1), System::nanoTime);
+    try (load) {
+      load.start();
+      for (int kill = 1; kill <= kills; kill++) {
+        awaitSecondOf(load);
+        Node leader = cluster.leader();
+        killedNanos.add(System.nanoTime());
+        cluster.kill(leader);
+        awaitSecondOf(load);
+        cluster.startNode(leader);
+        cluster.awaitReady(cluster.brokers(), LocalCluster.START_DEADLINE);
+        System.err.printf(Locale.ROOT, "kill %d of %d: %s%n", kill, kills, leader.id());
+      }
+      awaitSecondOf(load);
+    }
+    require(load.failed() == 0);
+    return report(load.pausesAround(killedNanos), load);
+  }
+
+  private void awaitSecondOf(SteadyLoad load) {
+    long wanted = load.acked() + rate;
+    if (!Waiting.until(PROGRESS, () -> load.acked() >= wanted)) {
+      throw new ClusterFailure("sends made no progress within " + PROGRESS);
     }
   }
 
-  private void killOnce(Faults faults, int number) {
-    // Each kill comes after a second of normal load, with all replicas running.
-    awaitLoad(faults);
-    Node leader = faults.cluster().leader();
-    faults.kill(leader);
-    awaitLoad(faults);
-    faults.startAndAwait(leader);
-    System.err.printf(Locale.ROOT, "kill %d of %d: %s%n", number, kills, leader.id());
-  }
-
-  @Override
-  Json report(History history, List<Long> faults, Workload workload) {
-    List<Pause> pauses = ChaosRun.pauses(history, faults);
+  private Json report(List<Pause> pauses, SteadyLoad load) {
     var gaps = pauses.stream().map(Pause::longestGapNanos).toList();
     var firsts = pauses.stream().map(Pause::firstOkNanos).toList();
     return new Json()
@@ -75,12 +97,11 @@ public final class FailoverBench extends PauseBench {
         .put("election_timeout", electionTimeout)
         .put("messages_per_second", rate)
         .put("body_bytes", bodyBytes)
-        .put("acked", workload.oks())
-        .put("failed", workload.fails())
+        .put("acked", load.acked())
+        .put("failed", load.failed())
         .put("longest_gap_ms", Pauses.summary(gaps))
         .put("kill_to_first_ok_ms", Pauses.summary(firsts))
         .putNumbers("longest_gaps_ms", gaps.stream().map(Pauses::millis).toList())
-        .putNumbers("kills_to_first_ok_ms", firsts.stream().map(Pauses::millis).toList())
-        .putTexts("troubles", workload.troubles());
+        .putNumbers("kills_to_first_ok_ms", firsts.stream().map(Pauses::millis).toList());
   }
 }

@@ -1,6 +1,5 @@
 package io.keelmq.chaos;
 
-import io.keelmq.local.LocalProgram;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.io.UncheckedIOException;
@@ -25,17 +24,13 @@ import picocli.CommandLine.Parameters;
  * everything, and accept new writes.
  */
 @Command(
-    name = "golden-folder",
+    name = "golden",
     description = "create ARCHIVE MANIFEST with this version; verify that this version opens one.",
     subcommands = {GoldenFolder.Create.class, GoldenFolder.Verify.class})
 public final class GoldenFolder {
 
   /** The first line of the manifest, before the content: when the folder was closed. */
   static final String CLOSED_AT = "closed at ";
-
-  public static void main(String[] arguments) {
-    LocalProgram.main(new GoldenFolder(), arguments);
-  }
 
   @Command(name = "create")
   static final class Create implements Callable<Integer> {

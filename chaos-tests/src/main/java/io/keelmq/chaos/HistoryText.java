@@ -1,7 +1,6 @@
 package io.keelmq.chaos;
 
 import io.keelmq.chaos.workload.History;
-import io.keelmq.local.LocalProgram;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Locale;
@@ -14,12 +13,9 @@ import picocli.CommandLine.Parameters;
 
 /**
  * Prints the merged histories of a failed run, one event per line, with the seconds since the first
- * event.
- *
- * <p>{@code java -cp 'chaos-tests/target/keelmq/lib/*' io.keelmq.chaos.HistoryText --match
- * 'group=3, queue=16, offset=257,' FOLDER/logs/history*.bin}
+ * event: {@code scripts/chaos history --match offset=257, FOLDER/logs/history*.bin}.
  */
-@Command(name = "history-text", description = "Histories of a chaos run as text.")
+@Command(name = "history", description = "Histories of a chaos run as text.")
 public final class HistoryText implements Callable<Integer> {
 
   @Option(names = "--match", description = "Only events whose text matches this pattern.")
@@ -27,10 +23,6 @@ public final class HistoryText implements Callable<Integer> {
 
   @Parameters(arity = "1..*", paramLabel = "FILE", description = "Histories of one run.")
   List<Path> files;
-
-  public static void main(String[] args) {
-    LocalProgram.main(new HistoryText(), args);
-  }
 
   @Override
   public Integer call() {

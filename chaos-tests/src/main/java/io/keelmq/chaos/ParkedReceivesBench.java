@@ -11,7 +11,6 @@ import io.keelmq.client.Producer;
 import io.keelmq.common.Json;
 import io.keelmq.local.ClusterFailure;
 import io.keelmq.local.LocalCluster;
-import io.keelmq.local.LocalProgram;
 import io.keelmq.local.Node;
 import io.keelmq.local.Waiting;
 import io.keelmq.v1.ConsumeRequest;
@@ -34,11 +33,10 @@ import picocli.CommandLine.Option;
 /**
  * Measures the cost of very many consumers that wait on an idle topic: the leader's CPU time while
  * no message is sent, and the time from a send until one of them receives the message.
- *
- * <p>{@code java -cp 'chaos-tests/target/keelmq/lib/*' io.keelmq.chaos.ParkedReceivesBench}
  */
 @Command(
-    name = "parked-receives-bench",
+    name = "parked-receives",
+    showDefaultValues = true,
     description =
         "CPU time of the leader and delivery latency with many waiting consumers, as JSON.")
 public final class ParkedReceivesBench extends Bench {
@@ -52,19 +50,16 @@ public final class ParkedReceivesBench extends Bench {
   @Option(
       names = "--consumers",
       defaultValue = "10000",
-      description = "Number of waiting consumers (default: ${DEFAULT-VALUE}).")
+      description = "Number of waiting consumers.")
   int consumers;
 
-  @Option(
-      names = "--idle-seconds",
-      defaultValue = "20",
-      description = "Seconds without messages (default: ${DEFAULT-VALUE}).")
+  @Option(names = "--idle-seconds", defaultValue = "20", description = "Seconds without messages.")
   int idleSeconds;
 
   @Option(
       names = "--wakes",
       defaultValue = "500",
-      description = "Number of messages, sent one after the other (default: ${DEFAULT-VALUE}).")
+      description = "Number of messages, sent one after the other.")
   int wakes;
 
   private final List<ManagedChannel> channels = new ArrayList<>();
@@ -72,12 +67,8 @@ public final class ParkedReceivesBench extends Bench {
   private final AtomicInteger failed = new AtomicInteger();
   private final SynchronousQueue<Long> arrivals = new SynchronousQueue<>();
 
-  public static void main(String[] args) {
-    LocalProgram.main(new ParkedReceivesBench(), args);
-  }
-
   @Override
-  Json measure(LocalCluster cluster, KeelClient client) throws InterruptedException {
+  protected Json measure(LocalCluster cluster, KeelClient client) throws InterruptedException {
     try {
       client.admin().createTopic(TOPIC, 1);
       Node leader = cluster.leader();

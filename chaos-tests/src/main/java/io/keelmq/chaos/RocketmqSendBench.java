@@ -12,7 +12,6 @@ import io.keelmq.client.KeelClient;
 import io.keelmq.common.Json;
 import io.keelmq.local.ClusterFailure;
 import io.keelmq.local.LocalCluster;
-import io.keelmq.local.LocalProgram;
 import io.keelmq.local.Node;
 import io.keelmq.rocketmq.Caller;
 import io.keelmq.rocketmq.v2.Code;
@@ -38,39 +37,29 @@ import picocli.CommandLine.Option;
  * Measures unary sends like those of RocketMQ's SDKs, with one message per call: how many messages
  * share a log entry, and the cost of sends to a follower, which forwards them. Rounds alternate
  * between leader and follower; the first round is a warm-up.
- *
- * <p>{@code java -cp 'chaos-tests/target/keelmq/lib/*' io.keelmq.chaos.RocketmqSendBench}
  */
 @Command(
-    name = "rocketmq-send-bench",
+    name = "rocketmq-send",
+    showDefaultValues = true,
     description = "Unary sends to the leader and through a follower, as JSON.")
 public final class RocketmqSendBench extends Bench {
 
   private static final String TOPIC = "sends";
   private static final Duration DEADLINE = Duration.ofMinutes(3);
 
-  @Option(
-      names = "--threads",
-      defaultValue = "64",
-      description = "Number of threads that send (default: ${DEFAULT-VALUE}).")
+  @Option(names = "--threads", defaultValue = "64", description = "Number of threads that send.")
   int threads;
 
-  @Option(
-      names = "--messages",
-      defaultValue = "40000",
-      description = "Messages of a round (default: ${DEFAULT-VALUE}).")
+  @Option(names = "--messages", defaultValue = "40000", description = "Messages of a round.")
   int messages;
 
   @Option(
       names = "--alone",
       defaultValue = "2000",
-      description = "Messages of a round with one thread (default: ${DEFAULT-VALUE}).")
+      description = "Messages of a round with one thread.")
   int alone;
 
-  @Option(
-      names = "--rounds",
-      defaultValue = "5",
-      description = "Rounds of each kind (default: ${DEFAULT-VALUE}).")
+  @Option(names = "--rounds", defaultValue = "5", description = "Rounds of each kind.")
   int rounds;
 
   @Option(names = "--size", defaultValue = "256", description = "Bytes of a body.")
@@ -78,15 +67,11 @@ public final class RocketmqSendBench extends Bench {
 
   private final AtomicLong nextId = new AtomicLong();
 
-  public static void main(String[] args) {
-    LocalProgram.main(new RocketmqSendBench(), args);
-  }
-
   /** The results of one round. */
   private record Round(double perSecond, double perEntry, double cpuMicros, List<Long> nanos) {}
 
   @Override
-  Json measure(LocalCluster cluster, KeelClient client) throws InterruptedException {
+  protected Json measure(LocalCluster cluster, KeelClient client) throws InterruptedException {
     client.admin().createTopic(TOPIC, 4);
     Node leader = cluster.leader();
     Node follower = cluster.followers().get(0);

@@ -6,7 +6,6 @@ import io.keelmq.client.KeelClient;
 import io.keelmq.common.Json;
 import io.keelmq.local.ClusterOptions;
 import io.keelmq.local.LocalCluster;
-import io.keelmq.local.LocalProgram;
 import io.keelmq.local.ScratchCluster;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -20,12 +19,10 @@ import picocli.CommandLine.Option;
  * brokers of its own. The disk of each broker has a fixed speed, far below that of this machine, so
  * that the brokers behave like machines with a disk each. All clusters run at the same time, and
  * are measured in turn.
- *
- * <p>{@code java -Dkeelmq.home=chaos-tests/target/keelmq -cp 'chaos-tests/target/keelmq/lib/*'
- * io.keelmq.chaos.ScalingBench --groups 1,2,4}
  */
 @Command(
-    name = "scaling-bench",
+    name = "scaling",
+    showDefaultValues = true,
     description = "Throughput with 1, 2 and 4 broker groups on brokers of their own, as JSON.")
 public final class ScalingBench implements Callable<Integer> {
 
@@ -39,35 +36,28 @@ public final class ScalingBench implements Callable<Integer> {
       names = "--groups",
       split = ",",
       defaultValue = "1,2,4",
-      description = "Numbers of broker groups (default: ${DEFAULT-VALUE}).")
+      description = "Numbers of broker groups.")
   List<Integer> groups;
 
   @Option(
       names = "--disk-kib",
       defaultValue = "2048",
-      description = "What a broker's disk writes in a second, KiB (default: ${DEFAULT-VALUE}).")
+      description = "What a broker's disk writes in a second, KiB.")
   int diskKib;
 
-  @Option(
-      names = "--body",
-      defaultValue = "1024",
-      description = "Bytes of a message (default: ${DEFAULT-VALUE}).")
+  @Option(names = "--body", defaultValue = "1024", description = "Bytes of a message.")
   int bodyBytes;
 
   @Option(
       names = "--seconds",
       defaultValue = "10",
-      description = "About how long one measurement takes (default: ${DEFAULT-VALUE}).")
+      description = "About how long one measurement takes.")
   int seconds;
 
-  @Option(names = "--rounds", defaultValue = "3", description = "Default: ${DEFAULT-VALUE}.")
+  @Option(names = "--rounds", defaultValue = "3")
   int rounds;
 
   private final List<ScratchCluster> clusters = new ArrayList<>();
-
-  public static void main(String[] args) {
-    LocalProgram.main(new ScalingBench(), args);
-  }
 
   @Override
   public Integer call() {

@@ -5,7 +5,6 @@ import io.keelmq.chaos.workload.Pauses;
 import io.keelmq.client.KeelClient;
 import io.keelmq.common.Json;
 import io.keelmq.local.LocalCluster;
-import io.keelmq.local.LocalProgram;
 import io.keelmq.local.Node;
 import io.keelmq.local.ScratchCluster;
 import io.keelmq.local.Seed;
@@ -25,11 +24,10 @@ import picocli.CommandLine.Option;
  * Measures how long a new cluster takes to be ready, and how long a broker with a log of a given
  * size takes from its start to ready: after kill -9, and after a graceful stop, as a follower and
  * as the leader.
- *
- * <p>{@code java -cp 'chaos-tests/target/keelmq/lib/*' io.keelmq.chaos.StartBench --log-mib 1024}
  */
 @Command(
-    name = "start-bench",
+    name = "start",
+    showDefaultValues = true,
     description =
         "Time to start a cluster, and to restart a broker with a log of a given size, as JSON.")
 public final class StartBench extends Bench {
@@ -39,29 +37,16 @@ public final class StartBench extends Bench {
   private static final Duration FLUSH = Duration.ofMinutes(5);
   private static final Duration GRACEFUL = Duration.ofSeconds(30);
 
-  @Option(
-      names = "--starts",
-      defaultValue = "3",
-      description = "Number of clusters to start (default: ${DEFAULT-VALUE}).")
+  @Option(names = "--starts", defaultValue = "3", description = "Number of clusters to start.")
   int starts;
 
-  @Option(
-      names = "--log-mib",
-      defaultValue = "1024",
-      description = "Size of the log, MiB (default: ${DEFAULT-VALUE}).")
+  @Option(names = "--log-mib", defaultValue = "1024", description = "Size of the log, MiB.")
   long logMib;
 
-  @Option(
-      names = "--restarts",
-      defaultValue = "3",
-      description = "Restarts of each kind (default: ${DEFAULT-VALUE}).")
+  @Option(names = "--restarts", defaultValue = "3", description = "Restarts of each kind.")
   int restarts;
 
   private final List<Double> startMillis = new ArrayList<>();
-
-  public static void main(String[] args) {
-    LocalProgram.main(new StartBench(), args);
-  }
 
   @Override
   public Integer call() throws Exception {
@@ -74,14 +59,14 @@ public final class StartBench extends Bench {
   }
 
   @Override
-  void start(LocalCluster cluster) {
+  protected void start(LocalCluster cluster) {
     long began = System.nanoTime();
     super.start(cluster);
     startMillis.add(Pauses.millis(System.nanoTime() - began));
   }
 
   @Override
-  Json measure(LocalCluster cluster, KeelClient client) {
+  protected Json measure(LocalCluster cluster, KeelClient client) {
     client.admin().createTopic(TOPIC, 4);
     var body = new byte[BODY_BYTES];
     // Random bytes, so that compression cannot shorten them.

@@ -1,17 +1,15 @@
 package io.keelmq.chaos.access;
 
+import io.keelmq.chaos.Bench;
 import io.keelmq.chaos.workload.Fill;
 import io.keelmq.client.KeelClient;
 import io.keelmq.client.OutgoingMessage;
 import io.keelmq.client.Producer;
 import io.keelmq.common.Json;
-import io.keelmq.local.LocalProgram;
-import io.keelmq.local.ScratchCluster;
+import io.keelmq.local.LocalCluster;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
-import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
@@ -25,10 +23,10 @@ import picocli.CommandLine.Option;
  * can. There are no quotas.
  */
 @Command(
-    name = "fairness-bench",
+    name = "fairness",
     showDefaultValues = true,
     description = "The p99 latency of a quiet client, alone and beside a greedy one, as JSON.")
-public final class FairnessBench implements Callable<Integer> {
+public final class FairnessBench extends Bench {
 
   private static final Duration DEADLINE = Duration.ofMinutes(5);
   private static final int WARM_UP_ROUNDS = 8;
@@ -39,50 +37,37 @@ public final class FairnessBench implements Callable<Integer> {
   @Option(names = "--rounds", description = "Each has two turns of 3 s.")
   int rounds = 10;
 
-  @Option(names = "--set", paramLabel = "KEY=VALUE", description = "A setting of the brokers.")
-  Map<String, String> settings = Map.of();
-
   private final Histogram alone = new ConcurrentHistogram(3);
   private final Histogram beside = new ConcurrentHistogram(3);
   private long greedyMessages;
   private long greedyNanos;
 
-  public static void main(String[] args) {
-    LocalProgram.main(new FairnessBench(), args);
-  }
-
   @Override
-  public Integer call() {
-    try (var scratch = ScratchCluster.create(options -> options.withBrokerSettings(settings))) {
-      scratch.cluster().start(DEADLINE);
-      try (var quiet = KeelClient.connect(scratch.cluster().endpoints());
-          var greedy = KeelClient.connect(scratch.cluster().endpoints());
-          Producer producer = quiet.producer().open()) {
-        List.of("quiet", "greedy").forEach(topic -> quiet.admin().createTopic(topic, 4));
-        for (int round = -WARM_UP_ROUNDS; round < rounds; round++) {
-          if (round == 0) {
-            alone.reset();
-            beside.reset();
-            greedyMessages = 0;
-            greedyNanos = 0;
-          }
-          sendSteadily(producer, alone);
-          flood(
-              greedy,
-              CompletableFuture.runAsync(
-                  () -> sendSteadily(producer, beside), task -> new Thread(task).start()));
+  protected Json measure(LocalCluster cluster, KeelClient quiet) {
+    try (var greedy = KeelClient.connect(cluster.endpoints());
+        Producer producer = quiet.producer().open()) {
+      List.of("quiet", "greedy").forEach(topic -> quiet.admin().createTopic(topic, 4));
+      for (int round = -WARM_UP_ROUNDS; round < rounds; round++) {
+        if (round == 0) {
+          alone.reset();
+          beside.reset();
+          greedyMessages = 0;
+          greedyNanos = 0;
         }
+        sendSteadily(producer, alone);
+        flood(
+            greedy,
+            CompletableFuture.runAsync(
+                () -> sendSteadily(producer, beside), task -> new Thread(task).start()));
       }
     }
-    System.out.println(
-        new Json()
-            .put("alone_p50_ms", millis(alone, 50))
-            .put("alone_p99_ms", millis(alone, 99))
-            .put("beside_p50_ms", millis(beside, 50))
-            .put("beside_p99_ms", millis(beside, 99))
-            .put("p99_ratio", millis(beside, 99) / millis(alone, 99))
-            .put("greedy_messages_per_second", Math.round(greedyMessages * 1e9 / greedyNanos)));
-    return 0;
+    return new Json()
+        .put("alone_p50_ms", millis(alone, 50))
+        .put("alone_p99_ms", millis(alone, 99))
+        .put("beside_p50_ms", millis(beside, 50))
+        .put("beside_p99_ms", millis(beside, 99))
+        .put("p99_ratio", millis(beside, 99) / millis(alone, 99))
+        .put("greedy_messages_per_second", Math.round(greedyMessages * 1e9 / greedyNanos));
   }
 
   private void flood(KeelClient greedy, CompletableFuture<Void> until) {

@@ -10,7 +10,6 @@ import io.keelmq.client.Producer;
 import io.keelmq.common.Credentials;
 import io.keelmq.common.Json;
 import io.keelmq.local.LocalCluster;
-import io.keelmq.local.LocalProgram;
 import io.keelmq.local.Node;
 import io.keelmq.local.ScratchCluster;
 import io.keelmq.tls.ClientTls;
@@ -42,7 +41,7 @@ import picocli.CommandLine.Option;
  * sends fails.
  */
 @Command(
-    name = "many-clients-bench",
+    name = "many-clients",
     showDefaultValues = true,
     description =
         "Changes of rights and secrets under many clients, as a line of JSON for each round.")
@@ -69,10 +68,6 @@ public final class ManyClientsBench implements Callable<Integer> {
   private LocalCluster cluster;
   private KeelClient root;
   private KeelClient sender;
-
-  public static void main(String[] args) {
-    LocalProgram.main(new ManyClientsBench(), args);
-  }
 
   @Override
   public Integer call() throws IOException {

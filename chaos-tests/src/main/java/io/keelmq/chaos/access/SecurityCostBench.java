@@ -3,7 +3,6 @@ package io.keelmq.chaos.access;
 import io.keelmq.chaos.speed.ShortTurns;
 import io.keelmq.client.KeelClient;
 import io.keelmq.common.Credentials;
-import io.keelmq.local.LocalProgram;
 import io.keelmq.local.ScratchCluster;
 import java.io.IOException;
 import java.time.Duration;
@@ -15,7 +14,7 @@ import picocli.CommandLine.Option;
 
 /** Measures what users, rights and TLS cost a producer. */
 @Command(
-    name = "security-cost-bench",
+    name = "security-cost",
     showDefaultValues = true,
     description = "Throughput with and without users, rights and TLS, as JSON.")
 public final class SecurityCostBench implements Callable<Integer> {
@@ -34,10 +33,6 @@ public final class SecurityCostBench implements Callable<Integer> {
       fallbackValue = "true",
       description = "--no-tls: only users and rights.")
   boolean tls;
-
-  public static void main(String[] args) {
-    LocalProgram.main(new SecurityCostBench(), args);
-  }
 
   @Override
   public Integer call() throws IOException {

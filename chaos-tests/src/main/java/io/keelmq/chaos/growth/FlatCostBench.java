@@ -10,7 +10,6 @@ import io.keelmq.client.Verdict;
 import io.keelmq.common.Json;
 import io.keelmq.local.ClusterFailure;
 import io.keelmq.local.LocalCluster;
-import io.keelmq.local.LocalProgram;
 import io.keelmq.local.Node;
 import io.keelmq.local.ScratchCluster;
 import io.keelmq.local.Waiting;
@@ -32,7 +31,7 @@ import picocli.CommandLine.Option;
  * by step, and keeps what earlier steps have added.
  */
 @Command(
-    name = "flat-cost-bench",
+    name = "flat-cost",
     showDefaultValues = true,
     description = "CPU time for a message on a grown broker against a small one, as JSON.")
 public final class FlatCostBench implements Callable<Integer> {
@@ -70,10 +69,6 @@ public final class FlatCostBench implements Callable<Integer> {
     Node broker() {
       return cluster.brokers().get(0);
     }
-  }
-
-  public static void main(String[] args) {
-    LocalProgram.main(new FlatCostBench(), args);
   }
 
   @Override

@@ -3,7 +3,6 @@ package io.keelmq.chaos.growth;
 import io.keelmq.chaos.ProcessStatus;
 import io.keelmq.common.Json;
 import io.keelmq.local.LocalCluster;
-import io.keelmq.local.LocalProgram;
 import io.keelmq.local.ScratchCluster;
 import java.time.Duration;
 import java.util.concurrent.Callable;
@@ -16,12 +15,10 @@ import picocli.CommandLine.Option;
  * Measures what an idle broker group costs a broker. Three brokers run with one group, then with
  * many; the difference is divided by the number of added groups. CPU time includes the JVM's
  * compilers, which need minutes to finish in an idle process. Needs Linux.
- *
- * <p>{@code java -Dkeelmq.home=chaos-tests/target/keelmq -cp 'chaos-tests/target/keelmq/lib/*'
- * io.keelmq.chaos.growth.IdleGroupsBench}
  */
 @Command(
-    name = "idle-groups-bench",
+    name = "idle-groups",
+    showDefaultValues = true,
     description = "CPU, resident memory and threads of a broker with idle groups, as JSON.")
 public final class IdleGroupsBench implements Callable<Integer> {
 
@@ -47,24 +44,17 @@ public final class IdleGroupsBench implements Callable<Integer> {
     }
   }
 
-  @Option(names = "--groups", defaultValue = "30", description = "Default: ${DEFAULT-VALUE}.")
+  @Option(names = "--groups", defaultValue = "30")
   int groups;
 
   @Option(
       names = "--settle",
       defaultValue = "180",
-      description = "Seconds before each measurement (default: ${DEFAULT-VALUE}).")
+      description = "Seconds before each measurement.")
   int settleSeconds;
 
-  @Option(
-      names = "--seconds",
-      defaultValue = "30",
-      description = "Length of each measurement (default: ${DEFAULT-VALUE}).")
+  @Option(names = "--seconds", defaultValue = "30", description = "Length of each measurement.")
   int seconds;
-
-  public static void main(String[] args) {
-    LocalProgram.main(new IdleGroupsBench(), args);
-  }
 
   @Override
   public Integer call() throws InterruptedException {

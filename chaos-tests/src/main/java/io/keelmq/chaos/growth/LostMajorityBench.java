@@ -9,7 +9,6 @@ import io.keelmq.client.Receipt;
 import io.keelmq.client.Verdict;
 import io.keelmq.common.Json;
 import io.keelmq.local.LocalCluster;
-import io.keelmq.local.LocalProgram;
 import io.keelmq.local.Node;
 import io.keelmq.local.ScratchCluster;
 import io.keelmq.local.Waiting;
@@ -28,7 +27,8 @@ import picocli.CommandLine.Option;
  * at a fixed rate, and one consumer receives them.
  */
 @Command(
-    name = "lost-majority-bench",
+    name = "lost-majority",
+    showDefaultValues = true,
     description = "Pauses of clients when one of four groups loses its majority, as JSON.")
 public final class LostMajorityBench implements Callable<Integer> {
 
@@ -38,15 +38,11 @@ public final class LostMajorityBench implements Callable<Integer> {
   private static final Duration WARM_UP = Duration.ofSeconds(10);
   private static final Duration OUTAGE = Duration.ofSeconds(6);
 
-  @Option(names = "--rounds", defaultValue = "4", description = "Default: ${DEFAULT-VALUE}.")
+  @Option(names = "--rounds", defaultValue = "4")
   int rounds;
 
   private final LongestGap receipts = new LongestGap();
   private final LongestGap deliveries = new LongestGap();
-
-  public static void main(String[] args) {
-    LocalProgram.main(new LostMajorityBench(), args);
-  }
 
   @Override
   public Integer call() {

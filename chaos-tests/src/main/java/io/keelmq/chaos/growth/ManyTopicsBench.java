@@ -9,7 +9,6 @@ import io.keelmq.client.KeelClient;
 import io.keelmq.common.Json;
 import io.keelmq.local.ClusterFailure;
 import io.keelmq.local.LocalCluster;
-import io.keelmq.local.LocalProgram;
 import io.keelmq.local.Node;
 import io.keelmq.local.ScratchCluster;
 import io.keelmq.rocketmq.Caller;
@@ -31,12 +30,10 @@ import picocli.CommandLine.Option;
  * Measures three brokers with many topics, each spread over all broker groups: the time to create
  * them one after the other, the time until a killed broker is ready again, and the time in which a
  * name server answers an SDK's query for a route.
- *
- * <p>{@code java -Dkeelmq.home=chaos-tests/target/keelmq -cp 'chaos-tests/target/keelmq/lib/*'
- * io.keelmq.chaos.growth.ManyTopicsBench}
  */
 @Command(
-    name = "many-topics-bench",
+    name = "many-topics",
+    showDefaultValues = true,
     description = "Creation, restart and route queries with many topics, as JSON.")
 public final class ManyTopicsBench implements Callable<Integer> {
 
@@ -45,21 +42,14 @@ public final class ManyTopicsBench implements Callable<Integer> {
   /** Rounds of queries before the measured one. */
   private static final int WARM_UP_ROUNDS = 5;
 
-  @Option(names = "--topics", defaultValue = "1000", description = "Default: ${DEFAULT-VALUE}.")
+  @Option(names = "--topics", defaultValue = "1000")
   int topics;
 
-  @Option(names = "--groups", defaultValue = "4", description = "Default: ${DEFAULT-VALUE}.")
+  @Option(names = "--groups", defaultValue = "4")
   int groups;
 
-  @Option(
-      names = "--queues",
-      defaultValue = "8",
-      description = "Of each topic (default: ${DEFAULT-VALUE}).")
+  @Option(names = "--queues", defaultValue = "8", description = "Of each topic.")
   int queues;
-
-  public static void main(String[] args) {
-    LocalProgram.main(new ManyTopicsBench(), args);
-  }
 
   @Override
   public Integer call() {

@@ -1,6 +1,8 @@
 package io.keelmq.chaos.program;
 
 import io.keelmq.chaos.Drills;
+import io.keelmq.chaos.GoldenFolder;
+import io.keelmq.chaos.HistoryText;
 import io.keelmq.chaos.faults.SystemCommand;
 import io.keelmq.chaos.live.LiveRun;
 import io.keelmq.chaos.network.Sandbox;
@@ -36,6 +38,7 @@ import picocli.CommandLine.Spec;
 /** The program {@code scripts/chaos}. */
 @Command(
     name = "chaos",
+    subcommands = {HistoryText.class, GoldenFolder.class},
     sortOptions = false,
     usageHelpWidth = 100,
     abbreviateSynopsis = true,

@@ -5,7 +5,6 @@ import io.keelmq.chaos.workload.Fill;
 import io.keelmq.client.KeelClient;
 import io.keelmq.common.Json;
 import io.keelmq.local.LocalCluster;
-import io.keelmq.local.LocalProgram;
 import io.keelmq.local.ScratchCluster;
 import io.keelmq.v1.ReplicaStatus;
 import io.keelmq.v1.TopicType;
@@ -25,7 +24,7 @@ import picocli.CommandLine.Option;
  * an election, or if a send failed. Needs Linux.
  */
 @Command(
-    name = "lasting-load-bench",
+    name = "lasting-load",
     showDefaultValues = true,
     description = "Elections, lag and memory under full load, as a line of JSON for each minute.")
 public final class LastingLoadBench implements Callable<Integer> {
@@ -41,10 +40,6 @@ public final class LastingLoadBench implements Callable<Integer> {
 
   @Option(names = "--set", paramLabel = "KEY=VALUE", description = "A setting of the brokers.")
   Map<String, String> settings = Map.of();
-
-  public static void main(String[] args) {
-    LocalProgram.main(new LastingLoadBench(), args);
-  }
 
   @Override
   public Integer call() throws IOException {

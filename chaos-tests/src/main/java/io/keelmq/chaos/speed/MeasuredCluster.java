@@ -1,7 +1,6 @@
 package io.keelmq.chaos.speed;
 
 import com.google.gson.JsonObject;
-import io.keelmq.chaos.FailoverBench;
 import io.keelmq.client.KeelClient;
 import io.keelmq.local.ClusterOptions;
 import io.keelmq.local.Distribution;
@@ -10,6 +9,7 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 
 /** Three brokers, measured by the programs of their own distribution. Owned by one thread. */
 final class MeasuredCluster implements AutoCloseable {
@@ -23,15 +23,20 @@ final class MeasuredCluster implements AutoCloseable {
   private final String name;
   private final Distribution distribution;
   private final int groups;
+  private final Map<String, String> settings;
   private final ScratchCluster scratch;
 
-  MeasuredCluster(String name, Distribution distribution, int groups) {
+  MeasuredCluster(
+      String name, Distribution distribution, int groups, Map<String, String> settings) {
+    this.settings = settings;
     this.name = name;
     this.distribution = distribution;
     this.groups = groups;
     this.scratch =
         ScratchCluster.create(
-            options -> new ClusterOptions(options.dir(), distribution, options.ports()));
+            options ->
+                new ClusterOptions(options.dir(), distribution, options.ports())
+                    .withBrokerSettings(settings));
   }
 
   void start(int warmUpSeconds) throws IOException, InterruptedException {
@@ -41,7 +46,7 @@ final class MeasuredCluster implements AutoCloseable {
     measure(Scenario.LARGE, 1 + warmUpSeconds / 3);
   }
 
-  /** The failover has a cluster of its own, with one group. */
+  /** The failover has a cluster of its own, with one group, and this program's client. */
   boolean supports(Scenario scenario) {
     return !scenario.needsHarness() && (scenario != Scenario.FAILOVER || groups == 1);
   }
@@ -74,9 +79,11 @@ final class MeasuredCluster implements AutoCloseable {
       case FAILOVER -> {
         var command =
             new ArrayList<>(
-                distribution.javaCommand(
-                    FailoverBench.class, List.of("-Dkeelmq.home=" + distribution.home())));
-        command.addAll(List.of("--kills", "1"));
+                Distribution.find()
+                    .javaCommand(
+                        SpeedBench.class, List.of("-Dkeelmq.home=" + distribution.home())));
+        command.addAll(List.of("failover", "--kills", "1"));
+        settings.forEach((key, value) -> command.add("--set=" + key + "=" + value));
         yield JsonLines.of(command).get(0);
       }
     };

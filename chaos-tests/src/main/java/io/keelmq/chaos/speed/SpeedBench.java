@@ -1,5 +1,20 @@
 package io.keelmq.chaos.speed;
 
+import io.keelmq.chaos.BlockedGroupBench;
+import io.keelmq.chaos.CatchUpBench;
+import io.keelmq.chaos.FailoverBench;
+import io.keelmq.chaos.ParkedReceivesBench;
+import io.keelmq.chaos.RocketmqSendBench;
+import io.keelmq.chaos.ScalingBench;
+import io.keelmq.chaos.StartBench;
+import io.keelmq.chaos.access.FairnessBench;
+import io.keelmq.chaos.access.ManyClientsBench;
+import io.keelmq.chaos.access.SecurityCostBench;
+import io.keelmq.chaos.growth.FlatCostBench;
+import io.keelmq.chaos.growth.IdleGroupsBench;
+import io.keelmq.chaos.growth.LostMajorityBench;
+import io.keelmq.chaos.growth.ManyTopicsBench;
+import io.keelmq.chaos.stress.Stress;
 import io.keelmq.local.ClusterFailure;
 import io.keelmq.local.Distribution;
 import io.keelmq.local.LocalProgram;
@@ -9,6 +24,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.stream.IntStream;
@@ -18,9 +34,27 @@ import picocli.CommandLine.Option;
 /** The program of {@code scripts/bench}. */
 @Command(
     name = "bench",
+    subcommands = {
+      BlockedGroupBench.class,
+      CatchUpBench.class,
+      FailoverBench.class,
+      FairnessBench.class,
+      FlatCostBench.class,
+      IdleGroupsBench.class,
+      LastingLoadBench.class,
+      LostMajorityBench.class,
+      ManyClientsBench.class,
+      ManyTopicsBench.class,
+      ParkedReceivesBench.class,
+      RocketmqSendBench.class,
+      ScalingBench.class,
+      SecurityCostBench.class,
+      StartBench.class,
+      Stress.class
+    },
     showDefaultValues = true,
     description =
-        "Starts clusters on this machine, measures them in turn, and writes a table, JSON and a plot.")
+        "Starts clusters on this machine, measures them in turn, and writes a table, JSON and a plot. Each command measures one other subject.")
 public final class SpeedBench implements Callable<Integer> {
 
   @Option(names = "--loads", split = ",", paramLabel = "LOAD", description = "What to measure.")
@@ -43,6 +77,12 @@ public final class SpeedBench implements Callable<Integer> {
       paramLabel = "N",
       description = "Above 1: compare with this many broker groups on the same brokers.")
   int groups = 1;
+
+  @Option(
+      names = "--versus",
+      paramLabel = "KEY=VALUE",
+      description = "Compare with brokers that have this setting. May be repeated.")
+  Map<String, String> versus = Map.of();
 
   @Option(
       names = "--baseline",
@@ -88,7 +128,7 @@ public final class SpeedBench implements Callable<Integer> {
     Files.createDirectories(out);
     MachineLoad start = MachineLoad.now();
     try {
-      if (script.isEmpty() || groups > 1 || baseline.isPresent()) {
+      if (script.isEmpty() || groups > 1 || baseline.isPresent() || !versus.isEmpty()) {
         measureOwn();
       }
       if (script.isPresent()) {
@@ -114,12 +154,17 @@ public final class SpeedBench implements Callable<Integer> {
   private void measureOwn() throws IOException, InterruptedException {
     var clusters = new ArrayList<MeasuredCluster>();
     try {
-      clusters.add(new MeasuredCluster(Sample.KEELMQ, Distribution.find(), 1));
+      clusters.add(new MeasuredCluster(Sample.KEELMQ, Distribution.find(), 1, Map.of()));
       if (groups > 1) {
-        clusters.add(new MeasuredCluster(groups + " groups", Distribution.find(), groups));
+        clusters.add(
+            new MeasuredCluster(groups + " groups", Distribution.find(), groups, Map.of()));
+      }
+      if (!versus.isEmpty()) {
+        clusters.add(new MeasuredCluster(versus.toString(), Distribution.find(), 1, versus));
       }
       baseline.ifPresent(
-          home -> clusters.add(new MeasuredCluster("baseline", Distribution.at(home), 1)));
+          home ->
+              clusters.add(new MeasuredCluster("baseline", Distribution.at(home), 1, Map.of())));
       System.err.println("starting and warming up");
       for (MeasuredCluster cluster : clusters) {
         cluster.start(warmUpSeconds);

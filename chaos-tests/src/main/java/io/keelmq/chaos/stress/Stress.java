@@ -3,7 +3,6 @@ package io.keelmq.chaos.stress;
 import io.keelmq.client.KeelClient;
 import io.keelmq.local.ClusterFailure;
 import io.keelmq.local.LocalCluster;
-import io.keelmq.local.LocalProgram;
 import io.keelmq.local.Node;
 import io.keelmq.local.ReachedLevels;
 import io.keelmq.local.ScratchCluster;
@@ -31,6 +30,7 @@ import picocli.CommandLine.ParameterException;
  */
 @Command(
     name = "stress",
+    showDefaultValues = true,
     description =
         "Puts more load on a broker group than fits into its memory. Runs one case after the other, each"
             + " on a new cluster on this machine. Exit code 0 only if no broker ended, no call"
@@ -51,24 +51,17 @@ public final class Stress implements Callable<Integer> {
               + " all.")
   List<String> names = StressCase.labels();
 
-  @Option(
-      names = "--seconds",
-      defaultValue = "180",
-      description = "Seconds of load in each case (default: ${DEFAULT-VALUE}).")
+  @Option(names = "--seconds", defaultValue = "180", description = "Seconds of load in each case.")
   int seconds;
 
   @Option(
       names = "--backlog",
       defaultValue = "1000000",
-      description = "Number of old messages in the case backlog (default: ${DEFAULT-VALUE}).")
+      description = "Number of old messages in the case backlog.")
   long backlog;
 
   @Option(names = "--json", description = "Print one JSON object instead of tables.")
   boolean json;
-
-  public static void main(String[] args) {
-    LocalProgram.main(new Stress(), args);
-  }
 
   @Override
   public Integer call() {

@@ -34,6 +34,7 @@ public final class SteadyLoad implements AutoCloseable {
   private final ScheduledExecutorService timer = Executors.newSingleThreadScheduledExecutor();
   private final Queue<Answer> answers = new ConcurrentLinkedQueue<>();
   private final AtomicLong failed = new AtomicLong();
+  private final AtomicLong acked = new AtomicLong();
   private long beganNanos;
   private long sent;
 
@@ -63,11 +64,25 @@ public final class SteadyLoad implements AutoCloseable {
               (receipt, failure) -> {
                 if (failure == null) {
                   answers.add(new Answer(due, nanos.getAsLong() - due));
+                  acked.incrementAndGet();
                 } else {
                   failed.incrementAndGet();
                 }
               });
     }
+  }
+
+  public long acked() {
+    return acked.get();
+  }
+
+  /**
+   * @param faultNanos ascending
+   */
+  public List<Pauses.Pause> pausesAround(List<Long> faultNanos) {
+    var pauses = new Pauses(faultNanos);
+    answers.forEach(answer -> pauses.ok(answer.dueNanos(), answer.dueNanos() + answer.tookNanos()));
+    return pauses.pauses();
   }
 
   public long failed() {

@@ -3,6 +3,7 @@ package io.keelmq.chaos.stress;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.keelmq.chaos.speed.SpeedBench;
 import io.keelmq.local.Distribution;
 import java.io.File;
 import java.io.IOException;
@@ -48,10 +49,11 @@ class StressTest {
     List<String> command =
         Distribution.find()
             .javaCommand(
-                Stress.class,
+                SpeedBench.class,
                 List.of("-Xmx1g", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", brokerOptions()));
     command.addAll(
-        List.of("--cases", String.join(",", cases), "--seconds", "3", "--backlog", "50000"));
+        List.of(
+            "stress", "--cases", String.join(",", cases), "--seconds", "3", "--backlog", "50000"));
     File output = folder.resolve("stress").toFile();
     var builder = new ProcessBuilder(command).redirectErrorStream(true).redirectOutput(output);
     builder.environment().put("KEELMQ_HOME", Distribution.find().home().toString());

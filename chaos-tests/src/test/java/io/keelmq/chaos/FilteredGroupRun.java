@@ -8,7 +8,6 @@ import io.keelmq.client.Verdict;
 import io.keelmq.common.Json;
 import io.keelmq.local.ClusterFailure;
 import io.keelmq.local.LocalCluster;
-import io.keelmq.local.LocalProgram;
 import io.keelmq.local.Node;
 import io.keelmq.local.ReachedLevels;
 import io.keelmq.local.Waiting;
@@ -21,22 +20,14 @@ import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicIntegerArray;
 import java.util.concurrent.atomic.AtomicLong;
-import picocli.CommandLine.Command;
-import picocli.CommandLine.Option;
 
 /**
  * Goal: consumers of one group with different filters do not lose each other's messages. Method:
  * messages with five tags, and one consumer for each tag, all of one group. Meanwhile a consumer is
  * stopped for a while, another one changes its filter through a second instance, and two leaders
  * are killed. Each message must be delivered once, to a consumer that subscribed to its tag.
- *
- * <p>{@code java -cp 'chaos-tests/target/keelmq/lib/*' io.keelmq.chaos.FilteredGroupRun --messages
- * 1000000}
  */
-@Command(
-    name = "filtered-group-run",
-    description = "Five filters in one group through restarts and leader kills, as JSON.")
-public final class FilteredGroupRun extends Bench {
+final class FilteredGroupRun {
 
   static final int TAGS = 5;
 
@@ -45,16 +36,7 @@ public final class FilteredGroupRun extends Bench {
   private static final int QUEUES = 4;
   private static final Duration PROGRESS = Duration.ofMinutes(3);
 
-  @Option(
-      names = "--messages",
-      defaultValue = "1000000",
-      description = "Number of messages, with all tags together (default: ${DEFAULT-VALUE}).")
   int messages;
-
-  @Option(
-      names = "--body",
-      defaultValue = "100",
-      description = "Bytes of a message, from 4 (default: ${DEFAULT-VALUE}).")
   int bodyBytes;
 
   private final AtomicLong delivered = new AtomicLong();
@@ -65,10 +47,6 @@ public final class FilteredGroupRun extends Bench {
   private AtomicIntegerArray deliveries = new AtomicIntegerArray(0);
   private long mostWaiting;
 
-  public static void main(String[] args) {
-    LocalProgram.main(new FilteredGroupRun(), args);
-  }
-
   boolean holds() {
     return delivered.get() == messages
         && duplicates.get() == 0
@@ -76,7 +54,6 @@ public final class FilteredGroupRun extends Bench {
         && notSent.get() == 0;
   }
 
-  @Override
   Json measure(LocalCluster cluster, KeelClient client) {
     deliveries = new AtomicIntegerArray(messages);
     ReachedLevels.await(client, PROGRESS);
@@ -104,7 +81,6 @@ public final class FilteredGroupRun extends Bench {
             .put("outstanding", outstanding(client))
             .putTexts("schedule", schedule);
     consumers.forEach(Consumer::close);
-    require(holds());
     return result;
   }
 
