@@ -1,6 +1,5 @@
 package io.keelmq.chaos;
 
-import io.keelmq.chaos.faults.OpsPage;
 import io.keelmq.chaos.workload.Fill;
 import io.keelmq.chaos.workload.Pauses;
 import io.keelmq.chaos.workload.SteadyLoad;
@@ -10,6 +9,7 @@ import io.keelmq.local.ClusterFailure;
 import io.keelmq.local.ClusterOptions;
 import io.keelmq.local.LocalCluster;
 import io.keelmq.local.Node;
+import io.keelmq.local.OpsProbe;
 import io.keelmq.local.ReplicaConnection;
 import io.keelmq.local.Seed;
 import io.keelmq.local.Waiting;
@@ -194,13 +194,13 @@ public final class CatchUpBench extends Bench {
     List<Long> before = load.tookNanos(alone, began);
     List<Long> during = load.tookNanos(began, ended);
     double seconds = (ended - began) / 1e9;
-    double copied = OpsPage.metric(node, "keelmq_snapshot_copied_bytes_total");
-    double skippedSegments = OpsPage.metric(node, "keelmq_snapshot_skipped_segments_total");
-    double copiedSegments = OpsPage.metric(node, "keelmq_snapshot_copied_segments_total");
+    double copied = OpsProbe.metric(node, "keelmq_snapshot_copied_bytes_total");
+    double skippedSegments = OpsProbe.metric(node, "keelmq_snapshot_skipped_segments_total");
+    double copiedSegments = OpsProbe.metric(node, "keelmq_snapshot_copied_segments_total");
     System.err.println("%s has caught up after %.1f s".formatted(node.id(), seconds));
     return new Json()
         .put("seconds", seconds)
-        .put("installs", (long) OpsPage.metric(node, "keelmq_snapshot_installs_total"))
+        .put("installs", (long) OpsProbe.metric(node, "keelmq_snapshot_installs_total"))
         .put("copied_mib", copied / (1 << 20))
         .put("copied_mib_per_second", copied / (1 << 20) / seconds)
         .put("segments_skipped", (long) skippedSegments)

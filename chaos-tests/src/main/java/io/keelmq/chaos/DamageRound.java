@@ -5,10 +5,10 @@ import io.keelmq.chaos.checks.Stored;
 import io.keelmq.chaos.faults.DamageKind;
 import io.keelmq.chaos.faults.DamageKind.Done;
 import io.keelmq.chaos.faults.Faults;
-import io.keelmq.chaos.faults.OpsPage;
 import io.keelmq.chaos.faults.ReplicaAccess;
 import io.keelmq.local.LocalCluster;
 import io.keelmq.local.Node;
+import io.keelmq.local.OpsProbe;
 import io.keelmq.local.Waiting;
 import io.keelmq.v1.ReplicaRole;
 import io.keelmq.v1.ReplicaStatus;
@@ -151,6 +151,6 @@ final class DamageRound {
 
   /** 0 if its ops page does not respond. */
   private static long metric(Node node, String name) {
-    return (long) OpsPage.ifAnswered(node, name).orElse(0);
+    return (long) OpsProbe.ifAnswered(node, name).orElse(0);
   }
 }

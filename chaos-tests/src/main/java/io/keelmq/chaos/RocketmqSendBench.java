@@ -6,13 +6,13 @@ import io.grpc.InsecureChannelCredentials;
 import io.grpc.ManagedChannel;
 import io.grpc.Metadata;
 import io.grpc.stub.MetadataUtils;
-import io.keelmq.chaos.faults.OpsPage;
 import io.keelmq.chaos.workload.Pauses;
 import io.keelmq.client.KeelClient;
 import io.keelmq.common.Json;
 import io.keelmq.local.ClusterFailure;
 import io.keelmq.local.LocalCluster;
 import io.keelmq.local.Node;
+import io.keelmq.local.OpsProbe;
 import io.keelmq.rocketmq.Caller;
 import io.keelmq.rocketmq.v2.Code;
 import io.keelmq.rocketmq.v2.Message;
@@ -139,7 +139,7 @@ public final class RocketmqSendBench extends Bench {
       MessagingServiceBlockingStub stub =
           MessagingServiceGrpc.newBlockingStub(channel)
               .withInterceptors(MetadataUtils.newAttachHeadersInterceptor(metadata));
-      double entries = OpsPage.metric(leader, "keelmq_proposed_entries_total");
+      double entries = OpsProbe.metric(leader, "keelmq_proposed_entries_total");
       Duration cpu = cpu(cluster);
       long began = System.nanoTime();
       var parts = new ArrayList<Future<List<Long>>>();
@@ -152,7 +152,7 @@ public final class RocketmqSendBench extends Bench {
       }
       double seconds = (System.nanoTime() - began) / 1e9;
       double cpuMicros = cpu(cluster).minus(cpu).toNanos() / 1e3;
-      double newEntries = OpsPage.metric(leader, "keelmq_proposed_entries_total") - entries;
+      double newEntries = OpsProbe.metric(leader, "keelmq_proposed_entries_total") - entries;
       return new Round(
           nanos.size() / seconds, nanos.size() / newEntries, cpuMicros / nanos.size(), nanos);
     } catch (ExecutionException e) {

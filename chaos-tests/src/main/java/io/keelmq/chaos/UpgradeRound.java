@@ -6,7 +6,6 @@ import io.keelmq.chaos.UpgradePlan.Side;
 import io.keelmq.chaos.UpgradeVerdict.Size;
 import io.keelmq.chaos.faults.Faults;
 import io.keelmq.chaos.faults.Nemesis;
-import io.keelmq.chaos.faults.OpsPage;
 import io.keelmq.chaos.faults.ReplicaAccess;
 import io.keelmq.chaos.workload.ConsumerProcesses;
 import io.keelmq.client.GroupLevels;
@@ -16,6 +15,7 @@ import io.keelmq.local.CatchUp;
 import io.keelmq.local.ClusterFailure;
 import io.keelmq.local.LocalCluster;
 import io.keelmq.local.Node;
+import io.keelmq.local.OpsProbe;
 import io.keelmq.local.ReachedLevels;
 import io.keelmq.local.Release;
 import io.keelmq.local.RollingRestart;
@@ -217,7 +217,7 @@ final class UpgradeRound {
     cluster.awaitVoter(receiver, LIMITS.ready());
     faults.note(receiver.id() + " is a voter");
     boolean undisturbed = brokers.get(side).contains(leader) && cluster.leader().equals(leader);
-    if (undisturbed && OpsPage.metric(receiver, SNAPSHOT_INSTALLS) > 0) {
+    if (undisturbed && OpsProbe.metric(receiver, SNAPSHOT_INSTALLS) > 0) {
       verdict.cameBySnapshot(side.other());
     }
     return undisturbed;

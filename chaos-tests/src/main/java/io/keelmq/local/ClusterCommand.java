@@ -1,5 +1,6 @@
 package io.keelmq.local;
 
+import io.keelmq.client.cli.base.Table;
 import io.keelmq.common.HomePath;
 import io.keelmq.common.Json;
 import io.keelmq.common.Paragraph;

@@ -1,5 +1,6 @@
 package io.keelmq.local;
 
+import io.keelmq.client.doctor.OpsPage;
 import io.keelmq.common.HostPort;
 import java.io.BufferedReader;
 import java.io.IOException;
@@ -10,12 +11,14 @@ import java.net.HttpURLConnection;
 import java.net.URI;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
+import java.util.OptionalDouble;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /** Queries a node at its ops port. Stateless; blocks up to its timeout. */
-final class OpsProbe {
+public final class OpsProbe {
 
   /**
    * @param role LEADER, FOLLOWER, CANDIDATE, UNINITIALIZED, NAME_SERVER, or empty if the response
@@ -24,6 +27,7 @@ final class OpsProbe {
   record Readiness(boolean ready, String role, String reason) {}
 
   private static final int MAX_ANSWER_BYTES = 64 * 1024;
+  private static final Duration METRICS_TIMEOUT = Duration.ofSeconds(10);
   private static final int MAX_METRICS = 1_000_000;
   private static final Pattern ROLE = Pattern.compile("\"role\"\\s*:\\s*\"([A-Z_]*)\"");
   private static final Pattern REASON =
@@ -48,6 +52,37 @@ final class OpsProbe {
    * group is its role in another one.
    */
   static boolean leadsFirstGroup(HostPort ops, Duration timeout) {
+    // The metrics of other groups have a label.
+    return metrics(ops, timeout).contains("keelmq_leader 1.0");
+  }
+
+  /**
+   * The sum of all lines of a metric.
+   *
+   * @throws IllegalStateException if the node does not answer, or has no such line
+   */
+  public static double metric(Node node, String name) {
+    return metric(node, name, "");
+  }
+
+  /** The same for the lines with a label, such as {@code group="billing"}. */
+  public static double metric(Node node, String name, String label) {
+    return sum(node, name, label)
+        .orElseThrow(() -> new IllegalStateException(node.id() + " does not report " + name));
+  }
+
+  /** As {@link #metric}, but empty instead of failing, for example while the node starts. */
+  public static OptionalDouble ifAnswered(Node node, String name) {
+    return sum(node, name, "");
+  }
+
+  private static OptionalDouble sum(Node node, String name, String label) {
+    List<String> lines =
+        metrics(node.ops(), METRICS_TIMEOUT).stream().filter(line -> line.contains(label)).toList();
+    return new OpsPage(lines, 0, 0).sum(name);
+  }
+
+  private static List<String> metrics(HostPort ops, Duration timeout) {
     return get(
             ops,
             "/metrics",
@@ -56,9 +91,8 @@ final class OpsProbe {
                 new BufferedReader(new InputStreamReader(in, StandardCharsets.UTF_8))
                     .lines()
                     .limit(MAX_METRICS)
-                    // The metrics of other groups have a label.
-                    .anyMatch("keelmq_leader 1.0"::equals))
-        .orElse(false);
+                    .toList())
+        .orElse(List.of());
   }
 
   /** Reads the body of a response. */

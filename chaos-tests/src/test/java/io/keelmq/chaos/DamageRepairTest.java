@@ -8,7 +8,6 @@ import io.keelmq.chaos.DamageRound.Outcome;
 import io.keelmq.chaos.faults.DamageKind;
 import io.keelmq.chaos.faults.DamageKind.How;
 import io.keelmq.chaos.faults.Faults;
-import io.keelmq.chaos.faults.OpsPage;
 import io.keelmq.chaos.run.ChaosPlan;
 import io.keelmq.chaos.run.ChaosResult;
 import io.keelmq.chaos.run.ChaosRun;
@@ -16,6 +15,7 @@ import io.keelmq.embedded.TestCluster;
 import io.keelmq.embedded.TestClusters;
 import io.keelmq.local.LocalCluster;
 import io.keelmq.local.Node;
+import io.keelmq.local.OpsProbe;
 import io.keelmq.local.Seed;
 import io.keelmq.local.Waiting;
 import io.keelmq.testing.Seeds;
@@ -120,7 +120,7 @@ class DamageRepairTest {
 
   private static boolean shows(Node node, String metric) {
     // The broker may still be starting.
-    return OpsPage.ifAnswered(node, metric).orElse(0) == 1;
+    return OpsProbe.ifAnswered(node, metric).orElse(0) == 1;
   }
 
   private static Node follower(Faults faults) {

@@ -8,7 +8,6 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.grpc.StatusRuntimeException;
 import io.keelmq.chaos.checks.Stored;
 import io.keelmq.chaos.faults.Faults;
-import io.keelmq.chaos.faults.OpsPage;
 import io.keelmq.chaos.faults.ReplicaAccess;
 import io.keelmq.chaos.run.ChaosPlan;
 import io.keelmq.chaos.run.ChaosResult;
@@ -20,6 +19,7 @@ import io.keelmq.local.ClusterOptions;
 import io.keelmq.local.Distribution;
 import io.keelmq.local.LocalCluster;
 import io.keelmq.local.Node;
+import io.keelmq.local.OpsProbe;
 import io.keelmq.local.PortPlan;
 import io.keelmq.local.Seed;
 import io.keelmq.local.Waiting;
@@ -264,7 +264,7 @@ class DamageTest {
 
   private static boolean isRepaired(Node node) {
     // The broker may be closed while it restarts its replica.
-    return OpsPage.ifAnswered(node, "keelmq_damage_repairs_total").orElse(0) == 1;
+    return OpsProbe.ifAnswered(node, "keelmq_damage_repairs_total").orElse(0) == 1;
   }
 
   private static String tail(LocalCluster cluster, Node node) {

@@ -5,7 +5,6 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.common.base.Suppliers;
-import io.keelmq.chaos.faults.OpsPage;
 import io.keelmq.client.ConsumedMessage;
 import io.keelmq.client.Consumer;
 import io.keelmq.client.KeelClient;
@@ -26,6 +25,7 @@ import io.keelmq.embedded.TestClusters;
 import io.keelmq.local.CatchUp;
 import io.keelmq.local.LocalCluster;
 import io.keelmq.local.Node;
+import io.keelmq.local.OpsProbe;
 import io.keelmq.local.Waiting;
 import io.keelmq.rocketmq.v2.Message;
 import io.keelmq.v1.ConsumerGroup;
@@ -467,7 +467,7 @@ class EverydayTest {
         Awaitility.await()
             .ignoreException(IllegalStateException.class)
             .until(
-                () -> OpsPage.metric(cluster.leader(), "keelmq_group_lag", "group=\"watched\""),
+                () -> OpsProbe.metric(cluster.leader(), "keelmq_group_lag", "group=\"watched\""),
                 any -> true);
     assertEquals(25, reported);
     CommandRun lag = keelmq("group", "lag", "watched", "--output", "json");

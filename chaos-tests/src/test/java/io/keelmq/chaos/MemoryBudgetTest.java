@@ -5,7 +5,6 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.keelmq.broker.replica.jraft.SlowApply;
 import io.keelmq.chaos.faults.Faults;
-import io.keelmq.chaos.faults.OpsPage;
 import io.keelmq.chaos.run.ChaosPlan;
 import io.keelmq.chaos.run.ChaosResult;
 import io.keelmq.chaos.run.ChaosRun;
@@ -15,6 +14,7 @@ import io.keelmq.local.ClusterOptions;
 import io.keelmq.local.Distribution;
 import io.keelmq.local.LocalCluster;
 import io.keelmq.local.Node;
+import io.keelmq.local.OpsProbe;
 import io.keelmq.local.PortPlan;
 import io.keelmq.local.Seed;
 import io.keelmq.local.Waiting;
@@ -79,8 +79,8 @@ class MemoryBudgetTest {
                         pids.get(node.id()),
                         cluster.pid(node),
                         () -> node.id() + " died: " + String.join("\n", cluster.tail(node, 20)));
-                    peaks.put(node.id(), OpsPage.metric(node, BATCHES_PEAK));
-                    assertEquals(0, OpsPage.metric(node, "keelmq_last_exit_out_of_memory"));
+                    peaks.put(node.id(), OpsProbe.metric(node, BATCHES_PEAK));
+                    assertEquals(0, OpsProbe.metric(node, "keelmq_last_exit_out_of_memory"));
                   }
                 });
 
@@ -173,7 +173,7 @@ class MemoryBudgetTest {
   /** Reads how many bytes are being stored, and returns whether the full load was ever reached. */
   private static boolean isFull(LocalCluster cluster, Map<String, Double> inFlight) {
     for (Node node : cluster.brokers()) {
-      OpsPage.ifAnswered(node, "keelmq_proposal_in_flight_bytes")
+      OpsProbe.ifAnswered(node, "keelmq_proposal_in_flight_bytes")
           .ifPresent(bytes -> inFlight.merge(node.id(), bytes, Math::max));
     }
     return inFlight.values().stream().anyMatch(bytes -> bytes >= FULL_LOAD_BYTES);

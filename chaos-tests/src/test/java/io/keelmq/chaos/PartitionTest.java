@@ -6,7 +6,6 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.keelmq.broker.replica.jraft.FalseQuorum;
 import io.keelmq.chaos.faults.Faults;
-import io.keelmq.chaos.faults.OpsPage;
 import io.keelmq.chaos.faults.ReplicaAccess;
 import io.keelmq.chaos.run.ChaosPlan;
 import io.keelmq.chaos.run.ChaosResult;
@@ -17,6 +16,7 @@ import io.keelmq.embedded.Cut.Link;
 import io.keelmq.embedded.TestCluster;
 import io.keelmq.embedded.TestClusters;
 import io.keelmq.local.Node;
+import io.keelmq.local.OpsProbe;
 import io.keelmq.local.Seed;
 import io.keelmq.testing.Seeds;
 import java.time.Duration;
@@ -211,7 +211,7 @@ class PartitionTest {
   }
 
   private static double reportingReplicas(Node nameServer) {
-    return OpsPage.ifAnswered(nameServer, "keelmq_nameserver_replicas").orElse(-1);
+    return OpsProbe.ifAnswered(nameServer, "keelmq_nameserver_replicas").orElse(-1);
   }
 
   private static OptionalLong messages(ReplicaAccess replica) {

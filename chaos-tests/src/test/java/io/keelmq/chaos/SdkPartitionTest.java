@@ -4,7 +4,6 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.keelmq.chaos.faults.OpsPage;
 import io.keelmq.client.ClusterStatus;
 import io.keelmq.client.KeelClient;
 import io.keelmq.client.OutgoingMessage;
@@ -14,6 +13,7 @@ import io.keelmq.embedded.TestCluster;
 import io.keelmq.embedded.TestClusters;
 import io.keelmq.local.LocalCluster;
 import io.keelmq.local.Node;
+import io.keelmq.local.OpsProbe;
 import io.keelmq.local.Waiting;
 import io.keelmq.v1.QueueProgress;
 import io.keelmq.v1.QueueState;
@@ -207,7 +207,7 @@ class SdkPartitionTest {
   }
 
   private static double reporting(Node nameServer) {
-    return OpsPage.metric(nameServer, "keelmq_nameserver_replicas");
+    return OpsProbe.metric(nameServer, "keelmq_nameserver_replicas");
   }
 
   /** A client that has sent one message through this broker, and knows the others. */

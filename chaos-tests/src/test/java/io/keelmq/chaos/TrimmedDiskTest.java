@@ -4,7 +4,6 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import io.keelmq.chaos.faults.OpsPage;
 import io.keelmq.chaos.faults.ReplicaReading;
 import io.keelmq.chaos.faults.Tmpfs;
 import io.keelmq.chaos.retention.ShortLived;
@@ -17,6 +16,7 @@ import io.keelmq.local.ClusterFolder;
 import io.keelmq.local.ClusterOptions;
 import io.keelmq.local.KillOnExit;
 import io.keelmq.local.LocalCluster;
+import io.keelmq.local.OpsProbe;
 import io.keelmq.local.ReachedLevels;
 import io.keelmq.local.Seed;
 import io.keelmq.local.Waiting;
@@ -114,7 +114,7 @@ class TrimmedDiskTest {
         workload.oks(),
         enough,
         BODY_BYTES,
-        OpsPage.metric(cluster.leader(), "keelmq_disk_full_refusals_total"));
+        OpsProbe.metric(cluster.leader(), "keelmq_disk_full_refusals_total"));
     assertTrue(sent, () -> String.join("\n", cluster.tail(cluster.leader(), 100)));
     workload.stopSending();
 

@@ -3,7 +3,6 @@ package io.keelmq.chaos;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.keelmq.chaos.faults.OpsPage;
 import io.keelmq.chaos.faults.ReplicaAccess;
 import io.keelmq.client.KeelClient;
 import io.keelmq.client.OutgoingMessage;
@@ -12,6 +11,7 @@ import io.keelmq.common.ChecksumReport;
 import io.keelmq.common.ChecksumReport.Kind;
 import io.keelmq.local.LocalCluster;
 import io.keelmq.local.Node;
+import io.keelmq.local.OpsProbe;
 import io.keelmq.local.ScratchCluster;
 import io.keelmq.local.Waiting;
 import io.keelmq.v1.ReplicaStatus;
@@ -153,17 +153,17 @@ class WrongCopyTest {
 
     void awaitTwoMoreLooks() {
       for (Node node : cluster.brokers()) {
-        double before = OpsPage.metric(node, "keelmq_digest_looks_total");
+        double before = OpsProbe.metric(node, "keelmq_digest_looks_total");
         assertTrue(
             Waiting.until(
-                PROGRESS, () -> OpsPage.metric(node, "keelmq_digest_looks_total") >= before + 2));
+                PROGRESS, () -> OpsProbe.metric(node, "keelmq_digest_looks_total") >= before + 2));
       }
     }
 
     void soundOneStays() {
       for (Node node : cluster.brokers()) {
-        assertEquals(0, OpsPage.metric(node, REPAIRS), node.id());
-        assertEquals(1, OpsPage.metric(node, CONTRADICTED), node.id());
+        assertEquals(0, OpsProbe.metric(node, REPAIRS), node.id());
+        assertEquals(1, OpsProbe.metric(node, CONTRADICTED), node.id());
       }
       assertEquals(soundPeer, status(sound).getPeerId());
     }
@@ -190,8 +190,8 @@ class WrongCopyTest {
       }
       assertTrue(Waiting.until(REPAIR, () -> agree()));
       assertEquals(soundPeer, status(sound).getPeerId());
-      assertEquals(1, OpsPage.metric(wrong, REPAIRS));
-      assertEquals(1, OpsPage.metric(copy, REPAIRS));
+      assertEquals(1, OpsProbe.metric(wrong, REPAIRS));
+      assertEquals(1, OpsProbe.metric(copy, REPAIRS));
     }
 
     private boolean repaired() {
@@ -207,7 +207,7 @@ class WrongCopyTest {
 
     private static boolean shows(Node node, String metric, int value) {
       // The broker may be closed while it restarts its replica.
-      return OpsPage.ifAnswered(node, metric).orElse(-1) == value;
+      return OpsProbe.ifAnswered(node, metric).orElse(-1) == value;
     }
 
     ChecksumReport witness(Node node) {

@@ -1,11 +1,11 @@
 package io.keelmq.embedded;
 
-import io.keelmq.chaos.faults.OpsPage;
 import io.keelmq.common.Metrics;
 import io.keelmq.local.ClientBootstrap;
 import io.keelmq.local.ClusterFailure;
 import io.keelmq.local.LocalCluster;
 import io.keelmq.local.Node;
+import io.keelmq.local.OpsProbe;
 import io.keelmq.local.Waiting;
 import io.keelmq.raftlog.disk.Disk;
 import java.time.Duration;
@@ -39,8 +39,8 @@ public final class TestCluster extends LocalCluster {
   }
 
   private static boolean hasAllFeatures(Node broker) {
-    return OpsPage.ifAnswered(broker, "keelmq_feature_level").orElse(0)
-        == OpsPage.ifAnswered(broker, "keelmq_feature_level_supported").orElse(-1);
+    return OpsProbe.ifAnswered(broker, "keelmq_feature_level").orElse(0)
+        == OpsProbe.ifAnswered(broker, "keelmq_feature_level_supported").orElse(-1);
   }
 
   /** Of a running node. */

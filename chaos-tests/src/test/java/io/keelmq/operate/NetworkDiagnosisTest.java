@@ -5,13 +5,13 @@ import static io.keelmq.operate.Operator.eventually;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 
-import io.keelmq.chaos.faults.OpsPage;
 import io.keelmq.client.cli.CommandRun;
 import io.keelmq.embedded.Cut;
 import io.keelmq.embedded.Cut.Link;
 import io.keelmq.embedded.TestCluster;
 import io.keelmq.embedded.TestClusters;
 import io.keelmq.local.Node;
+import io.keelmq.local.OpsProbe;
 import java.util.Map;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.AfterEach;
@@ -77,7 +77,7 @@ class NetworkDiagnosisTest {
 
     cluster.network().cut(Cut.between(follower(), last));
 
-    eventually(() -> assertEquals(2, OpsPage.metric(last, "keelmq_nameserver_replicas")));
+    eventually(() -> assertEquals(2, OpsProbe.metric(last, "keelmq_nameserver_replicas")));
     eventually(
         () -> {
           String status = status(0);

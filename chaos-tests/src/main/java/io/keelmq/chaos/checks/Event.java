@@ -23,33 +23,11 @@ public sealed interface Event {
 
   /** How an operation ended. The codes are stored in the history files and never change. */
   enum Outcome {
-    OK(0),
+    OK,
     /** With an error that proves that it changed nothing and never will. */
-    FAIL(1),
+    FAIL,
     /** The outcome is unknown, as for an operation whose end is not in the history. */
-    UNKNOWN(2);
-
-    private final int code;
-
-    Outcome(int code) {
-      this.code = code;
-    }
-
-    public int code() {
-      return code;
-    }
-
-    /**
-     * @throws IllegalArgumentException if no outcome has the code
-     */
-    public static Outcome ofCode(int code) {
-      for (Outcome outcome : values()) {
-        if (outcome.code == code) {
-          return outcome;
-        }
-      }
-      throw new IllegalArgumentException("outcome " + code + ": expected 0 to 2");
-    }
+    UNKNOWN
   }
 
   /** A send begins. A negative key promises no order. */
@@ -82,31 +60,9 @@ public sealed interface Event {
 
   /** The decision about a pending message. The codes are stored like those of {@link Outcome}. */
   enum Decision {
-    COMMIT(0),
-    ROLLBACK(1),
-    RECALL(2);
-
-    private final int code;
-
-    Decision(int code) {
-      this.code = code;
-    }
-
-    public int code() {
-      return code;
-    }
-
-    /**
-     * @throws IllegalArgumentException if no decision has the code
-     */
-    public static Decision ofCode(int code) {
-      for (Decision decision : values()) {
-        if (decision.code == code) {
-          return decision;
-        }
-      }
-      throw new IllegalArgumentException("decision " + code + ": expected 0 to 2");
-    }
+    COMMIT,
+    ROLLBACK,
+    RECALL
   }
 
   /** The decision is about to be sent to the brokers. */
@@ -174,33 +130,11 @@ public sealed interface Event {
 
   /** A consumer's decision about a message. */
   enum Settling {
-    ACK(0),
-    NACK(1),
-    EXTEND(2),
-    RELEASE(3),
-    DEAD_LETTER(4);
-
-    private final int code;
-
-    Settling(int code) {
-      this.code = code;
-    }
-
-    public int code() {
-      return code;
-    }
-
-    /**
-     * @throws IllegalArgumentException if no settling has the code
-     */
-    public static Settling ofCode(int code) {
-      for (Settling settling : values()) {
-        if (settling.code == code) {
-          return settling;
-        }
-      }
-      throw new IllegalArgumentException("settling " + code + ": expected 0 to 4");
-    }
+    ACK,
+    NACK,
+    EXTEND,
+    RELEASE,
+    DEAD_LETTER
   }
 
   /**

@@ -1,12 +1,12 @@
 package io.keelmq.chaos.disks;
 
 import io.keelmq.chaos.faults.Faults;
-import io.keelmq.chaos.faults.OpsPage;
 import io.keelmq.chaos.run.ChaosPlan;
 import io.keelmq.chaos.workload.WorkloadOptions;
 import io.keelmq.local.ClusterOptions;
 import io.keelmq.local.LocalCluster;
 import io.keelmq.local.Node;
+import io.keelmq.local.OpsProbe;
 import io.keelmq.local.Seed;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -70,7 +70,7 @@ public final class FailingDisks {
   private void failOnce(Faults faults) {
     LocalCluster cluster = faults.cluster();
     Node leader = cluster.leader();
-    double repairs = OpsPage.metric(leader, REPAIRS);
+    double repairs = OpsProbe.metric(leader, REPAIRS);
     faults.disturb();
     write(fault(leader.id()), "eio");
     faults.note("EIO on " + leader.id());
@@ -124,7 +124,7 @@ public final class FailingDisks {
 
   /** An ops page that is requested this often may refuse. */
   private static boolean shows(Node node, String metric, double value) {
-    OptionalDouble now = OpsPage.ifAnswered(node, metric);
+    OptionalDouble now = OpsProbe.ifAnswered(node, metric);
     return now.isPresent() && now.getAsDouble() == value;
   }
 

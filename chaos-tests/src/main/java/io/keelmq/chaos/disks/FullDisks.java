@@ -1,7 +1,6 @@
 package io.keelmq.chaos.disks;
 
 import io.keelmq.chaos.faults.Faults;
-import io.keelmq.chaos.faults.OpsPage;
 import io.keelmq.chaos.faults.Tmpfs;
 import io.keelmq.chaos.run.ChaosPlan;
 import io.keelmq.chaos.workload.WorkloadOptions;
@@ -9,6 +8,7 @@ import io.keelmq.client.KeelClient;
 import io.keelmq.local.ClusterOptions;
 import io.keelmq.local.LocalCluster;
 import io.keelmq.local.Node;
+import io.keelmq.local.OpsProbe;
 import io.keelmq.local.Seed;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -110,7 +110,7 @@ public final class FullDisks implements AutoCloseable {
     Node node = faults.cluster().node("n2");
     lead(faults, "n2");
     int before = lines(faults.cluster(), node, FULL);
-    double refused = OpsPage.metric(node, REFUSALS);
+    double refused = OpsProbe.metric(node, REFUSALS);
 
     disks.get(1).fillUpTo(0);
     long began = System.nanoTime();
@@ -119,7 +119,7 @@ public final class FullDisks implements AutoCloseable {
         PROGRESS,
         () ->
             lines(faults.cluster(), node, FULL) > before
-                || OpsPage.metric(node, REFUSALS) > refused);
+                || OpsProbe.metric(node, REFUSALS) > refused);
     figures.since(began, "a full leader until it noticed");
     disks.get(1).free();
     resumes(faults, "room for a leader that was full until writes went on");
@@ -167,9 +167,9 @@ public final class FullDisks implements AutoCloseable {
   }
 
   private static void awaitRefusals(Faults faults, Node leader) {
-    double before = OpsPage.metric(leader, REFUSALS);
+    double before = OpsProbe.metric(leader, REFUSALS);
     faults.await(
-        leader.id() + " refuses sends", PROGRESS, () -> OpsPage.metric(leader, REFUSALS) > before);
+        leader.id() + " refuses sends", PROGRESS, () -> OpsProbe.metric(leader, REFUSALS) > before);
     faults.note(leader.id() + " refuses sends");
   }
 
@@ -199,7 +199,7 @@ public final class FullDisks implements AutoCloseable {
   }
 
   private static boolean isLow(Node node) {
-    return OpsPage.ifAnswered(node, "keelmq_disk_low").orElse(0) == 1;
+    return OpsProbe.ifAnswered(node, "keelmq_disk_low").orElse(0) == 1;
   }
 
   private static int lines(LocalCluster cluster, Node node, String text) {

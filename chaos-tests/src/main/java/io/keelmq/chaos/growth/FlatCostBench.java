@@ -1,6 +1,5 @@
 package io.keelmq.chaos.growth;
 
-import io.keelmq.chaos.faults.OpsPage;
 import io.keelmq.chaos.workload.Fill;
 import io.keelmq.client.Consumer;
 import io.keelmq.client.KeelClient;
@@ -11,6 +10,7 @@ import io.keelmq.common.Json;
 import io.keelmq.local.ClusterFailure;
 import io.keelmq.local.LocalCluster;
 import io.keelmq.local.Node;
+import io.keelmq.local.OpsProbe;
 import io.keelmq.local.ScratchCluster;
 import io.keelmq.local.Waiting;
 import io.keelmq.v1.TopicType;
@@ -104,8 +104,8 @@ public final class FlatCostBench implements Callable<Integer> {
         Waiting.until(
             DEADLINE,
             () ->
-                OpsPage.metric(broker, "keelmq_feature_level")
-                    >= OpsPage.metric(broker, "keelmq_feature_level_supported")),
+                OpsProbe.metric(broker, "keelmq_feature_level")
+                    >= OpsProbe.metric(broker, "keelmq_feature_level_supported")),
         "the feature level was not raised");
     try (var client = KeelClient.connect(scratch.cluster().endpoints())) {
       client.admin().createTopic(TOPIC, TopicType.MIXED, 4, Duration.ZERO);

@@ -3,7 +3,6 @@ package io.keelmq.chaos.retention;
 import io.grpc.StatusRuntimeException;
 import io.keelmq.chaos.faults.DiskUse;
 import io.keelmq.chaos.faults.Faults;
-import io.keelmq.chaos.faults.OpsPage;
 import io.keelmq.chaos.faults.ReplicaAccess;
 import io.keelmq.chaos.faults.ReplicaReading;
 import io.keelmq.chaos.run.ChaosRun;
@@ -14,6 +13,7 @@ import io.keelmq.client.KeelClient;
 import io.keelmq.common.Json;
 import io.keelmq.local.LocalCluster;
 import io.keelmq.local.Node;
+import io.keelmq.local.OpsProbe;
 import io.keelmq.local.ReachedLevels;
 import io.keelmq.local.Seed;
 import io.keelmq.local.Waiting;
@@ -190,7 +190,7 @@ public final class RetentionRun {
   private static void count(Map<String, Counted> counters, Node node, String metric) {
     Counted counted = counters.computeIfAbsent(node.id(), id -> new Counted());
     // The page of a starting node may not respond; the next poll includes its counts.
-    OpsPage.ifAnswered(node, metric).ifPresent(counted::now);
+    OpsProbe.ifAnswered(node, metric).ifPresent(counted::now);
   }
 
   private void readReplicas(Workload ticks, History history) {

@@ -1,8 +1,8 @@
 package io.keelmq.chaos.speed;
 
 import com.google.gson.Gson;
+import io.keelmq.client.cli.base.Table;
 import io.keelmq.common.Json;
-import io.keelmq.local.Table;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

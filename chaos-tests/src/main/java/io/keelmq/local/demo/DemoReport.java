@@ -1,7 +1,7 @@
 package io.keelmq.local.demo;
 
+import io.keelmq.client.cli.base.Table;
 import io.keelmq.common.Json;
-import io.keelmq.local.Table;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;

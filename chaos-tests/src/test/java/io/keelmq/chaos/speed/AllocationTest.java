@@ -11,13 +11,13 @@ import com.google.protobuf.ByteString;
 import io.grpc.Grpc;
 import io.grpc.InsecureChannelCredentials;
 import io.grpc.ManagedChannel;
-import io.keelmq.chaos.faults.OpsPage;
 import io.keelmq.chaos.workload.Fill;
 import io.keelmq.client.ConsumedMessage;
 import io.keelmq.client.KeelClient;
 import io.keelmq.client.ReadMessage;
 import io.keelmq.common.AllocatedBytes;
 import io.keelmq.local.LocalCluster;
+import io.keelmq.local.OpsProbe;
 import io.keelmq.local.ScratchCluster;
 import io.keelmq.local.Waiting;
 import io.keelmq.route.RouteTable;
@@ -196,7 +196,7 @@ class AllocationTest {
                     == 1));
     return scratch.cluster().brokers().stream()
         .mapToLong(
-            broker -> (long) OpsPage.metric(broker, "keelmq_process_heap_allocated_bytes_total"))
+            broker -> (long) OpsProbe.metric(broker, "keelmq_process_heap_allocated_bytes_total"))
         .sum();
   }
 }

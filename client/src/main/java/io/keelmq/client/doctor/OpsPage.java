@@ -112,8 +112,8 @@ public record OpsPage(List<String> lines, long askedMillis, long answeredMillis)
     return values(metric).stream().mapToDouble(Double::doubleValue).min();
   }
 
-  /** The sum over all broker groups. Empty if there is no value. */
-  private OptionalDouble sum(String metric) {
+  /** The sum over all lines of a metric. Empty if there is no value. */
+  public OptionalDouble sum(String metric) {
     return values(metric).stream().mapToDouble(Double::doubleValue).reduce(Double::sum);
   }
 

@@ -32,6 +32,12 @@ public final class Table {
     lines().forEach(out::line);
   }
 
+  /** The lines, each with its line break. */
+  @Override
+  public String toString() {
+    return String.join("\n", lines()) + "\n";
+  }
+
   public boolean fits(int columns) {
     return lines().stream().allMatch(line -> line.length() <= columns);
   }
