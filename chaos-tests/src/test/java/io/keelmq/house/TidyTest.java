@@ -30,6 +30,7 @@ class TidyTest {
               "ObjectInputStream", Set.of(),
               "System.exit(", Set.of("LocalProgram.java", "KeelmqMain.java"),
               "setAccessible(", Set.of("JRaftInternals.java", "LogLevels.java"),
+              "StackWalker", Set.of("Seeds.java"),
               "Thread.stop(", Set.of(),
               ".get().get()", Set.of()));
 

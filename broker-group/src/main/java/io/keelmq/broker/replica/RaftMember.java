@@ -163,6 +163,7 @@ final class RaftMember {
     // is that of all groups.
     NodeManager.getInstance().addAddress(identity.peerId().getEndpoint());
     node = RaftServiceFactory.createRaftNode(name, identity.peerId());
+    memory.limitReplicatorsOf(node);
     try {
       if (!node.init(raft)) {
         throw new IllegalStateException("JRaft's node was not initialized");

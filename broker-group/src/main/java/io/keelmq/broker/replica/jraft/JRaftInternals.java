@@ -6,6 +6,7 @@ import com.alipay.sofa.jraft.ReplicatorGroup;
 import com.alipay.sofa.jraft.core.BallotBox;
 import com.alipay.sofa.jraft.core.NodeImpl;
 import com.alipay.sofa.jraft.core.ReadOnlyServiceImpl;
+import com.alipay.sofa.jraft.core.Replicator;
 import com.alipay.sofa.jraft.core.ReplicatorGroupImpl;
 import com.alipay.sofa.jraft.entity.LogEntry;
 import com.alipay.sofa.jraft.entity.Task;
@@ -14,6 +15,7 @@ import com.alipay.sofa.jraft.rpc.RaftClientService;
 import com.alipay.sofa.jraft.storage.LogManager;
 import com.alipay.sofa.jraft.storage.impl.LogManagerImpl;
 import com.alipay.sofa.jraft.util.SegmentList;
+import com.alipay.sofa.jraft.util.ThreadId;
 import io.netty.util.HashedWheelTimer;
 import java.io.IOException;
 import java.io.InputStream;
@@ -23,11 +25,14 @@ import java.lang.reflect.Constructor;
 import java.lang.reflect.Field;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Method;
+import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.Properties;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.locks.Lock;
+import java.util.concurrent.locks.ReentrantLock;
 
 /**
  * Every use of a private member of JRaft and its transport. The version is checked, and all members
@@ -51,6 +56,8 @@ final class JRaftInternals {
   private static final Field REPLICATOR_OPTIONS = field(ReplicatorGroupImpl.class, "commonOptions");
   private static final Field READ_SCANNER =
       field(ReadOnlyServiceImpl.class, "scheduledExecutorService");
+  private static final Field REPLICATOR_LOCK = field(ThreadId.class, "lock");
+  private static final Field EARLY_ANSWERS = field(Replicator.class, "pendingResponses");
   private static final Field LOG_LOCK = field(LogManagerImpl.class, "readLock");
   private static final Field LOG_IN_MEMORY = field(LogManagerImpl.class, "logsInMemory");
   private static final Field TIMER_TICK = field(HashedWheelTimer.class, "tickDuration");
@@ -105,6 +112,20 @@ final class JRaftInternals {
   /** Each new replicator gets a copy of them. */
   static ReplicatorOptions replicatorOptions(ReplicatorGroup replicators) {
     return (ReplicatorOptions) read(REPLICATOR_OPTIONS, replicators);
+  }
+
+  /**
+   * The answers that have arrived at a replicator and that it has not handled yet. Empty unless
+   * this thread has locked one of the node's replicators.
+   */
+  static OptionalInt unhandledAnswers(Node node) {
+    ReplicatorGroup group = replicators(node);
+    for (ThreadId replicator : group == null ? List.<ThreadId>of() : group.listReplicators()) {
+      if (((ReentrantLock) read(REPLICATOR_LOCK, replicator)).isHeldByCurrentThread()) {
+        return OptionalInt.of(((Collection<?>) read(EARLY_ANSWERS, replicator.getData())).size());
+      }
+    }
+    return OptionalInt.empty();
   }
 
   static BallotBox ballots(Node node) {

@@ -7,6 +7,7 @@ import io.keelmq.broker.memory.MemoryBudget;
 import io.keelmq.broker.memory.MemoryShare;
 import io.keelmq.broker.memory.MemoryUse;
 import io.keelmq.broker.replica.replication.FollowerLag;
+import java.util.OptionalInt;
 import java.util.function.Supplier;
 
 /**
@@ -37,17 +38,14 @@ public final class RaftMemory extends RaftOptions {
   /** An entry is in JRaft's buffer, in the serializer's array, and in netty's buffer. */
   static final int COPIES = 3;
 
-  /** The method in which JRaft's Replicator (1.4.1) checks whether it may send another request. */
-  private static final String BEFORE_SENDING = "getNextSendIndex";
-
-  private static final StackWalker CALLERS = StackWalker.getInstance();
-
   /** Here, because the transport knows a node only by its options. */
   public final FollowerLag followers = new FollowerLag();
 
   private final MemoryShare log;
   private final MemoryShare replication;
   private final MemoryShare snapshots;
+
+  volatile Supplier<OptionalInt> unhandledAnswers = OptionalInt::empty;
 
   public RaftMemory(MemoryBudget budget) {
     this.log = budget.share(MemoryUse.RAFT_LOG);
@@ -58,20 +56,24 @@ public final class RaftMemory extends RaftOptions {
     setMaxReplicatorInflightMsgs(INFLIGHT_APPENDS);
   }
 
+  /** Call this before the node is initialized. */
+  public void limitReplicatorsOf(Node node) {
+    unhandledAnswers = () -> JRaftInternals.unhandledAnswers(node);
+  }
+
   /**
-   * JRaft also uses this number to limit how many answers may wait for an earlier one, at both
-   * ends. That limit must not change: JRaft would resend everything, or close the connection.
+   * A replicator sends nothing while it has more requests in flight than this number. With more
+   * unhandled answers than this number, it sends everything again. So the number of those answers
+   * stops it while a request is unanswered, and never causes a repeat. Followers get the fixed
+   * limit.
    */
   @Override
   public int getMaxReplicatorInflightMsgs() {
     boolean enough =
         replication.usedBytes() > (long) COPIES * PIPELINE_BYTES || replication.isFull();
-    return enough && isAskedBeforeSending() ? 0 : super.getMaxReplicatorInflightMsgs();
-  }
-
-  private static boolean isAskedBeforeSending() {
-    return CALLERS.walk(
-        frames -> frames.limit(3).anyMatch(frame -> frame.getMethodName().equals(BEFORE_SENDING)));
+    return enough
+        ? Math.min(INFLIGHT_APPENDS, unhandledAnswers.get().orElse(INFLIGHT_APPENDS))
+        : INFLIGHT_APPENDS;
   }
 
   /** The maximum size of a snapshot chunk. For a small file JRaft requests 2 GiB. */

@@ -6,6 +6,7 @@ import com.alipay.sofa.jraft.rpc.RpcRequests.GetFileRequest;
 import io.keelmq.broker.memory.MemoryBudget;
 import io.keelmq.broker.memory.MemoryShare;
 import io.keelmq.broker.memory.MemoryUse;
+import java.util.OptionalInt;
 import org.junit.jupiter.api.Test;
 
 class RaftMemoryTest {
@@ -14,23 +15,23 @@ class RaftMemoryTest {
   private final MemoryShare replication = budget.share(MemoryUse.REPLICATION);
   private final RaftMemory memory = new RaftMemory(budget);
 
-  /** Has the name of the method in which JRaft's Replicator reads the limit. */
-  private int getNextSendIndex() {
+  private int limitOfReplicator(int unhandledAnswers) {
+    memory.unhandledAnswers = () -> OptionalInt.of(unhandledAnswers);
     return memory.getMaxReplicatorInflightMsgs();
   }
 
   @Test
   void letsAWholePipelineOutWhileThereIsMemory() {
-    assertEquals(RaftMemory.INFLIGHT_APPENDS, getNextSendIndex());
+    assertEquals(RaftMemory.INFLIGHT_APPENDS, limitOfReplicator(0));
   }
 
   @Test
   void letsOneRequestOutAtATimeWhileThereIsNot() {
     replication.acquire(replication.limitBytes());
-    assertEquals(0, getNextSendIndex());
+    assertEquals(0, limitOfReplicator(0));
 
     replication.release(replication.limitBytes());
-    assertEquals(RaftMemory.INFLIGHT_APPENDS, getNextSendIndex());
+    assertEquals(RaftMemory.INFLIGHT_APPENDS, limitOfReplicator(0));
   }
 
   @Test
@@ -38,6 +39,8 @@ class RaftMemoryTest {
     replication.acquire(replication.limitBytes());
 
     assertEquals(RaftMemory.INFLIGHT_APPENDS, memory.getMaxReplicatorInflightMsgs());
+    assertEquals(3, limitOfReplicator(3));
+    assertEquals(RaftMemory.INFLIGHT_APPENDS, limitOfReplicator(RaftMemory.INFLIGHT_APPENDS + 1));
   }
 
   @Test
