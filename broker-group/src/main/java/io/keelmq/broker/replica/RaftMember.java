@@ -18,7 +18,6 @@ import io.keelmq.broker.replica.jraft.FollowerSpeeds;
 import io.keelmq.broker.replica.jraft.NodeShutdown;
 import io.keelmq.broker.replica.jraft.PeerConnections;
 import io.keelmq.broker.replica.jraft.PeerRequests;
-import io.keelmq.broker.replica.jraft.PendingReads;
 import io.keelmq.broker.replica.jraft.RaftLogFactory;
 import io.keelmq.broker.replica.jraft.RaftMemory;
 import io.keelmq.broker.replica.jraft.RaftOptionsFactory;
@@ -82,7 +81,6 @@ final class RaftMember {
   private volatile Node node;
 
   /** Null until the node is initialized. */
-  private volatile PendingReads pendingReads;
 
   /** Null until the node is initialized. The proposer starts later. */
   private volatile DirectAppend directAppend;
@@ -169,7 +167,6 @@ final class RaftMember {
         throw new IllegalStateException("JRaft's node was not initialized");
       }
       directAppend = DirectAppend.install(node, raft);
-      pendingReads = PendingReads.takeOver(node);
     } catch (RuntimeException e) {
       Optional<Exception> cause = snapshots.group.loadFailure();
       throw new IOException(
@@ -364,7 +361,6 @@ final class RaftMember {
     watchdog.check(
         new Watchdog.Progress(
             leadership().isLeader(), folder.log().last(), committedIndex(), view.appliedIndex()));
-    pendingReads.complete(view.appliedIndex());
     List<Member> others =
         group.roster.voters().stream()
             .filter(voter -> !voter.node().equals(identity.node()))

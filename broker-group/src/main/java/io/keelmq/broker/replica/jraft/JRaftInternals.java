@@ -5,7 +5,6 @@ import com.alipay.sofa.jraft.Node;
 import com.alipay.sofa.jraft.ReplicatorGroup;
 import com.alipay.sofa.jraft.core.BallotBox;
 import com.alipay.sofa.jraft.core.NodeImpl;
-import com.alipay.sofa.jraft.core.ReadOnlyServiceImpl;
 import com.alipay.sofa.jraft.core.Replicator;
 import com.alipay.sofa.jraft.core.ReplicatorGroupImpl;
 import com.alipay.sofa.jraft.entity.LogEntry;
@@ -30,7 +29,6 @@ import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.Properties;
-import java.util.concurrent.ExecutorService;
 import java.util.concurrent.locks.Lock;
 import java.util.concurrent.locks.ReentrantLock;
 
@@ -49,13 +47,10 @@ final class JRaftInternals {
   private static final Field LOG = field(NodeImpl.class, "logManager");
   private static final Field REPLICATORS = field(NodeImpl.class, "replicatorGroup");
   private static final Field BALLOTS = field(NodeImpl.class, "ballotBox");
-  private static final Field READS = field(NodeImpl.class, "readOnlyService");
   private static final Field NODE_LOCK = field(NodeImpl.class, "writeLock");
   private static final Field CLIENT = field(NodeImpl.class, "rpcService");
   private static final Field LEADER_HEARD_AT = field(NodeImpl.class, "lastLeaderTimestamp");
   private static final Field REPLICATOR_OPTIONS = field(ReplicatorGroupImpl.class, "commonOptions");
-  private static final Field READ_SCANNER =
-      field(ReadOnlyServiceImpl.class, "scheduledExecutorService");
   private static final Field REPLICATOR_LOCK = field(ThreadId.class, "lock");
   private static final Field EARLY_ANSWERS = field(Replicator.class, "pendingResponses");
   private static final Field LOG_LOCK = field(LogManagerImpl.class, "readLock");
@@ -130,14 +125,6 @@ final class JRaftInternals {
 
   static BallotBox ballots(Node node) {
     return (BallotBox) read(BALLOTS, node);
-  }
-
-  static ReadOnlyServiceImpl reads(Node node) {
-    return (ReadOnlyServiceImpl) read(READS, node);
-  }
-
-  static ExecutorService scanner(ReadOnlyServiceImpl reads) {
-    return (ExecutorService) read(READ_SCANNER, reads);
   }
 
   static Lock writeLock(Node node) {
