@@ -439,9 +439,10 @@ public final class Admin {
                 new Receipt(
                     request.getTopic(),
                     stored.getQueue(),
-                    stored.getOffset(),
+                    stored.getHeldId().isEmpty() ? stored.getOffset() : Receipt.NO_OFFSET,
                     request.getMessage().getMessageId(),
-                    stored.getDuplicate()));
+                    stored.getDuplicate(),
+                    stored.getHeldId()));
   }
 
   /**

@@ -16,7 +16,9 @@ import io.keelmq.v1.ErrorDetail;
 import io.keelmq.v1.Origin;
 import java.time.Duration;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
@@ -54,6 +56,8 @@ public final class Calls {
   private final Channels channels;
   private final RouteCache routes;
   private final LeaderRouting routing;
+  private final Set<RetriedCall<?, ?>> unfinished = ConcurrentHashMap.newKeySet();
+  private volatile boolean closed;
   private final long originId;
   private final AtomicLong originSequence = new AtomicLong();
 
@@ -83,8 +87,20 @@ public final class Calls {
   public <Q, R> CompletableFuture<R> call(
       MethodDescriptor<Q, R> method, Q request, Repeat repeat, String group, Duration timeout) {
     var call = new RetriedCall<>(method, request, repeat, group, timeout);
-    loop.execute(call::attempt);
+    unfinished.add(call);
+    call.result.whenComplete((value, failure) -> unfinished.remove(call));
+    if (closed) {
+      call.abort();
+    } else {
+      loop.execute(call::attempt);
+    }
     return call.result;
+  }
+
+  /** Fails all calls, and later ones, because a closed loop would never end them. On the loop. */
+  void close() {
+    closed = true;
+    unfinished.forEach(RetriedCall::abort);
   }
 
   /**
@@ -150,6 +166,7 @@ public final class Calls {
     private final Duration timeout;
     private final long deadlineNanos;
     private final RetryPolicy backoff = RetryPolicy.forReplicas();
+    private volatile boolean sent;
     private boolean mayBeApplied;
     private String lastError = "";
 
@@ -188,6 +205,7 @@ public final class Calls {
         again(Math.max(10, backoff.nextDelayMillis()));
         return;
       }
+      sent = true;
       var answer = new CompletableFuture<R>();
       answer.whenComplete(
           (value, failure) -> loop.execute(() -> ended(target.get(), value, failure)));
@@ -239,6 +257,13 @@ public final class Calls {
     private void again(long delayMillis) {
       long leftMillis = (deadlineNanos - loop.nanoTime()) / 1_000_000;
       loop.schedule(this::attempt, Math.max(0, Math.min(delayMillis, leftMillis)));
+    }
+
+    void abort() {
+      result.completeExceptionally(
+          sent && repeat != Repeat.QUERY
+              ? new OutcomeUnknown(Code.OUTCOME_UNKNOWN, "the client was closed before the answer")
+              : new ClientClosed(Code.SHUTTING_DOWN, "the client is closed"));
     }
 
     private void giveUp() {

@@ -159,6 +159,7 @@ public final class ClientCore {
         () -> {
           channels.close();
           loop.close();
+          calls.close();
         });
   }
 
