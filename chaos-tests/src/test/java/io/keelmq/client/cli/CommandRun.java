@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.keelmq.client.cli.base.Console;
 import io.keelmq.client.cli.base.Output;
+import io.keelmq.client.cli.base.Session;
 import io.keelmq.client.cli.base.Stop;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
@@ -42,8 +43,7 @@ public record CommandRun(int exitCode, List<String> output, List<String> errors)
     // Options such as --tls-ca become system properties, which later clients would inherit.
     var properties = (Properties) System.getProperties().clone();
     try {
-      int exitCode =
-          KeelmqCommand.run(console, ClientCluster::connect, arguments.toArray(String[]::new));
+      int exitCode = KeelmqCommand.run(console, Session::connect, arguments.toArray(String[]::new));
       return new CommandRun(
           exitCode, out.toString(UTF_8).lines().toList(), err.toString(UTF_8).lines().toList());
     } finally {

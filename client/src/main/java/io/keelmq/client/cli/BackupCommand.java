@@ -4,12 +4,12 @@ import io.keelmq.client.ClusterStatus.GroupState;
 import io.keelmq.client.ClusterStatus.ReplicaState;
 import io.keelmq.client.cli.base.CliCommand;
 import io.keelmq.client.cli.base.CliError;
-import io.keelmq.client.cli.base.Cluster.BrokerGroups;
 import io.keelmq.client.cli.base.Converters;
 import io.keelmq.client.cli.base.ExitCodes;
 import io.keelmq.client.cli.base.FailureMessages;
 import io.keelmq.client.cli.base.ParentCommand;
 import io.keelmq.client.cli.base.ProgressLine;
+import io.keelmq.client.cli.base.Topology;
 import io.keelmq.common.BackupManifest;
 import io.keelmq.common.BackupRestorer;
 import io.keelmq.common.BackupRestorer.Layout;
@@ -90,7 +90,7 @@ final class BackupCommand extends ParentCommand {
       return withCluster(
           cluster -> {
             try {
-              create(cluster.brokerGroups());
+              create(cluster.topology());
             } catch (IOException e) {
               throw failed("no backup was made", e);
             }
@@ -98,7 +98,7 @@ final class BackupCommand extends ParentCommand {
           });
     }
 
-    private void create(BrokerGroups cluster) throws IOException {
+    private void create(Topology cluster) throws IOException {
       List<GroupState> running = cluster.status().groups();
       // Name servers do not know a group whose brokers are all down, but the catalogue does.
       List<String> groups = brokerGroup.isEmpty() ? listed(cluster, running) : List.of(brokerGroup);
@@ -112,7 +112,7 @@ final class BackupCommand extends ParentCommand {
     }
 
     /** The groups of the cluster, the first group first. */
-    private static List<String> listed(BrokerGroups cluster, List<GroupState> running) {
+    private static List<String> listed(Topology cluster, List<GroupState> running) {
       boolean mayHaveCatalogue =
           running.stream()
               .flatMap(group -> group.replicas().stream())
@@ -123,14 +123,14 @@ final class BackupCommand extends ParentCommand {
           : listed(cluster);
     }
 
-    private static List<String> listed(BrokerGroups cluster) {
+    private static List<String> listed(Topology cluster) {
       return cluster.list().stream()
           .filter(group -> !group.getLeaving() && !group.getRemoved())
           .map(BrokerGroup::getBrokerGroup)
           .toList();
     }
 
-    private void createSet(BrokerGroups cluster, List<String> groups) throws IOException {
+    private void createSet(Topology cluster, List<String> groups) throws IOException {
       BackupManifest.requireEmpty(folder);
       long beganNanos = System.nanoTime();
       var saved = new ArrayList<BackupManifest>();
@@ -152,7 +152,7 @@ final class BackupCommand extends ParentCommand {
     }
 
     private BackupManifest download(
-        BrokerGroups cluster, String group, String replica, Path target, Duration left)
+        Topology cluster, String group, String replica, Path target, Duration left)
         throws IOException {
       var progress = ProgressLine.start(console(), () -> "group " + group + ": " + written(target));
       try (progress) {

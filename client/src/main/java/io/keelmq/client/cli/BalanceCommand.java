@@ -5,8 +5,8 @@ import io.keelmq.client.ClusterStatus.GroupState;
 import io.keelmq.client.ClusterStatus.ReplicaState;
 import io.keelmq.client.cli.base.CliCommand;
 import io.keelmq.client.cli.base.CliError;
-import io.keelmq.client.cli.base.Cluster;
 import io.keelmq.client.cli.base.ExitCodes;
+import io.keelmq.client.cli.base.Session;
 import io.keelmq.common.Json;
 import io.keelmq.route.BrokerGroupLeadership;
 import io.keelmq.route.LeaderBalance.Transfer;
@@ -96,11 +96,11 @@ final class BalanceCommand extends CliCommand {
   }
 
   /** The broker groups, as the command line sees them. */
-  private record GroupsOf(Cluster cluster) implements LeaderTransfers.Groups {
+  private record GroupsOf(Session cluster) implements LeaderTransfers.Groups {
 
     @Override
     public List<BrokerGroupLeadership> poll() {
-      ClusterStatus status = cluster.brokerGroups().status();
+      ClusterStatus status = cluster.topology().status();
       return status.groups().stream()
           .filter(group -> RouteTable.isInitialized(group.route()))
           .map(
@@ -121,7 +121,7 @@ final class BalanceCommand extends CliCommand {
 
     @Override
     public String transfer(Transfer transfer) {
-      return cluster.brokerGroups().transfer(transfer.group(), transfer.to()).getLeaderNode();
+      return cluster.topology().transfer(transfer.group(), transfer.to()).getLeaderNode();
     }
 
     @Override

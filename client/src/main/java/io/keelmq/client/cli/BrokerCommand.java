@@ -50,7 +50,7 @@ final class BrokerCommand extends ParentCommand {
     int showAll(String... heads) {
       return withCluster(
           cluster -> {
-            Admin admin = cluster.client().admin();
+            Admin admin = cluster.admin();
             SortedMap<String, String> brokers = admin.reachableBrokers();
             if (only != null && !brokers.containsKey(only)) {
               throw new CliError(

@@ -39,8 +39,8 @@ final class BrokerGroupsCommand extends CliCommand {
     return withCluster(
         cluster -> {
           List<BrokerGroup> groups =
-              cluster.brokerGroups().list().stream().filter(group -> !group.getRemoved()).toList();
-          ClusterStatus status = cluster.brokerGroups().status();
+              cluster.topology().list().stream().filter(group -> !group.getRemoved()).toList();
+          ClusterStatus status = cluster.topology().status();
           var table = new Table("NUMBER", "GROUP", "LEADER", "NODES", "STATE");
           for (BrokerGroup group : groups) {
             Optional<GroupState> state =
@@ -132,7 +132,7 @@ final class BrokerGroupsCommand extends CliCommand {
       checkSize(nodes, replicas);
       return withCluster(
           cluster -> {
-            BrokerGroup added = cluster.brokerGroups().create(group, nodes, replicas, wait);
+            BrokerGroup added = cluster.topology().create(group, nodes, replicas, wait);
             out()
                 .line(
                     json()
@@ -163,7 +163,7 @@ final class BrokerGroupsCommand extends CliCommand {
     public Integer call() {
       return withCluster(
           cluster -> {
-            BrokerGroup changed = cluster.brokerGroups().drain(group, !undo);
+            BrokerGroup changed = cluster.topology().drain(group, !undo);
             return printResult(
                 new Json()
                     .put("number", changed.getNumber())
@@ -210,12 +210,12 @@ final class BrokerGroupsCommand extends CliCommand {
               new Previews(cluster).ofRemoval(group).ifPresent(confirmation::ask);
             }
             long startNanos = System.nanoTime();
-            BrokerGroup now = cluster.brokerGroups().removeGroup(group, force);
+            BrokerGroup now = cluster.topology().removeGroup(group, force);
             while (!now.getRemoved()
                 && !console().stop().requested()
                 && Duration.ofNanos(System.nanoTime() - startNanos).compareTo(wait) < 0) {
               LockSupport.parkNanos(POLL_NANOS);
-              now = cluster.brokerGroups().removeGroup(group, force);
+              now = cluster.topology().removeGroup(group, force);
             }
             printResult(
                 new Json()

@@ -7,11 +7,11 @@ import io.keelmq.client.InitResult;
 import io.keelmq.client.Unavailable;
 import io.keelmq.client.cli.base.CliCommand;
 import io.keelmq.client.cli.base.CliError;
-import io.keelmq.client.cli.base.Cluster;
 import io.keelmq.client.cli.base.Converters;
 import io.keelmq.client.cli.base.ExitCodes;
 import io.keelmq.client.cli.base.FailureMessages;
 import io.keelmq.client.cli.base.ParentCommand;
+import io.keelmq.client.cli.base.Session;
 import io.keelmq.client.cli.base.Table;
 import io.keelmq.common.Durations;
 import io.keelmq.common.Json;
@@ -83,9 +83,9 @@ final class ClusterCommand extends ParentCommand {
       if (wait.isZero()) {
         throw CliError.usage("--wait 0: give a time above zero, e.g. 60s");
       }
-      try (Cluster cluster = root().connect()) {
+      try (Session cluster = root().connect()) {
         reportSilence(cluster);
-        print(cluster.brokerGroups().init(group, nodes, replicas, wait));
+        print(cluster.topology().init(group, nodes, replicas, wait));
         return ExitCodes.OK;
       } catch (Unavailable e) {
         // The usual advice for NOT_INITIALIZED is to run this command.
@@ -95,12 +95,12 @@ final class ClusterCommand extends ParentCommand {
     }
 
     /** Reports silent name servers and keeps waiting: scripts run this while the cluster starts. */
-    private void reportSilence(Cluster cluster) {
+    private void reportSilence(Session cluster) {
       if (wait.compareTo(PATIENCE) <= 0) {
         return;
       }
       try {
-        cluster.awaitNameServer(PATIENCE);
+        cluster.topology().awaitNameServer(PATIENCE);
       } catch (Unavailable e) {
         console()
             .err()
@@ -166,7 +166,7 @@ final class ClusterCommand extends ParentCommand {
     public Integer call() {
       return withCluster(
           cluster -> {
-            ClusterStatus status = selected(cluster.brokerGroups().statusOfAllVoters());
+            ClusterStatus status = selected(cluster.topology().statusOfAllVoters());
             if (json()) {
               out().line(StatusJson.of(status).toString());
             } else {
@@ -269,8 +269,7 @@ final class ClusterCommand extends ParentCommand {
     public Integer call() {
       return withCluster(
           cluster -> {
-            TransferLeadershipResponse now =
-                cluster.brokerGroups().transfer(brokerGroup.name, node);
+            TransferLeadershipResponse now = cluster.topology().transfer(brokerGroup.name, node);
             return printResult(
                 new Json().put("leader_node", now.getLeaderNode()).put("term", now.getTerm()),
                 "%s leads in term %d".formatted(now.getLeaderNode(), now.getTerm()));

@@ -24,6 +24,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
+import java.util.TreeMap;
 import java.util.stream.Collectors;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -135,7 +136,7 @@ final class ConsumerGroupCommand extends ParentCommand {
       }
       return withCluster(
           cluster -> {
-            ConsumerGroup made = cluster.consumerGroups().create(wanted.build());
+            ConsumerGroup made = cluster.admin().createConsumerGroup(wanted.build());
             if (kind != null && made.getKind() != kind.value) {
               // Without --kind, any kind that the first use of the group selected is accepted.
               throw new CliError(
@@ -200,7 +201,7 @@ final class ConsumerGroupCommand extends ParentCommand {
                     : delays.stream().map(Duration::toMillis).toList());
       }
       return withCluster(
-          cluster -> print(this, List.of(cluster.consumerGroups().alter(change.build()))));
+          cluster -> print(this, List.of(cluster.admin().alterConsumerGroup(change.build()))));
     }
   }
 
@@ -247,7 +248,8 @@ final class ConsumerGroupCommand extends ParentCommand {
         wanted.setMaxAttempts(maxAttempts);
       }
       return withCluster(
-          cluster -> print(this, List.of(cluster.consumerGroups().convert(wanted.build(), force))));
+          cluster ->
+              print(this, List.of(cluster.admin().convertConsumerGroup(wanted.build(), force))));
     }
   }
 
@@ -255,7 +257,7 @@ final class ConsumerGroupCommand extends ParentCommand {
   static final class ListAll extends CliCommand {
     @Override
     public Integer call() {
-      return withCluster(cluster -> print(this, cluster.consumerGroups().list()));
+      return withCluster(cluster -> print(this, cluster.admin().consumerGroups()));
     }
   }
 
@@ -271,7 +273,7 @@ final class ConsumerGroupCommand extends ParentCommand {
     public Integer call() {
       return withCluster(
           cluster -> {
-            ConsumerGroupDescription description = cluster.consumerGroups().describe(name);
+            ConsumerGroupDescription description = cluster.inspector().consumerGroup(name);
             if (json()) {
               Json object =
                   ConsumerGroupProgress.queues(
@@ -311,7 +313,7 @@ final class ConsumerGroupCommand extends ParentCommand {
     public Integer call() {
       return withCluster(
           cluster -> {
-            ConsumerGroupDescription description = cluster.consumerGroups().describe(name);
+            ConsumerGroupDescription description = cluster.inspector().consumerGroup(name);
             List<QueueProgress> queues =
                 description.getQueuesList().stream()
                     .filter(queue -> topic == null || queue.getTopic().equals(topic))
@@ -381,7 +383,12 @@ final class ConsumerGroupCommand extends ParentCommand {
                   .ofReset(name, topic.name, queues, place)
                   .ifPresent(confirmation::ask);
             }
-            CommittedOffsets now = cluster.consumerGroups().seek(name, topic.name, queues, place);
+            var targets = new TreeMap<Integer, StartAt>();
+            queues.forEach(queue -> targets.put(queue, place));
+            CommittedOffsets now =
+                queues.isEmpty()
+                    ? cluster.admin().seek(name, topic.name, place)
+                    : cluster.admin().seek(name, topic.name, targets);
             if (json()) {
               var states = new ArrayList<Json>();
               now.offsets()

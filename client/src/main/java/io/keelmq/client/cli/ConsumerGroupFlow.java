@@ -2,7 +2,7 @@ package io.keelmq.client.cli;
 
 import io.keelmq.client.cli.base.CliCommand;
 import io.keelmq.client.cli.base.CliError;
-import io.keelmq.client.cli.base.Cluster;
+import io.keelmq.client.cli.base.Session;
 import io.keelmq.client.cli.base.Table;
 import io.keelmq.common.Durations;
 import io.keelmq.common.Json;
@@ -42,7 +42,7 @@ final class ConsumerGroupFlow {
       return withCluster(this::show);
     }
 
-    private int show(Cluster cluster) {
+    private int show(Session cluster) {
       Activity activity =
           cluster
               .inspector()
@@ -52,7 +52,7 @@ final class ConsumerGroupFlow {
           && activity.getConsumerGroupsList().stream()
               .noneMatch(group -> group.getConsumerGroup().equals(name))) {
         // It fails with the reason.
-        cluster.consumerGroups().describe(name);
+        cluster.inspector().consumerGroup(name);
       }
       if (history) {
         printHistory(activity.getHistoryList());
@@ -140,7 +140,7 @@ final class ConsumerGroupFlow {
     int setPaused(boolean paused) {
       return withCluster(
           cluster -> {
-            cluster.client().admin().pauseConsumerGroup(name, paused);
+            cluster.admin().pauseConsumerGroup(name, paused);
             return printResult(
                 new Json().put("consumer_group", name).put("paused", paused),
                 (paused ? "paused " : "resumed ") + name);

@@ -3,9 +3,9 @@ package io.keelmq.client.cli;
 import io.keelmq.client.KeelException;
 import io.keelmq.client.cli.base.CliCommand;
 import io.keelmq.client.cli.base.CliError;
-import io.keelmq.client.cli.base.Cluster;
 import io.keelmq.client.cli.base.Confirmation;
 import io.keelmq.client.cli.base.ExitCodes;
+import io.keelmq.client.cli.base.Session;
 import io.keelmq.client.cli.base.Table;
 import io.keelmq.common.Json;
 import io.keelmq.v1.Code;
@@ -55,7 +55,7 @@ abstract class ConsumerGroupRemoval extends CliCommand {
       return withCluster(
           cluster -> {
             check(cluster, Optional.empty(), refusesMembers);
-            cluster.consumerGroups().delete(name, !refusesMembers);
+            cluster.admin().deleteConsumerGroup(name, !refusesMembers);
             return printResult(
                 new Json().put("consumer_group", name).put("deleted", true), "deleted " + name);
           });
@@ -74,7 +74,7 @@ abstract class ConsumerGroupRemoval extends CliCommand {
       return withCluster(
           cluster -> {
             check(cluster, Optional.of(topic.name), !force);
-            cluster.consumerGroups().unsubscribe(name, topic.name, force);
+            cluster.admin().unsubscribe(name, topic.name, force);
             return printResult(
                 new Json()
                     .put("consumer_group", name)
@@ -86,10 +86,10 @@ abstract class ConsumerGroupRemoval extends CliCommand {
   }
 
   /** Returns if the command may go on. The broker looks for members again. */
-  final void check(Cluster cluster, Optional<String> onlyTopic, boolean refusesMembers) {
+  final void check(Session cluster, Optional<String> onlyTopic, boolean refusesMembers) {
     ConsumerGroupDescription group;
     try {
-      group = cluster.consumerGroups().describe(name);
+      group = cluster.inspector().consumerGroup(name);
     } catch (KeelException e) {
       if (e.code() != Code.CONSUMER_GROUP_NOT_FOUND) {
         confirmation.ask(Previews.uncounted("deletes offsets of consumer group " + name, e));

@@ -3,13 +3,13 @@ package io.keelmq.client.cli;
 import io.keelmq.client.KeelException;
 import io.keelmq.client.cli.base.CliCommand;
 import io.keelmq.client.cli.base.CliError;
-import io.keelmq.client.cli.base.Cluster;
 import io.keelmq.client.cli.base.Confirmation;
 import io.keelmq.client.cli.base.Converters;
 import io.keelmq.client.cli.base.ExitCodes;
 import io.keelmq.client.cli.base.FailureMessages;
 import io.keelmq.client.cli.base.ParentCommand;
 import io.keelmq.client.cli.base.ProgressLine;
+import io.keelmq.client.cli.base.Session;
 import io.keelmq.client.cli.base.Table;
 import io.keelmq.client.definitions.Definitions;
 import io.keelmq.client.definitions.DefinitionsFile;
@@ -148,7 +148,7 @@ final class DefinitionsCommand extends ParentCommand {
     }
   }
 
-  private static Definitions of(Cluster cluster) {
-    return new Definitions(cluster.client().admin(), cluster.inspector());
+  private static Definitions of(Session cluster) {
+    return new Definitions(cluster.admin(), cluster.inspector());
   }
 }

@@ -4,6 +4,7 @@ import io.keelmq.client.DeadLetterCopies;
 import io.keelmq.client.MessagePlace;
 import io.keelmq.client.MessagesTrimmed;
 import io.keelmq.client.ReadMessage;
+import io.keelmq.client.Reader;
 import io.keelmq.client.RequestRejected;
 import io.keelmq.client.StartAt;
 import io.keelmq.client.bulk.BulkRun;
@@ -13,7 +14,6 @@ import io.keelmq.client.bulk.Resending;
 import io.keelmq.client.bulk.Selection;
 import io.keelmq.client.cli.base.CliCommand;
 import io.keelmq.client.cli.base.CliError;
-import io.keelmq.client.cli.base.Cluster;
 import io.keelmq.client.cli.base.Confirmation;
 import io.keelmq.client.cli.base.Converters;
 import io.keelmq.client.cli.base.ExitCodes;
@@ -21,6 +21,7 @@ import io.keelmq.client.cli.base.FailureMessages;
 import io.keelmq.client.cli.base.Limits;
 import io.keelmq.client.cli.base.Output;
 import io.keelmq.client.cli.base.ParentCommand;
+import io.keelmq.client.cli.base.Session;
 import io.keelmq.common.Json;
 import io.keelmq.v1.Code;
 import io.keelmq.v1.QueueState;
@@ -77,14 +78,17 @@ final class DlqCommand extends ParentCommand {
       try {
         return withCluster(
             cluster -> {
-              var options =
-                  new Cluster.SourceOptions(
-                      PREFIX + group, List.of(), StartAt.earliest(), false, MAX_POLL);
+              Reader.Builder reading =
+                  cluster
+                      .client()
+                      .reader(PREFIX + group)
+                      .from(StartAt.earliest())
+                      .maxPoll(MAX_POLL);
               List<QueueState> queues =
-                  ifTopicExists(cluster, group, () -> cluster.topics().describe(PREFIX + group))
+                  ifTopicExists(cluster, group, () -> cluster.admin().describeTopic(PREFIX + group))
                       .map(TopicDescription::getQueuesList)
                       .orElse(List.of());
-              ifTopicExists(cluster, group, () -> cluster.openSource(options))
+              ifTopicExists(cluster, group, reading::open)
                   .ifPresent(
                       source ->
                           read(
@@ -133,7 +137,7 @@ final class DlqCommand extends ParentCommand {
     /** Completes "this ...". */
     abstract String effect(String letters);
 
-    abstract BulkWork work(Cluster cluster, Selection selection);
+    abstract BulkWork work(Session cluster, Selection selection);
 
     abstract void print(BulkRun.Progress result);
 
@@ -155,7 +159,7 @@ final class DlqCommand extends ParentCommand {
       return withCluster(
           cluster -> {
             Selection selection =
-                ifTopicExists(cluster, group, () -> cluster.topics().describe(PREFIX + group))
+                ifTopicExists(cluster, group, () -> cluster.admin().describeTopic(PREFIX + group))
                     .map(topic -> select(topic, wanted))
                     .orElse(new Selection(PREFIX + group, List.of()));
             if (selection.count() > 0) {
@@ -309,7 +313,7 @@ final class DlqCommand extends ParentCommand {
     }
 
     @Override
-    BulkWork work(Cluster cluster, Selection selection) {
+    BulkWork work(Session cluster, Selection selection) {
       return Cleaning.finish(cluster.client()::admin, selection, true, 0);
     }
 
@@ -327,7 +331,7 @@ final class DlqCommand extends ParentCommand {
     }
 
     @Override
-    BulkWork work(Cluster cluster, Selection selection) {
+    BulkWork work(Session cluster, Selection selection) {
       return Cleaning.finish(cluster.client()::admin, selection, false, 0);
     }
 
@@ -360,22 +364,25 @@ final class DlqCommand extends ParentCommand {
     }
 
     @Override
-    BulkWork work(Cluster cluster, Selection selection) {
+    BulkWork work(Session cluster, Selection selection) {
       return new BulkRun(
           selection,
           (topic, range, each) ->
               read(
                   this,
-                  cluster.openSource(
-                      new Cluster.SourceOptions(
-                          topic,
-                          List.of(range.queue()),
-                          StartAt.offset(range.fromOffset()),
-                          false,
-                          MAX_POLL)),
+                  cluster
+                      .client()
+                      .reader(topic)
+                      .queues(range.queue())
+                      .from(StartAt.offset(range.fromOffset()))
+                      .maxPoll(MAX_POLL)
+                      .open(),
                   each),
           new Resending(
-              group, Optional.ofNullable(to), cluster.openOnce(DeadLetterCopies.CLIENT_ID)::send));
+              group,
+              Optional.ofNullable(to),
+              (topic, queue, message) ->
+                  cluster.admin().sendOnce(DeadLetterCopies.CLIENT_ID, topic, queue, message)));
     }
 
     @Override
@@ -409,7 +416,7 @@ final class DlqCommand extends ParentCommand {
   }
 
   /** Empty if the group has no dead letter topic yet: its first dead letter creates the topic. */
-  private static <T> Optional<T> ifTopicExists(Cluster cluster, String group, Supplier<T> call) {
+  private static <T> Optional<T> ifTopicExists(Session cluster, String group, Supplier<T> call) {
     try {
       return Optional.of(call.get());
     } catch (RequestRejected e) {
@@ -417,7 +424,7 @@ final class DlqCommand extends ParentCommand {
         throw e;
       }
       // It fails if the group is missing too.
-      cluster.consumerGroups().describe(group);
+      cluster.inspector().consumerGroup(group);
       return Optional.empty();
     }
   }
@@ -427,7 +434,7 @@ final class DlqCommand extends ParentCommand {
    *
    * @param each returns false to stop reading
    */
-  private static void read(CliCommand command, Cluster.Source source, Predicate<ReadMessage> each) {
+  private static void read(CliCommand command, Reader source, Predicate<ReadMessage> each) {
     try (source) {
       while (!command.console().stop().requested()) {
         List<ReadMessage> messages;

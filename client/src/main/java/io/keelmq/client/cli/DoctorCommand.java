@@ -3,10 +3,10 @@ package io.keelmq.client.cli;
 import io.keelmq.client.KeelException;
 import io.keelmq.client.cli.base.CliCommand;
 import io.keelmq.client.cli.base.CliError;
-import io.keelmq.client.cli.base.Cluster;
 import io.keelmq.client.cli.base.Converters;
 import io.keelmq.client.cli.base.ExitCodes;
 import io.keelmq.client.cli.base.FailureMessages;
+import io.keelmq.client.cli.base.Session;
 import io.keelmq.client.cli.base.Table;
 import io.keelmq.client.doctor.Examination;
 import io.keelmq.client.doctor.Finding;
@@ -57,18 +57,20 @@ final class DoctorCommand extends CliCommand {
 
   @Override
   public Integer call() {
-    try (Cluster cluster = root().connect()) {
+    try (Session cluster = root().connect()) {
       awaitNameServer(cluster);
       var time = new CheckTime(console().clock(), root().timeout(), pause);
       Examination examination =
           Examination.by(
-              cluster.probe(console().clock()), this::awaitNextPoll, time::allowsAnother);
+              cluster.topology().probe(console().clock()),
+              this::awaitNextPoll,
+              time::allowsAnother);
       var findings = new ArrayList<>(examination.findings());
       if (production) {
         findings.addAll(
             ProductionExamination.of(
                 examination.observation().status(),
-                address -> cluster.client().admin().describeServer(address, false)));
+                address -> cluster.admin().describeServer(address, false)));
       }
       boolean sound = findings.stream().noneMatch(finding -> finding.severity().needsAction());
       print(examination, findings, sound);

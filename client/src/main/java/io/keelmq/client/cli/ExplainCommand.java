@@ -63,7 +63,8 @@ final class ExplainCommand extends CliCommand {
                               + ": it was never stored, was rolled back or recalled, or has expired; `keelmq doctor` shows why sends fail"));
           Explanation explanation = inspector.explain(message);
           List<Finding> findings =
-              Examination.once(cluster.probe(console().clock())).about(message.getTopic());
+              Examination.once(cluster.topology().probe(console().clock()))
+                  .about(message.getTopic());
           if (json()) {
             out().line(toJson(message, explanation, findings).toString());
           } else {

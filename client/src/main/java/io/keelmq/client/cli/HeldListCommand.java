@@ -1,10 +1,10 @@
 package io.keelmq.client.cli;
 
 import io.keelmq.client.HeldMessage;
+import io.keelmq.client.HeldMessages;
 import io.keelmq.client.ReadMessage;
 import io.keelmq.client.cli.base.CliCommand;
 import io.keelmq.client.cli.base.CliError;
-import io.keelmq.client.cli.base.Cluster;
 import io.keelmq.client.cli.base.ExitCodes;
 import io.keelmq.client.cli.base.Table;
 import io.keelmq.common.Json;
@@ -44,7 +44,7 @@ abstract class HeldListCommand extends CliCommand {
     }
     return withCluster(
         cluster -> {
-          List<HeldMessage> messages = list(cluster.held());
+          List<HeldMessage> messages = list(cluster.client().heldMessages());
           if (json()) {
             messages.forEach(message -> out().line(toJson(message).toString()));
           } else {
@@ -54,7 +54,7 @@ abstract class HeldListCommand extends CliCommand {
         });
   }
 
-  private List<HeldMessage> list(Cluster.Held held) {
+  private List<HeldMessage> list(HeldMessages held) {
     var messages = new ArrayList<HeldMessage>();
     String after = "";
     while (messages.size() < max) {

@@ -5,12 +5,12 @@ import io.keelmq.client.cli.access.CertCommand;
 import io.keelmq.client.cli.access.QuotaCommand;
 import io.keelmq.client.cli.access.UserCommand;
 import io.keelmq.client.cli.base.CliError;
-import io.keelmq.client.cli.base.Cluster;
 import io.keelmq.client.cli.base.Console;
 import io.keelmq.client.cli.base.Converters;
 import io.keelmq.client.cli.base.ExitCodes;
 import io.keelmq.client.cli.base.FailureMessages;
 import io.keelmq.client.cli.base.Output;
+import io.keelmq.client.cli.base.Session;
 import io.keelmq.client.cli.base.SharedOptions;
 import io.keelmq.client.cli.bench.BenchCommand;
 import java.io.PrintWriter;
@@ -79,12 +79,12 @@ final class KeelmqCommand extends SharedOptions implements Runnable {
 
   @Spec private CommandSpec spec;
 
-  private KeelmqCommand(Console console, Cluster.Connector connector) {
+  private KeelmqCommand(Console console, Session.Connector connector) {
     super(console, connector);
   }
 
   /** Runs one command line; never throws. */
-  static int run(Console console, Cluster.Connector connector, String... args) {
+  static int run(Console console, Session.Connector connector, String... args) {
     var root = new KeelmqCommand(console, connector);
     var line =
         withCommands(new CommandLine(root), args)

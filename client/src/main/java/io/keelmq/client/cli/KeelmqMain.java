@@ -4,6 +4,7 @@ import io.keelmq.client.cli.base.Console;
 import io.keelmq.client.cli.base.ExitCodes;
 import io.keelmq.client.cli.base.FailureMessages;
 import io.keelmq.client.cli.base.Output;
+import io.keelmq.client.cli.base.Session;
 import io.keelmq.client.cli.base.Stop;
 import io.keelmq.common.ConfigurationException;
 import io.keelmq.common.ProcessCharset;
@@ -47,7 +48,7 @@ public final class KeelmqMain {
             stop);
     Runtime.getRuntime()
         .addShutdownHook(new Thread(() -> stop.request(STOP_PATIENCE), "keelmq-stop"));
-    int exitCode = KeelmqCommand.run(console, ClientCluster::connect, args);
+    int exitCode = KeelmqCommand.run(console, Session::connect, args);
     stop.finished();
     System.exit(exitCode);
   }

@@ -3,9 +3,9 @@ package io.keelmq.client.cli;
 import io.keelmq.client.RequestRejected;
 import io.keelmq.client.cli.base.CliCommand;
 import io.keelmq.client.cli.base.CliError;
-import io.keelmq.client.cli.base.Cluster;
 import io.keelmq.client.cli.base.Converters;
 import io.keelmq.client.cli.base.ExitCodes;
+import io.keelmq.client.cli.base.Session;
 import io.keelmq.common.Durations;
 import io.keelmq.common.HostPort;
 import io.keelmq.common.Json;
@@ -43,11 +43,11 @@ abstract class MemberChangeCommand extends CliCommand {
    * With a wait of zero, returns the current state.
    */
   Optional<GroupReplica> await(
-      Cluster cluster, String group, Duration wait, Predicate<Optional<GroupReplica>> done) {
+      Session cluster, String group, Duration wait, Predicate<Optional<GroupReplica>> done) {
     long deadlineNanos = System.nanoTime() + wait.toNanos();
     while (true) {
       Optional<GroupReplica> now =
-          cluster.brokerGroups().members(group).stream()
+          cluster.topology().members(group).stream()
               .filter(member -> member.getNode().equals(node))
               .findFirst();
       if (wait.isZero() || done.test(now)) {
@@ -161,7 +161,7 @@ abstract class MemberChangeCommand extends CliCommand {
       checkAddresses(raft, client);
       return withCluster(
           cluster -> {
-            cluster.brokerGroups().add(brokerGroup.name, node, raft, client, learner);
+            cluster.topology().add(brokerGroup.name, node, raft, client, learner);
             await(cluster, brokerGroup.name, wait, this::isDone).ifPresent(this::print);
             return ExitCodes.OK;
           });
@@ -214,9 +214,9 @@ abstract class MemberChangeCommand extends CliCommand {
           });
     }
 
-    private void remove(Cluster cluster, String group) {
+    private void remove(Session cluster, String group) {
       try {
-        cluster.brokerGroups().remove(group, node, force);
+        cluster.topology().remove(group, node, force);
       } catch (RequestRejected e) {
         throw group.isEmpty()
             ? e
@@ -224,11 +224,11 @@ abstract class MemberChangeCommand extends CliCommand {
       }
     }
 
-    private List<String> groups(Cluster cluster) {
+    private List<String> groups(Session cluster) {
       if (!brokerGroup.name.isEmpty()) {
         return List.of(brokerGroup.name);
       }
-      List<String> groups = cluster.brokerGroups().status().groupsOf(node);
+      List<String> groups = cluster.topology().status().groupsOf(node);
       // The first group reports that the node is not a member.
       return groups.isEmpty() ? List.of("") : groups;
     }
@@ -250,7 +250,7 @@ abstract class MemberChangeCommand extends CliCommand {
     public Integer call() {
       return withCluster(
           cluster -> {
-            cluster.brokerGroups().promote(brokerGroup.name, node);
+            cluster.topology().promote(brokerGroup.name, node);
             await(cluster, brokerGroup.name, wait, MemberChangeCommand::votes)
                 .ifPresent(this::print);
             return ExitCodes.OK;

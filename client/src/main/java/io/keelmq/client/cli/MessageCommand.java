@@ -3,15 +3,16 @@ package io.keelmq.client.cli;
 import io.keelmq.client.KeelException;
 import io.keelmq.client.MessagesTrimmed;
 import io.keelmq.client.ReadMessage;
+import io.keelmq.client.Reader;
 import io.keelmq.client.RequestRejected;
 import io.keelmq.client.StartAt;
 import io.keelmq.client.cli.base.CliCommand;
 import io.keelmq.client.cli.base.CliError;
-import io.keelmq.client.cli.base.Cluster;
 import io.keelmq.client.cli.base.Converters;
 import io.keelmq.client.cli.base.ExitCodes;
 import io.keelmq.client.cli.base.Limits;
 import io.keelmq.client.cli.base.ParentCommand;
+import io.keelmq.client.cli.base.Session;
 import io.keelmq.client.cli.base.Table;
 import io.keelmq.common.Json;
 import io.keelmq.v1.Code;
@@ -60,9 +61,14 @@ final class MessageCommand extends ParentCommand {
       }
       return withCluster(
           cluster -> {
-            var options =
-                new Cluster.SourceOptions(topic, List.of(queue), StartAt.offset(offset), false, 1);
-            try (Cluster.Source source = cluster.openSource(options)) {
+            Reader.Builder reading =
+                cluster
+                    .client()
+                    .reader(topic)
+                    .queues(List.of(queue))
+                    .from(StartAt.offset(offset))
+                    .maxPoll(1);
+            try (Reader source = reading.open()) {
               while (!console().stop().requested()) {
                 List<ReadMessage> messages = source.poll(POLL);
                 if (!messages.isEmpty()) {
@@ -229,7 +235,7 @@ final class MessageCommand extends ParentCommand {
     }
 
     /** Finds up to --max. It needs more rights than the search of the queues. */
-    private Pending pending(Cluster cluster, StartAt from, Instant until) {
+    private Pending pending(Session cluster, StartAt from, Instant until) {
       FindMessagesRequest.Builder request =
           search(from, until).setPending(true).setMaxBodyBytes(0).setMax(MAX_PAGE);
       var matches = new ArrayList<FoundMessage>();
@@ -292,7 +298,7 @@ final class MessageCommand extends ParentCommand {
     }
 
     /** As {@link #scanQueues}, at the brokers; empty if they are not needed, or cannot do it. */
-    private Optional<Boolean> lookUp(Cluster cluster, StartAt from, Instant until) {
+    private Optional<Boolean> lookUp(Session cluster, StartAt from, Instant until) {
       boolean needsBrokers = text != null || sql != null || backward || !position.isEmpty();
       if (!needsBrokers && (scan.isPresent() || (id == null && key == null))) {
         return Optional.empty();
@@ -338,12 +344,12 @@ final class MessageCommand extends ParentCommand {
     }
 
     /** Returns true if every message of the time range was checked. */
-    private boolean scanQueues(Cluster cluster, StartAt from, Instant until) {
-      int queues = cluster.topics().describe(topic).getTopic().getQueues();
+    private boolean scanQueues(Session cluster, StartAt from, Instant until) {
+      int queues = cluster.admin().describeTopic(topic).getTopic().getQueues();
       Set<Integer> past = new HashSet<>();
       MessageWriter writer = writer(this);
-      var options = new Cluster.SourceOptions(topic, List.of(), from, false, MAX_POLL);
-      try (Cluster.Source source = cluster.openSource(options)) {
+      Reader.Builder reading = cluster.client().reader(topic).from(from).maxPoll(MAX_POLL);
+      try (Reader source = reading.open()) {
         while (past.size() < queues) {
           if (console().stop().requested()) {
             return false;

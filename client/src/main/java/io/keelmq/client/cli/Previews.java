@@ -2,7 +2,7 @@ package io.keelmq.client.cli;
 
 import io.keelmq.client.KeelException;
 import io.keelmq.client.StartAt;
-import io.keelmq.client.cli.base.Cluster;
+import io.keelmq.client.cli.base.Session;
 import io.keelmq.v1.Code;
 import io.keelmq.v1.ConsumerGroupDescription;
 import io.keelmq.v1.PreviewTopicChangeRequest;
@@ -28,7 +28,7 @@ import java.util.stream.Collectors;
  * <p>A count that fails does not fail the command: the user may have the right to change a topic
  * and not to read it, or the brokers may have an earlier version.
  */
-record Previews(Cluster cluster) {
+record Previews(Session cluster) {
 
   private static final int MAX_NAMED_GROUPS = 5;
 
@@ -116,7 +116,7 @@ record Previews(Cluster cluster) {
     return counted(
         all,
         () -> {
-          if (cluster.brokerGroups().status().groups().stream()
+          if (cluster.topology().status().groups().stream()
               .noneMatch(
                   group ->
                       group.route().getBrokerGroup().equals(brokerGroup)
@@ -124,8 +124,8 @@ record Previews(Cluster cluster) {
             return Optional.of(all + " (it does not answer, so they are not counted)");
           }
           long stored = 0;
-          for (Topic topic : cluster.topics().list()) {
-            TopicDescription description = cluster.topics().describe(topic.getTopic());
+          for (Topic topic : cluster.admin().topics()) {
+            TopicDescription description = cluster.admin().describeTopic(topic.getTopic());
             if (description.getUnreachableGroupsCount() > 0) {
               return Optional.of(all + without(description.getUnreachableGroupsList()));
             }
@@ -142,7 +142,7 @@ record Previews(Cluster cluster) {
   }
 
   private boolean isLower(PreviewTopicChangeRequest change) {
-    for (Topic now : cluster.topics().list()) {
+    for (Topic now : cluster.admin().topics()) {
       if (now.getTopic().equals(change.getTopic())) {
         return isLower(change.getRetentionMillis(), now.getRetentionMillis())
             || isLower(change.getRetentionBytes(), now.getRetentionBytes());

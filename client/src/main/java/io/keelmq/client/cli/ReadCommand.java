@@ -1,15 +1,12 @@
 package io.keelmq.client.cli;
 
-import io.keelmq.client.MessagesTrimmed;
 import io.keelmq.client.ReadMessage;
+import io.keelmq.client.Reader;
 import io.keelmq.client.StartAt;
-import io.keelmq.client.Unavailable;
 import io.keelmq.client.cli.base.CliCommand;
 import io.keelmq.client.cli.base.CliError;
-import io.keelmq.client.cli.base.Cluster;
 import io.keelmq.client.cli.base.Converters;
 import io.keelmq.client.cli.base.ExitCodes;
-import io.keelmq.client.cli.base.FailureMessages;
 import io.keelmq.client.cli.base.Limits;
 import io.keelmq.client.cli.base.Output;
 import java.time.Duration;
@@ -64,8 +61,6 @@ final class ReadCommand extends CliCommand {
   @Option(names = "--raw", description = "print only bodies, one per line")
   boolean raw;
 
-  private boolean reportedUnavailable;
-
   @Override
   public Integer call() {
     if (max != null) {
@@ -88,8 +83,15 @@ final class ReadCommand extends CliCommand {
     try {
       return withCluster(
           cluster -> {
-            var options = new Cluster.SourceOptions(topic.name, queues, start, follow, maxPoll);
-            try (Cluster.Source source = cluster.openSource(options)) {
+            Reader.Builder reading =
+                cluster
+                    .client()
+                    .reader(topic.name)
+                    .queues(queues)
+                    .from(start)
+                    .follow(follow)
+                    .maxPoll(maxPoll);
+            try (Reader source = reading.open()) {
               read(source, new MessageWriter(out(), form));
             }
             return ExitCodes.OK;
@@ -100,12 +102,13 @@ final class ReadCommand extends CliCommand {
     }
   }
 
-  private void read(Cluster.Source source, MessageWriter writer) {
+  private void read(Reader source, MessageWriter writer) {
     long left = max == null ? Long.MAX_VALUE : max;
     boolean uncommitted = false;
+    var interruptions = new ReadInterruptions(follow, root()::report);
     Instant committedAt = console().clock().instant();
     while (left > 0 && !console().stop().requested()) {
-      List<ReadMessage> messages = poll(source);
+      List<ReadMessage> messages = interruptions.survive(() -> source.poll(POLL));
       if (messages.isEmpty() && source.atEnd()) {
         break;
       }
@@ -134,33 +137,9 @@ final class ReadCommand extends CliCommand {
     }
   }
 
-  private List<ReadMessage> poll(Cluster.Source source) {
-    try {
-      List<ReadMessage> messages = source.poll(POLL);
-      if (!messages.isEmpty()) {
-        reportedUnavailable = false;
-      }
-      return messages;
-    } catch (MessagesTrimmed e) {
-      root().report(FailureMessages.oneLine(e.getMessage()), e.code().name());
-      return List.of();
-    } catch (Unavailable e) {
-      if (!follow) {
-        throw e;
-      }
-      if (!reportedUnavailable) {
-        reportedUnavailable = true;
-        String line =
-            FailureMessages.oneLine(e.getMessage()) + ": waiting for the cluster to come back";
-        root().report(line, e.code().name());
-      }
-      return List.of();
-    }
-  }
-
   /** Flushes before the commit: a message may be printed twice, but none is missing. */
-  private void commit(Cluster.Source source) {
+  private void commit(Reader source) {
     out().flush();
-    source.commit(group);
+    source.commitSync(group);
   }
 }

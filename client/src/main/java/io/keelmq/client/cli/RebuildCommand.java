@@ -52,7 +52,7 @@ final class RebuildCommand extends CliCommand {
         cluster -> {
           for (String node : nodes) {
             new Rebuilding(
-                    cluster.brokerGroups().rebuilding(brokerGroup.name),
+                    cluster.topology().rebuilding(brokerGroup.name),
                     node,
                     source,
                     System::nanoTime,

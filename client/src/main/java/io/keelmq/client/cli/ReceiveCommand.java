@@ -1,10 +1,10 @@
 package io.keelmq.client.cli;
 
+import io.keelmq.client.ConsumedMessage;
+import io.keelmq.client.Consumer;
 import io.keelmq.client.MessagesTrimmed;
-import io.keelmq.client.ReadMessage;
 import io.keelmq.client.cli.base.CliCommand;
 import io.keelmq.client.cli.base.CliError;
-import io.keelmq.client.cli.base.Cluster;
 import io.keelmq.client.cli.base.Converters;
 import io.keelmq.client.cli.base.ExitCodes;
 import io.keelmq.client.cli.base.FailureMessages;
@@ -89,8 +89,16 @@ final class ReceiveCommand extends CliCommand {
     return withCluster(
         cluster -> {
           // Leases no more messages than will be printed, as far as the broker can tell.
-          var options = new Cluster.ReceiverOptions(group, topic.name, tags, max);
-          try (Cluster.Receiver receiver = cluster.openReceiver(options, this::lost)) {
+          try (Consumer receiver =
+              cluster
+                  .client()
+                  .consumer()
+                  .group(group)
+                  .topic(topic.name)
+                  .tags(tags)
+                  .maxInFlight(max)
+                  .onTrimmed(this::lost)
+                  .open()) {
             try {
               receive(receiver, new MessageWriter(out(), form));
             } catch (Output.ReaderGone e) {
@@ -111,7 +119,7 @@ final class ReceiveCommand extends CliCommand {
     root().report(FailureMessages.oneLine(range.getMessage()), range.code().name());
   }
 
-  private void receive(Cluster.Receiver receiver, MessageWriter writer) {
+  private void receive(Consumer receiver, MessageWriter writer) {
     long deadline = System.nanoTime() + wait.toNanos();
     var acks = new ArrayList<CompletableFuture<Void>>();
     int left = max;
@@ -119,8 +127,8 @@ final class ReceiveCommand extends CliCommand {
     while (left > 0 && timeLeft && !console().stop().requested()) {
       Duration rest = Duration.ofNanos(Math.max(0, deadline - System.nanoTime()));
       timeLeft = !rest.isZero();
-      List<Cluster.Leased> batch = receiver.receive(left, rest.compareTo(POLL) < 0 ? rest : POLL);
-      for (Cluster.Leased each : batch) {
+      List<ConsumedMessage> batch = receiver.receive(left, rest.compareTo(POLL) < 0 ? rest : POLL);
+      for (ConsumedMessage each : batch) {
         write(writer, each);
       }
       // Flush before the acks: a message may be printed twice, but none is missing.
@@ -133,10 +141,9 @@ final class ReceiveCommand extends CliCommand {
     await(acks);
   }
 
-  private void write(MessageWriter writer, Cluster.Leased leased) {
-    ReadMessage message = leased.message();
+  private void write(MessageWriter writer, ConsumedMessage leased) {
     writer.write(
-        message,
+        leased,
         new MessageWriter.Extra(
             "ATTEMPT",
             7,

@@ -59,15 +59,15 @@ final class ReplaceCommand extends CliCommand {
           var wish = new Replacement.Wish(leaving, coming, raft, client);
           if (brokerGroup.name.isEmpty()) {
             new BrokerReplacement(
-                    cluster.brokerGroups()::status,
-                    cluster.brokerGroups()::replacing,
+                    cluster.topology()::status,
+                    cluster.topology()::replacing,
                     wish,
                     System::nanoTime,
                     MemberChangeCommand::aMoment)
                 .run(wait, this::report);
           } else {
             new Replacement(
-                    cluster.brokerGroups().replacing(brokerGroup.name),
+                    cluster.topology().replacing(brokerGroup.name),
                     wish,
                     System::nanoTime,
                     MemberChangeCommand::aMoment)

@@ -2,14 +2,15 @@ package io.keelmq.client.cli;
 
 import io.keelmq.client.KeelException;
 import io.keelmq.client.OutgoingMessage;
+import io.keelmq.client.Producer;
 import io.keelmq.client.Receipt;
 import io.keelmq.client.cli.base.CliCommand;
 import io.keelmq.client.cli.base.CliError;
-import io.keelmq.client.cli.base.Cluster;
 import io.keelmq.client.cli.base.Converters;
 import io.keelmq.client.cli.base.ExitCodes;
 import io.keelmq.client.cli.base.FailureMessages;
 import io.keelmq.client.cli.base.ProgressLine;
+import io.keelmq.client.cli.base.Session;
 import io.keelmq.client.cli.base.Table;
 import io.keelmq.common.Durations;
 import io.keelmq.common.Json;
@@ -224,7 +225,7 @@ final class SendCommand extends CliCommand {
     }
   }
 
-  private int send(Cluster cluster, byte[] single) {
+  private int send(Session cluster, byte[] single) {
     var receipts = new Receipts(this::print, out()::flush);
     Duration timeout = root().timeout();
     // The line would disturb a user who types, and receipts show the progress by themselves.
@@ -236,7 +237,7 @@ final class SendCommand extends CliCommand {
             console(),
             () -> "sent %d, failed %d".formatted(receipts.sent(), receipts.failed()));
     try (progress;
-        Cluster.Sink sink = cluster.openSink(new Cluster.SinkOptions(BUFFER_BYTES, timeout))) {
+        Producer sink = cluster.openProducer(BUFFER_BYTES, timeout)) {
       receipts.start();
       // The main thread cannot be interrupted while it reads standard input.
       console().stop().instead(() -> receipts.finishWithin(STOP_MILLIS));
@@ -256,7 +257,7 @@ final class SendCommand extends CliCommand {
     return end(receipts, single == null);
   }
 
-  private void sendLines(Cluster.Sink sink, Receipts receipts) {
+  private void sendLines(Producer sink, Receipts receipts) {
     var lines = new LineSource(console().in(), exactBytes);
     byte[] separator =
         keySeparator == null
@@ -271,7 +272,7 @@ final class SendCommand extends CliCommand {
     }
   }
 
-  private void sendJson(Cluster.Sink sink, Receipts receipts) {
+  private void sendJson(Producer sink, Receipts receipts) {
     var lines = new LineSource(console().in(), false, JsonMessage.MAX_LINE_BYTES);
 
     while (!receipts.giveUp() && !console().stop().requested()) {
@@ -299,7 +300,7 @@ final class SendCommand extends CliCommand {
     }
   }
 
-  private void send(Cluster.Sink sink, Receipts receipts, long line, OutgoingMessage message) {
+  private void send(Producer sink, Receipts receipts, long line, OutgoingMessage message) {
     CompletableFuture<Receipt> receipt;
     try {
       receipt = when.half ? sendHalf(sink, message) : sink.send(message);
@@ -311,7 +312,7 @@ final class SendCommand extends CliCommand {
   }
 
   /** The receipt of a committed message has its queue and offset. */
-  private CompletableFuture<Receipt> sendHalf(Cluster.Sink sink, OutgoingMessage message) {
+  private CompletableFuture<Receipt> sendHalf(Producer sink, OutgoingMessage message) {
     CompletableFuture<Receipt> half = sink.sendHalf(message);
     if (decision.commit) {
       return half.thenCompose(

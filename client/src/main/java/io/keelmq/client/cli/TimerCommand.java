@@ -31,7 +31,7 @@ final class TimerCommand extends ParentCommand {
     public Integer call() {
       return withCluster(
           cluster -> {
-            cluster.held().recall(topic.name, heldId);
+            cluster.client().heldMessages().recallSync(topic.name, heldId);
             return printResult(
                 new Json().put("topic", topic.name).put("held_id", heldId).put("cancelled", true),
                 "cancelled " + heldId);

@@ -128,7 +128,7 @@ final class TopicCommand extends ParentCommand {
               .build();
       return withCluster(
           cluster -> {
-            Topic created = cluster.topics().create(wanted, groups);
+            Topic created = cluster.admin().createTopic(wanted, groups);
             requireChoice(queueChoice, created);
             print(this, List.of(created));
             if (created.getPendingGroupsCount() > 0) {
@@ -147,7 +147,7 @@ final class TopicCommand extends ParentCommand {
   static final class ListAll extends CliCommand {
     @Override
     public Integer call() {
-      return withCluster(cluster -> print(this, cluster.topics().list()));
+      return withCluster(cluster -> print(this, cluster.admin().topics()));
     }
   }
 
@@ -160,7 +160,7 @@ final class TopicCommand extends ParentCommand {
     public Integer call() {
       return withCluster(
           cluster -> {
-            TopicDescription description = cluster.topics().describe(name);
+            TopicDescription description = cluster.admin().describeTopic(name);
             if (json()) {
               out().line(toJson(description).toString());
               return end(description.getUnreachableGroupsList());
@@ -278,7 +278,7 @@ final class TopicCommand extends ParentCommand {
             if (!confirmation.isGiven()) {
               new Previews(cluster).ofRetention(preview.build()).ifPresent(confirmation::ask);
             }
-            Topic altered = cluster.topics().alter(change.build());
+            Topic altered = cluster.admin().alterTopic(change.build());
             requireChoice(queueChoice, altered);
             return print(this, List.of(altered));
           });
@@ -299,7 +299,7 @@ final class TopicCommand extends ParentCommand {
             if (!confirmation.isGiven()) {
               new Previews(cluster).ofDeletion(name).ifPresent(confirmation::ask);
             }
-            cluster.topics().delete(name);
+            cluster.admin().deleteTopic(name);
             return printResult(
                 new Json().put("topic", name).put("deleted", true), "deleted " + name);
           });

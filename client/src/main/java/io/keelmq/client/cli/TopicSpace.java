@@ -5,10 +5,10 @@ import io.keelmq.client.bulk.BulkRun;
 import io.keelmq.client.bulk.Cleaning;
 import io.keelmq.client.bulk.Selection;
 import io.keelmq.client.cli.base.CliCommand;
-import io.keelmq.client.cli.base.Cluster;
 import io.keelmq.client.cli.base.Confirmation;
 import io.keelmq.client.cli.base.Converters;
 import io.keelmq.client.cli.base.ExitCodes;
+import io.keelmq.client.cli.base.Session;
 import io.keelmq.client.cli.base.Table;
 import io.keelmq.common.Json;
 import io.keelmq.common.Sizes;
@@ -74,7 +74,7 @@ final class TopicSpace {
                                     topic.getBytes(),
                                     topic.getBytesEstimated()))
                         .toList()
-                    : queues(cluster.topics().describe(name), activity);
+                    : queues(cluster.admin().describeTopic(name), activity);
             print(rows.stream().sorted(comparator()).toList());
             return TopicCommand.end(activity.getUnreachableGroupsList());
           });
@@ -170,7 +170,7 @@ final class TopicSpace {
       return withCluster(cluster -> purge(cluster, change.build()));
     }
 
-    private int purge(Cluster cluster, PreviewTopicChangeRequest change) {
+    private int purge(Session cluster, PreviewTopicChangeRequest change) {
       TopicLoss loss = cluster.inspector().preview(change);
       TopicCommand.end(loss.getUnreachableGroupsList());
       var result = new Json().put("topic", name).put("selected", loss.getMessages());

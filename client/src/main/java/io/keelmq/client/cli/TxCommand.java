@@ -2,8 +2,8 @@ package io.keelmq.client.cli;
 
 import io.keelmq.client.HeldMessages;
 import io.keelmq.client.cli.base.CliCommand;
-import io.keelmq.client.cli.base.Cluster;
 import io.keelmq.client.cli.base.ParentCommand;
+import io.keelmq.client.cli.base.Session;
 import io.keelmq.common.Json;
 import picocli.CommandLine.ArgGroup;
 import picocli.CommandLine.Command;
@@ -50,16 +50,16 @@ final class TxCommand extends ParentCommand {
       return withCluster(decision.commit ? this::commit : this::rollback);
     }
 
-    private int commit(Cluster cluster) {
-      HeldMessages.Placed placed = cluster.held().commit(topic.name, heldId);
+    private int commit(Session cluster) {
+      HeldMessages.Placed placed = cluster.client().heldMessages().commitSync(topic.name, heldId);
       return printResult(
           json("committed").put("queue", placed.queue()).put("offset", placed.offset()),
           "committed %s to queue %d at offset %d"
               .formatted(heldId, placed.queue(), placed.offset()));
     }
 
-    private int rollback(Cluster cluster) {
-      cluster.held().rollback(topic.name, heldId);
+    private int rollback(Session cluster) {
+      cluster.client().heldMessages().rollbackSync(topic.name, heldId);
       return printResult(
           json("rolled_back").putNull("queue").putNull("offset"), "rolled back " + heldId);
     }

@@ -9,16 +9,17 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 class BackupCommandTest {
-  private final CommandLineRun keelmq = new CommandLineRun();
+  @RegisterExtension final CommandLineRun keelmq = new CommandLineRun();
 
   @TempDir Path temp;
 
   @Test
   void createsOfAReplicaThatDoesNotLead() throws IOException {
-    keelmq.cluster.brokerGroups.secondAnswers = true;
+    keelmq.topology.secondAnswers = true;
     Path folder = temp.resolve("b");
 
     int exitCode = keelmq.run("backup", "create", folder.toString(), "-o", "json");
@@ -41,8 +42,8 @@ class BackupCommandTest {
     assertTrue(keelmq.errLines().get(0).contains("no replica n2 of the group is ready"));
   }
 
-  private FakeBrokerGroups threeGroups() {
-    FakeBrokerGroups groups = keelmq.cluster.brokerGroups;
+  private FakeTopology threeGroups() {
+    FakeTopology groups = keelmq.topology;
     groups.leaders.put("g0", "n1");
     addGroup("g1");
     addGroup("g2");
@@ -50,13 +51,13 @@ class BackupCommandTest {
   }
 
   private void addGroup(String name) {
-    keelmq.cluster.brokerGroups.create(name, List.of(), 3, Duration.ZERO);
-    keelmq.cluster.brokerGroups.leaders.put(name, "n1");
+    keelmq.topology.create(name, List.of(), 3, Duration.ZERO);
+    keelmq.topology.leaders.put(name, "n1");
   }
 
   @Test
   void savesAllGroupsAndTheFirstOneLast() {
-    FakeBrokerGroups groups = threeGroups();
+    FakeTopology groups = threeGroups();
 
     assertEquals(0, keelmq.run("backup", "create", temp.toString()));
 
@@ -66,7 +67,7 @@ class BackupCommandTest {
 
   @Test
   void savesNothingWhileAGroupIsDown() {
-    FakeBrokerGroups groups = threeGroups();
+    FakeTopology groups = threeGroups();
     groups.leaders.remove("g1");
 
     assertEquals(4, keelmq.run("backup", "create", temp.toString()));
@@ -76,7 +77,7 @@ class BackupCommandTest {
 
   @Test
   void makesNoBackupIfAGroupIsAddedMeanwhile() {
-    FakeBrokerGroups groups = threeGroups();
+    FakeTopology groups = threeGroups();
     groups.afterBackup = () -> addGroup("new" + groups.saved.size());
 
     assertEquals(1, keelmq.run("backup", "create", temp.toString()));
@@ -127,9 +128,14 @@ class BackupCommandTest {
 
   @Test
   void restoreTellsThatItNeedsADistribution() {
-    // The brokers' library is not on this class path.
-    int exitCode =
-        keelmq.run("backup", "restore", "b", "--to", "r", "--member", "n1=h:10911,h:8081");
+    ClassLoader withBroker = Thread.currentThread().getContextClassLoader();
+    Thread.currentThread().setContextClassLoader(ClassLoader.getPlatformClassLoader());
+    int exitCode;
+    try {
+      exitCode = keelmq.run("backup", "restore", "b", "--to", "r", "--member", "n1=h:10911,h:8081");
+    } finally {
+      Thread.currentThread().setContextClassLoader(withBroker);
+    }
 
     assertEquals(5, exitCode);
     assertTrue(keelmq.errLines().get(0).contains("run bin/keelmq of a distribution"));

@@ -1,7 +1,9 @@
 package io.keelmq.client.cli;
 
+import io.keelmq.client.KeelClient;
 import io.keelmq.client.cli.base.Console;
 import io.keelmq.client.cli.base.Output;
+import io.keelmq.client.cli.base.Session;
 import io.keelmq.client.cli.base.Stop;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
@@ -9,16 +11,31 @@ import java.io.InputStream;
 import java.io.OutputStream;
 import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import org.junit.jupiter.api.extension.AfterEachCallback;
+import org.junit.jupiter.api.extension.BeforeEachCallback;
+import org.junit.jupiter.api.extension.ExtensionContext;
 
-/** Runs command lines against a {@link FakeCluster} and keeps what they wrote. */
-final class CommandLineRun {
+/**
+ * Runs command lines and keeps what they wrote. Topics, consumer groups and messages are those of
+ * an embedded broker. Its machines are a {@link FakeTopology}.
+ */
+final class CommandLineRun implements BeforeEachCallback, AfterEachCallback {
   static final Instant NOW = Instant.parse("2026-03-01T12:00:00Z");
 
-  final FakeCluster cluster = new FakeCluster();
+  final FakeTopology topology = new FakeTopology();
+  SharedBroker broker;
+
+  /** As the last command has named them. */
+  String endpoints;
+
+  /** Of the last command. */
+  KeelClient client;
+
   final Map<String, String> variables = new TreeMap<>();
   InputStream in = new ByteArrayInputStream(new byte[0]);
   OutputStream outStream;
@@ -27,6 +44,29 @@ final class CommandLineRun {
   private boolean terminal;
   private ByteArrayOutputStream out;
   private ByteArrayOutputStream err;
+
+  private int brokerGroups = 1;
+
+  CommandLineRun withBrokerGroups(int count) {
+    brokerGroups = count;
+    return this;
+  }
+
+  @Override
+  public void beforeEach(ExtensionContext test) {
+    broker = SharedBroker.of(test, brokerGroups);
+  }
+
+  @Override
+  public void afterEach(ExtensionContext test) {
+    broker.clear();
+  }
+
+  private Session connect(String named, Duration timeout) {
+    endpoints = named;
+    client = broker.connect();
+    return new Session(client, topology);
+  }
 
   int run(String... args) {
     out = new ByteArrayOutputStream();
@@ -42,7 +82,7 @@ final class CommandLineRun {
             terminal,
             () -> NOW,
             new Stop());
-    return KeelmqCommand.run(console, cluster::connect, args);
+    return KeelmqCommand.run(console, this::connect, args);
   }
 
   CommandLineRun stdin(String text) {

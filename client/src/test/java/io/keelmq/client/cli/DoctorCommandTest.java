@@ -9,11 +9,13 @@ import io.keelmq.v1.ReplicaRole;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import java.util.Optional;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** Over a fake cluster of which n2 does not answer. */
 class DoctorCommandTest {
-  private final CommandLineRun keelmq = new CommandLineRun();
+  @RegisterExtension final CommandLineRun keelmq = new CommandLineRun();
 
   @Test
   void abridgesFindingsThatManyGroupsShare() {
@@ -56,7 +58,7 @@ class DoctorCommandTest {
 
   @Test
   void endsWithZeroWhenNothingHasToBeDone() {
-    keelmq.cluster.brokerGroups.secondAnswers = true;
+    keelmq.topology.secondAnswers = true;
 
     int exitCode = keelmq.run("doctor", "--pause", "0");
 
@@ -66,7 +68,7 @@ class DoctorCommandTest {
 
   @Test
   void endsWithTwoWhenItCouldNotLook() {
-    keelmq.cluster.failure = ClientValues.unavailable("no name server answered");
+    keelmq.topology.failure = Optional.of(ClientValues.unavailable("no name server answered"));
 
     int exitCode = keelmq.run("doctor", "-o", "json");
 
@@ -77,7 +79,7 @@ class DoctorCommandTest {
 
   @Test
   void needsALeader() {
-    keelmq.cluster.brokerGroups.role = ReplicaRole.FOLLOWER;
+    keelmq.topology.role = ReplicaRole.FOLLOWER;
 
     int exitCode = keelmq.run("doctor", "--pause", "0", "-o", "json");
 

@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.keelmq.client.ClusterStatus;
 import io.keelmq.client.ClusterStatus.GroupState;
 import io.keelmq.client.Unavailable;
+import io.keelmq.client.cli.base.Session;
 import io.keelmq.client.doctor.SoundCluster;
 import io.keelmq.client.testing.FakeNameServer;
 import io.keelmq.v1.BrokerGroupRoute;
@@ -16,6 +17,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** What {@code cluster init} and {@code cluster status} say about brokers with one node name. */
 class DuplicateNodesTest {
@@ -28,10 +30,12 @@ class DuplicateNodesTest {
   private static final String CAUSE =
       "3 brokers report as n1: 127.0.0.1:1, 127.0.0.1:2, 127.0.0.1:3";
 
+  @RegisterExtension final CommandLineRun keelmq = new CommandLineRun();
+
   @Test
   void initNamesThemInsteadOfAskingForMoreBrokers() throws Exception {
     try (var nameServer = new FakeNameServer();
-        var cluster = ClientCluster.connect(nameServer.address(), PATIENCE)) {
+        var cluster = Session.connect(nameServer.address(), PATIENCE)) {
       var route = BrokerGroupRoute.newBuilder().setBrokerGroup("g0").addDuplicateNodes(THREE);
       route
           .addReplicasBuilder()
@@ -42,7 +46,7 @@ class DuplicateNodesTest {
 
       var failure =
           assertThrows(
-              Unavailable.class, () -> cluster.brokerGroups().init("g0", List.of(), 3, PATIENCE));
+              Unavailable.class, () -> cluster.topology().init("g0", List.of(), 3, PATIENCE));
 
       assertEquals(
           "group g0: "
@@ -62,8 +66,7 @@ class DuplicateNodesTest {
     var leaderless =
         new GroupState(
             group.route().toBuilder().clearLeaderNode().build(), group.replicas(), List.of());
-    var keelmq = new CommandLineRun();
-    keelmq.cluster.brokerGroups.planted =
+    keelmq.topology.planted =
         Optional.of(new ClusterStatus(seen.nameServers(), List.of(leaderless)));
 
     keelmq.run("cluster", "status");
@@ -79,8 +82,7 @@ class DuplicateNodesTest {
   void statusNamesThemInTextAndJson() {
     var cluster = new SoundCluster();
     cluster.duplicates.add(THREE);
-    var keelmq = new CommandLineRun();
-    keelmq.cluster.brokerGroups.planted = Optional.of(cluster.sight().status());
+    keelmq.topology.planted = Optional.of(cluster.sight().status());
 
     keelmq.run("cluster", "status");
     assertTrue(keelmq.outLines().contains(CAUSE), keelmq::out);

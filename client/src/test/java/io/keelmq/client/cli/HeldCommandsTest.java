@@ -4,41 +4,48 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.ByteString;
-import io.keelmq.client.ClientValues;
+import io.keelmq.client.ReadMessage;
 import io.keelmq.client.cli.base.ExitCodes;
+import io.keelmq.v1.AdminGrpc;
 import io.keelmq.v1.Message;
-import io.keelmq.v1.Topic;
+import io.keelmq.v1.PublishRequest;
+import io.keelmq.v1.StreamsGrpc;
 import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** {@code timer}, {@code tx} and what {@code send} does with messages that wait. */
 class HeldCommandsTest {
 
-  private final CommandLineRun keelmq = new CommandLineRun();
+  @RegisterExtension final CommandLineRun keelmq = new CommandLineRun();
 
   @BeforeEach
   void makeTopic() {
-    keelmq.cluster.topics.put("orders", Topic.newBuilder().setTopic("orders").build());
+    keelmq.broker.createTopic("orders");
   }
 
   @Test
   void sendsWithAPriority() {
     assertEquals(0, keelmq.run("send --topic orders --priority 3 hello".split(" ")));
 
-    assertEquals(3, keelmq.cluster.sent.get(0).priority());
+    assertEquals(3, keelmq.broker.stored("orders").get(0).message().getPriority());
   }
 
   @Test
   void sendsHalfAndDecidesAtOnceIfTold() {
     assertEquals(0, keelmq.run("send --topic orders --half one".split(" ")));
-    assertTrue(keelmq.out().contains("held 1-7"), keelmq.out());
+    assertTrue(
+        keelmq.out().contains("held " + keelmq.broker.pending("orders").get(0).heldId()),
+        keelmq.out());
     assertEquals(0, keelmq.run("send --topic orders --half --commit two".split(" ")));
     assertEquals(0, keelmq.run("send --topic orders --half --rollback three".split(" ")));
     assertTrue(keelmq.out().contains("rolled back"), keelmq.out());
 
-    assertEquals(List.of("commit 2-7", "rollback 2-7"), keelmq.cluster.decisions);
-    assertEquals(0, keelmq.cluster.sent.size());
+    assertEquals(
+        List.of("two"),
+        keelmq.broker.stored("orders").stream().map(ReadMessage::bodyText).toList());
+    assertEquals(1, keelmq.broker.pending("orders").size());
   }
 
   @Test
@@ -59,27 +66,37 @@ class HeldCommandsTest {
             "timer")) {
       assertEquals(ExitCodes.USAGE, keelmq.run(line.split(" ")), line);
     }
-    assertEquals(List.of(), keelmq.cluster.sent);
-    assertEquals(List.of(), keelmq.cluster.waiting);
+    assertEquals(List.of(), keelmq.broker.stored("orders"));
+    assertEquals(List.of(), keelmq.broker.pending("orders"));
   }
 
   @Test
   void sendsDelayedMessages() {
+    List<PublishRequest> sent = keelmq.broker.proxy.record(StreamsGrpc.getPublishMethod());
+    long before = System.currentTimeMillis();
     assertEquals(0, keelmq.run("send --topic orders --delay 90s hello".split(" ")));
     assertEquals(0, keelmq.run("send --topic orders --at 2026-03-20T00:00:00Z hello".split(" ")));
     assertEquals(0, keelmq.run("send --topic orders hello".split(" ")));
 
-    assertEquals(
-        List.of(90_005L, 1_773_964_800_000L, 0L),
-        keelmq.cluster.sent.stream()
-            .map(message -> ClientValues.deliverAtMillis(message, 5))
-            .toList());
+    List<Long> due =
+        sent.stream()
+            .filter(PublishRequest::hasBatch)
+            .map(request -> request.getBatch().getRuns(0).getDeliverAtMillis())
+            .distinct()
+            .toList();
+    assertTrue(
+        due.get(0) >= before + 90_000 && due.get(0) <= System.currentTimeMillis() + 90_000,
+        due::toString);
+    assertEquals(List.of(1_773_964_800_000L, 0L), due.subList(1, 3));
   }
 
   @Test
   void listsOfEachKindAcrossPages() {
+    keelmq.broker.proxy.editRequests(
+        AdminGrpc.getListHeldMethod(),
+        page -> page.toBuilder().setMax(Math.min(2, page.getMax())).build());
     for (int i = 0; i < 5; i++) {
-      keelmq.cluster.hold("orders", i % 2 == 0, message("m" + i));
+      keelmq.broker.hold("orders", i % 2 == 0, message("m" + i));
     }
 
     assertEquals(0, keelmq.run("tx list --topic orders".split(" ")));
@@ -94,7 +111,7 @@ class HeldCommandsTest {
 
   @Test
   void cancelsAndSaysWhatDoesNotWait() {
-    String id = keelmq.cluster.hold("orders", false, message("m"));
+    String id = keelmq.broker.hold("orders", false, message("m"));
 
     assertEquals(0, keelmq.run("timer", "cancel", id, "--topic", "orders"));
     assertEquals("cancelled " + id, keelmq.outLines().get(0));

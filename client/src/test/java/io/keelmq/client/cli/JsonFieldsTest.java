@@ -4,10 +4,8 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.ByteString;
-import io.keelmq.client.MessagePlace;
+import io.keelmq.v1.AdminGrpc;
 import io.keelmq.v1.Message;
-import io.keelmq.v1.Topic;
-import io.keelmq.v1.TopicType;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
@@ -16,6 +14,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
@@ -25,21 +24,31 @@ import org.junit.jupiter.api.io.TempDir;
 class JsonFieldsTest {
   @TempDir Path temp;
 
-  private final CommandLineRun keelmq = new CommandLineRun();
+  @RegisterExtension final CommandLineRun keelmq = new CommandLineRun();
 
   @Test
   void fieldsAreThoseOfTheGoldenFile() throws IOException {
-    keelmq.cluster.topics.put(
-        "orders",
-        Topic.newBuilder().setTopic("orders").setType(TopicType.NORMAL).setQueues(1).build());
+    keelmq.broker.createTopic("orders");
+    // The broker would make its first check only after some time.
+    keelmq.broker.proxy.editResponses(
+        AdminGrpc.getListHeldMethod(),
+        real -> {
+          var checked = real.toBuilder();
+          checked
+              .getMessagesBuilderList()
+              .forEach(
+                  held -> held.setChecks(2).setHeardChecks(1).setDueMillis(1_790_000_060_123L));
+          return List.of(checked.build());
+        });
     var lines = new ArrayList<String>();
     record(lines, "topic", "create", "fresh", "--retention", "2h");
     record(lines, "topic", "list");
     record(lines, "send", "--topic", "orders", "--key", "k", "hello");
-    keelmq.cluster.store(
+    keelmq.broker.store(
+        "orders",
         Message.newBuilder()
             .setMessageId("m1")
-            .setBornTimeMillis(FakeCluster.STORE_TIME_MILLIS - 1)
+            .setBornTimeMillis(1_790_000_000_122L)
             .putProperties("b", "2")
             .putProperties("a", "1")
             .setBody(ByteString.copyFrom(new byte[] {(byte) 0xc3, 0x28}))
@@ -47,10 +56,10 @@ class JsonFieldsTest {
     record(lines, "read", "--topic", "orders");
     record(lines, "send", "--topic", "orders", "--half", "a deal");
     record(lines, "tx", "list", "--topic", "orders");
-    record(lines, "tx", "resolve", "1-7", "--topic", "orders", "--commit");
+    record(lines, "tx", "resolve", pendingId(), "--topic", "orders", "--commit");
     record(lines, "send", "--topic", "orders", "--half", "--commit", "a deal");
     record(lines, "send", "--topic", "orders", "--half", "--rollback", "no deal");
-    keelmq.cluster.hold(
+    keelmq.broker.hold(
         "orders",
         false,
         Message.newBuilder()
@@ -59,29 +68,35 @@ class JsonFieldsTest {
             .setBody(ByteString.copyFrom(new byte[] {(byte) 0xc3, 0x28}))
             .build());
     record(lines, "timer", "list", "--topic", "orders");
-    record(lines, "timer", "cancel", "1-7", "--topic", "orders");
-    keelmq.cluster.hold("orders", true, Message.getDefaultInstance());
-    record(lines, "tx", "resolve", "1-7", "--topic", "orders", "--rollback");
+    record(lines, "timer", "cancel", pendingId(), "--topic", "orders");
+    keelmq.broker.hold("orders", true, Message.getDefaultInstance());
+    record(lines, "tx", "resolve", pendingId(), "--topic", "orders", "--rollback");
     record(lines, "topic", "describe", "orders");
     record(lines, "topic", "alter", "orders", "--queues", "2");
-    record(lines, "topic", "delete", "orders");
     record(lines, "send", "--topic", "fresh", "--quiet", "hello");
     record(lines, "group", "create", "billing");
     record(lines, "group", "create", "shipping", "--kind", "lease", "--fifo", "--from", "latest");
-    record(lines, "group", "convert", "billing", "--to", "lease", "--fifo", "--max-attempts", "5");
     record(lines, "group", "list");
+    record(lines, "group", "convert", "billing", "--to", "lease", "--fifo", "--max-attempts", "5");
+    BusyConsumerGroups.plantIn(keelmq.broker.proxy);
     record(lines, "group", "describe", "billing");
     record(lines, "group", "describe", "shipping");
     record(lines, "group", "lag", "shipping", "--topic", "orders");
-    record(lines, "group", "seek", "billing", "--topic", "fresh", "--to", "earliest");
-    record(lines, "group", "reset", "billing", "--topic", "fresh", "--to", "latest");
-    record(lines, "receive", "--topic", "fresh", "--group", "shipping");
-    record(lines, "message", "get", "fresh", "0", "1");
-    record(lines, "message", "query", "fresh", "--id", "m1");
-    buryOne();
+    keelmq.broker.proxy.reset();
+    record(lines, "group", "seek", "billing", "--topic", "orders", "--to", "earliest");
+    record(lines, "receive", "--topic", "orders", "--group", "billing", "--wait", "60s");
+    record(lines, "group", "reset", "billing", "--topic", "orders", "--to", "latest");
+    record(lines, "message", "get", "orders", "0", "1");
+    record(lines, "message", "query", "orders", "--id", "m1");
+    keelmq.broker.createTopic("payments");
+    keelmq.broker.deadLetter(
+        "billing",
+        "payments",
+        Message.newBuilder().setMessageId("m9").setBody(ByteString.copyFromUtf8("dead")).build());
     record(lines, "dlq", "list", "billing");
     record(lines, "dlq", "resend", "billing", "--all");
     record(lines, "group", "delete", "billing");
+    record(lines, "topic", "delete", "orders");
     // Something is found, which is no failure of the command.
     keelmq.run("doctor", "-o", "json", "--pause", "0");
     lines.add("# doctor");
@@ -102,11 +117,11 @@ class JsonFieldsTest {
     record(lines, "cluster", "add", "n4", "--raft", "h:10914", "--client", "h:8084", "--learner");
     record(lines, "cluster", "promote", "n4");
     record(lines, "cluster", "remove", "n4");
-    keelmq.cluster.brokerGroups.leaders.putAll(Map.of("g0", "n1", "g1", "n1"));
+    keelmq.topology.leaders.putAll(Map.of("g0", "n1", "g1", "n1"));
     record(lines, "cluster", "balance", "--dry-run");
     record(lines, "cluster", "balance");
 
-    assertEquals(golden(), String.join("\n", lines) + "\n");
+    assertEquals(golden(), withExamples(String.join("\n", lines) + "\n"));
   }
 
   @Test
@@ -154,17 +169,27 @@ class JsonFieldsTest {
         names());
   }
 
-  private void buryOne() {
-    keelmq.cluster.stored.clear();
-    keelmq.cluster.bury(
-        Message.newBuilder().setMessageId("m9").setBody(ByteString.copyFromUtf8("dead")).build(),
-        new MessagePlace("fresh", 1, 41));
+  private String pendingId() {
+    return keelmq.broker.pending("orders").get(0).heldId();
+  }
+
+  /**
+   * The times and ids that the broker and the client choose differ in each run. Those of the right
+   * form become the examples of the file.
+   */
+  private static String withExamples(String text) {
+    return text.replaceAll(
+            "(?!2026-09-21T14:1)\\d{4}-\\d\\d-\\d\\dT\\d\\d:\\d\\d:\\d\\d\\.\\d{3}Z",
+            "2026-09-21T14:13:20.123Z")
+        .replaceAll("(?<=\"message_id\":\")[0-9a-f]{16}", "e927287e1e2312fd")
+        .replaceAll("(?<=\"held_id\":\"|resolve |cancel )[0-9a-f]+-[0-9a-f]+", "1-7");
   }
 
   @Test
   void benchConsumeTellsEachFigure() {
-    keelmq.cluster.topics.put("bench", Topic.newBuilder().setTopic("bench").build());
-    keelmq.cluster.store(
+    keelmq.broker.createTopic("bench");
+    keelmq.broker.store(
+        "bench",
         Message.newBuilder()
             .setBornTimeMillis(CommandLineRun.NOW.toEpochMilli() - 5)
             .setBody(ByteString.copyFromUtf8("12345"))
@@ -204,7 +229,7 @@ class JsonFieldsTest {
         names());
     assertTrue(keelmq.out().contains("\"bytes\":5,"), keelmq::out);
     assertTrue(keelmq.out().contains("\"p50\":5.0"), keelmq::out);
-    assertEquals(List.of("closed"), keelmq.cluster.ends);
+    assertTrue(keelmq.out().contains("\"acknowledged\":1,"), keelmq::out);
   }
 
   private List<String> names() {

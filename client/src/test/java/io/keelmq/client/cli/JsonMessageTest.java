@@ -3,20 +3,20 @@ package io.keelmq.client.cli;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.keelmq.client.OutgoingMessage;
-import io.keelmq.v1.Topic;
+import io.keelmq.client.ReadMessage;
 import java.util.Base64;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
 
 class JsonMessageTest {
-  private final CommandLineRun keelmq = new CommandLineRun();
+  @RegisterExtension final CommandLineRun keelmq = new CommandLineRun();
 
   @BeforeEach
   void createTopic() {
-    keelmq.cluster.topics.put("t", Topic.newBuilder().setTopic("t").setQueues(1).build());
+    keelmq.broker.createTopic("t");
   }
 
   @Test
@@ -39,8 +39,8 @@ class JsonMessageTest {
             "--property",
             "q=2"));
 
-    assertEquals(1, keelmq.cluster.sent.size());
-    OutgoingMessage sent = keelmq.cluster.sent.get(0);
+    assertEquals(1, keelmq.broker.stored("t").size());
+    ReadMessage sent = keelmq.broker.stored("t").get(0);
     assertEquals(
         List.of(List.of("k", "more"), "y", Map.of("p", "1", "q", "2")),
         List.of(sent.keys(), sent.tag(), sent.properties()));
@@ -61,7 +61,7 @@ class JsonMessageTest {
             "properties: expected an object of texts")
         .forEach(
             (line, reason) -> {
-              keelmq.cluster.sent.clear();
+              int before = keelmq.broker.stored("t").size();
               keelmq.stdin("{\"body\":\"a\"}\n" + line + "\n{\"body\":\"b\"}");
 
               assertEquals(2, keelmq.run("send", "--topic", "t", "--input", "json"));
@@ -69,7 +69,7 @@ class JsonMessageTest {
               assertTrue(
                   keelmq.errLines().get(0).contains("line 2: " + reason),
                   keelmq.errLines()::toString);
-              assertEquals(1, keelmq.cluster.sent.size());
+              assertEquals(before + 1, keelmq.broker.stored("t").size());
             });
   }
 
@@ -80,6 +80,6 @@ class JsonMessageTest {
 
     assertEquals(0, keelmq.run("send", "--topic", "t", "--input", "json"));
 
-    assertEquals(4 << 20, keelmq.cluster.sent.get(0).body().remaining());
+    assertEquals(4 << 20, keelmq.broker.stored("t").get(0).bodyBytes().length);
   }
 }

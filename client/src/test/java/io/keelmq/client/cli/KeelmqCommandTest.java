@@ -2,11 +2,15 @@ package io.keelmq.client.cli;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.keelmq.client.ClientClosed;
 import io.keelmq.client.ClientValues;
 import io.keelmq.client.cli.base.CliCommand;
+import io.keelmq.v1.AdminGrpc;
 import io.keelmq.v1.Code;
+import io.keelmq.v1.Message;
 import io.keelmq.v1.ReplicaRole;
 import io.keelmq.v1.Spread;
 import io.keelmq.v1.Topic;
@@ -14,12 +18,14 @@ import io.keelmq.v1.TopicType;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 class KeelmqCommandTest {
-  private final CommandLineRun keelmq = new CommandLineRun();
+  @RegisterExtension final CommandLineRun keelmq = new CommandLineRun();
 
   @ParameterizedTest
   @ValueSource(
@@ -85,13 +91,17 @@ class KeelmqCommandTest {
   /** Each broker group has its own part of such a topic, and names only its own queue. */
   @Test
   void queuesOfDeadLettersAreOpen() {
-    keelmq.cluster.topics.put(
-        "%DLQ%billing",
+    keelmq.broker.createTopic("orders");
+    keelmq.broker.deadLetter("billing", "orders", Message.getDefaultInstance());
+    Topic part =
         Topic.newBuilder()
             .setTopic("%DLQ%billing")
             .setQueues(2)
             .setSpread(Spread.newBuilder().addGroups("g1").addHomes(-1).addHomes(0).addHeads(1))
-            .build());
+            .build();
+    keelmq.broker.proxy.editResponses(
+        AdminGrpc.getDescribeTopicMethod(),
+        real -> List.of(real.toBuilder().setTopic(part).build()));
 
     assertEquals(0, keelmq.run("topic", "describe", "%DLQ%billing"));
 
@@ -104,7 +114,7 @@ class KeelmqCommandTest {
     assertEquals(3, keelmq.run("topic", "describe", "orders"));
     assertEquals(
         List.of(
-            "keelmq: topic orders does not exist: `keelmq topic create NAME` creates it,"
+            "keelmq: topic orders does not exist: create it, or check the name: `keelmq topic create NAME` creates it,"
                 + " `keelmq topic list` shows all"),
         keelmq.errLines());
   }
@@ -114,7 +124,8 @@ class KeelmqCommandTest {
     assertEquals(3, keelmq.run("topic", "delete", "orders", "-o", "json"));
 
     assertEquals(2, keelmq.errLines().size());
-    assertTrue(keelmq.errLines().get(1).startsWith("{\"error\":\"topic orders does not exist"));
+    assertTrue(
+        keelmq.errLines().get(1).startsWith("{\"error\":\"there is no topic \\\"orders\\\""));
     assertTrue(keelmq.errLines().get(1).endsWith(",\"code\":\"TOPIC_NOT_FOUND\"}"));
   }
 
@@ -129,7 +140,8 @@ class KeelmqCommandTest {
 
   @Test
   void exitsWith4AndNamesTheEndpointsWhenNobodyIsThere() {
-    keelmq.cluster.failure = ClientValues.unavailable("no name server answered within 10 s");
+    keelmq.topology.failure =
+        Optional.of(ClientValues.unavailable("no name server answered within 10 s"));
 
     assertEquals(4, keelmq.run("topic", "list", "--endpoints", "h1:1,h2:2"));
     assertTrue(keelmq.errLines().get(0).contains("h1:1,h2:2"));
@@ -137,15 +149,15 @@ class KeelmqCommandTest {
 
   @Test
   void exitsWith4WhenTheOutcomeIsUnknown() {
-    keelmq.cluster.failure = ClientValues.outcomeUnknown("no answer within 10 s");
+    keelmq.topology.failure = Optional.of(ClientValues.outcomeUnknown("no answer within 10 s"));
 
     assertEquals(4, keelmq.run("topic", "create", "orders"));
   }
 
   @Test
   void exitsWith5WhenTheClusterIsNotInitialized() {
-    keelmq.cluster.failure =
-        ClientValues.rejected(Code.NOT_INITIALIZED, "group g0 is not initialized");
+    keelmq.topology.failure =
+        Optional.of(ClientValues.rejected(Code.NOT_INITIALIZED, "group g0 is not initialized"));
 
     assertEquals(5, keelmq.run("topic", "list"));
     assertEquals(
@@ -155,7 +167,7 @@ class KeelmqCommandTest {
 
   @Test
   void exitsWith1OnAFaultOfItsOwnAndShowsTheStackOnlyWithDebug() {
-    keelmq.cluster.failure = new IllegalStateException("seven");
+    keelmq.topology.failure = Optional.of(new IllegalStateException("seven"));
 
     assertEquals(1, keelmq.run("topic", "list"));
     assertEquals(1, keelmq.errLines().size());
@@ -166,18 +178,18 @@ class KeelmqCommandTest {
   @Test
   void takesEndpointsFromTheOptionThenTheVariables() {
     keelmq.run("topic", "list");
-    assertEquals("127.0.0.1:9876", keelmq.cluster.endpoints);
+    assertEquals("127.0.0.1:9876", keelmq.endpoints);
 
     keelmq.variables.put("NAMESRV_ADDR", "a:1;b:2");
     keelmq.run("topic", "list");
-    assertEquals("a:1;b:2", keelmq.cluster.endpoints);
+    assertEquals("a:1;b:2", keelmq.endpoints);
 
     keelmq.variables.put("KEELMQ_ENDPOINTS", "c:3");
     keelmq.run("topic", "list");
-    assertEquals("c:3", keelmq.cluster.endpoints);
+    assertEquals("c:3", keelmq.endpoints);
 
     keelmq.run("--endpoints", "d:4", "topic", "list");
-    assertEquals("d:4", keelmq.cluster.endpoints);
+    assertEquals("d:4", keelmq.endpoints);
   }
 
   @Test
@@ -194,30 +206,30 @@ class KeelmqCommandTest {
             .setQueues(8)
             .setRetentionMillis(604_800_000)
             .build(),
-        keelmq.cluster.topics.get("orders"));
+        keelmq.broker.topic("orders").orElseThrow());
     assertEquals(
         List.of(
             "TOPIC   TYPE  QUEUES  RETENTION  QUEUE-BYTES",
             "orders  fifo  8       7d         unlimited"),
         keelmq.outLines());
-    assertTrue(keelmq.cluster.closed);
+    assertThrows(ClientClosed.class, () -> keelmq.client.admin().topics());
   }
 
   @Test
   void makesATopicForMessagesOfSeveralTypes() {
     assertEquals(0, keelmq.run("topic", "create", "orders", "--type", "mixed"));
 
-    assertEquals(TopicType.MIXED, keelmq.cluster.topics.get("orders").getType());
+    assertEquals(TopicType.MIXED, keelmq.broker.topic("orders").orElseThrow().getType());
   }
 
   @Test
   void tellsFromStatusWhetherTheClusterCanBeUsed() {
     assertEquals(0, keelmq.run("cluster", "status"));
 
-    keelmq.cluster.brokerGroups.leader = "";
+    keelmq.topology.leader = "";
     assertEquals(4, keelmq.run("cluster", "status"));
 
-    keelmq.cluster.brokerGroups.role = ReplicaRole.UNINITIALIZED;
+    keelmq.topology.role = ReplicaRole.UNINITIALIZED;
     assertEquals(5, keelmq.run("cluster", "status"));
     assertTrue(keelmq.errLines().get(0).contains("keelmq cluster init"));
   }
@@ -240,9 +252,9 @@ class KeelmqCommandTest {
   @Test
   void showsManyGroupsALineEachAndTheirCommonProblemOnce() {
     for (int i = 0; i < 30; i++) {
-      keelmq.cluster.brokerGroups.leaders.put("g" + i, "n1");
+      keelmq.topology.leaders.put("g" + i, "n1");
     }
-    keelmq.cluster.brokerGroups.silent = "n3";
+    keelmq.topology.silent = "n3";
 
     assertEquals(0, keelmq.run("cluster", "status"));
 
@@ -256,7 +268,7 @@ class KeelmqCommandTest {
 
   @Test
   void showsAndJudgesOnlyTheGroupThatIsNamed() {
-    keelmq.cluster.brokerGroups.leaders.putAll(Map.of("g0", "", "g1", "n2"));
+    keelmq.topology.leaders.putAll(Map.of("g0", "", "g1", "n2"));
 
     assertEquals(4, keelmq.run("cluster", "status"));
     assertEquals(3, keelmq.run("cluster", "status", "--group", "g2"));
@@ -266,9 +278,9 @@ class KeelmqCommandTest {
 
   @Test
   void statusFitsATerminalWhateverTheReasons() {
-    keelmq.cluster.brokerGroups.secondAnswers = false;
-    keelmq.cluster.brokerGroups.problem = "it is behind by many entries of the log ".repeat(10);
-    keelmq.cluster.brokerGroups.host = "broker-0.broker.messaging.svc.cluster.local";
+    keelmq.topology.secondAnswers = false;
+    keelmq.topology.problem = "it is behind by many entries of the log ".repeat(10);
+    keelmq.topology.host = "broker-0.broker.messaging.svc.cluster.local";
 
     keelmq.run("cluster", "status");
 
@@ -293,7 +305,7 @@ class KeelmqCommandTest {
 
   @Test
   void balancesTheLeadersOfAllGroups() {
-    Map<String, String> leaders = keelmq.cluster.brokerGroups.leaders;
+    Map<String, String> leaders = keelmq.topology.leaders;
     leaders.putAll(Map.of("g0", "n1", "g1", "n1", "g2", "n2"));
 
     assertEquals(0, keelmq.run("cluster", "balance", "--dry-run"));
@@ -311,9 +323,9 @@ class KeelmqCommandTest {
 
   @Test
   void balancesNothingWhileABrokerIsAway() {
-    Map<String, String> leaders = keelmq.cluster.brokerGroups.leaders;
+    Map<String, String> leaders = keelmq.topology.leaders;
     leaders.putAll(Map.of("g0", "n1", "g1", "n1", "g2", "n1"));
-    keelmq.cluster.brokerGroups.silent = "n3";
+    keelmq.topology.silent = "n3";
 
     assertEquals(4, keelmq.run("cluster", "balance"));
 
@@ -323,8 +335,8 @@ class KeelmqCommandTest {
 
   @Test
   void removesABrokerFromAllItsGroupsOrFromOne() {
-    keelmq.cluster.brokerGroups.leaders.putAll(Map.of("g0", "n1", "g1", "n1", "g2", "n2"));
-    List<String> removals = keelmq.cluster.brokerGroups.removals;
+    keelmq.topology.leaders.putAll(Map.of("g0", "n1", "g1", "n1", "g2", "n2"));
+    List<String> removals = keelmq.topology.removals;
 
     assertEquals(0, keelmq.run("cluster", "remove", "n2"));
     assertEquals(List.of("g0", "g1", "g2"), removals);
@@ -334,7 +346,7 @@ class KeelmqCommandTest {
     assertEquals(List.of("g1"), removals);
 
     removals.clear();
-    keelmq.cluster.brokerGroups.leaders.clear();
+    keelmq.topology.leaders.clear();
     assertEquals(0, keelmq.run("cluster", "remove", "n2"));
     assertEquals(List.of(""), removals);
   }
@@ -369,13 +381,13 @@ class KeelmqCommandTest {
   @Test
   void waitsLongerForAClusterOnlyIfAskedTo() {
     keelmq.run("topic", "list");
-    assertEquals(CliCommand.PATIENCE, keelmq.cluster.patience);
+    assertEquals(CliCommand.PATIENCE, keelmq.topology.patience);
 
     keelmq.run("topic", "list", "--timeout", "1.5m");
-    assertEquals(Duration.ofSeconds(90), keelmq.cluster.patience);
+    assertEquals(Duration.ofSeconds(90), keelmq.topology.patience);
 
     keelmq.run("--timeout", "10s", "topic", "list");
-    assertEquals(Duration.ofSeconds(10), keelmq.cluster.patience);
+    assertEquals(Duration.ofSeconds(10), keelmq.topology.patience);
   }
 
   @Test

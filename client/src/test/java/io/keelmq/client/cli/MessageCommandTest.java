@@ -4,25 +4,28 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.ByteString;
-import io.keelmq.client.StartAt;
 import io.keelmq.v1.FindMessagesResponse;
 import io.keelmq.v1.FoundMessage;
+import io.keelmq.v1.InspectGrpc;
 import io.keelmq.v1.Message;
-import io.keelmq.v1.Topic;
+import io.keelmq.v1.ReadRequest;
+import io.keelmq.v1.StreamsGrpc;
 import java.time.Instant;
 import java.util.List;
-import java.util.Optional;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
 
 class MessageCommandTest {
-  private final CommandLineRun keelmq = new CommandLineRun();
+  @RegisterExtension final CommandLineRun keelmq = new CommandLineRun();
 
   @BeforeEach
   void fill() {
-    keelmq.cluster.topics.put("orders", Topic.newBuilder().setTopic("orders").setQueues(1).build());
+    keelmq.broker.createTopic("orders");
     for (int i = 0; i < 10; i++) {
-      keelmq.cluster.store(
+      keelmq.broker.store(
+          "orders",
           Message.newBuilder()
               .setMessageId("m" + i)
               .addKeys("k" + i % 3)
@@ -38,9 +41,7 @@ class MessageCommandTest {
 
     assertEquals(1, keelmq.outLines().size());
     assertTrue(keelmq.out().contains("\"body\":\"body 4\""), keelmq::out);
-    assertEquals(StartAt.offset(4), keelmq.cluster.lastSource.from());
-    assertEquals(List.of(0), keelmq.cluster.lastSource.queues());
-    assertEquals(1, keelmq.cluster.lastSource.maxPoll());
+    assertTrue(keelmq.out().contains("\"queue\":0,\"offset\":4,"), keelmq::out);
   }
 
   @Test
@@ -53,7 +54,12 @@ class MessageCommandTest {
   @Test
   void findsWhatFitsInEveryRespect() {
     assertEquals(0, keelmq.run("message query orders --key k1 --tag t1 -o json".split(" ")));
+    List<String> foundByTheBroker = keelmq.outLines().subList(0, 2);
+    keelmq.broker.proxy.omit(InspectGrpc.getFindMessagesMethod());
 
+    assertEquals(0, keelmq.run("message query orders --key k1 --tag t1 -o json".split(" ")));
+
+    assertEquals(foundByTheBroker, keelmq.outLines().subList(0, 2));
     // 1 and 7; not 4, whose tag is t0.
     assertEquals(3, keelmq.outLines().size());
     assertTrue(keelmq.outLines().get(1).contains("\"m7\""), keelmq::out);
@@ -75,6 +81,7 @@ class MessageCommandTest {
 
   @Test
   void looksFromAndToATime() {
+    List<ReadRequest> reads = keelmq.broker.proxy.record(StreamsGrpc.getReadMethod());
     assertEquals(
         0,
         keelmq.run(
@@ -82,7 +89,8 @@ class MessageCommandTest {
                 .split(" ")));
 
     assertEquals(
-        StartAt.time(Instant.parse("2026-01-31T12:00:00Z")), keelmq.cluster.lastSource.from());
+        Instant.parse("2026-01-31T12:00:00Z").toEpochMilli(),
+        reads.get(0).getFrom().getTimeMillis());
     // The first one is behind the end, as all others of its queue are.
     assertEquals("checked 1 messages, 0 matched\n", keelmq.out());
   }
@@ -93,13 +101,20 @@ class MessageCommandTest {
         FindMessagesResponse.newBuilder()
             .setRead(5_000)
             .addMessages(FoundMessage.getDefaultInstance());
-    keelmq.cluster.inspector.pendingPage = Optional.of(page.build());
+    var searches = new AtomicInteger();
+    keelmq.broker.proxy.answer(
+        InspectGrpc.getFindMessagesMethod(),
+        request -> {
+          searches.incrementAndGet();
+          return page.build();
+        });
 
     assertEquals(0, keelmq.run("message query orders -o json".split(" ")));
-    assertEquals(2, keelmq.cluster.inspector.searches);
+    assertEquals(2, searches.get());
     assertTrue(keelmq.out().contains("\"pending_searched\":false,\"pending\":[{"), keelmq::out);
 
-    keelmq.cluster.inspector.pendingPage = Optional.of(page.setComplete(true).build());
+    keelmq.broker.proxy.answer(
+        InspectGrpc.getFindMessagesMethod(), request -> page.setComplete(true).build());
     assertEquals(0, keelmq.run("message query orders -o json".split(" ")));
     assertTrue(keelmq.out().contains("\"pending_searched\":true"), keelmq::out);
   }

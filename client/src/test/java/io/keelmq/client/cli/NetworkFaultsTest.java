@@ -10,13 +10,14 @@ import java.util.List;
 import java.util.Optional;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** What {@code doctor} and {@code cluster status} say about cut links. The leader is n1. */
 class NetworkFaultsTest {
   private static final Pattern HARMFUL = Pattern.compile("cluster init|restore|cluster remove");
 
   private final SoundCluster cluster = new SoundCluster();
-  private final CommandLineRun keelmq = new CommandLineRun();
+  @RegisterExtension final CommandLineRun keelmq = new CommandLineRun();
 
   @Test
   void brokersThatAreCutOffFromTheNameServers() {
@@ -114,7 +115,7 @@ class NetworkFaultsTest {
   }
 
   private String said(int exitCode, String[] parts, String... words) {
-    keelmq.cluster.brokerGroups.planted = Optional.of(cluster.sight().status());
+    keelmq.topology.planted = Optional.of(cluster.sight().status());
     int actual = keelmq.run(words);
     String text = (keelmq.out() + keelmq.errLines()).replaceAll("\\s+", " ");
     assertEquals(exitCode, actual, text);

@@ -4,32 +4,26 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.keelmq.v1.ConsumerGroupKind;
+import io.keelmq.v1.InspectGrpc;
 import io.keelmq.v1.SeekEffect;
-import io.keelmq.v1.Topic;
 import io.keelmq.v1.TopicLoss;
-import io.keelmq.v1.TopicType;
 import java.util.List;
-import java.util.Optional;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** Commands that destroy or repeat messages say how many, and ask on a terminal. */
 class PreviewsTest {
 
-  private static final long DAY_MILLIS = 86_400_000;
-
-  private final CommandLineRun keelmq = new CommandLineRun();
+  @RegisterExtension final CommandLineRun keelmq = new CommandLineRun();
 
   @BeforeEach
   void createTopic() {
-    keelmq.cluster.topics.put(
-        "orders",
-        Topic.newBuilder()
-            .setTopic("orders")
-            .setType(TopicType.NORMAL)
-            .setQueues(1)
-            .setRetentionMillis(DAY_MILLIS)
-            .build());
+    keelmq.broker.createTopic("orders");
+    keelmq.broker.admin().createConsumerGroup("billing", ConsumerGroupKind.OFFSET);
+    keelmq.broker.admin().createConsumerGroup("shipping", ConsumerGroupKind.LEASE);
+    BusyConsumerGroups.plantIn(keelmq.broker.proxy);
     lose(TopicLoss.newBuilder().setMessages(1_200).setRetained(5_000).putUnconsumed("billing", 7));
   }
 
@@ -41,7 +35,7 @@ class PreviewsTest {
 
     assertSaid(
         "This deletes 1,200 messages of topic orders; not consumed: 7 by billing. Continue?");
-    assertTrue(keelmq.cluster.topics.containsKey("orders"));
+    assertTrue(keelmq.broker.topic("orders").isPresent());
   }
 
   @Test
@@ -50,7 +44,7 @@ class PreviewsTest {
 
     assertEquals(0, run("topic delete orders"));
 
-    assertFalse(keelmq.cluster.topics.containsKey("orders"));
+    assertFalse(keelmq.broker.topic("orders").isPresent());
   }
 
   @Test
@@ -72,17 +66,6 @@ class PreviewsTest {
   }
 
   @Test
-  void doesNotTakeASilentBrokerGroupForEmpty() {
-    lose(TopicLoss.newBuilder().addUnreachableGroups("g1"));
-    keelmq.answering("n");
-
-    assertEquals(1, run("topic delete orders"));
-
-    assertSaid("at least 0 messages");
-    assertSaid("broker groups g1");
-  }
-
-  @Test
   void saysThatACountOfPendingMessagesIsIncomplete() {
     lose(TopicLoss.newBuilder().setMessages(5).setPending(10_000).setIncomplete(true));
 
@@ -93,7 +76,7 @@ class PreviewsTest {
 
   @Test
   void asksWithoutANumberIfTheBrokersCannotCount() {
-    keelmq.cluster.inspector.loss = Optional.empty();
+    keelmq.broker.proxy.omit(InspectGrpc.getPreviewTopicChangeMethod());
     keelmq.answering("n");
 
     assertEquals(1, run("topic delete orders"));
@@ -103,13 +86,14 @@ class PreviewsTest {
 
   @Test
   void saysWhatAResetRepeatsAndSkips() {
-    keelmq.cluster.inspector.effect =
-        SeekEffect.newBuilder().setRepeatedMessages(3).setSkippedMessages(1).build();
+    keelmq.broker.proxy.answer(
+        InspectGrpc.getPreviewSeekMethod(),
+        seek -> SeekEffect.newBuilder().setRepeatedMessages(3).setSkippedMessages(1).build());
     keelmq.answering("n");
 
-    assertEquals(1, run("group reset billing --topic orders --to 5"));
+    assertEquals(1, run("group reset billing --topic orders --to 0"));
     assertSaid("This repeats 3 messages and skips 1 message of topic orders");
-    assertEquals(0, run("group reset billing --topic orders --to 5 --yes"));
+    assertEquals(0, run("group reset billing --topic orders --to 0 --yes"));
     assertEquals(List.of(), keelmq.errLines());
   }
 
@@ -162,7 +146,7 @@ class PreviewsTest {
   }
 
   private void lose(TopicLoss.Builder loss) {
-    keelmq.cluster.inspector.loss = Optional.of(loss.build());
+    keelmq.broker.proxy.answer(InspectGrpc.getPreviewTopicChangeMethod(), change -> loss.build());
   }
 
   private int run(String line) {

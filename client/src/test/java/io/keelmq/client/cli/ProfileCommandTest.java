@@ -16,11 +16,12 @@ import java.util.Properties;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 class ProfileCommandTest {
   @TempDir Path home;
-  private final CommandLineRun keelmq = new CommandLineRun();
+  @RegisterExtension final CommandLineRun keelmq = new CommandLineRun();
   private final Properties properties = (Properties) System.getProperties().clone();
   private Path file;
   private Path secret;
@@ -62,7 +63,7 @@ class ProfileCommandTest {
     assertEquals(
         List.of("prod:1", "anna", secret.toString(), ""),
         List.of(
-            keelmq.cluster.endpoints,
+            keelmq.endpoints,
             System.getProperty("keelmq.access.key"),
             System.getProperty("keelmq.secret.file"),
             System.getProperty("keelmq.tls.ca")));
@@ -70,7 +71,7 @@ class ProfileCommandTest {
     succeeds("topic", "list", "--endpoints", "given:1", "--access-key", "ben");
     assertEquals(
         List.of("given:1", "ben"),
-        List.of(keelmq.cluster.endpoints, System.getProperty("keelmq.access.key")));
+        List.of(keelmq.endpoints, System.getProperty("keelmq.access.key")));
   }
 
   @Test
@@ -96,7 +97,7 @@ class ProfileCommandTest {
   @Test
   void refusesAnUnknownProfileInsteadOfUsingAnotherCluster() {
     refuses("has no profile \"prod\"", "topic", "list", "--profile", "prod");
-    assertNull(keelmq.cluster.endpoints);
+    assertNull(keelmq.endpoints);
   }
 
   @Test

@@ -3,16 +3,16 @@ package io.keelmq.client.cli;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.keelmq.v1.Topic;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 class ProgressTest {
   @TempDir Path folder;
-  private final CommandLineRun keelmq = new CommandLineRun();
+  @RegisterExtension final CommandLineRun keelmq = new CommandLineRun();
 
   @Test
   void aTerminalShowsTheProgressOfABackupAndThenAnEmptyLine() {
@@ -33,7 +33,7 @@ class ProgressTest {
 
   @Test
   void sendShowsItsProgressForAFile() {
-    keelmq.cluster.topics.put("orders", Topic.newBuilder().setTopic("orders").setQueues(1).build());
+    keelmq.broker.createTopic("orders");
     keelmq.answering("a\nb").inIsRedirected = true;
 
     assertEquals(0, keelmq.run("send", "--topic", "orders", "--quiet"));

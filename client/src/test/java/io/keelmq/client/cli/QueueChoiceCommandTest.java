@@ -5,25 +5,29 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.keelmq.client.cli.base.ExitCodes;
+import io.keelmq.v1.AdminGrpc;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** The option {@code --queue-choice} of the topic commands. */
 class QueueChoiceCommandTest {
-  private final CommandLineRun keelmq = new CommandLineRun();
+  @RegisterExtension final CommandLineRun keelmq = new CommandLineRun();
 
   @Test
   void changesOnlyWithTheOption() {
     assertEquals(0, keelmq.run("topic", "create", "t", "--queue-choice", "broker"));
     assertEquals(0, keelmq.run("topic", "alter", "t", "--queues", "8"));
-    assertTrue(keelmq.cluster.topics.get("t").getBrokerChoosesQueue());
+    assertTrue(keelmq.broker.topic("t").orElseThrow().getBrokerChoosesQueue());
 
     assertEquals(0, keelmq.run("topic", "alter", "t", "--queue-choice", "client"));
-    assertFalse(keelmq.cluster.topics.get("t").getBrokerChoosesQueue());
+    assertFalse(keelmq.broker.topic("t").orElseThrow().getBrokerChoosesQueue());
   }
 
   @Test
   void failsIfTheBrokersIgnoreIt() {
-    keelmq.cluster.knowsQueueChoice = false;
+    keelmq.broker.proxy.editRequests(
+        AdminGrpc.getAlterTopicMethod(),
+        change -> change.toBuilder().clearBrokerChoosesQueue().build());
     keelmq.run("topic", "create", "t");
 
     assertEquals(

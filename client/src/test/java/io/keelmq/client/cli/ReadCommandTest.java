@@ -1,34 +1,46 @@
 package io.keelmq.client.cli;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertInstanceOf;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.ByteString;
 import io.keelmq.client.ClientValues;
+import io.keelmq.client.ReadMessage;
 import io.keelmq.client.StartAt;
+import io.keelmq.client.Unavailable;
+import io.keelmq.v1.AdminGrpc;
+import io.keelmq.v1.CommitOffsetsRequest;
 import io.keelmq.v1.Message;
-import io.keelmq.v1.Topic;
+import io.keelmq.v1.ReadRequest;
+import io.keelmq.v1.ReadResponse;
+import io.keelmq.v1.StreamsGrpc;
+import io.keelmq.v1.Trimmed;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.Base64;
 import java.util.List;
+import java.util.Map;
+import java.util.function.Supplier;
 import java.util.zip.GZIPOutputStream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
 
 class ReadCommandTest {
-  private final CommandLineRun keelmq = new CommandLineRun();
+  @RegisterExtension final CommandLineRun keelmq = new CommandLineRun();
 
   @BeforeEach
   void makeTopic() {
-    keelmq.cluster.topics.put("orders", Topic.newBuilder().setTopic("orders").build());
+    keelmq.broker.createTopic("orders");
   }
 
   private void store(String... bodies) {
     for (String body : bodies) {
-      keelmq.cluster.store(Message.newBuilder().setBody(ByteString.copyFromUtf8(body)).build());
+      keelmq.broker.store(
+          "orders", Message.newBuilder().setBody(ByteString.copyFromUtf8(body)).build());
     }
   }
 
@@ -56,33 +68,51 @@ class ReadCommandTest {
     assertEquals(0, keelmq.run("read --topic orders --max 2 --group g".split(" ")));
 
     assertEquals(3, keelmq.outLines().size());
-    assertEquals(List.of("g at 2"), keelmq.cluster.commits);
-    assertEquals(StartAt.committed("g"), keelmq.cluster.lastSource.from());
+    assertEquals(Map.of(0, 2L), keelmq.broker.admin().offsets("g", "orders").offsets());
+    assertEquals(0, keelmq.run("read --topic orders --group g --raw".split(" ")));
+    assertEquals("c\n", keelmq.out());
   }
 
   @Test
   void readsFromTheGivenPlace() {
+    store("a", "b");
+    List<ReadRequest> reads = keelmq.broker.proxy.record(StreamsGrpc.getReadMethod());
     var cases =
         List.of(
             List.of("earliest", StartAt.earliest()),
             List.of("latest", StartAt.latest()),
-            List.of("17", StartAt.offset(17)),
+            List.of("1", StartAt.offset(1)),
             List.of("-5m", StartAt.time(CommandLineRun.NOW.minusSeconds(300))),
             List.of("2026-01-31T12:00:00Z", StartAt.time(Instant.parse("2026-01-31T12:00:00Z"))),
             List.of(
                 "2026-01-31T12:00:00+01:00", StartAt.time(Instant.parse("2026-01-31T11:00:00Z"))));
     for (var one : cases) {
       assertEquals(0, keelmq.run("read", "--topic", "orders", "--from", (String) one.get(0)));
-      assertEquals(one.get(1), keelmq.cluster.lastSource.from());
+      assertEquals(((StartAt.Fixed) one.get(1)).from(), reads.get(reads.size() - 1).getFrom());
     }
     assertEquals(0, keelmq.run("read", "--topic", "orders", "--from", "2026-01-31"));
-    assertInstanceOf(StartAt.Fixed.class, keelmq.cluster.lastSource.from());
+    assertTrue(reads.get(reads.size() - 1).getFrom().hasTimeMillis());
   }
 
   @Test
   void tellsOfMessagesLostToRetentionAndGoesOn() {
-    store("a");
-    keelmq.cluster.pollFailures.add(ClientValues.trimmed("orders", 0, 5, 9));
+    store("0", "1", "2", "3", "4", "5", "6", "7", "8", "a");
+    keelmq.broker.admin().purgeQueue("orders", 0, 9);
+    // As if the messages were deleted just after the reader was opened.
+    keelmq.broker.proxy.editResponses(
+        StreamsGrpc.getReadMethod(),
+        real -> {
+          if (!real.hasOpened()) {
+            return List.of(real);
+          }
+          ReadResponse.Builder opened = real.toBuilder();
+          opened.getOpenedBuilder().getQueuesBuilder(0).setStartOffset(5).setFirstOffset(5);
+          return List.of(
+              opened.build(),
+              ReadResponse.newBuilder()
+                  .setTrimmed(Trimmed.newBuilder().setWantedOffset(5).setFirstOffset(9))
+                  .build());
+        });
 
     assertEquals(0, keelmq.run("read", "--topic", "orders", "--raw"));
 
@@ -92,24 +122,35 @@ class ReadCommandTest {
 
   @Test
   void waitsForAClusterThatIsAwayWhenFollowing() {
+    // A reader reports this only after 30 s.
+    Supplier<List<ReadMessage>> away =
+        () -> {
+          throw ClientValues.unavailable("no replica served it for 30 s");
+        };
+    var reports = new ArrayList<String>();
+    var following = new ReadInterruptions(true, (line, code) -> reports.add(line));
+
+    assertEquals(List.of(), following.survive(away));
+    assertEquals(List.of(), following.survive(away));
+
+    assertEquals(1, reports.size());
+    assertThrows(
+        Unavailable.class, () -> new ReadInterruptions(false, (line, code) -> {}).survive(away));
     store("a");
-    keelmq.cluster.pollFailures.add(ClientValues.unavailable("no replica served it for 30 s"));
-    keelmq.cluster.pollFailures.add(ClientValues.unavailable("no replica served it for 30 s"));
-
     assertEquals(0, keelmq.run("read --topic orders --follow --max 1 --raw".split(" ")));
-
     assertEquals("a\n", keelmq.out());
-    assertEquals(1, keelmq.errLines().size());
   }
 
   @Test
   void endsQuietlyWhenItsReaderHasGone() {
     store("a");
     keelmq.outStream = failing("Broken pipe");
+    List<CommitOffsetsRequest> commits =
+        keelmq.broker.proxy.record(AdminGrpc.getCommitOffsetsMethod());
 
-    assertEquals(0, keelmq.run("read", "--topic", "orders"));
+    assertEquals(0, keelmq.run("read", "--topic", "orders", "--group", "g"));
     assertEquals(List.of(), keelmq.errLines());
-    assertEquals(List.of(), keelmq.cluster.commits);
+    assertEquals(List.of(), commits);
   }
 
   @Test
@@ -151,7 +192,8 @@ class ReadCommandTest {
     try (var out = new GZIPOutputStream(packed)) {
       ByteString.copyFromUtf8("paid").writeTo(out);
     }
-    keelmq.cluster.store(
+    keelmq.broker.store(
+        "orders",
         Message.newBuilder()
             .setGzip(true)
             .setTraceContext("00-ab-cd-01")
@@ -175,7 +217,8 @@ class ReadCommandTest {
 
   @Test
   void reportsABodyThatIsNotGzipAndGoesOn() {
-    keelmq.cluster.store(
+    keelmq.broker.store(
+        "orders",
         Message.newBuilder().setGzip(true).setBody(ByteString.copyFromUtf8("plain")).build());
     store("next");
 

@@ -4,7 +4,6 @@ import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.keelmq.v1.Topic;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -15,14 +14,15 @@ import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 class SendCommandTest {
-  private final CommandLineRun keelmq = new CommandLineRun();
+  @RegisterExtension final CommandLineRun keelmq = new CommandLineRun();
 
   @BeforeEach
   void makeTopic() {
-    keelmq.cluster.topics.put("orders", Topic.newBuilder().setTopic("orders").build());
+    keelmq.broker.createTopic("orders");
   }
 
   @Test
@@ -34,7 +34,7 @@ class SendCommandTest {
                 .split(" "));
 
     assertEquals(0, exitCode);
-    var message = keelmq.cluster.stored.get(0);
+    var message = keelmq.broker.stored("orders").get(0);
     assertEquals("grüß", message.bodyText());
     assertEquals(List.of("k1", "k2"), message.keys());
     assertEquals("red", message.tag());
@@ -49,8 +49,8 @@ class SendCommandTest {
     assertEquals(0, keelmq.run("send", "--topic", "orders", "@@" + file));
     assertEquals(0, keelmq.run("send", "--topic", "orders", "@" + file));
 
-    assertEquals("@" + file, keelmq.cluster.stored.get(0).bodyText());
-    assertEquals("content", keelmq.cluster.stored.get(1).bodyText());
+    assertEquals("@" + file, keelmq.broker.stored("orders").get(0).bodyText());
+    assertEquals("content", keelmq.broker.stored("orders").get(1).bodyText());
   }
 
   @Test
@@ -61,7 +61,7 @@ class SendCommandTest {
 
     assertEquals(
         List.of("one", "", "two \r", "last"),
-        keelmq.cluster.stored.stream().map(message -> message.bodyText()).toList());
+        keelmq.broker.stored("orders").stream().map(message -> message.bodyText()).toList());
     assertEquals(4, keelmq.outLines().size());
   }
 
@@ -71,8 +71,8 @@ class SendCommandTest {
 
     assertEquals(0, keelmq.run("send", "--topic", "orders", "--key-separator", "\\t"));
 
-    assertEquals(List.of("k2"), keelmq.cluster.stored.get(1).keys());
-    assertEquals("two\tthree", keelmq.cluster.stored.get(1).bodyText());
+    assertEquals(List.of("k2"), keelmq.broker.stored("orders").get(1).keys());
+    assertEquals("two\tthree", keelmq.broker.stored("orders").get(1).bodyText());
   }
 
   @Test
@@ -88,14 +88,14 @@ class SendCommandTest {
 
   @Test
   void goesOnBehindALineThatFailsAndCounts() {
-    keelmq.stdin("one\nrefuse me\nthree\n");
+    keelmq.stdin("{\"body\":\"one\"}\n{\"body\":\"two\",\"tag\":\" \"}\n{\"body\":\"three\"}\n");
 
-    assertEquals(2, keelmq.run("send", "--topic", "orders"));
+    assertEquals(2, keelmq.run("send", "--topic", "orders", "--input", "json"));
 
-    assertEquals(2, keelmq.cluster.stored.size());
+    assertEquals(2, keelmq.broker.stored("orders").size());
     assertEquals("sent 2, failed 1", keelmq.outLines().get(3));
     assertTrue(
-        keelmq.errLines().get(0).startsWith("keelmq: 2 sent, 1 failed, first line 2: the tag"),
+        keelmq.errLines().get(0).startsWith("keelmq: 2 sent, 1 failed, first line 2: tag"),
         () -> keelmq.errLines().toString());
   }
 
@@ -132,7 +132,7 @@ class SendCommandTest {
 
     assertEquals(0, keelmq.run("send", "--topic", "orders", "--file", file.toString()));
 
-    assertArrayEquals(bytes, keelmq.cluster.stored.get(0).bodyBytes());
+    assertArrayEquals(bytes, keelmq.broker.stored("orders").get(0).bodyBytes());
   }
 
   @Test
@@ -188,7 +188,9 @@ class SendCommandTest {
 
     assertEquals(
         List.of("[A-17] one", "[B-2] two"),
-        keelmq.cluster.stored.stream().map(each -> each.keys() + " " + each.bodyText()).toList());
+        keelmq.broker.stored("orders").stream()
+            .map(each -> each.keys() + " " + each.bodyText())
+            .toList());
   }
 
   @Test
@@ -198,6 +200,6 @@ class SendCommandTest {
     assertEquals(2, keelmq.run("send", "--topic", "orders", "--key-separator", "="));
 
     assertTrue(keelmq.errLines().get(0).contains("line 1 has a key that is not UTF-8"));
-    assertEquals(List.of(), keelmq.cluster.stored);
+    assertEquals(List.of(), keelmq.broker.stored("orders"));
   }
 }

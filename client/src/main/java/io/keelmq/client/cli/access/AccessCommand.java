@@ -35,7 +35,7 @@ abstract class AccessCommand extends CliCommand {
   }
 
   final Integer withAdmin(ToIntFunction<Admin> work) {
-    return withCluster(cluster -> work.applyAsInt(cluster.client().admin()));
+    return withCluster(cluster -> work.applyAsInt(cluster.admin()));
   }
 
   /** Prints objects as lines of JSON, or else the table. */

@@ -41,7 +41,7 @@ public abstract class CliCommand implements Callable<Integer> {
 
   /** Connects to the cluster, runs the work and closes the connection. */
   protected final Integer withCluster(ClusterWork work) {
-    try (Cluster cluster = root().connect()) {
+    try (Session cluster = root().connect()) {
       awaitNameServer(cluster);
       return work.run(cluster);
     }
@@ -51,22 +51,22 @@ public abstract class CliCommand implements Callable<Integer> {
    * Waits until a name server answers, so that a command fails early if there is no cluster.
    * --timeout replaces the default wait.
    */
-  protected final void awaitNameServer(Cluster cluster) {
+  protected final void awaitNameServer(Session cluster) {
     boolean given =
         spec.root().commandLine().getParseResult().asCommandLineList().stream()
             .anyMatch(line -> line.getParseResult().hasMatchedOption("--timeout"));
     if (given) {
-      cluster.awaitNameServer(root().timeout());
+      cluster.topology().awaitNameServer(root().timeout());
       return;
     }
     try {
-      cluster.awaitNameServer(PATIENCE);
+      cluster.topology().awaitNameServer(PATIENCE);
     } catch (Unavailable e) {
       Duration more = morePatience(ManagementFactory.getRuntimeMXBean().getUptime());
       if (more.isZero()) {
         throw e;
       }
-      cluster.awaitNameServer(more);
+      cluster.topology().awaitNameServer(more);
     }
   }
 
@@ -91,6 +91,6 @@ public abstract class CliCommand implements Callable<Integer> {
   /** The work of a command on a cluster. Returns the exit code. */
   @FunctionalInterface
   protected interface ClusterWork {
-    int run(Cluster cluster);
+    int run(Session cluster);
   }
 }

@@ -95,12 +95,12 @@ public abstract class SharedOptions {
   private Duration timeout;
 
   private final Console console;
-  private final Cluster.Connector connector;
+  private final Session.Connector connector;
 
   /** The variables, or after {@link #connect} what a profile has in their place. */
   private Map<String, String> defaults;
 
-  protected SharedOptions(Console console, Cluster.Connector connector) {
+  protected SharedOptions(Console console, Session.Connector connector) {
     this.console = console;
     this.connector = connector;
     this.defaults = console.variables();
@@ -152,7 +152,7 @@ public abstract class SharedOptions {
     return given;
   }
 
-  public Cluster connect() {
+  public Session connect() {
     if (timeout.isZero()) {
       throw CliError.usage("--timeout 0: give a time above zero, e.g. 10s");
     }

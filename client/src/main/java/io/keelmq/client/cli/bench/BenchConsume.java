@@ -1,13 +1,16 @@
 package io.keelmq.client.cli.bench;
 
 import io.keelmq.client.ConsumedMessage;
+import io.keelmq.client.Consumer;
 import io.keelmq.client.ConsumerStats;
+import io.keelmq.client.Producer;
+import io.keelmq.client.Verdict;
 import io.keelmq.client.cli.base.CliCommand;
 import io.keelmq.client.cli.base.CliError;
-import io.keelmq.client.cli.base.Cluster;
 import io.keelmq.client.cli.base.ExitCodes;
 import io.keelmq.client.cli.base.FailureMessages;
 import io.keelmq.client.cli.base.Limits;
+import io.keelmq.client.cli.base.Session;
 import io.keelmq.common.Durations;
 import java.time.Duration;
 import java.time.InstantSource;
@@ -80,22 +83,34 @@ final class BenchConsume extends CliCommand {
     return withCluster(this::measure);
   }
 
-  private int measure(Cluster cluster) {
+  private int measure(Session cluster) {
     bodies.make(cluster, scope.topic);
     if (prefill) {
       fill(cluster, scope.countOr(DEFAULT_PREFILL));
     }
     long wanted = scope.countOr(prefill ? DEFAULT_PREFILL : Long.MAX_VALUE);
-    List<String> brokers = ServerCost.opsAddresses(cluster.brokerGroups()::status);
+    List<String> brokers = ServerCost.opsAddresses(cluster.topology()::status);
     var tally = new Tally(console().clock());
-    var options = new Cluster.ReceiverOptions(group, scope.topic, "", inFlight);
+    Consumer.Builder builder =
+        cluster
+            .client()
+            .consumer()
+            .group(group)
+            .topic(scope.topic)
+            .maxInFlight(inFlight)
+            .concurrency(threads)
+            .listener(
+                message -> {
+                  tally.take(message);
+                  return Verdict.ACK;
+                });
     var progress = new Progress(console(), tally.messages::sum, () -> 0);
-    var listening = new ArrayList<Cluster.Listening>();
+    var listening = new ArrayList<Consumer>();
     ServerCost before = ServerCost.now(brokers);
     long began = System.nanoTime();
     try {
       for (int i = 0; i < consumers; i++) {
-        listening.add(cluster.openListener(options, threads, tally::take));
+        listening.add(builder.open());
       }
       Duration limit = prefill ? null : DEFAULT_TIME;
       while (tally.messages.sum() < wanted
@@ -106,12 +121,12 @@ final class BenchConsume extends CliCommand {
       }
     } finally {
       // Returns when all pending acks are stored.
-      listening.forEach(Cluster.Listening::close);
+      listening.forEach(Consumer::close);
     }
     ServerCost after = ServerCost.now(brokers);
     progress.clear();
     long messages = tally.messages.sum();
-    List<ConsumerStats> stats = listening.stream().map(Cluster.Listening::stats).toList();
+    List<ConsumerStats> stats = listening.stream().map(Consumer::stats).toList();
     var report =
         new BenchReport("bench consume", scope.topic)
             .text("group", group)
@@ -134,9 +149,9 @@ final class BenchConsume extends CliCommand {
     return ExitCodes.OK;
   }
 
-  private void fill(Cluster cluster, long messages) {
+  private void fill(Session cluster, long messages) {
     var settings = new LoadRun.Settings(scope.topic, (int) bodies.size, PREFILL_IN_FLIGHT, 0);
-    Cluster.Sink sink = cluster.openSink(new Cluster.SinkOptions(BUFFER_BYTES, DRAIN));
+    Producer sink = cluster.openProducer(BUFFER_BYTES, DRAIN);
     try (var run = new LoadRun(settings, List.of(sink), System::nanoTime)) {
       var progress = new Progress(console(), run);
       run.start(messages);

@@ -1,12 +1,13 @@
 package io.keelmq.client.cli.bench;
 
+import io.keelmq.client.Producer;
 import io.keelmq.client.cli.base.CliCommand;
 import io.keelmq.client.cli.base.CliError;
-import io.keelmq.client.cli.base.Cluster;
 import io.keelmq.client.cli.base.Converters;
 import io.keelmq.client.cli.base.ExitCodes;
 import io.keelmq.client.cli.base.FailureMessages;
 import io.keelmq.client.cli.base.Limits;
+import io.keelmq.client.cli.base.Session;
 import io.keelmq.common.Durations;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -74,12 +75,12 @@ final class BenchProduce extends CliCommand {
     return withCluster(this::measure);
   }
 
-  private int measure(Cluster cluster) {
+  private int measure(Session cluster) {
     bodies.make(cluster, scope.topic);
-    List<String> brokers = ServerCost.opsAddresses(cluster.brokerGroups()::status);
-    var sinks = new ArrayList<Cluster.Sink>();
+    List<String> brokers = ServerCost.opsAddresses(cluster.topology()::status);
+    var sinks = new ArrayList<Producer>();
     for (int i = 0; i < producers; i++) {
-      sinks.add(cluster.openSink(new Cluster.SinkOptions(BUFFER_BYTES, DRAIN)));
+      sinks.add(cluster.openProducer(BUFFER_BYTES, DRAIN));
     }
     var settings = new LoadRun.Settings(scope.topic, (int) bodies.size, inFlight, rate);
     try (var run = new LoadRun(settings, sinks, System::nanoTime)) {

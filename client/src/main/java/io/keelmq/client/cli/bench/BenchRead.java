@@ -2,11 +2,12 @@ package io.keelmq.client.cli.bench;
 
 import io.keelmq.client.MessagesTrimmed;
 import io.keelmq.client.ReadMessage;
+import io.keelmq.client.Reader;
 import io.keelmq.client.StartAt;
 import io.keelmq.client.cli.base.CliCommand;
-import io.keelmq.client.cli.base.Cluster;
 import io.keelmq.client.cli.base.Converters;
 import io.keelmq.client.cli.base.ExitCodes;
+import io.keelmq.client.cli.base.Session;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
@@ -45,8 +46,8 @@ final class BenchRead extends CliCommand {
         });
   }
 
-  private void measure(Cluster cluster, StartAt start) {
-    List<String> brokers = ServerCost.opsAddresses(cluster.brokerGroups()::status);
+  private void measure(Session cluster, StartAt start) {
+    List<String> brokers = ServerCost.opsAddresses(cluster.topology()::status);
     var waits = new Histogram(MAX_WAIT_NANOS, 3);
     long most = scope.countOr(Long.MAX_VALUE);
     long messages = 0;
@@ -56,8 +57,9 @@ final class BenchRead extends CliCommand {
     long began = System.nanoTime();
     long first = 0;
     long last = began;
-    var options = new Cluster.SourceOptions(scope.topic, List.of(), start, follow, MAX_POLL);
-    try (Cluster.Source source = cluster.openSource(options)) {
+    Reader.Builder reading =
+        cluster.client().reader(scope.topic).from(start).follow(follow).maxPoll(MAX_POLL);
+    try (Reader source = reading.open()) {
       while (messages < most && !console().stop().requested() && !scope.isOver(began, null)) {
         long asked = System.nanoTime();
         List<ReadMessage> batch;

@@ -1,9 +1,9 @@
 package io.keelmq.client.cli.bench;
 
 import io.keelmq.client.RequestRejected;
-import io.keelmq.client.cli.base.Cluster;
 import io.keelmq.client.cli.base.Converters;
 import io.keelmq.client.cli.base.Limits;
+import io.keelmq.client.cli.base.Session;
 import io.keelmq.v1.Code;
 import io.keelmq.v1.Topic;
 import io.keelmq.v1.TopicType;
@@ -32,11 +32,11 @@ final class BenchTopic {
     Limits.check("--queues", queues, 1, 1_024);
   }
 
-  void make(Cluster cluster, String topic) {
+  void make(Session cluster, String topic) {
     try {
       cluster
-          .topics()
-          .create(
+          .admin()
+          .createTopic(
               Topic.newBuilder()
                   .setTopic(topic)
                   .setType(TopicType.NORMAL)

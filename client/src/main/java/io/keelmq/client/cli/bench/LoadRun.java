@@ -2,8 +2,8 @@ package io.keelmq.client.cli.bench;
 
 import io.keelmq.client.KeelException;
 import io.keelmq.client.OutgoingMessage;
+import io.keelmq.client.Producer;
 import io.keelmq.client.Receipt;
-import io.keelmq.client.cli.base.Cluster;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;
@@ -44,7 +44,7 @@ final class LoadRun implements AutoCloseable {
   record Settings(String topic, int bodyBytes, int inFlight, double perSecond) {}
 
   private final Settings settings;
-  private final List<Cluster.Sink> sinks;
+  private final List<Producer> sinks;
   private final LongSupplier nanoClock;
   private final List<Thread> threads = new ArrayList<>();
   private final Semaphore slots;
@@ -60,7 +60,7 @@ final class LoadRun implements AutoCloseable {
   private volatile boolean recording;
   private volatile boolean ending;
 
-  LoadRun(Settings settings, List<Cluster.Sink> sinks, LongSupplier nanoClock) {
+  LoadRun(Settings settings, List<Producer> sinks, LongSupplier nanoClock) {
     this.settings = settings;
     this.sinks = List.copyOf(sinks);
     this.nanoClock = nanoClock;
@@ -75,7 +75,7 @@ final class LoadRun implements AutoCloseable {
   void start(long messages) {
     budget.set(messages);
     for (int i = 0; i < sinks.size(); i++) {
-      Cluster.Sink sink = sinks.get(i);
+      Producer sink = sinks.get(i);
       int number = i;
       var thread = new Thread(() -> produce(sink, number), "keelmq-bench-" + i);
       thread.setDaemon(true);
@@ -134,10 +134,10 @@ final class LoadRun implements AutoCloseable {
   @Override
   public void close() {
     ending = true;
-    sinks.forEach(Cluster.Sink::close);
+    sinks.forEach(Producer::close);
   }
 
-  private void produce(Cluster.Sink sink, int number) {
+  private void produce(Producer sink, int number) {
     byte[][] bodies = bodies(number);
     double interval =
         settings.perSecond == 0
@@ -159,7 +159,7 @@ final class LoadRun implements AutoCloseable {
     }
   }
 
-  private void send(Cluster.Sink sink, byte[] body, long since) {
+  private void send(Producer sink, byte[] body, long since) {
     boolean counts = recording;
     CompletableFuture<Receipt> receipt;
     try {

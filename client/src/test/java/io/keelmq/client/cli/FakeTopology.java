@@ -4,7 +4,9 @@ import io.keelmq.client.ClusterStatus;
 import io.keelmq.client.InitResult;
 import io.keelmq.client.Rebuilding;
 import io.keelmq.client.Replacement;
-import io.keelmq.client.cli.base.Cluster;
+import io.keelmq.client.cli.base.Topology;
+import io.keelmq.client.doctor.Examination;
+import io.keelmq.client.doctor.Observation;
 import io.keelmq.common.BackupManifest;
 import io.keelmq.v1.BrokerGroup;
 import io.keelmq.v1.BrokerGroupRoute;
@@ -19,6 +21,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -26,8 +29,8 @@ import java.util.Optional;
 import java.util.TreeMap;
 import java.util.stream.Stream;
 
-/** The broker groups of a {@link FakeCluster}; members are changed at once. For one thread. */
-final class FakeBrokerGroups implements Cluster.BrokerGroups {
+/** Machines in the state that a test sets. Members change at once. For one thread. */
+final class FakeTopology implements Topology {
 
   final List<BrokerGroup> added =
       new ArrayList<>(List.of(BrokerGroup.newBuilder().setBrokerGroup("g0").build()));
@@ -57,21 +60,29 @@ final class FakeBrokerGroups implements Cluster.BrokerGroups {
 
   Runnable afterBackup = () -> {};
 
-  private final Runnable failIfTold;
+  Duration patience;
+  Optional<RuntimeException> failure = Optional.empty();
 
-  FakeBrokerGroups(Runnable failIfTold) {
-    this.failIfTold = failIfTold;
+  @Override
+  public void awaitNameServer(Duration patience) {
+    this.patience = patience;
+    if (failure.isPresent()) {
+      throw failure.get();
+    }
+  }
+
+  @Override
+  public Examination.Probe probe(InstantSource clock) {
+    return () -> new Observation(statusOfAllVoters(), Map.of(), Map.of());
   }
 
   @Override
   public List<BrokerGroup> list() {
-    failIfTold.run();
     return List.copyOf(added);
   }
 
   @Override
   public BrokerGroup create(String group, List<String> nodes, int replicas, Duration timeout) {
-    failIfTold.run();
     var made = BrokerGroup.newBuilder().setBrokerGroup(group).setNumber(added.size()).build();
     added.add(made);
     return made;
@@ -79,7 +90,6 @@ final class FakeBrokerGroups implements Cluster.BrokerGroups {
 
   @Override
   public BrokerGroup drain(String group, boolean drained) {
-    failIfTold.run();
     return BrokerGroup.newBuilder().setBrokerGroup(group).setNumber(1).setDrained(drained).build();
   }
 
@@ -91,7 +101,6 @@ final class FakeBrokerGroups implements Cluster.BrokerGroups {
 
   @Override
   public InitResult init(String group, List<String> nodes, int replicas, Duration timeout) {
-    failIfTold.run();
     var member =
         ReplicaPlan.Member.newBuilder()
             .setNode("n1")
@@ -114,7 +123,6 @@ final class FakeBrokerGroups implements Cluster.BrokerGroups {
 
   @Override
   public ClusterStatus status() {
-    failIfTold.run();
     if (!leaders.isEmpty()) {
       return new ClusterStatus(
           List.of(),
@@ -185,7 +193,6 @@ final class FakeBrokerGroups implements Cluster.BrokerGroups {
   @Override
   public BackupManifest backup(String group, String clientAddress, Path folder, Duration limit)
       throws IOException {
-    failIfTold.run();
     Files.createDirectories(folder);
     Files.writeString(folder.resolve("about"), "of " + clientAddress);
     var about =
@@ -204,7 +211,6 @@ final class FakeBrokerGroups implements Cluster.BrokerGroups {
 
   @Override
   public TransferLeadershipResponse transfer(String group, String node) {
-    failIfTold.run();
     leaders.computeIfPresent(group, (name, before) -> node);
     return TransferLeadershipResponse.newBuilder().setLeaderNode(node).setTerm(4).build();
   }
@@ -212,7 +218,6 @@ final class FakeBrokerGroups implements Cluster.BrokerGroups {
   @Override
   public void add(
       String group, String node, String raftAddress, String clientAddress, boolean asLearner) {
-    failIfTold.run();
     members.put(
         node,
         GroupReplica.newBuilder()
@@ -226,14 +231,12 @@ final class FakeBrokerGroups implements Cluster.BrokerGroups {
 
   @Override
   public void remove(String group, String node, boolean force) {
-    failIfTold.run();
     removals.add(group);
     members.remove(node);
   }
 
   @Override
   public void promote(String group, String node) {
-    failIfTold.run();
     members.computeIfPresent(
         node,
         (name, member) ->
@@ -296,22 +299,22 @@ final class FakeBrokerGroups implements Cluster.BrokerGroups {
     return new Replacement.Group() {
       @Override
       public List<GroupReplica> members() {
-        return FakeBrokerGroups.this.members(group);
+        return FakeTopology.this.members(group);
       }
 
       @Override
       public void add(String node, String raftAddress, String clientAddress) {
-        FakeBrokerGroups.this.add(group, node, raftAddress, clientAddress, true);
+        FakeTopology.this.add(group, node, raftAddress, clientAddress, true);
       }
 
       @Override
       public void promote(String node) {
-        FakeBrokerGroups.this.promote(group, node);
+        FakeTopology.this.promote(group, node);
       }
 
       @Override
       public void remove(String node) {
-        FakeBrokerGroups.this.remove(group, node, false);
+        FakeTopology.this.remove(group, node, false);
       }
 
       @Override
