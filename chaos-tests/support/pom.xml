@@ -16,6 +16,10 @@
   <dependencies>
     <dependency><groupId>org.junit.jupiter</groupId><artifactId>junit-jupiter-api</artifactId></dependency>
     <dependency><groupId>org.junit.platform</groupId><artifactId>junit-platform-launcher</artifactId></dependency>
+    <!-- For EveryRpc. The servers bring them. -->
+    <dependency><groupId>io.grpc</groupId><artifactId>grpc-services</artifactId><scope>provided</scope></dependency>
+    <dependency><groupId>io.grpc</groupId><artifactId>grpc-protobuf</artifactId><scope>provided</scope></dependency>
+    <dependency><groupId>io.grpc</groupId><artifactId>grpc-stub</artifactId><scope>provided</scope></dependency>
     <dependency><groupId>org.awaitility</groupId><artifactId>awaitility</artifactId></dependency>
     <dependency><groupId>org.junit.jupiter</groupId><artifactId>junit-jupiter</artifactId><scope>test</scope></dependency>
   </dependencies>

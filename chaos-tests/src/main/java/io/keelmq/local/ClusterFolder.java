@@ -1,13 +1,11 @@
 package io.keelmq.local;
 
 import java.io.IOException;
-import java.nio.file.FileVisitResult;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
-import java.nio.file.SimpleFileVisitor;
-import java.nio.file.attribute.BasicFileAttributes;
 import java.util.List;
+import org.apache.commons.io.file.PathUtils;
 
 /** Deletes the files of a local cluster, and no others. Stateless. */
 public final class ClusterFolder {
@@ -47,28 +45,8 @@ public final class ClusterFolder {
   }
 
   private static void deleteFiles(Path tree) throws IOException {
-    if (!Files.exists(tree)) {
-      return;
+    if (Files.exists(tree)) {
+      PathUtils.delete(tree);
     }
-    Files.walkFileTree(
-        tree,
-        new SimpleFileVisitor<>() {
-          @Override
-          public FileVisitResult visitFile(Path file, BasicFileAttributes attributes)
-              throws IOException {
-            Files.delete(file);
-            return FileVisitResult.CONTINUE;
-          }
-
-          @Override
-          public FileVisitResult postVisitDirectory(Path folder, IOException failure)
-              throws IOException {
-            if (failure != null) {
-              throw failure;
-            }
-            Files.delete(folder);
-            return FileVisitResult.CONTINUE;
-          }
-        });
   }
 }

@@ -11,6 +11,7 @@ import io.keelmq.common.HostPort;
 import io.keelmq.common.Metrics;
 import io.keelmq.edge.guard.EdgeSecurity;
 import io.keelmq.edge.guard.SecurityOptions;
+import io.keelmq.testing.EveryRpc;
 import io.keelmq.v1.GetRoutesRequest;
 import io.keelmq.v1.NameServerGrpc;
 import java.nio.file.Files;

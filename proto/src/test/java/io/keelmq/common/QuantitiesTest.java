@@ -9,7 +9,6 @@ import io.keelmq.v1.ReadFrom;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.ZoneOffset;
-import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -142,16 +141,6 @@ class QuantitiesTest {
     assertEquals(40_000, position("-1m").getTimeMillis());
     assertThrows(Refused.class, () -> position("-1"));
     assertThrows(Refused.class, () -> position("9999999999999999999"));
-  }
-
-  @Test
-  void settingsRefuseWithTheSameWords() {
-    Settings settings = Settings.parse(List.of(Settings.key("wait", "30", "a wait")));
-    String expected = assertThrows(Refused.class, () -> Quantities.duration("30")).expected();
-
-    assertEquals(
-        "wait=30 (default): expected " + expected,
-        assertThrows(ConfigurationException.class, () -> settings.duration("wait")).getMessage());
   }
 
   private static ReadFrom position(String text) {

@@ -33,6 +33,17 @@ class SettingsTest {
   @TempDir Path folder;
 
   @Test
+  void refusesWithTheWordsOfTheSharedParser() {
+    Settings settings = Settings.parse(List.of(Settings.key("wait", "30", "a wait")));
+    String expected =
+        assertThrows(Quantities.Refused.class, () -> Quantities.duration("30")).expected();
+
+    assertEquals(
+        "wait=30 (default): expected " + expected,
+        assertThrows(ConfigurationException.class, () -> settings.duration("wait")).getMessage());
+  }
+
+  @Test
   void argumentsOverrideTheFileWhichOverridesDefaults() throws IOException {
     Path file = write("warm.up = 5s\nthreads=9 \n# a comment\n");
 

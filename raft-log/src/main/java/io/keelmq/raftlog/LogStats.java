@@ -1,20 +1,10 @@
 package io.keelmq.raftlog;
 
-import java.util.List;
-import java.util.concurrent.atomic.AtomicLongArray;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.LongSupplier;
-import java.util.stream.LongStream;
 
 /** Counters of one log since it was opened. The log thread counts, any thread reads. */
 public final class LogStats {
-
-  /**
-   * Bucket i counts forces that took less than 2^i * 64 microseconds; the last one counts the rest.
-   */
-  public static final int FORCE_BUCKETS = 20;
-
-  private static final long FIRST_BUCKET_NANOS = 64_000;
 
   private final LongSupplier nanos;
   private final LongAdder forces = new LongAdder();
@@ -22,7 +12,6 @@ public final class LogStats {
   private final LongAdder records = new LongAdder();
   private final LongAdder bytes = new LongAdder();
   private final LongAdder rolls = new LongAdder();
-  private final AtomicLongArray buckets = new AtomicLongArray(FORCE_BUCKETS);
   private volatile int rebuiltSidecars;
   private volatile boolean forcing;
   private volatile long forceBegan;
@@ -37,10 +26,6 @@ public final class LogStats {
 
   public long forceNanos() {
     return forceNanos.sum();
-  }
-
-  public List<Long> forceHistogram() {
-    return LongStream.range(0, FORCE_BUCKETS).map(i -> buckets.get((int) i)).boxed().toList();
   }
 
   /** How long the current force has been running, in nanoseconds; 0 if none is. */
@@ -90,7 +75,5 @@ public final class LogStats {
     forcing = false;
     forces.increment();
     forceNanos.add(took);
-    int bucket = 64 - Long.numberOfLeadingZeros(Math.max(0, took) / FIRST_BUCKET_NANOS);
-    buckets.incrementAndGet(Math.min(bucket, FORCE_BUCKETS - 1));
   }
 }

@@ -4,10 +4,10 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.keelmq.broker.serve.api.testing.EveryRpc;
 import io.keelmq.common.OpsServer;
 import io.keelmq.edge.guard.AccessRules;
 import io.keelmq.raftlog.disk.RealDisk;
+import io.keelmq.testing.EveryRpc;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;

@@ -57,10 +57,6 @@ public final class LoopDisk implements AutoCloseable {
     return disk;
   }
 
-  Path image() {
-    return image;
-  }
-
   /** The mount point. */
   public Path folder() {
     return mount;

@@ -4,15 +4,13 @@ import io.keelmq.broker.replica.datadir.ReplicaIdentity.Stage;
 import io.keelmq.failpoint.Failpoint;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
-import java.nio.file.FileVisitResult;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.SimpleFileVisitor;
 import java.nio.file.StandardCopyOption;
-import java.nio.file.attribute.BasicFileAttributes;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import org.apache.commons.io.file.PathUtils;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -71,7 +69,7 @@ public final class Quarantine {
     new IdentityFile(dataFolder).write(emptying.at(Stage.EMPTIED));
     for (Path old : all.subList(0, Math.max(0, all.size() - KEPT))) {
       LOG.warn("deleting older quarantined data, folder={} kept={}", old, KEPT);
-      delete(old);
+      PathUtils.delete(old);
     }
   }
 
@@ -115,28 +113,5 @@ public final class Quarantine {
     try (var channel = FileChannel.open(folder)) {
       channel.force(true);
     }
-  }
-
-  private static void delete(Path tree) throws IOException {
-    Files.walkFileTree(
-        tree,
-        new SimpleFileVisitor<>() {
-          @Override
-          public FileVisitResult visitFile(Path file, BasicFileAttributes attributes)
-              throws IOException {
-            Files.delete(file);
-            return FileVisitResult.CONTINUE;
-          }
-
-          @Override
-          public FileVisitResult postVisitDirectory(Path folder, IOException failure)
-              throws IOException {
-            if (failure != null) {
-              throw failure;
-            }
-            Files.delete(folder);
-            return FileVisitResult.CONTINUE;
-          }
-        });
   }
 }

@@ -108,10 +108,6 @@ final class QueueLeases {
     return bounds().firstOffset();
   }
 
-  long endOffset() {
-    return bounds().endOffset();
-  }
-
   MessageGroups messageGroups() {
     return messageGroups;
   }

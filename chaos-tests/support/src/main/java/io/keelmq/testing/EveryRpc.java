@@ -1,4 +1,4 @@
-package io.keelmq.broker.serve.api.testing;
+package io.keelmq.testing;
 
 import com.google.protobuf.DescriptorProtos.FileDescriptorProto;
 import com.google.protobuf.DescriptorProtos.MethodDescriptorProto;
