@@ -28,7 +28,7 @@ import java.util.concurrent.TimeUnit;
  */
 final class BrokerDeaths {
 
-  static final String RIG = "broker";
+  static final String SCENARIO = "broker";
 
   /** Failpoints while a snapshot is downloaded and installed; no other rig reaches these. */
   private static final Set<Failpoint> DOWNLOAD_AND_LOAD =
@@ -121,7 +121,7 @@ final class BrokerDeaths {
       cluster.wipe(node, STOP, armed.jvmOptions());
     }
     boolean ended = Waiting.until(DEADLINE, () -> !armed.isRunning());
-    boolean died = ended && armed.saidSo();
+    boolean died = ended && armed.hasLoggedIt();
     if (ended) {
       faults.note(node.id() + " starts again");
       cluster.startNode(node);
@@ -132,7 +132,7 @@ final class BrokerDeaths {
     if (ended && !died) {
       problems.add("the broker did not end at the failpoint: " + cluster.tail(node, 10));
     }
-    return new Outcome(RIG, failpoint, hit, died, problems, millis);
+    return new Outcome(SCENARIO, failpoint, hit, died, problems, millis);
   }
 
   private static void delete(Path file) {

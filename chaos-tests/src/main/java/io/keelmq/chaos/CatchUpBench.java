@@ -30,7 +30,7 @@ import picocli.CommandLine.Option;
     name = "catch-up",
     showDefaultValues = true,
     description = "Time that replicas need to catch up after the log has been truncated, as JSON.")
-public final class CatchUpBench extends Bench {
+public final class CatchUpBench extends ClusterBench {
 
   private static final String FILL = "fill";
   private static final String STEADY = "steady";

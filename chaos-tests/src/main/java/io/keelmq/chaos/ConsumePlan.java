@@ -2,7 +2,7 @@ package io.keelmq.chaos;
 
 import io.keelmq.chaos.faults.Faults;
 import io.keelmq.chaos.workload.ConsumerProcesses;
-import io.keelmq.chaos.workload.Crew;
+import io.keelmq.chaos.workload.ConsumerGroupPlan;
 import io.keelmq.local.Seed;
 import java.time.Duration;
 
@@ -11,7 +11,7 @@ import java.time.Duration;
  * Immutable.
  *
  * @param ratePerSecond sends per lane of immediate messages
- * @param consumerProcesses each has a consumer of every {@link Crew}
+ * @param consumerProcesses each has a consumer of every {@link ConsumerGroupPlan}
  * @param minOks acknowledged sends; a run with fewer has proved nothing and fails
  * @param minDeliveries deliveries to lease consumers, likewise
  * @param minFaults faults of brokers and of consumer processes together, likewise

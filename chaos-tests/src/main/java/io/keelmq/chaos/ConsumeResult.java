@@ -52,8 +52,8 @@ record ConsumeResult(
   }
 
   Json json() {
-    var told = new Json();
-    counts.forEach(told::put);
+    var figures = new Json();
+    counts.forEach(figures::put);
     var byKind = new Json();
     new TreeMap<>(faults).forEach((kind, count) -> byKind.put(kind, count));
     var byCause = new Json();
@@ -64,7 +64,7 @@ record ConsumeResult(
         .put("ok", holds())
         .put("seed", plan.seed().value())
         .put("messages_per_second_and_lane", plan.ratePerSecond())
-        .put("counts", told)
+        .put("counts", figures)
         .put("faults", byKind)
         .put("redeliveries", byCause)
         .put("pauses_ms", Pauses.summary(pauseNanos))

@@ -13,7 +13,7 @@ import io.keelmq.chaos.faults.Faults;
 import io.keelmq.chaos.faults.ReplicaAccess;
 import io.keelmq.chaos.faults.ReplicaDigests;
 import io.keelmq.chaos.workload.ConsumerProcesses;
-import io.keelmq.chaos.workload.Crew;
+import io.keelmq.chaos.workload.ConsumerGroupPlan;
 import io.keelmq.chaos.workload.History;
 import io.keelmq.chaos.workload.Lane;
 import io.keelmq.chaos.workload.LaneWorkload;
@@ -137,15 +137,15 @@ final class ConsumeRun {
     for (Lane lane : Lane.values()) {
       client.admin().createTopic(lane.topic(), lane.type(), lane.queues(), Duration.ZERO);
     }
-    for (Crew crew : Crew.values()) {
+    for (ConsumerGroupPlan groupPlan : ConsumerGroupPlan.values()) {
       client
           .admin()
           .createConsumerGroup(
               ConsumerGroup.newBuilder()
-                  .setConsumerGroup(crew.group())
+                  .setConsumerGroup(groupPlan.group())
                   .setKind(ConsumerGroupKind.LEASE)
-                  .setFifo(crew.fifo())
-                  .setMaxAttempts(Crew.MAX_ATTEMPTS)
+                  .setFifo(groupPlan.fifo())
+                  .setMaxAttempts(ConsumerGroupPlan.MAX_ATTEMPTS)
                   .build());
     }
   }
@@ -156,20 +156,20 @@ final class ConsumeRun {
           "the readers did not get all messages within " + DRAIN + ":" + workload.progress());
     }
     consumers.drain();
-    for (Crew crew : Crew.values()) {
-      if (!Waiting.until(DRAIN, () -> isConsumed(client, crew))) {
+    for (ConsumerGroupPlan groupPlan : ConsumerGroupPlan.values()) {
+      if (!Waiting.until(DRAIN, () -> isConsumed(client, groupPlan))) {
         problems.add(
             "group %s has not consumed everything after %s: %s"
                 .formatted(
-                    crew.group(), DRAIN, client.admin().describeConsumerGroup(crew.group())));
+                    groupPlan.group(), DRAIN, client.admin().describeConsumerGroup(groupPlan.group())));
       }
     }
   }
 
-  private static boolean isConsumed(KeelClient client, Crew crew) {
+  private static boolean isConsumed(KeelClient client, ConsumerGroupPlan groupPlan) {
     try {
-      var queues = client.admin().describeConsumerGroup(crew.group()).getQueuesList();
-      return queues.size() == crew.lane().queues()
+      var queues = client.admin().describeConsumerGroup(groupPlan.group()).getQueuesList();
+      return queues.size() == groupPlan.lane().queues()
           && queues.stream()
               .allMatch(
                   queue ->
@@ -195,7 +195,7 @@ final class ConsumeRun {
       }
       var catalog = new LogCatalog();
       readLanes(replicas.get(0), catalog::add);
-      var leases = new LeaseVerdict(Crew.allRules(), catalog, timeline, plan.tolerance().toNanos());
+      var leases = new LeaseVerdict(ConsumerGroupPlan.allRules(), catalog, timeline, plan.tolerance().toNanos());
       History.replayAll(
           files,
           event -> {
@@ -265,13 +265,13 @@ final class ConsumeRun {
   }
 
   private void readDeadLetters(ReplicaAccess replica, LeaseVerdict leases) {
-    for (Crew crew : Crew.values()) {
+    for (ConsumerGroupPlan groupPlan : ConsumerGroupPlan.values()) {
       try {
-        replica.read(crew.deadLetterTopic(), stored -> leases.dead(crew.number(), stored));
+        replica.read(groupPlan.deadLetterTopic(), stored -> leases.dead(groupPlan.number(), stored));
       } catch (StatusRuntimeException e) {
         // The topic is created with the first dead letter.
         if (e.getStatus().getCode() != Status.Code.NOT_FOUND) {
-          problems.add("the dead letters of " + crew.group() + " cannot be read: " + e);
+          problems.add("the dead letters of " + groupPlan.group() + " cannot be read: " + e);
         }
       }
     }

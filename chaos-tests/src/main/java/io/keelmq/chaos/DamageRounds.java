@@ -98,8 +98,8 @@ final class DamageRounds {
 
   private void damage(Faults faults, Random random) {
     List<Way> inTurn = waysInTurn(random);
-    IntPredicate goesOn = shared.goesOn(ROUNDS);
-    for (int round = 0; goesOn.test(round); round++) {
+    IntPredicate continues = shared.continues(ROUNDS);
+    for (int round = 0; continues.test(round); round++) {
       Way way = inTurn.get(round % inTurn.size());
       List<Node> brokers = faults.cluster().brokers();
       Node node = brokers.get(random.nextInt(brokers.size()));

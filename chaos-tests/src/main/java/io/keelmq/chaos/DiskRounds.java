@@ -80,7 +80,7 @@ final class DiskRounds {
 
   private ChaosPlan.Scenario again(ChaosPlan.Scenario round) {
     return faults -> {
-      for (IntPredicate goesOn = shared.goesOn(ROUNDS); goesOn.test(rounds); rounds++) {
+      for (IntPredicate continues = shared.continues(ROUNDS); continues.test(rounds); rounds++) {
         round.inject(faults);
       }
     };

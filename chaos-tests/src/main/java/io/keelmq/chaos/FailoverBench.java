@@ -28,7 +28,7 @@ import picocli.CommandLine.Option;
     name = "failover",
     showDefaultValues = true,
     description = "Pause around kill -9 of the leader, over many kills, as JSON.")
-public final class FailoverBench extends Bench {
+public final class FailoverBench extends ClusterBench {
 
   private static final String TOPIC = "pauses";
   private static final Duration PROGRESS = Duration.ofSeconds(60);

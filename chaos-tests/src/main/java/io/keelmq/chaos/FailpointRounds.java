@@ -1,12 +1,12 @@
 package io.keelmq.chaos;
 
-import io.keelmq.chaos.kills.LogRig;
+import io.keelmq.chaos.kills.LogCrashes;
 import io.keelmq.chaos.kills.Outcome;
-import io.keelmq.chaos.kills.ReplicaRig;
-import io.keelmq.chaos.kills.Rig;
+import io.keelmq.chaos.kills.ReplicaCrashes;
+import io.keelmq.chaos.kills.CrashScenario;
 import io.keelmq.chaos.kills.Rounds;
 import io.keelmq.chaos.kills.Rounds.Kill;
-import io.keelmq.chaos.kills.StoreRig;
+import io.keelmq.chaos.kills.StoreCrashes;
 import io.keelmq.chaos.report.Part;
 import io.keelmq.chaos.report.Progress;
 import io.keelmq.chaos.run.ChaosOptions;
@@ -47,13 +47,13 @@ final class FailpointRounds {
   }
 
   /** All rigs that reach failpoints in a child of this JVM. */
-  static List<Rig> rigs() {
-    return List.of(new LogRig(), new StoreRig(), new ReplicaRig());
+  static List<CrashScenario> rigs() {
+    return List.of(new LogCrashes(), new StoreCrashes(), new ReplicaCrashes());
   }
 
   Part run() throws IOException {
     Path folder = Files.createTempDirectory("keelmq-failpoints-");
-    var outcomes = new ArrayList<Outcome>(new Rounds(folder, AT_A_TIME).run(kills(), this::tell));
+    var outcomes = new ArrayList<Outcome>(new Rounds(folder, AT_A_TIME).run(kills(), this::report));
     Seed used = shared.seed();
     outcomes.addAll(brokers(folder, used));
     Set<Failpoint> neverHit = neverHit(outcomes);
@@ -76,10 +76,10 @@ final class FailpointRounds {
 
   private List<Kill> kills() {
     var kills = new ArrayList<Kill>();
-    for (Rig rig : rigs()) {
-      for (Failpoint failpoint : rig.failpoints()) {
+    for (CrashScenario scenario : rigs()) {
+      for (Failpoint failpoint : scenario.failpoints()) {
         for (long hit = 1; hit <= shared.fixedRounds(1) && isWanted(failpoint); hit++) {
-          kills.add(new Kill(rig, failpoint, hit));
+          kills.add(new Kill(scenario, failpoint, hit));
         }
       }
     }
@@ -104,7 +104,7 @@ final class FailpointRounds {
                   for (Failpoint failpoint : wanted) {
                     Node node = nodes.get(outcomes.size() % nodes.size());
                     Outcome outcome = BrokerDeaths.run(faults, node, failpoint);
-                    tell(outcome);
+                    report(outcome);
                     outcomes.add(outcome);
                   }
                 });
@@ -114,7 +114,7 @@ final class FailpointRounds {
   }
 
   /** Printed immediately, so that the results remain if the run is ended early. */
-  private void tell(Outcome outcome) {
+  private void report(Outcome outcome) {
     progress.line(outcome.toString());
   }
 
@@ -155,7 +155,7 @@ final class FailpointRounds {
     return new Json()
         .put("failpoint", outcome.failpoint().toString())
         .put("hit", outcome.hit())
-        .put("rig", outcome.rig())
+        .put("rig", outcome.scenario())
         .put("died", outcome.died())
         .put("reopened_ok", outcome.problems().isEmpty())
         .putTexts("problems", outcome.problems())

@@ -46,7 +46,7 @@ final class GoldenCheck {
     var held = new ReplicaVersion("held", LevelRange.OF_THIS_VERSION.heldAt(level(manifest)));
     try (var replica = GoldenReplica.open(folder, wall, options -> options.withVersion(held))) {
       compare(expected, GoldenManifest.of(replica.replica()), flaws);
-      goOn(replica, flaws);
+      checkNewWrites(replica, flaws);
       replica.requireSound();
     }
     List<String> after;
@@ -87,7 +87,7 @@ final class GoldenCheck {
   }
 
   /** Sends new messages and takes a new snapshot. */
-  private static void goOn(GoldenReplica replica, List<String> flaws) {
+  private static void checkNewWrites(GoldenReplica replica, List<String> flaws) {
     StateView state = replica.replica().state();
     long topic = state.topic(GoldenContent.topic(TopicType.PRIORITY)).orElseThrow().id();
     long end = state.bounds(topic, 0).endOffset();

@@ -310,8 +310,8 @@ final class GoldenManifest {
         .ifPresent(found -> line("producer %d %d", found.epoch(), found.lastSequence()));
     line("held %d", state.heldCounts().waiting());
     line("due %d", state.nextDueMillis().orElse(0));
-    for (MemberRecord seat : state.members()) {
-      line("member %s %s votes %d", seat.node(), seat.raftAddress(), seat.voting());
+    for (MemberRecord memberRecord : state.members()) {
+      line("member %s %s votes %d", memberRecord.node(), memberRecord.raftAddress(), memberRecord.voting());
     }
     state.digests().forEach(at -> line("digest %d %016x", at.index(), at.digest()));
     line("digest of all %016x", state.applied().digest());

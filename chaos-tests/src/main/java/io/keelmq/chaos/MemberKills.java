@@ -84,9 +84,9 @@ final class MemberKills {
   private void rounds(Faults faults, Seed used) {
     Random random = used.random();
     faults.awaitMoreOks(300, PROGRESS);
-    IntPredicate goesOn = shared.goesOn(ROUNDS);
+    IntPredicate continues = shared.continues(ROUNDS);
     try (var client = KeelClient.connect(faults.cluster().endpoints())) {
-      for (int round = 0; goesOn.test(round); round++) {
+      for (int round = 0; continues.test(round); round++) {
         if (faults.cluster().brokers().size() == MOST) {
           killTwo(faults);
           pairsKilled++;
@@ -109,7 +109,7 @@ final class MemberKills {
             : size == MOST ? List.of(Kind.REMOVE, Kind.REPLACE) : List.of(Kind.values());
     Kind kind = kinds.get(random.nextInt(kinds.size()));
     var victims = new ArrayList<>(List.of(Victim.LEADER));
-    if (kind.brings()) {
+    if (kind.addsMember()) {
       victims.add(Victim.COMING);
     }
     if (kind.takes()) {

@@ -39,13 +39,13 @@ import picocli.CommandLine.Option;
     showDefaultValues = true,
     description =
         "CPU time of the leader and delivery latency with many waiting consumers, as JSON.")
-public final class ParkedReceivesBench extends Bench {
+public final class ParkedReceivesBench extends ClusterBench {
 
   private static final String TOPIC = "parked";
   private static final String GROUP = "parked";
   private static final int STREAMS_OF_A_CONNECTION = 100;
   private static final Duration DEADLINE = Duration.ofMinutes(3);
-  private static final Duration LOOK = Duration.ofMillis(100);
+  private static final Duration POLL = Duration.ofMillis(100);
 
   @Option(
       names = "--consumers",
@@ -110,7 +110,7 @@ public final class ParkedReceivesBench extends Bench {
   /** The leader's CPU seconds per second, measured while no message is sent. */
   private double cpuShare(LocalCluster cluster, Node leader) {
     // Waits until the CPU use drops, because opening the streams still causes work.
-    Waiting.until(DEADLINE, () -> share(cluster, leader, LOOK) < 0.2);
+    Waiting.until(DEADLINE, () -> share(cluster, leader, POLL) < 0.2);
     return share(cluster, leader, Duration.ofSeconds(idleSeconds));
   }
 

@@ -60,12 +60,12 @@ final class PowerLoss {
   private Part run(Path base) {
     boolean canary = own.canary;
     int rounds = shared.rounds(ROUNDS);
-    IntPredicate goesOn = shared.goesOn(ROUNDS);
+    IntPredicate continues = shared.continues(ROUNDS);
     Seed chosen = shared.seed();
     var tally = new PowerTally(chosen);
     // A canary cluster can lose its messages only once.
     int perCluster = canary ? 1 : ROUNDS_PER_CLUSTER;
-    for (int done = 0; goesOn.test(done) && (canary || !tally.isBroken()); done += perCluster) {
+    for (int done = 0; continues.test(done) && (canary || !tally.isBroken()); done += perCluster) {
       var plan =
           new PowerPlan(
               Math.min(perCluster, rounds - done), own.replicas, moments(), own.torn, canary);

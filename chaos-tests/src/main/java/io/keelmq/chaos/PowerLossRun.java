@@ -65,19 +65,19 @@ final class PowerLossRun {
    * @throws IllegalStateException if root, loop devices, mkfs.ext4 or python3 are missing; the
    *     message says which
    */
-  Outcome run(Consumer<PowerRound> told) {
+  Outcome run(Consumer<PowerRound> reported) {
     // Checked first: if it fails, there is nothing to clean up.
     PowerCut.start().close();
-    Outcome outcome = runOnDisks(told);
+    Outcome outcome = runOnDisks(reported);
     if (outcome.result().holds()) {
       ClusterFolder.deleteTree(folder);
     }
     return outcome;
   }
 
-  private Outcome runOnDisks(Consumer<PowerRound> told) {
+  private Outcome runOnDisks(Consumer<PowerRound> reported) {
     try (var disks = PowerDisks.create(folder, BROKERS)) {
-      var rounds = new PowerRounds(plan, disks, told);
+      var rounds = new PowerRounds(plan, disks, reported);
       return new Outcome(judged(rounds), rounds.rounds());
     }
   }

@@ -63,7 +63,7 @@ final class RetentionRounds {
     Path dir = Files.createTempDirectory("keelmq-").resolve("retention");
     int archiveRate = Math.max(1, rate * ARCHIVE_PERCENT / 100);
     var ticks = workload(TICK_PRODUCERS, Math.max(1, (rate - archiveRate) / TICK_PRODUCERS));
-    var course =
+    var runTrace =
         new RetentionRun.Plan(
             Duration.ofSeconds(seconds),
             kills,
@@ -85,7 +85,7 @@ final class RetentionRounds {
         new ChaosRun(cluster(dir, seed), plan)
             .run(
                 faults -> {
-                  retention = new RetentionRun(course, seed, faults);
+                  retention = new RetentionRun(runTrace, seed, faults);
                   retention.run(ChaosRun.TOPIC);
                 });
     progress.line(result.text());

@@ -42,7 +42,7 @@ import picocli.CommandLine.Option;
     name = "rocketmq-send",
     showDefaultValues = true,
     description = "Unary sends to the leader and through a follower, as JSON.")
-public final class RocketmqSendBench extends Bench {
+public final class RocketmqSendBench extends ClusterBench {
 
   private static final String TOPIC = "sends";
   private static final Duration DEADLINE = Duration.ofMinutes(3);

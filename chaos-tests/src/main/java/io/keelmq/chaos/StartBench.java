@@ -30,7 +30,7 @@ import picocli.CommandLine.Option;
     showDefaultValues = true,
     description =
         "Time to start a cluster, and to restart a broker with a log of a given size, as JSON.")
-public final class StartBench extends Bench {
+public final class StartBench extends ClusterBench {
 
   private static final String TOPIC = "fill";
   private static final int BODY_BYTES = 4096;

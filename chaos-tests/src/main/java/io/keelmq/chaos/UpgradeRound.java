@@ -115,7 +115,7 @@ final class UpgradeRound {
       faults.awaitMoreOks(faults.draw(100, 300), PROGRESS);
       startOldOne(client);
       faults.awaitMoreOks(faults.draw(100, 300), PROGRESS);
-      look();
+      sample();
     }
     verdict.problems().forEach(faults::problem);
   }
@@ -144,7 +144,7 @@ final class UpgradeRound {
       verdict.wentBack();
     }
     faults.awaitMoreOks(faults.draw(50, 200), PROGRESS);
-    look();
+    sample();
   }
 
   private RollingRestart restart(KeelClient client) {
@@ -173,7 +173,7 @@ final class UpgradeRound {
     if (killed.add(side)) {
       killLeader();
     }
-    look();
+    sample();
   }
 
   /**
@@ -285,17 +285,17 @@ final class UpgradeRound {
   }
 
   /** Checks all nodes between two steps. */
-  private void look() {
+  private void sample() {
     for (Node node : cluster.nodes()) {
       if (!cluster.isRunning(node)) {
         verdict.flaw(node.id() + " ended: " + cluster.tail(node, 5));
       } else if (node.isBroker()) {
-        lookAt(node);
+        inspect(node);
       }
     }
   }
 
-  private void lookAt(Node node) {
+  private void inspect(Node node) {
     try (var replica = new ReplicaAccess(node)) {
       ReplicaStatus status = replica.status();
       if (!mayRise) {

@@ -104,9 +104,9 @@ final class UpgradeRounds {
   static Part run(ChaosOptions shared, Drills own, Progress progress) throws IOException {
     Seed used = shared.seed();
     Map<Side, Release> releases = releases(own.from);
-    IntPredicate goesOn = shared.goesOn(1);
+    IntPredicate continues = shared.continues(1);
     List<Upgrade> upgrades = new ArrayList<>();
-    for (int i = 0; goesOn.test(i); i++) {
+    for (int i = 0; continues.test(i); i++) {
       var plan = plan(new Seed(used.value() + i), own);
       Path dir = Files.createTempDirectory("keelmq-").resolve("upgrade");
       Upgrade upgrade = upgrade(releases, dir, plan, true);

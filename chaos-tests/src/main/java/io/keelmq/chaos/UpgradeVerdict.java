@@ -44,7 +44,7 @@ final class UpgradeVerdict {
   private int reached;
   private int newest;
   private Size sizeAfterRise = Size.REFUSED;
-  private String oldOneSaid = "";
+  private String oldReleaseOutput = "";
   private String refusal = "";
 
   UpgradeVerdict(int replicas) {
@@ -103,12 +103,12 @@ final class UpgradeVerdict {
   /**
    * Records how a broker of the old release exited on a folder of the upgraded group.
    *
-   * @param said its last lines; empty if it did not exit
+   * @param output its last lines; empty if it did not exit
    */
-  void oldOneEnded(String said) {
-    oldOneSaid = said;
+  void oldOneEnded(String output) {
+    oldReleaseOutput = output;
     refusal =
-        said.lines()
+        output.lines()
             .filter(line -> CLEAR.stream().anyMatch(line::contains))
             .map(String::strip)
             .findFirst()
@@ -163,15 +163,15 @@ final class UpgradeVerdict {
         "retention by size at feature level %d: %s, expected TAKEN"
             .formatted(reached, sizeAfterRise));
     require(
-        !oldOneSaid.isEmpty(),
+        !oldReleaseOutput.isEmpty(),
         problems,
         "a broker of the old release was started on a folder of the upgraded group, and did not"
             + " end");
     require(
-        oldOneSaid.isEmpty() || !refusal.isEmpty(),
+        oldReleaseOutput.isEmpty() || !refusal.isEmpty(),
         problems,
         "a broker of the old release ended on a folder of the upgraded group without one of %s: %s"
-            .formatted(CLEAR, oldOneSaid));
+            .formatted(CLEAR, oldReleaseOutput));
     var found = new Findings();
     digests.end(found);
     found.examples().forEach(example -> problems.add(digests.promise() + ": " + example));

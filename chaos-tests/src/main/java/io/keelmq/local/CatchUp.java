@@ -38,16 +38,16 @@ public final class CatchUp {
 
   /** See {@link Awaiting#await}. */
   public void await(Node node, Duration deadline) {
-    var look = new Look(node);
-    if (!Waiting.until(deadline, look::caughtUp)) {
+    var poll = new Poll(node);
+    if (!Waiting.until(deadline, poll::caughtUp)) {
       throw new ClusterFailure(
           Kind.UNAVAILABLE,
           "%s has not caught up in %s: %s; it continues to, see `scripts/cluster status`"
-              .formatted(node.id(), deadline, look.last));
+              .formatted(node.id(), deadline, poll.last));
     }
   }
 
-  private final class Look {
+  private final class Poll {
     private final Node node;
 
     /** By broker group, from the first status that has its leader: under load it keeps growing. */
@@ -55,7 +55,7 @@ public final class CatchUp {
 
     private String last = "no response";
 
-    Look(Node node) {
+    Poll(Node node) {
       this.node = node;
     }
 
@@ -76,7 +76,7 @@ public final class CatchUp {
       List<ReplicaStatus> replicas =
           group.replicas().stream().flatMap(replica -> replica.status().stream()).toList();
       replicas.stream()
-          .filter(told -> told.getNode().equals(told.getLeaderNode()))
+          .filter(reported -> reported.getNode().equals(reported.getLeaderNode()))
           .mapToLong(ReplicaStatus::getCommittedIndex)
           .max()
           .ifPresent(index -> committed.putIfAbsent(name, index));
@@ -89,7 +89,7 @@ public final class CatchUp {
       }
       long applied =
           replicas.stream()
-              .filter(told -> told.getNode().equals(node.id()) && told.getReady())
+              .filter(reported -> reported.getNode().equals(node.id()) && reported.getReady())
               .mapToLong(ReplicaStatus::getAppliedIndex)
               .findAny()
               .orElse(-1);

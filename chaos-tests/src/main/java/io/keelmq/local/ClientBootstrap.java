@@ -9,7 +9,7 @@ import java.util.List;
  * Runs {@code keelmq cluster init} and {@code keelmq cluster groups add} through the client
  * library. Stateless.
  */
-public final class ClientBootstrap implements GroupBootstrap {
+public final class ClientBootstrap implements BrokerGroupBootstrap {
 
   private static final String GROUP = "g0";
 

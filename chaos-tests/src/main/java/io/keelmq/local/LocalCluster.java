@@ -38,15 +38,15 @@ public class LocalCluster {
   private static final Duration FAILED_START_STOP = Duration.ofSeconds(2);
 
   private final NodeRunner runner;
-  private final GroupBootstrap bootstrap;
+  private final BrokerGroupBootstrap bootstrap;
 
-  protected LocalCluster(NodeRunner runner, GroupBootstrap bootstrap) {
+  protected LocalCluster(NodeRunner runner, BrokerGroupBootstrap bootstrap) {
     this.runner = runner;
     this.bootstrap = bootstrap;
   }
 
   /** Creates a cluster in a folder without one. Writes the cluster's file, but starts no node. */
-  public static LocalCluster create(ClusterOptions options, GroupBootstrap bootstrap) {
+  public static LocalCluster create(ClusterOptions options, BrokerGroupBootstrap bootstrap) {
     Path dir = options.dir();
     if (ClusterFile.exists(dir)) {
       throw new ClusterFailure(Kind.PRECONDITION, dir + " already contains a cluster");
@@ -75,7 +75,7 @@ public class LocalCluster {
    * @param distribution empty if no node will be started
    */
   public static LocalCluster open(
-      Path folder, Optional<Distribution> distribution, GroupBootstrap bootstrap) {
+      Path folder, Optional<Distribution> distribution, BrokerGroupBootstrap bootstrap) {
     Path dir = folder.toAbsolutePath().normalize();
     if (!ClusterFile.exists(dir)) {
       throw new ClusterFailure(

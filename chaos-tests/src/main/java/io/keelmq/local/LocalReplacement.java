@@ -47,14 +47,14 @@ public final class LocalReplacement {
     if (!cluster.isRunning(coming)) {
       cluster.startNode(coming);
     }
-    var wish =
+    var change =
         new Replacement.Wish(
             leaving.id(), coming.id(), coming.raft().toString(), coming.client().toString());
     var replacement =
         new BrokerReplacement(
             admin::clusterStatus,
             admin::replacing,
-            wish,
+            change,
             System::nanoTime,
             LocalReplacement::pause);
     try {

@@ -19,14 +19,14 @@ public final class ReachedLevels {
     Waiting.until(
         limit,
         () -> {
-          look(client, reached);
+          sample(client, reached);
           return !reached.isEmpty()
               && reached.values().stream().allMatch(level -> level.now() >= level.supported());
         });
     return reached;
   }
 
-  private static void look(KeelClient client, SortedMap<String, GroupLevels> reached) {
+  private static void sample(KeelClient client, SortedMap<String, GroupLevels> reached) {
     try {
       for (GroupState group : client.admin().clusterStatus().groups()) {
         reached.put(group.route().getBrokerGroup(), GroupLevels.of(group));

@@ -39,11 +39,11 @@ final class SdkProgram implements AutoCloseable {
   }
 
   private void read() {
-    Path said = log.resolveSibling(log.getFileName() + ".out");
+    Path printed = log.resolveSibling(log.getFileName() + ".out");
     try (var lines =
             new BufferedReader(
                 new InputStreamReader(process.getInputStream(), StandardCharsets.UTF_8));
-        var copy = Files.newBufferedWriter(said)) {
+        var copy = Files.newBufferedWriter(printed)) {
       for (String line = lines.readLine(); line != null; line = lines.readLine()) {
         copy.write(line + "\n");
         history.line(line);
@@ -64,8 +64,8 @@ final class SdkProgram implements AutoCloseable {
    * @throws IllegalStateException if the program ends first or the deadline passes
    */
   void await(String word, Duration deadline) {
-    boolean said = Waiting.until(deadline, () -> history.has(word) || !process.isAlive());
-    if (!said || !history.has(word)) {
+    boolean printed = Waiting.until(deadline, () -> history.has(word) || !process.isAlive());
+    if (!printed || !history.has(word)) {
       throw new IllegalStateException(
           "expected \"%s\" within %s, the process %s; its log: %s"
               .formatted(word, deadline, process.isAlive() ? "lives" : "has ended", tail()));

@@ -4,7 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.keelmq.chaos.kills.Outcome;
-import io.keelmq.chaos.kills.Rig;
+import io.keelmq.chaos.kills.CrashScenario;
 import io.keelmq.chaos.run.ChaosPlan;
 import io.keelmq.chaos.run.ChaosResult;
 import io.keelmq.chaos.run.ChaosRun;
@@ -32,7 +32,7 @@ class BrokerDeathsTest {
   @Test
   void someScenarioReachesEveryFailpoint() {
     var reached = EnumSet.copyOf(BrokerDeaths.failpoints());
-    for (Rig rig : FailpointRounds.rigs()) {
+    for (CrashScenario rig : FailpointRounds.rigs()) {
       reached.addAll(rig.failpoints());
     }
 

@@ -6,7 +6,7 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.keelmq.chaos.faults.ReplicaReading;
 import io.keelmq.chaos.faults.Tmpfs;
-import io.keelmq.chaos.retention.ShortLived;
+import io.keelmq.chaos.retention.RetentionCheck;
 import io.keelmq.chaos.workload.History;
 import io.keelmq.chaos.workload.Workload;
 import io.keelmq.chaos.workload.WorkloadOptions;
@@ -47,7 +47,7 @@ class TrimmedDiskTest {
   private static final long DISKS_TO_SEND = 3;
   private static final Duration KEEP = Duration.ofSeconds(2);
 
-  private final ShortLived judge = new ShortLived(KEEP);
+  private final RetentionCheck judge = new RetentionCheck(KEEP);
 
   @Test
   void alwaysAcceptsSendsOnSmallDisks() throws IOException {

@@ -115,7 +115,7 @@ final class FakeDistribution {
   }
 
   /** Initializes the brokers by creating this file. */
-  static GroupBootstrap bootstrap(Path clusterDir) {
+  static BrokerGroupBootstrap bootstrap(Path clusterDir) {
     return (endpoints, nodes, deadline) -> {
       try {
         for (String node : nodes) {

@@ -70,10 +70,10 @@ class LocalClusterTest {
   /** The brokers after the third one become ready when groups are added. */
   @Test
   void startsMoreBrokersThanAGroupHas() {
-    GroupBootstrap files = FakeDistribution.bootstrap(dir);
+    BrokerGroupBootstrap files = FakeDistribution.bootstrap(dir);
     var added = new ArrayList<String>();
     var bootstrap =
-        new GroupBootstrap() {
+        new BrokerGroupBootstrap() {
           @Override
           public void initialize(String endpoints, List<String> nodes, Duration deadline) {
             added.add("g0 on " + nodes);

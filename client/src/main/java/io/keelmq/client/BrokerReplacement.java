@@ -24,7 +24,7 @@ public final class BrokerReplacement {
 
   private final Supplier<ClusterStatus> cluster;
   private final Function<String, Replacement.Group> groups;
-  private final Replacement.Wish wish;
+  private final Replacement.Wish change;
   private final LongSupplier nanos;
   private final Runnable pause;
 
@@ -36,12 +36,12 @@ public final class BrokerReplacement {
   public BrokerReplacement(
       Supplier<ClusterStatus> cluster,
       Function<String, Replacement.Group> groups,
-      Replacement.Wish wish,
+      Replacement.Wish change,
       LongSupplier nanos,
       Runnable pause) {
     this.cluster = cluster;
     this.groups = groups;
-    this.wish = wish;
+    this.change = change;
     this.nanos = nanos;
     this.pause = pause;
   }
@@ -58,7 +58,7 @@ public final class BrokerReplacement {
     for (String group : groupsToChange(limit)) {
       String prefix = group.isEmpty() ? "" : "group " + group + ": ";
       try {
-        new Replacement(groups.apply(group), wish, nanos, pause)
+        new Replacement(groups.apply(group), change, nanos, pause)
             .run(limit, step -> progress.accept(prefix + step));
       } catch (RequestRejected e) {
         throw new RequestRejected(e.code(), prefix + e.getMessage(), e);
@@ -73,7 +73,7 @@ public final class BrokerReplacement {
     while (true) {
       try {
         ClusterStatus status = cluster.get();
-        List<String> left = status.groupsOf(wish.leaving());
+        List<String> left = status.groupsOf(change.leaving());
         if (!left.isEmpty()) {
           status.groups().stream()
               .filter(group -> left.contains(group.route().getBrokerGroup()))
@@ -81,7 +81,7 @@ public final class BrokerReplacement {
           return left;
         }
         // An earlier run has ended, or neither is a member, which the first group reports.
-        List<String> done = status.groupsOf(wish.coming());
+        List<String> done = status.groupsOf(change.coming());
         return done.isEmpty() ? List.of("") : done;
       } catch (Unavailable e) {
         if (nanos.getAsLong() - deadlineNanos >= 0) {
@@ -102,11 +102,11 @@ public final class BrokerReplacement {
             .filter(member -> member.getStage() == MemberStage.VOTER)
             .map(GroupReplica::getNode)
             .collect(Collectors.toSet());
-    if (voters.size() % 2 == 1 && voters.containsAll(Set.of(wish.leaving(), wish.coming()))) {
+    if (voters.size() % 2 == 1 && voters.containsAll(Set.of(change.leaving(), change.coming()))) {
       throw new RequestRejected(
           Code.PRECONDITION_FAILED,
           "nothing was changed: group %s has replicas on both %s and %s, and would have one less; name another broker, or replace the other groups with --group"
-              .formatted(group.route().getBrokerGroup(), wish.leaving(), wish.coming()));
+              .formatted(group.route().getBrokerGroup(), change.leaving(), change.coming()));
     }
   }
 }

@@ -55,7 +55,7 @@ public final class Replacement {
   }
 
   private final Group group;
-  private final Wish wish;
+  private final Wish change;
   private final LongSupplier nanos;
   private final Runnable pause;
 
@@ -63,9 +63,9 @@ public final class Replacement {
    * @param nanos a monotonic clock
    * @param pause waits between two polls
    */
-  public Replacement(Group group, Wish wish, LongSupplier nanos, Runnable pause) {
+  public Replacement(Group group, Wish change, LongSupplier nanos, Runnable pause) {
     this.group = group;
-    this.wish = wish;
+    this.change = change;
     this.nanos = nanos;
     this.pause = pause;
   }
@@ -105,47 +105,47 @@ public final class Replacement {
         throw new Unavailable(
             Code.OUTCOME_UNKNOWN,
             "%s is not replaced after %d s: %s%s%s; the current step continues by itself, run this again for the rest"
-                .formatted(wish.leaving(), limit.toSeconds(), stands, trouble, wordOfNewReplica()));
+                .formatted(change.leaving(), limit.toSeconds(), stands, trouble, stateOfNewReplica()));
       }
       pause.run();
     }
   }
 
   /** Why the new replica does not join, if it reports a reason. */
-  private String wordOfNewReplica() {
+  private String stateOfNewReplica() {
     return group
-        .statusAt(wish.clientAddress())
+        .statusAt(change.clientAddress())
         .map(ReplicaStatus::getReason)
         .filter(reason -> !reason.isEmpty())
-        .map(reason -> "; " + wish.coming() + " reports: " + reason)
+        .map(reason -> "; " + change.coming() + " reports: " + reason)
         .orElse("");
   }
 
   Step next(List<GroupReplica> members) {
-    Optional<GroupReplica> leaving = find(members, wish.leaving());
-    Optional<GroupReplica> coming = find(members, wish.coming());
-    if (wish.leaving().equals(wish.coming())) {
+    Optional<GroupReplica> leaving = find(members, change.leaving());
+    Optional<GroupReplica> coming = find(members, change.coming());
+    if (change.leaving().equals(change.coming())) {
       throw refused(
           "%s cannot replace itself: a replica with the same name and address rejoins by itself after its data folder is emptied"
-              .formatted(wish.leaving()));
+              .formatted(change.leaving()));
     }
     if (coming.isEmpty()) {
       if (leaving.isEmpty()) {
         throw refused(
             "neither %s nor %s is a member of the group: the members are %s"
-                .formatted(wish.leaving(), wish.coming(), names(members)));
+                .formatted(change.leaving(), change.coming(), names(members)));
       }
       if (leaving.get().getStage() == MemberStage.LEAVING) {
         throw refused(
             "%s is already being removed: after its removal, add %s with `keelmq cluster add`"
-                .formatted(wish.leaving(), wish.coming()));
+                .formatted(change.leaving(), change.coming()));
       }
       return Step.ADD;
     }
     requireSameAddresses(coming.get());
     MemberStage stage = coming.get().getStage();
     if (stage == MemberStage.LEAVING) {
-      throw refused(wish.coming() + " is being removed: run this again after its removal");
+      throw refused(change.coming() + " is being removed: run this again after its removal");
     }
     if (stage != MemberStage.VOTER) {
       return coming.get().getStaysLearner() ? Step.PROMOTE : Step.AWAIT_VOTE;
@@ -156,10 +156,10 @@ public final class Replacement {
   }
 
   private void requireSameAddresses(GroupReplica member) {
-    if (!member.getRaftAddress().equals(wish.raftAddress())) {
+    if (!member.getRaftAddress().equals(change.raftAddress())) {
       throw refused(
           "%s is already a member, at raft address %s, not %s: give the new node another name"
-              .formatted(wish.coming(), member.getRaftAddress(), wish.raftAddress()));
+              .formatted(change.coming(), member.getRaftAddress(), change.raftAddress()));
     }
   }
 
@@ -167,17 +167,17 @@ public final class Replacement {
     switch (step) {
       case ADD -> {
         requireFit(members);
-        group.add(wish.coming(), wish.raftAddress(), wish.clientAddress());
+        group.add(change.coming(), change.raftAddress(), change.clientAddress());
       }
-      case PROMOTE -> group.promote(wish.coming());
-      case REMOVE -> group.remove(wish.leaving());
+      case PROMOTE -> group.promote(change.coming());
+      case REMOVE -> group.remove(change.leaving());
       case AWAIT_VOTE -> {
         boolean isAnnounced =
-            find(members, wish.coming())
+            find(members, change.coming())
                 .filter(member -> member.getStage() == MemberStage.ANNOUNCED)
                 .isPresent();
-        if (isAnnounced && group.statusAt(wish.clientAddress()).isEmpty()) {
-          group.host(wish.coming(), wish.clientAddress());
+        if (isAnnounced && group.statusAt(change.clientAddress()).isEmpty()) {
+          group.host(change.coming(), change.clientAddress());
         }
       }
       case AWAIT_LEAVE, DONE -> {
@@ -188,20 +188,20 @@ public final class Replacement {
 
   /** Checks the new replica's own status, if it is already running, before adding it. */
   private void requireFit(List<GroupReplica> members) {
-    Optional<ReplicaStatus> coming = group.statusAt(wish.clientAddress());
+    Optional<ReplicaStatus> coming = group.statusAt(change.clientAddress());
     if (coming.isEmpty()) {
       return;
     }
     ReplicaStatus says = coming.get();
-    if (!says.getNode().equals(wish.coming())) {
+    if (!says.getNode().equals(change.coming())) {
       throw refused(
           "the node at %s is %s, expected %s"
-              .formatted(wish.clientAddress(), says.getNode(), wish.coming()));
+              .formatted(change.clientAddress(), says.getNode(), change.coming()));
     }
-    if (!says.getRaftAddress().equals(wish.raftAddress())) {
+    if (!says.getRaftAddress().equals(change.raftAddress())) {
       throw refused(
           "%s reports raft address %s, expected %s"
-              .formatted(wish.coming(), says.getRaftAddress(), wish.raftAddress()));
+              .formatted(change.coming(), says.getRaftAddress(), change.raftAddress()));
     }
     Optional<ReplicaStatus> own =
         members.stream()
@@ -217,8 +217,8 @@ public final class Replacement {
       throw refused(
           "%s at %s is a replica of group %s of cluster %s, expected group %s of cluster %s: empty its data folder"
               .formatted(
-                  wish.coming(),
-                  wish.clientAddress(),
+                  change.coming(),
+                  change.clientAddress(),
                   says.getBrokerGroup(),
                   says.getClusterId().isEmpty() ? "-" : says.getClusterId(),
                   own.get().getBrokerGroup(),
@@ -227,8 +227,8 @@ public final class Replacement {
   }
 
   private String describe(Step step, List<GroupReplica> members) {
-    String coming = wish.coming();
-    String leaving = wish.leaving();
+    String coming = change.coming();
+    String leaving = change.leaving();
     return switch (step) {
       case ADD -> "adding " + coming;
       case PROMOTE -> coming + " is a learner; promoting it to voter";

@@ -35,7 +35,7 @@ final class RegistryService {
   private static final Logger log = LoggerFactory.getLogger(RegistryService.class);
 
   private final RouteDirectory directory;
-  private final RationedLog rationed;
+  private final RateLimitedLog rationed;
   private final Counter reports;
   private final Counter rejected;
   private final AtomicLong lastStream = new AtomicLong();
@@ -43,7 +43,7 @@ final class RegistryService {
 
   RegistryService(RouteDirectory directory, LongSupplier clockMillis, Metrics metrics) {
     this.directory = directory;
-    this.rationed = new RationedLog(log, clockMillis);
+    this.rationed = new RateLimitedLog(log, clockMillis);
     this.reports = metrics.counter("keelmq_nameserver_reports_total", "Reports accepted.");
     this.rejected =
         metrics.counter(

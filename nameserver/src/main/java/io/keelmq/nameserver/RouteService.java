@@ -55,7 +55,7 @@ final class RouteService {
   // Watchers with an old list of many topics; the first one has waited longest.
   private final Set<Watcher> outdated = new LinkedHashSet<>();
   private boolean updating;
-  private final RationedLog rationed;
+  private final RateLimitedLog rationed;
   private final AtomicInteger open = new AtomicInteger();
   private final AtomicBoolean feedingAll = new AtomicBoolean();
   private boolean closed;
@@ -71,7 +71,7 @@ final class RouteService {
     this.directory = directory;
     this.routesThread = routesThread;
     this.clockMillis = clockMillis;
-    this.rationed = new RationedLog(LoggerFactory.getLogger(RouteService.class), clockMillis);
+    this.rationed = new RateLimitedLog(LoggerFactory.getLogger(RouteService.class), clockMillis);
     metrics.gauge("keelmq_nameserver_watchers", "Clients that watch the routes.", open::get);
   }
 

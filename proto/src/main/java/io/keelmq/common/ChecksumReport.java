@@ -182,10 +182,10 @@ public record ChecksumReport(
    */
   public boolean isUpheldAgainst(
       ChecksumReport other, Collection<ChecksumReport> others, int voters) {
-    return differencesFrom(other).anyMatch(at -> isMajoritysWord(at, others, voters));
+    return differencesFrom(other).anyMatch(at -> isConfirmedByMajority(at, others, voters));
   }
 
-  private boolean isMajoritysWord(Difference at, Collection<ChecksumReport> others, int voters) {
+  private boolean isConfirmedByMajority(Difference at, Collection<ChecksumReport> others, int voters) {
     String word = of(at.kind()).get(at.entry());
     long same =
         Stream.concat(Stream.of(this), others.stream())

@@ -97,7 +97,7 @@ public record Caller(
    * Unlike {@link #sdk}, this is the same at each server, because a forwarded call has another user
    * agent.
    */
-  boolean saysNode() {
+  boolean isFromNodeSdk() {
     return Sdk.of(text(headers, LANGUAGE), "", false) == Sdk.NODE;
   }
 

@@ -51,7 +51,7 @@ public enum Namespaces {
     String namespace = topic.getResourceNamespace();
     // Node's SDK 1.0.8 sets the namespace of a topic in messages only, but sends it in the headers
     // of each call.
-    if (namespace.isEmpty() && caller.saysNode()) {
+    if (namespace.isEmpty() && caller.isFromNodeSdk()) {
       namespace = caller.namespace();
     }
     if (namespace.isEmpty() || this == IGNORE) {

@@ -189,7 +189,7 @@ final class LogWriter {
     closeActive();
     files.deleteSegments(obsolete);
     Failpoint.ADOPT_SEGMENTS_GONE.hit();
-    snapshot.bringInto(files);
+    snapshot.installInto(files);
     Failpoint.ADOPT_FILES_IN.hit();
     LogRecovery.Recovered adopted = opener.openSegments(bounds);
     active = adopted.active().orElse(null);

@@ -149,7 +149,7 @@ record SnapshotSegments(Path folder, List<Long> sealed, long tail, int tailBytes
   }
 
   /** Installs the files in the log's folder, which contains no segment; durable on return. */
-  void bringInto(SegmentFiles log) throws IOException {
+  void installInto(SegmentFiles log) throws IOException {
     for (long base : sealed) {
       for (String name : List.of(SegmentFiles.segmentName(base), SegmentFiles.sidecarName(base))) {
         log.link(folder.resolve(name), name);

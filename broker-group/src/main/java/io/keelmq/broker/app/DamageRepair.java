@@ -40,7 +40,7 @@ final class DamageRepair {
   static final Duration REPAIRS_WITHIN = Duration.ofHours(1);
 
   /** An operator's override expires, because the operator may decide differently later. */
-  static final Duration WORD_HOLDS = Duration.ofMinutes(10);
+  static final Duration OVERRIDE_LASTS = Duration.ofMinutes(10);
 
   /** Gives the other replicas time to respond again after this replica has closed. */
   static final int POLLS_WHILE_CLOSED = 10;
@@ -172,7 +172,7 @@ final class DamageRepair {
   private void quarantine(Throwable damage, long polls)
       throws IOException, UnusableFolderException {
     try (DamagedFolder held = DamagedFolder.take(folder)) {
-      if (wordOf(damage).isEmpty()) {
+      if (overrideIn(damage).isEmpty()) {
         requireFewRepairs(damage);
       }
       if (!awaitOthers(held.owner(), damage, polls)) {
@@ -181,7 +181,7 @@ final class DamageRepair {
       }
       Path remains = held.quarantine();
       repairs.increment();
-      if (wordOf(damage).isEmpty()) {
+      if (overrideIn(damage).isEmpty()) {
         repaired.add(nanos.getAsLong());
       }
       LOG.warn(
@@ -211,7 +211,7 @@ final class DamageRepair {
     AutoCloseable shown = null;
     try {
       for (long polls = 0; !shutdown.hasBegun(); polls++) {
-        Optional<String> lack = others.lackWithout(owner, wordOf(damage));
+        Optional<String> lack = others.lackWithout(owner, overrideIn(damage));
         if (lack.isEmpty()) {
           return true;
         }
@@ -279,19 +279,19 @@ final class DamageRepair {
     known = Optional.of(damage);
     try {
       Owner owner = DamagedFolder.ownerOf(folder);
-      boolean isWord = wordOf(damage).isPresent();
+      boolean isOverride = overrideIn(damage).isPresent();
       long began = nanos.getAsLong();
       for (long polls = 0; !shutdown.hasBegun(); polls++) {
         transferLeadership.run();
-        Optional<String> lack = others.lackWithout(owner, wordOf(damage));
+        Optional<String> lack = others.lackWithout(owner, overrideIn(damage));
         if (lack.isEmpty()) {
           return true;
         }
-        if (isWord && nanos.getAsLong() - began >= WORD_HOLDS.toNanos()) {
+        if (isOverride && nanos.getAsLong() - began >= OVERRIDE_LASTS.toNanos()) {
           LOG.warn(
               "the operator's override could not be applied within {} and has expired: the"
                   + " replica opens again as it is; {}",
-              WORD_HOLDS,
+              OVERRIDE_LASTS,
               lack.get());
           known = Optional.empty();
           return true;
@@ -301,7 +301,7 @@ final class DamageRepair {
           known = Optional.empty();
           return true;
         }
-        if (owner.alone() && !isWord) {
+        if (owner.alone() && !isOverride) {
           return false;
         }
         waitsFor = lack.get();
@@ -322,7 +322,7 @@ final class DamageRepair {
   }
 
   /** The node that an operator marked as correct, if an operator marked this replica as wrong. */
-  private static Optional<String> wordOf(Throwable damage) {
+  private static Optional<String> overrideIn(Throwable damage) {
     return damage instanceof DivergedStateException diverged ? diverged.source() : Optional.empty();
   }
 

@@ -50,7 +50,7 @@ final class DiskRepair {
   private static final String PROBE = "probe.tmp";
 
   /** Starts a replica that was closed. */
-  interface Life {
+  interface Restart {
     void start(Duration standAfter) throws Exception;
   }
 
@@ -58,7 +58,7 @@ final class DiskRepair {
   private final StorageLimits limits;
   private final Shutdown shutdown;
   private final LongSupplier nanos;
-  private final Life life;
+  private final Restart restart;
   private final DamageRepair damage;
   private final Runnable transferLeadership;
 
@@ -77,14 +77,14 @@ final class DiskRepair {
       StorageLimits limits,
       Shutdown shutdown,
       LongSupplier nanos,
-      Life life,
+      Restart restart,
       DamageRepair damage,
       Runnable transferLeadership) {
     this.folder = folder;
     this.limits = limits;
     this.shutdown = shutdown;
     this.nanos = nanos;
-    this.life = life;
+    this.restart = restart;
     this.damage = damage;
     this.transferLeadership = transferLeadership;
   }
@@ -267,7 +267,7 @@ final class DiskRepair {
   private void start(Duration standAfter) throws InterruptedException {
     for (int attempt = 1; !shutdown.hasBegun(); attempt++) {
       try {
-        life.start(standAfter);
+        restart.start(standAfter);
         started();
         return;
       } catch (Exception e) {

@@ -95,7 +95,7 @@ final class HostedReplica {
   private final BrokerProcess process;
   private final MemoryBudget memory;
   private final BooleanSupplier isReported;
-  private final Shutdown life;
+  private final Shutdown messageState;
   private final DamageRepair damage;
   private final DiskRepair repair;
   private final ApiStats stats = new ApiStats();
@@ -136,7 +136,7 @@ final class HostedReplica {
     this.process = process;
     this.memory = process.memory().forGroup();
     this.isReported = isReported;
-    this.life =
+    this.messageState =
         process
             .shutdown()
             .ofPart(
@@ -150,12 +150,12 @@ final class HostedReplica {
                 });
     this.damage =
         new DamageRepair(
-            replicaOptions(Duration.ZERO), this::lackWithout, display, life, process.nanos());
+            replicaOptions(Duration.ZERO), this::lackWithout, display, messageState, process.nanos());
     this.repair =
         new DiskRepair(
             folder,
             process.options().storage(),
-            life,
+            messageState,
             process.nanos(),
             this::start,
             damage,
@@ -324,7 +324,7 @@ final class HostedReplica {
   }
 
   private void step(String what, Duration within, Shutdown.Step step) {
-    life.step(what, within.plus(STEP_MARGIN), step);
+    messageState.step(what, within.plus(STEP_MARGIN), step);
   }
 
   private void close(RaftReplica open) {
@@ -441,7 +441,7 @@ final class HostedReplica {
 
   /** Closes the group because its process ends, or because it could not be opened. */
   void close() {
-    life.unwind();
+    messageState.unwind();
     memory.end();
     process.metrics().remove(ownMetrics);
   }
@@ -460,7 +460,7 @@ final class HostedReplica {
     removed = true;
     // No replica is left that could take the leadership.
     keepLeadership();
-    life.exit(0, "it was removed from the cluster");
+    messageState.exit(0, "it was removed from the cluster");
     close();
     return true;
   }

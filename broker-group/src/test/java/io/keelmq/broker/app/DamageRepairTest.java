@@ -256,7 +256,7 @@ class DamageRepairTest {
     assertTrue(
         repair.mayLeave(
             DivergedStateException.byOperator("n3"),
-            () -> secondsAhead += DamageRepair.WORD_HOLDS.toSeconds() / 2,
+            () -> secondsAhead += DamageRepair.OVERRIDE_LASTS.toSeconds() / 2,
             () -> false));
 
     assertEquals("as it is", repair.open(() -> "as it is"));

@@ -32,13 +32,13 @@ class DiskRepairTest {
     return new IOException("Input/output error");
   }
 
-  private DiskRepair repair(DiskRepair.Life life) {
+  private DiskRepair repair(DiskRepair.Restart life) {
     shutdown.step("close", LONG, () -> done.add("close"));
     return repair(folder, life);
   }
 
   /** These tests do not cover damage. */
-  private DiskRepair repair(Path data, DiskRepair.Life life) {
+  private DiskRepair repair(Path data, DiskRepair.Restart life) {
     return new DiskRepair(data, LIMITS, shutdown, System::nanoTime, life, null, () -> {});
   }
 

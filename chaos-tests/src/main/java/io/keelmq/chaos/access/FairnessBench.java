@@ -1,6 +1,6 @@
 package io.keelmq.chaos.access;
 
-import io.keelmq.chaos.Bench;
+import io.keelmq.chaos.ClusterBench;
 import io.keelmq.chaos.workload.Fill;
 import io.keelmq.client.KeelClient;
 import io.keelmq.client.OutgoingMessage;
@@ -26,11 +26,11 @@ import picocli.CommandLine.Option;
     name = "fairness",
     showDefaultValues = true,
     description = "The p99 latency of a quiet client, alone and beside a greedy one, as JSON.")
-public final class FairnessBench extends Bench {
+public final class FairnessBench extends ClusterBench {
 
   private static final Duration DEADLINE = Duration.ofMinutes(5);
   private static final int WARM_UP_ROUNDS = 8;
-  private static final int SENDS_PER_TURN = 600;
+  private static final int SENDS_PER_RUN = 600;
   private static final long PERIOD_NANOS = TimeUnit.MILLISECONDS.toNanos(5);
   private static final int GREEDY_STEP = 20_000;
 
@@ -83,7 +83,7 @@ public final class FairnessBench extends Bench {
   private static void sendSteadily(Producer producer, Histogram micros) {
     long began = System.nanoTime();
     var receipts = new ArrayList<CompletableFuture<?>>();
-    for (int i = 0; i < SENDS_PER_TURN; i++) {
+    for (int i = 0; i < SENDS_PER_RUN; i++) {
       long due = began + i * PERIOD_NANOS;
       while (due - System.nanoTime() > 0) {
         LockSupport.parkNanos(due - System.nanoTime());

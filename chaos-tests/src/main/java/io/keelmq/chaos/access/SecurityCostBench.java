@@ -1,6 +1,6 @@
 package io.keelmq.chaos.access;
 
-import io.keelmq.chaos.speed.ShortTurns;
+import io.keelmq.chaos.speed.AlternatingRuns;
 import io.keelmq.client.KeelClient;
 import io.keelmq.common.Credentials;
 import io.keelmq.local.ScratchCluster;
@@ -56,7 +56,7 @@ public final class SecurityCostBench implements Callable<Integer> {
       try (KeelClient on = clients.user(TEAM, secret).build();
           KeelClient off = KeelClient.connect(without.cluster().endpoints())) {
         List.of(on, off).forEach(client -> client.admin().createTopic(TOPIC, 4));
-        System.out.println(ShortTurns.compare(on, off, TOPIC, 1_024, rounds).put("tls", tls));
+        System.out.println(AlternatingRuns.compare(on, off, TOPIC, 1_024, rounds).put("tls", tls));
       }
     }
     return 0;

@@ -46,8 +46,8 @@ public final class AttemptsExact implements LeaseCheck {
   }
 
   @Override
-  public void left(Event.Leaves event, Life life, Findings findings) {
-    lastLeft.put(life.group.group(), event.nanos());
+  public void left(Event.Leaves event, MessageState messageState, Findings findings) {
+    lastLeft.put(messageState.group.group(), event.nanos());
   }
 
   /** A leaving consumer may have been granted messages that it never handed out. */
@@ -56,30 +56,30 @@ public final class AttemptsExact implements LeaseCheck {
   }
 
   @Override
-  public void beforeTook(Event.Took took, Life life, LeaseName done, Findings findings) {
-    if (done != null || life.isStale(took)) {
+  public void beforeTook(Event.Took took, MessageState messageState, LeaseName done, Findings findings) {
+    if (done != null || messageState.isStale(took)) {
       return;
     }
-    if (took.attempt() > life.group.maxAttempts()) {
-      findings.add("more than the " + life.group.maxAttempts() + " attempts of its group: " + took);
+    if (took.attempt() > messageState.group.maxAttempts()) {
+      findings.add("more than the " + messageState.group.maxAttempts() + " attempts of its group: " + took);
     }
-    long lowest = life.attempt + 1L;
+    long lowest = messageState.attempt + 1L;
     long highest = lowest;
-    if (life.deliveries > 0 && mayBeTheSame(took, life)) {
-      lowest = life.attempt;
-      highest = mustBeTheSame(life) ? life.attempt : highest;
+    if (messageState.deliveries > 0 && mayBeTheSame(took, messageState)) {
+      lowest = messageState.attempt;
+      highest = mustBeTheSame(messageState) ? messageState.attempt : highest;
     }
     if (took.attempt() < lowest) {
       findings.add("attempt %d, expected %d: %s".formatted(took.attempt(), lowest, took));
     } else if (took.attempt() > highest) {
-      long since = life.deliveries > 0 ? life.grantedNanos : life.visibleNanos;
+      long since = messageState.deliveries > 0 ? messageState.grantedNanos : messageState.visibleNanos;
       // A dead consumer is granted messages until its broker notices.
       long grantedUntil =
-          lastLeft.getOrDefault(life.group.group(), Long.MIN_VALUE) + NeverHidden.SESSION_NANOS;
+          lastLeft.getOrDefault(messageState.group.group(), Long.MIN_VALUE) + NeverHidden.SESSION_NANOS;
       boolean died =
           grantedUntil >= since
-              || timeline.pausedNanos(earliestGrant(took, life), took.nanos()) > 0;
-      if (died || ranOut(took, life, took.attempt() - highest)) {
+              || timeline.pausedNanos(earliestGrant(took, messageState), took.nanos()) > 0;
+      if (died || ranOut(took, messageState, took.attempt() - highest)) {
         unseen += took.attempt() - highest;
       } else {
         findings.add(
@@ -93,12 +93,12 @@ public final class AttemptsExact implements LeaseCheck {
    * When the first lost attempt may have been granted. A message can be granted before any reader
    * has seen it, and comes again when that lease has ended.
    */
-  private static long earliestGrant(Event.Took took, Life life) {
+  private static long earliestGrant(Event.Took took, MessageState messageState) {
     long leasesNanos =
-        TimeUnit.MILLISECONDS.toNanos(life.group.leaseMillis()) * (took.attempt() - 1);
-    return life.deliveries > 0
-        ? life.grantedNanos
-        : Math.min(life.visibleNanos, took.nanos() - leasesNanos);
+        TimeUnit.MILLISECONDS.toNanos(messageState.group.leaseMillis()) * (took.attempt() - 1);
+    return messageState.deliveries > 0
+        ? messageState.grantedNanos
+        : Math.min(messageState.visibleNanos, took.nanos() - leasesNanos);
   }
 
   /**
@@ -106,28 +106,28 @@ public final class AttemptsExact implements LeaseCheck {
    * unless its leases are renewed. Each attempt that is lost in this way takes the time of one
    * lease.
    */
-  private boolean ranOut(Event.Took took, Life life, long attempts) {
-    long sinceNanos = life.deliveries > 0 ? life.tookNanos : life.visibleNanos;
+  private boolean ranOut(Event.Took took, MessageState messageState, long attempts) {
+    long sinceNanos = messageState.deliveries > 0 ? messageState.tookNanos : messageState.visibleNanos;
     // Log time runs at most a tenth faster.
-    long leasesNanos = TimeUnit.MILLISECONDS.toNanos(life.group.leaseMillis()) * attempts * 9 / 10;
+    long leasesNanos = TimeUnit.MILLISECONDS.toNanos(messageState.group.leaseMillis()) * attempts * 9 / 10;
     return !renewing.contains(took.consumer()) && took.nanos() - sinceNanos >= leasesNanos;
   }
 
-  private boolean mayBeTheSame(Event.Took took, Life life) {
-    return life.releaseNanos != 0
-        || life.cutNanos != 0
-        || life.returned
-        || life.behindOther
-        || life.isLostExtension(took)
-        || took.lease().equals(life.lease)
-        || timeline.pausedNanos(life.grantedNanos, took.nanos()) > 0;
+  private boolean mayBeTheSame(Event.Took took, MessageState messageState) {
+    return messageState.releaseNanos != 0
+        || messageState.cutNanos != 0
+        || messageState.returned
+        || messageState.behindOther
+        || messageState.isLostExtension(took)
+        || took.lease().equals(messageState.lease)
+        || timeline.pausedNanos(messageState.grantedNanos, took.nanos()) > 0;
   }
 
   /** Whether the message was released, and nothing else can have ended the lease. */
-  private static boolean mustBeTheSame(Life life) {
-    return life.releaseNanos != 0
-        && life.releaseOutcome == Outcome.OK
-        && life.nackNanos == 0
-        && life.leftNanos == 0;
+  private static boolean mustBeTheSame(MessageState messageState) {
+    return messageState.releaseNanos != 0
+        && messageState.releaseOutcome == Outcome.OK
+        && messageState.nackNanos == 0
+        && messageState.leftNanos == 0;
   }
 }

@@ -32,7 +32,7 @@ public final class DueTimes implements Check {
     private final long dueMillis;
 
     /** When its send was acknowledged. */
-    private long ackedNanos = Life.UNSEEN;
+    private long ackedNanos = MessageState.UNSEEN;
 
     private boolean recallMayHold;
     private boolean recalled;
@@ -165,7 +165,7 @@ public final class DueTimes implements Check {
       seen++;
       // Until its send was acknowledged, no delivery time is promised.
       long owedNanos =
-          timer.ackedNanos == Life.UNSEEN
+          timer.ackedNanos == MessageState.UNSEEN
               ? event.nanos()
               : Math.max(timer.ackedNanos, timeline.nanos(timer.dueMillis));
       long late =

@@ -17,17 +17,17 @@ public final class EveryMessageEnds implements LeaseCheck {
 
   private final Timeline timeline;
   private final LogCatalog catalog;
-  private final Map<Integer, Lives> lives;
+  private final Map<Integer, MessageStates> messageStates;
   private final Map<Integer, Set<Long>> dead = new HashMap<>();
   private final Findings deadTwice = new Findings();
   private long acked;
   private long maybeAcked;
   private long deadMessages;
 
-  EveryMessageEnds(Timeline timeline, LogCatalog catalog, Map<Integer, Lives> lives) {
+  EveryMessageEnds(Timeline timeline, LogCatalog catalog, Map<Integer, MessageStates> messageStates) {
     this.timeline = timeline;
     this.catalog = catalog;
-    this.lives = lives;
+    this.messageStates = messageStates;
   }
 
   @Override
@@ -45,9 +45,9 @@ public final class EveryMessageEnds implements LeaseCheck {
     }
   }
 
-  boolean isDead(Life life) {
-    return dead.getOrDefault(life.group.group(), Set.of())
-        .contains(catalog.send(life.queue, life.offset));
+  boolean isDead(MessageState messageState) {
+    return dead.getOrDefault(messageState.group.group(), Set.of())
+        .contains(catalog.send(messageState.queue, messageState.offset));
   }
 
   long acked() {
@@ -65,7 +65,7 @@ public final class EveryMessageEnds implements LeaseCheck {
   @Override
   public void end(long nanos, Findings findings) {
     deadTwice.examples().forEach(findings::add);
-    for (Lives group : lives.values()) {
+    for (MessageStates group : messageStates.values()) {
       ConsumerGroupRules rules = group.group();
       var left = new HashSet<>(dead.getOrDefault(rules.group(), Set.of()));
       for (int queue = rules.firstQueue(); queue < rules.firstQueue() + rules.queues(); queue++) {
@@ -85,8 +85,8 @@ public final class EveryMessageEnds implements LeaseCheck {
     }
   }
 
-  private void judge(Lives group, int queue, long offset, boolean isDead, Findings findings) {
-    Life life = group.find(queue, offset);
+  private void judge(MessageStates group, int queue, long offset, boolean isDead, Findings findings) {
+    MessageState messageState = group.find(queue, offset);
     String what = "group %s queue %d offset %d".formatted(group.group().name(), queue, offset);
     if (group.isAcked(queue, offset)) {
       acked++;
@@ -95,29 +95,29 @@ public final class EveryMessageEnds implements LeaseCheck {
       }
     } else if (isDead) {
       deadMessages++;
-      if (!mayBeDead(life)) {
+      if (!mayBeDead(messageState)) {
         findings.add(
             "in the dead letter topic, after attempt %d of %d: %s"
-                .formatted(life == null ? 0 : life.attempt, group.group().maxAttempts(), what));
+                .formatted(messageState == null ? 0 : messageState.attempt, group.group().maxAttempts(), what));
       }
-    } else if (life == null || life.deliveries == 0) {
+    } else if (messageState == null || messageState.deliveries == 0) {
       findings.add("never delivered: " + what);
-    } else if (life.ackNanos != 0) {
+    } else if (messageState.ackNanos != 0) {
       maybeAcked++;
     } else {
       findings.add(
           "neither acknowledged nor dead-lettered, after attempt %d of consumer %d: %s"
-              .formatted(life.attempt, life.consumer, what));
+              .formatted(messageState.attempt, messageState.consumer, what));
     }
   }
 
   /** Its last attempts may have been granted to consumers that never handed them out. */
-  private boolean mayBeDead(Life life) {
-    return life != null
-        && life.deliveries > 0
-        && (life.deadNanos != 0
-            || life.attempt >= life.group.maxAttempts()
-            || life.leftNanos != 0
-            || timeline.pausedNanos(life.tookNanos, Long.MAX_VALUE) > 0);
+  private boolean mayBeDead(MessageState messageState) {
+    return messageState != null
+        && messageState.deliveries > 0
+        && (messageState.deadNanos != 0
+            || messageState.attempt >= messageState.group.maxAttempts()
+            || messageState.leftNanos != 0
+            || timeline.pausedNanos(messageState.tookNanos, Long.MAX_VALUE) > 0);
   }
 }

@@ -16,7 +16,7 @@ import java.util.TreeMap;
  */
 public final class LeaseVerdict {
 
-  private final Map<Integer, Lives> lives = new TreeMap<>();
+  private final Map<Integer, MessageStates> messageStates = new TreeMap<>();
   private final Map<Integer, Event.Joins> joined = new HashMap<>();
   private final Map<Integer, Event.Leaves> left = new HashMap<>();
   private final Timeline timeline;
@@ -42,17 +42,17 @@ public final class LeaseVerdict {
   public LeaseVerdict(
       List<ConsumerGroupRules> groups, LogCatalog catalog, Timeline timeline, long toleranceNanos) {
     this.timeline = timeline;
-    groups.forEach(group -> lives.put(group.group(), new Lives(group)));
+    groups.forEach(group -> messageStates.put(group.group(), new MessageStates(group)));
     redelivery = new RedeliveryExplained(timeline);
     attempts = new AttemptsExact(timeline);
-    ends = new EveryMessageEnds(timeline, catalog, lives);
-    hidden = new NeverHidden(timeline, catalog, lives, ends, toleranceNanos);
+    ends = new EveryMessageEnds(timeline, catalog, messageStates);
+    hidden = new NeverHidden(timeline, catalog, messageStates, ends, toleranceNanos);
     checks =
         List.of(
             redelivery,
             attempts,
             hidden,
-            new MessageGroupOrder(timeline, catalog, lives, ends),
+            new MessageGroupOrder(timeline, catalog, messageStates, ends),
             ends);
     checks.forEach(check -> findings.add(new Findings()));
   }
@@ -149,12 +149,12 @@ public final class LeaseVerdict {
   }
 
   private void visible(int queue, long offset, long nanos) {
-    for (Lives group : lives.values()) {
+    for (MessageStates group : messageStates.values()) {
       if (group.group().has(queue) && !group.isAcked(queue, offset)) {
-        Life life = group.get(queue, offset);
-        if (life.visibleNanos == Life.UNSEEN) {
-          life.visibleNanos = nanos;
-          each((check, found) -> check.visible(life, nanos, found));
+        MessageState messageState = group.get(queue, offset);
+        if (messageState.visibleNanos == MessageState.UNSEEN) {
+          messageState.visibleNanos = nanos;
+          each((check, found) -> check.visible(messageState, nanos, found));
         }
       }
     }
@@ -176,7 +176,7 @@ public final class LeaseVerdict {
   }
 
   private void took(Event.Took took) {
-    Lives group = lives.get(took.group());
+    MessageStates group = messageStates.get(took.group());
     if (group == null || !group.group().has(took.queue())) {
       report("a message of a queue that its group does not consume: " + took);
       return;
@@ -184,39 +184,39 @@ public final class LeaseVerdict {
     deliveries++;
     LeaseName done = group.ackedBy(took.queue(), took.offset());
     if (done != null) {
-      var past = new Life(group.group(), took.queue(), took.offset());
+      var past = new MessageState(group.group(), took.queue(), took.offset());
       each((check, found) -> check.beforeTook(took, past, done, found));
       return;
     }
-    Life life = group.get(took.queue(), took.offset());
-    if (life.visibleNanos == Life.UNSEEN) {
-      life.visibleNanos = took.nanos();
+    MessageState messageState = group.get(took.queue(), took.offset());
+    if (messageState.visibleNanos == MessageState.UNSEEN) {
+      messageState.visibleNanos = took.nanos();
     }
-    each((check, found) -> check.beforeTook(took, life, null, found));
-    if (!life.isStale(took)) {
-      List<Life> ahead = ahead(group, took);
+    each((check, found) -> check.beforeTook(took, messageState, null, found));
+    if (!messageState.isStale(took)) {
+      List<MessageState> ahead = ahead(group, took);
       long granted = timeline.nanos(took.deadlineMillis() - group.group().leaseMillis());
       group.took(
           took,
-          life,
+          messageState,
           Math.min(granted, took.nanos()),
           joined.get(took.consumer()).renews(),
           !ahead.isEmpty());
       if (ahead.stream().anyMatch(LeaseVerdict::isGivenBack)) {
         // Handed out at the moment when an earlier message of the lease was released.
-        life.cutNanos = took.nanos();
+        messageState.cutNanos = took.nanos();
       }
-      each((check, found) -> check.afterTook(took, life, found));
+      each((check, found) -> check.afterTook(took, messageState, found));
       Event.Leaves leaves = left.get(took.consumer());
       if (leaves != null) {
         // Handed out at the moment when its consumer was closed, and released with the others.
-        left(leaves, life, took.nanos());
+        left(leaves, messageState, took.nanos());
       }
     }
   }
 
   /** FIFO: the messages of the same lease before this one that the consumer still has. */
-  private static List<Life> ahead(Lives group, Event.Took took) {
+  private static List<MessageState> ahead(MessageStates group, Event.Took took) {
     if (!group.group().fifo()) {
       return List.of();
     }
@@ -226,37 +226,37 @@ public final class LeaseVerdict {
         .toList();
   }
 
-  private static boolean isGivenBack(Life life) {
-    return life.nackNanos != 0 || life.releaseNanos != 0 || life.cutNanos != 0;
+  private static boolean isGivenBack(MessageState messageState) {
+    return messageState.nackNanos != 0 || messageState.releaseNanos != 0 || messageState.cutNanos != 0;
   }
 
   private void settles(Event.Settles event) {
-    Life life = lives.get(event.group()).find(event.queue(), event.offset());
-    if (life == null || !life.isOf(event.consumer(), event.lease())) {
+    MessageState messageState = messageStates.get(event.group()).find(event.queue(), event.offset());
+    if (messageState == null || !messageState.isOf(event.consumer(), event.lease())) {
       return;
     }
     switch (event.how()) {
-      case ACK -> life.ackNanos = event.nanos();
+      case ACK -> messageState.ackNanos = event.nanos();
       case NACK -> {
-        life.nackNanos = event.nanos();
-        life.nackMillis = event.millis();
+        messageState.nackNanos = event.nanos();
+        messageState.nackMillis = event.millis();
         cutBehind(event);
       }
       case RELEASE -> {
-        life.releaseNanos = event.nanos();
+        messageState.releaseNanos = event.nanos();
         cutBehind(event);
       }
-      case DEAD_LETTER -> life.deadNanos = event.nanos();
-      case EXTEND -> life.extend(event.millis(), timeline.wallMillis(event.nanos()));
+      case DEAD_LETTER -> messageState.deadNanos = event.nanos();
+      case EXTEND -> messageState.extend(event.millis(), timeline.wallMillis(event.nanos()));
     }
-    each((check, found) -> check.settles(event, life, found));
+    each((check, found) -> check.settles(event, messageState, found));
   }
 
   /** The messages after a released one wait for it, and not for their consumer. */
   private void cutBehind(Event.Settles event) {
-    Lives group = lives.get(event.group());
+    MessageStates group = messageStates.get(event.group());
     if (group.group().fifo()) {
-      for (Life other : group.of(event.consumer())) {
+      for (MessageState other : group.of(event.consumer())) {
         if (other.queue == event.queue()
             && other.offset > event.offset()
             && other.lease.equals(event.lease())) {
@@ -268,26 +268,26 @@ public final class LeaseVerdict {
 
   private void settled(Event.Settled event) {
     settled += event.outcome() == Outcome.OK ? 1 : 0;
-    Lives group = lives.get(event.group());
-    Life life = group.find(event.queue(), event.offset());
-    if (life == null || life.deliveries == 0) {
+    MessageStates group = messageStates.get(event.group());
+    MessageState messageState = group.find(event.queue(), event.offset());
+    if (messageState == null || messageState.deliveries == 0) {
       return;
     }
-    if (!life.isOf(event.consumer(), event.lease())) {
-      each((check, found) -> check.settledLate(event, life, found));
+    if (!messageState.isOf(event.consumer(), event.lease())) {
+      each((check, found) -> check.settledLate(event, messageState, found));
       return;
     }
     if (event.how() == Settling.EXTEND && event.outcome() == Outcome.OK) {
-      life.extended(timeline.wallMillis(event.nanos()));
+      messageState.extended(timeline.wallMillis(event.nanos()));
     }
-    each((check, found) -> check.settled(event, life, found));
+    each((check, found) -> check.settled(event, messageState, found));
     if (event.outcome() == Outcome.FAIL) {
-      life.refused(event.how());
+      messageState.refused(event.how());
     } else if (event.outcome() == Outcome.OK) {
       switch (event.how()) {
-        case ACK -> group.acked(life);
-        case NACK -> life.nackOutcome = Outcome.OK;
-        case RELEASE -> life.releaseOutcome = Outcome.OK;
+        case ACK -> group.acked(messageState);
+        case NACK -> messageState.nackOutcome = Outcome.OK;
+        case RELEASE -> messageState.releaseOutcome = Outcome.OK;
         case EXTEND, DEAD_LETTER -> {}
       }
     }
@@ -298,15 +298,15 @@ public final class LeaseVerdict {
     Event.Joins who = joined.get(event.consumer());
     attempts.leaves(who.group(), event.nanos());
     each((check, found) -> check.polls(who.group(), event, false));
-    for (Life life : List.copyOf(lives.get(who.group()).left(event.consumer()))) {
-      left(event, life, event.nanos());
+    for (MessageState messageState : List.copyOf(messageStates.get(who.group()).left(event.consumer()))) {
+      left(event, messageState, event.nanos());
     }
   }
 
-  private void left(Event.Leaves event, Life life, long nanos) {
-    life.leftNanos = nanos;
-    life.returned = event.returning();
-    each((check, found) -> check.left(event, life, found));
+  private void left(Event.Leaves event, MessageState messageState, long nanos) {
+    messageState.leftNanos = nanos;
+    messageState.returned = event.returning();
+    each((check, found) -> check.left(event, messageState, found));
   }
 
   private interface Step {

@@ -17,7 +17,7 @@ public final class MessageGroupOrder implements LeaseCheck {
 
   private final Timeline timeline;
   private final LogCatalog catalog;
-  private final Map<Integer, Lives> lives;
+  private final Map<Integer, MessageStates> messageStates;
   private final Map<Integer, Event.Took> lastTaken = new HashMap<>();
   private final Set<Integer> renewing = new HashSet<>();
   private final EveryMessageEnds ends;
@@ -26,13 +26,13 @@ public final class MessageGroupOrder implements LeaseCheck {
    * Messages that were overtaken. They must be dead letters whose last attempts went to consumers
    * that never handed them out; the dead letter topic has to confirm this.
    */
-  private final Map<Life, String> passed = new LinkedHashMap<>();
+  private final Map<MessageState, String> passed = new LinkedHashMap<>();
 
   MessageGroupOrder(
-      Timeline timeline, LogCatalog catalog, Map<Integer, Lives> lives, EveryMessageEnds ends) {
+      Timeline timeline, LogCatalog catalog, Map<Integer, MessageStates> messageStates, EveryMessageEnds ends) {
     this.timeline = timeline;
     this.catalog = catalog;
-    this.lives = lives;
+    this.messageStates = messageStates;
     this.ends = ends;
   }
 
@@ -49,20 +49,20 @@ public final class MessageGroupOrder implements LeaseCheck {
   }
 
   @Override
-  public void beforeTook(Event.Took took, Life life, LeaseName done, Findings findings) {
-    boolean stale = done != null || life.isStale(took) || isLate(took, life);
+  public void beforeTook(Event.Took took, MessageState messageState, LeaseName done, Findings findings) {
+    boolean stale = done != null || messageState.isStale(took) || isLate(took, messageState);
     if (!stale) {
       orderInLease(took, findings);
     }
-    ConsumerGroupRules group = lives.get(took.group()).group();
+    ConsumerGroupRules group = messageStates.get(took.group()).group();
     if (stale || !group.fifo()) {
       return;
     }
     long before = catalog.before(took.queue(), took.offset());
-    if (before < 0 || lives.get(took.group()).isAcked(took.queue(), before)) {
+    if (before < 0 || messageStates.get(took.group()).isAcked(took.queue(), before)) {
       return;
     }
-    Life earlier = lives.get(took.group()).find(took.queue(), before);
+    MessageState earlier = messageStates.get(took.group()).find(took.queue(), before);
     if (earlier == null || earlier.deliveries == 0) {
       findings.add(
           "delivered, but the previous message of its message group, offset %d, was not: %s"
@@ -78,8 +78,8 @@ public final class MessageGroupOrder implements LeaseCheck {
   }
 
   @Override
-  public void afterTook(Event.Took took, Life life, Findings findings) {
-    String overtaken = passed.remove(life);
+  public void afterTook(Event.Took took, MessageState messageState, Findings findings) {
+    String overtaken = passed.remove(messageState);
     if (overtaken != null) {
       findings.add(overtaken);
     }
@@ -88,8 +88,8 @@ public final class MessageGroupOrder implements LeaseCheck {
   @Override
   public void end(long nanos, Findings findings) {
     passed.forEach(
-        (life, overtaken) -> {
-          if (!ends.isDead(life)) {
+        (messageState, overtaken) -> {
+          if (!ends.isDead(messageState)) {
             findings.add(overtaken);
           }
         });
@@ -99,8 +99,8 @@ public final class MessageGroupOrder implements LeaseCheck {
    * After a pause, a client hands out messages that it received before their lease ended: it cannot
    * know that other consumers have continued.
    */
-  private boolean isLate(Event.Took took, Life life) {
-    long grantedNanos = timeline.nanos(took.deadlineMillis() - life.group.leaseMillis());
+  private boolean isLate(Event.Took took, MessageState messageState) {
+    long grantedNanos = timeline.nanos(took.deadlineMillis() - messageState.group.leaseMillis());
     return timeline.wallMillis(took.nanos()) > took.deadlineMillis()
         && (!renewing.contains(took.consumer())
             || timeline.pausedNanos(grantedNanos, took.nanos()) > 0);

@@ -38,9 +38,9 @@ public final class NeverHidden implements LeaseCheck {
 
   private final Timeline timeline;
   private final LogCatalog catalog;
-  private final Map<Integer, Lives> lives;
+  private final Map<Integer, MessageStates> messageStates;
   private final Map<Integer, Waiting> waiting = new HashMap<>();
-  private final Holdings holdings;
+  private final UnsettledCounts holdings;
   private final EveryMessageEnds ends;
   private final PriorityQueue<Due> dues = new PriorityQueue<>(Comparator.comparingLong(Due::nanos));
   private final long limitNanos;
@@ -49,7 +49,7 @@ public final class NeverHidden implements LeaseCheck {
   /** The previous owner of the message that is being delivered. */
   private int holderBefore;
 
-  private record Due(long nanos, Life life, int version) {}
+  private record Due(long nanos, MessageState messageState, int version) {}
 
   /** The total time for which consumers of a group have waited for messages. */
   private static final class Waiting {
@@ -76,15 +76,15 @@ public final class NeverHidden implements LeaseCheck {
   NeverHidden(
       Timeline timeline,
       LogCatalog catalog,
-      Map<Integer, Lives> lives,
+      Map<Integer, MessageStates> messageStates,
       EveryMessageEnds ends,
       long toleranceNanos) {
     this.ends = ends;
     this.limitNanos = LIMIT_NANOS + toleranceNanos;
     this.timeline = timeline;
-    this.holdings = new Holdings(timeline);
+    this.holdings = new UnsettledCounts(timeline);
     this.catalog = catalog;
-    this.lives = lives;
+    this.messageStates = messageStates;
   }
 
   @Override
@@ -102,8 +102,8 @@ public final class NeverHidden implements LeaseCheck {
     while (!dues.isEmpty() && dues.peek().nanos() <= nanos) {
       Due due = dues.remove();
       passTo(due.nanos());
-      if (due.version() == due.life().dueVersion) {
-        becomesDue(due.life(), due.nanos());
+      if (due.version() == due.messageState().dueVersion) {
+        becomesDue(due.messageState(), due.nanos());
       }
     }
     passTo(nanos);
@@ -118,70 +118,70 @@ public final class NeverHidden implements LeaseCheck {
   }
 
   @Override
-  public void visible(Life life, long nanos, Findings findings) {
-    if (life.deliveries == 0) {
-      schedule(life, nanos);
+  public void visible(MessageState messageState, long nanos, Findings findings) {
+    if (messageState.deliveries == 0) {
+      schedule(messageState, nanos);
     }
   }
 
   @Override
-  public void beforeTook(Event.Took took, Life life, Event.LeaseName done, Findings findings) {
-    holderBefore = life.consumer;
-    if (done == null && life.due && !life.isStale(took)) {
-      judge(life, took.nanos(), findings);
+  public void beforeTook(Event.Took took, MessageState messageState, Event.LeaseName done, Findings findings) {
+    holderBefore = messageState.consumer;
+    if (done == null && messageState.due && !messageState.isStale(took)) {
+      judge(messageState, took.nanos(), findings);
     }
   }
 
   @Override
-  public void afterTook(Event.Took took, Life life, Findings findings) {
-    holdings.took(life, holderBefore);
-    waiting(life.group.group()).served.put(took.consumer(), took.nanos());
-    if (life.renews) {
-      notDue(life);
+  public void afterTook(Event.Took took, MessageState messageState, Findings findings) {
+    holdings.took(messageState, holderBefore);
+    waiting(messageState.group.group()).served.put(took.consumer(), took.nanos());
+    if (messageState.renews) {
+      notDue(messageState);
     } else {
-      schedule(life, timeline.nanos(life.latestEndMillis));
+      schedule(messageState, timeline.nanos(messageState.latestEndMillis));
     }
   }
 
   @Override
-  public void settles(Event.Settles event, Life life, Findings findings) {
+  public void settles(Event.Settles event, MessageState messageState, Findings findings) {
     if (event.how() != Settling.EXTEND) {
-      holdings.decided(life);
+      holdings.decided(messageState);
     }
     // Until the outcome is known, no delivery is expected.
     if (event.how() == Settling.ACK || event.how() == Settling.DEAD_LETTER) {
-      notDue(life);
+      notDue(messageState);
     }
   }
 
   @Override
-  public void settled(Event.Settled event, Life life, Findings findings) {
+  public void settled(Event.Settled event, MessageState messageState, Findings findings) {
     if (event.how() == Settling.ACK && event.outcome() == Outcome.OK) {
-      notDue(life);
-      releaseNext(life, event.nanos());
+      notDue(messageState);
+      releaseNext(messageState, event.nanos());
     } else if (event.outcome() == Outcome.OK) {
       switch (event.how()) {
-        case NACK -> schedule(life, event.nanos() + TimeUnit.MILLISECONDS.toNanos(life.nackMillis));
-        case RELEASE -> schedule(life, event.nanos());
-        case EXTEND -> extended(life);
-        default -> notDue(life);
+        case NACK -> schedule(messageState, event.nanos() + TimeUnit.MILLISECONDS.toNanos(messageState.nackMillis));
+        case RELEASE -> schedule(messageState, event.nanos());
+        case EXTEND -> extended(messageState);
+        default -> notDue(messageState);
       }
     }
   }
 
   /** The answer may come after a decision that ended the lease. */
-  private void extended(Life life) {
-    if (!life.mayBeDone()) {
-      schedule(life, timeline.nanos(life.latestEndMillis));
+  private void extended(MessageState messageState) {
+    if (!messageState.mayBeDone()) {
+      schedule(messageState, timeline.nanos(messageState.latestEndMillis));
     }
   }
 
   @Override
-  public void left(Event.Leaves event, Life life, Findings findings) {
+  public void left(Event.Leaves event, MessageState messageState, Findings findings) {
     holdings.left(event.consumer());
-    if (!life.mayBeDone()) {
+    if (!messageState.mayBeDone()) {
       long end = event.nanos() + SESSION_NANOS;
-      schedule(life, life.renews ? end : Math.min(end, timeline.nanos(life.latestEndMillis)));
+      schedule(messageState, messageState.renews ? end : Math.min(end, timeline.nanos(messageState.latestEndMillis)));
     }
   }
 
@@ -199,84 +199,84 @@ public final class NeverHidden implements LeaseCheck {
   @Override
   public void end(long nanos, Findings findings) {
     time(nanos, findings);
-    for (Lives group : lives.values()) {
-      for (Life life : group.open()) {
+    for (MessageStates group : messageStates.values()) {
+      for (MessageState messageState : group.open()) {
         // The last attempts of a dead letter went to consumers that never handed them out.
-        if (life.due && !ends.isDead(life)) {
-          judge(life, nanos, findings);
+        if (messageState.due && !ends.isDead(messageState)) {
+          judge(messageState, nanos, findings);
         }
       }
     }
   }
 
-  private void judge(Life life, long nanos, Findings findings) {
-    long hidden = hungry(life, nanos) - life.hungryAtDue;
-    long passedOver = waiting(life.group.group()).askingNanos - life.askingAtDue;
+  private void judge(MessageState messageState, long nanos, Findings findings) {
+    long hidden = hungry(messageState, nanos) - messageState.hungryAtDue;
+    long passedOver = waiting(messageState.group.group()).askingNanos - messageState.askingAtDue;
     longestNanos = Math.max(longestNanos, hidden);
     if (hidden > limitNanos) {
       findings.add(
           "%s was hidden for %d ms after attempt %d while a consumer of the group waited"
-              .formatted(life, TimeUnit.NANOSECONDS.toMillis(hidden), life.attempt));
+              .formatted(messageState, TimeUnit.NANOSECONDS.toMillis(hidden), messageState.attempt));
     }
     if (passedOver > PASSED_OVER_NANOS + limitNanos) {
       findings.add(
           "%s was skipped for %d ms after attempt %d"
-              .formatted(life, TimeUnit.NANOSECONDS.toMillis(passedOver), life.attempt));
+              .formatted(messageState, TimeUnit.NANOSECONDS.toMillis(passedOver), messageState.attempt));
     }
-    life.due = false;
+    messageState.due = false;
   }
 
-  private void becomesDue(Life life, long nanos) {
+  private void becomesDue(MessageState messageState, long nanos) {
     // After its last attempt, a message becomes a dead letter and is not redelivered.
-    boolean mayDie = life.deliveries > 0 && life.attempt >= life.group.maxAttempts();
-    life.heldBack = behind(life);
-    if (!mayDie && !life.heldBack) {
-      life.due = true;
-      life.hungryAtDue = hungry(life, nanos);
-      life.askingAtDue = waiting(life.group.group()).askingNanos;
+    boolean mayDie = messageState.deliveries > 0 && messageState.attempt >= messageState.group.maxAttempts();
+    messageState.heldBack = behind(messageState);
+    if (!mayDie && !messageState.heldBack) {
+      messageState.due = true;
+      messageState.hungryAtDue = hungry(messageState, nanos);
+      messageState.askingAtDue = waiting(messageState.group.group()).askingNanos;
     }
   }
 
   /** FIFO: whether it waits for an earlier message. */
-  private boolean behind(Life life) {
-    return life.group.fifo()
-        && !lives.get(life.group.group()).isFree(catalog, life.queue, life.offset);
+  private boolean behind(MessageState messageState) {
+    return messageState.group.fifo()
+        && !messageStates.get(messageState.group.group()).isFree(catalog, messageState.queue, messageState.offset);
   }
 
-  private void releaseNext(Life acked, long nanos) {
+  private void releaseNext(MessageState acked, long nanos) {
     if (!acked.group.fifo()) {
       return;
     }
-    Lives group = lives.get(acked.group.group());
+    MessageStates group = messageStates.get(acked.group.group());
     long behind = catalog.behind(acked.queue, acked.offset);
     while (behind >= 0 && group.isAcked(acked.queue, behind)) {
       behind = catalog.behind(acked.queue, behind);
     }
-    Life next = behind < 0 ? null : group.find(acked.queue, behind);
+    MessageState next = behind < 0 ? null : group.find(acked.queue, behind);
     if (next != null && next.heldBack) {
       schedule(next, nanos);
     }
   }
 
-  private void schedule(Life life, long nanos) {
-    notDue(life);
-    dues.add(new Due(nanos, life, life.dueVersion));
+  private void schedule(MessageState messageState, long nanos) {
+    notDue(messageState);
+    dues.add(new Due(nanos, messageState, messageState.dueVersion));
   }
 
-  private static void notDue(Life life) {
-    life.dueVersion++;
-    life.due = false;
-    life.heldBack = false;
+  private static void notDue(MessageState messageState) {
+    messageState.dueVersion++;
+    messageState.due = false;
+    messageState.heldBack = false;
   }
 
-  private long hungry(Life life, long nanos) {
-    Waiting group = waiting(life.group.group());
+  private long hungry(MessageState messageState, long nanos) {
+    Waiting group = waiting(messageState.group.group());
     advance(group, nanos);
     return group.hungryNanos;
   }
 
   private Waiting waiting(int group) {
-    return waiting.computeIfAbsent(group, key -> new Waiting(lives.get(key).group()));
+    return waiting.computeIfAbsent(group, key -> new Waiting(messageStates.get(key).group()));
   }
 
   private void advanceAll(long nanos) {
@@ -289,7 +289,7 @@ public final class NeverHidden implements LeaseCheck {
     }
     long asking = Long.MAX_VALUE;
     for (int consumer : group.polling) {
-      if (holdings.hasRoom(consumer, group.rules)) {
+      if (holdings.hasCapacity(consumer, group.rules)) {
         Long served = group.served.get(consumer);
         asking = Math.min(asking, served == null ? Long.MIN_VALUE : served + SERVED_NANOS);
       }

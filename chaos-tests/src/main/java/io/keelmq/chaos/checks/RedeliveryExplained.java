@@ -52,69 +52,69 @@ public final class RedeliveryExplained implements LeaseCheck {
   }
 
   @Override
-  public void beforeTook(Event.Took took, Life life, LeaseName done, Findings findings) {
+  public void beforeTook(Event.Took took, MessageState messageState, LeaseName done, Findings findings) {
     if (done != null) {
       if (took.lease().compareTo(done) >= 0) {
         findings.add("delivered after its acknowledgement had succeeded: " + took);
       } else {
-        late(took, life, findings);
+        late(took, messageState, findings);
       }
-    } else if (life.isStale(took)) {
-      late(took, life, findings);
-    } else if (life.deliveries > 0) {
-      explain(took, life, findings);
+    } else if (messageState.isStale(took)) {
+      late(took, messageState, findings);
+    } else if (messageState.deliveries > 0) {
+      explain(took, messageState, findings);
     }
   }
 
   @Override
-  public void settled(Event.Settled event, Life life, Findings findings) {
+  public void settled(Event.Settled event, MessageState messageState, Findings findings) {
     boolean valid =
         event.outcome() == Outcome.FAIL
             && event.how() == Event.Settling.ACK
-            && life.leftNanos == 0
-            && life.nackNanos == 0
-            && life.releaseNanos == 0
-            && life.deadNanos == 0
-            && life.cutNanos == 0
-            && !expired(life, event.nanos())
-            && timeline.pausedNanos(life.grantedNanos, event.nanos()) == 0;
+            && messageState.leftNanos == 0
+            && messageState.nackNanos == 0
+            && messageState.releaseNanos == 0
+            && messageState.deadNanos == 0
+            && messageState.cutNanos == 0
+            && !expired(messageState, event.nanos())
+            && timeline.pausedNanos(messageState.grantedNanos, event.nanos()) == 0;
     if (valid) {
       findings.add(
-          "refused to acknowledge " + life + " although its lease had not ended: " + event);
+          "refused to acknowledge " + messageState + " although its lease had not ended: " + event);
     }
   }
 
   @Override
-  public void settledLate(Event.Settled event, Life life, Findings findings) {
-    boolean taken = event.lease().compareTo(life.lease) < 0;
+  public void settledLate(Event.Settled event, MessageState messageState, Findings findings) {
+    boolean taken = event.lease().compareTo(messageState.lease) < 0;
     if (taken && event.outcome() == Outcome.OK && event.how() == Event.Settling.ACK) {
       findings.add(
           "acknowledged with an ended lease while consumer %d had it: %s"
-              .formatted(life.consumer, event));
+              .formatted(messageState.consumer, event));
     }
   }
 
-  private void explain(Event.Took took, Life life, Findings findings) {
-    boolean paused = timeline.pausedNanos(life.grantedNanos, took.nanos()) > 0;
-    boolean expired = expired(life, took.nanos());
-    if (life.nackNanos != 0) {
-      long waitedMillis = TimeUnit.NANOSECONDS.toMillis(took.nanos() - life.nackNanos);
+  private void explain(Event.Took took, MessageState messageState, Findings findings) {
+    boolean paused = timeline.pausedNanos(messageState.grantedNanos, took.nanos()) > 0;
+    boolean expired = expired(messageState, took.nanos());
+    if (messageState.nackNanos != 0) {
+      long waitedMillis = TimeUnit.NANOSECONDS.toMillis(took.nanos() - messageState.nackNanos);
       // In a FIFO group only the lowest message of a lease is delayed; the others wait for it.
       boolean otherwise =
-          life.behindOther || life.leftNanos != 0 || life.cutNanos != 0 || expired || paused;
-      if (!otherwise && waitedMillis < life.nackMillis * 9 / 10 - TOLERANCE_MILLIS) {
+          messageState.behindOther || messageState.leftNanos != 0 || messageState.cutNanos != 0 || expired || paused;
+      if (!otherwise && waitedMillis < messageState.nackMillis * 9 / 10 - TOLERANCE_MILLIS) {
         findings.add(
             "redelivered %d ms after a nack with a delay of %d ms: %s"
-                .formatted(waitedMillis, life.nackMillis, took));
+                .formatted(waitedMillis, messageState.nackMillis, took));
       }
       count(Cause.NACK);
-    } else if (life.releaseNanos != 0) {
+    } else if (messageState.releaseNanos != 0) {
       count(Cause.RELEASE);
-    } else if (life.cutNanos != 0) {
+    } else if (messageState.cutNanos != 0) {
       count(Cause.BLOCKED);
-    } else if (life.leftNanos != 0) {
+    } else if (messageState.leftNanos != 0) {
       count(Cause.CONSUMER_LEFT);
-    } else if (life.isLostExtension(took)) {
+    } else if (messageState.isLostExtension(took)) {
       count(Cause.LOST_EXTENSION);
     } else if (expired) {
       count(Cause.DEADLINE);
@@ -124,9 +124,9 @@ public final class RedeliveryExplained implements LeaseCheck {
       findings.add(
           "redelivered without a reason: consumer %d has had it for %d ms (deadline in %d ms): %s"
               .formatted(
-                  life.consumer,
-                  TimeUnit.NANOSECONDS.toMillis(took.nanos() - life.tookNanos),
-                  life.earliestEndMillis - timeline.wallMillis(took.nanos()),
+                  messageState.consumer,
+                  TimeUnit.NANOSECONDS.toMillis(took.nanos() - messageState.tookNanos),
+                  messageState.earliestEndMillis - timeline.wallMillis(took.nanos()),
                   took));
     }
   }
@@ -135,13 +135,13 @@ public final class RedeliveryExplained implements LeaseCheck {
    * After a pause, a client hands out messages that it received before, and cannot know that
    * another consumer has them. Two valid leases at the same time are an error.
    */
-  private void late(Event.Took took, Life life, Findings findings) {
+  private void late(Event.Took took, MessageState messageState, Findings findings) {
     long leftMillis = took.deadlineMillis() - timeline.wallMillis(took.nanos());
-    long grantedNanos = timeline.nanos(took.deadlineMillis() - life.group.leaseMillis());
+    long grantedNanos = timeline.nanos(took.deadlineMillis() - messageState.group.leaseMillis());
     boolean explained =
         leftMillis <= TOLERANCE_MILLIS
             || timeline.pausedNanos(grantedNanos, took.nanos()) > 0
-            || settledSince(life);
+            || settledSince(messageState);
     if (!explained) {
       findings.add(
           "delivered with %d ms left of its lease, after another consumer had got it: %s"
@@ -150,13 +150,13 @@ public final class RedeliveryExplained implements LeaseCheck {
     count(Cause.HANDED_OUT_LATE);
   }
 
-  private static boolean settledSince(Life life) {
-    return life.nackNanos != 0 || life.releaseNanos != 0 || life.leftNanos != 0;
+  private static boolean settledSince(MessageState messageState) {
+    return messageState.nackNanos != 0 || messageState.releaseNanos != 0 || messageState.leftNanos != 0;
   }
 
   /** Renewed leases do not expire while their consumer is alive and connected. */
-  private boolean expired(Life life, long nanos) {
-    return !life.renews && life.mayHaveExpired(timeline.wallMillis(nanos) + TOLERANCE_MILLIS);
+  private boolean expired(MessageState messageState, long nanos) {
+    return !messageState.renews && messageState.mayHaveExpired(timeline.wallMillis(nanos) + TOLERANCE_MILLIS);
   }
 
   private void count(Cause cause) {

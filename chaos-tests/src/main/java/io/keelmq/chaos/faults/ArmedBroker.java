@@ -48,12 +48,12 @@ public final class ArmedBroker {
    * Whether the broker's log has the failpoint's line; without it, the broker ended for another
    * reason.
    */
-  public boolean saidSo() {
-    return saysSo(log, writtenBefore, failpoint, hit);
+  public boolean hasLoggedIt() {
+    return isLogged(log, writtenBefore, failpoint, hit);
   }
 
   /** Whether a file contains the line after that many bytes. */
-  static boolean saysSo(Path log, long from, Failpoint failpoint, int hit) {
+  static boolean isLogged(Path log, long from, Failpoint failpoint, int hit) {
     try {
       byte[] all = Files.readAllBytes(log);
       return new String(all, (int) from, all.length - (int) from, StandardCharsets.UTF_8)

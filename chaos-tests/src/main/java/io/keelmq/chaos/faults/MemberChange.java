@@ -32,7 +32,7 @@ public final class MemberChange {
     REMOVE,
     REPLACE;
 
-    public boolean brings() {
+    public boolean addsMember() {
       return this != REMOVE;
     }
 
@@ -88,7 +88,7 @@ public final class MemberChange {
   public Optional<String> command(Duration limit) {
     try {
       switch (kind) {
-        case ADD, PROMOTE -> bring(limit);
+        case ADD, PROMOTE -> addMember(limit);
         case REMOVE -> take(limit);
         case REPLACE ->
             new LocalReplacement(cluster, admin)
@@ -120,7 +120,7 @@ public final class MemberChange {
     }
   }
 
-  private void bring(Duration limit) {
+  private void addMember(Duration limit) {
     Node node = coming.orElseGet(cluster::addNode);
     coming = Optional.of(node);
     if (!cluster.isRunning(node)) {
@@ -163,17 +163,17 @@ public final class MemberChange {
         .findFirst();
   }
 
-  private interface Look {
+  private interface Query {
     boolean done();
   }
 
-  private void await(Duration limit, Look look) {
+  private void await(Duration limit, Query query) {
     boolean done =
         Waiting.until(
             limit,
             () -> {
               try {
-                return look.done();
+                return query.done();
               } catch (RequestRejected e) {
                 throw e;
               } catch (KeelException e) {

@@ -31,16 +31,16 @@ public final class SystemCommand {
   public static String output(List<String> command) {
     try {
       Process process = new ProcessBuilder(command).redirectErrorStream(true).start();
-      String said =
+      String output =
           new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8).strip();
       if (!process.waitFor(SECONDS, TimeUnit.SECONDS)) {
         process.destroyForcibly();
         throw new ClusterFailure(command.get(0) + " has not ended");
       }
       if (process.exitValue() != 0) {
-        throw new ClusterFailure(command.get(0) + ": " + said);
+        throw new ClusterFailure(command.get(0) + ": " + output);
       }
-      return said;
+      return output;
     } catch (IOException e) {
       throw new ClusterFailure(e.getMessage(), e);
     } catch (InterruptedException e) {

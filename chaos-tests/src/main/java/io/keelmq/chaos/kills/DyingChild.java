@@ -68,7 +68,7 @@ record DyingChild(int exitCode, String output) {
   }
 
   /** The error of a child that ended in any other way. */
-  String lastWords() {
+  String lastLines() {
     List<String> lines = output.lines().toList();
     return "exit code %d: %s"
         .formatted(

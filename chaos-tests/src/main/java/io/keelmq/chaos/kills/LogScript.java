@@ -34,7 +34,7 @@ final class LogScript {
    *
    * @param expected does the same to the plain list
    */
-  record Step(String name, Action action, Consumer<LogBook> expected) {}
+  record Step(String name, Action action, Consumer<ExpectedLog> expected) {}
 
   private final Path folder;
   private SegmentedLog log;
@@ -64,7 +64,7 @@ final class LogScript {
   /** Creates the snapshot that the script adopts, from another log. */
   static void makeSnapshot(Path folder) throws IOException {
     try (var donor = open(folder.resolve("donor"))) {
-      donor.append(LogBook.batch(1, 20, SNAPSHOT_TERM));
+      donor.append(ExpectedLog.batch(1, 20, SNAPSHOT_TERM));
       donor.linkUpTo(SNAPSHOT_LAST, snapshotFolder(folder));
     }
   }
@@ -86,36 +86,36 @@ final class LogScript {
         new Step(
             "link",
             script -> script.log.linkUpTo(script.log.last() - 2, script.folder.resolve("linked")),
-            book -> {}),
-        new Step("prefix", script -> script.log.truncatePrefix(10), book -> book.moveFirst(10)),
-        new Step("retain", script -> script.log.retain(9), book -> {}),
-        new Step("reopen", LogScript::reopen, book -> {}),
+            expectedLog -> {}),
+        new Step("prefix", script -> script.log.truncatePrefix(10), expectedLog -> expectedLog.moveFirst(10)),
+        new Step("retain", script -> script.log.retain(9), expectedLog -> {}),
+        new Step("reopen", LogScript::reopen, expectedLog -> {}),
         cut(2),
         append(5, TERM + 3),
         new Step(
             "adopt",
             script -> script.log.adopt(snapshotFolder(script.folder), SNAPSHOT_LAST),
-            book -> book.adopt(SNAPSHOT_LAST, SNAPSHOT_TERM)),
+            expectedLog -> expectedLog.adopt(SNAPSHOT_LAST, SNAPSHOT_TERM)),
         append(9, SNAPSHOT_TERM),
-        new Step("reset", script -> script.log.reset(60), book -> book.emptyAt(60)),
+        new Step("reset", script -> script.log.reset(60), expectedLog -> expectedLog.emptyAt(60)),
         append(9, SNAPSHOT_TERM + 1),
-        new Step("wipe", script -> script.log.truncatePrefix(80), book -> book.emptyAt(80)),
+        new Step("wipe", script -> script.log.truncatePrefix(80), expectedLog -> expectedLog.emptyAt(80)),
         append(9, SNAPSHOT_TERM + 1),
-        new Step("close", script -> script.log.close(), book -> {}));
+        new Step("close", script -> script.log.close(), expectedLog -> {}));
   }
 
   private static Step append(int count, long term) {
     return new Step(
         "append " + count,
-        script -> script.log.append(LogBook.batch(script.log.last() + 1, count, term)),
-        book -> book.append(count, term));
+        script -> script.log.append(ExpectedLog.batch(script.log.last() + 1, count, term)),
+        expectedLog -> expectedLog.append(count, term));
   }
 
   private static Step cut(int count) {
     return new Step(
         "truncate " + count,
         script -> script.log.truncateSuffix(script.log.last() - count),
-        book -> book.cutAfter(book.last() - count));
+        expectedLog -> expectedLog.cutAfter(expectedLog.last() - count));
   }
 
   private void reopen() {

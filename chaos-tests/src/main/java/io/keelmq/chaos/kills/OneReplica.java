@@ -180,7 +180,7 @@ final class OneReplica implements AutoCloseable {
   }
 
   private Optional<ByteBuffer> body(long topicId, long offset) {
-    Optional<StoredRun> looked = Optional.empty();
+    Optional<StoredRun> lastRun = Optional.empty();
     while (true) {
       Optional<StoredRun> run = replica.state().runs(topicId, 0, offset, 1).stream().findFirst();
       Optional<ByteBuffer> found =
@@ -190,11 +190,11 @@ final class OneReplica implements AutoCloseable {
                       .log()
                       .entry(at.logIndex())
                       .map(entry -> entry.slice(at.position(), at.bytes())));
-      if (found.isPresent() || run.equals(looked)) {
+      if (found.isPresent() || run.equals(lastRun)) {
         return found;
       }
       // The run was relocated in the meantime.
-      looked = run;
+      lastRun = run;
     }
   }
 

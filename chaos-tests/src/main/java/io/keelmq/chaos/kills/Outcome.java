@@ -10,7 +10,7 @@ import java.util.List;
  * @param problems promises that the remaining folder breaks
  */
 public record Outcome(
-    String rig, Failpoint failpoint, long hit, boolean died, List<String> problems, long millis) {
+    String scenario, Failpoint failpoint, long hit, boolean died, List<String> problems, long millis) {
 
   public Outcome {
     problems = List.copyOf(problems);
@@ -24,7 +24,7 @@ public record Outcome(
   public String toString() {
     return "%s %s:%d %s, %s, %d ms"
         .formatted(
-            rig,
+            scenario,
             failpoint,
             hit,
             died ? "hit" : "NOT HIT",

@@ -31,7 +31,7 @@ final class ReplicaScript {
     /** Creates its group, and takes messages and two snapshots. */
     SERVE,
     /** Takes messages that mostly expire soon, and frees disk space until it is killed. */
-    MAKE_ROOM,
+    FREE_SPACE,
     /** Quarantines the data of a replica that has served. */
     SET_ASIDE,
     /** Receives an incarnation, like an empty replica of an existing group. */
@@ -63,8 +63,8 @@ final class ReplicaScript {
     Files.writeString(folder.resolve("port"), arguments[1]);
     switch (Part.valueOf(arguments[2])) {
       case SERVE -> serve(folder, port);
-      case MAKE_ROOM -> makeRoom(folder, port);
-      case SET_ASIDE -> setAside(data(folder), port);
+      case FREE_SPACE -> freeSpace(folder, port);
+      case SET_ASIDE -> quarantine(data(folder), port);
       case JOIN -> {
         try (var one = OneReplica.open(data(folder), port)) {
           join(one, port);
@@ -91,7 +91,7 @@ final class ReplicaScript {
     Files.writeString(notes(folder), ".", StandardOpenOption.CREATE, StandardOpenOption.APPEND);
   }
 
-  private static void makeRoom(Path folder, int port)
+  private static void freeSpace(Path folder, int port)
       throws IOException, UnusableFolderException, Refused {
     try (var one = OneReplica.open(data(folder), port)) {
       one.begin();
@@ -111,7 +111,7 @@ final class ReplicaScript {
     }
   }
 
-  static void setAside(Path data, int port) throws IOException, UnusableFolderException {
+  static void quarantine(Path data, int port) throws IOException, UnusableFolderException {
     try (var held = DamagedFolder.take(OneReplica.options(data, port))) {
       held.quarantine();
     }

@@ -18,7 +18,7 @@ import java.util.function.Consumer;
 public record Rounds(Path parent, int atATime) {
 
   /** One kill to run. */
-  public record Kill(Rig rig, Failpoint failpoint, long hit) {}
+  public record Kill(CrashScenario scenario, Failpoint failpoint, long hit) {}
 
   /**
    * Runs all kills. Keeps the folders in which a promise was broken.
@@ -56,7 +56,7 @@ public record Rounds(Path parent, int atATime) {
 
   private Outcome run(Kill kill) throws IOException {
     Path folder = Files.createTempDirectory(parent, kill.failpoint() + "-" + kill.hit() + "-");
-    Outcome outcome = kill.rig().kill(kill.failpoint(), kill.hit(), folder);
+    Outcome outcome = kill.scenario().kill(kill.failpoint(), kill.hit(), folder);
     if (outcome.problems().isEmpty()) {
       ClusterFolder.deleteTree(folder);
     }

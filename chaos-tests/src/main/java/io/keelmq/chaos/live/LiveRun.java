@@ -4,7 +4,7 @@ import io.keelmq.chaos.network.Network;
 import io.keelmq.chaos.network.Sandbox;
 import io.keelmq.chaos.power.PowerDisks;
 import io.keelmq.chaos.report.ClientTrace;
-import io.keelmq.chaos.report.Course;
+import io.keelmq.chaos.report.RunTrace;
 import io.keelmq.chaos.report.Episode;
 import io.keelmq.chaos.report.Part;
 import io.keelmq.chaos.report.Progress;
@@ -201,18 +201,18 @@ public final class LiveRun {
     }
     var traces = new LinkedHashMap<String, ClientTrace>();
     bed.clientNames().forEach(name -> traces.put(name, new ClientTrace(bed.load().history(name))));
-    var course = new Course(beganMillis, endedMillis, episodes, bed.watch().elections(), traces);
+    var runTrace = new RunTrace(beganMillis, endedMillis, episodes, bed.watch().elections(), traces);
     if (options.hasStableAddress()) {
       bed.clientNames().stream()
           .filter(SdkLoad::isRemoting)
           .forEach(
-              client -> problems.addAll(course.pausesBeyond(MAX_PAUSE_AT_STABLE_ADDRESS, client)));
+              client -> problems.addAll(runTrace.pausesBeyond(MAX_PAUSE_AT_STABLE_ADDRESS, client)));
     }
     return new Part(
         String.join(", ", faults.stream().map(Fault::label).toList()),
         problems,
         figures,
-        Optional.of(course));
+        Optional.of(runTrace));
   }
 
   private void injectAll(Testbed bed) throws IOException {

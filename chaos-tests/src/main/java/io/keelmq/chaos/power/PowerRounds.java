@@ -37,16 +37,16 @@ public final class PowerRounds {
 
   private final PowerPlan plan;
   private final PowerDisks disks;
-  private final Consumer<PowerRound> told;
+  private final Consumer<PowerRound> onRound;
   private final List<PowerRound> rounds = new ArrayList<>();
 
   /**
-   * @param told called with each round after its replicas are running again
+   * @param onRound called with each round after its replicas are running again
    */
-  public PowerRounds(PowerPlan plan, PowerDisks disks, Consumer<PowerRound> told) {
+  public PowerRounds(PowerPlan plan, PowerDisks disks, Consumer<PowerRound> onRound) {
     this.plan = plan;
     this.disks = disks;
-    this.told = told;
+    this.onRound = onRound;
   }
 
   public List<PowerRound> rounds() {
@@ -84,10 +84,10 @@ public final class PowerRounds {
   private void round(int number, Faults faults, History history, PowerCut power) {
     Moment moment = plan.drawMoment(faults::draw);
     boolean torn = plan.drawTorn(faults::draw);
-    Optional<PowerAim> aim = aim(moment, faults);
-    List<Node> victims = drawVictims(faults, aim.map(PowerAim::node));
+    Optional<PowerCutTarget> cutTarget = cutTarget(moment, faults);
+    List<Node> victims = drawVictims(faults, cutTarget.map(PowerCutTarget::node));
 
-    PowerCut.Done done = cut(victims, moment, aim, faults, power);
+    PowerCut.Done done = cut(victims, moment, cutTarget, faults, power);
     for (Node victim : victims) {
       LoopDisk disk = disks.disk(victim.id());
       disk.unmount();
@@ -98,11 +98,11 @@ public final class PowerRounds {
       }
     }
     faults.note("cut " + victims.stream().map(Node::id).toList() + " " + moment);
-    PowerRound round = look(number, victims, moment, aim, done, history);
+    PowerRound round = sample(number, victims, moment, cutTarget, done, history);
     judge(round, faults.cluster(), faults);
     if (torn) {
       round = round.withTorn(tear(round, faults));
-      PowerRound again = look(number, victims, moment, aim, done, history);
+      PowerRound again = sample(number, victims, moment, cutTarget, done, history);
       if (again.onDisk().tooFew() > round.onDisk().tooFew()) {
         faults.problem(
             "VOID: round %d: overwriting unsynced data destroyed %d acknowledged messages"
@@ -111,23 +111,23 @@ public final class PowerRounds {
     }
     rounds.add(round);
     restart(victims, faults);
-    told.accept(round);
+    onRound.accept(round);
   }
 
-  private Optional<PowerAim> aim(Moment moment, Faults faults) {
+  private Optional<PowerCutTarget> cutTarget(Moment moment, Faults faults) {
     return switch (moment) {
-      case TRUNCATE -> Optional.of(PowerAim.truncate(faults, disks));
-      case ADOPT -> Optional.of(PowerAim.adopt(faults));
+      case TRUNCATE -> Optional.of(PowerCutTarget.truncate(faults, disks));
+      case ADOPT -> Optional.of(PowerCutTarget.adopt(faults));
       case ANY, ROLL, SNAPSHOT, MIXED -> Optional.empty();
     };
   }
 
   private PowerCut.Done cut(
-      List<Node> victims, Moment moment, Optional<PowerAim> aim, Faults faults, PowerCut power) {
+      List<Node> victims, Moment moment, Optional<PowerCutTarget> cutTarget, Faults faults, PowerCut power) {
     LocalCluster cluster = faults.cluster();
     List<Path> mounts = victims.stream().map(node -> disks.disk(node.id()).folder()).toList();
     power.prepare(mounts);
-    boolean hit = aim.map(at -> at.isHit(faults)).orElse(false);
+    boolean hit = cutTarget.map(at -> at.isHit(faults)).orElse(false);
     var request =
         new PowerCut.Request(
             mounts,
@@ -147,12 +147,12 @@ public final class PowerRounds {
     PowerCut.Done done = power.cut(request);
     cluster.killIfRunning(victims);
     faults.count(victims.size() + " without power");
-    return aim.isPresent() ? new PowerCut.Done(hit, done.micros()) : done;
+    return cutTarget.isPresent() ? new PowerCut.Done(hit, done.micros()) : done;
   }
 
   /** Requests a snapshot: a replica takes none by itself within a minute after the last. */
   private static void askForSnapshot(Node node) {
-    CompletableFuture.runAsync(() -> PowerAim.askForSnapshot(node));
+    CompletableFuture.runAsync(() -> PowerCutTarget.askForSnapshot(node));
   }
 
   /**
@@ -201,11 +201,11 @@ public final class PowerRounds {
   }
 
   /** Checks that everything acknowledged by then is on a majority of the disks. */
-  private PowerRound look(
+  private PowerRound sample(
       int number,
       List<Node> victims,
       Moment moment,
-      Optional<PowerAim> aim,
+      Optional<PowerCutTarget> cutTarget,
       PowerCut.Done done,
       History history) {
     int majority = disks.nodes().size() / 2 + 1;
@@ -227,7 +227,7 @@ public final class PowerRounds {
         victims,
         moment,
         done.seen(),
-        aim.map(PowerAim::failpoint),
+        cutTarget.map(PowerCutTarget::failpoint),
         done.micros(),
         count,
         scans,

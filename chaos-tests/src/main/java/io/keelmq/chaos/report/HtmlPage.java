@@ -40,7 +40,7 @@ final class HtmlPage {
           .forEach(
               problem ->
                   page.append("<p class=\"failed\">").append(escape(problem)).append("</p>\n"));
-      part.course().ifPresent(course -> page.append(new TimeLine(course).html()));
+      part.runTrace().ifPresent(runTrace -> page.append(new TimeLine(runTrace).html()));
       part.tables().forEach(table -> append(page, table));
       String figures =
           new GsonBuilder()
@@ -48,7 +48,7 @@ final class HtmlPage {
               .disableHtmlEscaping()
               .create()
               .toJson(JsonParser.parseString(part.figures().toString()));
-      page.append(part.course().isPresent() ? "<details>" : "<details open>")
+      page.append(part.runTrace().isPresent() ? "<details>" : "<details open>")
           .append(tag("summary", "Counts"))
           .append(tag("pre", figures))
           .append("</details>\n");

@@ -8,9 +8,9 @@ import java.util.Optional;
  * The result of one drill, or of all faults that shared a cluster. Immutable.
  *
  * @param problems the promises that were broken
- * @param course empty for a drill
+ * @param runTrace empty for a drill
  */
-public record Part(String name, List<String> problems, Json figures, Optional<Course> course) {
+public record Part(String name, List<String> problems, Json figures, Optional<RunTrace> runTrace) {
 
   private static final int MAX_SHOWN = 50;
 
@@ -31,7 +31,7 @@ public record Part(String name, List<String> problems, Json figures, Optional<Co
   }
 
   List<FigureTable> tables() {
-    return course.map(Course::tables).orElse(List.of());
+    return runTrace.map(RunTrace::tables).orElse(List.of());
   }
 
   Json json() {
@@ -42,7 +42,7 @@ public record Part(String name, List<String> problems, Json figures, Optional<Co
             .put("problem_count", problems.size())
             .putTexts("problems", firstProblems())
             .put("figures", figures);
-    course.ifPresent(present -> json.put("course", present.json()));
+    runTrace.ifPresent(present -> json.put("course", present.json()));
     return json;
   }
 }

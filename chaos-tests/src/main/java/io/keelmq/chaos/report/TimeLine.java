@@ -26,25 +26,25 @@ final class TimeLine {
       ordered deliveries, from top to bottom.</span> Point at a mark to see its figures.</p>
       """;
 
-  private final Course course;
+  private final RunTrace runTrace;
   private final long millis;
   private final StringBuilder svg = new StringBuilder();
 
-  TimeLine(Course course) {
-    this.course = course;
-    this.millis = Math.max(1, course.endedMillis() - course.beganMillis());
+  TimeLine(RunTrace runTrace) {
+    this.runTrace = runTrace;
+    this.millis = Math.max(1, runTrace.endedMillis() - runTrace.beganMillis());
   }
 
   String html() {
-    int bottom = TOP + ROW * course.clients().size();
+    int bottom = TOP + ROW * runTrace.clients().size();
     draw(
         "<svg viewBox='0 0 %d %d' role='img' aria-label='Time line'>",
         LEFT + WIDTH + 30, bottom + 20);
     draw("<text y='14'>faults</text><text y='36'>elections</text>");
-    course.episodes().forEach(episode -> fault(episode, bottom));
-    for (Election election : course.elections()) {
-      if (election.atMillis() > course.beganMillis()
-          && election.atMillis() < course.endedMillis()) {
+    runTrace.episodes().forEach(episode -> fault(episode, bottom));
+    for (Election election : runTrace.elections()) {
+      if (election.atMillis() > runTrace.beganMillis()
+          && election.atMillis() < runTrace.endedMillis()) {
         draw(
             "<circle cx='%.1f' cy='32' r='3' fill='#7c3aed'><title>%s leads %s in term %d</title></circle>",
             x(election.atMillis()),
@@ -54,7 +54,7 @@ final class TimeLine {
       }
     }
     int top = TOP;
-    for (var client : course.clients().entrySet()) {
+    for (var client : runTrace.clients().entrySet()) {
       client(client.getKey(), client.getValue(), top);
       top += ROW;
     }
@@ -109,7 +109,7 @@ final class TimeLine {
     for (Lane lane : Lane.values()) {
       y += BAR + 1;
       for (ClientTrace.Pause pause :
-          trace.pauses(lane, course.beganMillis(), course.endedMillis())) {
+          trace.pauses(lane, runTrace.beganMillis(), runTrace.endedMillis())) {
         if (pause.millis() > SHOWN_PAUSE_MILLIS) {
           draw(
               "<rect x='%.1f' y='%d' width='%.1f' height='%d' fill='#f59e0b'><title>no %s for %s s</title></rect>",
@@ -127,8 +127,8 @@ final class TimeLine {
   private long[] count(long[] times, int points) {
     long[] counts = new long[points];
     for (long time : times) {
-      if (time >= course.beganMillis() && time < course.endedMillis()) {
-        counts[(int) ((time - course.beganMillis()) * points / millis)]++;
+      if (time >= runTrace.beganMillis() && time < runTrace.endedMillis()) {
+        counts[(int) ((time - runTrace.beganMillis()) * points / millis)]++;
       }
     }
     return counts;
@@ -136,7 +136,7 @@ final class TimeLine {
 
   private double x(long atMillis) {
     return LEFT
-        + WIDTH * Math.min(1, Math.max(0, (double) (atMillis - course.beganMillis()) / millis));
+        + WIDTH * Math.min(1, Math.max(0, (double) (atMillis - runTrace.beganMillis()) / millis));
   }
 
   @FormatMethod

@@ -43,7 +43,7 @@ public final class RetentionRun {
 
   private static final String TICKS = "ticks";
   public static final Duration START_DEADLINE = Duration.ofMinutes(3);
-  private static final Duration LOOK = Duration.ofSeconds(2);
+  private static final Duration POLL = Duration.ofSeconds(2);
   private static final int NEEDED_LEVEL = 2;
 
   /**
@@ -65,8 +65,8 @@ public final class RetentionRun {
   private final Plan plan;
   private final Seed seed;
   private final Faults faults;
-  private final DiskCourse disks = new DiskCourse();
-  private final ShortLived judge;
+  private final DiskUseHistory disks = new DiskUseHistory();
+  private final RetentionCheck judge;
   private final Map<String, Counted> relocated = new TreeMap<>();
   private final Map<String, Counted> freed = new TreeMap<>();
   private final NavigableMap<Long, Long> tickOks = new TreeMap<>();
@@ -77,7 +77,7 @@ public final class RetentionRun {
     this.plan = plan;
     this.seed = seed;
     this.faults = faults;
-    this.judge = new ShortLived(plan.retention());
+    this.judge = new RetentionCheck(plan.retention());
   }
 
   /** A counter of a process, which restarts at 0 with the process. */
@@ -132,8 +132,8 @@ public final class RetentionRun {
     // A replica that was killed late frees its disk space late, so the run may take twice as long.
     for (int killed = 0;
         sinceBegin() < length || (sinceBegin() < 2 * length && !disks.problems().isEmpty()); ) {
-      LockSupport.parkNanos(LOOK.toNanos());
-      look(ticks);
+      LockSupport.parkNanos(POLL.toNanos());
+      sample(ticks);
       if (sinceBegin() >= nextSnapshots) {
         takeSnapshots();
         nextSnapshots = sinceBegin() + plan.betweenSnapshots().toNanos();
@@ -146,7 +146,7 @@ public final class RetentionRun {
         faults.startAll(List.of(leader), START_DEADLINE);
       }
     }
-    look(ticks);
+    sample(ticks);
   }
 
   private long sinceBegin() {
@@ -169,7 +169,7 @@ public final class RetentionRun {
     }
   }
 
-  private void look(Workload ticks) {
+  private void sample(Workload ticks) {
     long now = System.nanoTime();
     long sent = ticks.oks();
     tickOks.put(now, sent);
@@ -180,7 +180,7 @@ public final class RetentionRun {
     for (Node node : faults.cluster().brokers()) {
       var use = DiskUse.of(faults.cluster().dataDir(node));
       disks.add(
-          new DiskCourse.Sample(
+          new DiskUseHistory.Sample(
               second, node.id(), use, written, written - gone * plan.bodyBytes()));
       count(relocated, node, "keelmq_relocated_bytes_total");
       count(freed, node, "keelmq_log_segments_freed_total");

@@ -160,7 +160,7 @@ public final class ChaosOptions {
   }
 
   /** Tests whether a round begins after that many are done. The time counts from this call. */
-  public IntPredicate goesOn(int defaultRounds) {
+  public IntPredicate continues(int defaultRounds) {
     BooleanSupplier hasTime = hasTime();
     return done -> done == 0 || (done < rounds(defaultRounds) && hasTime.getAsBoolean());
   }

@@ -81,7 +81,7 @@ final class MeasuredCluster implements AutoCloseable {
             new ArrayList<>(
                 Distribution.find()
                     .javaCommand(
-                        SpeedBench.class, List.of("-Dkeelmq.home=" + distribution.home())));
+                        BenchMain.class, List.of("-Dkeelmq.home=" + distribution.home())));
         command.addAll(List.of("failover", "--kills", "1"));
         settings.forEach((key, value) -> command.add("--set=" + key + "=" + value));
         yield JsonLines.of(command).get(0);

@@ -11,10 +11,10 @@ final class AwayFollower implements Load {
 
   private static final Duration IN_SYNC_WITHIN = Duration.ofMinutes(5);
 
-  private final Stage stage;
+  private final LoadContext stage;
   private Node away;
 
-  AwayFollower(Stage stage) {
+  AwayFollower(LoadContext stage) {
     this.stage = stage;
   }
 

@@ -1,7 +1,7 @@
 package io.keelmq.chaos.stress;
 
 import io.keelmq.chaos.stress.Tally.Failures;
-import io.keelmq.chaos.stress.Watch.Look;
+import io.keelmq.chaos.stress.BrokerMonitor.Sample;
 import java.util.List;
 import java.util.Map;
 
@@ -12,7 +12,7 @@ import java.util.Map;
  * @param messages acknowledged, including those in flight at the end of the load
  * @param bytes of the bodies that were acknowledged during the load
  * @param failures of all calls, by code
- * @param looks the polls of the brokers, in order of time
+ * @param samples the polls of the brokers, in order of time
  * @param peaks the most bytes that any broker used, by part of its memory
  * @param counts other counters of the loads
  */
@@ -22,7 +22,7 @@ record CaseResult(
     long messages,
     long bytes,
     List<Failures> failures,
-    List<Look> looks,
+    List<Sample> samples,
     Map<String, Long> peaks,
     Map<String, Long> counts) {
 

@@ -16,11 +16,11 @@ final class CatchUpRead implements Load {
   private static final Duration FILL_DEADLINE = Duration.ofMinutes(5);
   private static final Duration POLL = Duration.ofMillis(200);
 
-  private final Stage stage;
+  private final LoadContext stage;
   private final Thread thread = new Thread(this::run, "catch-up-read");
   private volatile boolean ending;
 
-  CatchUpRead(Stage stage) {
+  CatchUpRead(LoadContext stage) {
     this.stage = stage;
   }
 
@@ -40,7 +40,7 @@ final class CatchUpRead implements Load {
   @Override
   public void close() {
     ending = true;
-    Stage.join(thread, Duration.ofMinutes(1));
+    LoadContext.join(thread, Duration.ofMinutes(1));
   }
 
   private void run() {
@@ -51,7 +51,7 @@ final class CatchUpRead implements Load {
         }
       } catch (KeelException e) {
         stage.tally().failed(e);
-        Waiting.pause(Stage.AFTER_REFUSAL);
+        Waiting.pause(LoadContext.AFTER_REFUSAL);
       }
     }
   }

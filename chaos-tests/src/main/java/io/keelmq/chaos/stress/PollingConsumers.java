@@ -33,17 +33,17 @@ final class PollingConsumers implements Load {
   private static final int DEADLINE_SECONDS = POLL_SECONDS + 10;
   private static final long AFTER_FAILURE_MILLIS = 1_000;
 
-  private final Stage stage;
+  private final LoadContext stage;
   private final String topic;
   private final int consumers;
   private final List<ManagedChannel> channels = new ArrayList<>();
-  private final ScheduledExecutorService timer = Stage.timer();
+  private final ScheduledExecutorService timer = LoadContext.timer();
   private volatile boolean ending;
 
   /**
    * @param topic that another load fills
    */
-  PollingConsumers(Stage stage, String topic, int consumers) {
+  PollingConsumers(LoadContext stage, String topic, int consumers) {
     this.stage = stage;
     this.topic = topic;
     this.consumers = consumers;
@@ -54,7 +54,7 @@ final class PollingConsumers implements Load {
     List<Node> brokers =
         stage.cluster().brokers().stream().filter(stage.cluster()::isRunning).toList();
     for (int i = 0; i < consumers; i++) {
-      ManagedChannel channel = Stage.connect(brokers.get(i % brokers.size()));
+      ManagedChannel channel = LoadContext.connect(brokers.get(i % brokers.size()));
       channels.add(channel);
       var stub =
           MessagingServiceGrpc.newStub(channel)

@@ -26,7 +26,7 @@ final class SendLoad implements Load {
   /** The topic's retention per queue, so that a long case does not fill the disk. */
   private static final long RETAINED_BYTES = 1L << 30;
 
-  private final Stage stage;
+  private final LoadContext stage;
   private final String topic;
   private final int producers;
   private final int inFlight;
@@ -40,7 +40,7 @@ final class SendLoad implements Load {
   /**
    * @param inFlight messages of each producer without a receipt
    */
-  SendLoad(Stage stage, String topic, int producers, int inFlight, int bodyBytes) {
+  SendLoad(LoadContext stage, String topic, int producers, int inFlight, int bodyBytes) {
     this.stage = stage;
     this.topic = topic;
     this.producers = producers;
@@ -96,7 +96,7 @@ final class SendLoad implements Load {
           }
           if (refused) {
             refused = false;
-            Waiting.pause(Stage.AFTER_REFUSAL);
+            Waiting.pause(LoadContext.AFTER_REFUSAL);
           }
           send(bodies[i % BODIES]);
         }
@@ -131,7 +131,7 @@ final class SendLoad implements Load {
 
     void finish() {
       // The thread may be about to send one more message.
-      Stage.join(thread, stage.delivery());
+      LoadContext.join(thread, stage.delivery());
       producer.flush(stage.delivery());
     }
   }

@@ -26,17 +26,17 @@ final class StalledReaders implements Load {
 
   private static final long REOPEN_MILLIS = 1_000;
 
-  private final Stage stage;
+  private final LoadContext stage;
   private final String topic;
   private final int readers;
   private final List<ManagedChannel> channels = new ArrayList<>();
-  private final ScheduledExecutorService timer = Stage.timer();
+  private final ScheduledExecutorService timer = LoadContext.timer();
   private volatile boolean ending;
 
   /**
    * @param topic that another load fills
    */
-  StalledReaders(Stage stage, String topic, int readers) {
+  StalledReaders(LoadContext stage, String topic, int readers) {
     this.stage = stage;
     this.topic = topic;
     this.readers = readers;
@@ -46,7 +46,7 @@ final class StalledReaders implements Load {
   public void start() {
     Node leader = stage.cluster().leader();
     for (int i = 0; i < readers; i++) {
-      ManagedChannel channel = Stage.connect(leader);
+      ManagedChannel channel = LoadContext.connect(leader);
       channels.add(channel);
       open(channel);
     }

@@ -121,9 +121,9 @@ public final class Stress implements Callable<Integer> {
 
   private CaseResult press(StressCase stressCase, LocalCluster cluster, KeelClient client) {
     var tally = new Tally();
-    try (var watch = new Watch(cluster, tally)) {
-      var stage = new Stage(cluster, client, tally, watch, backlog, stressCase.delivery());
-      stage.createTopic(Watch.TOPIC, 1, 0);
+    try (var watch = new BrokerMonitor(cluster, tally)) {
+      var stage = new LoadContext(cluster, client, tally, watch, backlog, stressCase.delivery());
+      stage.createTopic(BrokerMonitor.TOPIC, 1, 0);
       List<Load> loads = new ArrayList<>(stressCase.loads(stage));
       loads.forEach(Load::prepare);
       watch.start();
@@ -141,7 +141,7 @@ public final class Stress implements Callable<Integer> {
           tally.messages(),
           bytes,
           tally.failures(),
-          watch.looks(),
+          watch.samples(),
           watch.peaks(),
           tally.counts());
     }

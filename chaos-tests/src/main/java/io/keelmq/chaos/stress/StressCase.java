@@ -48,7 +48,7 @@ enum StressCase {
   }
 
   /** In the order in which they are prepared and started; they are closed in reverse order. */
-  List<Load> loads(Stage stage) {
+  List<Load> loads(LoadContext stage) {
     return switch (this) {
       case SMALL -> List.of(new SendLoad(stage, "small", 2, 4_096, 1 << 10));
       case LARGE -> List.of(new SendLoad(stage, "large", 2, 16, LARGE_BYTES));

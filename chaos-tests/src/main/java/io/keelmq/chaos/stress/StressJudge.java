@@ -1,8 +1,8 @@
 package io.keelmq.chaos.stress;
 
 import io.keelmq.chaos.stress.Tally.Failures;
-import io.keelmq.chaos.stress.Watch.Look;
-import io.keelmq.chaos.stress.Watch.Sight;
+import io.keelmq.chaos.stress.BrokerMonitor.Sample;
+import io.keelmq.chaos.stress.BrokerMonitor.BrokerSample;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -48,7 +48,7 @@ final class StressJudge {
     if (result.messages() == 0) {
       problems.add("no message was acknowledged");
     }
-    for (String broker : lost(result.looks())) {
+    for (String broker : lost(result.samples())) {
       problems.add("broker " + broker + " was lost");
     }
     for (Failures failures : result.failures()) {
@@ -58,7 +58,7 @@ final class StressJudge {
                 .formatted(failures.calls(), failures.code(), failures.example()));
       }
     }
-    disagreements(result.looks()).forEach(each -> problems.add(each.text()));
+    disagreements(result.samples()).forEach(each -> problems.add(each.text()));
     return problems;
   }
 
@@ -87,17 +87,17 @@ final class StressJudge {
   }
 
   /** Brokers whose process ended or was replaced between two polls. */
-  static List<String> lost(List<Look> looks) {
+  static List<String> lost(List<Sample> samples) {
     var lost = new TreeSet<String>();
     Map<String, Long> pids = new HashMap<>();
-    for (Look look : looks) {
+    for (Sample sample : samples) {
       // A broker that was stopped on purpose returns as another process.
-      pids.keySet().retainAll(look.brokers().keySet());
-      look.brokers()
+      pids.keySet().retainAll(sample.brokers().keySet());
+      sample.brokers()
           .forEach(
-              (broker, sight) -> {
-                long before = pids.computeIfAbsent(broker, name -> sight.pid());
-                if (sight.pid() == 0 || sight.pid() != before) {
+              (broker, sampled) -> {
+                long before = pids.computeIfAbsent(broker, name -> sampled.pid());
+                if (sampled.pid() == 0 || sampled.pid() != before) {
                   lost.add(broker);
                 }
               });
@@ -105,19 +105,19 @@ final class StressJudge {
     return List.copyOf(lost);
   }
 
-  static List<Disagreement> disagreements(List<Look> looks) {
+  static List<Disagreement> disagreements(List<Sample> samples) {
     var found = new ArrayList<Disagreement>();
     var brokers = new TreeSet<String>();
-    looks.forEach(look -> brokers.addAll(look.brokers().keySet()));
+    samples.forEach(sample -> brokers.addAll(sample.brokers().keySet()));
     for (String broker : brokers) {
       found.addAll(
           stretches(
-              looks,
-              look -> {
-                Sight sight = look.brokers().get(broker);
-                return sight != null && sight.ready();
+              samples,
+              sample -> {
+                BrokerSample sampled = sample.brokers().get(broker);
+                return sampled != null && sampled.ready();
               },
-              look -> look.brokers().get(broker).answered(),
+              sample -> sample.brokers().get(broker).answered(),
               broker,
               "/ready of "
                   + broker
@@ -125,40 +125,40 @@ final class StressJudge {
     }
     found.addAll(
         stretches(
-            looks,
-            look -> look.loaded() && look.brokers().values().stream().allMatch(Sight::ready),
-            Look::acknowledged,
+            samples,
+            sample -> sample.loaded() && sample.brokers().values().stream().allMatch(BrokerSample::ready),
+            Sample::acknowledged,
             "",
             "every /ready returned 200 for %.1f s while no message of the load was acknowledged"));
-    found.addAll(unready(looks));
+    found.addAll(unready(samples));
     return found;
   }
 
   /** Reads a counter of the callers from a poll. */
   @FunctionalInterface
   private interface Answers {
-    long at(Look look);
+    long at(Sample sample);
   }
 
   @FunctionalInterface
-  private interface Said {
-    boolean ready(Look look);
+  private interface Condition {
+    boolean ready(Sample sample);
   }
 
   /** Times in which the brokers were ready but the counter did not rise. */
   private static List<Disagreement> stretches(
-      List<Look> looks, Said said, Answers answers, String broker, String text) {
+      List<Sample> samples, Condition condition, Answers answers, String broker, String text) {
     var found = new ArrayList<Disagreement>();
-    Look first = null;
-    Look last = null;
-    for (Look look : looks) {
-      boolean ready = said.ready(look);
-      if (first != null && ready && answers.at(look) == answers.at(first)) {
-        last = look;
+    Sample first = null;
+    Sample last = null;
+    for (Sample sample : samples) {
+      boolean ready = condition.ready(sample);
+      if (first != null && ready && answers.at(sample) == answers.at(first)) {
+        last = sample;
         continue;
       }
       add(found, first, last, broker, text);
-      first = ready ? look : null;
+      first = ready ? sample : null;
       last = first;
     }
     add(found, first, last, broker, text);
@@ -166,14 +166,14 @@ final class StressJudge {
   }
 
   /** Times in which no broker was ready but calls succeeded. */
-  private static List<Disagreement> unready(List<Look> looks) {
+  private static List<Disagreement> unready(List<Sample> samples) {
     var found = new ArrayList<Disagreement>();
-    Look first = null;
-    Look last = null;
-    for (Look look : looks) {
-      if (look.brokers().values().stream().noneMatch(Sight::ready)) {
-        first = first == null ? look : first;
-        last = look;
+    Sample first = null;
+    Sample last = null;
+    for (Sample sample : samples) {
+      if (sample.brokers().values().stream().noneMatch(BrokerSample::ready)) {
+        first = first == null ? sample : first;
+        last = sample;
         continue;
       }
       addIfAnswered(found, first, last);
@@ -183,7 +183,7 @@ final class StressJudge {
     return found;
   }
 
-  private static void addIfAnswered(List<Disagreement> found, Look first, Look last) {
+  private static void addIfAnswered(List<Disagreement> found, Sample first, Sample last) {
     if (first != null && last.acknowledged() > first.acknowledged()) {
       add(
           found,
@@ -195,7 +195,7 @@ final class StressJudge {
   }
 
   private static void add(
-      List<Disagreement> found, Look first, Look last, String broker, String text) {
+      List<Disagreement> found, Sample first, Sample last, String broker, String text) {
     if (first == null) {
       return;
     }

@@ -37,8 +37,8 @@ record StressReport(List<CaseResult> results) {
               result.name(),
               String.format(Locale.ROOT, "%,d", result.messages()),
               String.format(Locale.ROOT, "%.1f", result.megabytesPerSecond()),
-              orNone(String.join(" ", StressJudge.lost(result.looks()))),
-              Integer.toString(StressJudge.disagreements(result.looks()).size()),
+              orNone(String.join(" ", StressJudge.lost(result.samples()))),
+              Integer.toString(StressJudge.disagreements(result.samples()).size()),
               orNone(String.join(", ", result.failures().stream().map(this::text).toList()))));
     }
     var text = new StringBuilder(table(cases));
@@ -74,10 +74,10 @@ record StressReport(List<CaseResult> results) {
               .put("acknowledged", result.messages())
               .put("bytes", result.bytes())
               .put("mb_per_second", result.megabytesPerSecond())
-              .putTexts("brokers_lost", StressJudge.lost(result.looks()))
+              .putTexts("brokers_lost", StressJudge.lost(result.samples()))
               .putObjects(
                   "ready_wrong",
-                  StressJudge.disagreements(result.looks()).stream()
+                  StressJudge.disagreements(result.samples()).stream()
                       .map(
                           each ->
                               new Json()

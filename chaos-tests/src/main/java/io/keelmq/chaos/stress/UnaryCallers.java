@@ -36,7 +36,7 @@ final class UnaryCallers implements Load {
   private static final long RETAINED_BYTES = 1L << 30;
   private static final long DEADLINE_SECONDS = 30;
 
-  private final Stage stage;
+  private final LoadContext stage;
   private final int callers;
   private final int bodyBytes;
   private final ByteString body;
@@ -51,7 +51,7 @@ final class UnaryCallers implements Load {
     boolean send(String messageId);
   }
 
-  UnaryCallers(Stage stage, int callers, int bodyBytes) {
+  UnaryCallers(LoadContext stage, int callers, int bodyBytes) {
     this.stage = stage;
     this.callers = callers;
     this.bodyBytes = bodyBytes;
@@ -69,7 +69,7 @@ final class UnaryCallers implements Load {
   public void start() {
     Node leader = stage.cluster().leader();
     for (int i = 0; i < callers; i++) {
-      ManagedChannel channel = Stage.connect(leader);
+      ManagedChannel channel = LoadContext.connect(leader);
       String client = "unary-" + i;
       Call call = i % 2 == 0 ? ours(channel, client) : rocketmq(channel, client);
       var thread = new Thread(() -> run(call, client), client);
@@ -83,7 +83,7 @@ final class UnaryCallers implements Load {
   @Override
   public void close() {
     ending = true;
-    threads.forEach(thread -> Stage.join(thread, Duration.ofSeconds(DEADLINE_SECONDS)));
+    threads.forEach(thread -> LoadContext.join(thread, Duration.ofSeconds(DEADLINE_SECONDS)));
     channels.forEach(ManagedChannel::shutdownNow);
   }
 
@@ -99,7 +99,7 @@ final class UnaryCallers implements Load {
       } catch (StatusRuntimeException e) {
         stage.tally().failed(e);
       }
-      Waiting.pause(Stage.AFTER_REFUSAL);
+      Waiting.pause(LoadContext.AFTER_REFUSAL);
     }
   }
 

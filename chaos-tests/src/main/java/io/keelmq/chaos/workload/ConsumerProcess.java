@@ -19,7 +19,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
 /**
- * A process of lease consumers, one of each {@link Crew}, that a chaos run starts, kills and
+ * A process of lease consumers, one of each {@link ConsumerGroupPlan}, that a chaos run starts, kills and
  * replaces. It writes its own history. Commands on its standard input: {@code drain} acknowledges
  * everything from then on, {@code close} ends it gracefully. It also ends when its input ends.
  */
@@ -43,7 +43,7 @@ public final class ConsumerProcess implements Callable<Integer> {
   @Option(names = "--seed", required = true, description = "Seed of the consumers' random choices.")
   long seed;
 
-  private final List<CrewMember> members = new ArrayList<>();
+  private final List<RecordedConsumer> members = new ArrayList<>();
 
   public static void main(String[] args) {
     LocalProgram.main(new ConsumerProcess(), args);
@@ -56,13 +56,13 @@ public final class ConsumerProcess implements Callable<Integer> {
         var client = KeelClient.connect(endpoints);
         var commands =
             new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8))) {
-      for (Crew crew : Crew.values()) {
-        int number = firstNumber + crew.number();
+      for (ConsumerGroupPlan groupPlan : ConsumerGroupPlan.values()) {
+        int number = firstNumber + groupPlan.number();
         var random = new Seed(seed).random(number);
-        members.add(new CrewMember(number, crew, client, history, random, later));
+        members.add(new RecordedConsumer(number, groupPlan, client, history, random, later));
       }
       members.forEach(this::start);
-      if (Waiting.until(OPEN_DEADLINE, () -> members.stream().allMatch(CrewMember::isOpen))) {
+      if (Waiting.until(OPEN_DEADLINE, () -> members.stream().allMatch(RecordedConsumer::isOpen))) {
         System.out.println(OPEN);
       }
       obey(commands);
@@ -72,7 +72,7 @@ public final class ConsumerProcess implements Callable<Integer> {
     return 0;
   }
 
-  private void start(CrewMember member) {
+  private void start(RecordedConsumer member) {
     var thread = new Thread(member::run, "crew-" + members.indexOf(member));
     thread.setDaemon(true);
     thread.setUncaughtExceptionHandler(
@@ -83,9 +83,9 @@ public final class ConsumerProcess implements Callable<Integer> {
   private void obey(BufferedReader commands) throws IOException {
     for (String line = commands.readLine(); line != null; line = commands.readLine()) {
       if (line.equals("drain")) {
-        members.forEach(CrewMember::drain);
+        members.forEach(RecordedConsumer::drain);
       } else if (line.equals("close")) {
-        members.forEach(CrewMember::close);
+        members.forEach(RecordedConsumer::close);
         return;
       }
     }

@@ -68,7 +68,7 @@ public final class ConsumerProcesses implements AutoCloseable {
   }
 
   public void start(int place) {
-    int firstNumber = started++ * Crew.values().length;
+    int firstNumber = started++ * ConsumerGroupPlan.values().length;
     Path historyFile = folder.resolve("history-consumers-" + started + ".bin");
     Path output = folder.resolve("consumers-" + started + ".out");
     var options = new ArrayList<>(Distribution.QUICK_START);
@@ -119,7 +119,7 @@ public final class ConsumerProcesses implements AutoCloseable {
     awaitEnd(running);
     ended++;
     // Recorded after its last event; its streams also break at this moment.
-    for (int i = 0; i < Crew.values().length; i++) {
+    for (int i = 0; i < ConsumerGroupPlan.values().length; i++) {
       int number = running.firstNumber() + i;
       history.add(now -> new Event.Leaves(number, false, now));
     }
@@ -128,7 +128,7 @@ public final class ConsumerProcesses implements AutoCloseable {
   /** Ends the process gracefully, so that it releases its unsettled messages. */
   public void close(int place) {
     Running running = places[place];
-    tell(running, "close");
+    sendLine(running, "close");
     awaitEnd(running);
     ended++;
     if (running.process().exitValue() != 0) {
@@ -138,7 +138,7 @@ public final class ConsumerProcesses implements AutoCloseable {
 
   public void drain() {
     for (Running running : places) {
-      tell(running, "drain");
+      sendLine(running, "drain");
     }
   }
 
@@ -160,7 +160,7 @@ public final class ConsumerProcesses implements AutoCloseable {
     }
   }
 
-  private void tell(Running running, String line) {
+  private void sendLine(Running running, String line) {
     try {
       var input = running.process().getOutputStream();
       input.write((line + "\n").getBytes(StandardCharsets.UTF_8));

@@ -66,12 +66,12 @@ public final class DemoConsumer implements Callable<Integer> {
         try {
           List<ConsumedMessage> messages = consumer.receive(MAX_RECEIVE, POLL);
           for (ConsumedMessage message : messages) {
-            tell(TOOK, message);
+            report(TOOK, message);
           }
           // So every message that a killed process acknowledged was reported as taken before.
           flush();
           for (ConsumedMessage message : messages) {
-            message.ack().whenComplete((nothing, failure) -> told(message, failure));
+            message.ack().whenComplete((nothing, failure) -> settled(message, failure));
           }
         } catch (Unavailable e) {
           // The client keeps retrying, and so does this loop.
@@ -85,16 +85,16 @@ public final class DemoConsumer implements Callable<Integer> {
     return 0;
   }
 
-  private void told(ConsumedMessage message, Throwable failure) {
+  private void settled(ConsumedMessage message, Throwable failure) {
     if (failure == null) {
-      tell(ACKED, message);
+      report(ACKED, message);
     } else if (failure instanceof OutcomeUnknown || failure.getCause() instanceof OutcomeUnknown) {
-      tell(DOUBTED, message);
+      report(DOUBTED, message);
     }
     // Otherwise it was not acknowledged, and will be redelivered.
   }
 
-  private synchronized void tell(int type, ConsumedMessage message) {
+  private synchronized void report(int type, ConsumedMessage message) {
     try {
       out.writeByte(type);
       out.writeInt(message.queue());

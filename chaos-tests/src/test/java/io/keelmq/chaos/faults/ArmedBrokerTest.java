@@ -22,11 +22,11 @@ class ArmedBrokerTest {
     Files.writeString(log, Failpoint.line(WANTED, 1) + "\n");
     long before = Files.size(log);
 
-    assertFalse(ArmedBroker.saysSo(log, before, WANTED, 1), "the line is from an earlier start");
+    assertFalse(ArmedBroker.isLogged(log, before, WANTED, 1), "the line is from an earlier start");
     Files.writeString(log, Files.readString(log) + "started\n" + Failpoint.line(WANTED, 1) + "\n");
-    assertTrue(ArmedBroker.saysSo(log, before, WANTED, 1));
+    assertTrue(ArmedBroker.isLogged(log, before, WANTED, 1));
     assertFalse(
-        ArmedBroker.saysSo(log, before, WANTED, 2),
+        ArmedBroker.isLogged(log, before, WANTED, 2),
         "the line reports the first hit, not the second");
   }
 
@@ -41,6 +41,6 @@ class ArmedBrokerTest {
                 Failpoint.line(WANTED, 2),
                 Failpoint.line(Failpoint.TRUNCATE_CUT_FORCED, 1)));
 
-    assertFalse(ArmedBroker.saysSo(log, 0, WANTED, 1));
+    assertFalse(ArmedBroker.isLogged(log, 0, WANTED, 1));
   }
 }

@@ -49,7 +49,7 @@ class KillTest {
 
   @Test
   void theDataKeepsItsPromisesAtTenFailpoints() throws IOException {
-    int killed = kill(IN_EVERY_BUILD::contains, new ReplicaRig(), new StoreRig(), new LogRig());
+    int killed = kill(IN_EVERY_BUILD::contains, new ReplicaCrashes(), new StoreCrashes(), new LogCrashes());
 
     assertEquals(IN_EVERY_BUILD.size(), killed);
   }
@@ -58,24 +58,24 @@ class KillTest {
   @Tag("chaos")
   @Tag("system")
   void theLogKeepsItsPromisesAtTheOtherFailpoints() throws IOException {
-    killAtTheOthers(new LogRig());
+    killAtTheOthers(new LogCrashes());
   }
 
   @Test
   @Tag("chaos")
   @Tag("system")
   void theRowsKeepTheirPromisesAtTheOtherFailpoints() throws IOException {
-    killAtTheOthers(new StoreRig());
+    killAtTheOthers(new StoreCrashes());
   }
 
   @Test
   @Tag("chaos")
   @Tag("system")
   void aReplicaKeepsItsPromisesAtTheOtherFailpoints() throws IOException {
-    killAtTheOthers(new ReplicaRig());
+    killAtTheOthers(new ReplicaCrashes());
   }
 
-  private void killAtTheOthers(Rig rig) throws IOException {
+  private void killAtTheOthers(CrashScenario rig) throws IOException {
     var others = EnumSet.copyOf(rig.failpoints());
     others.removeAll(IN_EVERY_BUILD);
 
@@ -83,7 +83,7 @@ class KillTest {
   }
 
   /** Returns the number of kills. */
-  private int kill(Predicate<Failpoint> selected, Rig... rigs) throws IOException {
+  private int kill(Predicate<Failpoint> selected, CrashScenario... rigs) throws IOException {
     List<Kill> kills =
         Stream.of(rigs)
             .flatMap(
@@ -97,7 +97,7 @@ class KillTest {
 
   @Test
   void detectsAFailpointThatIsNotHit() throws IOException {
-    Outcome outcome = new LogRig().kill(Failpoint.VOTE_FORCED, 1, folder);
+    Outcome outcome = new LogCrashes().kill(Failpoint.VOTE_FORCED, 1, folder);
 
     assertFalse(outcome.died());
     assertEquals(List.of(), outcome.problems());
@@ -106,20 +106,20 @@ class KillTest {
 
   @Test
   void detectsLostEntriesAndEntriesThatWereNeverAppended() throws IOException {
-    Outcome outcome = new LogRig().kill(Failpoint.APPEND_BEGUN, 2, folder);
+    Outcome outcome = new LogCrashes().kill(Failpoint.APPEND_BEGUN, 2, folder);
     assertTrue(outcome.holds(), outcome::toString);
     // The check has appended an entry. This restores the state that the killed process left.
     try (var log = LogScript.open(LogScript.logFolder(folder))) {
       log.truncateSuffix(1);
     }
     var lost = new ArrayList<String>();
-    LogRig.judge(folder, lost);
+    LogCrashes.judge(folder, lost);
     try (var log = LogScript.open(LogScript.logFolder(folder))) {
       log.truncateSuffix(1);
-      log.append(LogBook.batch(2, 1, 77));
+      log.append(ExpectedLog.batch(2, 1, 77));
     }
     var phantom = new ArrayList<String>();
-    LogRig.judge(folder, phantom);
+    LogCrashes.judge(folder, phantom);
 
     assertEquals(1, lost.size(), lost::toString);
     assertTrue(lost.get(0).contains("logical range is 1 to 1, expected 1 to 2"), lost::toString);
@@ -129,26 +129,26 @@ class KillTest {
 
   @Test
   void detectsRowsThatAreOlderThanTheirFlush() throws IOException {
-    Outcome outcome = new StoreRig().kill(Failpoint.ROWS_FLUSHED, 2, folder);
+    Outcome outcome = new StoreCrashes().kill(Failpoint.ROWS_FLUSHED, 2, folder);
     assertTrue(outcome.holds(), outcome::toString);
     RocksTables.discard(StoreScript.store(folder));
 
     var problems = new ArrayList<String>();
-    StoreRig.judge(folder, problems);
+    StoreCrashes.judge(folder, problems);
 
     assertTrue(problems.toString().contains("are those of commit Optional[0]"), problems::toString);
   }
 
   @Test
   void detectsALostMessage() throws Exception {
-    Outcome outcome = new ReplicaRig().kill(Failpoint.IDENTITY_WRITTEN, 1, folder);
+    Outcome outcome = new ReplicaCrashes().kill(Failpoint.IDENTITY_WRITTEN, 1, folder);
     assertTrue(outcome.holds(), outcome::toString);
     // The check has sent two messages. This file claims that three were acknowledged.
     Files.writeString(folder.resolve("acked"), "...");
 
     var problems = new ArrayList<String>();
     int port = ReplicaScript.port(folder);
-    ReplicaRig.judge(Part.SERVE, folder, port, problems);
+    ReplicaCrashes.judge(Part.SERVE, folder, port, problems);
 
     assertTrue(problems.toString().contains("3 were acknowledged"), problems::toString);
   }

@@ -106,7 +106,7 @@ class ChaosReportTest {
     }
     List<Episode> kill = List.of(episode(Fault.KILL, 300, 9_000));
 
-    var course = new Course(0, 9_000, kill, List.of(), Map.of("it", new ClientTrace(history)));
+    var course = new RunTrace(0, 9_000, kill, List.of(), Map.of("it", new ClientTrace(history)));
 
     assertEquals(List.of(), course.pausesBeyond(Duration.ofSeconds(6), "it"));
     assertEquals(
@@ -122,7 +122,7 @@ class ChaosReportTest {
             episode(Fault.KILL, 200, 6_000),
             episode(Fault.KILL, 300, 6_000));
 
-    List<FigureTable> tables = new Course(0, 6_000, kills, List.of(), Map.of()).tables();
+    List<FigureTable> tables = new RunTrace(0, 6_000, kills, List.of(), Map.of()).tables();
 
     assertEquals(
         List.of(List.of("kill", "3", "0.30", "0.90", "1", "0.70", "0.70")), tables.get(0).rows());
@@ -133,7 +133,7 @@ class ChaosReportTest {
     String text = "<script>\"&";
     pass("normal", "normal-0", 1_100, 1_100);
     var course =
-        new Course(
+        new RunTrace(
             0,
             6_000,
             List.of(episode(Fault.KILL, 300, 6_000)),

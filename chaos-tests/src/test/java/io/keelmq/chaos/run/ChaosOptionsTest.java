@@ -54,10 +54,10 @@ class ChaosOptionsTest {
 
   @Test
   void minutesReplaceOnlyTheDefaultNumberOfRounds() {
-    assertTrue(parse("--seed 1").goesOn(3).test(2));
-    assertFalse(parse("--seed 1").goesOn(3).test(3));
-    assertTrue(parse("--minutes 60").goesOn(3).test(3));
-    assertFalse(parse("--minutes 60 --rounds 2").goesOn(3).test(2));
+    assertTrue(parse("--seed 1").continues(3).test(2));
+    assertFalse(parse("--seed 1").continues(3).test(3));
+    assertTrue(parse("--minutes 60").continues(3).test(3));
+    assertFalse(parse("--minutes 60 --rounds 2").continues(3).test(2));
   }
 
   @ParameterizedTest

@@ -5,8 +5,8 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.keelmq.chaos.stress.Tally.Failures;
-import io.keelmq.chaos.stress.Watch.Look;
-import io.keelmq.chaos.stress.Watch.Sight;
+import io.keelmq.chaos.stress.BrokerMonitor.Sample;
+import io.keelmq.chaos.stress.BrokerMonitor.BrokerSample;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -17,22 +17,22 @@ class StressJudgeTest {
   private static final long LOOK_MILLIS = 250;
   private static final int LOOKS = 100;
 
-  private final List<Look> looks = new ArrayList<>();
+  private final List<Sample> looks = new ArrayList<>();
 
   /** The state of a broker at each check. */
   @FunctionalInterface
   private interface Course {
-    Sight at(int look);
+    BrokerSample at(int look);
   }
 
-  private static Sight sound(int look) {
-    return new Sight(11, true, look);
+  private static BrokerSample sound(int look) {
+    return new BrokerSample(11, true, look);
   }
 
   /** Adds the checks of two brokers. */
   private StressJudgeTest watched(Course n1, Course n2) {
     for (int i = 0; i < LOOKS; i++) {
-      looks.add(new Look(i * LOOK_MILLIS, true, i, Map.of("n1", n1.at(i), "n2", n2.at(i))));
+      looks.add(new Sample(i * LOOK_MILLIS, true, i, Map.of("n1", n1.at(i), "n2", n2.at(i))));
     }
     return this;
   }
@@ -61,11 +61,11 @@ class StressJudgeTest {
 
   @Test
   void reportsBrokersThatEndedOrRestarted() {
-    watched(look -> new Sight(look < 50 ? 11 : 0, look < 50, look), StressJudgeTest::sound);
+    watched(look -> new BrokerSample(look < 50 ? 11 : 0, look < 50, look), StressJudgeTest::sound);
     assertOne(StressJudge.problems(result()), "broker n1 was lost");
 
     looks.clear();
-    watched(StressJudgeTest::sound, look -> new Sight(look < 50 ? 11 : 12, true, look));
+    watched(StressJudgeTest::sound, look -> new BrokerSample(look < 50 ? 11 : 12, true, look));
     assertOne(StressJudge.problems(result()), "broker n2 was lost");
   }
 
@@ -73,9 +73,9 @@ class StressJudgeTest {
   void acceptsABrokerThatTheTestHasStopped() {
     for (int i = 0; i < LOOKS; i++) {
       boolean away = i > 20 && i < 70;
-      Sight n1 = new Sight(i < 50 ? 11 : 12, true, i);
+      BrokerSample n1 = new BrokerSample(i < 50 ? 11 : 12, true, i);
       looks.add(
-          new Look(
+          new Sample(
               i * LOOK_MILLIS,
               true,
               i,
@@ -108,7 +108,7 @@ class StressJudgeTest {
 
   @Test
   void reportsAReadyBrokerWithoutSuccessfulCalls() {
-    watched(look -> new Sight(11, true, Math.min(look, 40)), StressJudgeTest::sound);
+    watched(look -> new BrokerSample(11, true, Math.min(look, 40)), StressJudgeTest::sound);
 
     assertOne(StressJudge.problems(result()), "/ready of n1 returned 200 for 14.8 s");
   }
@@ -116,7 +116,7 @@ class StressJudgeTest {
   @Test
   void reportsReadyBrokersThatStoreNothing() {
     for (int i = 0; i < LOOKS; i++) {
-      looks.add(new Look(i * LOOK_MILLIS, i < 80, Math.min(i, 30), Map.of("n1", sound(i))));
+      looks.add(new Sample(i * LOOK_MILLIS, i < 80, Math.min(i, 30), Map.of("n1", sound(i))));
     }
 
     assertOne(StressJudge.problems(result()), "no message of the load was acknowledged");
@@ -124,14 +124,14 @@ class StressJudgeTest {
 
   @Test
   void reportsSuccessfulCallsWithoutAReadyBroker() {
-    watched(look -> new Sight(11, false, look), look -> new Sight(11, false, look));
+    watched(look -> new BrokerSample(11, false, look), look -> new BrokerSample(11, false, look));
 
     assertOne(StressJudge.problems(result()), "no /ready returned 200");
   }
 
   @Test
   void acceptsABrokerThatReportsThatItIsNotReady() {
-    watched(look -> new Sight(11, look < 40, Math.min(look, 40)), StressJudgeTest::sound);
+    watched(look -> new BrokerSample(11, look < 40, Math.min(look, 40)), StressJudgeTest::sound);
 
     assertEquals(List.of(), StressJudge.problems(result()));
   }
@@ -150,7 +150,7 @@ class StressJudgeTest {
 
   @Test
   void reportsTheVerdictAsTextAndJson() {
-    watched(look -> new Sight(look < 50 ? 11 : 0, look < 50, look), StressJudgeTest::sound);
+    watched(look -> new BrokerSample(look < 50 ? 11 : 0, look < 50, look), StressJudgeTest::sound);
     var report = new StressReport(List.of(result()));
 
     assertFalse(report.held());

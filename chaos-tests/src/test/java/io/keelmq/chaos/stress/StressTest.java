@@ -3,7 +3,7 @@ package io.keelmq.chaos.stress;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.keelmq.chaos.speed.SpeedBench;
+import io.keelmq.chaos.speed.BenchMain;
 import io.keelmq.local.Distribution;
 import java.io.File;
 import java.io.IOException;
@@ -49,7 +49,7 @@ class StressTest {
     List<String> command =
         Distribution.find()
             .javaCommand(
-                SpeedBench.class,
+                BenchMain.class,
                 List.of("-Xmx1g", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", brokerOptions()));
     command.addAll(
         List.of(

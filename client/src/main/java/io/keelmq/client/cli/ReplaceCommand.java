@@ -56,19 +56,19 @@ final class ReplaceCommand extends CliCommand {
     MemberChangeCommand.checkAddresses(raft, client);
     return withCluster(
         cluster -> {
-          var wish = new Replacement.Wish(leaving, coming, raft, client);
+          var change = new Replacement.Wish(leaving, coming, raft, client);
           if (brokerGroup.name.isEmpty()) {
             new BrokerReplacement(
                     cluster.topology()::status,
                     cluster.topology()::replacing,
-                    wish,
+                    change,
                     System::nanoTime,
                     MemberChangeCommand::aMoment)
                 .run(wait, this::report);
           } else {
             new Replacement(
                     cluster.topology().replacing(brokerGroup.name),
-                    wish,
+                    change,
                     System::nanoTime,
                     MemberChangeCommand::aMoment)
                 .run(wait, this::report);

@@ -12,7 +12,7 @@ import java.util.function.ToDoubleFunction;
 
 /**
  * The last hour of each topic, and of each consumer group at a topic. What has had no messages has
- * no history and costs nothing. Guarded by its {@link Course}.
+ * no history and costs nothing. Guarded by its {@link ActivityHistory}.
  */
 final class Histories {
 

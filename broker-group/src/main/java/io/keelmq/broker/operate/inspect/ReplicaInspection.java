@@ -63,7 +63,7 @@ final class ReplicaInspection {
   private final KeyIndex index;
   private final DeliveryHistory history;
   private final StepBuffer steps = new StepBuffer();
-  private final Course course = new Course();
+  private final ActivityHistory activityHistory = new ActivityHistory();
   private final Map<Census.Pair, ConsumerHealth> health = new ConcurrentHashMap<>();
   private final CensusCache counts;
   private volatile String owner = "";
@@ -116,7 +116,7 @@ final class ReplicaInspection {
       if (effect instanceof Effect.Stepped step) {
         filling |= steps.add(step);
       } else if (effect instanceof Effect.StateReplaced) {
-        course.forgetLast();
+        activityHistory.forgetLast();
       }
     }
     return filling;
@@ -124,7 +124,7 @@ final class ReplicaInspection {
 
   private void noteLeader() {
     Leadership now = context.replica().leadership();
-    course.saw(
+    activityHistory.saw(
         Election.newBuilder()
             .setTimeMillis(wall.millis())
             .setBrokerGroup(context.group())
@@ -175,7 +175,7 @@ final class ReplicaInspection {
   void sample() {
     noteLeader();
     long began = context.now();
-    if (course.isDue(wall.millis()) && began - nextCountNanos >= 0) {
+    if (activityHistory.isDue(wall.millis()) && began - nextCountNanos >= 0) {
       var known = new HashSet<>(health.keySet());
       Census now = census();
 
@@ -185,7 +185,7 @@ final class ReplicaInspection {
   }
 
   private Census census() {
-    Census now = counts.get(current -> course.add(current, wall.millis()));
+    Census now = counts.get(current -> activityHistory.add(current, wall.millis()));
     now.pairs()
         .forEach(
             (pair, counted) -> healthOf(pair).sawOldest(counted.oldestMillis(), wall.millis()));
@@ -198,7 +198,7 @@ final class ReplicaInspection {
         .filter(topic -> !topic.getTopic().equals(request.getTopic()))
         .forEach(TopicActivity.Builder::clearQueueBytes);
     if (request.getWithSamples()) {
-      course.addTo(activity);
+      activityHistory.addTo(activity);
     }
     StateView state = context.replica().state();
     if (!request.getTopic().isEmpty()) {
@@ -207,14 +207,14 @@ final class ReplicaInspection {
           .ifPresent(
               topic ->
                   activity.addAllHistory(
-                      course.history(Set.of(topic.id()), pair -> pair.topicId() == topic.id())));
+                      activityHistory.history(Set.of(topic.id()), pair -> pair.topicId() == topic.id())));
     } else if (!request.getConsumerGroup().isEmpty()) {
       state
           .consumerGroup(request.getConsumerGroup())
           .ifPresent(
               group ->
                   activity.addAllHistory(
-                      course.history(
+                      activityHistory.history(
                           state.consumedTopics(group).stream()
                               .map(Topic::id)
                               .collect(Collectors.toSet()),
@@ -229,13 +229,13 @@ final class ReplicaInspection {
     Census now = census();
     long nowMillis = wall.millis();
     long ageMillis = options.problemAge().toMillis();
-    boolean isSettled = nowMillis - course.electedMillis() > Math.min(ageMillis, RECONNECT_MILLIS);
+    boolean isSettled = nowMillis - activityHistory.electedMillis() > Math.min(ageMillis, RECONNECT_MILLIS);
     var activity = Activity.newBuilder();
     now.topics()
         .forEach(
             (id, counted) -> {
               TopicActivity topic = counted.activity();
-              activity.addTopics(topic.toBuilder().setStoredPerSecond(course.storedPerSecond(id)));
+              activity.addTopics(topic.toBuilder().setStoredPerSecond(activityHistory.storedPerSecond(id)));
               if (topic.getHalf() > 0 && nowMillis - topic.getOldestHalfMillis() > ageMillis) {
                 activity.addProblems(
                     Problem.newBuilder()
@@ -253,7 +253,7 @@ final class ReplicaInspection {
               // consumed.
               long unread = members > 0 ? counted.moved().unread() : 0;
               Backlog.Builder figures =
-                  course
+                  activityHistory
                       .withRates(pair, counted.backlog())
                       .setReady(counted.backlog().getReady() - unread)
                       .setBlocked(counted.backlog().getBlocked() + unread)

@@ -8,7 +8,7 @@ import io.grpc.ServerServiceDefinition;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.ServerCalls;
 import io.keelmq.broker.serve.api.GrpcServers;
-import io.keelmq.broker.serve.rocketmq.Answering;
+import io.keelmq.broker.serve.rocketmq.UnaryCaller;
 import io.keelmq.broker.serve.rocketmq.RocketmqOptions;
 import io.keelmq.broker.serve.rocketmq.RocketmqProtocols;
 import io.keelmq.broker.serve.rocketmq.Statuses;
@@ -102,7 +102,7 @@ public final class AdminApi implements AutoCloseable {
         ServerCalls.asyncUnaryCall(
             (request, observer) -> {
               ((ServerCallStreamObserver<R>) observer).setOnCancelHandler(() -> {});
-              var caller = new Answering<R>(observer, status -> with(empty, status));
+              var caller = new UnaryCaller<R>(observer, status -> with(empty, status));
               Context call = Context.current();
               try {
                 // Forked: the client library's streams must not end with this call.

@@ -38,7 +38,7 @@ public final class VoteFile {
           Failpoint.VOTE_RENAMED,
           Failpoint.VOTE_PUBLISHED);
   private static final String VOTED = "voted ";
-  private static final String NOBODY = "-";
+  private static final String NO_VOTE = "-";
 
   /**
    * @param votedFor the empty peer if the replica has not voted in this term
@@ -90,7 +90,7 @@ public final class VoteFile {
     try {
       return new Vote(
           Long.parseLong(lines.get(0).substring(TERM.length())),
-          voted.equals(NOBODY) ? PeerId.emptyPeer() : peer(file, voted));
+          voted.equals(NO_VOTE) ? PeerId.emptyPeer() : peer(file, voted));
     } catch (NumberFormatException e) {
       throw damaged(file, "it has the term " + ChecksummedText.abridged(lines.get(0)));
     }
@@ -134,7 +134,7 @@ public final class VoteFile {
     text.write(
         List.of(
             TERM + vote.term(),
-            VOTED + (vote.votedFor().isEmpty() ? NOBODY : vote.votedFor().toString())));
+            VOTED + (vote.votedFor().isEmpty() ? NO_VOTE : vote.votedFor().toString())));
     Files.deleteIfExists(jraftsFile);
   }
 

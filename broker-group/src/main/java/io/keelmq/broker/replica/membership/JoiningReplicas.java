@@ -21,7 +21,7 @@ final class JoiningReplicas {
    * @param targetIndex the committed index at the time of the report; a replica that has stored it
    *     by its next report keeps up
    */
-  private record Word(
+  private record LastReport(
       int incarnation,
       long durableIndex,
       long targetIndex,
@@ -30,24 +30,24 @@ final class JoiningReplicas {
       long nanos) {}
 
   private final LongSupplier nanos;
-  private final Map<String, Word> words = new HashMap<>();
+  private final Map<String, LastReport> reports = new HashMap<>();
 
   JoiningReplicas(LongSupplier nanos) {
     this.nanos = nanos;
   }
 
   void clear() {
-    words.clear();
+    reports.clear();
   }
 
   void hear(Arrival arrival, long committedIndex) {
-    Word before = words.get(arrival.self().node());
+    LastReport before = reports.get(arrival.self().node());
     boolean same = before != null && before.incarnation() == arrival.incarnation();
     boolean caughtUp =
         same && before.targetIndex() > 0 && arrival.durableIndex() >= before.targetIndex();
-    words.put(
+    reports.put(
         arrival.self().node(),
-        new Word(
+        new LastReport(
             arrival.incarnation(),
             arrival.durableIndex(),
             committedIndex,
@@ -60,10 +60,10 @@ final class JoiningReplicas {
   Map<String, Heard> heard() {
     long oldest = nanos.getAsLong() - TimeUnit.MILLISECONDS.toNanos(HEARD_MILLIS);
     var heard = new HashMap<String, Heard>();
-    words.forEach(
-        (name, word) -> {
-          if (word.nanos() - oldest >= 0) {
-            heard.put(name, new Heard(word.incarnation(), word.caughtUp()));
+    reports.forEach(
+        (name, latest) -> {
+          if (latest.nanos() - oldest >= 0) {
+            heard.put(name, new Heard(latest.incarnation(), latest.caughtUp()));
           }
         });
     return heard;
@@ -71,13 +71,13 @@ final class JoiningReplicas {
 
   /** 0 if this incarnation has sent no report. */
   long durableIndex(String node, int incarnation) {
-    return Optional.ofNullable(words.get(node))
-        .filter(word -> word.incarnation() == incarnation)
-        .map(Word::durableIndex)
+    return Optional.ofNullable(reports.get(node))
+        .filter(latest -> latest.incarnation() == incarnation)
+        .map(LastReport::durableIndex)
         .orElse(0L);
   }
 
   boolean startedAsLearner(String node) {
-    return Optional.ofNullable(words.get(node)).filter(Word::startedAsLearner).isPresent();
+    return Optional.ofNullable(reports.get(node)).filter(LastReport::startedAsLearner).isPresent();
   }
 }

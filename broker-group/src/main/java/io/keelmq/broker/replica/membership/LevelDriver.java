@@ -43,7 +43,7 @@ public final class LevelDriver {
   /** An older report may be from a process that was since replaced by one of another version. */
   private static final long HEARD_MILLIS = 5_000;
 
-  private record Word(LevelRange levels, long nanos) {}
+  private record LastReport(LevelRange levels, long nanos) {}
 
   private final ReplicaVersion own;
   private final PeerId self;
@@ -54,7 +54,7 @@ public final class LevelDriver {
   private final Executor timer;
   private final LongSupplier nanos;
 
-  private final Map<PeerId, Word> words = new HashMap<>();
+  private final Map<PeerId, LastReport> reports = new HashMap<>();
   private long term;
   private boolean raising;
   private Runnable onRaised = () -> {};
@@ -82,7 +82,7 @@ public final class LevelDriver {
   void heard(PeerId peer, LevelRange levels) {
     forgetOtherTerms();
     if (term != 0) {
-      words.put(peer, new Word(levels, nanos.getAsLong()));
+      reports.put(peer, new LastReport(levels, nanos.getAsLong()));
     }
   }
 
@@ -140,7 +140,7 @@ public final class LevelDriver {
     Leadership now = leadership.get();
     long current = now.isLeader() ? now.term() : 0;
     if (current != term) {
-      words.clear();
+      reports.clear();
       term = current;
     }
   }
@@ -160,10 +160,10 @@ public final class LevelDriver {
   private Map<PeerId, LevelRange> lately() {
     long oldest = nanos.getAsLong() - TimeUnit.MILLISECONDS.toNanos(HEARD_MILLIS);
     var heard = new HashMap<PeerId, LevelRange>();
-    words.forEach(
-        (peer, word) -> {
-          if (word.nanos() - oldest >= 0) {
-            heard.put(peer, word.levels());
+    reports.forEach(
+        (peer, latest) -> {
+          if (latest.nanos() - oldest >= 0) {
+            heard.put(peer, latest.levels());
           }
         });
     return heard;

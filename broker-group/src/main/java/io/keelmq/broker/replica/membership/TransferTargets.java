@@ -33,7 +33,7 @@ public final class TransferTargets {
   private final Supplier<Node> node;
   private final Roster roster;
   private final LongSupplier nanos;
-  private final Map<String, Word> notStanding = new ConcurrentHashMap<>();
+  private final Map<String, LastReport> notStanding = new ConcurrentHashMap<>();
 
   /** Guarded by this: the next attempt after a failed one chooses another replica. */
   private int tries;
@@ -55,7 +55,7 @@ public final class TransferTargets {
    */
   public void doesNotStand(String replica, boolean onProbation) {
     if (roster.voter(replica).isPresent()) {
-      notStanding.put(replica, new Word(nanos.getAsLong(), onProbation));
+      notStanding.put(replica, new LastReport(nanos.getAsLong(), onProbation));
     }
   }
 
@@ -86,12 +86,12 @@ public final class TransferTargets {
       return Optional.of(PeerId.ANY_PEER);
     }
     List<PeerId> alive = node.get().listAlivePeers();
-    return oneOf(others, alive, word -> word.isEmpty())
-        .or(() -> oneOf(others, alive, word -> word.map(Word::onProbation).orElse(true)));
+    return oneOf(others, alive, latest -> latest.isEmpty())
+        .or(() -> oneOf(others, alive, latest -> latest.map(LastReport::onProbation).orElse(true)));
   }
 
   private Optional<PeerId> oneOf(
-      List<Member> others, List<PeerId> alive, Predicate<Optional<Word>> fit) {
+      List<Member> others, List<PeerId> alive, Predicate<Optional<LastReport>> fit) {
     List<PeerId> fits =
         others.stream()
             .filter(member -> fit.test(lately(member)))
@@ -105,18 +105,18 @@ public final class TransferTargets {
     return Math.floorMod(tries++, of);
   }
 
-  private Optional<Word> lately(Member member) {
-    Word word = notStanding.get(member.node());
-    if (word == null) {
+  private Optional<LastReport> lately(Member member) {
+    LastReport latest = notStanding.get(member.node());
+    if (latest == null) {
       return Optional.empty();
     }
-    if (nanos.getAsLong() - word.atNanos() < TimeUnit.MILLISECONDS.toNanos(HEARD_MILLIS)) {
-      return Optional.of(word);
+    if (nanos.getAsLong() - latest.atNanos() < TimeUnit.MILLISECONDS.toNanos(HEARD_MILLIS)) {
+      return Optional.of(latest);
     }
-    notStanding.remove(member.node(), word);
+    notStanding.remove(member.node(), latest);
     return Optional.empty();
   }
 
   /** The time and content of a replica's report. */
-  private record Word(long atNanos, boolean onProbation) {}
+  private record LastReport(long atNanos, boolean onProbation) {}
 }

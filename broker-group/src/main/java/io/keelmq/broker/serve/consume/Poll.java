@@ -158,14 +158,14 @@ public final class Poll implements PlannedConsumer {
 
   @Override
   public void refused(RpcError why) {
-    if (isFirstWord()) {
+    if (isFirstAnswer()) {
       listener.refused(why);
     }
   }
 
   @Override
   public void stuck(RpcError why) {
-    if (isFirstWord()) {
+    if (isFirstAnswer()) {
       listener.refused(why);
       // The listener was not notified of these messages.
       lost();
@@ -180,12 +180,12 @@ public final class Poll implements PlannedConsumer {
 
   @Override
   public void broken(RpcError why) {
-    if (isFirstWord()) {
+    if (isFirstAnswer()) {
       listener.broken(why);
     }
   }
 
-  private synchronized boolean isFirstWord() {
+  private synchronized boolean isFirstAnswer() {
     boolean first = !answered && !over;
     answered = true;
     return first;

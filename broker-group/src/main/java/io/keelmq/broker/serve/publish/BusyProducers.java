@@ -53,7 +53,7 @@ public final class BusyProducers {
     }
     boolean works = stores;
     stores = false;
-    sessions.forEach(session -> session.sayIfBusy(works));
+    sessions.forEach(session -> session.reportIfBusy(works));
     context.callLater(this::poll, CHECK_EVERY_MILLIS);
   }
 }

@@ -265,7 +265,7 @@ public final class PublishSession implements StreamObserver<PublishRequest>, Pub
    *
    * @param stores whether the group has stored anything since the last call
    */
-  void sayIfBusy(boolean stores) {
+  void reportIfBusy(boolean stores) {
     serial.execute(
         () -> {
           long arrived = arriving.map(GatedCall::receivedBytes).orElse(0L);

@@ -30,7 +30,7 @@ record Heartbeats(ServiceContext served, ServedBrokerGroups groups) {
 
   void heartbeat(HeartbeatRequest request, StreamObserver<HeartbeatResponse> observer) {
     var caller =
-        new Answering<HeartbeatResponse>(
+        new UnaryCaller<HeartbeatResponse>(
             observer, status -> HeartbeatResponse.newBuilder().setStatus(status).build());
     Caller from = Caller.current();
     Optional<Status> refusal = check(from, request.hasGroup(), request.getGroup());
@@ -59,7 +59,7 @@ record Heartbeats(ServiceContext served, ServedBrokerGroups groups) {
       NotifyClientTerminationRequest request,
       StreamObserver<NotifyClientTerminationResponse> observer) {
     var caller =
-        new Answering<NotifyClientTerminationResponse>(
+        new UnaryCaller<NotifyClientTerminationResponse>(
             observer,
             status -> NotifyClientTerminationResponse.newBuilder().setStatus(status).build());
     Caller from = Caller.current();

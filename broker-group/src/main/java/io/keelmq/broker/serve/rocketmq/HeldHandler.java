@@ -38,7 +38,7 @@ final class HeldHandler {
 
   void recall(RecallMessageRequest request, StreamObserver<RecallMessageResponse> observer) {
     var caller =
-        new Answering<>(
+        new UnaryCaller<>(
             observer, status -> RecallMessageResponse.newBuilder().setStatus(status).build());
     Caller from = Caller.current();
     Optional<Status> refusal =
@@ -71,7 +71,7 @@ final class HeldHandler {
       Origin origin,
       String topic,
       HeldHandle handle,
-      Answering<RecallMessageResponse> caller) {
+      UnaryCaller<RecallMessageResponse> caller) {
     HeldChanges.recall(
         holder,
         origin,
@@ -105,7 +105,7 @@ final class HeldHandler {
   void endTransaction(
       EndTransactionRequest request, StreamObserver<EndTransactionResponse> observer) {
     var caller =
-        new Answering<>(
+        new UnaryCaller<>(
             observer, status -> EndTransactionResponse.newBuilder().setStatus(status).build());
     Caller from = Caller.current();
     Optional<Status> refusal =
@@ -139,7 +139,7 @@ final class HeldHandler {
       String topic,
       HeldHandle handle,
       boolean commit,
-      Answering<EndTransactionResponse> caller) {
+      UnaryCaller<EndTransactionResponse> caller) {
     HeldChanges.endTransaction(
         holder,
         topic,

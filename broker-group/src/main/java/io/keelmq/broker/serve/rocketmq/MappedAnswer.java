@@ -6,15 +6,15 @@ import java.util.function.Function;
 /** Forwards responses after converting them. */
 final class MappedAnswer<Q, R> implements StreamObserver<Q> {
 
-  private final Answering<R> to;
+  private final UnaryCaller<R> to;
   private final Function<Q, R> map;
 
-  private MappedAnswer(Answering<R> to, Function<Q, R> map) {
+  private MappedAnswer(UnaryCaller<R> to, Function<Q, R> map) {
     this.to = to;
     this.map = map;
   }
 
-  static <Q, R> StreamObserver<Q> to(Answering<R> to, Function<Q, R> map) {
+  static <Q, R> StreamObserver<Q> to(UnaryCaller<R> to, Function<Q, R> map) {
     return new MappedAnswer<>(to, map);
   }
 

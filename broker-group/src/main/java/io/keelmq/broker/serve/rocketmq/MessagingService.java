@@ -74,7 +74,7 @@ final class MessagingService extends MessagingServiceGrpc.MessagingServiceImplBa
   private final SettingsAnswers answers;
   // A field, because removing the callback takes the same object that was added.
   private final Runnable groupAdded = this::followGroups;
-  private final Heartbeats life;
+  private final Heartbeats messageState;
   private final Set<ReceiveCall> polls = ConcurrentHashMap.newKeySet();
   private final Set<TelemetrySession> streams = ConcurrentHashMap.newKeySet();
   private volatile boolean stopping;
@@ -95,7 +95,7 @@ final class MessagingService extends MessagingServiceGrpc.MessagingServiceImplBa
             shared.context(), shared.identity(), served.topics(), options.resolveNames());
     this.settles = new SettleHandler(served, groups);
     this.answers = new SettingsAnswers(shared.context(), served.topics(), served.groups());
-    this.life = new Heartbeats(served, groups);
+    this.messageState = new Heartbeats(served, groups);
     groups.onAdded(groupAdded);
   }
 
@@ -249,7 +249,7 @@ final class MessagingService extends MessagingServiceGrpc.MessagingServiceImplBa
             client,
             () -> {
               streams.remove(session[0]);
-              life.streamEnded(caller);
+              messageState.streamEnded(caller);
             });
     streams.add(session[0]);
     session[0].start();
@@ -261,14 +261,14 @@ final class MessagingService extends MessagingServiceGrpc.MessagingServiceImplBa
 
   @Override
   public void heartbeat(HeartbeatRequest request, StreamObserver<HeartbeatResponse> caller) {
-    life.heartbeat(request, calm(caller));
+    messageState.heartbeat(request, calm(caller));
   }
 
   @Override
   public void notifyClientTermination(
       NotifyClientTerminationRequest request,
       StreamObserver<NotifyClientTerminationResponse> caller) {
-    life.terminated(request, calm(caller));
+    messageState.terminated(request, calm(caller));
   }
 
   @Override

@@ -52,7 +52,7 @@ final class RouteHandler {
 
   void route(QueryRouteRequest request, StreamObserver<QueryRouteResponse> observer) {
     var caller =
-        new Answering<>(
+        new UnaryCaller<>(
             observer, status -> QueryRouteResponse.newBuilder().setStatus(status).build());
     Caller from = Caller.current();
     Optional<Status> refusal =
@@ -81,7 +81,7 @@ final class RouteHandler {
   void assignment(
       QueryAssignmentRequest request, StreamObserver<QueryAssignmentResponse> observer) {
     var caller =
-        new Answering<>(
+        new UnaryCaller<>(
             observer, status -> QueryAssignmentResponse.newBuilder().setStatus(status).build());
     Caller from = Caller.current();
     Optional<Status> refusal =

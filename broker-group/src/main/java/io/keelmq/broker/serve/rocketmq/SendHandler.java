@@ -48,7 +48,7 @@ public final class SendHandler {
   }
 
   void send(SendMessageRequest request, StreamObserver<SendMessageResponse> observer) {
-    var caller = new Answering<>(observer, SendHandler::failed);
+    var caller = new UnaryCaller<>(observer, SendHandler::failed);
     Caller from = Caller.current();
     Optional<Status> refusal =
         CallerChecks.clientId(from.clientId()).or(() -> check(request.getMessagesList()));
@@ -96,7 +96,7 @@ public final class SendHandler {
       SendMessageRequest request,
       Caller from,
       TopicLayout layout,
-      Answering<SendMessageResponse> caller) {
+      UnaryCaller<SendMessageResponse> caller) {
     for (Message message : request.getMessagesList()) {
       MessageType type = MessageChecks.type(message.getSystemProperties());
       List<MessageType> expected = MessageChecks.types(ReplyMapper.type(layout.type()));
@@ -156,11 +156,11 @@ public final class SendHandler {
   /** Collects the results of one request. Thread-safe. */
   private static final class Batch {
     private final List<Message> messages;
-    private final Answering<SendMessageResponse> caller;
+    private final UnaryCaller<SendMessageResponse> caller;
     private final SendResultEntry[] results;
     private int open;
 
-    Batch(List<Message> messages, Answering<SendMessageResponse> caller) {
+    Batch(List<Message> messages, UnaryCaller<SendMessageResponse> caller) {
       this.messages = messages;
       this.caller = caller;
       this.results = new SendResultEntry[messages.size()];
@@ -180,7 +180,7 @@ public final class SendHandler {
           set(
               index,
               SendResultEntry.newBuilder()
-                  .setStatus(Answering.status(failure))
+                  .setStatus(UnaryCaller.status(failure))
                   .setMessageId(messageId)
                   .build());
         }

@@ -49,7 +49,7 @@ final class SettleHandler {
   void ack(AckMessageRequest request, StreamObserver<AckMessageResponse> observer) {
     Caller from = Caller.current();
     var caller =
-        new Answering<>(
+        new UnaryCaller<>(
             from.sdk() == Sdk.GO ? new ErrorsForGo(observer) : observer,
             status -> AckMessageResponse.newBuilder().setStatus(status).build());
     Optional<Status> refusal = check(from, request);
@@ -180,7 +180,7 @@ final class SettleHandler {
       ChangeInvisibleDurationRequest request,
       StreamObserver<ChangeInvisibleDurationResponse> observer) {
     var caller =
-        new Answering<>(
+        new UnaryCaller<>(
             observer,
             status ->
                 ChangeInvisibleDurationResponse.newBuilder()
@@ -249,7 +249,7 @@ final class SettleHandler {
       StreamObserver<ForwardMessageToDeadLetterQueueResponse> observer) {
     Function<Status, ForwardMessageToDeadLetterQueueResponse> response =
         status -> ForwardMessageToDeadLetterQueueResponse.newBuilder().setStatus(status).build();
-    var caller = new Answering<>(observer, response);
+    var caller = new UnaryCaller<>(observer, response);
     Caller from = Caller.current();
     Optional<Status> refusal = check(from, request.getGroup(), request.getTopic());
     if (refusal.isPresent()) {
@@ -367,7 +367,7 @@ final class SettleHandler {
 
         @Override
         public void onError(Throwable failure) {
-          Status why = Answering.status(failure);
+          Status why = UnaryCaller.status(failure);
           set(entries, i -> why);
         }
 

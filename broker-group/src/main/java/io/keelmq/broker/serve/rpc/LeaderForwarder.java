@@ -168,8 +168,8 @@ public final class LeaderForwarder implements AutoCloseable {
 
   /** Makes a call over a channel. */
   @FunctionalInterface
-  public interface Word<R> {
-    void say(Channel channel, StreamObserver<R> answer);
+  public interface UnaryCall<R> {
+    void callLeader(Channel channel, StreamObserver<R> answer);
   }
 
   /**
@@ -181,9 +181,9 @@ public final class LeaderForwarder implements AutoCloseable {
    * @param unheard called after a failure, on this thread or another one
    */
   public <R> void report(
-      String address, Word<R> word, Runnable heard, Consumer<Throwable> unheard) {
+      String address, UnaryCall<R> unary, Runnable heard, Consumer<Throwable> unheard) {
     try {
-      Context.ROOT.run(() -> word.say(to(address), new Answer<>(heard, unheard)));
+      Context.ROOT.run(() -> unary.callLeader(to(address), new Answer<>(heard, unheard)));
     } catch (RuntimeException e) {
       unheard.accept(e);
     }

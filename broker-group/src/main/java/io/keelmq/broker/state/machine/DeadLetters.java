@@ -33,7 +33,7 @@ final class DeadLetters {
    * @param offsets messages that were moved, or were already deleted
    * @param rows number of rows that were added
    */
-  record Buried(OffsetSet offsets, int rows) {}
+  record DeadLettered(OffsetSet offsets, int rows) {}
 
   private final Tables tables;
   private final Counters counters;
@@ -58,7 +58,7 @@ final class DeadLetters {
    * @param mostRows the maximum number of new rows, from 0
    * @param effects the resulting effects are added to it
    */
-  Buried deadLetter(
+  DeadLettered deadLetter(
       LogEntryInfo entry,
       Topic from,
       int queue,
@@ -69,10 +69,10 @@ final class DeadLetters {
       List<Effect> effects) {
     if (from.name().startsWith(TOPIC_PREFIX)) {
       counters.add(Counters.DEAD_LETTERS_DROPPED, offsets.size());
-      return new Buried(offsets, 0);
+      return new DeadLettered(offsets, 0);
     }
     if (!hasPlace(group)) {
-      return new Buried(OffsetSet.EMPTY, 0);
+      return new DeadLettered(OffsetSet.EMPTY, 0);
     }
     Failure kept =
         FeatureLevels.read(tables).allows(Feature.FINISHED_DEAD_LETTERS)
@@ -105,7 +105,7 @@ final class DeadLetters {
     if (!letters.isEmpty()) {
       append(entry, group, letters, effects);
     }
-    return new Buried(done.build(), letters.size());
+    return new DeadLettered(done.build(), letters.size());
   }
 
   /**

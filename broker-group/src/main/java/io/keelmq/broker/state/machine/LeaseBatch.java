@@ -31,7 +31,7 @@ record LeaseBatch(
     LEASED(1),
     READY(2),
     /** Pending dead letters, which one command could not move. */
-    DOOMED(3),
+    EXHAUSTED(3),
     /** Like {@link #READY}, but only for consumers with a matching filter. */
     WAITING(4);
 
@@ -72,7 +72,7 @@ record LeaseBatch(
   }
 
   static LeaseBatch exhausted(LeaseId id, OffsetSet offsets, int attempt, long deadlineMillis) {
-    return new LeaseBatch(id, State.DOOMED, offsets, attempt, 0, "", "", deadlineMillis);
+    return new LeaseBatch(id, State.EXHAUSTED, offsets, attempt, 0, "", "", deadlineMillis);
   }
 
   boolean isReady() {

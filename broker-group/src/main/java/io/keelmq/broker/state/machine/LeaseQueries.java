@@ -146,7 +146,7 @@ final class LeaseQueries {
             return Optional.of(
                 new StateView.OpenBatch(
                     batch.view(),
-                    batch.state() == LeaseBatch.State.DOOMED,
+                    batch.state() == LeaseBatch.State.EXHAUSTED,
                     batch.isWaiting() ? Optional.of(batch.wanted()) : Optional.empty()));
           }
           from = behind(row.key());

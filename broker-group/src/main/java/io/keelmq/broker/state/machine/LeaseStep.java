@@ -96,7 +96,7 @@ final class LeaseStep {
     }
     if (batch.isWaiting()) {
       queue.waitingMessages().expire(batch);
-    } else if (batch.state() == LeaseBatch.State.DOOMED) {
+    } else if (batch.state() == LeaseBatch.State.EXHAUSTED) {
       queue.deadLetterMore(batch);
     } else if (batch.hash() != 0) {
       // Messages of a message group are processed in order, so the attempt counts for the first one
@@ -139,7 +139,7 @@ final class LeaseStep {
    * @return the messages that need no further step
    */
   OffsetSet deadLetter(QueueLeases from, OffsetSet offsets, Failure failure) {
-    var buried =
+    var deadLettered =
         deadLetters.deadLetter(
             entry,
             from.topic(),
@@ -149,9 +149,9 @@ final class LeaseStep {
             failure,
             deadLetterRows,
             effects);
-    deadLetterRows -= buried.rows();
-    report(Effect.Step.DEAD_LETTERED, from.at(), buried.offsets(), 0, "");
-    return buried.offsets();
+    deadLetterRows -= deadLettered.rows();
+    report(Effect.Step.DEAD_LETTERED, from.at(), deadLettered.offsets(), 0, "");
+    return deadLettered.offsets();
   }
 
   /** The log time at which to continue with the messages that {@link #deadLetter} left. */

@@ -83,7 +83,7 @@ final class Settlements {
         settlement.offsets().isEmpty()
             ? batch.offsets()
             : batch.offsets().and(settlement.offsets());
-    boolean exhausted = batch.state() == LeaseBatch.State.DOOMED;
+    boolean exhausted = batch.state() == LeaseBatch.State.EXHAUSTED;
     if (chosen.isEmpty() || (exhausted && settlement.kind() != SettlementKind.ACK)) {
       return NOTHING;
     }

@@ -48,19 +48,19 @@ public final class SystemErrors {
 
   /** Whether the message reports a full disk or quota. */
   public static boolean isFullDisk(String message) {
-    return OF_PROCESS.saysFull(message);
+    return OF_PROCESS.meansFull(message);
   }
 
   /** Whether the message reports a missing file. */
   static boolean isMissingFile(String message) {
-    return OF_PROCESS.saysMissing(message);
+    return OF_PROCESS.meansMissing(message);
   }
 
-  boolean saysFull(String message) {
+  boolean meansFull(String message) {
     return message != null && full.stream().anyMatch(message::contains);
   }
 
-  boolean saysMissing(String message) {
+  boolean meansMissing(String message) {
     return message != null && missing.stream().anyMatch(message::contains);
   }
 

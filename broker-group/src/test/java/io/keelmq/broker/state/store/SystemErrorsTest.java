@@ -38,12 +38,12 @@ class SystemErrorsTest {
             Optional.of("Auf dem Gerät ist kein Speicherplatz mehr verfügbar"),
             Optional.of("Datei oder Verzeichnis nicht gefunden"));
 
-    assertTrue(german.saysFull("write: Auf dem Gerät ist kein Speicherplatz mehr verfügbar"));
-    assertTrue(german.saysFull("No space left on device"));
-    assertTrue(german.saysFull("Disk quota exceeded"));
-    assertTrue(german.saysMissing("/a/1.sst: Datei oder Verzeichnis nicht gefunden"));
-    assertFalse(german.saysFull("Eingabe-/Ausgabefehler"));
-    assertFalse(german.saysFull(null));
-    assertFalse(german.saysMissing("Keine Berechtigung"));
+    assertTrue(german.meansFull("write: Auf dem Gerät ist kein Speicherplatz mehr verfügbar"));
+    assertTrue(german.meansFull("No space left on device"));
+    assertTrue(german.meansFull("Disk quota exceeded"));
+    assertTrue(german.meansMissing("/a/1.sst: Datei oder Verzeichnis nicht gefunden"));
+    assertFalse(german.meansFull("Eingabe-/Ausgabefehler"));
+    assertFalse(german.meansFull(null));
+    assertFalse(german.meansMissing("Keine Berechtigung"));
   }
 }

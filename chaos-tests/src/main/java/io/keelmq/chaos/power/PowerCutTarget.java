@@ -34,7 +34,7 @@ import org.slf4j.LoggerFactory;
  * @param upTo what the other replicas had committed by then: a replica that has applied it has
  *     passed the failpoint
  */
-record PowerAim(Node node, Failpoint failpoint, long upTo) {
+record PowerCutTarget(Node node, Failpoint failpoint, long upTo) {
 
   /** Failpoints of a truncation within the active segment. */
   static final Set<Failpoint> TRUNCATE_IN_ACTIVE =
@@ -80,7 +80,7 @@ record PowerAim(Node node, Failpoint failpoint, long upTo) {
           Failpoint.SWAP_PUBLISHED,
           Failpoint.LOAD_ROWS_RESTORED);
 
-  private static final Logger LOG = LoggerFactory.getLogger(PowerAim.class);
+  private static final Logger LOG = LoggerFactory.getLogger(PowerCutTarget.class);
 
   private static final Duration DEADLINE = Duration.ofMinutes(5);
 
@@ -96,7 +96,7 @@ record PowerAim(Node node, Failpoint failpoint, long upTo) {
    *
    * @param disks contain its log
    */
-  static PowerAim truncate(Faults faults, PowerDisks disks) {
+  static PowerCutTarget truncate(Faults faults, PowerDisks disks) {
     LocalCluster cluster = faults.cluster();
     cluster.awaitReady(cluster.brokers(), DEADLINE);
     Node leader = cluster.leader();
@@ -150,7 +150,7 @@ record PowerAim(Node node, Failpoint failpoint, long upTo) {
   }
 
   /** Stops a replica until the other replicas' logs begin after the end of its own. */
-  static PowerAim adopt(Faults faults) {
+  static PowerCutTarget adopt(Faults faults) {
     LocalCluster cluster = faults.cluster();
     cluster.awaitReady(cluster.brokers(), DEADLINE);
     Node behind = cluster.brokers().get(faults.draw(0, cluster.brokers().size()));
@@ -163,10 +163,10 @@ record PowerAim(Node node, Failpoint failpoint, long upTo) {
     return at(behind, ADOPT, others, faults);
   }
 
-  private static PowerAim at(
+  private static PowerCutTarget at(
       Node node, Set<Failpoint> failpoints, List<Node> others, Faults faults) {
     Failpoint drawn = List.copyOf(failpoints).get(faults.draw(0, failpoints.size()));
-    return new PowerAim(node, drawn, most(others, ReplicaStatus::getCommittedIndex));
+    return new PowerCutTarget(node, drawn, most(others, ReplicaStatus::getCommittedIndex));
   }
 
   /**
@@ -181,7 +181,7 @@ record PowerAim(Node node, Failpoint failpoint, long upTo) {
     faults.note("start " + node.id() + ", which must die at " + failpoint);
     cluster.startNode(node, armed.jvmOptions());
     Waiting.until(ON_ITS_WAY, () -> !armed.isRunning() || isPast(cluster));
-    boolean hit = !armed.isRunning() && armed.saidSo();
+    boolean hit = !armed.isRunning() && armed.hasLoggedIt();
     faults.note(node.id() + (hit ? " died at " : " did not die at ") + failpoint);
     return hit;
   }

@@ -13,7 +13,7 @@ import org.slf4j.event.Level;
  * Writes a few log lines for each reason and interval. Peers repeat an error every second, and one
  * cause can affect the replicas of dozens of groups at once. Thread-safe; the lock guards the map.
  */
-final class RationedLog {
+final class RateLimitedLog {
 
   static final int LINES_PER_REASON = 5;
   static final long INTERVAL_MILLIS = 30_000;
@@ -27,11 +27,11 @@ final class RationedLog {
   private final LongSupplier clockMillis;
   private final Map<String, Written> reasons = new HashMap<>();
 
-  RationedLog(Logger log, LongSupplier clockMillis) {
+  RateLimitedLog(Logger log, LongSupplier clockMillis) {
     this((level, line) -> log.atLevel(level).log(line), clockMillis);
   }
 
-  RationedLog(BiConsumer<Level, String> out, LongSupplier clockMillis) {
+  RateLimitedLog(BiConsumer<Level, String> out, LongSupplier clockMillis) {
     this.out = out;
     this.clockMillis = clockMillis;
   }

@@ -6,7 +6,7 @@ import java.nio.file.Path;
 import java.util.Set;
 
 /** A script that reaches some failpoints, with the check of what must remain after each. */
-public interface Rig {
+public interface CrashScenario {
 
   String name();
 

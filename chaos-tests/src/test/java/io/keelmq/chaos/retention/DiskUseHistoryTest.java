@@ -7,16 +7,16 @@ import io.keelmq.chaos.faults.DiskUse;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-class DiskCourseTest {
+class DiskUseHistoryTest {
 
   private static final long LIVE = 1_000;
 
-  private final DiskCourse course = new DiskCourse();
+  private final DiskUseHistory course = new DiskUseHistory();
 
   /** Adds a sample of a node that writes 100 bytes each second. */
   private void sample(String node, int second, long folderBytes) {
     course.add(
-        new DiskCourse.Sample(
+        new DiskUseHistory.Sample(
             second, node, new DiskUse(folderBytes / 2, 10, folderBytes), 100L * second, LIVE));
   }
 

@@ -24,7 +24,7 @@ import java.util.function.Consumer;
  * are increased by a tenth, by which log time may run ahead. So a message that counts as young
  * really is.
  */
-public final class ShortLived implements Consumer<MessagesTrimmed> {
+public final class RetentionCheck implements Consumer<MessagesTrimmed> {
 
   private static final double LOG_TIME_AHEAD = 1.1;
   private static final int MOST_EXAMPLES = 10;
@@ -36,7 +36,7 @@ public final class ShortLived implements Consumer<MessagesTrimmed> {
 
   private record Acked(Send send, long invokedNanos) {}
 
-  private record Range(int queue, long fromOffset, long toOffset, long toldNanos) {}
+  private record Range(int queue, long fromOffset, long toOffset, long reportedNanos) {}
 
   private final long retentionNanos;
   private final Map<Send, Long> invoked = new HashMap<>();
@@ -50,7 +50,7 @@ public final class ShortLived implements Consumer<MessagesTrimmed> {
   private long trimmedUnread;
   private long readOfReplicas;
 
-  public ShortLived(Duration retention) {
+  public RetentionCheck(Duration retention) {
     this.retentionNanos = retention.toNanos();
   }
 
@@ -93,8 +93,8 @@ public final class ShortLived implements Consumer<MessagesTrimmed> {
    *
    * @param toOffset exclusive
    */
-  void trimmed(int queue, long fromOffset, long toOffset, long toldNanos) {
-    trimmed.add(new Range(queue, fromOffset, toOffset, toldNanos));
+  void trimmed(int queue, long fromOffset, long toOffset, long reportedNanos) {
+    trimmed.add(new Range(queue, fromOffset, toOffset, reportedNanos));
     trimmedMessages.addAndGet(toOffset - fromOffset);
   }
 
@@ -115,7 +115,7 @@ public final class ShortLived implements Consumer<MessagesTrimmed> {
     return range.queue() == place.queue()
         && place.offset() >= range.fromOffset()
         && place.offset() < range.toOffset()
-        && !isYoung(message, range.toldNanos());
+        && !isYoung(message, range.reportedNanos());
   }
 
   private boolean isYoung(Acked message, long atNanos) {

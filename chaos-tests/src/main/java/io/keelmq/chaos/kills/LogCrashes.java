@@ -19,7 +19,7 @@ import java.util.Set;
  * interrupted step, in the state after it, or between the two; and it must accept and keep the next
  * entry.
  */
-public final class LogRig implements Rig {
+public final class LogCrashes implements CrashScenario {
 
   /**
    * Failpoints that are reached only on the log of an earlier child that ended at another
@@ -55,14 +55,14 @@ public final class LogRig implements Rig {
     if (before != null) {
       DyingChild earlier = run(folder, before, 1);
       if (!earlier.diedAt(before, 1)) {
-        problems.add("not left by " + before + ": " + earlier.lastWords());
+        problems.add("not left by " + before + ": " + earlier.lastLines());
       }
     }
     DyingChild child =
         before == null ? run(folder, failpoint, hit) : run(folder, failpoint, hit, "open");
     boolean died = child.diedAt(failpoint, hit);
     if (!died && !child.finished()) {
-      problems.add(child.lastWords());
+      problems.add(child.lastLines());
     }
     judge(folder, problems);
     return new Outcome(
@@ -84,14 +84,14 @@ public final class LogRig implements Rig {
   static void judge(Path folder, List<String> problems) throws IOException {
     List<LogScript.Step> steps = LogScript.steps();
     int done = LogScript.stepsDone(folder);
-    var before = new LogBook();
+    var before = new ExpectedLog();
     steps.subList(0, done).forEach(step -> step.expected().accept(before));
-    LogBook after = before.copy();
+    ExpectedLog after = before.copy();
     if (done < steps.size()) {
       steps.get(done).expected().accept(after);
     }
     String where = done < steps.size() ? steps.get(done).name() : "the end";
-    Optional<LogBook> found;
+    Optional<ExpectedLog> found;
     try (SegmentedLog log = LogScript.open(LogScript.logFolder(folder))) {
       found = find(log, before, after, folder);
       if (found.isEmpty()) {
@@ -108,24 +108,24 @@ public final class LogRig implements Rig {
   }
 
   /** The valid state that the log is in; empty if it is in none. */
-  private static Optional<LogBook> find(
-      SegmentedLog log, LogBook before, LogBook after, Path folder) throws IOException {
+  private static Optional<ExpectedLog> find(
+      SegmentedLog log, ExpectedLog before, ExpectedLog after, Path folder) throws IOException {
     if (log.awaitsAdoption()) {
       log.adopt(LogScript.snapshotFolder(folder), LogScript.SNAPSHOT_LAST);
-      return Optional.of(after).filter(book -> book.differenceTo(log).isEmpty());
+      return Optional.of(after).filter(expectedLog -> expectedLog.differenceTo(log).isEmpty());
     }
-    return before.upTo(after).stream().filter(book -> book.differenceTo(log).isEmpty()).findFirst();
+    return before.upTo(after).stream().filter(expectedLog -> expectedLog.differenceTo(log).isEmpty()).findFirst();
   }
 
-  private static void keepsWhatFollows(Path folder, LogBook book, List<String> problems) {
+  private static void keepsWhatFollows(Path folder, ExpectedLog expectedLog, List<String> problems) {
     long term = 99;
     try (SegmentedLog log = LogScript.open(LogScript.logFolder(folder))) {
-      List<LogRecord> next = LogBook.batch(log.last() + 1, 6, term);
+      List<LogRecord> next = ExpectedLog.batch(log.last() + 1, 6, term);
       log.append(next);
-      book.append(next.size(), term);
+      expectedLog.append(next.size(), term);
     }
     try (SegmentedLog log = LogScript.open(LogScript.logFolder(folder))) {
-      book.differenceTo(log).ifPresent(how -> problems.add("after an append: " + how));
+      expectedLog.differenceTo(log).ifPresent(how -> problems.add("after an append: " + how));
     }
   }
 }

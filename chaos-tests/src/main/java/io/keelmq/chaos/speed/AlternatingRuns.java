@@ -12,14 +12,14 @@ import java.util.concurrent.TimeUnit;
  * Compares the throughput of two clusters, with and without a feature. They take many short turns,
  * because the speed of a shared machine changes within seconds. Stateless.
  */
-public final class ShortTurns {
+public final class AlternatingRuns {
 
   private static final int WARM_UP_ROUNDS = 30;
-  private static final int TURN_BYTES = 32 << 20;
+  private static final int RUN_BYTES = 32 << 20;
   private static final int IN_FLIGHT = 8_192;
   private static final Duration DEADLINE = Duration.ofMinutes(5);
 
-  private ShortTurns() {}
+  private AlternatingRuns() {}
 
   /**
    * @param bytes of a message
@@ -28,9 +28,9 @@ public final class ShortTurns {
     var fill = new Fill(topic, new byte[bytes], IN_FLIGHT, DEADLINE);
     List<List<Long>> millis = List.of(new ArrayList<>(), new ArrayList<>());
     for (int round = -WARM_UP_ROUNDS; round < rounds; round++) {
-      for (int turn = 0; turn < 2; turn++) {
-        int side = Math.floorMod(round + turn, 2);
-        long nanos = fill.send(side == 0 ? on : off, TURN_BYTES / bytes);
+      for (int run = 0; run < 2; run++) {
+        int side = Math.floorMod(round + run, 2);
+        long nanos = fill.send(side == 0 ? on : off, RUN_BYTES / bytes);
         if (round >= 0) {
           millis.get(side).add(TimeUnit.NANOSECONDS.toMillis(nanos));
         }

@@ -14,7 +14,7 @@ import java.util.function.Predicate;
  * Rates, and the last hour of a broker group, from the differences between its counts. Every
  * replica keeps its own in memory, so it outlives a leader. Thread-safe.
  */
-final class Course {
+final class ActivityHistory {
   static final long STEP_MILLIS = 5_000;
   private static final int MAX_SAMPLES = 720;
   private static final int MAX_ELECTIONS = 100;

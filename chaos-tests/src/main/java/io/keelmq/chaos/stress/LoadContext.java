@@ -18,11 +18,11 @@ import java.util.concurrent.ThreadPoolExecutor;
  * @param backlog the number of messages for a reader that begins at the earliest offset
  * @param delivery how long producers wait for a receipt
  */
-record Stage(
+record LoadContext(
     LocalCluster cluster,
     KeelClient client,
     Tally tally,
-    Watch watch,
+    BrokerMonitor watch,
     long backlog,
     Duration delivery) {
 

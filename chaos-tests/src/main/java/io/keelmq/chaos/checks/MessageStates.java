@@ -11,17 +11,17 @@ import java.util.Map;
  * The messages of one consumer group: the state of those that are not acknowledged, and for the
  * others the lease by which they were, 8 bytes each. Owned by one thread.
  */
-final class Lives {
+final class MessageStates {
 
   private static final int ORDINAL_BITS = 16;
 
   private final ConsumerGroupRules group;
-  private final Map<Long, Life> open = new LinkedHashMap<>();
-  private final Map<Integer, Map<Long, Life>> byConsumer = new HashMap<>();
+  private final Map<Long, MessageState> open = new LinkedHashMap<>();
+  private final Map<Integer, Map<Long, MessageState>> byConsumer = new HashMap<>();
   private final OffsetLongs acked = new OffsetLongs();
   private final OffsetLongs free = new OffsetLongs();
 
-  Lives(ConsumerGroupRules group) {
+  MessageStates(ConsumerGroupRules group) {
     this.group = group;
   }
 
@@ -59,52 +59,52 @@ final class Lives {
   }
 
   /** Null if it was acknowledged or is unknown. */
-  Life find(int queue, long offset) {
+  MessageState find(int queue, long offset) {
     return open.get(key(queue, offset));
   }
 
   /** Returns its life, and creates it if necessary. Not for acknowledged messages. */
-  Life get(int queue, long offset) {
-    return open.computeIfAbsent(key(queue, offset), key -> new Life(group, queue, offset));
+  MessageState get(int queue, long offset) {
+    return open.computeIfAbsent(key(queue, offset), key -> new MessageState(group, queue, offset));
   }
 
-  void took(Event.Took took, Life life, long grantedNanos, boolean renews, boolean behindOther) {
-    forget(life);
-    life.take(took, grantedNanos, renews, behindOther);
+  void took(Event.Took took, MessageState messageState, long grantedNanos, boolean renews, boolean behindOther) {
+    forget(messageState);
+    messageState.take(took, grantedNanos, renews, behindOther);
     byConsumer
         .computeIfAbsent(took.consumer(), consumer -> new LinkedHashMap<>())
-        .put(key(life.queue, life.offset), life);
+        .put(key(messageState.queue, messageState.offset), messageState);
   }
 
-  void acked(Life life) {
-    forget(life);
-    open.remove(key(life.queue, life.offset));
-    if (life.lease.ordinal() >= 1 << ORDINAL_BITS) {
-      throw new IllegalStateException("more leases in an entry than fit: " + life.lease);
+  void acked(MessageState messageState) {
+    forget(messageState);
+    open.remove(key(messageState.queue, messageState.offset));
+    if (messageState.lease.ordinal() >= 1 << ORDINAL_BITS) {
+      throw new IllegalStateException("more leases in an entry than fit: " + messageState.lease);
     }
-    acked.put(life.queue, life.offset, life.lease.index() << ORDINAL_BITS | life.lease.ordinal());
+    acked.put(messageState.queue, messageState.offset, messageState.lease.index() << ORDINAL_BITS | messageState.lease.ordinal());
   }
 
   /** Removes and returns the messages that a consumer received last and has not acknowledged. */
-  Collection<Life> left(int consumer) {
-    Map<Long, Life> had = byConsumer.remove(consumer);
+  Collection<MessageState> left(int consumer) {
+    Map<Long, MessageState> had = byConsumer.remove(consumer);
     return had == null ? List.of() : had.values();
   }
 
   /** The messages that a consumer has received and not acknowledged. */
-  Collection<Life> of(int consumer) {
-    Map<Long, Life> has = byConsumer.get(consumer);
+  Collection<MessageState> of(int consumer) {
+    Map<Long, MessageState> has = byConsumer.get(consumer);
     return has == null ? List.of() : has.values();
   }
 
-  Collection<Life> open() {
+  Collection<MessageState> open() {
     return open.values();
   }
 
-  private void forget(Life life) {
-    Map<Long, Life> had = byConsumer.get(life.consumer);
+  private void forget(MessageState messageState) {
+    Map<Long, MessageState> had = byConsumer.get(messageState.consumer);
     if (had != null) {
-      had.remove(key(life.queue, life.offset));
+      had.remove(key(messageState.queue, messageState.offset));
     }
   }
 

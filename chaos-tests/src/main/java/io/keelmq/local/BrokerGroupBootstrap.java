@@ -5,7 +5,7 @@ import java.util.List;
 
 /** Creates broker groups from uninitialized replicas. */
 @FunctionalInterface
-public interface GroupBootstrap {
+public interface BrokerGroupBootstrap {
 
   /**
    * Does the same as {@code keelmq cluster init}; does nothing if the group is already initialized.

@@ -1,6 +1,6 @@
 package io.keelmq.chaos.speed;
 
-import io.keelmq.chaos.BlockedGroupBench;
+import io.keelmq.chaos.LockedMessageGroupBench;
 import io.keelmq.chaos.CatchUpBench;
 import io.keelmq.chaos.FailoverBench;
 import io.keelmq.chaos.ParkedReceivesBench;
@@ -11,7 +11,7 @@ import io.keelmq.chaos.access.FairnessBench;
 import io.keelmq.chaos.access.ManyClientsBench;
 import io.keelmq.chaos.access.SecurityCostBench;
 import io.keelmq.chaos.growth.FlatCostBench;
-import io.keelmq.chaos.growth.IdleGroupsBench;
+import io.keelmq.chaos.growth.IdleBench;
 import io.keelmq.chaos.growth.LostMajorityBench;
 import io.keelmq.chaos.growth.ManyTopicsBench;
 import io.keelmq.chaos.stress.Stress;
@@ -35,12 +35,12 @@ import picocli.CommandLine.Option;
 @Command(
     name = "bench",
     subcommands = {
-      BlockedGroupBench.class,
+      LockedMessageGroupBench.class,
       CatchUpBench.class,
       FailoverBench.class,
       FairnessBench.class,
       FlatCostBench.class,
-      IdleGroupsBench.class,
+      IdleBench.class,
       LastingLoadBench.class,
       LostMajorityBench.class,
       ManyClientsBench.class,
@@ -55,7 +55,7 @@ import picocli.CommandLine.Option;
     showDefaultValues = true,
     description =
         "Starts clusters on this machine, measures them in turn, and writes a table, JSON and a plot. Each command measures one other subject.")
-public final class SpeedBench implements Callable<Integer> {
+public final class BenchMain implements Callable<Integer> {
 
   @Option(names = "--loads", split = ",", paramLabel = "LOAD", description = "What to measure.")
   List<Scenario> scenarios = List.of(Scenario.values());
@@ -110,7 +110,7 @@ public final class SpeedBench implements Callable<Integer> {
   private final List<Sample> samples = new ArrayList<>();
 
   public static void main(String[] args) {
-    LocalProgram.main(new SpeedBench(), args);
+    LocalProgram.main(new BenchMain(), args);
   }
 
   @Override

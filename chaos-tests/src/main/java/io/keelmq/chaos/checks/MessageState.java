@@ -5,9 +5,9 @@ import io.keelmq.chaos.checks.Event.Outcome;
 
 /**
  * One message from the point of view of one consumer group, from when it can be delivered until it
- * is acknowledged: its last delivery and the decisions since. Owned by {@link Lives}.
+ * is acknowledged: its last delivery and the decisions since. Owned by {@link MessageStates}.
  */
-final class Life {
+final class MessageState {
 
   static final long UNSEEN = Long.MIN_VALUE;
 
@@ -75,7 +75,7 @@ final class Life {
   long hungryAtDue;
   long askingAtDue;
 
-  Life(ConsumerGroupRules group, int queue, long offset) {
+  MessageState(ConsumerGroupRules group, int queue, long offset) {
     this.group = group;
     this.queue = queue;
     this.offset = offset;

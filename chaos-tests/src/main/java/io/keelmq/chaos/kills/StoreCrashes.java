@@ -16,7 +16,7 @@ import java.util.Set;
  * the same in all tables, and not older than the last flush. During a replacement they may be the
  * old rows, the new ones or none, so that repeating the replacement gives the new ones.
  */
-public final class StoreRig implements Rig {
+public final class StoreCrashes implements CrashScenario {
 
   @Override
   public String name() {
@@ -37,7 +37,7 @@ public final class StoreRig implements Rig {
             StoreScript.class, failpoint + ":" + hit, folder.resolve("output"), folder.toString());
     boolean died = child.diedAt(failpoint, hit);
     if (!died && !child.finished()) {
-      problems.add(child.lastWords());
+      problems.add(child.lastLines());
     }
     judge(folder, problems);
     return new Outcome(

@@ -20,7 +20,7 @@ import picocli.CommandLine.Option;
     name = "idle-groups",
     showDefaultValues = true,
     description = "CPU, resident memory and threads of a broker with idle groups, as JSON.")
-public final class IdleGroupsBench implements Callable<Integer> {
+public final class IdleBench implements Callable<Integer> {
 
   private static final Duration DEADLINE = Duration.ofMinutes(2);
 

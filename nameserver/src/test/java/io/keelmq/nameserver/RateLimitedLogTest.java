@@ -8,12 +8,12 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
 import org.slf4j.event.Level;
 
-class RationedLogTest {
+class RateLimitedLogTest {
 
   private final AtomicLong clockMillis = new AtomicLong(1_000);
   private final List<String> lines = new ArrayList<>();
-  private final RationedLog log =
-      new RationedLog((level, line) -> lines.add(line), clockMillis::get);
+  private final RateLimitedLog log =
+      new RateLimitedLog((level, line) -> lines.add(line), clockMillis::get);
 
   @Test
   void writesALineOnceInAnInterval() {

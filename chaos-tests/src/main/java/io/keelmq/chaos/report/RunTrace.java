@@ -12,7 +12,7 @@ import java.util.Map;
  *
  * @param clients by name
  */
-public record Course(
+public record RunTrace(
     long beganMillis,
     long endedMillis,
     List<Episode> episodes,

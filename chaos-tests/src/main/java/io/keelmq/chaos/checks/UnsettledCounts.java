@@ -13,7 +13,7 @@ import java.util.concurrent.TimeUnit;
  * messages. A message whose lease expired frees its slot a little later, as in the client. Owned by
  * one thread.
  */
-final class Holdings {
+final class UnsettledCounts {
 
   /** How long a client takes to notice that a lease expired. */
   private static final long LAPSE_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
@@ -21,17 +21,17 @@ final class Holdings {
   /** A client requests more messages only when this part of its limit is free. */
   private static final int PARTS = 8;
 
-  private record End(long nanos, Life life, long tookNanos) {}
+  private record End(long nanos, MessageState messageState, long tookNanos) {}
 
   private final Timeline timeline;
-  private final Map<Integer, Set<Life>> byConsumer = new HashMap<>();
+  private final Map<Integer, Set<MessageState>> byConsumer = new HashMap<>();
   private final PriorityQueue<End> ends = new PriorityQueue<>(Comparator.comparingLong(End::nanos));
 
-  Holdings(Timeline timeline) {
+  UnsettledCounts(Timeline timeline) {
     this.timeline = timeline;
   }
 
-  boolean hasRoom(int consumer, ConsumerGroupRules group) {
+  boolean hasCapacity(int consumer, ConsumerGroupRules group) {
     int held = of(consumer).size();
     return held <= group.maxInFlight() - group.maxInFlight() / PARTS;
   }
@@ -44,33 +44,33 @@ final class Holdings {
   void pass(long nanos) {
     while (!ends.isEmpty() && ends.peek().nanos() <= nanos) {
       End end = ends.remove();
-      Life life = end.life();
-      if (life.tookNanos != end.tookNanos()) {
+      MessageState messageState = end.messageState();
+      if (messageState.tookNanos != end.tookNanos()) {
         continue;
       }
-      long now = endNanos(life);
+      long now = endNanos(messageState);
       if (now > end.nanos()) {
         // The lease was extended meanwhile.
-        ends.add(new End(now, life, life.tookNanos));
+        ends.add(new End(now, messageState, messageState.tookNanos));
       } else {
-        drop(life);
+        drop(messageState);
       }
     }
   }
 
-  void took(Life life, int before) {
-    of(before).remove(life);
-    of(life.consumer).add(life);
-    if (!life.renews) {
-      ends.add(new End(endNanos(life), life, life.tookNanos));
+  void took(MessageState messageState, int before) {
+    of(before).remove(messageState);
+    of(messageState.consumer).add(messageState);
+    if (!messageState.renews) {
+      ends.add(new End(endNanos(messageState), messageState, messageState.tookNanos));
     }
   }
 
   /** Its consumer has settled it, and perhaps other messages of its message group with it. */
-  void decided(Life life) {
-    drop(life);
-    if (life.group.fifo()) {
-      of(life.consumer).removeIf(other -> other.cutNanos != 0);
+  void decided(MessageState messageState) {
+    drop(messageState);
+    if (messageState.group.fifo()) {
+      of(messageState.consumer).removeIf(other -> other.cutNanos != 0);
     }
   }
 
@@ -78,15 +78,15 @@ final class Holdings {
     byConsumer.remove(consumer);
   }
 
-  private Set<Life> of(int consumer) {
+  private Set<MessageState> of(int consumer) {
     return byConsumer.computeIfAbsent(consumer, key -> new LinkedHashSet<>());
   }
 
-  private void drop(Life life) {
-    of(life.consumer).remove(life);
+  private void drop(MessageState messageState) {
+    of(messageState.consumer).remove(messageState);
   }
 
-  private long endNanos(Life life) {
-    return timeline.nanos(life.latestEndMillis) + LAPSE_NANOS;
+  private long endNanos(MessageState messageState) {
+    return timeline.nanos(messageState.latestEndMillis) + LAPSE_NANOS;
   }
 }

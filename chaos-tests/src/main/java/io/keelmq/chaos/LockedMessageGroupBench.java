@@ -34,7 +34,7 @@ import picocli.CommandLine.Option;
     name = "blocked-group",
     showDefaultValues = true,
     description = "Throughput with and without a blocked message group, as JSON.")
-public final class BlockedGroupBench extends Bench {
+public final class LockedMessageGroupBench extends ClusterBench {
 
   private static final int OTHER_GROUPS = 256;
   private static final int MAX_IN_FLIGHT = 4_096;
@@ -66,8 +66,8 @@ public final class BlockedGroupBench extends Bench {
     // The first run is a warm-up and does not count.
     measure(client, "warm-up", false);
     for (int i = 0; i < rounds; i++) {
-      free.add(told("none blocked", measure(client, "free-" + i, false)));
-      beside.add(told("one blocked", measure(client, "beside-" + i, true)));
+      free.add(reported("none blocked", measure(client, "free-" + i, false)));
+      beside.add(reported("one blocked", measure(client, "beside-" + i, true)));
     }
     return new Json()
         .put("blocked_messages", blocked)
@@ -203,7 +203,7 @@ public final class BlockedGroupBench extends Bench {
     }
   }
 
-  private static double told(String what, double perSecond) {
+  private static double reported(String what, double perSecond) {
     System.err.printf(Locale.ROOT, "%s: %.0f messages/s%n", what, perSecond);
     return Math.round(perSecond);
   }

@@ -21,11 +21,11 @@ import java.util.stream.Stream;
  * it was being quarantined, the quarantined files must be such a replica, and the folder must be
  * able to join with another incarnation.
  */
-public final class ReplicaRig implements Rig {
+public final class ReplicaCrashes implements CrashScenario {
 
   private static final Set<Failpoint> SETTING_ASIDE =
       EnumSet.range(Failpoint.ASIDE_FOLDER_MADE, Failpoint.ASIDE_MOVED);
-  private static final Set<Failpoint> MAKING_ROOM =
+  private static final Set<Failpoint> FREEING_SPACE =
       EnumSet.of(
           Failpoint.TRIM_DECIDED,
           Failpoint.QUEUE_TRIM_DECIDED,
@@ -45,7 +45,7 @@ public final class ReplicaRig implements Rig {
   @Override
   public Set<Failpoint> failpoints() {
     var reached = EnumSet.range(Failpoint.VOTE_WRITTEN, Failpoint.SNAPSHOT_SEALED);
-    reached.addAll(MAKING_ROOM);
+    reached.addAll(FREEING_SPACE);
     return reached;
   }
 
@@ -72,7 +72,7 @@ public final class ReplicaRig implements Rig {
             part.name());
     boolean died = child.diedAt(failpoint, hit);
     if (!died && !child.finished()) {
-      problems.add(child.lastWords());
+      problems.add(child.lastLines());
     }
     try {
       judge(part, folder, port, problems);
@@ -87,8 +87,8 @@ public final class ReplicaRig implements Rig {
     if (SETTING_ASIDE.contains(failpoint)) {
       return Part.SET_ASIDE;
     }
-    if (MAKING_ROOM.contains(failpoint)) {
-      return Part.MAKE_ROOM;
+    if (FREEING_SPACE.contains(failpoint)) {
+      return Part.FREE_SPACE;
     }
     return JOINING.contains(failpoint) ? Part.JOIN : Part.SERVE;
   }
@@ -96,10 +96,10 @@ public final class ReplicaRig implements Rig {
   static void judge(Part part, Path folder, int port, List<String> problems)
       throws IOException, UnusableFolderException, Refused {
     switch (part) {
-      case SERVE, MAKE_ROOM ->
+      case SERVE, FREE_SPACE ->
           serves(ReplicaScript.data(folder), port, ReplicaScript.acked(folder), problems);
       case JOIN -> joins(ReplicaScript.data(folder), port, problems);
-      case SET_ASIDE -> isSetAside(folder, port, problems);
+      case SET_ASIDE -> isQuarantined(folder, port, problems);
     }
   }
 
@@ -139,7 +139,7 @@ public final class ReplicaRig implements Rig {
     }
   }
 
-  private static void isSetAside(Path folder, int port, List<String> problems)
+  private static void isQuarantined(Path folder, int port, List<String> problems)
       throws IOException, UnusableFolderException, Refused {
     Path data = ReplicaScript.data(folder);
     int acked = ReplicaScript.acked(folder);
@@ -154,7 +154,7 @@ public final class ReplicaRig implements Rig {
       }
     }
     if (!emptied) {
-      ReplicaScript.setAside(data, port);
+      ReplicaScript.quarantine(data, port);
     }
     Path remains = newestRemains(data);
     joins(data, port, problems);

@@ -24,7 +24,7 @@ import java.util.function.Supplier;
  * also releases, extends and dead-letters some. All of this is recorded. It has its own thread;
  * delayed actions run on the executor.
  */
-final class CrewMember implements AutoCloseable {
+final class RecordedConsumer implements AutoCloseable {
 
   private static final int MAX_RECEIVE = 16;
   private static final Duration POLL = Duration.ofMillis(500);
@@ -33,7 +33,7 @@ final class CrewMember implements AutoCloseable {
   private static final int POISON_EVERY = 499;
 
   private final int number;
-  private final Crew crew;
+  private final ConsumerGroupPlan groupPlan;
   private final KeelClient client;
   private final History history;
   private final Random random;
@@ -43,15 +43,15 @@ final class CrewMember implements AutoCloseable {
   private volatile boolean open;
   private Consumer consumer;
 
-  CrewMember(
+  RecordedConsumer(
       int number,
-      Crew crew,
+      ConsumerGroupPlan groupPlan,
       KeelClient client,
       History history,
       Random random,
       ScheduledExecutorService later) {
     this.number = number;
-    this.crew = crew;
+    this.groupPlan = groupPlan;
     this.client = client;
     this.history = history;
     this.random = random;
@@ -99,17 +99,17 @@ final class CrewMember implements AutoCloseable {
   }
 
   private void open() {
-    history.add(now -> new Event.Joins(number, crew.number(), crew.renews(), now));
+    history.add(now -> new Event.Joins(number, groupPlan.number(), groupPlan.renews(), now));
     while (consumer == null) {
       try {
         consumer =
             client
                 .consumer()
-                .group(crew.group())
-                .topic(crew.lane().topic())
-                .maxInFlight(Crew.MAX_IN_FLIGHT)
-                .invisibleDuration(crew.invisible())
-                .renew(crew.renews())
+                .group(groupPlan.group())
+                .topic(groupPlan.lane().topic())
+                .maxInFlight(ConsumerGroupPlan.MAX_IN_FLIGHT)
+                .invisibleDuration(groupPlan.invisible())
+                .renew(groupPlan.renews())
                 .open();
       } catch (Unavailable e) {
         // An election is in progress; the run kills this process if it takes too long.
@@ -121,12 +121,12 @@ final class CrewMember implements AutoCloseable {
   private void take(ConsumedMessage message) {
     // An unknown body is recorded with producer -1, which never sends anything.
     Payload payload = Payload.decode(message.bodyBytes()).orElse(new Payload(-1, 0, 0));
-    var delivery = Delivery.of(message, crew.lane());
+    var delivery = Delivery.of(message, groupPlan.lane());
     history.add(
         now ->
             new Event.Took(
                 number,
-                crew.number(),
+                groupPlan.number(),
                 delivery.queue(),
                 message.offset(),
                 delivery.lease(),
@@ -146,14 +146,14 @@ final class CrewMember implements AutoCloseable {
   }
 
   private void work(Delivery delivery, int chance) {
-    long invisible = crew.invisible().toMillis();
+    long invisible = groupPlan.invisible().toMillis();
     if (chance < 880) {
       ack(delivery);
     } else if (chance < 930) {
       nack(delivery, random.nextInt(4) == 0 ? 0 : random.nextInt(1_500));
     } else if (chance < 940) {
       settle(delivery, Settling.DEAD_LETTER, 0, delivery.message()::deadLetter);
-    } else if (crew.renews()) {
+    } else if (groupPlan.renews()) {
       // Sometimes longer than the lease would last without renewal.
       after(random.nextInt((int) invisible * 3 / 2), () -> ack(delivery));
     } else if (chance < 960) {
@@ -188,7 +188,7 @@ final class CrewMember implements AutoCloseable {
         now ->
             new Event.Settles(
                 number,
-                crew.number(),
+                groupPlan.number(),
                 delivery.queue(),
                 offset,
                 delivery.lease(),
@@ -203,7 +203,7 @@ final class CrewMember implements AutoCloseable {
                     now ->
                         new Event.Settled(
                             number,
-                            crew.number(),
+                            groupPlan.number(),
                             delivery.queue(),
                             offset,
                             delivery.lease(),

@@ -19,7 +19,7 @@ import picocli.CommandLine.Option;
  * A program that measures a new cluster of processes on this machine and prints the figures as
  * JSON. The cluster is deleted at the end. Owned by one thread.
  */
-public abstract class Bench implements Callable<Integer> {
+public abstract class ClusterBench implements Callable<Integer> {
 
   private static final Duration RESTART_DEADLINE = Duration.ofMinutes(15);
 

@@ -17,11 +17,11 @@ import org.junit.jupiter.api.Test;
  * A producer sends ten messages, one each second, to a topic that retains messages for five
  * seconds.
  */
-class ShortLivedTest {
+class RetentionCheckTest {
 
   private static final int MESSAGES = 10;
 
-  private final ShortLived judge = new ShortLived(Duration.ofSeconds(5));
+  private final RetentionCheck judge = new RetentionCheck(Duration.ofSeconds(5));
 
   private static long at(double seconds) {
     return (long) (seconds * TimeUnit.SECONDS.toNanos(1));

@@ -8,7 +8,7 @@ import java.util.OptionalLong;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 
-class PowerAimTest {
+class PowerCutTargetTest {
 
   private final long active = SegmentTail.firstIndex(Path.of("log", "00000000000000007309.seg"));
 
@@ -16,13 +16,13 @@ class PowerAimTest {
   void selectsTheFailpointsOfTheTruncatedSegment() {
     assertEquals(7309, active);
     assertEquals(
-        PowerAim.TRUNCATE_IN_SEALED, PowerAim.onTheWay(OptionalLong.of(active - 1), active));
-    assertEquals(PowerAim.TRUNCATE_IN_ACTIVE, PowerAim.onTheWay(OptionalLong.of(active), active));
+        PowerCutTarget.TRUNCATE_IN_SEALED, PowerCutTarget.onTheWay(OptionalLong.of(active - 1), active));
+    assertEquals(PowerCutTarget.TRUNCATE_IN_ACTIVE, PowerCutTarget.onTheWay(OptionalLong.of(active), active));
   }
 
   @Test
   void everyTruncationLowersTheFloor() {
     assertEquals(
-        Set.of(Failpoint.TRUNCATE_FLOOR_LOWERED), PowerAim.onTheWay(OptionalLong.empty(), active));
+        Set.of(Failpoint.TRUNCATE_FLOOR_LOWERED), PowerCutTarget.onTheWay(OptionalLong.empty(), active));
   }
 }

@@ -12,7 +12,7 @@ import java.util.List;
  * <p>Leases that are not renewed are short, so that they expire on late and missing
  * acknowledgements.
  */
-public enum Crew {
+public enum ConsumerGroupPlan {
   STEADY(0, "steady", Lane.PLAIN, false, true, 5_000),
   HASTY(1, "hasty", Lane.PLAIN, false, false, 2_000),
   ORDERLY(2, "orderly", Lane.ORDERED, true, false, 2_000),
@@ -30,7 +30,7 @@ public enum Crew {
   private final boolean renews;
   private final long invisibleMillis;
 
-  Crew(int number, String group, Lane lane, boolean fifo, boolean renews, long invisibleMillis) {
+  ConsumerGroupPlan(int number, String group, Lane lane, boolean fifo, boolean renews, long invisibleMillis) {
     this.number = number;
     this.group = group;
     this.lane = lane;
@@ -81,6 +81,6 @@ public enum Crew {
   }
 
   public static List<ConsumerGroupRules> allRules() {
-    return Arrays.stream(values()).map(Crew::rules).toList();
+    return Arrays.stream(values()).map(ConsumerGroupPlan::rules).toList();
   }
 }

@@ -15,7 +15,7 @@ import java.util.TreeMap;
  * and segments are deleted only after the next snapshots. But a disk that still has most of what
  * was ever written has not freed anything.
  */
-final class DiskCourse {
+final class DiskUseHistory {
 
   /** A folder with more than this share of the written bytes has not followed. */
   private static final double MOST_OF_WRITTEN = 0.75;
@@ -23,7 +23,7 @@ final class DiskCourse {
   /** Samples of this first part of a run do not count: nothing can have been deleted yet. */
   private static final double WARM_UP = 1 / 3.0;
 
-  private static final int MOST_TOLD = 40;
+  private static final int MAX_REPORTED = 40;
 
   /**
    * @param writtenBytes bodies acknowledged so far
@@ -100,12 +100,12 @@ final class DiskCourse {
   /** A readable number of samples. */
   List<Json> thinned() {
     List<Sample> all = samples.values().stream().flatMap(List::stream).toList();
-    int step = Math.max(1, (all.size() + MOST_TOLD - 1) / MOST_TOLD);
-    var told = new ArrayList<Json>();
+    int step = Math.max(1, (all.size() + MAX_REPORTED - 1) / MAX_REPORTED);
+    var reported = new ArrayList<Json>();
     for (int i = 0; i < all.size(); i += step) {
-      told.add(all.get(i).json());
+      reported.add(all.get(i).json());
     }
-    return told;
+    return reported;
   }
 
   private static double most(List<Sample> all) {

@@ -32,7 +32,7 @@ import java.util.regex.Pattern;
  * Monitors the brokers under load: whether each process is alive, what its {@code /ready} reports,
  * whether small sends through it succeed, and how much memory it uses. Thread-safe.
  */
-final class Watch implements AutoCloseable {
+final class BrokerMonitor implements AutoCloseable {
 
   static final String TOPIC = "pulse";
 
@@ -43,7 +43,7 @@ final class Watch implements AutoCloseable {
    * @param ready 200 from {@code /ready}; false if the broker does not respond
    * @param answered successful small sends through this broker so far
    */
-  record Sight(long pid, boolean ready, long answered) {}
+  record BrokerSample(long pid, boolean ready, long answered) {}
 
   /**
    * All brokers that should be running, by name, at one moment.
@@ -51,15 +51,15 @@ final class Watch implements AutoCloseable {
    * @param loaded whether the load is sending or waiting for responses
    * @param acknowledged messages of the load so far
    */
-  record Look(long atMillis, boolean loaded, long acknowledged, Map<String, Sight> brokers) {
-    Look {
+  record Sample(long atMillis, boolean loaded, long acknowledged, Map<String, BrokerSample> brokers) {
+    Sample {
       brokers = Map.copyOf(brokers);
     }
   }
 
   private static final Duration EVERY = Duration.ofMillis(250);
   private static final Duration READY_TIMEOUT = Duration.ofSeconds(2);
-  private static final int LOOKS_BETWEEN_METRICS = 8;
+  private static final int SAMPLES_BETWEEN_METRICS = 8;
   private static final long CALL_SECONDS = 30;
   private static final Pattern PEAK =
       Pattern.compile("keelmq_memory_peak_bytes\\{[^}]*share=\"([^\"]+)\"[^}]*\\} (\\S+)");
@@ -69,13 +69,13 @@ final class Watch implements AutoCloseable {
   private final HttpClient http = HttpClient.newHttpClient();
   private final Map<Node, Pulse> pulses = new ConcurrentHashMap<>();
   private final Map<String, Long> peaks = new ConcurrentHashMap<>();
-  private final List<Look> looks = new ArrayList<>();
+  private final List<Sample> samples = new ArrayList<>();
   private final Thread thread = new Thread(this::run, "watch");
   private final long beganNanos = System.nanoTime();
   private volatile boolean loaded = true;
   private volatile boolean ending;
 
-  Watch(LocalCluster cluster, Tally tally) {
+  BrokerMonitor(LocalCluster cluster, Tally tally) {
     this.cluster = cluster;
     this.tally = tally;
   }
@@ -112,13 +112,13 @@ final class Watch implements AutoCloseable {
   /** Polls once more, without cancelling any call. Idempotent. */
   void end() {
     ending = true;
-    Stage.join(thread, Duration.ofSeconds(CALL_SECONDS));
+    LoadContext.join(thread, Duration.ofSeconds(CALL_SECONDS));
     List.copyOf(pulses.keySet()).forEach(this::leaveOut);
   }
 
   /** In order of time; call it after {@link #end}. */
-  List<Look> looks() {
-    return List.copyOf(looks);
+  List<Sample> samples() {
+    return List.copyOf(samples);
   }
 
   /**
@@ -131,28 +131,28 @@ final class Watch implements AutoCloseable {
 
   private void run() {
     for (int i = 1; !ending; i++) {
-      looks.add(look());
-      if (i % LOOKS_BETWEEN_METRICS == 0) {
+      samples.add(sample());
+      if (i % SAMPLES_BETWEEN_METRICS == 0) {
         pulses.keySet().forEach(this::notePeaks);
       }
       Waiting.pause(EVERY);
     }
-    looks.add(look());
+    samples.add(sample());
     pulses.keySet().forEach(this::notePeaks);
   }
 
-  private Look look() {
-    var asked = new TreeMap<String, CompletableFuture<Sight>>();
+  private Sample sample() {
+    var asked = new TreeMap<String, CompletableFuture<BrokerSample>>();
     pulses.forEach(
         (node, pulse) ->
             asked.put(
                 node.id(),
                 ready(node)
                     .thenApply(
-                        ready -> new Sight(cluster.pid(node), ready, pulse.answered.get()))));
-    var brokers = new TreeMap<String, Sight>();
-    asked.forEach((node, sight) -> brokers.put(node, sight.join()));
-    return new Look(
+                        ready -> new BrokerSample(cluster.pid(node), ready, pulse.answered.get()))));
+    var brokers = new TreeMap<String, BrokerSample>();
+    asked.forEach((node, sampled) -> brokers.put(node, sampled.join()));
+    return new Sample(
         TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - beganNanos),
         loaded,
         tally.messages(),
@@ -196,7 +196,7 @@ final class Watch implements AutoCloseable {
     private volatile boolean over;
 
     Pulse(Node node) {
-      channel = Stage.connect(node);
+      channel = LoadContext.connect(node);
       client = "pulse-" + node.id() + "-" + System.nanoTime();
       thread = new Thread(this::run, "pulse-" + node.id());
       thread.setDaemon(true);
@@ -226,7 +226,7 @@ final class Watch implements AutoCloseable {
 
     void end() {
       over = true;
-      Stage.join(thread, Duration.ofSeconds(CALL_SECONDS));
+      LoadContext.join(thread, Duration.ofSeconds(CALL_SECONDS));
       channel.shutdownNow();
     }
   }

@@ -12,7 +12,7 @@ import java.util.function.Function;
  * The caller of a unary call. SDKs expect errors as a status in the response. Another replica that
  * forwarded the call expects a gRPC error, as for its other calls. Thread-safe if the caller is.
  */
-public final class Answering<R> implements StreamObserver<R> {
+public final class UnaryCaller<R> implements StreamObserver<R> {
 
   private final StreamObserver<R> caller;
   private final Function<Status, R> failed;
@@ -21,7 +21,7 @@ public final class Answering<R> implements StreamObserver<R> {
   /**
    * @param failed creates the response that reports an error
    */
-  public Answering(StreamObserver<R> caller, Function<Status, R> failed) {
+  public UnaryCaller(StreamObserver<R> caller, Function<Status, R> failed) {
     this.caller = caller;
     this.failed = failed;
   }

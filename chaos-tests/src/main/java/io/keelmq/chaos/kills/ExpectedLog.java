@@ -13,7 +13,7 @@ import java.util.TreeMap;
  * The expected content of a log, as a plain list of the terms of its entries; their bytes follow
  * from index and term. Not thread-safe.
  */
-final class LogBook {
+final class ExpectedLog {
 
   private static final int DATA_BYTES = 1_000;
 
@@ -26,8 +26,8 @@ final class LogBook {
   private long logicalFirst = 1;
   private long last;
 
-  LogBook copy() {
-    var copy = new LogBook();
+  ExpectedLog copy() {
+    var copy = new ExpectedLog();
     copy.terms.putAll(terms);
     copy.logicalFirst = logicalFirst;
     copy.last = last;
@@ -108,21 +108,21 @@ final class LogBook {
    * The valid states of a log that crashed between this state and another: either of the two, or
    * any list between the shorter and the longer one.
    */
-  List<LogBook> upTo(LogBook next) {
+  List<ExpectedLog> upTo(ExpectedLog next) {
     if (logicalFirst != next.logicalFirst || !overlap(next)) {
       return List.of(this, next);
     }
-    LogBook longer = next.last >= last ? next : this;
-    var between = new ArrayList<LogBook>();
+    ExpectedLog longer = next.last >= last ? next : this;
+    var between = new ArrayList<ExpectedLog>();
     for (long end = Math.min(last, next.last); end <= longer.last; end++) {
-      LogBook one = longer.copy();
+      ExpectedLog one = longer.copy();
       one.cutAfter(end);
       between.add(one);
     }
     return between;
   }
 
-  private boolean overlap(LogBook other) {
+  private boolean overlap(ExpectedLog other) {
     long common = Math.min(last, other.last);
     return terms.headMap(common, true).equals(other.terms.headMap(common, true));
   }
