@@ -38,7 +38,7 @@ import org.junit.jupiter.api.Test;
  * use. It prints one clear line and does not change the folder. A replica that has lost its data,
  * or finds damage while it runs, recovers without an operator. Clients notice nothing. Method: in a
  * cluster under load, stop n2, change its folder in one way after the other, and start the broker
- * on it. At the end every replica must have every acknowledged message. {@link DamageRepairTest}
+ * on it. At the end every replica must have every acknowledged message. {@code DamageRepairTest}
  * tests damage that is found at the start.
  */
 @Tag("chaos")

@@ -23,28 +23,28 @@ import org.rocksdb.RocksDBException;
 import org.rocksdb.RocksIterator;
 
 /** The data folder of a stopped replica, and ways to damage it. For one thread. */
-record DataFolder(Path path) {
+public record DataFolder(Path path) {
 
   /** All segments except the last one, in ascending order. */
-  List<Path> sealedSegments() {
+  public List<Path> sealedSegments() {
     List<Path> all = segments();
     return all.subList(0, all.size() - 1);
   }
 
-  Path activeSegment() {
+  public Path activeSegment() {
     List<Path> all = segments();
     return all.get(all.size() - 1);
   }
 
-  Path firstMeta() {
+  public Path firstMeta() {
     return path.resolve("log").resolve("first.meta");
   }
 
-  Path identity() {
+  public Path identity() {
     return path.resolve("identity");
   }
 
-  Path raftMeta() {
+  public Path raftMeta() {
     return path.resolve("raft-meta");
   }
 
@@ -64,7 +64,7 @@ record DataFolder(Path path) {
     }
   }
 
-  void copyTo(Path target) {
+  public void copyTo(Path target) {
     delete(target);
     try (var files = Files.walk(path)) {
       for (Path file : files.toList()) {
@@ -93,7 +93,7 @@ record DataFolder(Path path) {
    * The files that acknowledged messages and votes depend on: their names, each with a hash of its
    * content.
    */
-  List<String> contents() {
+  public List<String> contents() {
     var contents = new TreeMap<String, Integer>();
     try (var files = Files.walk(path)) {
       for (Path file : files.filter(Files::isRegularFile).toList()) {
@@ -134,7 +134,7 @@ record DataFolder(Path path) {
   }
 
   /** Writes a newer format number into the head of a log file. */
-  static void makeNewer(Path file, int checksummedBytes) {
+  public static void makeNewer(Path file, int checksummedBytes) {
     change(
         file,
         all -> {
@@ -163,7 +163,7 @@ record DataFolder(Path path) {
   }
 
   /** Gives the rows a newer format number. */
-  void makeStoreNewer() {
+  public void makeStoreNewer() {
     byte[] newer = ByteBuffer.allocate(4).putInt(3).array();
     inFamily("default", (db, family) -> db.put(family, "format".getBytes(UTF_8), newer));
   }

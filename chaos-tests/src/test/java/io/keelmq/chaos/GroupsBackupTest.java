@@ -3,6 +3,7 @@ package io.keelmq.chaos;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.keelmq.chaos.workload.Growth;
 import io.keelmq.client.ConsumedMessage;
 import io.keelmq.client.KeelClient;
 import io.keelmq.client.OutgoingMessage;

@@ -16,6 +16,7 @@ import io.keelmq.local.LocalCluster;
 import io.keelmq.local.Node;
 import io.keelmq.local.OpsProbe;
 import io.keelmq.local.PortPlan;
+import io.keelmq.local.ProcessStatus;
 import io.keelmq.local.Seed;
 import io.keelmq.local.Waiting;
 import io.keelmq.testing.Seeds;

@@ -4,6 +4,7 @@ import static io.keelmq.chaos.OrderedLoad.TOPIC;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.keelmq.chaos.workload.Growth;
 import io.keelmq.client.KeelClient;
 import io.keelmq.client.Reader;
 import io.keelmq.client.cli.CommandRun;

@@ -1,13 +1,13 @@
 package io.keelmq.embedded;
 
 import io.keelmq.broker.app.EmbeddedBroker;
-import io.keelmq.common.Dialer;
-import io.keelmq.common.Metrics;
 import io.keelmq.local.ClusterFailure;
 import io.keelmq.local.Node;
 import io.keelmq.nameserver.NameServerMain;
 import io.keelmq.raftlog.disk.Disk;
 import io.keelmq.raftlog.disk.RealDisk;
+import io.keelmq.server.Dialer;
+import io.keelmq.server.Metrics;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;

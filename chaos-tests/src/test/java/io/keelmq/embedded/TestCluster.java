@@ -1,6 +1,5 @@
 package io.keelmq.embedded;
 
-import io.keelmq.common.Metrics;
 import io.keelmq.local.ClientBootstrap;
 import io.keelmq.local.ClusterFailure;
 import io.keelmq.local.LocalCluster;
@@ -8,6 +7,7 @@ import io.keelmq.local.Node;
 import io.keelmq.local.OpsProbe;
 import io.keelmq.local.Waiting;
 import io.keelmq.raftlog.disk.Disk;
+import io.keelmq.server.Metrics;
 import java.time.Duration;
 import java.util.Map;
 

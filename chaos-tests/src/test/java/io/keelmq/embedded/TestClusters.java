@@ -1,9 +1,9 @@
 package io.keelmq.embedded;
 
-import io.keelmq.common.GrpcLog;
 import io.keelmq.local.ClusterFolder;
 import io.keelmq.local.PortPlan;
 import io.keelmq.local.Seed;
+import io.keelmq.server.GrpcLog;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;

@@ -1,9 +1,9 @@
 package io.keelmq.embedded;
 
-import io.keelmq.common.Dialer;
 import io.keelmq.embedded.Cut.Link;
 import io.keelmq.embedded.Relay.State;
 import io.keelmq.local.Node;
+import io.keelmq.server.Dialer;
 import io.keelmq.testing.FreePorts;
 import java.io.IOException;
 import java.io.UncheckedIOException;

@@ -36,23 +36,25 @@ class ArchitectureTest {
   private static final Map<String, Set<String>> ARROWS =
       arrows(
           """
-          access                        common v1
+          access                        common server v1
           common                        v1
           edge
           edge.connections              common v1
           edge.guard                    access common edge.connections edge.memory remoting rocketmq
-          edge.guard                    rocketmq.v2 tls v1
+          edge.guard                    rocketmq.v2 server server.tls v1
           edge.memory                   common v1
           failpoint
           nameserver                    access common edge.connections edge.guard edge.memory
-          nameserver                    remoting remoting.transport rocketmq rocketmq.v2 route tls
-          nameserver                    v1
+          nameserver                    remoting remoting.transport rocketmq rocketmq.v2 route
+          nameserver                    server server.tls v1
           raftlog                       failpoint raftlog.disk
           raftlog.disk
-          remoting                      access common rocketmq route v1
-          remoting.transport            common edge.memory remoting tls
-          rocketmq                      common rocketmq.v2 route v1
+          remoting                      access common rocketmq route server v1
+          remoting.transport            common edge.memory remoting server server.tls
+          rocketmq                      common rocketmq.v2 route server v1
           route                         v1
+          server                        common v1
+          server.tls                    common server tls
           tls                           common
 
           broker.state
@@ -71,13 +73,13 @@ class ArchitectureTest {
           broker.replica                broker.replica.replication broker.replica.retention
           broker.replica                broker.replica.snapshot broker.state.machine
           broker.replica                broker.state.model broker.state.store common failpoint
-          broker.replica                raftlog raftlog.disk tls
+          broker.replica                raftlog raftlog.disk server server.tls
           broker.replica.datadir        broker broker.state.model broker.state.store common
           broker.replica.datadir        failpoint raftlog raftlog.disk
           broker.replica.jraft          broker broker.memory broker.replica.datadir
           broker.replica.jraft          broker.replica.membership broker.replica.replication
           broker.replica.jraft          broker.replica.retention broker.replica.snapshot
-          broker.replica.jraft          broker.state.codec common raftlog tls
+          broker.replica.jraft          broker.state.codec common raftlog server server.tls
           broker.replica.membership     broker broker.replica.datadir broker.state.machine
           broker.replica.membership     broker.state.model common
           broker.replica.replication    broker broker.memory broker.replica.datadir
@@ -92,7 +94,7 @@ class ArchitectureTest {
           broker.serve
           broker.serve.access           access broker broker.serve.cluster broker.serve.rpc
           broker.serve.access           broker.sizes broker.state.machine broker.state.model common
-          broker.serve.access           edge.guard v1
+          broker.serve.access           edge.guard server v1
           broker.serve.admin            broker broker.serve.access broker.serve.catalogue
           broker.serve.admin            broker.serve.publish broker.serve.read broker.serve.rpc
           broker.serve.admin            broker.state.machine broker.state.model common v1
@@ -101,12 +103,12 @@ class ArchitectureTest {
           broker.serve.api              broker.serve.consume broker.serve.offsets
           broker.serve.api              broker.serve.publish broker.serve.read broker.serve.rpc
           broker.serve.api              broker.state.model common edge.connections edge.guard
-          broker.serve.api              edge.memory remoting remoting.transport tls v1
+          broker.serve.api              edge.memory remoting remoting.transport server server.tls v1
           broker.serve.catalogue        broker broker.serve.read broker.serve.rpc broker.state.codec
           broker.serve.catalogue        broker.state.machine broker.state.model common route v1
           broker.serve.cluster          broker broker.serve.rpc broker.state.machine
           broker.serve.cluster          broker.state.model common edge.connections edge.guard route
-          broker.serve.cluster          v1
+          broker.serve.cluster          server v1
           broker.serve.consume          broker broker.serve.catalogue broker.serve.filter
           broker.serve.consume          broker.serve.read broker.serve.rpc broker.state.machine
           broker.serve.consume          broker.state.model common edge.guard v1
@@ -120,7 +122,7 @@ class ArchitectureTest {
           broker.serve.read             broker.state.machine broker.state.model common edge.guard
           broker.serve.read             route v1
           broker.serve.remoting         broker.serve.cluster broker.serve.rocketmq broker.serve.rpc
-          broker.serve.remoting         common remoting rocketmq route v1
+          broker.serve.remoting         common remoting rocketmq route server v1
           broker.serve.remoting.consume broker.serve.api broker.serve.offsets broker.serve.read
           broker.serve.remoting.consume broker.serve.remoting broker.serve.remoting.members
           broker.serve.remoting.consume broker.serve.remoting.message broker.serve.rpc
@@ -133,42 +135,54 @@ class ArchitectureTest {
           broker.serve.remoting.send    broker.serve.offsets broker.serve.publish
           broker.serve.remoting.send    broker.serve.remoting broker.serve.remoting.members
           broker.serve.remoting.send    broker.serve.remoting.message broker.serve.rpc
-          broker.serve.remoting.send    broker.state.model common remoting rocketmq route v1
+          broker.serve.remoting.send    broker.state.model common remoting rocketmq route server v1
           broker.serve.rocketmq         broker broker.serve.admin broker.serve.api
           broker.serve.rocketmq         broker.serve.catalogue broker.serve.consume
-          broker.serve.rocketmq         broker.serve.publish broker.serve.read broker.serve.rpc
+          broker.serve.rocketmq         broker.serve.publish broker.serve.read
+          broker.serve.rocketmq         broker.serve.rocketmq.wire broker.serve.rpc
           broker.serve.rocketmq         broker.state.machine broker.state.model common
-          broker.serve.rocketmq         edge.connections edge.guard rocketmq rocketmq.v2 route v1
+          broker.serve.rocketmq         edge.connections edge.guard rocketmq rocketmq.v2 route
+          broker.serve.rocketmq         server v1
+          broker.serve.rocketmq.wire    broker.serve.consume broker.serve.rpc broker.state.machine
+          broker.serve.rocketmq.wire    broker.state.model common rocketmq rocketmq.v2 v1
           broker.serve.rpc              broker broker.memory broker.state.codec broker.state.machine
           broker.serve.rpc              broker.state.model common edge.connections edge.guard
-          broker.serve.rpc              edge.memory route v1
+          broker.serve.rpc              edge.memory route server v1
 
           broker.operate
           broker.operate.console        access broker.state.model client client.bulk
-          broker.operate.console        client.definitions client.doctor common edge.guard route v1
+          broker.operate.console        client.definitions client.doctor common edge.guard route
+          broker.operate.console        server v1
           broker.operate.inspect        broker broker.serve.api broker.serve.consume
           broker.operate.inspect        broker.serve.read broker.serve.rpc broker.sizes
-          broker.operate.inspect        broker.state.machine broker.state.model common v1
+          broker.operate.inspect        broker.state.machine broker.state.model common server v1
           broker.operate.peers          broker broker.serve.cluster broker.serve.rpc
           broker.operate.peers          broker.state.model common edge.connections edge.guard
-          broker.operate.peers          remoting route v1
+          broker.operate.peers          remoting route server v1
           broker.operate.remoting       access broker.serve.read broker.serve.remoting
           broker.operate.remoting       broker.serve.remoting.members broker.serve.remoting.message
           broker.operate.remoting       broker.serve.rpc broker.state.model client common remoting
-          broker.operate.remoting       rocketmq route v1
-          broker.operate.rocketmq       broker.serve.api broker.serve.rocketmq broker.serve.rpc
-          broker.operate.rocketmq       client common rocketmq rocketmq.v2 route v1
+          broker.operate.remoting       rocketmq route server v1
+          broker.operate.rocketmq       broker.serve.api broker.serve.rocketmq
+          broker.operate.rocketmq       broker.serve.rocketmq.wire broker.serve.rpc client common
+          broker.operate.rocketmq       rocketmq rocketmq.v2 route server v1
 
           client                        client.admin client.consume client.publish client.read
           client                        client.route common route tls v1
           client.admin                  client client.read client.route common route v1
           client.bulk                   client common v1
-          client.cli                    client client.bulk client.cli.access client.cli.base
-          client.cli                    client.cli.bench client.definitions client.doctor
-          client.cli                    client.json client.migrate common route v1
-          client.cli.access             access client client.cli.base common edge.guard tls v1
-          client.cli.base               client client.doctor common tls v1
+          client.cli                    client client.cli.access client.cli.base client.cli.bench
+          client.cli                    client.cli.cluster client.cli.messages client.cli.topics
+          client.cli                    client.definitions client.migrate common v1
+          client.cli.access             access client client.cli.base common edge.guard server.tls
+          client.cli.access             v1
+          client.cli.base               client client.bulk client.doctor common tls v1
           client.cli.bench              client client.cli.base common v1
+          client.cli.cluster            client client.cli.base client.doctor common route v1
+          client.cli.messages           client client.bulk client.cli.base client.cli.cluster
+          client.cli.messages           client.doctor client.json common v1
+          client.cli.topics             client client.bulk client.cli.base client.doctor common
+          client.cli.topics             route v1
           client.consume                client client.route common route v1
           client.definitions            access client client.json common route v1
           client.doctor                 client common v1
@@ -202,10 +216,11 @@ class ArchitectureTest {
           io.grpc.               broker.serve.cluster broker.serve.consume broker.serve.offsets
           io.grpc.               broker.serve.publish broker.serve.read broker.serve.remoting
           io.grpc.               broker.serve.remoting.consume broker.serve.remoting.members
-          io.grpc.               broker.serve.remoting.send broker.serve.rocketmq broker.serve.rpc
-          io.grpc.               client client.admin client.consume client.publish client.read
-          io.grpc.               client.route common edge.connections edge.guard edge.memory
-          io.grpc.               nameserver remoting.transport rocketmq tls
+          io.grpc.               broker.serve.remoting.send broker.serve.rocketmq
+          io.grpc.               broker.serve.rocketmq.wire broker.serve.rpc client client.admin
+          io.grpc.               client.consume client.publish client.read client.route common
+          io.grpc.               edge.connections edge.guard edge.memory nameserver
+          io.grpc.               remoting.transport rocketmq server server.tls tls
           com.google.protobuf.   access broker.operate.console broker.operate.inspect
           com.google.protobuf.   broker.operate.remoting broker.operate.rocketmq
           com.google.protobuf.   broker.replica.datadir broker.replica.jraft broker.replica.snapshot
@@ -213,13 +228,14 @@ class ArchitectureTest {
           com.google.protobuf.   broker.serve.publish broker.serve.read
           com.google.protobuf.   broker.serve.remoting.consume broker.serve.remoting.members
           com.google.protobuf.   broker.serve.remoting.message broker.serve.remoting.send
-          com.google.protobuf.   broker.serve.rocketmq broker.serve.rpc broker.sizes
+          com.google.protobuf.   broker.serve.rocketmq.wire broker.serve.rpc broker.sizes
           com.google.protobuf.   broker.state.codec client client.consume client.json client.publish
           com.google.protobuf.   client.read common edge.guard remoting remoting.transport
           com.github.luben.      broker.serve.remoting.message
           net.jpountz.           broker.serve.remoting.message
           org.apache.rocketmq.   client.migrate
           picocli.               client.cli client.cli.access client.cli.base client.cli.bench
+          picocli.               client.cli.cluster client.cli.messages client.cli.topics
           io.opentelemetry.      client.otel
           io.netty.              broker.replica.jraft
           sun.
@@ -231,7 +247,7 @@ class ArchitectureTest {
 
   /** Packages without rules: main programs, and tools that use all modules. */
   private static final Set<String> FREE =
-      Set.of("broker.app", "chaos", "embedded", "local", "sdk", "testing");
+      Set.of("bench", "broker.app", "chaos", "embedded", "local", "sdk", "testing");
 
   /** In each line, the first package may import the others. */
   private static Map<String, Set<String>> arrows(String picture) {

@@ -1,6 +1,6 @@
 package io.keelmq.nameserver;
 
-import io.keelmq.common.Settings;
+import io.keelmq.server.Settings;
 import java.util.List;
 
 /** Gives the name server's settings to tests in other packages. */

@@ -9,7 +9,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.keelmq.chaos.access.SecureSetup;
+import io.keelmq.bench.access.SecureSetup;
 import io.keelmq.client.Consumer;
 import io.keelmq.client.KeelClient;
 import io.keelmq.client.OutgoingMessage;
@@ -23,8 +23,8 @@ import io.keelmq.common.Json;
 import io.keelmq.embedded.TestClusters;
 import io.keelmq.local.LocalCluster;
 import io.keelmq.local.Node;
+import io.keelmq.server.tls.Identity;
 import io.keelmq.tls.ClientTls;
-import io.keelmq.tls.Identity;
 import io.keelmq.v1.AccessRule.Action;
 import io.keelmq.v1.ChangeAccessRequest;
 import io.keelmq.v1.Code;

@@ -3,10 +3,10 @@ package io.keelmq.operate;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 
-import io.keelmq.common.Metrics;
-import io.keelmq.common.Metrics.Definition;
 import io.keelmq.embedded.TestCluster;
 import io.keelmq.embedded.TestClusters;
+import io.keelmq.server.Metrics;
+import io.keelmq.server.Metrics.Definition;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

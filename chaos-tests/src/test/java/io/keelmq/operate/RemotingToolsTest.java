@@ -31,9 +31,9 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.ByteString;
+import io.keelmq.bench.access.SecureSetup;
 import io.keelmq.broker.serve.remoting.message.MessageAddress;
 import io.keelmq.broker.serve.remoting.message.StoreHost;
-import io.keelmq.chaos.access.SecureSetup;
 import io.keelmq.client.Admin;
 import io.keelmq.client.KeelClient;
 import io.keelmq.client.MessagePlace;

@@ -1,6 +1,6 @@
 package io.keelmq.sdk;
 
-import io.keelmq.chaos.access.SecureSetup;
+import io.keelmq.bench.access.SecureSetup;
 import io.keelmq.client.KeelClient;
 import io.keelmq.local.ScratchCluster;
 import io.keelmq.v1.AccessRule.Action;

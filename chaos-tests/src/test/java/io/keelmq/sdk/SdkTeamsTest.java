@@ -4,7 +4,7 @@ import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.keelmq.chaos.access.SecureSetup;
+import io.keelmq.bench.access.SecureSetup;
 import io.keelmq.client.KeelClient;
 import io.keelmq.local.ScratchCluster;
 import java.io.IOException;

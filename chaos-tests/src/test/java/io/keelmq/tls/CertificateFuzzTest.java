@@ -1,6 +1,8 @@
 package io.keelmq.tls;
 
 import io.keelmq.fuzz.Fuzz;
+import io.keelmq.server.tls.Identity;
+import io.keelmq.server.tls.NewCertificate;
 import java.security.GeneralSecurityException;
 import java.time.Instant;
 import java.util.List;

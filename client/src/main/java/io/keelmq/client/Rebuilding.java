@@ -50,7 +50,7 @@ public final class Rebuilding {
   private final LongSupplier nanos;
   private final Runnable pause;
   private String stands = "nothing was changed";
-  private String says = "";
+  private String ownReport = "";
 
   /**
    * The source's term as leader when the rebuild was last requested; empty before the first
@@ -105,7 +105,7 @@ public final class Rebuilding {
         throw new Unavailable(
             Code.OUTCOME_UNKNOWN,
             "%s is not rebuilt after %d s: %s%s%s; a started rebuild continues by itself for ten minutes"
-                .formatted(wrong, limit.toSeconds(), stands, trouble, says));
+                .formatted(wrong, limit.toSeconds(), stands, trouble, ownReport));
       }
       pause.run();
     }
@@ -165,7 +165,7 @@ public final class Rebuilding {
     }
     Optional<GroupReplica> member = find(members, wrong);
     Optional<ReplicaStatus> reported = member.flatMap(this::status);
-    says =
+    ownReport =
         reported
             .map(ReplicaStatus::getReason)
             .filter(why -> !why.isEmpty())

@@ -105,7 +105,8 @@ public final class Replacement {
         throw new Unavailable(
             Code.OUTCOME_UNKNOWN,
             "%s is not replaced after %d s: %s%s%s; the current step continues by itself, run this again for the rest"
-                .formatted(change.leaving(), limit.toSeconds(), stands, trouble, stateOfNewReplica()));
+                .formatted(
+                    change.leaving(), limit.toSeconds(), stands, trouble, stateOfNewReplica()));
       }
       pause.run();
     }
@@ -192,16 +193,16 @@ public final class Replacement {
     if (coming.isEmpty()) {
       return;
     }
-    ReplicaStatus says = coming.get();
-    if (!says.getNode().equals(change.coming())) {
+    ReplicaStatus ownReport = coming.get();
+    if (!ownReport.getNode().equals(change.coming())) {
       throw refused(
           "the node at %s is %s, expected %s"
-              .formatted(change.clientAddress(), says.getNode(), change.coming()));
+              .formatted(change.clientAddress(), ownReport.getNode(), change.coming()));
     }
-    if (!says.getRaftAddress().equals(change.raftAddress())) {
+    if (!ownReport.getRaftAddress().equals(change.raftAddress())) {
       throw refused(
           "%s reports raft address %s, expected %s"
-              .formatted(change.coming(), says.getRaftAddress(), change.raftAddress()));
+              .formatted(change.coming(), ownReport.getRaftAddress(), change.raftAddress()));
     }
     Optional<ReplicaStatus> own =
         members.stream()
@@ -210,17 +211,18 @@ public final class Replacement {
     if (own.isEmpty()) {
       return;
     }
-    boolean otherGroup = !says.getBrokerGroup().equals(own.get().getBrokerGroup());
+    boolean otherGroup = !ownReport.getBrokerGroup().equals(own.get().getBrokerGroup());
     boolean otherCluster =
-        !says.getClusterId().isEmpty() && !says.getClusterId().equals(own.get().getClusterId());
+        !ownReport.getClusterId().isEmpty()
+            && !ownReport.getClusterId().equals(own.get().getClusterId());
     if (otherGroup || otherCluster) {
       throw refused(
           "%s at %s is a replica of group %s of cluster %s, expected group %s of cluster %s: empty its data folder"
               .formatted(
                   change.coming(),
                   change.clientAddress(),
-                  says.getBrokerGroup(),
-                  says.getClusterId().isEmpty() ? "-" : says.getClusterId(),
+                  ownReport.getBrokerGroup(),
+                  ownReport.getClusterId().isEmpty() ? "-" : ownReport.getClusterId(),
                   own.get().getBrokerGroup(),
                   own.get().getClusterId()));
     }

@@ -1,16 +1,16 @@
 package io.keelmq.nameserver;
 
 import io.keelmq.common.ConfigurationException;
-import io.keelmq.common.Dialer;
-import io.keelmq.common.DnsCaches;
-import io.keelmq.common.GrpcLog;
-import io.keelmq.common.Metrics;
-import io.keelmq.common.Settings;
-import io.keelmq.common.Shutdown;
 import io.keelmq.edge.guard.EdgeSecurity;
 import io.keelmq.edge.guard.ProductionGaps;
-import io.keelmq.tls.Certificates;
-import io.keelmq.tls.Identity;
+import io.keelmq.server.Dialer;
+import io.keelmq.server.DnsCaches;
+import io.keelmq.server.GrpcLog;
+import io.keelmq.server.Metrics;
+import io.keelmq.server.Settings;
+import io.keelmq.server.Shutdown;
+import io.keelmq.server.tls.Certificates;
+import io.keelmq.server.tls.Identity;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.InstantSource;

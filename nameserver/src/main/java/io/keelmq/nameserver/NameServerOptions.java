@@ -1,11 +1,11 @@
 package io.keelmq.nameserver;
 
 import io.keelmq.common.HostPort;
-import io.keelmq.common.Settings;
 import io.keelmq.edge.guard.SecurityOptions;
 import io.keelmq.remoting.RemotingOptions;
 import io.keelmq.rocketmq.Namespaces;
 import io.keelmq.rocketmq.ResolveNames;
+import io.keelmq.server.Settings;
 import java.time.Duration;
 import java.util.List;
 import java.util.stream.Stream;

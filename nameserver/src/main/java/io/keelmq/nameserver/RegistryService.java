@@ -2,11 +2,11 @@ package io.keelmq.nameserver;
 
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
-import io.keelmq.common.Metrics;
 import io.keelmq.common.Sizes;
 import io.keelmq.common.StatusDetails;
 import io.keelmq.edge.guard.CallGuard;
-import io.keelmq.tls.Identity;
+import io.keelmq.server.Metrics;
+import io.keelmq.server.tls.Identity;
 import io.keelmq.v1.Code;
 import io.keelmq.v1.ReplicaReport;
 import io.keelmq.v1.ReportReply;

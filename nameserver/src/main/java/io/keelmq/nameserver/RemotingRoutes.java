@@ -1,7 +1,6 @@
 package io.keelmq.nameserver;
 
 import io.keelmq.access.Need;
-import io.keelmq.common.HostNames;
 import io.keelmq.common.ResourceNames;
 import io.keelmq.common.StatusDetails;
 import io.keelmq.remoting.Answer;
@@ -15,6 +14,7 @@ import io.keelmq.remoting.RequestCode;
 import io.keelmq.remoting.ResponseCode;
 import io.keelmq.rocketmq.ResolveNames;
 import io.keelmq.route.TopicLayout;
+import io.keelmq.server.HostNames;
 import io.keelmq.v1.RemotingOffer;
 import java.net.InetAddress;
 import java.util.ArrayList;

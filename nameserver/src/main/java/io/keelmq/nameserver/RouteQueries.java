@@ -1,7 +1,6 @@
 package io.keelmq.nameserver;
 
 import io.grpc.stub.StreamObserver;
-import io.keelmq.common.HostNames;
 import io.keelmq.common.ResourceNames;
 import io.keelmq.rocketmq.Caller;
 import io.keelmq.rocketmq.NameScope;
@@ -16,6 +15,7 @@ import io.keelmq.rocketmq.v2.QueryRouteRequest;
 import io.keelmq.rocketmq.v2.QueryRouteResponse;
 import io.keelmq.rocketmq.v2.Resource;
 import io.keelmq.rocketmq.v2.Status;
+import io.keelmq.server.HostNames;
 import io.keelmq.v1.TopicType;
 import java.util.ArrayList;
 import java.util.List;

@@ -2,8 +2,8 @@ package io.keelmq.nameserver;
 
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
-import io.keelmq.common.Metrics;
 import io.keelmq.common.StatusDetails;
+import io.keelmq.server.Metrics;
 import io.keelmq.v1.Code;
 import io.keelmq.v1.Routes;
 import java.util.ArrayDeque;

@@ -1,8 +1,8 @@
 package io.keelmq.access;
 
 import io.keelmq.common.Json;
-import io.keelmq.common.Metrics;
-import io.keelmq.common.Pools;
+import io.keelmq.server.Metrics;
+import io.keelmq.server.Pools;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.InetAddress;

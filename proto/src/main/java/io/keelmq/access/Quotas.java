@@ -1,6 +1,6 @@
 package io.keelmq.access;
 
-import io.keelmq.common.Metrics;
+import io.keelmq.server.Metrics;
 import io.keelmq.v1.Quota;
 import io.keelmq.v1.QuotaUse;
 import java.util.HashMap;

@@ -185,7 +185,8 @@ public record ChecksumReport(
     return differencesFrom(other).anyMatch(at -> isConfirmedByMajority(at, others, voters));
   }
 
-  private boolean isConfirmedByMajority(Difference at, Collection<ChecksumReport> others, int voters) {
+  private boolean isConfirmedByMajority(
+      Difference at, Collection<ChecksumReport> others, int voters) {
     String word = of(at.kind()).get(at.entry());
     long same =
         Stream.concat(Stream.of(this), others.stream())

@@ -27,7 +27,7 @@ public final class Negotiators {
   private Negotiators() {}
 
   /** The same credentials, with another setup of their connections. */
-  static ChannelCredentials with(ChannelCredentials credentials, Setup setup) {
+  public static ChannelCredentials with(ChannelCredentials credentials, Setup setup) {
     ClientFactory standard = InternalNettyChannelCredentials.toNegotiator(credentials);
     return InternalNettyChannelCredentials.create(
         new ClientFactory() {

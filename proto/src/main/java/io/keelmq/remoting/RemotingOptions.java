@@ -2,7 +2,7 @@ package io.keelmq.remoting;
 
 import io.keelmq.common.HostPort;
 import io.keelmq.common.ResourceNames;
-import io.keelmq.common.Settings;
+import io.keelmq.server.Settings;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;

@@ -1,7 +1,7 @@
 package io.keelmq.rocketmq;
 
-import io.keelmq.common.Settings;
 import io.keelmq.rocketmq.v2.Resource;
+import io.keelmq.server.Settings;
 import java.util.List;
 import java.util.Locale;
 

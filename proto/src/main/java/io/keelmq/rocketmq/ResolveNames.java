@@ -1,10 +1,10 @@
 package io.keelmq.rocketmq;
 
-import io.keelmq.common.HostNames;
 import io.keelmq.common.HostPort;
-import io.keelmq.common.Settings;
 import io.keelmq.rocketmq.v2.Address;
 import io.keelmq.rocketmq.v2.Endpoints;
+import io.keelmq.server.HostNames;
+import io.keelmq.server.Settings;
 import java.net.InetAddress;
 import java.util.Arrays;
 import java.util.LinkedHashMap;

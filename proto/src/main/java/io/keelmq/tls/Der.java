@@ -9,7 +9,7 @@ import java.time.ZonedDateTime;
 import java.time.format.DateTimeFormatter;
 
 /** Encodes the ASN.1 types of certificates and keys by the distinguished encoding rules (X.690). */
-final class Der {
+public final class Der {
 
   static final int SEQUENCE = 0x30;
 
@@ -22,24 +22,24 @@ final class Der {
 
   private Der() {}
 
-  static byte[] sequence(byte[]... parts) {
+  public static byte[] sequence(byte[]... parts) {
     return value(SEQUENCE, parts);
   }
 
-  static byte[] set(byte[] part) {
+  public static byte[] set(byte[] part) {
     return value(0x31, part);
   }
 
-  static byte[] integer(BigInteger number) {
+  public static byte[] integer(BigInteger number) {
     return value(0x02, number.toByteArray());
   }
 
-  static byte[] bitString(byte[] bytes) {
+  public static byte[] bitString(byte[] bytes) {
     // The first byte is the number of unused bits in the last one.
     return value(0x03, new byte[] {0}, bytes);
   }
 
-  static byte[] yes() {
+  public static byte[] yes() {
     return value(0x01, new byte[] {(byte) 0xff});
   }
 
@@ -47,15 +47,15 @@ final class Der {
     return value(0x05);
   }
 
-  static byte[] octets(byte[] bytes) {
+  public static byte[] octets(byte[] bytes) {
     return value(0x04, bytes);
   }
 
-  static byte[] utf8(String text) {
+  public static byte[] utf8(String text) {
     return value(0x0c, text.getBytes(StandardCharsets.UTF_8));
   }
 
-  static byte[] oid(int first, int second, int... rest) {
+  public static byte[] oid(int first, int second, int... rest) {
     var bytes = new ByteArrayOutputStream();
     bytes.write(first * 40 + second);
     for (int arc : rest) {
@@ -70,18 +70,18 @@ final class Der {
   }
 
   /** RFC 5280, 4.1.2.5: two digits for the year until 2049, then four. */
-  static byte[] time(Instant instant) {
+  public static byte[] time(Instant instant) {
     ZonedDateTime utc = instant.atZone(ZoneOffset.UTC);
     boolean two = utc.getYear() < 2050;
     String text = (two ? SHORT_TIME : LONG_TIME).format(utc);
     return value(two ? 0x17 : 0x18, text.getBytes(StandardCharsets.US_ASCII));
   }
 
-  static byte[] explicit(int tag, byte[] part) {
+  public static byte[] explicit(int tag, byte[] part) {
     return value(CONTEXT | CONSTRUCTED | tag, part);
   }
 
-  static byte[] implicit(int tag, byte[] bytes) {
+  public static byte[] implicit(int tag, byte[] bytes) {
     return value(CONTEXT | tag, bytes);
   }
 

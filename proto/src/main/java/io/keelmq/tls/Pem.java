@@ -33,7 +33,7 @@ import java.util.stream.Stream;
  *
  * @param name of the file in errors, such as {@code tls.key=/etc/keelmq/n1.key}
  */
-record Pem(String name, String text) {
+public record Pem(String name, String text) {
 
   private static final long MAX_FILE_BYTES = 1 << 20;
 
@@ -61,7 +61,7 @@ record Pem(String name, String text) {
   /**
    * @throws ConfigurationException if the file cannot be read as text
    */
-  static Pem read(String setting, Path file) {
+  public static Pem read(String setting, Path file) {
     String name = setting + "=" + file;
     try {
       return new Pem(name, String.join("\n", TextFile.lines(name, file, MAX_FILE_BYTES)));
@@ -75,7 +75,7 @@ record Pem(String name, String text) {
   }
 
   /** At least one. */
-  X509Certificate[] certificates() throws CertificateException {
+  public X509Certificate[] certificates() throws CertificateException {
     var found = new ArrayList<X509Certificate>();
     for (Block block : blocks()) {
       if (CERTIFICATES.contains(block.label())) {
@@ -100,7 +100,7 @@ record Pem(String name, String text) {
    * The key of the first certificate in a chain. The two files are replaced one after the other, so
    * they may not belong together.
    */
-  PrivateKey keyOf(Pem chain) throws CertificateException {
+  public PrivateKey keyOf(Pem chain) throws CertificateException {
     X509Certificate[] certificates = chain.certificates();
     String algorithm = certificates[0].getPublicKey().getAlgorithm();
     if (!algorithm.equals("RSA") && !algorithm.equals("EC")) {

@@ -4,7 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.keelmq.common.HostNames;
+import io.keelmq.server.HostNames;
 import io.keelmq.v1.BrokerGroupRoute;
 import io.keelmq.v1.RemotingOffer;
 import io.keelmq.v1.ReplicaRole;

@@ -5,8 +5,8 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import io.grpc.Metadata;
 import io.keelmq.common.ConfigurationException;
-import io.keelmq.common.Settings;
 import io.keelmq.rocketmq.v2.Resource;
+import io.keelmq.server.Settings;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 

@@ -3,11 +3,11 @@ package io.keelmq.rocketmq;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.grpc.Metadata;
-import io.keelmq.common.HostNames;
 import io.keelmq.common.HostPort;
 import io.keelmq.rocketmq.v2.Address;
 import io.keelmq.rocketmq.v2.Endpoints;
 import io.keelmq.route.TopicLayout;
+import io.keelmq.server.HostNames;
 import io.keelmq.v1.TopicType;
 import java.util.HashMap;
 import java.util.List;

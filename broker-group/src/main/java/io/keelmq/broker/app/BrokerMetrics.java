@@ -5,7 +5,7 @@ import io.keelmq.broker.memory.MemoryShare;
 import io.keelmq.broker.memory.MemoryUse;
 import io.keelmq.broker.operate.peers.DigestWatch;
 import io.keelmq.broker.serve.rpc.ApiStats;
-import io.keelmq.common.Metrics;
+import io.keelmq.server.Metrics;
 import io.prometheus.metrics.core.metrics.GaugeWithCallback;
 import java.time.InstantSource;
 import java.util.function.LongSupplier;

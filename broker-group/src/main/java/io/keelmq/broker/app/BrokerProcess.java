@@ -1,11 +1,11 @@
 package io.keelmq.broker.app;
 
 import io.keelmq.broker.memory.MemoryBudget;
-import io.keelmq.common.Dialer;
-import io.keelmq.common.Metrics;
-import io.keelmq.common.Shutdown;
 import io.keelmq.raftlog.disk.Disk;
-import io.keelmq.tls.Certificates;
+import io.keelmq.server.Dialer;
+import io.keelmq.server.Metrics;
+import io.keelmq.server.Shutdown;
+import io.keelmq.server.tls.Certificates;
 import java.time.InstantSource;
 import java.util.function.LongSupplier;
 

@@ -2,11 +2,11 @@ package io.keelmq.broker.app;
 
 import com.google.common.util.concurrent.Uninterruptibles;
 import io.keelmq.broker.replica.datadir.UnusableFolderException;
-import io.keelmq.common.Dialer;
-import io.keelmq.common.Metrics;
-import io.keelmq.common.Settings;
-import io.keelmq.common.Shutdown;
 import io.keelmq.raftlog.disk.Disk;
+import io.keelmq.server.Dialer;
+import io.keelmq.server.Metrics;
+import io.keelmq.server.Settings;
+import io.keelmq.server.Shutdown;
 import java.io.IOException;
 import java.time.InstantSource;
 import java.util.List;

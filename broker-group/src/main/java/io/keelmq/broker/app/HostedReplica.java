@@ -21,11 +21,11 @@ import io.keelmq.broker.serve.api.GrpcServers;
 import io.keelmq.broker.serve.rpc.ApiStats;
 import io.keelmq.broker.serve.rpc.ReportedIdentity;
 import io.keelmq.broker.state.model.Effect;
-import io.keelmq.common.Metrics;
-import io.keelmq.common.OpsServer;
-import io.keelmq.common.Shutdown;
 import io.keelmq.edge.guard.MemberCalls;
 import io.keelmq.raftlog.SegmentedLogOptions;
+import io.keelmq.server.Metrics;
+import io.keelmq.server.OpsServer;
+import io.keelmq.server.Shutdown;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -150,7 +150,11 @@ final class HostedReplica {
                 });
     this.damage =
         new DamageRepair(
-            replicaOptions(Duration.ZERO), this::lackWithout, display, messageState, process.nanos());
+            replicaOptions(Duration.ZERO),
+            this::lackWithout,
+            display,
+            messageState,
+            process.nanos());
     this.repair =
         new DiskRepair(
             folder,

@@ -4,7 +4,7 @@ import io.keelmq.broker.ReplicaControl.Refused;
 import io.keelmq.broker.replica.datadir.BrokerFolder;
 import io.keelmq.broker.replica.datadir.UnusableFolderException;
 import io.keelmq.broker.serve.admin.BrokerGroupHosting;
-import io.keelmq.common.OpsServer;
+import io.keelmq.server.OpsServer;
 import java.io.IOException;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;

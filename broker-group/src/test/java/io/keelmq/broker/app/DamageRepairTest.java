@@ -13,7 +13,7 @@ import io.keelmq.broker.replica.RaftReplica;
 import io.keelmq.broker.replica.RaftReplicaOptions;
 import io.keelmq.broker.replica.datadir.UnusableFolderException;
 import io.keelmq.common.HostPort;
-import io.keelmq.common.Shutdown;
+import io.keelmq.server.Shutdown;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -4,9 +4,9 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.keelmq.common.OpsServer;
 import io.keelmq.edge.guard.AccessRules;
 import io.keelmq.raftlog.disk.RealDisk;
+import io.keelmq.server.OpsServer;
 import io.keelmq.testing.EveryRpc;
 import java.nio.file.Files;
 import java.nio.file.Path;

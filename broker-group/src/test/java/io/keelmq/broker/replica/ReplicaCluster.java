@@ -26,7 +26,7 @@ import io.keelmq.broker.state.model.Reply;
 import io.keelmq.broker.state.model.TopicType;
 import io.keelmq.broker.state.store.RocksTables;
 import io.keelmq.common.HostPort;
-import io.keelmq.common.Metrics;
+import io.keelmq.server.Metrics;
 import io.keelmq.testing.FreePorts;
 import java.io.IOException;
 import java.nio.ByteBuffer;

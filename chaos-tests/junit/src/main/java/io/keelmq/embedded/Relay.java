@@ -1,6 +1,6 @@
 package io.keelmq.embedded;
 
-import io.keelmq.common.Pools;
+import io.keelmq.server.Pools;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.InetSocketAddress;

@@ -56,12 +56,14 @@ public final class AttemptsExact implements LeaseCheck {
   }
 
   @Override
-  public void beforeTook(Event.Took took, MessageState messageState, LeaseName done, Findings findings) {
+  public void beforeTook(
+      Event.Took took, MessageState messageState, LeaseName done, Findings findings) {
     if (done != null || messageState.isStale(took)) {
       return;
     }
     if (took.attempt() > messageState.group.maxAttempts()) {
-      findings.add("more than the " + messageState.group.maxAttempts() + " attempts of its group: " + took);
+      findings.add(
+          "more than the " + messageState.group.maxAttempts() + " attempts of its group: " + took);
     }
     long lowest = messageState.attempt + 1L;
     long highest = lowest;
@@ -72,10 +74,12 @@ public final class AttemptsExact implements LeaseCheck {
     if (took.attempt() < lowest) {
       findings.add("attempt %d, expected %d: %s".formatted(took.attempt(), lowest, took));
     } else if (took.attempt() > highest) {
-      long since = messageState.deliveries > 0 ? messageState.grantedNanos : messageState.visibleNanos;
+      long since =
+          messageState.deliveries > 0 ? messageState.grantedNanos : messageState.visibleNanos;
       // A dead consumer is granted messages until its broker notices.
       long grantedUntil =
-          lastLeft.getOrDefault(messageState.group.group(), Long.MIN_VALUE) + NeverHidden.SESSION_NANOS;
+          lastLeft.getOrDefault(messageState.group.group(), Long.MIN_VALUE)
+              + NeverHidden.SESSION_NANOS;
       boolean died =
           grantedUntil >= since
               || timeline.pausedNanos(earliestGrant(took, messageState), took.nanos()) > 0;
@@ -107,9 +111,11 @@ public final class AttemptsExact implements LeaseCheck {
    * lease.
    */
   private boolean ranOut(Event.Took took, MessageState messageState, long attempts) {
-    long sinceNanos = messageState.deliveries > 0 ? messageState.tookNanos : messageState.visibleNanos;
+    long sinceNanos =
+        messageState.deliveries > 0 ? messageState.tookNanos : messageState.visibleNanos;
     // Log time runs at most a tenth faster.
-    long leasesNanos = TimeUnit.MILLISECONDS.toNanos(messageState.group.leaseMillis()) * attempts * 9 / 10;
+    long leasesNanos =
+        TimeUnit.MILLISECONDS.toNanos(messageState.group.leaseMillis()) * attempts * 9 / 10;
     return !renewing.contains(took.consumer()) && took.nanos() - sinceNanos >= leasesNanos;
   }
 

@@ -24,7 +24,8 @@ public final class EveryMessageEnds implements LeaseCheck {
   private long maybeAcked;
   private long deadMessages;
 
-  EveryMessageEnds(Timeline timeline, LogCatalog catalog, Map<Integer, MessageStates> messageStates) {
+  EveryMessageEnds(
+      Timeline timeline, LogCatalog catalog, Map<Integer, MessageStates> messageStates) {
     this.timeline = timeline;
     this.catalog = catalog;
     this.messageStates = messageStates;
@@ -85,7 +86,8 @@ public final class EveryMessageEnds implements LeaseCheck {
     }
   }
 
-  private void judge(MessageStates group, int queue, long offset, boolean isDead, Findings findings) {
+  private void judge(
+      MessageStates group, int queue, long offset, boolean isDead, Findings findings) {
     MessageState messageState = group.find(queue, offset);
     String what = "group %s queue %d offset %d".formatted(group.group().name(), queue, offset);
     if (group.isAcked(queue, offset)) {
@@ -98,7 +100,10 @@ public final class EveryMessageEnds implements LeaseCheck {
       if (!mayBeDead(messageState)) {
         findings.add(
             "in the dead letter topic, after attempt %d of %d: %s"
-                .formatted(messageState == null ? 0 : messageState.attempt, group.group().maxAttempts(), what));
+                .formatted(
+                    messageState == null ? 0 : messageState.attempt,
+                    group.group().maxAttempts(),
+                    what));
       }
     } else if (messageState == null || messageState.deliveries == 0) {
       findings.add("never delivered: " + what);

@@ -2,8 +2,8 @@ package io.keelmq.chaos.checks;
 
 /**
  * One promise about the messages that consumer groups lease. Owned by one thread. Events come in
- * the order of the history. In {@code before..} methods, a message's {@link MessageState} has its state
- * before the event; in {@code after..} methods, its state after it.
+ * the order of the history. In {@code before..} methods, a message's {@link MessageState} has its
+ * state before the event; in {@code after..} methods, its state after it.
  */
 interface LeaseCheck {
 
@@ -20,7 +20,8 @@ interface LeaseCheck {
   /**
    * @param done the lease by which it was already acknowledged, or null
    */
-  default void beforeTook(Event.Took took, MessageState messageState, Event.LeaseName done, Findings findings) {}
+  default void beforeTook(
+      Event.Took took, MessageState messageState, Event.LeaseName done, Findings findings) {}
 
   default void afterTook(Event.Took took, MessageState messageState, Findings findings) {}
 

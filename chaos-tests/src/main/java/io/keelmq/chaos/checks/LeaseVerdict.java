@@ -227,11 +227,14 @@ public final class LeaseVerdict {
   }
 
   private static boolean isGivenBack(MessageState messageState) {
-    return messageState.nackNanos != 0 || messageState.releaseNanos != 0 || messageState.cutNanos != 0;
+    return messageState.nackNanos != 0
+        || messageState.releaseNanos != 0
+        || messageState.cutNanos != 0;
   }
 
   private void settles(Event.Settles event) {
-    MessageState messageState = messageStates.get(event.group()).find(event.queue(), event.offset());
+    MessageState messageState =
+        messageStates.get(event.group()).find(event.queue(), event.offset());
     if (messageState == null || !messageState.isOf(event.consumer(), event.lease())) {
       return;
     }
@@ -298,7 +301,8 @@ public final class LeaseVerdict {
     Event.Joins who = joined.get(event.consumer());
     attempts.leaves(who.group(), event.nanos());
     each((check, found) -> check.polls(who.group(), event, false));
-    for (MessageState messageState : List.copyOf(messageStates.get(who.group()).left(event.consumer()))) {
+    for (MessageState messageState :
+        List.copyOf(messageStates.get(who.group()).left(event.consumer()))) {
       left(event, messageState, event.nanos());
     }
   }

@@ -29,7 +29,10 @@ public final class MessageGroupOrder implements LeaseCheck {
   private final Map<MessageState, String> passed = new LinkedHashMap<>();
 
   MessageGroupOrder(
-      Timeline timeline, LogCatalog catalog, Map<Integer, MessageStates> messageStates, EveryMessageEnds ends) {
+      Timeline timeline,
+      LogCatalog catalog,
+      Map<Integer, MessageStates> messageStates,
+      EveryMessageEnds ends) {
     this.timeline = timeline;
     this.catalog = catalog;
     this.messageStates = messageStates;
@@ -49,7 +52,8 @@ public final class MessageGroupOrder implements LeaseCheck {
   }
 
   @Override
-  public void beforeTook(Event.Took took, MessageState messageState, LeaseName done, Findings findings) {
+  public void beforeTook(
+      Event.Took took, MessageState messageState, LeaseName done, Findings findings) {
     boolean stale = done != null || messageState.isStale(took) || isLate(took, messageState);
     if (!stale) {
       orderInLease(took, findings);

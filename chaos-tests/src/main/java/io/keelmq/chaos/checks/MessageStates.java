@@ -68,7 +68,12 @@ final class MessageStates {
     return open.computeIfAbsent(key(queue, offset), key -> new MessageState(group, queue, offset));
   }
 
-  void took(Event.Took took, MessageState messageState, long grantedNanos, boolean renews, boolean behindOther) {
+  void took(
+      Event.Took took,
+      MessageState messageState,
+      long grantedNanos,
+      boolean renews,
+      boolean behindOther) {
     forget(messageState);
     messageState.take(took, grantedNanos, renews, behindOther);
     byConsumer
@@ -82,7 +87,10 @@ final class MessageStates {
     if (messageState.lease.ordinal() >= 1 << ORDINAL_BITS) {
       throw new IllegalStateException("more leases in an entry than fit: " + messageState.lease);
     }
-    acked.put(messageState.queue, messageState.offset, messageState.lease.index() << ORDINAL_BITS | messageState.lease.ordinal());
+    acked.put(
+        messageState.queue,
+        messageState.offset,
+        messageState.lease.index() << ORDINAL_BITS | messageState.lease.ordinal());
   }
 
   /** Removes and returns the messages that a consumer received last and has not acknowledged. */

@@ -125,7 +125,8 @@ public final class NeverHidden implements LeaseCheck {
   }
 
   @Override
-  public void beforeTook(Event.Took took, MessageState messageState, Event.LeaseName done, Findings findings) {
+  public void beforeTook(
+      Event.Took took, MessageState messageState, Event.LeaseName done, Findings findings) {
     holderBefore = messageState.consumer;
     if (done == null && messageState.due && !messageState.isStale(took)) {
       judge(messageState, took.nanos(), findings);
@@ -161,7 +162,10 @@ public final class NeverHidden implements LeaseCheck {
       releaseNext(messageState, event.nanos());
     } else if (event.outcome() == Outcome.OK) {
       switch (event.how()) {
-        case NACK -> schedule(messageState, event.nanos() + TimeUnit.MILLISECONDS.toNanos(messageState.nackMillis));
+        case NACK ->
+            schedule(
+                messageState,
+                event.nanos() + TimeUnit.MILLISECONDS.toNanos(messageState.nackMillis));
         case RELEASE -> schedule(messageState, event.nanos());
         case EXTEND -> extended(messageState);
         default -> notDue(messageState);
@@ -181,7 +185,9 @@ public final class NeverHidden implements LeaseCheck {
     holdings.left(event.consumer());
     if (!messageState.mayBeDone()) {
       long end = event.nanos() + SESSION_NANOS;
-      schedule(messageState, messageState.renews ? end : Math.min(end, timeline.nanos(messageState.latestEndMillis)));
+      schedule(
+          messageState,
+          messageState.renews ? end : Math.min(end, timeline.nanos(messageState.latestEndMillis)));
     }
   }
 
@@ -216,19 +222,22 @@ public final class NeverHidden implements LeaseCheck {
     if (hidden > limitNanos) {
       findings.add(
           "%s was hidden for %d ms after attempt %d while a consumer of the group waited"
-              .formatted(messageState, TimeUnit.NANOSECONDS.toMillis(hidden), messageState.attempt));
+              .formatted(
+                  messageState, TimeUnit.NANOSECONDS.toMillis(hidden), messageState.attempt));
     }
     if (passedOver > PASSED_OVER_NANOS + limitNanos) {
       findings.add(
           "%s was skipped for %d ms after attempt %d"
-              .formatted(messageState, TimeUnit.NANOSECONDS.toMillis(passedOver), messageState.attempt));
+              .formatted(
+                  messageState, TimeUnit.NANOSECONDS.toMillis(passedOver), messageState.attempt));
     }
     messageState.due = false;
   }
 
   private void becomesDue(MessageState messageState, long nanos) {
     // After its last attempt, a message becomes a dead letter and is not redelivered.
-    boolean mayDie = messageState.deliveries > 0 && messageState.attempt >= messageState.group.maxAttempts();
+    boolean mayDie =
+        messageState.deliveries > 0 && messageState.attempt >= messageState.group.maxAttempts();
     messageState.heldBack = behind(messageState);
     if (!mayDie && !messageState.heldBack) {
       messageState.due = true;
@@ -240,7 +249,9 @@ public final class NeverHidden implements LeaseCheck {
   /** FIFO: whether it waits for an earlier message. */
   private boolean behind(MessageState messageState) {
     return messageState.group.fifo()
-        && !messageStates.get(messageState.group.group()).isFree(catalog, messageState.queue, messageState.offset);
+        && !messageStates
+            .get(messageState.group.group())
+            .isFree(catalog, messageState.queue, messageState.offset);
   }
 
   private void releaseNext(MessageState acked, long nanos) {

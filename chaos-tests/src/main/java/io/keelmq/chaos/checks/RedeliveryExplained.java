@@ -52,7 +52,8 @@ public final class RedeliveryExplained implements LeaseCheck {
   }
 
   @Override
-  public void beforeTook(Event.Took took, MessageState messageState, LeaseName done, Findings findings) {
+  public void beforeTook(
+      Event.Took took, MessageState messageState, LeaseName done, Findings findings) {
     if (done != null) {
       if (took.lease().compareTo(done) >= 0) {
         findings.add("delivered after its acknowledgement had succeeded: " + took);
@@ -101,7 +102,11 @@ public final class RedeliveryExplained implements LeaseCheck {
       long waitedMillis = TimeUnit.NANOSECONDS.toMillis(took.nanos() - messageState.nackNanos);
       // In a FIFO group only the lowest message of a lease is delayed; the others wait for it.
       boolean otherwise =
-          messageState.behindOther || messageState.leftNanos != 0 || messageState.cutNanos != 0 || expired || paused;
+          messageState.behindOther
+              || messageState.leftNanos != 0
+              || messageState.cutNanos != 0
+              || expired
+              || paused;
       if (!otherwise && waitedMillis < messageState.nackMillis * 9 / 10 - TOLERANCE_MILLIS) {
         findings.add(
             "redelivered %d ms after a nack with a delay of %d ms: %s"
@@ -151,12 +156,15 @@ public final class RedeliveryExplained implements LeaseCheck {
   }
 
   private static boolean settledSince(MessageState messageState) {
-    return messageState.nackNanos != 0 || messageState.releaseNanos != 0 || messageState.leftNanos != 0;
+    return messageState.nackNanos != 0
+        || messageState.releaseNanos != 0
+        || messageState.leftNanos != 0;
   }
 
   /** Renewed leases do not expire while their consumer is alive and connected. */
   private boolean expired(MessageState messageState, long nanos) {
-    return !messageState.renews && messageState.mayHaveExpired(timeline.wallMillis(nanos) + TOLERANCE_MILLIS);
+    return !messageState.renews
+        && messageState.mayHaveExpired(timeline.wallMillis(nanos) + TOLERANCE_MILLIS);
   }
 
   private void count(Cause cause) {

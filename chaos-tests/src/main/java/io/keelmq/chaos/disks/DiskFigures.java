@@ -1,6 +1,6 @@
 package io.keelmq.chaos.disks;
 
-import io.keelmq.chaos.workload.Pauses;
+import io.keelmq.bench.load.Pauses;
 import io.keelmq.common.Json;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;

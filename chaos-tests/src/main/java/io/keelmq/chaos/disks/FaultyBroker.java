@@ -1,7 +1,7 @@
 package io.keelmq.chaos.disks;
 
+import io.keelmq.bench.growth.SlowDisk;
 import io.keelmq.broker.app.BrokerMain;
-import io.keelmq.chaos.growth.SlowDisk;
 import io.keelmq.raftlog.disk.Disk;
 import io.keelmq.raftlog.disk.RealDisk;
 import java.io.IOException;

@@ -114,10 +114,13 @@ public final class LogCrashes implements CrashScenario {
       log.adopt(LogScript.snapshotFolder(folder), LogScript.SNAPSHOT_LAST);
       return Optional.of(after).filter(expectedLog -> expectedLog.differenceTo(log).isEmpty());
     }
-    return before.upTo(after).stream().filter(expectedLog -> expectedLog.differenceTo(log).isEmpty()).findFirst();
+    return before.upTo(after).stream()
+        .filter(expectedLog -> expectedLog.differenceTo(log).isEmpty())
+        .findFirst();
   }
 
-  private static void keepsWhatFollows(Path folder, ExpectedLog expectedLog, List<String> problems) {
+  private static void keepsWhatFollows(
+      Path folder, ExpectedLog expectedLog, List<String> problems) {
     long term = 99;
     try (SegmentedLog log = LogScript.open(LogScript.logFolder(folder))) {
       List<LogRecord> next = ExpectedLog.batch(log.last() + 1, 6, term);

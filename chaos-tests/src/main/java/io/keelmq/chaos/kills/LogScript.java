@@ -87,7 +87,10 @@ final class LogScript {
             "link",
             script -> script.log.linkUpTo(script.log.last() - 2, script.folder.resolve("linked")),
             expectedLog -> {}),
-        new Step("prefix", script -> script.log.truncatePrefix(10), expectedLog -> expectedLog.moveFirst(10)),
+        new Step(
+            "prefix",
+            script -> script.log.truncatePrefix(10),
+            expectedLog -> expectedLog.moveFirst(10)),
         new Step("retain", script -> script.log.retain(9), expectedLog -> {}),
         new Step("reopen", LogScript::reopen, expectedLog -> {}),
         cut(2),
@@ -99,7 +102,10 @@ final class LogScript {
         append(9, SNAPSHOT_TERM),
         new Step("reset", script -> script.log.reset(60), expectedLog -> expectedLog.emptyAt(60)),
         append(9, SNAPSHOT_TERM + 1),
-        new Step("wipe", script -> script.log.truncatePrefix(80), expectedLog -> expectedLog.emptyAt(80)),
+        new Step(
+            "wipe",
+            script -> script.log.truncatePrefix(80),
+            expectedLog -> expectedLog.emptyAt(80)),
         append(9, SNAPSHOT_TERM + 1),
         new Step("close", script -> script.log.close(), expectedLog -> {}));
   }

@@ -10,7 +10,12 @@ import java.util.List;
  * @param problems promises that the remaining folder breaks
  */
 public record Outcome(
-    String scenario, Failpoint failpoint, long hit, boolean died, List<String> problems, long millis) {
+    String scenario,
+    Failpoint failpoint,
+    long hit,
+    boolean died,
+    List<String> problems,
+    long millis) {
 
   public Outcome {
     problems = List.copyOf(problems);

@@ -1,13 +1,14 @@
 package io.keelmq.chaos.live;
 
+import io.keelmq.chaos.network.Forwarder;
 import io.keelmq.chaos.network.Network;
 import io.keelmq.chaos.network.Sandbox;
 import io.keelmq.chaos.power.PowerDisks;
 import io.keelmq.chaos.report.ClientTrace;
-import io.keelmq.chaos.report.RunTrace;
 import io.keelmq.chaos.report.Episode;
 import io.keelmq.chaos.report.Part;
 import io.keelmq.chaos.report.Progress;
+import io.keelmq.chaos.report.RunTrace;
 import io.keelmq.chaos.run.ChaosOptions;
 import io.keelmq.chaos.run.Fault;
 import io.keelmq.client.KeelClient;
@@ -18,7 +19,6 @@ import io.keelmq.local.ClusterFailure;
 import io.keelmq.local.ClusterFolder;
 import io.keelmq.local.ClusterOptions;
 import io.keelmq.local.Distribution;
-import io.keelmq.local.Forwarder;
 import io.keelmq.local.KillOnExit;
 import io.keelmq.local.LocalCluster;
 import io.keelmq.local.Node;
@@ -201,12 +201,14 @@ public final class LiveRun {
     }
     var traces = new LinkedHashMap<String, ClientTrace>();
     bed.clientNames().forEach(name -> traces.put(name, new ClientTrace(bed.load().history(name))));
-    var runTrace = new RunTrace(beganMillis, endedMillis, episodes, bed.watch().elections(), traces);
+    var runTrace =
+        new RunTrace(beganMillis, endedMillis, episodes, bed.watch().elections(), traces);
     if (options.hasStableAddress()) {
       bed.clientNames().stream()
           .filter(SdkLoad::isRemoting)
           .forEach(
-              client -> problems.addAll(runTrace.pausesBeyond(MAX_PAUSE_AT_STABLE_ADDRESS, client)));
+              client ->
+                  problems.addAll(runTrace.pausesBeyond(MAX_PAUSE_AT_STABLE_ADDRESS, client)));
     }
     return new Part(
         String.join(", ", faults.stream().map(Fault::label).toList()),

@@ -123,7 +123,11 @@ public final class PowerRounds {
   }
 
   private PowerCut.Done cut(
-      List<Node> victims, Moment moment, Optional<PowerCutTarget> cutTarget, Faults faults, PowerCut power) {
+      List<Node> victims,
+      Moment moment,
+      Optional<PowerCutTarget> cutTarget,
+      Faults faults,
+      PowerCut power) {
     LocalCluster cluster = faults.cluster();
     List<Path> mounts = victims.stream().map(node -> disks.disk(node.id()).folder()).toList();
     power.prepare(mounts);

@@ -1,9 +1,8 @@
 package io.keelmq.chaos.program;
 
-import io.keelmq.chaos.Drills;
-import io.keelmq.chaos.GoldenFolder;
-import io.keelmq.chaos.HistoryText;
+import io.keelmq.chaos.drills.Drills;
 import io.keelmq.chaos.faults.SystemCommand;
+import io.keelmq.chaos.golden.GoldenFolder;
 import io.keelmq.chaos.live.LiveRun;
 import io.keelmq.chaos.network.Sandbox;
 import io.keelmq.chaos.report.ChaosReport;

@@ -1,7 +1,7 @@
 package io.keelmq.chaos.run;
 
-import io.keelmq.chaos.workload.Pauses;
-import io.keelmq.chaos.workload.Pauses.Pause;
+import io.keelmq.bench.load.Pauses;
+import io.keelmq.bench.load.Pauses.Pause;
 import io.keelmq.common.Json;
 import java.util.ArrayList;
 import java.util.List;

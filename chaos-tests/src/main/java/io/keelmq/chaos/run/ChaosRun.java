@@ -1,13 +1,13 @@
 package io.keelmq.chaos.run;
 
 import io.grpc.StatusRuntimeException;
+import io.keelmq.bench.load.Pauses;
 import io.keelmq.chaos.checks.Event;
 import io.keelmq.chaos.checks.Verdict;
 import io.keelmq.chaos.faults.Faults;
 import io.keelmq.chaos.faults.ReplicaAccess;
 import io.keelmq.chaos.faults.ReplicaDigests;
 import io.keelmq.chaos.workload.History;
-import io.keelmq.chaos.workload.Pauses;
 import io.keelmq.chaos.workload.Workload;
 import io.keelmq.client.KeelClient;
 import io.keelmq.local.ClientBootstrap;

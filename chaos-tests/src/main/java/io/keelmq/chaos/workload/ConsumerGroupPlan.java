@@ -30,7 +30,8 @@ public enum ConsumerGroupPlan {
   private final boolean renews;
   private final long invisibleMillis;
 
-  ConsumerGroupPlan(int number, String group, Lane lane, boolean fifo, boolean renews, long invisibleMillis) {
+  ConsumerGroupPlan(
+      int number, String group, Lane lane, boolean fifo, boolean renews, long invisibleMillis) {
     this.number = number;
     this.group = group;
     this.lane = lane;

@@ -19,9 +19,10 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
 /**
- * A process of lease consumers, one of each {@link ConsumerGroupPlan}, that a chaos run starts, kills and
- * replaces. It writes its own history. Commands on its standard input: {@code drain} acknowledges
- * everything from then on, {@code close} ends it gracefully. It also ends when its input ends.
+ * A process of lease consumers, one of each {@link ConsumerGroupPlan}, that a chaos run starts,
+ * kills and replaces. It writes its own history. Commands on its standard input: {@code drain}
+ * acknowledges everything from then on, {@code close} ends it gracefully. It also ends when its
+ * input ends.
  */
 @Command(name = "consumer-process", description = "Lease consumers of a chaos run.")
 public final class ConsumerProcess implements Callable<Integer> {

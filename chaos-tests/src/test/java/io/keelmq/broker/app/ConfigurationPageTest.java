@@ -3,8 +3,8 @@ package io.keelmq.broker.app;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 
-import io.keelmq.common.Settings;
 import io.keelmq.nameserver.NameServerKeys;
+import io.keelmq.server.Settings;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

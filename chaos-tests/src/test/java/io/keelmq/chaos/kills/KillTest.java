@@ -49,7 +49,8 @@ class KillTest {
 
   @Test
   void theDataKeepsItsPromisesAtTenFailpoints() throws IOException {
-    int killed = kill(IN_EVERY_BUILD::contains, new ReplicaCrashes(), new StoreCrashes(), new LogCrashes());
+    int killed =
+        kill(IN_EVERY_BUILD::contains, new ReplicaCrashes(), new StoreCrashes(), new LogCrashes());
 
     assertEquals(IN_EVERY_BUILD.size(), killed);
   }

@@ -16,13 +16,17 @@ class PowerCutTargetTest {
   void selectsTheFailpointsOfTheTruncatedSegment() {
     assertEquals(7309, active);
     assertEquals(
-        PowerCutTarget.TRUNCATE_IN_SEALED, PowerCutTarget.onTheWay(OptionalLong.of(active - 1), active));
-    assertEquals(PowerCutTarget.TRUNCATE_IN_ACTIVE, PowerCutTarget.onTheWay(OptionalLong.of(active), active));
+        PowerCutTarget.TRUNCATE_IN_SEALED,
+        PowerCutTarget.onTheWay(OptionalLong.of(active - 1), active));
+    assertEquals(
+        PowerCutTarget.TRUNCATE_IN_ACTIVE,
+        PowerCutTarget.onTheWay(OptionalLong.of(active), active));
   }
 
   @Test
   void everyTruncationLowersTheFloor() {
     assertEquals(
-        Set.of(Failpoint.TRUNCATE_FLOOR_LOWERED), PowerCutTarget.onTheWay(OptionalLong.empty(), active));
+        Set.of(Failpoint.TRUNCATE_FLOOR_LOWERED),
+        PowerCutTarget.onTheWay(OptionalLong.empty(), active));
   }
 }

@@ -3,6 +3,7 @@ package io.keelmq.chaos.workload;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.keelmq.bench.load.Pauses;
 import io.keelmq.chaos.checks.Event;
 import io.keelmq.chaos.checks.Event.Decision;
 import io.keelmq.chaos.checks.Event.LeaseName;

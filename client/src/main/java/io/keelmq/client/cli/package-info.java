@@ -1,8 +1,5 @@
 /**
- * The {@code keelmq} program and its commands, over the public API of {@code io.keelmq.client}.
- *
- * <p>A command runs on the main thread; {@code send} has a second thread that prints receipts, and
- * the client's own thread completes futures. Imports picocli, the client, the protocol's values,
- * {@code base} with what the commands share, and {@code bench}.
+ * The {@code keelmq} program. The packages inside it have the commands by subject, and {@code base}
+ * has what they share. A command runs on the main thread, and uses the public API of the client.
  */
 package io.keelmq.client.cli;

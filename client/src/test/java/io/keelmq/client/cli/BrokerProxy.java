@@ -30,7 +30,7 @@ import java.util.function.UnaryOperator;
  * Stands before a real broker, and forwards all calls. A test can read the requests, and plant
  * failures and answers that are hard to cause. Thread-safe.
  */
-final class BrokerProxy extends HandlerRegistry implements AutoCloseable {
+public final class BrokerProxy extends HandlerRegistry implements AutoCloseable {
 
   private static final int MAX_MESSAGE_BYTES = 16 << 20;
 
@@ -61,7 +61,7 @@ final class BrokerProxy extends HandlerRegistry implements AutoCloseable {
   }
 
   /** The requests of a method from here on. The list grows. */
-  <Q> List<Q> record(MethodDescriptor<Q, ?> method) {
+  public <Q> List<Q> record(MethodDescriptor<Q, ?> method) {
     var requests = new CopyOnWriteArrayList<Q>();
     editRequests(
         method,
@@ -72,7 +72,7 @@ final class BrokerProxy extends HandlerRegistry implements AutoCloseable {
     return requests;
   }
 
-  <Q> void editRequests(MethodDescriptor<Q, ?> method, UnaryOperator<Q> edit) {
+  public <Q> void editRequests(MethodDescriptor<Q, ?> method, UnaryOperator<Q> edit) {
     requestEdits.put(
         method.getFullMethodName(),
         bytes ->
@@ -81,7 +81,7 @@ final class BrokerProxy extends HandlerRegistry implements AutoCloseable {
                     edit.apply(method.parseRequest(new ByteArrayInputStream(bytes))))));
   }
 
-  <R> void editResponses(MethodDescriptor<?, R> method, Function<R, List<R>> edit) {
+  public <R> void editResponses(MethodDescriptor<?, R> method, Function<R, List<R>> edit) {
     responseEdits.put(
         method.getFullMethodName(),
         bytes ->
@@ -91,7 +91,7 @@ final class BrokerProxy extends HandlerRegistry implements AutoCloseable {
   }
 
   /** Answers a unary method without the broker. */
-  <Q, R> void answer(MethodDescriptor<Q, R> method, Function<Q, R> answer) {
+  public <Q, R> void answer(MethodDescriptor<Q, R> method, Function<Q, R> answer) {
     answers.put(
         method.getFullMethodName(),
         bytes ->
@@ -101,7 +101,7 @@ final class BrokerProxy extends HandlerRegistry implements AutoCloseable {
   }
 
   /** Refuses a method as a broker of an earlier version does. */
-  void omit(MethodDescriptor<?, ?> method) {
+  public void omit(MethodDescriptor<?, ?> method) {
     answer(
         method,
         request -> {

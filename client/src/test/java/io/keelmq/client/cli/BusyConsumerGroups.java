@@ -11,11 +11,11 @@ import io.keelmq.v1.QueueProgress;
 import io.keelmq.v1.StreamsGrpc;
 
 /** Answers for two consumer groups in the middle of their work, with a value in every field. */
-final class BusyConsumerGroups {
+public final class BusyConsumerGroups {
 
   private BusyConsumerGroups() {}
 
-  static void plantIn(BrokerProxy proxy) {
+  public static void plantIn(BrokerProxy proxy) {
     proxy.answer(
         AdminGrpc.getDescribeConsumerGroupMethod(),
         request -> describe(request.getConsumerGroup()).toBuilder().clearMembers().build());

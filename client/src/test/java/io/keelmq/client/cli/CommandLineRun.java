@@ -24,11 +24,11 @@ import org.junit.jupiter.api.extension.ExtensionContext;
  * Runs command lines and keeps what they wrote. Topics, consumer groups and messages are those of
  * an embedded broker. Its machines are a {@link FakeTopology}.
  */
-final class CommandLineRun implements BeforeEachCallback, AfterEachCallback {
-  static final Instant NOW = Instant.parse("2026-03-01T12:00:00Z");
+public final class CommandLineRun implements BeforeEachCallback, AfterEachCallback {
+  public static final Instant NOW = Instant.parse("2026-03-01T12:00:00Z");
 
-  final FakeTopology topology = new FakeTopology();
-  SharedBroker broker;
+  public final FakeTopology topology = new FakeTopology();
+  public SharedBroker broker;
 
   /** As the last command has named them. */
   String endpoints;
@@ -36,10 +36,10 @@ final class CommandLineRun implements BeforeEachCallback, AfterEachCallback {
   /** Of the last command. */
   KeelClient client;
 
-  final Map<String, String> variables = new TreeMap<>();
-  InputStream in = new ByteArrayInputStream(new byte[0]);
-  OutputStream outStream;
-  boolean outIsCaptured;
+  public final Map<String, String> variables = new TreeMap<>();
+  public InputStream in = new ByteArrayInputStream(new byte[0]);
+  public OutputStream outStream;
+  public boolean outIsCaptured;
   boolean inIsRedirected;
   private boolean terminal;
   private ByteArrayOutputStream out;
@@ -68,7 +68,7 @@ final class CommandLineRun implements BeforeEachCallback, AfterEachCallback {
     return new Session(client, topology);
   }
 
-  int run(String... args) {
+  public int run(String... args) {
     out = new ByteArrayOutputStream();
     err = new ByteArrayOutputStream();
     var console =
@@ -85,26 +85,26 @@ final class CommandLineRun implements BeforeEachCallback, AfterEachCallback {
     return KeelmqCommand.run(console, this::connect, args);
   }
 
-  CommandLineRun stdin(String text) {
+  public CommandLineRun stdin(String text) {
     in = new ByteArrayInputStream(text.getBytes(StandardCharsets.UTF_8));
     return this;
   }
 
   /** Runs the next commands on a terminal, where the user types this line. */
-  CommandLineRun answering(String line) {
+  public CommandLineRun answering(String line) {
     terminal = true;
     return stdin(line + "\n");
   }
 
-  String out() {
+  public String out() {
     return out.toString(StandardCharsets.UTF_8);
   }
 
-  List<String> outLines() {
+  public List<String> outLines() {
     return out().lines().toList();
   }
 
-  List<String> errLines() {
+  public List<String> errLines() {
     return err.toString(StandardCharsets.UTF_8).lines().toList();
   }
 }

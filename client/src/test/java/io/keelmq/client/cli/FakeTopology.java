@@ -30,18 +30,18 @@ import java.util.TreeMap;
 import java.util.stream.Stream;
 
 /** Machines in the state that a test sets. Members change at once. For one thread. */
-final class FakeTopology implements Topology {
+public final class FakeTopology implements Topology {
 
   final List<BrokerGroup> added =
       new ArrayList<>(List.of(BrokerGroup.newBuilder().setBrokerGroup("g0").build()));
   final Map<String, GroupReplica> members = new TreeMap<>();
-  ReplicaRole role = ReplicaRole.LEADER;
+  public ReplicaRole role = ReplicaRole.LEADER;
   String host = "127.0.0.1";
   String problem = "connection refused";
   String leader = "n1";
 
   /** Leaders of groups whose replicas are on n1, n2 and n3; if empty, there is g0 alone. */
-  final Map<String, String> leaders = new TreeMap<>();
+  public final Map<String, String> leaders = new TreeMap<>();
 
   /** The groups from which a node was removed. */
   final List<String> removals = new ArrayList<>();
@@ -50,18 +50,18 @@ final class FakeTopology implements Topology {
   String silent = "";
 
   /** Whether n2 says something of itself. */
-  boolean secondAnswers;
+  public boolean secondAnswers;
 
   /** Replaces the status of all voters. */
-  Optional<ClusterStatus> planted = Optional.empty();
+  public Optional<ClusterStatus> planted = Optional.empty();
 
   /** The groups that were backed up, in this order. */
-  final List<String> saved = new ArrayList<>();
+  public final List<String> saved = new ArrayList<>();
 
-  Runnable afterBackup = () -> {};
+  public Runnable afterBackup = () -> {};
 
   Duration patience;
-  Optional<RuntimeException> failure = Optional.empty();
+  public Optional<RuntimeException> failure = Optional.empty();
 
   @Override
   public void awaitNameServer(Duration patience) {

@@ -23,11 +23,11 @@ import java.util.UUID;
 import org.junit.jupiter.api.extension.ExtensionContext;
 
 /** The embedded broker of the commands' tests, and short ways to fill and read it. */
-final class SharedBroker implements AutoCloseable {
+public final class SharedBroker implements AutoCloseable {
 
-  static final Duration DEADLINE = Duration.ofSeconds(60);
+  public static final Duration DEADLINE = Duration.ofSeconds(60);
 
-  final BrokerProxy proxy;
+  public final BrokerProxy proxy;
   private final ExtensionContext owner;
   private final KeelExtension keel;
   private KeelClient client;
@@ -65,7 +65,7 @@ final class SharedBroker implements AutoCloseable {
   }
 
   /** The broker has no users. This one keeps the client from looking for the user of a test. */
-  KeelClient connect() {
+  public KeelClient connect() {
     return KeelClient.builder()
         .endpoints(keel.endpoints())
         .user("test", "secret")
@@ -73,25 +73,25 @@ final class SharedBroker implements AutoCloseable {
         .build();
   }
 
-  Admin admin() {
+  public Admin admin() {
     return client.admin();
   }
 
   /** A topic with one queue, for messages of all types. */
-  void createTopic(String name) {
+  public void createTopic(String name) {
     admin().createTopic(name, TopicType.MIXED, 1, Duration.ofDays(1));
   }
 
-  Optional<Topic> topic(String name) {
+  public Optional<Topic> topic(String name) {
     return admin().topics().stream().filter(topic -> topic.getTopic().equals(name)).findAny();
   }
 
-  void store(String topic, Message message) {
+  public void store(String topic, Message message) {
     send(SendRequest.newBuilder().setTopic(topic).setMessage(message));
   }
 
   /** Sends a half message or a delayed one, and returns its id as a pending message. */
-  String hold(String topic, boolean half, Message message) {
+  public String hold(String topic, boolean half, Message message) {
     return send(SendRequest.newBuilder()
             .setTopic(topic)
             .setMessage(message)
@@ -109,14 +109,14 @@ final class SharedBroker implements AutoCloseable {
   }
 
   /** Stores a message, which the consumer group then gives up. */
-  void deadLetter(String group, String topic, Message message) {
+  public void deadLetter(String group, String topic, Message message) {
     store(topic, message);
     try (var consumer = client.consumer().group(group).topic(topic).open()) {
       consumer.receive(1, DEADLINE).get(0).deadLetter().join();
     }
   }
 
-  List<ReadMessage> stored(String topic) {
+  public List<ReadMessage> stored(String topic) {
     try (var reader = client.reader(topic).open()) {
       var messages = new ArrayList<ReadMessage>();
       reader.forEach(messages::add);
@@ -124,7 +124,7 @@ final class SharedBroker implements AutoCloseable {
     }
   }
 
-  List<HeldMessage> pending(String topic) {
+  public List<HeldMessage> pending(String topic) {
     return client.heldMessages().list(topic, 100, "");
   }
 

@@ -20,7 +20,7 @@ import io.keelmq.edge.guard.AccessRules.Rule;
 import io.keelmq.edge.guard.Authentication.Claim;
 import io.keelmq.edge.memory.GatedCall;
 import io.keelmq.rocketmq.v2.MessagingServiceGrpc;
-import io.keelmq.tls.Identity;
+import io.keelmq.server.tls.Identity;
 import io.keelmq.v1.AccessList;
 import io.keelmq.v1.StreamsGrpc;
 import java.net.InetAddress;

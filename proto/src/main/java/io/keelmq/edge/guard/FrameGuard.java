@@ -1,6 +1,5 @@
 package io.keelmq.edge.guard;
 
-import io.keelmq.common.Metrics;
 import io.keelmq.remoting.Answer;
 import io.keelmq.remoting.Connection;
 import io.keelmq.remoting.Frame;
@@ -11,7 +10,8 @@ import io.keelmq.remoting.OtherCodes;
 import io.keelmq.remoting.RequestCode;
 import io.keelmq.remoting.ResponseCode;
 import io.keelmq.rocketmq.Namespaces;
-import io.keelmq.tls.Identity;
+import io.keelmq.server.Metrics;
+import io.keelmq.server.tls.Identity;
 import io.prometheus.metrics.core.metrics.Counter;
 import java.util.Locale;
 import java.util.Map;

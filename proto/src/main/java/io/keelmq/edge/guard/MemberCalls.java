@@ -12,7 +12,7 @@ import io.grpc.MethodDescriptor;
 import io.grpc.stub.MetadataUtils;
 import io.keelmq.common.BrokerGroupHeader;
 import io.keelmq.common.CallSignature;
-import io.keelmq.common.Dialer;
+import io.keelmq.server.Dialer;
 import java.net.InetAddress;
 
 /**

@@ -3,7 +3,7 @@ package io.keelmq.edge.guard;
 import io.keelmq.access.Need;
 import io.keelmq.access.Rights;
 import io.keelmq.common.ResourceNames;
-import io.keelmq.tls.Identity;
+import io.keelmq.server.tls.Identity;
 import java.net.InetAddress;
 import java.util.Optional;
 

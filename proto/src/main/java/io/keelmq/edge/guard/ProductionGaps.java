@@ -1,8 +1,8 @@
 package io.keelmq.edge.guard;
 
 import io.keelmq.common.HostPort;
-import io.keelmq.tls.Certificates;
-import io.keelmq.tls.TlsOptions;
+import io.keelmq.server.tls.Certificates;
+import io.keelmq.server.tls.TlsOptions;
 import io.keelmq.v1.ServerDescription.Gap;
 import java.io.IOException;
 import java.net.InetAddress;

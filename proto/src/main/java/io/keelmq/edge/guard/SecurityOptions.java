@@ -1,9 +1,9 @@
 package io.keelmq.edge.guard;
 
-import io.keelmq.common.Settings;
 import io.keelmq.rocketmq.Namespaces;
-import io.keelmq.tls.Certificates;
-import io.keelmq.tls.TlsOptions;
+import io.keelmq.server.Settings;
+import io.keelmq.server.tls.Certificates;
+import io.keelmq.server.tls.TlsOptions;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;

@@ -9,7 +9,7 @@ import io.grpc.netty.shaded.io.netty.channel.ChannelInboundHandlerAdapter;
 import io.grpc.netty.shaded.io.netty.channel.ChannelPipeline;
 import io.grpc.netty.shaded.io.netty.handler.ssl.SslHandler;
 import io.grpc.netty.shaded.io.netty.handler.ssl.SslHandshakeCompletionEvent;
-import io.keelmq.tls.FirstByte;
+import io.keelmq.server.tls.FirstByte;
 
 /**
  * Takes a new connection away from gRPC if it speaks Remoting. Owned by the connection's event

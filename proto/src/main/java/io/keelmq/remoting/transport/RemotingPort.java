@@ -2,11 +2,11 @@ package io.keelmq.remoting.transport;
 
 import io.grpc.ServerCredentials;
 import io.grpc.netty.shaded.io.netty.channel.Channel;
-import io.keelmq.common.Metrics;
 import io.keelmq.common.Negotiators;
 import io.keelmq.edge.memory.LimitedMemory;
 import io.keelmq.edge.memory.RequestGate;
 import io.keelmq.remoting.FrameService;
+import io.keelmq.server.Metrics;
 import java.time.Duration;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;

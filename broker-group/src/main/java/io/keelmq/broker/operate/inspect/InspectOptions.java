@@ -1,6 +1,6 @@
 package io.keelmq.broker.operate.inspect;
 
-import io.keelmq.common.Settings;
+import io.keelmq.server.Settings;
 import java.time.Duration;
 import java.util.List;
 

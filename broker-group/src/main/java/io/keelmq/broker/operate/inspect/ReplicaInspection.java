@@ -207,7 +207,8 @@ final class ReplicaInspection {
           .ifPresent(
               topic ->
                   activity.addAllHistory(
-                      activityHistory.history(Set.of(topic.id()), pair -> pair.topicId() == topic.id())));
+                      activityHistory.history(
+                          Set.of(topic.id()), pair -> pair.topicId() == topic.id())));
     } else if (!request.getConsumerGroup().isEmpty()) {
       state
           .consumerGroup(request.getConsumerGroup())
@@ -229,13 +230,15 @@ final class ReplicaInspection {
     Census now = census();
     long nowMillis = wall.millis();
     long ageMillis = options.problemAge().toMillis();
-    boolean isSettled = nowMillis - activityHistory.electedMillis() > Math.min(ageMillis, RECONNECT_MILLIS);
+    boolean isSettled =
+        nowMillis - activityHistory.electedMillis() > Math.min(ageMillis, RECONNECT_MILLIS);
     var activity = Activity.newBuilder();
     now.topics()
         .forEach(
             (id, counted) -> {
               TopicActivity topic = counted.activity();
-              activity.addTopics(topic.toBuilder().setStoredPerSecond(activityHistory.storedPerSecond(id)));
+              activity.addTopics(
+                  topic.toBuilder().setStoredPerSecond(activityHistory.storedPerSecond(id)));
               if (topic.getHalf() > 0 && nowMillis - topic.getOldestHalfMillis() > ageMillis) {
                 activity.addProblems(
                     Problem.newBuilder()

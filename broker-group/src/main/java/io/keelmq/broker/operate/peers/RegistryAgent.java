@@ -1,8 +1,8 @@
 package io.keelmq.broker.operate.peers;
 
 import io.keelmq.common.HostPort;
-import io.keelmq.common.Ticks;
 import io.keelmq.edge.guard.MemberCalls;
+import io.keelmq.server.Ticks;
 import java.util.List;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledThreadPoolExecutor;

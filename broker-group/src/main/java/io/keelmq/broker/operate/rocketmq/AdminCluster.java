@@ -1,6 +1,6 @@
 package io.keelmq.broker.operate.rocketmq;
 
-import io.keelmq.broker.serve.rocketmq.MessageChecks;
+import io.keelmq.broker.serve.rocketmq.wire.MessageChecks;
 import io.keelmq.broker.serve.rpc.ReplyMapper;
 import io.keelmq.broker.serve.rpc.ServerContext;
 import io.keelmq.client.Admin;

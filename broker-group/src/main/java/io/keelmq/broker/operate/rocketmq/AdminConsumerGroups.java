@@ -1,6 +1,6 @@
 package io.keelmq.broker.operate.rocketmq;
 
-import io.keelmq.broker.serve.rocketmq.Times;
+import io.keelmq.broker.serve.rocketmq.wire.Times;
 import io.keelmq.client.KeelException;
 import io.keelmq.client.RequestRejected;
 import io.keelmq.client.StartAt;

@@ -1,6 +1,6 @@
 package io.keelmq.broker.replica.jraft;
 
-import io.keelmq.common.Ticks;
+import io.keelmq.server.Ticks;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;

@@ -1,8 +1,8 @@
 package io.keelmq.broker.replica.jraft;
 
-import io.keelmq.tls.Certificates;
-import io.keelmq.tls.Identity;
-import io.keelmq.tls.TlsOptions;
+import io.keelmq.server.tls.Certificates;
+import io.keelmq.server.tls.Identity;
+import io.keelmq.server.tls.TlsOptions;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandler;

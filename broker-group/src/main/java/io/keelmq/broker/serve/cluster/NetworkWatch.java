@@ -2,9 +2,9 @@ package io.keelmq.broker.serve.cluster;
 
 import io.keelmq.broker.serve.rpc.PortContext;
 import io.keelmq.broker.serve.rpc.ServerContext;
-import io.keelmq.common.Dialer;
 import io.keelmq.common.HostPort;
 import io.keelmq.edge.connections.Reachability;
+import io.keelmq.server.Dialer;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.Map;

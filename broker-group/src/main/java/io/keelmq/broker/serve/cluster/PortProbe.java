@@ -1,9 +1,9 @@
 package io.keelmq.broker.serve.cluster;
 
-import io.keelmq.common.Dialer;
-import io.keelmq.common.HostNames;
 import io.keelmq.common.HostPort;
 import io.keelmq.edge.connections.Reachability;
+import io.keelmq.server.Dialer;
+import io.keelmq.server.HostNames;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;

@@ -3,6 +3,7 @@ package io.keelmq.broker.serve.rocketmq;
 import io.keelmq.broker.Leadership;
 import io.keelmq.broker.serve.consume.Poll;
 import io.keelmq.broker.serve.consume.PollOptions;
+import io.keelmq.broker.serve.rocketmq.wire.DeliveredMessages;
 import io.keelmq.broker.serve.rpc.LeaderCall;
 import io.keelmq.broker.serve.rpc.RpcError;
 import io.keelmq.broker.state.machine.StateView;

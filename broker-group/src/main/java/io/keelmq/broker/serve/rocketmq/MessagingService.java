@@ -4,6 +4,8 @@ import io.grpc.Context;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import io.keelmq.broker.serve.api.GrpcServers;
+import io.keelmq.broker.serve.rocketmq.wire.CallerChecks;
+import io.keelmq.broker.serve.rocketmq.wire.Statuses;
 import io.keelmq.broker.serve.rpc.LeaderForwarder;
 import io.keelmq.edge.guard.CallQuotas;
 import io.keelmq.rocketmq.Caller;

@@ -2,6 +2,8 @@ package io.keelmq.broker.serve.rocketmq;
 
 import io.grpc.SynchronizationContext;
 import io.grpc.stub.ServerCallStreamObserver;
+import io.keelmq.broker.serve.rocketmq.wire.Statuses;
+import io.keelmq.broker.serve.rocketmq.wire.Times;
 import io.keelmq.broker.serve.rpc.LeaderRoute;
 import io.keelmq.broker.serve.rpc.RpcError;
 import io.keelmq.broker.serve.rpc.ServerContext;

@@ -1,9 +1,9 @@
 package io.keelmq.broker.serve.rocketmq;
 
 import io.keelmq.broker.state.model.Limits;
-import io.keelmq.common.Settings;
 import io.keelmq.rocketmq.Namespaces;
 import io.keelmq.rocketmq.ResolveNames;
+import io.keelmq.server.Settings;
 import java.time.Duration;
 import java.util.List;
 

@@ -1,6 +1,9 @@
 package io.keelmq.broker.serve.rocketmq;
 
 import io.grpc.stub.StreamObserver;
+import io.keelmq.broker.serve.rocketmq.wire.CallerChecks;
+import io.keelmq.broker.serve.rocketmq.wire.ResourceChecks;
+import io.keelmq.broker.serve.rocketmq.wire.Statuses;
 import io.keelmq.broker.serve.rpc.BrokerGroups;
 import io.keelmq.broker.serve.rpc.ReportedIdentity;
 import io.keelmq.broker.serve.rpc.ServerContext;

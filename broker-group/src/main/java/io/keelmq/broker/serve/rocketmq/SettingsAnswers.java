@@ -1,6 +1,9 @@
 package io.keelmq.broker.serve.rocketmq;
 
 import io.keelmq.broker.ReadPoint;
+import io.keelmq.broker.serve.rocketmq.wire.ResourceChecks;
+import io.keelmq.broker.serve.rocketmq.wire.Statuses;
+import io.keelmq.broker.serve.rocketmq.wire.Times;
 import io.keelmq.broker.serve.rpc.ServerContext;
 import io.keelmq.broker.state.machine.StateView;
 import io.keelmq.broker.state.model.ConsumerGroupSettings;

@@ -2,6 +2,8 @@ package io.keelmq.broker.serve.rocketmq;
 
 import io.keelmq.broker.Proposal;
 import io.keelmq.broker.serve.consume.DeliveryPlanners;
+import io.keelmq.broker.serve.rocketmq.wire.ReceiptHandle;
+import io.keelmq.broker.serve.rocketmq.wire.Statuses;
 import io.keelmq.broker.serve.rpc.LeaderCall;
 import io.keelmq.broker.serve.rpc.RpcError;
 import io.keelmq.broker.serve.rpc.ServerContext;

@@ -2,6 +2,8 @@ package io.keelmq.broker.serve.rocketmq;
 
 import io.grpc.Context;
 import io.keelmq.broker.ReadPoint;
+import io.keelmq.broker.serve.rocketmq.wire.ResourceChecks;
+import io.keelmq.broker.serve.rocketmq.wire.Statuses;
 import io.keelmq.broker.serve.rpc.RpcError;
 import io.keelmq.broker.serve.rpc.ServerContext;
 import io.keelmq.broker.state.machine.StateView;

@@ -1,6 +1,7 @@
 package io.keelmq.broker.serve.rocketmq;
 
 import io.grpc.stub.StreamObserver;
+import io.keelmq.broker.serve.rocketmq.wire.Statuses;
 import io.keelmq.broker.serve.rpc.LeaderForwarder;
 import io.keelmq.broker.serve.rpc.RpcError;
 import io.keelmq.common.StatusDetails;

@@ -3,7 +3,7 @@ package io.keelmq.broker.serve.rpc;
 import io.grpc.Deadline;
 import io.keelmq.broker.memory.MemoryBudget;
 import io.keelmq.broker.memory.MemoryUse;
-import io.keelmq.common.HostNames;
+import io.keelmq.server.HostNames;
 import io.keelmq.v1.Code;
 import java.time.Duration;
 import java.util.Map;

@@ -5,7 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.keelmq.broker.serve.rpc.Traffic;
 import io.keelmq.common.Activities;
-import io.keelmq.common.Metrics;
+import io.keelmq.server.Metrics;
 import io.keelmq.v1.Activity;
 import io.keelmq.v1.TopicType;
 import io.prometheus.metrics.model.snapshots.Labels;

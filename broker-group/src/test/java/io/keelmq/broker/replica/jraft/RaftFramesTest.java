@@ -4,8 +4,8 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import io.keelmq.common.HostPort;
+import io.keelmq.server.tls.Certificates;
 import io.keelmq.testing.FreePorts;
-import io.keelmq.tls.Certificates;
 import java.io.IOException;
 import java.net.Socket;
 import java.net.SocketTimeoutException;

@@ -12,7 +12,7 @@ import io.keelmq.broker.replica.RaftReplica;
 import io.keelmq.broker.replica.ReplicaCluster;
 import io.keelmq.broker.replica.SnapshotCluster;
 import io.keelmq.common.HostPort;
-import io.keelmq.tls.Certificates;
+import io.keelmq.server.tls.Certificates;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;

@@ -4,7 +4,6 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.ByteString;
-import io.keelmq.common.Settings;
 import io.keelmq.remoting.Answer;
 import io.keelmq.remoting.Connection;
 import io.keelmq.remoting.Frame;
@@ -13,6 +12,7 @@ import io.keelmq.remoting.RemotingOptions;
 import io.keelmq.remoting.Request;
 import io.keelmq.remoting.RequestCode;
 import io.keelmq.rocketmq.NameScope;
+import io.keelmq.server.Settings;
 import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.Map;

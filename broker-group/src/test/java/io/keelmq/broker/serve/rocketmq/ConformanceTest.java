@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.Duration;
 import io.keelmq.broker.serve.api.testing.ApiCluster;
+import io.keelmq.broker.serve.rocketmq.wire.HeldHandle;
 import io.keelmq.broker.serve.rpc.HeldName;
 import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.HeldId;

@@ -18,6 +18,8 @@ import io.grpc.Status;
 import io.grpc.protobuf.ProtoMethodDescriptorSupplier;
 import io.grpc.stub.MetadataUtils;
 import io.keelmq.broker.serve.api.testing.ApiCluster;
+import io.keelmq.broker.serve.rocketmq.wire.HeldHandle;
+import io.keelmq.broker.serve.rocketmq.wire.ReceiptHandle;
 import io.keelmq.broker.serve.rpc.HeldName;
 import io.keelmq.broker.state.model.HeldId;
 import io.keelmq.broker.state.model.TopicType;

@@ -8,6 +8,7 @@ import io.keelmq.broker.serve.api.testing.ApiCluster;
 import io.keelmq.broker.serve.api.testing.FakeGroup;
 import io.keelmq.broker.serve.consume.DeliveryPlanners;
 import io.keelmq.broker.serve.consume.PolledLeases;
+import io.keelmq.broker.serve.rocketmq.wire.Times;
 import io.keelmq.broker.state.machine.StateView;
 import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.ConsumerGroupSettings;

@@ -10,6 +10,7 @@ import io.grpc.Context;
 import io.grpc.Context.CancellableContext;
 import io.keelmq.broker.serve.api.testing.ApiCluster;
 import io.keelmq.broker.serve.api.testing.FakeGroup;
+import io.keelmq.broker.serve.rocketmq.wire.Times;
 import io.keelmq.broker.state.machine.StateView;
 import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.ConsumerGroupSettings;

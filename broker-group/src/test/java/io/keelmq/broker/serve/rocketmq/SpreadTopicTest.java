@@ -6,6 +6,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.keelmq.broker.serve.api.testing.ApiCluster;
 import io.keelmq.broker.serve.api.testing.FakeGroup;
+import io.keelmq.broker.serve.rocketmq.wire.HeldHandle;
+import io.keelmq.broker.serve.rocketmq.wire.ReceiptHandle;
 import io.keelmq.rocketmq.RouteShaper;
 import io.keelmq.rocketmq.v2.Code;
 import io.keelmq.rocketmq.v2.EndTransactionRequest;

@@ -1,0 +1,235 @@
+package io.keelmq.bench.stress;
+
+import com.google.protobuf.ByteString;
+import io.grpc.ManagedChannel;
+import io.grpc.StatusRuntimeException;
+import io.keelmq.local.LocalCluster;
+import io.keelmq.local.Node;
+import io.keelmq.local.ProcessStatus;
+import io.keelmq.local.Waiting;
+import io.keelmq.v1.Message;
+import io.keelmq.v1.SendRequest;
+import io.keelmq.v1.StreamsGrpc;
+import java.io.IOException;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
+import java.net.http.HttpResponse.BodyHandlers;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/**
+ * Monitors the brokers under load: whether each process is alive, what its {@code /ready} reports,
+ * whether small sends through it succeed, and how much memory it uses. Thread-safe.
+ */
+final class BrokerMonitor implements AutoCloseable {
+
+  static final String TOPIC = "pulse";
+
+  /**
+   * One broker at one moment.
+   *
+   * @param pid 0 if its process has ended
+   * @param ready 200 from {@code /ready}; false if the broker does not respond
+   * @param answered successful small sends through this broker so far
+   */
+  record BrokerSample(long pid, boolean ready, long answered) {}
+
+  /**
+   * All brokers that should be running, by name, at one moment.
+   *
+   * @param loaded whether the load is sending or waiting for responses
+   * @param acknowledged messages of the load so far
+   */
+  record Sample(
+      long atMillis, boolean loaded, long acknowledged, Map<String, BrokerSample> brokers) {
+    Sample {
+      brokers = Map.copyOf(brokers);
+    }
+  }
+
+  private static final Duration EVERY = Duration.ofMillis(250);
+  private static final Duration READY_TIMEOUT = Duration.ofSeconds(2);
+  private static final int SAMPLES_BETWEEN_METRICS = 8;
+  private static final long CALL_SECONDS = 30;
+  private static final Pattern PEAK =
+      Pattern.compile("keelmq_memory_peak_bytes\\{[^}]*share=\"([^\"]+)\"[^}]*\\} (\\S+)");
+
+  private final LocalCluster cluster;
+  private final Tally tally;
+  private final HttpClient http = HttpClient.newHttpClient();
+  private final Map<Node, Pulse> pulses = new ConcurrentHashMap<>();
+  private final Map<String, Long> peaks = new ConcurrentHashMap<>();
+  private final List<Sample> samples = new ArrayList<>();
+  private final Thread thread = new Thread(this::run, "watch");
+  private final long beganNanos = System.nanoTime();
+  private volatile boolean loaded = true;
+  private volatile boolean ending;
+
+  BrokerMonitor(LocalCluster cluster, Tally tally) {
+    this.cluster = cluster;
+    this.tally = tally;
+  }
+
+  /** Starts monitoring; the topic {@link #TOPIC} must exist. */
+  void start() {
+    cluster.brokers().forEach(this::takeBack);
+    thread.setDaemon(true);
+    thread.start();
+  }
+
+  /** Excludes the broker until {@link #takeBack}; returns when the calls to it have ended. */
+  void leaveOut(Node node) {
+    Pulse pulse = pulses.remove(node);
+    if (pulse != null) {
+      pulse.end();
+    }
+  }
+
+  void takeBack(Node node) {
+    pulses.computeIfAbsent(node, Pulse::new).thread.start();
+  }
+
+  /** All senders have their responses; later polls are not judged by them. */
+  void loadEnded() {
+    loaded = false;
+  }
+
+  @Override
+  public void close() {
+    end();
+  }
+
+  /** Polls once more, without cancelling any call. Idempotent. */
+  void end() {
+    ending = true;
+    LoadContext.join(thread, Duration.ofSeconds(CALL_SECONDS));
+    List.copyOf(pulses.keySet()).forEach(this::leaveOut);
+  }
+
+  /** In order of time; call it after {@link #end}. */
+  List<Sample> samples() {
+    return List.copyOf(samples);
+  }
+
+  /**
+   * The most bytes that any broker used, by part of its memory; {@code resident} is the whole
+   * process.
+   */
+  Map<String, Long> peaks() {
+    return new TreeMap<>(peaks);
+  }
+
+  private void run() {
+    for (int i = 1; !ending; i++) {
+      samples.add(sample());
+      if (i % SAMPLES_BETWEEN_METRICS == 0) {
+        pulses.keySet().forEach(this::notePeaks);
+      }
+      Waiting.pause(EVERY);
+    }
+    samples.add(sample());
+    pulses.keySet().forEach(this::notePeaks);
+  }
+
+  private Sample sample() {
+    var asked = new TreeMap<String, CompletableFuture<BrokerSample>>();
+    pulses.forEach(
+        (node, pulse) ->
+            asked.put(
+                node.id(),
+                ready(node)
+                    .thenApply(
+                        ready ->
+                            new BrokerSample(cluster.pid(node), ready, pulse.answered.get()))));
+    var brokers = new TreeMap<String, BrokerSample>();
+    asked.forEach((node, sampled) -> brokers.put(node, sampled.join()));
+    return new Sample(
+        TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - beganNanos),
+        loaded,
+        tally.messages(),
+        brokers);
+  }
+
+  private CompletableFuture<Boolean> ready(Node node) {
+    return http.sendAsync(request(node, "/ready"), BodyHandlers.discarding())
+        .handle((answer, failure) -> failure == null && answer.statusCode() == 200);
+  }
+
+  private void notePeaks(Node node) {
+    try {
+      HttpResponse<String> page = http.send(request(node, "/metrics"), BodyHandlers.ofString());
+      Matcher peak = PEAK.matcher(page.body());
+      while (peak.find()) {
+        peaks.merge(peak.group(1), (long) Double.parseDouble(peak.group(2)), Math::max);
+      }
+      ProcessStatus.peakResidentBytes(cluster.pid(node))
+          .ifPresent(bytes -> peaks.merge("resident", bytes, Math::max));
+    } catch (IOException e) {
+      // The broker has ended or is too busy to respond; the polls show this.
+      return;
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    }
+  }
+
+  private static HttpRequest request(Node node, String path) {
+    return HttpRequest.newBuilder(URI.create("http://" + node.ops() + path))
+        .timeout(READY_TIMEOUT)
+        .build();
+  }
+
+  /** A caller that sends small messages through one broker, one at a time. */
+  private final class Pulse {
+    final AtomicLong answered = new AtomicLong();
+    final Thread thread;
+    private final ManagedChannel channel;
+    private final String client;
+    private volatile boolean over;
+
+    Pulse(Node node) {
+      channel = LoadContext.connect(node);
+      client = "pulse-" + node.id() + "-" + System.nanoTime();
+      thread = new Thread(this::run, "pulse-" + node.id());
+      thread.setDaemon(true);
+    }
+
+    private void run() {
+      var stub = StreamsGrpc.newBlockingStub(channel);
+      for (long i = 0; !over; i++) {
+        try {
+          stub.withDeadlineAfter(CALL_SECONDS, TimeUnit.SECONDS)
+              .send(
+                  SendRequest.newBuilder()
+                      .setClientId(client)
+                      .setTopic(TOPIC)
+                      .setMessage(
+                          Message.newBuilder()
+                              .setMessageId("m" + i)
+                              .setBody(ByteString.copyFromUtf8("beat")))
+                      .build());
+          answered.incrementAndGet();
+        } catch (StatusRuntimeException e) {
+          tally.failed(e);
+        }
+        Waiting.pause(EVERY);
+      }
+    }
+
+    void end() {
+      over = true;
+      LoadContext.join(thread, Duration.ofSeconds(CALL_SECONDS));
+      channel.shutdownNow();
+    }
+  }
+}

@@ -1,5 +1,0 @@
-/**
- * Clusters with users and TLS, and the programs that measure rights, quotas and fairness on them.
- * Each program runs on its main thread.
- */
-package io.keelmq.chaos.access;

@@ -1,0 +1,138 @@
+package io.keelmq.chaos.drills;
+
+import static io.keelmq.chaos.run.ChaosOptions.require;
+
+import io.keelmq.chaos.faults.DamageKind;
+import io.keelmq.chaos.faults.DamageKind.How;
+import io.keelmq.chaos.power.PowerPlan;
+import io.keelmq.chaos.report.Part;
+import io.keelmq.chaos.report.Progress;
+import io.keelmq.chaos.run.ChaosOptions;
+import io.keelmq.chaos.run.Fault;
+import io.keelmq.failpoint.Failpoint;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Optional;
+import picocli.CommandLine.Option;
+
+/**
+ * The faults of {@code scripts/chaos} that have a cluster, a load and checks of their own, and the
+ * options that only they use. Not changed after parsing.
+ */
+public final class Drills {
+
+  @Option(
+      names = "--rate",
+      paramLabel = "N",
+      description =
+          "consumers, upgrade, retention: messages per second (defaults: 200 and 30 for each of two topics; 400 in all).")
+  Optional<Integer> rate = Optional.empty();
+
+  @Option(
+      names = "--consumers",
+      paramLabel = "N",
+      description = "consumers, upgrade: consumer processes (defaults: 2, 1).")
+  Optional<Integer> consumers = Optional.empty();
+
+  @Option(
+      names = "--tolerance-ms",
+      paramLabel = "N",
+      description =
+          "consumers, upgrade: how much later than promised timers and deliveries may be (defaults: 0, 10000).")
+  Optional<Long> toleranceMillis = Optional.empty();
+
+  @Option(
+      names = "--replicas",
+      paramLabel = "KIND",
+      description =
+          "power-loss: the replicas that lose power at once: ${COMPLETION-CANDIDATES} (default: all).")
+  PowerPlan.Kind replicas = PowerPlan.Kind.ALL;
+
+  @Option(
+      names = "--moment",
+      split = ",",
+      paramLabel = "MOMENT",
+      description =
+          "power-loss: when the power is lost: ${COMPLETION-CANDIDATES} (default: mixed).")
+  List<PowerPlan.Moment> moments = List.of(PowerPlan.Moment.MIXED);
+
+  @Option(
+      names = "--torn",
+      description =
+          "power-loss: always add partly written sectors (default: in about every second round, if there are several moments).")
+  boolean torn;
+
+  @Option(
+      names = "--canary",
+      description = "power-loss: use log.sync=os. The drill passes only if it detects a loss.")
+  boolean canary;
+
+  @Option(
+      names = "--disks",
+      paramLabel = "FOLDER",
+      description =
+          "power-loss: the folder for clusters and disks. The remains of a killed run in it are deleted.")
+  Path disks = Path.of(System.getProperty("java.io.tmpdir"), "keelmq-power-loss");
+
+  @Option(
+      names = "--files",
+      split = ",",
+      paramLabel = "KIND",
+      description = "damage: only these files: ${COMPLETION-CANDIDATES}.")
+  List<DamageKind> files = List.of(DamageKind.values());
+
+  @Option(
+      names = "--ways",
+      split = ",",
+      paramLabel = "WAY",
+      description = "damage: only these kinds of damage: ${COMPLETION-CANDIDATES}.")
+  List<How> ways = List.of(How.values());
+
+  @Option(
+      names = "--failpoints",
+      split = ",",
+      paramLabel = "NAME",
+      description = "failpoints: only these. Round N ends a process at the Nth hit of each.")
+  List<Failpoint> failpoints = List.of(Failpoint.values());
+
+  @Option(
+      names = "--from",
+      paramLabel = "HOME",
+      description =
+          "upgrade: the folder of the older release (default: this release with feature.level.max=1).")
+  Optional<Path> from = Optional.empty();
+
+  @Option(
+      names = "--retention",
+      paramLabel = "SECONDS",
+      description = "retention: the short retention (default: 20). Each round kills one leader.")
+  int retentionSeconds = 20;
+
+  /**
+   * @throws io.keelmq.local.ClusterFailure if an option has no valid value
+   */
+  public void check(ChaosOptions options) {
+    require(rate.orElse(1) > 0, "--rate: expected at least 1");
+    require(consumers.orElse(1) > 0, "--consumers: expected at least 1");
+    require(toleranceMillis.orElse(0L) >= 0, "--tolerance-ms: expected at least 0");
+    require(retentionSeconds > 0, "--retention: expected at least 1");
+    if (options.faults().contains(Fault.RETENTION)) {
+      new RetentionRounds(options, this).check();
+    }
+  }
+
+  public Part run(Fault drill, ChaosOptions options, Progress progress) throws IOException {
+    return switch (drill) {
+      case CONSUMERS -> ConsumeChaos.run(options, this, progress);
+      case POWER_LOSS -> new PowerLoss(options, this, progress).run();
+      case DAMAGE -> new DamageRounds(options, this, progress).run();
+      case FULL_DISK, FAILING_DISK -> new DiskRounds(drill, options, progress).run();
+      case FAILPOINTS -> new FailpointRounds(options, this, progress).run();
+      case MEMBERS -> new MemberKills(options, progress).run();
+      case UPGRADE -> UpgradeRounds.run(options, this, progress);
+      case RETENTION -> new RetentionRounds(options, this).run(progress);
+      default -> throw new IllegalArgumentException(drill.label() + " is not a drill");
+    };
+  }
+}

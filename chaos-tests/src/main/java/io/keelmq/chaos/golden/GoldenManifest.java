@@ -1,0 +1,325 @@
+package io.keelmq.chaos.golden;
+
+import io.keelmq.broker.replica.RaftReplica;
+import io.keelmq.broker.state.codec.LogEntryBytes;
+import io.keelmq.broker.state.machine.Members.MemberRecord;
+import io.keelmq.broker.state.machine.StateView;
+import io.keelmq.broker.state.machine.StateView.Batch;
+import io.keelmq.broker.state.machine.StateView.ConsumerGroup;
+import io.keelmq.broker.state.machine.StateView.HeldRun;
+import io.keelmq.broker.state.machine.StateView.Progress;
+import io.keelmq.broker.state.machine.StateView.StoredRun;
+import io.keelmq.broker.state.model.LevelRange;
+import io.keelmq.broker.state.model.Spread;
+import io.keelmq.broker.state.model.Subscription;
+import io.keelmq.broker.state.model.Topic;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.Optional;
+import java.util.zip.CRC32C;
+
+/**
+ * The visible state of a replica, as lines that stay the same across versions: a line for each
+ * topic, run (with a checksum of its messages' bytes), pending run, consumer group, lease, member
+ * and producer, and the digest of everything. Stateless.
+ */
+final class GoldenManifest {
+
+  /** Begins the line with the feature level, which is missing at the first level. */
+  static final String LEVEL = "feature level ";
+
+  /** The manifests of earlier levels list no commands. */
+  private static final int COMMANDS_FROM_LEVEL = 5;
+
+  private static final int MOST = 10_000;
+
+  private final StateView state;
+  private final RaftReplica replica;
+  private final List<String> lines = new ArrayList<>();
+
+  private GoldenManifest(RaftReplica replica) {
+    this.replica = replica;
+    this.state = replica.state();
+  }
+
+  static List<String> of(RaftReplica replica) {
+    var manifest = new GoldenManifest(replica);
+    manifest.topics();
+    manifest.groups();
+    manifest.catalogue();
+    manifest.commands();
+    manifest.rest();
+    return manifest.lines;
+  }
+
+  private void topics() {
+    for (Topic topic : state.topics()) {
+      line(
+          "topic %s id %d type %s queues %d retention %d",
+          topic.name(), topic.id(), topic.type(), topic.queues(), topic.retentionMillis());
+      if (topic.retentionBytes() > 0) {
+        line("  retention bytes %d", topic.retentionBytes());
+      }
+      if (topic.brokerChoosesQueue()) {
+        line("  the broker chooses the queue");
+      }
+      if (state.isRetryTopic(topic)) {
+        line("  retries of a consumer group");
+      }
+      topic.spread().ifPresent(spread -> spread(topic, spread));
+      for (int queue = 0; queue < topic.queues(); queue++) {
+        var bounds = state.bounds(topic.id(), queue);
+        line("  queue %d from %d to %d", queue, bounds.firstOffset(), bounds.endOffset());
+        if (!state.finishedLetters(topic, queue).isEmpty()) {
+          line("    finished letters %s", state.finishedLetters(topic, queue));
+        }
+        for (StoredRun run : state.runs(topic.id(), queue, bounds.firstOffset(), MOST)) {
+          line(
+              "    run %d count %d at %d %d skip %d time %d of %s bytes %s",
+              run.firstOffset(),
+              run.count(),
+              run.logIndex(),
+              run.position(),
+              run.skip(),
+              run.timeMillis(),
+              run.source().map(StateView.Source::offset),
+              bytes(run));
+          retry(run);
+          run.source()
+              .map(StateView.Source::failure)
+              .filter(failure -> !failure.equals(StateView.Failure.UNKNOWN))
+              .ifPresent(
+                  failure ->
+                      line("      failed %d times with %s.", failure.attempts(), failure.error()));
+        }
+      }
+      for (HeldRun held : state.held(topic.id(), Optional.empty(), MOST)) {
+        line(
+            "  held %s queue %d half %s due %d checks %d bytes %s",
+            held.id(),
+            held.queue(),
+            held.half(),
+            held.dueMillis(),
+            held.checks(),
+            bytes(held.run()));
+        retry(held.run());
+      }
+    }
+    for (var settings : state.deadLetterSettings()) {
+      line(
+          "dead letters %s retention %d first queues %d",
+          settings.topic(), settings.retentionMillis(), settings.firstQueues());
+    }
+  }
+
+  private void retry(StoredRun run) {
+    run.source()
+        .filter(source -> source.reconsumeTimes() > 0)
+        .ifPresent(
+            source ->
+                line(
+                    "      sent back %d times from %d %d %d skip %d",
+                    source.reconsumeTimes(),
+                    source.topicId(),
+                    source.queue(),
+                    source.offset(),
+                    run.skip()));
+  }
+
+  private void lock(ConsumerGroup group, Topic topic, int queue) {
+    state
+        .lock(group.name(), topic.name(), queue)
+        .ifPresent(
+            lock ->
+                line(
+                    "  %s queue %d locked by %s at %s until %d",
+                    topic.name(),
+                    queue,
+                    lock.owner().clientId(),
+                    lock.owner().address(),
+                    lock.deadlineMillis()));
+  }
+
+  private void spread(Topic topic, Spread spread) {
+    Spread.Moves moves = spread.moves();
+    line(
+        "  spread %d groups %s self %d homes %s heads %s",
+        spread.version(), spread.groups(), spread.self(), spread.homes(), spread.heads());
+    line(
+        "  follows %s targets %s opening %d was whole %s",
+        moves.follows(), moves.targets(), moves.opening(), moves.wasWhole());
+    for (var id : state.messageIds(topic.id(), Optional.empty(), MOST).ids()) {
+      line("  id %s %s queue %d offset %d", id.clientId(), id.messageId(), id.queue(), id.offset());
+    }
+  }
+
+  /** Read through the log, as a reader receives them. */
+  private String bytes(StoredRun run) {
+    ByteBuffer entry = replica.log().entry(run.logIndex()).orElseThrow();
+    var checksum = new CRC32C();
+    checksum.update(entry.slice(run.position(), run.bytes()));
+    return "%d %08x".formatted(run.bytes(), checksum.getValue());
+  }
+
+  private void groups() {
+    for (long topicId : state.inheritingTopics(0, MOST)) {
+      line("topic %d inherits from queue %d", topicId, state.inheritsFrom(topicId).orElseThrow());
+    }
+    for (ConsumerGroup group : state.consumerGroups()) {
+      var settings = group.settings();
+      line(
+          "group %s id %d kind %s fifo %s attempts %d latest %s",
+          group.name(),
+          group.id(),
+          settings.kind(),
+          settings.fifo(),
+          settings.maxAttempts(),
+          settings.fromLatest());
+      if (group.paused()) {
+        line("  is paused");
+      }
+      for (Progress progress : state.progress(group.name())) {
+        line(
+            "  topic %d queue %d epoch %d committed %d",
+            progress.topicId(), progress.queue(), progress.epoch(), progress.committedOffset());
+      }
+      for (Topic topic : state.topics()) {
+        subscription(group, topic);
+        for (var filter : state.filters(group.id(), topic.id())) {
+          line("  %s filter %d %s", topic.name(), filter.number(), filter.text().expression());
+        }
+        for (int queue = 0; queue < topic.queues(); queue++) {
+          leases(group, topic, queue);
+          lock(group, topic, queue);
+        }
+      }
+    }
+  }
+
+  private void subscription(ConsumerGroup group, Topic topic) {
+    if (!state.isSubscribed(group.id(), topic.id())) {
+      long epoch = state.epoch(group.name(), topic.id());
+      if (epoch > 0) {
+        line("  %s ended before epoch %d", topic.name(), epoch);
+      }
+      return;
+    }
+    state
+        .startQueues(group.id(), topic.id())
+        .ifPresent(queues -> line("  %s started with %d queues", topic.name(), queues));
+    long startMillis = state.startMillis(group.id(), topic.id());
+    if (startMillis > 0) {
+      line("  %s started at %d", topic.name(), startMillis);
+    }
+    if (state.isUnannounced(new StateView.Unannounced(topic.id(), group.id()))) {
+      line(
+          "  %s unannounced and %s",
+          topic.name(), state.isStartTentative(group.id(), topic.id()) ? "tentative" : "decided");
+    }
+  }
+
+  private void leases(ConsumerGroup group, Topic topic, int queue) {
+    var cursor = state.cursor(group.id(), topic.id(), queue);
+    if (cursor.isEmpty()) {
+      return;
+    }
+    line(
+        "  %s queue %d generation %d next %d batches %d leased %d ready %d blocked %d",
+        topic.name(),
+        queue,
+        cursor.get().generation(),
+        cursor.get().nextOffset(),
+        cursor.get().batches(),
+        cursor.get().leased(),
+        cursor.get().ready(),
+        cursor.get().blocked());
+    var at = new Subscription(topic.id(), group.id(), queue);
+    state
+        .awaitedMessageGroups(at, cursor.get().generation())
+        .ifPresent(
+            hashes ->
+                line("    earlier queues %s", hashes.isEmpty() ? "consumed" : "have " + hashes));
+    if (state.isStartUndecided(at)) {
+      line("    start undecided");
+    }
+    line("    lowest %d", state.lowestOutstanding(group.id(), topic.id(), queue));
+    for (Batch batch : state.leased(group.id(), topic.id(), queue, Optional.empty(), MOST)) {
+      line("    leased %s", text(batch));
+    }
+    for (Batch batch : state.ready(group.id(), topic.id(), queue, 0, MOST)) {
+      line("    ready %s", text(batch));
+    }
+    for (long hash : new long[] {11, 12}) {
+      line(
+          "    message group %d held %s",
+          hash, state.messageGroupHeld(group.id(), topic.id(), queue, hash));
+    }
+  }
+
+  private static String text(Batch batch) {
+    return "%s %s attempt %d hash %d client %s until %d"
+        .formatted(
+            batch.id(),
+            batch.offsets(),
+            batch.attempt(),
+            batch.messageGroupHash(),
+            batch.clientId(),
+            batch.deadlineMillis());
+  }
+
+  private void catalogue() {
+    var groups = state.brokerGroups();
+    if (groups.names().isEmpty()) {
+      return;
+    }
+    line("catalogue %d self %d", state.catalogueVersion(), groups.self());
+    groups.names().forEach(name -> line("  broker group %s %s", name, groups.stage(name)));
+    var changes = state.catalogueChanges(0, MOST);
+    changes.topics().forEach(topic -> line("  changed topic %s", topic.name()));
+    changes
+        .deletedGroups()
+        .forEach(group -> line("  deleted group %s at %d", group.name(), group.version()));
+  }
+
+  /** Decodes the whole log, as a replica that replays it does. */
+  private void commands() {
+    long last = state.applied().index();
+    for (long index = replica.status().logFirstIndex(); index <= last; index++) {
+      Optional<ByteBuffer> entry = replica.log().entry(index);
+      if (entry.isEmpty()) {
+        continue;
+      }
+      for (var placed : LogEntryBytes.decode(index, entry.get()).commands()) {
+        int level = placed.command().neededLevel();
+        if (level >= COMMANDS_FROM_LEVEL) {
+          line(
+              "entry %d %s of level %d", index, placed.command().getClass().getSimpleName(), level);
+        }
+      }
+    }
+  }
+
+  private void rest() {
+    if (state.features().level() > LevelRange.FIRST) {
+      line("%s%d", LEVEL, state.features().level());
+    }
+    state
+        .producer("golden-producer")
+        .ifPresent(found -> line("producer %d %d", found.epoch(), found.lastSequence()));
+    line("held %d", state.heldCounts().waiting());
+    line("due %d", state.nextDueMillis().orElse(0));
+    for (MemberRecord memberRecord : state.members()) {
+      line(
+          "member %s %s votes %d",
+          memberRecord.node(), memberRecord.raftAddress(), memberRecord.voting());
+    }
+    state.digests().forEach(at -> line("digest %d %016x", at.index(), at.digest()));
+    line("digest of all %016x", state.applied().digest());
+  }
+
+  private void line(String format, Object... values) {
+    lines.add(String.format(Locale.ROOT, format, values));
+  }
+}

@@ -1,2 +1,0 @@
-/** Measurements of clusters with many broker groups or many topics, with real processes. */
-package io.keelmq.chaos.growth;

@@ -1,0 +1,140 @@
+package io.keelmq.chaos.network;
+
+import io.keelmq.local.Node;
+import io.keelmq.server.Pools;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.net.Socket;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ThreadFactory;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Predicate;
+import org.apache.commons.io.IOUtils;
+
+/**
+ * A port on the loopback interface that forwards to brokers, like a load balancer or the port
+ * mapping of a container engine. A connection that ends on one side is reset on the other.
+ * Thread-safe. Each direction of each connection has a thread.
+ */
+public final class Forwarder implements AutoCloseable {
+
+  private static final int BACKLOG = 50;
+
+  private final ServerSocket server;
+  private final ThreadFactory threads = Pools.named("keelmq-forwarder");
+  private final Set<Socket> sockets = ConcurrentHashMap.newKeySet();
+  private final AtomicInteger connections = new AtomicInteger();
+
+  private Forwarder(ServerSocket server) {
+    this.server = server;
+  }
+
+  /** Opens a free port. Connections wait until {@link #leadTo} is called. */
+  public static Forwarder open() {
+    try {
+      return new Forwarder(new ServerSocket(0, BACKLOG, InetAddress.getByName(Node.HOST)));
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+
+  public int port() {
+    return server.getLocalPort();
+  }
+
+  public String address() {
+    return Node.HOST + ":" + port();
+  }
+
+  /** The number of connections so far. */
+  public int connections() {
+    return connections.get();
+  }
+
+  /**
+   * Gives the connections to the brokers in turn, and skips those that refuse one.
+   *
+   * @param isReady the other brokers get a connection only if no ready one takes it
+   */
+  public void leadTo(List<Node> brokers, Predicate<Node> isReady) {
+    threads
+        .newThread(
+            () -> {
+              while (!server.isClosed()) {
+                accept(brokers, isReady);
+              }
+            })
+        .start();
+  }
+
+  @Override
+  public void close() {
+    IOUtils.closeQuietly(server);
+    sockets.forEach(this::reset);
+  }
+
+  private void accept(List<Node> brokers, Predicate<Node> isReady) {
+    Socket client;
+    try {
+      client = server.accept();
+    } catch (IOException e) {
+      // The port is closed, or the client has given up.
+      return;
+    }
+    sockets.add(client);
+    var inTurn = new ArrayList<>(brokers);
+    Collections.rotate(inTurn, connections.incrementAndGet());
+    threads.newThread(() -> forward(client, inTurn, isReady)).start();
+  }
+
+  private void forward(Socket client, List<Node> brokers, Predicate<Node> isReady) {
+    Optional<Socket> broker = connect(brokers, isReady).or(() -> connect(brokers, any -> true));
+    if (broker.isEmpty()) {
+      reset(client);
+      return;
+    }
+    sockets.add(broker.get());
+    threads.newThread(() -> copy(broker.get(), client)).start();
+    copy(client, broker.get());
+  }
+
+  private static Optional<Socket> connect(List<Node> brokers, Predicate<Node> isWanted) {
+    for (Node broker : brokers) {
+      try {
+        if (isWanted.test(broker)) {
+          return Optional.of(new Socket(broker.host(), broker.clientPort()));
+        }
+      } catch (IOException e) {
+        // It is dead, and the next one is tried.
+      }
+    }
+    return Optional.empty();
+  }
+
+  private void copy(Socket from, Socket to) {
+    try {
+      to.setTcpNoDelay(true);
+      from.getInputStream().transferTo(to.getOutputStream());
+    } catch (IOException e) {
+      // One side has left, and the other one learns it below.
+    }
+    reset(to);
+    reset(from);
+  }
+
+  private void reset(Socket socket) {
+    sockets.remove(socket);
+    try (socket) {
+      socket.setSoLinger(true, 0);
+    } catch (IOException e) {
+      // The thread of the other direction has closed it.
+    }
+  }
+}

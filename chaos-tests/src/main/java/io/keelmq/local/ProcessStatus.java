@@ -1,0 +1,34 @@
+package io.keelmq.local;
+
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.OptionalLong;
+
+/** Reads what Linux reports about a process. Stateless. */
+public final class ProcessStatus {
+
+  private ProcessStatus() {}
+
+  /** The peak resident memory in bytes; empty as for {@link #field}. */
+  public static OptionalLong peakResidentBytes(long pid) {
+    return field(pid, "VmHWM").stream().map(kibibytes -> kibibytes << 10).findFirst();
+  }
+
+  /** A number of {@code /proc/PID/status}; empty on other systems, or if the process has ended. */
+  public static OptionalLong field(long pid, String name) {
+    Path status = Path.of("/proc/" + pid + "/status");
+    try {
+      return Files.readAllLines(status).stream()
+          .filter(line -> line.startsWith(name + ":"))
+          .mapToLong(line -> Long.parseLong(line.replaceAll("\\D", "")))
+          .findFirst();
+    } catch (IOException e) {
+      if (Files.exists(status)) {
+        throw new UncheckedIOException(e);
+      }
+      return OptionalLong.empty();
+    }
+  }
+}

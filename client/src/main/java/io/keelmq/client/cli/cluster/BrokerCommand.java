@@ -1,0 +1,227 @@
+package io.keelmq.client.cli.cluster;
+
+import io.keelmq.client.Admin;
+import io.keelmq.client.cli.base.CliCommand;
+import io.keelmq.client.cli.base.CliError;
+import io.keelmq.client.cli.base.ExitCodes;
+import io.keelmq.client.cli.base.Limits;
+import io.keelmq.client.cli.base.MessageWriter;
+import io.keelmq.client.cli.base.ParentCommand;
+import io.keelmq.client.cli.base.Table;
+import io.keelmq.common.Durations;
+import io.keelmq.common.Json;
+import io.keelmq.common.Sizes;
+import io.keelmq.v1.ListConnectionsResponse;
+import io.keelmq.v1.OpenConnection;
+import io.keelmq.v1.ServerProcess;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Locale;
+import java.util.SortedMap;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+
+/** {@code keelmq broker}: what single brokers know about themselves. */
+@Command(
+    name = "broker",
+    description = "Shows the processes, settings, connections and audit logs of brokers.",
+    subcommands = {
+      BrokerCommand.ListAll.class,
+      BrokerCommand.ShowSettings.class,
+      BrokerCommand.Connections.class,
+      BrokerCommand.Audit.class
+    })
+public final class BrokerCommand extends ParentCommand {
+
+  /** Asks each broker that answers, or one of them. */
+  abstract static class OfBrokers extends CliCommand {
+
+    @Option(
+        names = "--node",
+        paramLabel = "NODE",
+        description = "only this broker; default: all that answer")
+    String only;
+
+    /** Prints JSON at once, and adds rows to the table otherwise. */
+    abstract void show(Admin admin, String node, String address, Table table);
+
+    /**
+     * @param heads none: the lines are JSON in either form
+     */
+    int showAll(String... heads) {
+      return withCluster(
+          cluster -> {
+            Admin admin = cluster.admin();
+            SortedMap<String, String> brokers = admin.reachableBrokers();
+            if (only != null && !brokers.containsKey(only)) {
+              throw new CliError(
+                  ExitCodes.UNAVAILABLE,
+                  "NO_LEADER",
+                  "broker %s does not answer; these do: %s".formatted(only, brokers.keySet()));
+            }
+            var table = new Table(heads);
+            brokers.forEach(
+                (node, address) -> {
+                  if (only == null || only.equals(node)) {
+                    show(admin, node, address, table);
+                  }
+                });
+            if (!json() && heads.length > 0) {
+              table.print(out());
+            }
+            return ExitCodes.OK;
+          });
+    }
+
+    void add(Table table, Json object, Object... cells) {
+      if (json()) {
+        out().line(object.toString());
+      } else {
+        table.row(cells);
+      }
+    }
+  }
+
+  @Command(name = "list", description = "Shows the version, uptime, CPU and memory of each broker.")
+  static final class ListAll extends OfBrokers {
+    @Override
+    public Integer call() {
+      return showAll("NODE", "ADDRESS", "VERSION", "UPTIME", "BUSY_CORES", "MEMORY", "HEAP");
+    }
+
+    @Override
+    void show(Admin admin, String node, String address, Table table) {
+      ServerProcess its = admin.describeServer(address, false).getProcess();
+      add(
+          table,
+          new Json()
+              .put("node", node)
+              .put("client_address", address)
+              .put("software_version", its.getSoftwareVersion())
+              .put("uptime_ms", its.getUptimeMillis())
+              .put("cores", its.getCores())
+              .put("busy_cores", its.getBusyCores())
+              .put("resident_bytes", its.getResidentBytes())
+              .put("heap_bytes", its.getHeapBytes())
+              .put("max_heap_bytes", its.getMaxHeapBytes()),
+          node,
+          address,
+          its.getSoftwareVersion(),
+          Durations.text(Duration.ofSeconds(its.getUptimeMillis() / 1_000)),
+          String.format(Locale.ROOT, "%.2f of %d", its.getBusyCores(), its.getCores()),
+          Sizes.text(its.getResidentBytes()),
+          Sizes.text(its.getHeapBytes()) + " of " + Sizes.text(its.getMaxHeapBytes()));
+    }
+  }
+
+  @Command(name = "settings", description = "Shows the settings with which brokers run.")
+  static final class ShowSettings extends OfBrokers {
+
+    @Option(names = "--all", description = "also those that have their defaults")
+    boolean all;
+
+    @Override
+    public Integer call() {
+      return showAll("NODE", "KEY", "VALUE");
+    }
+
+    @Override
+    void show(Admin admin, String node, String address, Table table) {
+      for (ServerProcess.Setting each :
+          admin.describeServer(address, false).getProcess().getSettingsList()) {
+        if (all || !each.getIsDefault()) {
+          add(
+              table,
+              new Json()
+                  .put("node", node)
+                  .put("key", each.getKey())
+                  .put("value", each.getValue())
+                  .put("default", each.getIsDefault()),
+              node,
+              each.getKey(),
+              each.getValue());
+        }
+      }
+    }
+  }
+
+  @Command(name = "connections", description = "Lists the connections of clients.")
+  static final class Connections extends OfBrokers {
+
+    @Option(names = "--producers", description = "only those that have sent messages")
+    boolean producers;
+
+    @Override
+    public Integer call() {
+      return showAll(
+          "NODE", "ADDRESS", "PROTOCOL", "USER", "PRODUCES", "CONSUMES", "OPENED", "CLIENT");
+    }
+
+    @Override
+    void show(Admin admin, String node, String address, Table table) {
+      ListConnectionsResponse all = admin.connections(address);
+      for (OpenConnection each : all.getConnectionsList()) {
+        if (!producers || each.getProduces()) {
+          String opened = MessageWriter.time(Instant.ofEpochMilli(each.getOpenedMillis()));
+          add(
+              table,
+              new Json()
+                  .put("node", node)
+                  .put("address", each.getAddress())
+                  .put("protocol", each.getProtocol())
+                  .put("user", each.getUser())
+                  .put("produces", each.getProduces())
+                  .put("consumes", each.getConsumes())
+                  .put("open_time", opened)
+                  .put(
+                      "last_call_time",
+                      MessageWriter.time(Instant.ofEpochMilli(each.getCalledMillis())))
+                  .put("client_id", each.getClientId())
+                  .put("client", each.getClient()),
+              node,
+              each.getAddress(),
+              each.getProtocol(),
+              each.getUser().isEmpty() ? "-" : each.getUser(),
+              each.getProduces() ? "yes" : "no",
+              each.getConsumes() ? "yes" : "no",
+              opened,
+              (each.getClient() + " " + each.getClientId()).strip());
+        }
+      }
+      if (all.getTotal() > all.getConnectionsCount()) {
+        console()
+            .err()
+            .println(
+                "keelmq: %s lists %d of its %d connections"
+                    .formatted(node, all.getConnectionsCount(), all.getTotal()));
+      }
+    }
+  }
+
+  @Command(
+      name = "audit",
+      description = "Prints the last lines of each broker's audit log, as JSON.")
+  static final class Audit extends OfBrokers {
+
+    @Option(
+        names = "--max",
+        paramLabel = "N",
+        defaultValue = "100",
+        description = "lines of each broker, 1 to 1000; default 100")
+    int max;
+
+    @Override
+    public Integer call() {
+      Limits.check("--max", max, 1, 1_000);
+      return showAll();
+    }
+
+    @Override
+    void show(Admin admin, String node, String address, Table table) {
+      String start = new Json().put("node", node).toString().replaceFirst("}$", ",");
+      admin.auditLog(address, max).stream()
+          .filter(line -> line.startsWith("{"))
+          .forEach(line -> out().line(start + line.substring(1)));
+    }
+  }
+}

@@ -1,0 +1,82 @@
+package io.keelmq.client.cli.cluster;
+
+import io.keelmq.client.Rebuilding;
+import io.keelmq.client.cli.base.CliCommand;
+import io.keelmq.client.cli.base.CliError;
+import io.keelmq.client.cli.base.Converters;
+import io.keelmq.client.cli.base.ExitCodes;
+import io.keelmq.common.Json;
+import java.time.Duration;
+import java.util.List;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** {@code keelmq cluster rebuild}: runs the steps of {@link Rebuilding}. */
+@Command(
+    name = "rebuild",
+    description =
+        "Rebuilds replicas with wrong state, one at a time, from a correct replica, which becomes"
+            + " the leader first. The old data is quarantined in their data folders, after the"
+            + " group has continued without them. Use it when `keelmq doctor` reports that too few"
+            + " replicas can decide which state is right.")
+final class RebuildCommand extends CliCommand {
+
+  @Parameters(arity = "1..*", paramLabel = "NODE", description = "replicas to rebuild")
+  List<String> nodes;
+
+  @Option(
+      names = "--from",
+      required = true,
+      paramLabel = "NODE",
+      description = "replica with the correct state")
+  String source;
+
+  @Mixin BrokerGroupOption brokerGroup;
+
+  @Option(
+      names = "--wait",
+      paramLabel = "TIME",
+      defaultValue = "10m",
+      converter = Converters.Length.class,
+      description = "how long to wait until each is a voter again; default 10m")
+  Duration wait;
+
+  @Override
+  public Integer call() {
+    if (nodes.stream().distinct().count() != nodes.size()) {
+      throw CliError.usage("a replica is given twice: " + nodes);
+    }
+    return withCluster(
+        cluster -> {
+          for (String node : nodes) {
+            new Rebuilding(
+                    cluster.topology().rebuilding(brokerGroup.name),
+                    node,
+                    source,
+                    System::nanoTime,
+                    MemberChangeCommand::aMoment)
+                .run(wait, this::report);
+            if (json()) {
+              out()
+                  .line(
+                      new Json()
+                          .put("node", node)
+                          .put("source", source)
+                          .put("rebuilt", true)
+                          .toString());
+              out().flush();
+            }
+          }
+          return ExitCodes.OK;
+        });
+  }
+
+  private void report(String progress) {
+    if (!json()) {
+      out().line(progress);
+      out().flush();
+    }
+  }
+}

@@ -1,0 +1,97 @@
+package io.keelmq.client.cli.cluster;
+
+import io.keelmq.client.BrokerReplacement;
+import io.keelmq.client.Replacement;
+import io.keelmq.client.cli.base.CliCommand;
+import io.keelmq.client.cli.base.Converters;
+import io.keelmq.client.cli.base.ExitCodes;
+import io.keelmq.common.Json;
+import java.time.Duration;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** {@code keelmq cluster replace}: runs the steps of {@link Replacement}. */
+@Command(
+    name = "replace",
+    description =
+        "Replaces a lost or running broker with a new one, in one broker group after the other. The"
+            + " new replica joins and becomes a voter, then the old one is removed. After a failure,"
+            + " run it again to continue.")
+final class ReplaceCommand extends CliCommand {
+
+  @Parameters(index = "0", paramLabel = "OLD", description = "broker to remove")
+  String leaving;
+
+  @Parameters(index = "1", paramLabel = "NEW", description = "name of the new broker")
+  String coming;
+
+  @Option(
+      names = "--raft",
+      required = true,
+      paramLabel = "HOST:PORT",
+      description = "raft.advertised of NEW")
+  String raft;
+
+  @Option(
+      names = "--client",
+      required = true,
+      paramLabel = "HOST:PORT",
+      description = "client.advertised of NEW")
+  String client;
+
+  @Mixin BrokerGroupOption.OrAll brokerGroup;
+
+  @Option(
+      names = "--wait",
+      paramLabel = "TIME",
+      defaultValue = "10m",
+      converter = Converters.Length.class,
+      description = "how long to wait until OLD is removed from a group; default 10m")
+  Duration wait;
+
+  @Override
+  public Integer call() {
+    MemberChangeCommand.checkAddresses(raft, client);
+    return withCluster(
+        cluster -> {
+          var change = new Replacement.Wish(leaving, coming, raft, client);
+          if (brokerGroup.name.isEmpty()) {
+            new BrokerReplacement(
+                    cluster.topology()::status,
+                    cluster.topology()::replacing,
+                    change,
+                    System::nanoTime,
+                    MemberChangeCommand::aMoment)
+                .run(wait, this::report);
+          } else {
+            new Replacement(
+                    cluster.topology().replacing(brokerGroup.name),
+                    change,
+                    System::nanoTime,
+                    MemberChangeCommand::aMoment)
+                .run(wait, this::report);
+          }
+          if (json()) {
+            out()
+                .line(
+                    new Json()
+                        .put("node", coming)
+                        .put("replaced", leaving)
+                        .put("removed", true)
+                        .toString());
+          } else {
+            out().line(MemberChangeCommand.removed(leaving, brokerGroup.name));
+          }
+          return ExitCodes.OK;
+        });
+  }
+
+  private void report(String progress) {
+    if (!json()) {
+      out().line(progress);
+      out().flush();
+    }
+  }
+}

@@ -1,0 +1,501 @@
+package io.keelmq.client.cli.messages;
+
+import io.keelmq.client.DeadLetterCopies;
+import io.keelmq.client.MessagePlace;
+import io.keelmq.client.MessagesTrimmed;
+import io.keelmq.client.ReadMessage;
+import io.keelmq.client.Reader;
+import io.keelmq.client.RequestRejected;
+import io.keelmq.client.StartAt;
+import io.keelmq.client.bulk.BulkRun;
+import io.keelmq.client.bulk.BulkWork;
+import io.keelmq.client.bulk.Cleaning;
+import io.keelmq.client.bulk.Resending;
+import io.keelmq.client.bulk.Selection;
+import io.keelmq.client.cli.base.BulkProgress;
+import io.keelmq.client.cli.base.CliCommand;
+import io.keelmq.client.cli.base.CliError;
+import io.keelmq.client.cli.base.Confirmation;
+import io.keelmq.client.cli.base.Converters;
+import io.keelmq.client.cli.base.ExitCodes;
+import io.keelmq.client.cli.base.FailureMessages;
+import io.keelmq.client.cli.base.Limits;
+import io.keelmq.client.cli.base.MessageWriter;
+import io.keelmq.client.cli.base.Output;
+import io.keelmq.client.cli.base.ParentCommand;
+import io.keelmq.client.cli.base.Session;
+import io.keelmq.common.Json;
+import io.keelmq.v1.Code;
+import io.keelmq.v1.QueueState;
+import io.keelmq.v1.TopicDescription;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** {@code keelmq dlq}: the dead letters of consumer groups. */
+@Command(
+    name = "dlq",
+    description = "Shows, redelivers, discards and resends the dead letters of a consumer group.",
+    subcommands = {
+      DlqCommand.ListAll.class,
+      DlqCommand.Redeliver.class,
+      DlqCommand.Discard.class,
+      DlqCommand.Resend.class
+    })
+public final class DlqCommand extends ParentCommand {
+  private static final Duration POLL = Duration.ofMillis(200);
+  private static final int MAX_POLL = 256;
+  private static final long MAX_MESSAGES = 1_000_000;
+  private static final int ERROR_COLUMNS = 40;
+  private static final String PREFIX = "%DLQ%";
+
+  private static final int MAX_QUEUE = 1_023;
+
+  @Command(name = "list", description = "Prints dead letters, oldest first.")
+  static final class ListAll extends CliCommand {
+    @Parameters(paramLabel = "GROUP")
+    String group;
+
+    @Option(
+        names = "--max",
+        paramLabel = "N",
+        defaultValue = "100",
+        description = "maximum number to print; default 100")
+    long max;
+
+    private long printed;
+
+    @Override
+    public Integer call() {
+      Limits.check("--max", max, 1, MAX_MESSAGES);
+      var writer =
+          new MessageWriter(out(), json() ? MessageWriter.Form.JSON : MessageWriter.Form.TABLE);
+      try {
+        return withCluster(
+            cluster -> {
+              Reader.Builder reading =
+                  cluster
+                      .client()
+                      .reader(PREFIX + group)
+                      .from(StartAt.earliest())
+                      .maxPoll(MAX_POLL);
+              List<QueueState> queues =
+                  ifTopicExists(cluster, group, () -> cluster.admin().describeTopic(PREFIX + group))
+                      .map(TopicDescription::getQueuesList)
+                      .orElse(List.of());
+              ifTopicExists(cluster, group, reading::open)
+                  .ifPresent(
+                      source ->
+                          read(
+                              this,
+                              source,
+                              message -> {
+                                if (!isFinished(queues, message)) {
+                                  writer.write(
+                                      message, source(message), attempts(message), error(message));
+                                  printed++;
+                                }
+                                return printed < max;
+                              }));
+              return ExitCodes.OK;
+            });
+      } catch (Output.ReaderGone e) {
+        return ExitCodes.OK;
+      }
+    }
+  }
+
+  /** Does something to the dead letters that its options select. */
+  abstract static class OnSelection extends CliCommand {
+    @Parameters(paramLabel = "GROUP")
+    String group;
+
+    @Option(
+        names = "--offset",
+        paramLabel = "A..B",
+        description = "offsets of the dead letter topic, A to B inclusive, or a single offset A")
+    String offsets;
+
+    @Option(
+        names = "--queue",
+        paramLabel = "N",
+        description =
+            "queue of the dead letter topic, one for each broker group; with --offset the default is 0,"
+                + " or else the only queue with dead letters")
+    Integer queue;
+
+    @Option(names = "--all", description = "all dead letters stored now")
+    boolean all;
+
+    @Mixin private Confirmation confirmation;
+
+    /** Completes "this ...". */
+    abstract String effect(String letters);
+
+    abstract BulkWork work(Session cluster, Selection selection);
+
+    abstract void print(BulkRun.Progress result);
+
+    /** What is done to a letter, such as "resent". */
+    abstract String done();
+
+    @Override
+    public Integer call() {
+      if (all == (offsets != null)) {
+        throw CliError.usage("give --offset A..B, or --all");
+      }
+      if (queue != null) {
+        Limits.check("--queue", queue, 0, MAX_QUEUE);
+      }
+      Converters.Offsets wanted =
+          all
+              ? new Converters.Offsets(0, Long.MAX_VALUE - 1)
+              : Converters.Offsets.parse("--offset", offsets);
+      return withCluster(
+          cluster -> {
+            Selection selection =
+                ifTopicExists(cluster, group, () -> cluster.admin().describeTopic(PREFIX + group))
+                    .map(topic -> select(topic, wanted))
+                    .orElse(new Selection(PREFIX + group, List.of()));
+            if (selection.count() > 0) {
+              confirmation.ask(
+                  effect(
+                      "%d %s of %s"
+                          .formatted(
+                              selection.count(),
+                              selection.count() == 1 ? "dead letter" : "dead letters",
+                              group)));
+            }
+            BulkWork work = work(cluster, selection);
+            try {
+              new BulkProgress(console()).run(work);
+            } finally {
+              // Also after an error: the operator needs to know what was done.
+              print(work.progress());
+            }
+            return end(work.progress());
+          });
+    }
+
+    private Selection select(TopicDescription topic, Converters.Offsets wanted) {
+      if (all && queue == null) {
+        return Selection.all(topic);
+      }
+      int number = queue == null ? defaultQueue(topic) : queue;
+      for (QueueState each : topic.getQueuesList()) {
+        if (each.getQueue() == number) {
+          checkStart(each, wanted.from());
+          // Other broker groups need not answer.
+          return Selection.all(topic.toBuilder().clearUnreachableGroups().build())
+              .within(new Selection.Range(number, wanted.from(), wanted.to() + 1));
+        }
+      }
+      throw noSuchQueue(
+          Selection.all(topic), "queue " + number + " has no dead letters of " + group);
+    }
+
+    /** A range can begin at the end of its queue, and at 0, which means the oldest dead letter. */
+    private static void checkStart(QueueState queue, long from) {
+      if (from > queue.getEndOffset()) {
+        throw outOfRange(
+            "queue %d ends at offset %d, the requested offset is %d"
+                .formatted(queue.getQueue(), queue.getEndOffset(), from));
+      }
+      if (from > 0 && from < queue.getFirstOffset()) {
+        throw outOfRange(
+            "retention has deleted the offsets before %d of queue %d, the requested offset is %d"
+                .formatted(queue.getFirstOffset(), queue.getQueue(), from));
+      }
+    }
+
+    private static CliError outOfRange(String problem) {
+      return new CliError(
+          ExitCodes.PRECONDITION,
+          Code.OFFSET_OUT_OF_RANGE.name(),
+          problem + ": `keelmq dlq list GROUP` shows the dead letters");
+    }
+
+    /** Does not depend on what retention has deleted, so that an offset keeps its meaning. */
+    private int defaultQueue(TopicDescription topic) {
+      List<Integer> used =
+          topic.getQueuesList().stream()
+              .filter(each -> each.getEndOffset() > 0)
+              .map(QueueState::getQueue)
+              .toList();
+      if (used.isEmpty() || used.contains(0)) {
+        if (used.size() > 1) {
+          warn("--offset applies to queue 0 only; --queue chooses one of " + used);
+        }
+        return 0;
+      }
+      // It throws if the queue that is meant may be in a broker group that does not answer.
+      Selection retained = Selection.all(topic);
+      if (used.size() > 1) {
+        throw noSuchQueue(retained, "the dead letters of " + group + " are in several queues");
+      }
+      return used.get(0);
+    }
+
+    private static CliError noSuchQueue(Selection retained, String problem) {
+      String queues =
+          retained.ranges().stream()
+              .map(
+                  range ->
+                      "%d (offsets %d..%d)"
+                          .formatted(range.queue(), range.fromOffset(), range.toOffset() - 1))
+              .collect(Collectors.joining(", "));
+      return new CliError(
+          ExitCodes.NOT_FOUND,
+          Code.QUEUE_NOT_FOUND.name(),
+          problem + (queues.isEmpty() ? "" : ": choose with --queue from " + queues));
+    }
+
+    private int end(BulkRun.Progress result) {
+      if (result.firstFailure().isPresent()) {
+        BulkRun.Failure first = result.firstFailure().get();
+        throw new CliError(
+            FailureMessages.exitCode(first.cause()),
+            FailureMessages.code(first.cause()),
+            "%d dead letters were not %s, the first in queue %d at offset %d: %s"
+                .formatted(
+                    result.failed() + result.left(),
+                    done(),
+                    first.queue(),
+                    first.offset(),
+                    FailureMessages.line(first.cause(), root().endpoints())),
+            first.cause());
+      }
+      if (result.gone() > 0) {
+        String gone =
+            result.gone() + " of the dead letters were deleted before they could be " + done();
+        if (!all) {
+          throw outOfRange(gone);
+        }
+        warn(gone);
+      }
+      if (result.left() > 0) {
+        warn("stopped with %d of %d dead letters left".formatted(result.left(), result.total()));
+      }
+      return ExitCodes.OK;
+    }
+
+    private void warn(String text) {
+      console().err().println("keelmq: warning: " + text);
+    }
+  }
+
+  /** Takes dead letters out of the lists and counts. */
+  abstract static class Finish extends OnSelection {
+    @Override
+    void print(BulkRun.Progress result) {
+      printResult(
+          new Json()
+              .put("consumer_group", group)
+              .put(done(), result.done())
+              .put("failed", result.failed()),
+          "%s %d, failed %d".formatted(done(), result.done(), result.failed()));
+    }
+  }
+
+  @Command(
+      name = "redeliver",
+      description =
+          "Delivers dead letters again to their consumer group, and to no other. They leave the list.")
+  static final class Redeliver extends Finish {
+    @Override
+    String effect(String letters) {
+      return "delivers " + letters + " to that group again";
+    }
+
+    @Override
+    BulkWork work(Session cluster, Selection selection) {
+      return Cleaning.finish(cluster.client()::admin, selection, true, 0);
+    }
+
+    @Override
+    String done() {
+      return "redelivered";
+    }
+  }
+
+  @Command(name = "discard", description = "Deletes dead letters.")
+  static final class Discard extends Finish {
+    @Override
+    String effect(String letters) {
+      return "deletes " + letters;
+    }
+
+    @Override
+    BulkWork work(Session cluster, Selection selection) {
+      return Cleaning.finish(cluster.client()::admin, selection, false, 0);
+    }
+
+    @Override
+    String done() {
+      return "discarded";
+    }
+  }
+
+  @Command(
+      name = "resend",
+      description = {
+        "Sends dead letters to their original topics as new messages.",
+        "Repeating it within ten minutes sends no duplicates: the new message id is derived from"
+            + " the group, offset and time of the dead letter. Dead letters stay in their topic."
+      })
+  static final class Resend extends OnSelection {
+
+    @Option(
+        names = "--to",
+        paramLabel = "TOPIC",
+        converter = Converters.TopicName.class,
+        description = "send to this topic instead")
+    String to;
+
+    @Override
+    String effect(String letters) {
+      return "resends %s to all consumer groups of %s"
+          .formatted(letters, to == null ? "the original topics" : "topic " + to);
+    }
+
+    @Override
+    BulkWork work(Session cluster, Selection selection) {
+      return new BulkRun(
+          selection,
+          (topic, range, each) ->
+              read(
+                  this,
+                  cluster
+                      .client()
+                      .reader(topic)
+                      .queues(range.queue())
+                      .from(StartAt.offset(range.fromOffset()))
+                      .maxPoll(MAX_POLL)
+                      .open(),
+                  each),
+          new Resending(
+              group,
+              Optional.ofNullable(to),
+              (topic, queue, message) ->
+                  cluster.admin().sendOnce(DeadLetterCopies.CLIENT_ID, topic, queue, message)));
+    }
+
+    @Override
+    void print(BulkRun.Progress result) {
+      long read = result.done() + result.duplicates() + result.failed();
+      printResult(
+          new Json()
+              .put("consumer_group", group)
+              .put("read", read)
+              .put("resent", result.done())
+              .put("duplicates", result.duplicates())
+              .put("failed", result.failed()),
+          "read %d, resent %d, duplicates %d, failed %d"
+              .formatted(read, result.done(), result.duplicates(), result.failed()));
+    }
+
+    @Override
+    String done() {
+      return "resent";
+    }
+  }
+
+  private static boolean isFinished(List<QueueState> queues, ReadMessage letter) {
+    return queues.stream()
+        .filter(queue -> queue.getQueue() == letter.queue())
+        .flatMap(queue -> queue.getFinishedList().stream())
+        .anyMatch(
+            range ->
+                letter.offset() >= range.getFirst()
+                    && letter.offset() < range.getFirst() + range.getCount());
+  }
+
+  /** Empty if the group has no dead letter topic yet: its first dead letter creates the topic. */
+  private static <T> Optional<T> ifTopicExists(Session cluster, String group, Supplier<T> call) {
+    try {
+      return Optional.of(call.get());
+    } catch (RequestRejected e) {
+      if (e.code() != Code.TOPIC_NOT_FOUND) {
+        throw e;
+      }
+      // It fails if the group is missing too.
+      cluster.inspector().consumerGroup(group);
+      return Optional.empty();
+    }
+  }
+
+  /**
+   * Reads a source to its end, and closes it.
+   *
+   * @param each returns false to stop reading
+   */
+  private static void read(CliCommand command, Reader source, Predicate<ReadMessage> each) {
+    try (source) {
+      while (!command.console().stop().requested()) {
+        List<ReadMessage> messages;
+        try {
+          messages = source.poll(POLL);
+        } catch (MessagesTrimmed e) {
+          // They are not dead letters any more. A resend counts them by the gap in the offsets.
+          continue;
+        }
+        if ((messages.isEmpty() && source.atEnd()) || !messages.stream().allMatch(each)) {
+          return;
+        }
+      }
+    }
+  }
+
+  private static MessageWriter.Extra source(ReadMessage message) {
+    Optional<MessagePlace> source = message.source();
+    String cell =
+        source.map(place -> name(place) + "/" + place.queue() + "@" + place.offset()).orElse("-");
+    return new MessageWriter.Extra(
+        "SOURCE",
+        20,
+        cell,
+        json -> {
+          if (source.isPresent()) {
+            json.put("source_topic", source.get().topic())
+                .put("source_queue", source.get().queue())
+                .put("source_offset", source.get().offset());
+          } else {
+            json.putNull("source_topic").putNull("source_queue").putNull("source_offset");
+          }
+        });
+  }
+
+  private static MessageWriter.Extra attempts(ReadMessage letter) {
+    int attempts = letter.failedAttempts();
+    return new MessageWriter.Extra(
+        "ATTEMPTS",
+        8,
+        attempts == 0 ? "-" : Integer.toString(attempts),
+        json -> json.put("attempts", attempts));
+  }
+
+  private static MessageWriter.Extra error(ReadMessage letter) {
+    String error = letter.lastError();
+    // The end of a Java exception has its message.
+    String cell =
+        error.length() > ERROR_COLUMNS
+            ? "..." + error.substring(error.length() - ERROR_COLUMNS + 3)
+            : error;
+    return new MessageWriter.Extra(
+        "LAST_ERROR",
+        ERROR_COLUMNS,
+        error.isEmpty() ? "-" : cell,
+        json -> json.put("last_error", error));
+  }
+
+  private static String name(MessagePlace place) {
+    return place.topic().isEmpty() ? "(deleted)" : place.topic();
+  }
+}

@@ -1,0 +1,128 @@
+package io.keelmq.client.cli.messages;
+
+import io.keelmq.client.HeldMessage;
+import io.keelmq.client.HeldMessages;
+import io.keelmq.client.ReadMessage;
+import io.keelmq.client.cli.base.CliCommand;
+import io.keelmq.client.cli.base.CliError;
+import io.keelmq.client.cli.base.ExitCodes;
+import io.keelmq.client.cli.base.MessageWriter;
+import io.keelmq.client.cli.base.Table;
+import io.keelmq.client.cli.base.TopicOption;
+import io.keelmq.common.Json;
+import java.util.ArrayList;
+import java.util.List;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+
+/** {@code timer list} and {@code tx list}: the pending messages of a topic. */
+abstract class HeldListCommand extends CliCommand {
+
+  /** Messages per request. */
+  private static final int PAGE = 100;
+
+  @Mixin TopicOption topic;
+
+  @Option(
+      names = "--max",
+      paramLabel = "N",
+      defaultValue = "100",
+      description = "maximum number to list; default 100")
+  int max;
+
+  private final boolean half;
+
+  /**
+   * @param half true for half messages, false for delayed messages
+   */
+  HeldListCommand(boolean half) {
+    this.half = half;
+  }
+
+  @Override
+  public final Integer call() {
+    if (max < 1) {
+      throw CliError.usage("--max " + max + ": give 1 or more");
+    }
+    return withCluster(
+        cluster -> {
+          List<HeldMessage> messages = list(cluster.client().heldMessages());
+          if (json()) {
+            messages.forEach(message -> out().line(toJson(message).toString()));
+          } else {
+            table(messages).print(out());
+          }
+          return ExitCodes.OK;
+        });
+  }
+
+  private List<HeldMessage> list(HeldMessages held) {
+    var messages = new ArrayList<HeldMessage>();
+    String after = "";
+    while (messages.size() < max) {
+      List<HeldMessage> page = held.list(topic.name, PAGE, after);
+      if (page.isEmpty()) {
+        break;
+      }
+      page.stream()
+          .filter(message -> message.half() == half)
+          .limit(max - messages.size())
+          .forEach(messages::add);
+      after = page.get(page.size() - 1).heldId();
+    }
+    return messages;
+  }
+
+  private Table table(List<HeldMessage> messages) {
+    var table =
+        half
+            ? new Table("HELD_ID", "QUEUE", "SENT", "NEXT_CHECK", "CHECKS", "HEARD", "BODY")
+            : new Table("HELD_ID", "QUEUE", "SENT", "DUE", "BODY");
+    for (HeldMessage message : messages) {
+      String sent = MessageWriter.time(message.stored());
+      String due = MessageWriter.time(message.due());
+      String body = body(message);
+      if (half) {
+        table.row(
+            message.heldId(),
+            message.queue(),
+            sent,
+            due,
+            message.checks(),
+            message.heardChecks(),
+            body);
+      } else {
+        table.row(message.heldId(), message.queue(), sent, due, body);
+      }
+    }
+    return table;
+  }
+
+  private static String body(HeldMessage message) {
+    if (message.messages().isEmpty()) {
+      return "(not read)";
+    }
+    String body = MessageWriter.body(message.messages().get(0));
+    return message.count() > 1 ? body + " (and " + (message.count() - 1) + " more)" : body;
+  }
+
+  private static Json toJson(HeldMessage message) {
+    var json =
+        new Json()
+            .put("topic", message.topic())
+            .put("held_id", message.heldId())
+            .put("queue", message.queue())
+            .put("messages", message.count())
+            .put("store_time", MessageWriter.time(message.stored()))
+            .put("due_time", MessageWriter.time(message.due()));
+    if (message.half()) {
+      json.put("checks", message.checks()).put("heard_checks", message.heardChecks());
+    }
+    if (message.messages().isEmpty()) {
+      return json.putNull("message_id").putNull("keys").putNull("body");
+    }
+    ReadMessage first = message.messages().get(0);
+    json.put("message_id", first.messageId()).putTexts("keys", first.keys());
+    return MessageWriter.putBody(json, first);
+  }
+}

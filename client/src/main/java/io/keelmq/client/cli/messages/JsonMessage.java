@@ -1,0 +1,80 @@
+package io.keelmq.client.cli.messages;
+
+import io.keelmq.client.OutgoingMessage;
+import io.keelmq.client.cli.base.MessageWriter;
+import io.keelmq.client.json.JsonLine;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.util.Base64;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+
+/**
+ * A message as {@code read -o json} writes it. Where and when it was stored, and its id, are not
+ * part of a copy.
+ *
+ * @param gzip the body is compressed
+ */
+record JsonMessage(
+    ByteBuffer body,
+    List<String> keys,
+    String tag,
+    String messageGroup,
+    Map<String, String> properties,
+    String traceContext,
+    boolean gzip) {
+  /** Fits the largest body with escapes, and beside it the unpacked one in Base64. */
+  static final int MAX_LINE_BYTES = 32 << 20;
+
+  /**
+   * @return empty for the totals with which {@code message query} ends
+   * @throws IllegalArgumentException with words for the user
+   */
+  static Optional<JsonMessage> parse(byte[] bytes) {
+    JsonLine line =
+        JsonLine.parse(
+            MessageWriter.text(bytes)
+                .orElseThrow(() -> new IllegalArgumentException("expected UTF-8")));
+    if (line.has("looked_at")) {
+      return Optional.empty();
+    }
+    if (line.has("body") == line.has("body_base64")) {
+      throw new IllegalArgumentException("expected one of the fields body and body_base64");
+    }
+    byte[] body =
+        line.has("body")
+            ? line.text("body").orElseThrow().getBytes(StandardCharsets.UTF_8)
+            : decoded(line.text("body_base64").orElseThrow());
+    return Optional.of(
+        new JsonMessage(
+            ByteBuffer.wrap(body),
+            line.texts("keys").orElse(List.of()),
+            line.text("tag").orElse(""),
+            line.text("message_group").orElse(""),
+            line.textsByName("properties").orElse(Map.of()),
+            line.text("trace_context").orElse(""),
+            line.flag("gzip").orElse(false)));
+  }
+
+  OutgoingMessage.Builder builder(String topic) {
+    var builder =
+        OutgoingMessage.builder(topic)
+            .body(body)
+            .keys(keys)
+            .tag(tag)
+            .messageGroup(messageGroup)
+            .traceContext(traceContext)
+            .gzip(gzip);
+    properties.forEach(builder::property);
+    return builder;
+  }
+
+  private static byte[] decoded(String base64) {
+    try {
+      return Base64.getDecoder().decode(base64);
+    } catch (IllegalArgumentException e) {
+      throw new IllegalArgumentException("body_base64: expected Base64", e);
+    }
+  }
+}

@@ -1,0 +1,404 @@
+package io.keelmq.client.cli.topics;
+
+import io.keelmq.client.cli.base.CliCommand;
+import io.keelmq.client.cli.base.CliError;
+import io.keelmq.client.cli.base.Confirmation;
+import io.keelmq.client.cli.base.Converters;
+import io.keelmq.client.cli.base.ExitCodes;
+import io.keelmq.client.cli.base.ParentCommand;
+import io.keelmq.client.cli.base.Previews;
+import io.keelmq.client.cli.base.Table;
+import io.keelmq.common.Json;
+import io.keelmq.route.TopicLayout;
+import io.keelmq.v1.AlterTopicRequest;
+import io.keelmq.v1.Code;
+import io.keelmq.v1.PreviewTopicChangeRequest;
+import io.keelmq.v1.QueueState;
+import io.keelmq.v1.Spread;
+import io.keelmq.v1.Topic;
+import io.keelmq.v1.TopicDescription;
+import io.keelmq.v1.TopicType;
+import java.time.Duration;
+import java.util.List;
+import java.util.Locale;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** {@code keelmq topic}. */
+@Command(
+    name = "topic",
+    description = "Creates, shows, changes and deletes topics.",
+    subcommands = {
+      TopicCommand.Create.class,
+      TopicCommand.ListAll.class,
+      TopicCommand.Describe.class,
+      TopicCommand.Alter.class,
+      TopicSpace.ShowSizes.class,
+      TopicSpace.Purge.class,
+      TopicCommand.Delete.class,
+    })
+public final class TopicCommand extends ParentCommand {
+  /** The types, as spelled on the command line. */
+  enum Type {
+    NORMAL(TopicType.NORMAL),
+    FIFO(TopicType.FIFO),
+    DELAY(TopicType.DELAY),
+    TRANSACTION(TopicType.TRANSACTION),
+    PRIORITY(TopicType.PRIORITY),
+    MIXED(TopicType.MIXED);
+
+    final TopicType value;
+
+    Type(TopicType value) {
+      this.value = value;
+    }
+  }
+
+  /** Who chooses the queue of a message from a Remoting producer. */
+  enum QueueChoice {
+    CLIENT,
+    BROKER
+  }
+
+  @Command(
+      name = "create",
+      description = "Creates a topic. Succeeds if it exists with the same settings.")
+  static final class Create extends CliCommand {
+    @Parameters(paramLabel = "NAME", converter = Converters.TopicName.class)
+    String name;
+
+    @Option(
+        names = "--queues",
+        paramLabel = "N",
+        defaultValue = "4",
+        description = "1 to 1024; default 4. Queues can be added later, but not removed")
+    int queues;
+
+    @Option(
+        names = "--type",
+        paramLabel = "TYPE",
+        defaultValue = "normal",
+        description =
+            "normal (default), fifo, delay, transaction, priority, or mixed: all but priority")
+    Type type;
+
+    @Option(
+        names = "--retention",
+        paramLabel = "TIME",
+        defaultValue = "forever",
+        converter = Converters.Retention.class,
+        description = "how long messages can be read, e.g. 12h, 7d, forever (default)")
+    Duration retention;
+
+    @Option(
+        names = "--retention-bytes",
+        paramLabel = "SIZE",
+        defaultValue = "unlimited",
+        converter = Converters.Size.class,
+        description = "maximum size of each queue, e.g. 512MiB, 10GiB, unlimited (default)")
+    long retentionBytes;
+
+    @Option(
+        names = "--queue-choice",
+        paramLabel = "WHO",
+        defaultValue = "client",
+        description =
+            "who chooses the queues of Remoting sends: client (default), or broker, which stores retries once but ignores selectors")
+    QueueChoice queueChoice;
+
+    @Option(
+        names = "--groups",
+        paramLabel = "GROUP",
+        split = ",",
+        description = "broker groups that get the queues in turn, e.g. g0,g2; default: all")
+    List<String> groups = List.of();
+
+    @Override
+    public Integer call() {
+      checkQueues(queues);
+      var wanted =
+          Topic.newBuilder()
+              .setTopic(name)
+              .setType(type.value)
+              .setQueues(queues)
+              .setRetentionMillis(retention.toMillis())
+              .setRetentionBytes(retentionBytes)
+              .setBrokerChoosesQueue(queueChoice == QueueChoice.BROKER)
+              .build();
+      return withCluster(
+          cluster -> {
+            Topic created = cluster.admin().createTopic(wanted, groups);
+            requireChoice(queueChoice, created);
+            print(this, List.of(created));
+            if (created.getPendingGroupsCount() > 0) {
+              console()
+                  .err()
+                  .println(
+                      "keelmq: not reached: %s; these broker groups get the topic by themselves"
+                          .formatted(String.join(", ", created.getPendingGroupsList())));
+            }
+            return ExitCodes.OK;
+          });
+    }
+  }
+
+  @Command(name = "list", description = "Lists all topics.")
+  static final class ListAll extends CliCommand {
+    @Override
+    public Integer call() {
+      return withCluster(cluster -> print(this, cluster.admin().topics()));
+    }
+  }
+
+  @Command(name = "describe", description = "Shows a topic and the offsets of its queues.")
+  static final class Describe extends CliCommand {
+    @Parameters(paramLabel = "NAME", converter = Converters.TopicName.class)
+    String name;
+
+    @Override
+    public Integer call() {
+      return withCluster(
+          cluster -> {
+            TopicDescription description = cluster.admin().describeTopic(name);
+            if (json()) {
+              out().line(toJson(description).toString());
+              return end(description.getUnreachableGroupsList());
+            }
+            print(this, List.of(description.getTopic()));
+            if (description.getTopic().getBrokerChoosesQueue()) {
+              out().line("The broker chooses the queues of Remoting sends.");
+            }
+            out().line("");
+            var table = new Table("QUEUE", "GROUP", "FIRST", "END", "MESSAGES", "STATE");
+            for (QueueState queue : description.getQueuesList()) {
+              table.row(
+                  queue.getQueue(),
+                  queue.getBrokerGroup(),
+                  queue.getFirstOffset(),
+                  queue.getEndOffset(),
+                  queue.getEndOffset() - queue.getFirstOffset(),
+                  takesMessages(description.getTopic(), queue.getQueue()) ? "open" : "closed");
+            }
+            table.print(out());
+            return end(description.getUnreachableGroupsList());
+          });
+    }
+  }
+
+  /** Ends a command that has printed what the reachable broker groups know. */
+  static int end(List<String> unreachableGroups) {
+    if (!unreachableGroups.isEmpty()) {
+      throw new CliError(
+          ExitCodes.UNAVAILABLE,
+          "NO_LEADER",
+          "queues are missing, because these broker groups did not answer: "
+              + String.join(", ", unreachableGroups));
+    }
+    return ExitCodes.OK;
+  }
+
+  @Command(
+      name = "alter",
+      description =
+          "Adds queues to a topic, moves them to other broker groups, or changes its settings.")
+  static final class Alter extends CliCommand {
+    @Parameters(paramLabel = "NAME", converter = Converters.TopicName.class)
+    String name;
+
+    @Option(
+        names = "--queues",
+        paramLabel = "N",
+        description = "new number of queues that take messages, not below the current one")
+    Integer queues;
+
+    @Option(
+        names = "--retention",
+        paramLabel = "TIME",
+        converter = Converters.Retention.class,
+        description = "e.g. 12h, 7d, forever")
+    Duration retention;
+
+    @Option(
+        names = "--retention-bytes",
+        paramLabel = "SIZE",
+        converter = Converters.Size.class,
+        description = "maximum size of each queue, e.g. 512MiB, 10GiB, unlimited")
+    Long retentionBytes;
+
+    @Option(
+        names = "--queue-choice",
+        paramLabel = "WHO",
+        description = "who chooses the queues of Remoting sends: client or broker")
+    QueueChoice queueChoice;
+
+    @Option(
+        names = "--groups",
+        paramLabel = "GROUP",
+        split = ",",
+        description =
+            "broker groups that take new messages, e.g. g0,g2. Queues move in the background")
+    List<String> groups = List.of();
+
+    @Mixin Confirmation confirmation;
+
+    @Override
+    public Integer call() {
+      if (queues == null
+          && retention == null
+          && retentionBytes == null
+          && queueChoice == null
+          && groups.isEmpty()) {
+        throw CliError.usage(
+            "nothing to change: give --queues, --retention, --retention-bytes, --queue-choice or --groups");
+      }
+      var change =
+          AlterTopicRequest.newBuilder()
+              .setTopic(name)
+              .setCountsOpenQueues(true)
+              .addAllGroups(groups);
+      var preview = PreviewTopicChangeRequest.newBuilder().setTopic(name);
+      if (queues != null) {
+        checkQueues(queues);
+        change.setQueues(queues);
+      }
+      if (retention != null) {
+        change.setRetentionMillis(retention.toMillis());
+        preview.setRetentionMillis(retention.toMillis());
+      }
+      if (retentionBytes != null) {
+        change.setRetentionBytes(retentionBytes);
+        preview.setRetentionBytes(retentionBytes);
+      }
+      if (queueChoice != null) {
+        change.setBrokerChoosesQueue(queueChoice == QueueChoice.BROKER);
+      }
+      return withCluster(
+          cluster -> {
+            if (!confirmation.isGiven()) {
+              new Previews(cluster).ofRetention(preview.build()).ifPresent(confirmation::ask);
+            }
+            Topic altered = cluster.admin().alterTopic(change.build());
+            requireChoice(queueChoice, altered);
+            return print(this, List.of(altered));
+          });
+    }
+  }
+
+  @Command(name = "delete", description = "Deletes a topic and all its messages.")
+  static final class Delete extends CliCommand {
+    @Parameters(paramLabel = "NAME", converter = Converters.TopicName.class)
+    String name;
+
+    @Mixin Confirmation confirmation;
+
+    @Override
+    public Integer call() {
+      return withCluster(
+          cluster -> {
+            if (!confirmation.isGiven()) {
+              new Previews(cluster).ofDeletion(name).ifPresent(confirmation::ask);
+            }
+            cluster.admin().deleteTopic(name);
+            return printResult(
+                new Json().put("topic", name).put("deleted", true), "deleted " + name);
+          });
+    }
+  }
+
+  private static void checkQueues(int queues) {
+    if (queues < 1 || queues > 1_024) {
+      throw CliError.usage("--queues " + queues + ": a topic has 1 to 1024 queues");
+    }
+  }
+
+  /** A broker of an earlier version ignores the setting, and applies the others. */
+  private static void requireChoice(QueueChoice wanted, Topic answer) {
+    if (wanted == QueueChoice.BROKER && !answer.getBrokerChoosesQueue()) {
+      throw new CliError(
+          ExitCodes.PRECONDITION,
+          Code.PRECONDITION_FAILED.name(),
+          "the brokers ignored --queue-choice for topic "
+              + answer.getTopic()
+              + ": upgrade them all, then set it with topic alter");
+    }
+  }
+
+  private static int print(CliCommand command, List<Topic> topics) {
+    if (command.json()) {
+      topics.forEach(topic -> command.out().line(toJson(topic).toString()));
+      return ExitCodes.OK;
+    }
+    var table = new Table("TOPIC", "TYPE", "QUEUES", "RETENTION", "QUEUE-BYTES");
+    for (Topic topic : topics) {
+      table.row(
+          topic.getTopic(),
+          type(topic),
+          TopicLayout.openQueues(topic),
+          retention(topic.getRetentionMillis()),
+          topic.getRetentionBytes() == 0 ? "unlimited" : topic.getRetentionBytes());
+    }
+    table.print(command.out());
+    return ExitCodes.OK;
+  }
+
+  private static Json toJson(Topic topic) {
+    return new Json()
+        .put("topic", topic.getTopic())
+        .put("type", type(topic))
+        .put("queues", topic.getQueues())
+        .put("retention_ms", topic.getRetentionMillis())
+        .put("retention_bytes", topic.getRetentionBytes())
+        .put("open_queues", TopicLayout.openQueues(topic))
+        .put("broker_chooses_queue", topic.getBrokerChoosesQueue());
+  }
+
+  private static Json toJson(TopicDescription description) {
+    return toJson(description.getTopic())
+        .putTexts("unreachable_groups", description.getUnreachableGroupsList())
+        .putObjects(
+            "queue_states",
+            description.getQueuesList().stream()
+                .map(
+                    queue ->
+                        new Json()
+                            .put("queue", queue.getQueue())
+                            .put("broker_group", queue.getBrokerGroup())
+                            .put("first_offset", queue.getFirstOffset())
+                            .put("end_offset", queue.getEndOffset())
+                            .put(
+                                "takes_messages",
+                                takesMessages(description.getTopic(), queue.getQueue())))
+                .toList());
+  }
+
+  /**
+   * A queue that moved to another broker group takes none, but its messages can be read. Without a
+   * version, no queue has moved: the topic is in one group, or holds dead letters.
+   */
+  private static boolean takesMessages(Topic topic, int queue) {
+    Spread spread = topic.getSpread();
+    return spread.getVersion() == 0 || spread.getHeadsList().contains(queue);
+  }
+
+  private static String type(Topic topic) {
+    return topic.getType().name().toLowerCase(Locale.ROOT);
+  }
+
+  private static String retention(long millis) {
+    if (millis == 0) {
+      return "forever";
+    }
+    var time = Duration.ofMillis(millis);
+    if (time.equals(Duration.ofDays(time.toDays()))) {
+      return time.toDays() + "d";
+    }
+    if (time.equals(Duration.ofHours(time.toHours()))) {
+      return time.toHours() + "h";
+    }
+    return time.equals(Duration.ofSeconds(time.toSeconds()))
+        ? time.toSeconds() + "s"
+        : millis + "ms";
+  }
+}

@@ -1,0 +1,179 @@
+package io.keelmq.client.cli.messages;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import com.google.protobuf.ByteString;
+import io.keelmq.client.DeadLetterCopies;
+import io.keelmq.client.ReadMessage;
+import io.keelmq.client.cli.CommandLineRun;
+import io.keelmq.v1.ConsumerGroupKind;
+import io.keelmq.v1.Message;
+import java.util.List;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+
+class DlqCommandTest {
+
+  @RegisterExtension final CommandLineRun keelmq = new CommandLineRun();
+
+  @BeforeEach
+  void makeTopic() {
+    keelmq.broker.createTopic("orders");
+  }
+
+  private void deadLetter(String id) {
+    keelmq.broker.deadLetter(
+        "billing",
+        "orders",
+        Message.newBuilder()
+            .setMessageId(id)
+            .setTag("t")
+            .setMessageGroup("g")
+            .setBody(ByteString.copyFromUtf8("body of " + id))
+            .build());
+  }
+
+  private List<Message> copies() {
+    return keelmq.broker.stored("orders").stream()
+        .map(ReadMessage::message)
+        .filter(message -> message.containsProperties(DeadLetterCopies.ORIGINAL_ID))
+        .toList();
+  }
+
+  @Test
+  void listsAtMostSoMany() {
+    deadLetter("a");
+    deadLetter("b");
+    deadLetter("c");
+
+    assertEquals(0, keelmq.run("dlq list billing --max 2".split(" ")));
+
+    assertEquals(3, keelmq.outLines().size());
+    assertTrue(keelmq.outLines().get(1).contains("orders/0@0"), keelmq::out);
+  }
+
+  @Test
+  void saysHowManyAndAsksOnATerminal() {
+    List.of("a", "b", "c").forEach(id -> deadLetter(id));
+
+    assertEquals(1, keelmq.answering("n").run("dlq resend billing --offset 1..99".split(" ")));
+    assertTrue(
+        keelmq.errLines().get(0).startsWith("This resends 2 dead letters of billing"),
+        keelmq.errLines()::toString);
+    assertEquals(0, copies().size());
+
+    assertEquals(0, keelmq.answering("y").run("dlq resend billing --offset 1..99".split(" ")));
+    assertEquals(2, copies().size());
+  }
+
+  @Test
+  void isEmptyWhereNothingDied() {
+    keelmq.broker.admin().createConsumerGroup("billing", ConsumerGroupKind.LEASE);
+
+    assertEquals(0, keelmq.run("dlq list billing".split(" ")));
+    assertEquals("", keelmq.out());
+    assertEquals(3, keelmq.run("dlq list nobody".split(" ")));
+  }
+
+  @Test
+  void sendsAgainUnderAnIdThatARepeatHasToo() {
+    deadLetter("a");
+    deadLetter("b");
+
+    assertEquals(0, keelmq.run("dlq resend billing --all -o json".split(" ")));
+    assertEquals(
+        "{\"consumer_group\":\"billing\",\"read\":2,\"resent\":2,\"duplicates\":0,\"failed\":0}\n",
+        keelmq.out());
+    assertEquals(0, keelmq.run("dlq resend billing --all -o json".split(" ")));
+    assertEquals(
+        "{\"consumer_group\":\"billing\",\"read\":2,\"resent\":0,\"duplicates\":2,\"failed\":0}\n",
+        keelmq.out());
+
+    assertEquals(2, copies().size());
+    Message first = copies().get(0);
+    assertTrue(first.getMessageId().startsWith("dlq-billing-0-"), first.getMessageId());
+    assertEquals("a", first.getPropertiesOrThrow(DeadLetterCopies.ORIGINAL_ID));
+    assertEquals("t", first.getTag());
+    assertEquals("g", first.getMessageGroup());
+    assertEquals("body of a", first.getBody().toStringUtf8());
+  }
+
+  @Test
+  void keepsTheFirstIdOfWhatDiesTwice() {
+    keelmq.broker.deadLetter(
+        "billing",
+        "orders",
+        Message.newBuilder()
+            .setMessageId("dlq-x-1")
+            .putProperties(DeadLetterCopies.ORIGINAL_ID, "born")
+            .build());
+
+    keelmq.run("dlq resend billing --all".split(" "));
+
+    Message sent = copies().get(1);
+    assertEquals("born", sent.getPropertiesOrThrow(DeadLetterCopies.ORIGINAL_ID));
+  }
+
+  @Test
+  void sendsARangeWithItsEnd() {
+    for (String id : List.of("a", "b", "c", "d")) {
+      deadLetter(id);
+    }
+
+    assertEquals(0, keelmq.run("dlq resend billing --offset 1..2".split(" ")));
+
+    assertEquals("read 2, resent 2, duplicates 0, failed 0\n", keelmq.out());
+    assertEquals(
+        List.of("b", "c"),
+        copies().stream()
+            .map(sent -> sent.getPropertiesOrThrow(DeadLetterCopies.ORIGINAL_ID))
+            .toList());
+  }
+
+  @Test
+  void refusesARangeThatBeginsOutsideTheQueue() {
+    List.of("a", "b", "c").forEach(id -> deadLetter(id));
+    keelmq.broker.admin().purgeQueue("%DLQ%billing", 0, 2);
+
+    for (String range : List.of("4", "7..9", "1", "1..2")) {
+      assertEquals(
+          5, keelmq.run("dlq", "resend", "billing", "--offset", range, "-o", "json"), range);
+      assertTrue(
+          keelmq.errLines().get(1).contains("OFFSET_OUT_OF_RANGE"), keelmq.errLines()::toString);
+    }
+    assertEquals(0, copies().size());
+
+    assertEquals(0, keelmq.run("dlq resend billing --all --queue 0".split(" ")));
+    assertEquals(1, copies().size());
+  }
+
+  @Test
+  void tellsWhatHasNoPlaceToGoTo() {
+    keelmq.broker.createTopic("gone");
+    keelmq.broker.deadLetter("billing", "gone", Message.getDefaultInstance());
+    keelmq.broker.admin().deleteTopic("gone");
+    deadLetter("b");
+
+    assertEquals(5, keelmq.run("dlq resend billing --all --yes -o json".split(" ")));
+
+    assertTrue(keelmq.out().contains("\"resent\":1,\"duplicates\":0,\"failed\":1"), keelmq::out);
+    assertTrue(
+        keelmq.errLines().get(0).contains("at offset 0"), () -> keelmq.errLines().toString());
+    assertEquals(0, keelmq.run("dlq resend billing --all --to orders".split(" ")));
+  }
+
+  @Test
+  void shortensTheIdOfAGroupWithALongName() {
+    String group = "g".repeat(120);
+    keelmq.broker.deadLetter(group, "orders", Message.getDefaultInstance());
+
+    assertEquals(0, keelmq.run("dlq", "resend", group, "--all"));
+
+    String id = copies().get(0).getMessageId();
+    assertTrue(id.length() <= 128, id);
+    assertFalse(id.contains("ggg"), id);
+  }
+}

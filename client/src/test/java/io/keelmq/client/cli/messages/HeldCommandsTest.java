@@ -1,0 +1,131 @@
+package io.keelmq.client.cli.messages;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import com.google.protobuf.ByteString;
+import io.keelmq.client.ReadMessage;
+import io.keelmq.client.cli.CommandLineRun;
+import io.keelmq.client.cli.base.ExitCodes;
+import io.keelmq.v1.AdminGrpc;
+import io.keelmq.v1.Message;
+import io.keelmq.v1.PublishRequest;
+import io.keelmq.v1.StreamsGrpc;
+import java.util.List;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+
+/** {@code timer}, {@code tx} and what {@code send} does with messages that wait. */
+class HeldCommandsTest {
+
+  @RegisterExtension final CommandLineRun keelmq = new CommandLineRun();
+
+  @BeforeEach
+  void makeTopic() {
+    keelmq.broker.createTopic("orders");
+  }
+
+  @Test
+  void sendsWithAPriority() {
+    assertEquals(0, keelmq.run("send --topic orders --priority 3 hello".split(" ")));
+
+    assertEquals(3, keelmq.broker.stored("orders").get(0).message().getPriority());
+  }
+
+  @Test
+  void sendsHalfAndDecidesAtOnceIfTold() {
+    assertEquals(0, keelmq.run("send --topic orders --half one".split(" ")));
+    assertTrue(
+        keelmq.out().contains("held " + keelmq.broker.pending("orders").get(0).heldId()),
+        keelmq.out());
+    assertEquals(0, keelmq.run("send --topic orders --half --commit two".split(" ")));
+    assertEquals(0, keelmq.run("send --topic orders --half --rollback three".split(" ")));
+    assertTrue(keelmq.out().contains("rolled back"), keelmq.out());
+
+    assertEquals(
+        List.of("two"),
+        keelmq.broker.stored("orders").stream().map(ReadMessage::bodyText).toList());
+    assertEquals(1, keelmq.broker.pending("orders").size());
+  }
+
+  @Test
+  void refusesOptionsThatContradictEachOther() {
+    for (String line :
+        List.of(
+            "send --topic orders --half --delay 1s hello",
+            "send --topic orders --at 2026-03-01T12:00:00Z --delay 1s hello",
+            "send --topic orders --half --commit --rollback hello",
+            "send --topic orders --commit hello",
+            "send --topic orders --priority -1 hello",
+            "send --topic orders --delay 0 hello",
+            "send --topic orders --at tomorrow hello",
+            "tx resolve 1-7 --topic orders",
+            "tx resolve 1-7 --topic orders --commit --rollback",
+            "tx list",
+            "timer list --topic orders --max 0",
+            "timer")) {
+      assertEquals(ExitCodes.USAGE, keelmq.run(line.split(" ")), line);
+    }
+    assertEquals(List.of(), keelmq.broker.stored("orders"));
+    assertEquals(List.of(), keelmq.broker.pending("orders"));
+  }
+
+  @Test
+  void sendsDelayedMessages() {
+    List<PublishRequest> sent = keelmq.broker.proxy.record(StreamsGrpc.getPublishMethod());
+    long before = System.currentTimeMillis();
+    assertEquals(0, keelmq.run("send --topic orders --delay 90s hello".split(" ")));
+    assertEquals(0, keelmq.run("send --topic orders --at 2026-03-20T00:00:00Z hello".split(" ")));
+    assertEquals(0, keelmq.run("send --topic orders hello".split(" ")));
+
+    List<Long> due =
+        sent.stream()
+            .filter(PublishRequest::hasBatch)
+            .map(request -> request.getBatch().getRuns(0).getDeliverAtMillis())
+            .distinct()
+            .toList();
+    assertTrue(
+        due.get(0) >= before + 90_000 && due.get(0) <= System.currentTimeMillis() + 90_000,
+        due::toString);
+    assertEquals(List.of(1_773_964_800_000L, 0L), due.subList(1, 3));
+  }
+
+  @Test
+  void listsOfEachKindAcrossPages() {
+    keelmq.broker.proxy.editRequests(
+        AdminGrpc.getListHeldMethod(),
+        page -> page.toBuilder().setMax(Math.min(2, page.getMax())).build());
+    for (int i = 0; i < 5; i++) {
+      keelmq.broker.hold("orders", i % 2 == 0, message("m" + i));
+    }
+
+    assertEquals(0, keelmq.run("tx list --topic orders".split(" ")));
+    assertEquals(4, keelmq.outLines().size(), keelmq.out());
+    assertTrue(keelmq.outLines().get(0).startsWith("HELD_ID"));
+    assertTrue(keelmq.outLines().get(3).endsWith("m4"));
+    assertEquals(0, keelmq.run("timer list --topic orders".split(" ")));
+    assertEquals(3, keelmq.outLines().size());
+    assertEquals(0, keelmq.run("tx list --topic orders --max 2 -o json".split(" ")));
+    assertEquals(2, keelmq.outLines().size());
+  }
+
+  @Test
+  void cancelsAndSaysWhatDoesNotWait() {
+    String id = keelmq.broker.hold("orders", false, message("m"));
+
+    assertEquals(0, keelmq.run("timer", "cancel", id, "--topic", "orders"));
+    assertEquals("cancelled " + id, keelmq.outLines().get(0));
+    assertEquals(
+        ExitCodes.NOT_FOUND, keelmq.run("timer", "cancel", id, "--topic", "orders", "-o", "json"));
+    assertTrue(keelmq.errLines().get(1).contains("HELD_NOT_FOUND"), keelmq.errLines().get(1));
+    assertEquals(
+        ExitCodes.NOT_FOUND, keelmq.run("tx", "resolve", id, "--topic", "orders", "--commit"));
+    assertEquals(
+        ExitCodes.NOT_FOUND, keelmq.run("tx", "resolve", id, "--topic", "none", "--commit"));
+  }
+
+  private static Message message(String body) {
+    return Message.newBuilder().setBody(ByteString.copyFromUtf8(body)).build();
+  }
+}

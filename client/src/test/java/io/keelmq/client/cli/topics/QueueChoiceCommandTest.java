@@ -1,0 +1,37 @@
+package io.keelmq.client.cli.topics;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.keelmq.client.cli.CommandLineRun;
+import io.keelmq.client.cli.base.ExitCodes;
+import io.keelmq.v1.AdminGrpc;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+
+/** The option {@code --queue-choice} of the topic commands. */
+class QueueChoiceCommandTest {
+  @RegisterExtension final CommandLineRun keelmq = new CommandLineRun();
+
+  @Test
+  void changesOnlyWithTheOption() {
+    assertEquals(0, keelmq.run("topic", "create", "t", "--queue-choice", "broker"));
+    assertEquals(0, keelmq.run("topic", "alter", "t", "--queues", "8"));
+    assertTrue(keelmq.broker.topic("t").orElseThrow().getBrokerChoosesQueue());
+
+    assertEquals(0, keelmq.run("topic", "alter", "t", "--queue-choice", "client"));
+    assertFalse(keelmq.broker.topic("t").orElseThrow().getBrokerChoosesQueue());
+  }
+
+  @Test
+  void failsIfTheBrokersIgnoreIt() {
+    keelmq.broker.proxy.editRequests(
+        AdminGrpc.getAlterTopicMethod(),
+        change -> change.toBuilder().clearBrokerChoosesQueue().build());
+    keelmq.run("topic", "create", "t");
+
+    assertEquals(
+        ExitCodes.PRECONDITION, keelmq.run("topic", "alter", "t", "--queue-choice", "broker"));
+  }
+}

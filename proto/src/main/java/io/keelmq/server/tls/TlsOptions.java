@@ -1,0 +1,71 @@
+package io.keelmq.server.tls;
+
+import io.keelmq.server.Settings;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Locale;
+import java.util.Optional;
+
+/**
+ * The TLS settings of a broker or name server. Immutable.
+ *
+ * @param certificate empty, like the key, for a self-signed one
+ * @param authority signs the certificates of members and users
+ */
+public record TlsOptions(
+    Optional<Path> certificate,
+    Optional<Path> key,
+    Optional<Path> authority,
+    Members members,
+    boolean requiredOfClients,
+    boolean onOpsPort) {
+
+  /** TLS between brokers and name servers. Each step works with the ones beside it. */
+  public enum Members {
+    /** Connects without TLS, and accepts both. */
+    ACCEPT,
+    /** Connects with TLS, and accepts both. */
+    USE,
+    /** Connects with TLS, and accepts nothing else. */
+    REQUIRE
+  }
+
+  public static final TlsOptions DEFAULTS =
+      new TlsOptions(
+          Optional.empty(), Optional.empty(), Optional.empty(), Members.ACCEPT, false, false);
+
+  public static final List<Settings.Key> KEYS =
+      List.of(
+          Settings.key("tls.certificate", "", "PEM file; default: a self-signed certificate"),
+          Settings.key("tls.key", "", "its private key, PEM file, not encrypted"),
+          Settings.key("tls.ca", "", "PEM file; the authorities that sign members and users"),
+          Settings.key(
+              "tls.members", "accept", "mutual TLS between servers: accept, use or require"),
+          Settings.key("tls.clients", "accept", "TLS from clients: accept or require"),
+          Settings.key("ops.tls", "off", "on: HTTPS at ops.listen"));
+
+  /** Throws ConfigurationException. */
+  public static TlsOptions of(Settings settings) {
+    var options =
+        new TlsOptions(
+            settings.path("tls.certificate"),
+            settings.path("tls.key"),
+            settings.path("tls.ca"),
+            Members.valueOf(
+                settings.oneOf("tls.members", "accept", "use", "require").toUpperCase(Locale.ROOT)),
+            settings.oneOf("tls.clients", "accept", "require").equals("require"),
+            settings.oneOf("ops.tls", "on", "off").equals("on"));
+    boolean certificate = options.certificate.isPresent();
+    if (certificate != options.key.isPresent()) {
+      throw settings.bad(
+          certificate ? "tls.key" : "tls.certificate", "a file: certificate and key go together");
+    }
+    if (!certificate && (options.authority.isPresent() || options.onOpsPort)) {
+      throw settings.bad("tls.certificate", "a file, which tls.ca and ops.tls need");
+    }
+    if (options.members != Members.ACCEPT && options.authority.isEmpty()) {
+      throw settings.bad("tls.ca", "a file, which tls.members needs");
+    }
+    return options;
+  }
+}
