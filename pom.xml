@@ -19,11 +19,17 @@
   <modules>
     <module>chaos-tests/support</module>
     <module>proto</module>
+    <module>proto/server</module>
     <module>raft-log</module>
     <module>broker-group</module>
     <module>nameserver</module>
     <module>client</module>
+    <module>client/tools</module>
+    <module>client/cli</module>
     <module>chaos-tests/junit</module>
+    <module>chaos-tests/local</module>
+    <module>chaos-tests/bench</module>
+    <module>scripts/distribution</module>
     <module>chaos-tests</module>
   </modules>
 
@@ -86,6 +92,11 @@
       <dependency><groupId>io.keelmq</groupId><artifactId>keelmq-broker-group</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.keelmq</groupId><artifactId>keelmq-nameserver</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.keelmq</groupId><artifactId>keelmq-client</artifactId><version>${project.version}</version></dependency>
+      <dependency><groupId>io.keelmq</groupId><artifactId>keelmq-server</artifactId><version>${project.version}</version></dependency>
+      <dependency><groupId>io.keelmq</groupId><artifactId>keelmq-tools</artifactId><version>${project.version}</version></dependency>
+      <dependency><groupId>io.keelmq</groupId><artifactId>keelmq-cli</artifactId><version>${project.version}</version></dependency>
+      <dependency><groupId>io.keelmq</groupId><artifactId>keelmq-local</artifactId><version>${project.version}</version></dependency>
+      <dependency><groupId>io.keelmq</groupId><artifactId>keelmq-bench</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.keelmq</groupId><artifactId>keelmq-junit</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.keelmq</groupId><artifactId>keelmq-test-support</artifactId><version>${project.version}</version></dependency>
 
@@ -351,6 +362,11 @@
           </plugin>
         </plugins>
       </build>
+    </profile>
+    <!-- Uses the distribution that the last build has left: mvn verify -Psystem,packaged -->
+    <profile>
+      <id>packaged</id>
+      <properties><assembly.skipAssembly>true</assembly.skipAssembly></properties>
     </profile>
     <!-- mvn verify -Plong: new seeds, more rounds, and the tests of chaos-tests with the tag "long". -Dseed=N replays a seed. -->
     <profile>

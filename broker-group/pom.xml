@@ -22,9 +22,11 @@
 
   <dependencies>
     <dependency><groupId>io.keelmq</groupId><artifactId>keelmq-proto</artifactId></dependency>
+    <dependency><groupId>io.keelmq</groupId><artifactId>keelmq-server</artifactId></dependency>
     <dependency><groupId>io.keelmq</groupId><artifactId>keelmq-raft-log</artifactId></dependency>
     <!-- The console and RocketMQ's admin service use the cluster as a client does. -->
     <dependency><groupId>io.keelmq</groupId><artifactId>keelmq-client</artifactId></dependency>
+    <dependency><groupId>io.keelmq</groupId><artifactId>keelmq-tools</artifactId></dependency>
     <dependency><groupId>com.google.code.gson</groupId><artifactId>gson</artifactId></dependency>
     <dependency><groupId>com.google.protobuf</groupId><artifactId>protobuf-java-util</artifactId></dependency>
     <!-- ConsoleFiles names these versions too. -->
@@ -50,8 +52,6 @@
     <dependency><groupId>org.rocksdb</groupId><artifactId>rocksdbjni</artifactId></dependency>
     <dependency><groupId>io.grpc</groupId><artifactId>grpc-netty-shaded</artifactId></dependency>
     <dependency><groupId>io.grpc</groupId><artifactId>grpc-services</artifactId></dependency>
-    <dependency><groupId>io.prometheus</groupId><artifactId>prometheus-metrics-core</artifactId></dependency>
-    <dependency><groupId>io.prometheus</groupId><artifactId>prometheus-metrics-exposition-textformats</artifactId></dependency>
     <dependency><groupId>org.slf4j</groupId><artifactId>slf4j-api</artifactId></dependency>
     <dependency><groupId>org.slf4j</groupId><artifactId>slf4j-simple</artifactId><scope>runtime</scope><optional>true</optional></dependency>
     <dependency><groupId>org.junit.jupiter</groupId><artifactId>junit-jupiter</artifactId><scope>test</scope></dependency>

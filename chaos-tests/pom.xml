@@ -10,7 +10,7 @@
   </parent>
   <artifactId>keelmq-chaos-tests</artifactId>
   <name>KeelMQ chaos-tests</name>
-  <description>Clusters of real processes, faults, workloads and checkers.</description>
+  <description>Faults, workloads and checkers, and the tests of whole clusters.</description>
 
   <properties>
     <!-- The tags of the tier. The profiles select other tiers. -->
@@ -29,6 +29,8 @@
     <dependency><groupId>io.keelmq</groupId><artifactId>keelmq-nameserver</artifactId></dependency>
     <dependency><groupId>io.keelmq</groupId><artifactId>keelmq-client</artifactId></dependency>
     <dependency><groupId>io.keelmq</groupId><artifactId>keelmq-junit</artifactId></dependency>
+    <dependency><groupId>io.keelmq</groupId><artifactId>keelmq-bench</artifactId></dependency>
+    <dependency><groupId>io.keelmq</groupId><artifactId>keelmq-distribution</artifactId><version>${project.version}</version><type>pom</type><scope>test</scope></dependency>
     <dependency><groupId>info.picocli</groupId><artifactId>picocli</artifactId></dependency>
     <dependency><groupId>org.hdrhistogram</groupId><artifactId>HdrHistogram</artifactId></dependency>
     <dependency><groupId>com.google.code.gson</groupId><artifactId>gson</artifactId></dependency>
@@ -137,7 +139,7 @@
             <goals><goal>single</goal></goals>
             <configuration>
               <descriptors>
-                <descriptor>src/dist/assembly.xml</descriptor>
+                <descriptor>src/assembly/checkout.xml</descriptor>
               </descriptors>
               <finalName>keelmq</finalName>
               <!-- Files keep their times, so that it shows what is older than its source. -->
@@ -146,19 +148,24 @@
               <attach>false</attach>
             </configuration>
           </execution>
-          <!-- The same as target/keelmq-VERSION.tar.gz. -->
+        </executions>
+      </plugin>
+      <!-- Scripts of users expect the archive in this module's target too. -->
+      <plugin>
+        <artifactId>maven-resources-plugin</artifactId>
+        <executions>
           <execution>
             <id>archive</id>
             <phase>package</phase>
-            <goals><goal>single</goal></goals>
+            <goals><goal>copy-resources</goal></goals>
             <configuration>
-              <descriptors>
-                <descriptor>src/dist/archive.xml</descriptor>
-              </descriptors>
-              <finalName>keelmq-${project.version}</finalName>
-              <appendAssemblyId>false</appendAssemblyId>
-              <attach>false</attach>
-              <tarLongFileMode>posix</tarLongFileMode>
+              <outputDirectory>${project.build.directory}</outputDirectory>
+              <resources>
+                <resource>
+                  <directory>../scripts/distribution/target</directory>
+                  <includes><include>keelmq-${project.version}.tar.gz</include></includes>
+                </resource>
+              </resources>
             </configuration>
           </execution>
         </executions>
@@ -190,18 +197,6 @@
         <chaos.report>long</chaos.report>
         <class.archive.phase>pre-integration-test</class.archive.phase>
       </properties>
-    </profile>
-    <!-- Uses the distribution that the last build has left: mvn verify -Psystem,packaged -->
-    <profile>
-      <id>packaged</id>
-      <build>
-        <plugins>
-          <plugin>
-            <artifactId>maven-assembly-plugin</artifactId>
-            <configuration><skipAssembly>true</skipAssembly></configuration>
-          </plugin>
-        </plugins>
-      </build>
     </profile>
     <!-- Does nothing, because every build makes the archive. Scripts may still name it. -->
     <profile><id>dist</id></profile>

@@ -12,22 +12,14 @@
   <name>KeelMQ proto</name>
   <description>Every wire and log schema, and the few things all programs share.</description>
 
-  <properties>
-    <!-- All other modules wait for this one. -->
-    <test.forks>2</test.forks>
-  </properties>
-
   <dependencies>
     <dependency><groupId>com.google.protobuf</groupId><artifactId>protobuf-java</artifactId><version>${protobuf.oldest.version}</version></dependency>
     <dependency><groupId>io.grpc</groupId><artifactId>grpc-protobuf</artifactId></dependency>
     <dependency><groupId>io.grpc</groupId><artifactId>grpc-stub</artifactId></dependency>
     <dependency><groupId>io.grpc</groupId><artifactId>grpc-util</artifactId></dependency>
     <dependency><groupId>org.slf4j</groupId><artifactId>slf4j-api</artifactId></dependency>
-    <!-- For the servers; a client does without. -->
+    <!-- The client and the servers bring it; a program with its own transport does without. -->
     <dependency><groupId>io.grpc</groupId><artifactId>grpc-netty-shaded</artifactId><optional>true</optional></dependency>
-    <dependency><groupId>io.prometheus</groupId><artifactId>prometheus-metrics-core</artifactId><optional>true</optional></dependency>
-    <dependency><groupId>io.prometheus</groupId><artifactId>prometheus-metrics-exposition-textformats</artifactId><optional>true</optional></dependency>
-    <dependency><groupId>io.grpc</groupId><artifactId>grpc-services</artifactId><scope>test</scope></dependency>
     <dependency><groupId>org.slf4j</groupId><artifactId>slf4j-simple</artifactId><scope>test</scope></dependency>
     <dependency><groupId>org.junit.jupiter</groupId><artifactId>junit-jupiter</artifactId><scope>test</scope></dependency>
     <!-- For its descriptors alone: what is written in apache/rocketmq/v2 is compared with them. -->

@@ -14,12 +14,17 @@ final class Sources {
   static final List<String> MODULES =
       List.of(
           "proto",
+          "proto/server",
           "raft-log",
           "broker-group",
           "nameserver",
           "client",
+          "client/tools",
+          "client/cli",
           "chaos-tests",
           "chaos-tests/junit",
+          "chaos-tests/local",
+          "chaos-tests/bench",
           "chaos-tests/support");
 
   /** A source file, or text that a test provides. */

@@ -56,10 +56,16 @@ class ManualTest {
             "client/src/main",
             "chaos-tests/src/main",
             "chaos-tests/junit/src/main",
-            "chaos-tests/src/dist",
+            "proto/server/src/main",
+            "client/tools/src/main",
+            "client/cli/src/main",
+            "chaos-tests/local/src/main",
+            "chaos-tests/bench/src/main",
             "scripts")) {
       for (Path file : files(CHECKOUT.resolve(tree))) {
-        broken.addAll(brokenMentions(CHECKOUT, CHECKOUT.resolve(tree).resolve(file)));
+        if (!file.startsWith("distribution/target")) {
+          broken.addAll(brokenMentions(CHECKOUT, CHECKOUT.resolve(tree).resolve(file)));
+        }
       }
     }
 

@@ -17,6 +17,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.function.Predicate;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.apache.commons.io.file.PathUtils;
 import org.junit.jupiter.api.BeforeAll;
@@ -85,6 +86,12 @@ class ApplicationsTest {
     assertFalse(WARNING.matcher(output).find(), output);
     // Spring Boot manages its version, and the client must not depend on it.
     assertFalse(output.contains("prometheus"), output);
+    assertEquals(
+        Set.of("keelmq-client", "keelmq-proto"),
+        classPath(project).stream()
+            .map(jar -> jar.getFileName().toString().replaceFirst("-\\d.*", ""))
+            .filter(name -> name.startsWith("keelmq-"))
+            .collect(Collectors.toSet()));
     try (var linkage = new Linkage(classPath(project))) {
       for (String module : List.of("proto", "client")) {
         assertEquals(

@@ -63,6 +63,21 @@ class InstallTest {
     }
   }
 
+  @Test
+  @Tag("chaos")
+  void archiveHasTheReleasedProgramsAndNoFaultInjection() throws Exception {
+    String files =
+        Operator.run(folder, "tar", "xzvf", archive().toString(), "--strip-components=1");
+
+    assertHas(files, "lib/keelmq-broker-group");
+    assertEquals(
+        List.of(),
+        files.lines().filter(file -> file.matches(".*/(bin|lib)/.*(chaos|-test).*")).toList());
+    for (String program : List.of("bench", "stress", "cluster", "demo")) {
+      assertHas(Operator.run(folder, "bin/" + program, "--help"), "Usage:");
+    }
+  }
+
   /**
    * Goal: install.md leads to a clean doctor, and the lines of tls.md work there. Method: the
    * pages' own blocks run on {@link Machines}, in their order.

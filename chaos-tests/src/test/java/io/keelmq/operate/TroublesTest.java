@@ -113,7 +113,7 @@ class TroublesTest {
   @Test
   void prometheusFindsDataForEveryPanelAndAlert(@TempDir Path folder) throws Exception {
     Tools.require("prometheus");
-    Path files = Path.of("src/dist/deploy/monitoring").toAbsolutePath();
+    Path files = Path.of("../scripts/distribution/src/deploy/monitoring").toAbsolutePath();
     Files.writeString(
         folder.resolve("prometheus.yml"),
         """

@@ -27,7 +27,7 @@ class BrokerOptionsTest {
 
   @Test
   void theFileOfSettingsShowsEveryKeyWithItsDefault() throws IOException {
-    var file = Path.of("..", "chaos-tests", "src", "dist", "conf", "broker.properties");
+    var file = Path.of("..", "scripts", "distribution", "src", "conf", "broker.properties");
     List<String> shown =
         Files.readAllLines(file).stream().filter(line -> line.matches("#[a-z0-9.]+=.*")).toList();
 

@@ -23,7 +23,7 @@ class MemoryGuardTest {
   private static final String HEAP = "heap";
 
   private static final Path SHIPPED =
-      Path.of("..", "chaos-tests", "src", "dist", "conf", "broker.jvm");
+      Path.of("..", "scripts", "distribution", "src", "conf", "broker.jvm");
 
   @TempDir private Path folder;
 

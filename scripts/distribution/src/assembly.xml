@@ -12,7 +12,7 @@
     <dependencySet>
       <outputDirectory>lib</outputDirectory>
       <scope>runtime</scope>
-      <useProjectArtifact>true</useProjectArtifact>
+      <useProjectArtifact>false</useProjectArtifact>
     </dependencySet>
   </dependencySets>
   <fileSets>
@@ -20,6 +20,8 @@
       <directory>${maven.multiModuleProjectDirectory}/scripts</directory>
       <outputDirectory>bin</outputDirectory>
       <excludes>
+        <exclude>distribution/**</exclude>
+        <exclude>chaos</exclude>
         <exclude>format</exclude>
         <exclude>check</exclude>
         <exclude>fuzz</exclude>
@@ -38,12 +40,12 @@
       <fileMode>0644</fileMode>
     </fileSet>
     <fileSet>
-      <directory>src/dist/deploy</directory>
+      <directory>src/deploy</directory>
       <outputDirectory>deploy</outputDirectory>
       <fileMode>0644</fileMode>
     </fileSet>
     <fileSet>
-      <directory>src/dist/conf</directory>
+      <directory>src/conf</directory>
       <outputDirectory>conf</outputDirectory>
       <fileMode>0644</fileMode>
     </fileSet>
@@ -87,6 +89,14 @@
     <file>
       <source>${maven.multiModuleProjectDirectory}/chaos-tests/junit/pom.xml</source>
       <outputDirectory>maven</outputDirectory><destName>keelmq-junit.pom</destName><fileMode>0644</fileMode>
+    </file>
+    <file>
+      <source>${maven.multiModuleProjectDirectory}/proto/server/pom.xml</source>
+      <outputDirectory>maven</outputDirectory><destName>keelmq-server.pom</destName><fileMode>0644</fileMode>
+    </file>
+    <file>
+      <source>${maven.multiModuleProjectDirectory}/client/tools/pom.xml</source>
+      <outputDirectory>maven</outputDirectory><destName>keelmq-tools.pom</destName><fileMode>0644</fileMode>
     </file>
   </files>
 </assembly>

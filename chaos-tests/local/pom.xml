@@ -1,0 +1,21 @@
+<?xml version="1.0" encoding="UTF-8"?>
+<project xmlns="http://maven.apache.org/POM/4.0.0"
+         xmlns:xsi="http://www.w3.org/2001/XMLSchema-instance"
+         xsi:schemaLocation="http://maven.apache.org/POM/4.0.0 http://maven.apache.org/xsd/maven-4.0.0.xsd">
+  <modelVersion>4.0.0</modelVersion>
+  <parent>
+    <groupId>io.keelmq</groupId>
+    <artifactId>keelmq</artifactId>
+    <version>0.1.0-SNAPSHOT</version>
+    <relativePath>../../pom.xml</relativePath>
+  </parent>
+  <artifactId>keelmq-local</artifactId>
+  <name>KeelMQ local</name>
+  <description>Clusters on one machine: the programs cluster, demo and dev.</description>
+
+  <dependencies>
+    <dependency><groupId>io.keelmq</groupId><artifactId>keelmq-junit</artifactId></dependency>
+    <dependency><groupId>io.keelmq</groupId><artifactId>keelmq-cli</artifactId></dependency>
+  </dependencies>
+
+</project>
