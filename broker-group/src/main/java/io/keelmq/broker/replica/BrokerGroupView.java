@@ -3,7 +3,7 @@ package io.keelmq.broker.replica;
 import com.alipay.sofa.jraft.Node;
 import io.keelmq.broker.Proposal;
 import io.keelmq.broker.replica.datadir.ReplicaIdentity;
-import io.keelmq.broker.replica.membership.LeaderPoller;
+import io.keelmq.broker.replica.jraft.LeaderPoller;
 import io.keelmq.broker.replica.membership.LeadershipView;
 import io.keelmq.broker.replica.membership.LevelDriver;
 import io.keelmq.broker.replica.membership.MembershipDriver;

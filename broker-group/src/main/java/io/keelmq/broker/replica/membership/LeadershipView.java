@@ -10,7 +10,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * The current leader, as last reported by Raft. Any thread may read it. Written by the apply
- * thread, by the reply thread when the members' addresses changed, and by {@link LeaderPoller},
+ * thread, by the reply thread when the members' addresses changed, and by {@code LeaderPoller},
  * under the lock, which guards the fields that the next {@link Leadership} is built from. No
  * callback runs under it.
  */
@@ -76,12 +76,12 @@ public final class LeadershipView {
   }
 
   /** Incremented with each change of leader, so that a caller can detect outdated information. */
-  synchronized long version() {
+  public synchronized long version() {
     return version;
   }
 
   /** Whether this is the leader that was last reported. */
-  synchronized boolean isLeader(PeerId peer) {
+  public synchronized boolean isLeader(PeerId peer) {
     return leader.filter(peer::equals).isPresent();
   }
 
@@ -91,7 +91,7 @@ public final class LeadershipView {
    *
    * @param seen the version before Raft was asked; if it has changed, nothing happens
    */
-  void heardOf(PeerId newLeader, long seen) {
+  public void heardOf(PeerId newLeader, long seen) {
     synchronized (this) {
       if (seen != version || newLeader.equals(self) || current.isLeader() || isLeader(newLeader)) {
         return;

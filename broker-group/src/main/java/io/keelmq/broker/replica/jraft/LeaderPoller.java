@@ -1,6 +1,7 @@
-package io.keelmq.broker.replica.membership;
+package io.keelmq.broker.replica.jraft;
 
 import com.alipay.sofa.jraft.entity.PeerId;
+import io.keelmq.broker.replica.membership.LeadershipView;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
@@ -55,7 +56,7 @@ public final class LeaderPoller {
     this.thread =
         Executors.newSingleThreadExecutor(
             task -> {
-              var started = new Thread(task, "leader-look-" + node);
+              var started = new Thread(task, "leader-poll-" + node);
               started.setDaemon(true);
               return started;
             });

@@ -1,4 +1,4 @@
-package io.keelmq.broker.replica.membership;
+package io.keelmq.broker.replica.jraft;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
@@ -9,6 +9,8 @@ import io.keelmq.broker.ReplicaControl.Member;
 import io.keelmq.broker.ReplicaControl.Plan;
 import io.keelmq.broker.replica.datadir.ReplicaIdentity;
 import io.keelmq.broker.replica.datadir.ReplicaIdentity.Stage;
+import io.keelmq.broker.replica.membership.LeadershipView;
+import io.keelmq.broker.replica.membership.Roster;
 import io.keelmq.broker.state.machine.StateView;
 import io.keelmq.broker.state.testing.MapTables;
 import java.util.List;
