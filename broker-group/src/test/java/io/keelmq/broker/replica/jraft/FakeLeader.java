@@ -11,6 +11,8 @@ import com.alipay.sofa.jraft.rpc.RpcClient;
 import com.alipay.sofa.jraft.rpc.RpcRequests.AppendEntriesRequest;
 import com.alipay.sofa.jraft.rpc.RpcRequests.AppendEntriesResponse;
 import com.alipay.sofa.jraft.rpc.RpcRequests.ErrorResponse;
+import com.alipay.sofa.jraft.rpc.RpcRequests.RequestVoteRequest;
+import com.alipay.sofa.jraft.rpc.RpcRequests.RequestVoteResponse;
 import com.alipay.sofa.jraft.util.Endpoint;
 import com.alipay.sofa.jraft.util.RpcFactoryHelper;
 import com.google.protobuf.ByteString;
@@ -87,6 +89,23 @@ final class FakeLeader implements AutoCloseable {
   private Object answer(int millis, long previous, long previousTerm, long... terms)
       throws Exception {
     return client.invokeSync(endpoint, request(previous, previousTerm, terms), millis);
+  }
+
+  /** A request for a pre-vote, from a candidate whose log is longer than any other. */
+  RequestVoteRequest preVote(long nextTerm) {
+    return RequestVoteRequest.newBuilder()
+        .setGroupId(group)
+        .setServerId(self)
+        .setPeerId(follower)
+        .setPreVote(true)
+        .setTerm(nextTerm)
+        .setLastLogTerm(term)
+        .setLastLogIndex(1)
+        .build();
+  }
+
+  boolean isGranted(RequestVoteRequest request) throws Exception {
+    return ((RequestVoteResponse) client.invokeSync(endpoint, request, RPC_MILLIS)).getGranted();
   }
 
   /** Sends entries and returns a future of the answer. */
