@@ -86,7 +86,7 @@ class BackupTest {
     String clusterId = restore(backup, second);
     second.start(START);
     Verdict verdict = judge(second, clusterId);
-    consumersGoOn(second);
+    consumersContinue(second);
 
     System.out.printf(
         "backup: seed %d, entry %d, %d files, %d bytes; %d sends acknowledged before it%n",
@@ -200,7 +200,7 @@ class BackupTest {
     return verdict;
   }
 
-  private void consumersGoOn(LocalCluster second) {
+  private void consumersContinue(LocalCluster second) {
     try (var client = KeelClient.connect(second.endpoints())) {
       assertEquals(
           second.brokers().stream().map(Node::id).toList(),

@@ -115,9 +115,9 @@ class RollingRestartTest {
 
   /** Removes findings that depend on the load of this machine and its free disk space. */
   private static Set<Kind> toDo(KeelClient client) {
-    var eyes = new NetworkProbe(client.admin()::clusterStatus, InstantSource.system());
+    var networkProbe = new NetworkProbe(client.admin()::clusterStatus, InstantSource.system());
     Set<Kind> kinds = EnumSet.noneOf(Kind.class);
-    Examination.by(eyes, () -> LockSupport.parkNanos(Duration.ofSeconds(3).toNanos()))
+    Examination.by(networkProbe, () -> LockSupport.parkNanos(Duration.ofSeconds(3).toNanos()))
         .findings()
         .stream()
         .filter(finding -> finding.severity().needsAction())

@@ -67,7 +67,11 @@ class WrongCopyTest {
       trial.awaitContradiction();
       assertEquals(
           Kind.SUM,
-          trial.witness(trial.sound).differenceFrom(trial.witness(trial.copy)).orElseThrow().kind(),
+          trial
+              .checksumReport(trial.sound)
+              .differenceFrom(trial.checksumReport(trial.copy))
+              .orElseThrow()
+              .kind(),
           "only the sums of rows may differ");
 
       trial.send(QUIET, 1);
@@ -77,7 +81,7 @@ class WrongCopyTest {
       assertTrue(
           Waiting.until(
               PROGRESS, () -> !trial.digest(trial.sound).equals(trial.digest(trial.copy))));
-      trial.awaitTwoMoreLooks();
+      trial.awaitTwoMoreChecks();
       trial.soundOneStays();
       trial.oneCommandIsEnough();
     }
@@ -151,7 +155,7 @@ class WrongCopyTest {
           () -> String.join("\n", cluster.tail(sound, 50)));
     }
 
-    void awaitTwoMoreLooks() {
+    void awaitTwoMoreChecks() {
       for (Node node : cluster.brokers()) {
         double before = OpsProbe.metric(node, "keelmq_digest_looks_total");
         assertTrue(
@@ -210,7 +214,7 @@ class WrongCopyTest {
       return OpsProbe.ifAnswered(node, metric).orElse(-1) == value;
     }
 
-    ChecksumReport witness(Node node) {
+    ChecksumReport checksumReport(Node node) {
       return ChecksumReport.of(status(node));
     }
 

@@ -121,13 +121,13 @@ class TidyTest {
   @Test
   void everyPackageHasADescription() {
     var silent = new ArrayList<String>();
-    Set<String> told =
+    Set<String> reported =
         Sources.of("src/main/java").stream()
             .filter(source -> source.name().endsWith("package-info.java"))
             .map(Source::packageName)
             .collect(Collectors.toSet());
     for (Source source : Sources.of("src/main/java")) {
-      if (!told.contains(source.packageName())) {
+      if (!reported.contains(source.packageName())) {
         silent.add(source.name());
       }
     }

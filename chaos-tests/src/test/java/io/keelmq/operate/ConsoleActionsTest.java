@@ -197,7 +197,7 @@ class ConsoleActionsTest {
   }
 
   @Test
-  void tellsThePagesWhichButtonsAUserMayPress() throws Exception {
+  void notifiesThePagesWhichButtonsAUserMayPress() throws Exception {
     Session clerk =
         user(
             "clerk",

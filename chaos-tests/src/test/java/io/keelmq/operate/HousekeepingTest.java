@@ -67,7 +67,7 @@ class HousekeepingTest {
 
   /** A purge can end inside a batch. Its other messages must stay readable. */
   @Test
-  void aConsumerGoesOnBehindAPurge() {
+  void aConsumerContinuesBehindAPurge() {
     keelmq("topic create cut --queues 1");
     send(50, i -> message("cut").body("m" + i));
 

@@ -350,7 +350,7 @@ class RemotingConsumersTest {
   }
 
   @Test
-  void aGroupThatUsesLeasesIsToldHowToConvert() throws IOException {
+  void aGroupThatUsesLeasesLearnsHowToConvert() throws IOException {
     try (var reader = new Reader(0, topic(false, "a"))) {
       admin.createConsumerGroup(reader.group, ConsumerGroupKind.LEASE);
       admin.seek(reader.group, reader.topic, StartAt.earliest());

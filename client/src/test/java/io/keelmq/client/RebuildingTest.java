@@ -23,7 +23,7 @@ import org.junit.jupiter.api.Test;
 class RebuildingTest {
 
   private final FakeGroup group = new FakeGroup();
-  private final List<String> told = new ArrayList<>();
+  private final List<String> reported = new ArrayList<>();
   private long seconds;
 
   /** A rebuilt replica does not answer one poll, catches up at the next, and then votes. */
@@ -114,7 +114,7 @@ class RebuildingTest {
 
   private void rebuild(String wrong, String source) {
     new Rebuilding(group, wrong, source, () -> seconds * 1_000_000_000L, () -> seconds++)
-        .run(Duration.ofSeconds(60), told::add);
+        .run(Duration.ofSeconds(60), reported::add);
   }
 
   @Test
@@ -128,7 +128,7 @@ class RebuildingTest {
             "asking n2 to rebuild itself from n1",
             "n2 is rejoining",
             "n2 votes, with the state of n1"),
-        told);
+        reported);
     assertEquals(2, group.incarnations.get("n2"));
   }
 
@@ -189,7 +189,7 @@ class RebuildingTest {
         refused.getMessage());
     group.onRebuild = () -> {};
     rebuild("n2", "n1");
-    assertEquals("n2 votes, with the state of n1", told.get(told.size() - 1));
+    assertEquals("n2 votes, with the state of n1", reported.get(reported.size() - 1));
   }
 
   @Test
@@ -200,7 +200,7 @@ class RebuildingTest {
     rebuild("n2", "n1");
 
     assertEquals(List.of(), group.calls);
-    assertEquals(List.of("n2 votes, with the state of n1"), told);
+    assertEquals(List.of("n2 votes, with the state of n1"), reported);
   }
 
   @Test

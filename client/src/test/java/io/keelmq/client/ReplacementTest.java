@@ -23,7 +23,7 @@ class ReplacementTest {
   private static final String CLIENT = "h4:2";
 
   private final FakeGroup group = new FakeGroup();
-  private final List<String> told = new ArrayList<>();
+  private final List<String> reported = new ArrayList<>();
   private long seconds;
 
   /** Members advance one stage at each poll; calls in {@code lost} are applied but not answered. */
@@ -114,7 +114,7 @@ class ReplacementTest {
             new Replacement.Wish("n2", "n4", RAFT, CLIENT),
             () -> Duration.ofSeconds(seconds).toNanos(),
             () -> seconds++)
-        .run(Duration.ofSeconds(20), told::add);
+        .run(Duration.ofSeconds(20), reported::add);
   }
 
   private String refusal() {
@@ -127,7 +127,7 @@ class ReplacementTest {
 
     assertEquals(List.of("add n4", "remove n2"), group.calls);
     assertEquals(List.of("n1", "n3", "n4"), List.copyOf(group.members.keySet()));
-    assertEquals("n4 votes and has replaced n2", told.get(told.size() - 1));
+    assertEquals("n4 votes and has replaced n2", reported.get(reported.size() - 1));
   }
 
   @Test
@@ -164,7 +164,7 @@ class ReplacementTest {
               new Replacement.Wish("n2", "n4", RAFT, CLIENT),
               () -> Duration.ofSeconds(seconds).toNanos(),
               () -> seconds++)
-          .run(Duration.ofSeconds(20), told::add);
+          .run(Duration.ofSeconds(20), reported::add);
       assertEquals(List.of("remove n2"), interrupted.calls);
     }
     group.put("n4", MemberStage.VOTER, RAFT);

@@ -195,8 +195,8 @@ class BrokerGroupRegistryTest {
   void requestsMissingTopics() {
     assertTrue(accept(1, leader("n1", 5).setTopicsVersion(9)).wantTopics());
 
-    var told = leader("n1", 5).setTopicsVersion(9).setHasTopics(true);
-    assertFalse(accept(1, told.addTopics(topic("b")).addTopics(topic("a"))).wantTopics());
+    var reported = leader("n1", 5).setTopicsVersion(9).setHasTopics(true);
+    assertFalse(accept(1, reported.addTopics(topic("b")).addTopics(topic("a"))).wantTopics());
 
     BrokerGroupRoute route = registry.routes().get(0);
     assertEquals(9, route.getTopicsVersion());

@@ -304,7 +304,7 @@ class NameServerTest {
   }
 
   @Test
-  void closeTellsHealthAndWatchersThenTheReplicas() {
+  void closeNotifiesHealthAndWatchersThenTheReplicas() {
     var health = HealthGrpc.newBlockingStub(connect());
     assertEquals(
         ServingStatus.SERVING, health.check(HealthCheckRequest.getDefaultInstance()).getStatus());

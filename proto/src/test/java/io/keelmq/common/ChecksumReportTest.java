@@ -48,7 +48,7 @@ class ChecksumReportTest {
 
   @Test
   void assignsEachDigestToTheLastEntryThatItCovers() {
-    var witness =
+    var checksumReport =
         ChecksumReport.of(
             ReplicaStatus.newBuilder()
                 .setNode("n1")
@@ -60,10 +60,15 @@ class ChecksumReportTest {
                 .setInheritedUpTo(7)
                 .build());
 
-    assertEquals(Map.of(1_023L, "cc", 1_024L, "dd"), witness.digests());
-    assertEquals(Map.of(900L, "rr"), witness.sums());
+    assertEquals(Map.of(1_023L, "cc", 1_024L, "dd"), checksumReport.digests());
+    assertEquals(Map.of(900L, "rr"), checksumReport.sums());
     assertEquals(
-        "n1 h:1:2 7", witness.node() + " " + witness.peerId() + " " + witness.inheritedUpTo());
+        "n1 h:1:2 7",
+        checksumReport.node()
+            + " "
+            + checksumReport.peerId()
+            + " "
+            + checksumReport.inheritedUpTo());
     assertEquals(Map.of(), ChecksumReport.of(ReplicaStatus.getDefaultInstance()).digests());
   }
 

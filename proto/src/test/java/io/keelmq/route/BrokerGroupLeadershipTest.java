@@ -45,7 +45,7 @@ class BrokerGroupLeadershipTest {
     }
   }
 
-  private BrokerGroupLeadership look() {
+  private BrokerGroupLeadership probe() {
     return BrokerGroupLeadership.of(
         "g",
         List.copyOf(members.values()),
@@ -64,7 +64,7 @@ class BrokerGroupLeadershipTest {
             status.toBuilder().setAppliedIndex(4_999 - BrokerGroupLeadership.MAX_LAG).build());
     stage("n4", MemberStage.ANNOUNCED);
 
-    assertEquals(new BrokerGroupLeadership("g", "n1", Set.of("n1", "n2"), ""), look());
+    assertEquals(new BrokerGroupLeadership("g", "n1", Set.of("n1", "n2"), ""), probe());
   }
 
   @Test
@@ -72,25 +72,25 @@ class BrokerGroupLeadershipTest {
     statuses.computeIfPresent(
         "n3", (node, status) -> status.toBuilder().setNotStanding(true).build());
 
-    assertEquals(new BrokerGroupLeadership("g", "n1", Set.of("n1", "n2"), ""), look());
+    assertEquals(new BrokerGroupLeadership("g", "n1", Set.of("n1", "n2"), ""), probe());
   }
 
   @Test
   void aSilentVoterIsAProblem() {
     statuses.remove("n3");
-    assertEquals(new BrokerGroupLeadership("g", "n1", Set.of(), "n3 does not answer"), look());
+    assertEquals(new BrokerGroupLeadership("g", "n1", Set.of(), "n3 does not answer"), probe());
 
     members.clear();
-    assertEquals(new BrokerGroupLeadership("g", "", Set.of(), "no leader answers"), look());
+    assertEquals(new BrokerGroupLeadership("g", "", Set.of(), "no leader answers"), probe());
   }
 
   @Test
   void aChangeOfMembersIsAProblem() {
     stage("n3", MemberStage.CATCHING_UP);
-    assertEquals("n3 is joining", look().problem());
+    assertEquals("n3 is joining", probe().problem());
 
     stage("n3", MemberStage.LEAVING);
-    assertEquals("n3 is being removed", look().problem());
+    assertEquals("n3 is being removed", probe().problem());
   }
 
   /** n1 does not know yet that n2 leads. */
@@ -100,11 +100,11 @@ class BrokerGroupLeadershipTest {
       statuses.computeIfPresent(
           node, (name, status) -> status.toBuilder().setTerm(8).setLeaderNode("n2").build());
     }
-    assertEquals("no replica leads", look().problem());
+    assertEquals("no replica leads", probe().problem());
 
     statuses.computeIfPresent(
         "n2", (node, status) -> status.toBuilder().setRole(ReplicaRole.LEADER).build());
-    assertEquals("n2", look().leader());
-    assertEquals("", look().problem());
+    assertEquals("n2", probe().leader());
+    assertEquals("", probe().problem());
   }
 }

@@ -26,11 +26,11 @@ class LeaderTransfersTest {
     final List<String> calls = new ArrayList<>();
     String failing = "";
     String unsettled = "";
-    int looksUntilSettled;
+    int checksUntilSettled;
 
     @Override
     public List<BrokerGroupLeadership> poll() {
-      if (--looksUntilSettled < 0) {
+      if (--checksUntilSettled < 0) {
         unsettled = "";
       }
       return leaders.entrySet().stream().map(each -> now(each.getKey(), each.getValue())).toList();
@@ -52,7 +52,7 @@ class LeaderTransfersTest {
       leaders.put(transfer.group(), transfer.to());
       calls.add(transfer.group());
       unsettled = transfer.group();
-      looksUntilSettled = 2;
+      checksUntilSettled = 2;
       return transfer.to();
     }
 

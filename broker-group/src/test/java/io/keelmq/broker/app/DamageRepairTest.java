@@ -99,7 +99,7 @@ class DamageRepairTest {
   }
 
   @Test
-  void movesNothingBeforeTheGroupGoesOn() throws Exception {
+  void movesNothingBeforeTheGroupContinues() throws Exception {
     prepareAndDamage(3);
     lacks.add("nobody leads");
     lacks.add("no majority");

@@ -60,7 +60,7 @@ class DiskRepairTest {
   }
 
   @Test
-  void waitsForRoom() throws IOException {
+  void waitsForSpace() throws IOException {
     Path data = folder.resolve("not-there-yet");
     shutdown.step("close", LONG, () -> done.add("close"));
     var repair = repair(data, stand -> done.add("open " + stand.toSeconds()));

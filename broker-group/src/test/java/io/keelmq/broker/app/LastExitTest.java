@@ -15,7 +15,7 @@ class LastExitTest {
   @TempDir private Path folder;
 
   @Test
-  void tellsTheNextProcessWhyMemoryWasShort() throws IOException {
+  void notifiesTheNextProcessWhyMemoryWasShort() throws IOException {
     try (var first = new LastExit(folder)) {
       assertEquals("", first.before());
       first.write("a long reason that a shorter one replaces");

@@ -61,7 +61,7 @@ class MemoryWatchTest {
   }
 
   @Test
-  void goesOnWhenTheCollectionHasFreedBuffers() {
+  void continuesWhenTheCollectionHasFreedBuffers() {
     jvm.direct = budget.directBytes() - 1;
     jvm.collections++;
     pass(200);
@@ -73,7 +73,7 @@ class MemoryWatchTest {
   }
 
   @Test
-  void goesOnWhileBuffersStillFit() {
+  void continuesWhileBuffersStillFit() {
     jvm.direct = budget.directBytes() - 1;
 
     pass(10_000);

@@ -44,7 +44,12 @@ class MemberChangeTest {
               new Command.AnnounceReplica(
                   "n4", fourth.raftAddress(), fourth.clientAddress(), false),
               false));
-      cluster.joinUntil(() -> cluster.seat("n4").filter(seat -> seat.voting() != 0).isPresent());
+      cluster.joinUntil(
+          () ->
+              cluster
+                  .memberRecord("n4")
+                  .filter(memberRecord -> memberRecord.voting() != 0)
+                  .isPresent());
       String leaving = cluster.leaderNode();
 
       done(change(cluster, new Command.RetireReplica(leaving), false));
@@ -106,7 +111,7 @@ class MemberChangeTest {
       assertEquals(Leadership.Role.LEARNER, cluster.replica("n4").leadership().role());
       assertEquals(
           Optional.of(cluster.leaderNode()), cluster.replica("n4").leadership().leaderNode());
-      assertEquals(0, cluster.seat("n4").orElseThrow().voting());
+      assertEquals(0, cluster.memberRecord("n4").orElseThrow().voting());
       // The node restarts as a learner, for which JRaft starts no election timer.
       cluster.close("n4");
       cluster.open("n4");
@@ -137,7 +142,7 @@ class MemberChangeTest {
       done(change(cluster, new Command.RetireReplica("n4"), false));
       await()
           .atMost(ReplicaCluster.DEADLINE_SECONDS, SECONDS)
-          .until(() -> cluster.seat("n4").isEmpty());
+          .until(() -> cluster.memberRecord("n4").isEmpty());
 
       cluster.close(followers.get(0));
       await()
@@ -152,7 +157,7 @@ class MemberChangeTest {
       done(change(cluster, new Command.RetireReplica(followers.get(0)), false));
       await()
           .atMost(ReplicaCluster.DEADLINE_SECONDS, SECONDS)
-          .until(() -> cluster.seat(followers.get(0)).isEmpty());
+          .until(() -> cluster.memberRecord(followers.get(0)).isEmpty());
       cluster.send("with two");
     }
   }

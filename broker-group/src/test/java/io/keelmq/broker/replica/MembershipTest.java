@@ -52,13 +52,13 @@ class MembershipTest {
       int former = incarnation(cluster, wiped);
 
       cluster.wipe(wiped);
-      MemberRecord seat = cluster.joinUntilVoter(wiped);
+      MemberRecord memberRecord = cluster.joinUntilVoter(wiped);
 
-      assertNotEquals(former, seat.voting());
-      assertEquals("client-of-" + wiped + ":1", seat.clientAddress());
+      assertNotEquals(former, memberRecord.voting());
+      assertEquals("client-of-" + wiped + ":1", memberRecord.clientAddress());
       List<String> peers = cluster.leader().status().peers().stream().map(Peer::peerId).toList();
       assertEquals(2, peers.size(), peers.toString());
-      assertTrue(peers.stream().anyMatch(peer -> peer.endsWith(":" + seat.voting())));
+      assertTrue(peers.stream().anyMatch(peer -> peer.endsWith(":" + memberRecord.voting())));
       awaitRole(cluster.replica(wiped), Leadership.Role.FOLLOWER);
       // The leader and the wiped replica now form the majority of three.
       cluster.close(followers.get(1));
@@ -102,13 +102,13 @@ class MembershipTest {
       int first = incarnation(cluster, wiped);
       cluster.wipe(wiped);
       cluster.joinUntil(() -> cluster.replica(wiped).status().started());
-      int second = cluster.seat(wiped).orElseThrow().joining();
+      int second = cluster.memberRecord(wiped).orElseThrow().joining();
 
       cluster.wipe(wiped);
-      MemberRecord seat = cluster.joinUntilVoter(wiped);
+      MemberRecord memberRecord = cluster.joinUntilVoter(wiped);
 
       assertTrue(second > first, second + " after " + first);
-      assertTrue(seat.voting() > second, seat.voting() + " after " + second);
+      assertTrue(memberRecord.voting() > second, memberRecord.voting() + " after " + second);
       await()
           .atMost(ReplicaCluster.DEADLINE_SECONDS, SECONDS)
           .until(() -> cluster.leader().status().peers().size() == 2);
@@ -148,20 +148,20 @@ class MembershipTest {
   }
 
   @Test
-  void goesOnWithAJoinUnderTheNextLeader() throws Exception {
+  void continuesWithAJoinUnderTheNextLeader() throws Exception {
     try (var cluster = withMessages()) {
       String first = cluster.leaderNode();
       String wiped = others(cluster, first).get(0);
       cluster.wipe(wiped);
       cluster.joinAsLearner(wiped);
-      int given = cluster.seat(wiped).orElseThrow().joining();
+      int given = cluster.memberRecord(wiped).orElseThrow().joining();
 
       // The two other replicas are needed for a majority of three voters.
       cluster.close(first);
       cluster.open(first);
-      MemberRecord seat = cluster.joinUntilVoter(wiped);
+      MemberRecord memberRecord = cluster.joinUntilVoter(wiped);
 
-      assertEquals(given, seat.voting());
+      assertEquals(given, memberRecord.voting());
       cluster.send("after");
       cluster.commonState();
     }

@@ -179,7 +179,7 @@ public final class PowerCutFolder {
       missing.add(each);
     }
     Object result = changing("createFolder", folder, call);
-    look();
+    probe();
     for (Path each : missing) {
       at(each.getParent())
           .ifPresent(
@@ -210,7 +210,7 @@ public final class PowerCutFolder {
 
   private void cut(String call) {
     try {
-      look();
+      probe();
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
@@ -316,9 +316,9 @@ public final class PowerCutFolder {
     return Files.readAttributes(path, BasicFileAttributes.class).fileKey();
   }
 
-  private void look() throws IOException {
+  private void probe() throws IOException {
     var seen = new HashSet<Object>();
-    while (!looksAtAll(seen)) {
+    while (!checksAll(seen)) {
       seen.clear();
     }
     var gone = new HashSet<>(nodes.keySet());
@@ -333,9 +333,9 @@ public final class PowerCutFolder {
    * False if another thread renamed or deleted something meanwhile. The files of a renamed folder
    * would be missed, and then count as new files that were never forced.
    */
-  private boolean looksAtAll(Set<Object> seen) throws IOException {
+  private boolean checksAll(Set<Object> seen) throws IOException {
     try {
-      look(root, seen);
+      probe(root, seen);
       return true;
     } catch (NoSuchFileException | NotDirectoryException e) {
       if (!Files.isDirectory(root)) {
@@ -345,7 +345,7 @@ public final class PowerCutFolder {
     }
   }
 
-  private Node look(Path path, Set<Object> seen) throws IOException {
+  private Node probe(Path path, Set<Object> seen) throws IOException {
     var attributes = Files.readAttributes(path, BasicFileAttributes.class);
     Object key = attributes.fileKey();
     Node known = nodes.get(key);
@@ -363,7 +363,7 @@ public final class PowerCutFolder {
     }
     var names = new TreeMap<String, Node>();
     for (Path child : children(path)) {
-      names.put(child.getFileName().toString(), look(child, seen));
+      names.put(child.getFileName().toString(), probe(child, seen));
     }
     node.names = names;
     return node;

@@ -66,7 +66,7 @@ class RaftReplicaTest {
   }
 
   @Test
-  void goesOnWithoutItsLeaderAndTakesItBack() throws Exception {
+  void continuesWithoutItsLeaderAndTakesItBack() throws Exception {
     try (var cluster = new ReplicaCluster(folder, 3).begin()) {
       cluster.createTopic();
       cluster.send("before");

@@ -214,11 +214,13 @@ public final class ReplicaCluster implements AutoCloseable {
     joinUntil(
         () -> {
           String runs = replica(node).status().peerId();
-          return seat(node)
-              .filter(seat -> seat.joining() == 0 && runs.endsWith(":" + seat.voting()))
+          return memberRecord(node)
+              .filter(
+                  memberRecord ->
+                      memberRecord.joining() == 0 && runs.endsWith(":" + memberRecord.voting()))
               .isPresent();
         });
-    return seat(node).orElseThrow();
+    return memberRecord(node).orElseThrow();
   }
 
   /**
@@ -227,14 +229,14 @@ public final class ReplicaCluster implements AutoCloseable {
    */
   void joinAsLearner(String node) {
     joinUntil(() -> replica(node).status().started());
-    var looks = new AtomicInteger();
+    var probes = new AtomicInteger();
     await()
         .pollInterval(100, MILLISECONDS)
         .atMost(DEADLINE_SECONDS, SECONDS)
         .until(
             () -> {
               // Repeats the report, because there may have been no leader to receive it.
-              if (looks.getAndIncrement() % 30 == 0 && phase(node) == Membership.Phase.JOINING) {
+              if (probes.getAndIncrement() % 30 == 0 && phase(node) == Membership.Phase.JOINING) {
                 join();
               }
               return phase(node) == Membership.Phase.CATCHING_UP;
@@ -249,7 +251,7 @@ public final class ReplicaCluster implements AutoCloseable {
         .orElse(null);
   }
 
-  Optional<MemberRecord> seat(String node) {
+  Optional<MemberRecord> memberRecord(String node) {
     return leader().state().member(node);
   }
 
@@ -294,7 +296,7 @@ public final class ReplicaCluster implements AutoCloseable {
       if (plan.members().size() == 1) {
         throw e;
       }
-      setAside(node);
+      quarantineFolder(node);
       replica = RaftReplica.open(options(node), restorer);
     }
     running.put(node, replica);
@@ -302,7 +304,7 @@ public final class ReplicaCluster implements AutoCloseable {
   }
 
   /** Quarantines a damaged folder, as a broker does when its group can continue without it. */
-  Path setAside(String node) throws Exception {
+  Path quarantineFolder(String node) throws Exception {
     try (var held = DamagedFolder.take(options(node))) {
       return held.quarantine();
     }

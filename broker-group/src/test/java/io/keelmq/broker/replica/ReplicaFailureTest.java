@@ -40,7 +40,7 @@ class ReplicaFailureTest {
   @TempDir Path folder;
 
   @Test
-  void leavesWhenItsDiskFailsAndTheOthersGoOn() throws Exception {
+  void leavesWhenItsDiskFailsAndTheOthersContinue() throws Exception {
     var disk = new FailingDisk();
     try (var cluster = new ReplicaCluster(folder, 3)) {
       cluster.set("n1", options -> options.withDisk(disk));
@@ -70,7 +70,7 @@ class ReplicaFailureTest {
       assertInstanceOf(Reply.Stored.class, after.reply());
       cluster.commonState();
       assertEquals(1, cluster.fatal.size());
-      assertToldTheTruth(pending, cluster);
+      assertTruthful(pending, cluster);
     }
   }
 
@@ -88,7 +88,7 @@ class ReplicaFailureTest {
   }
 
   @Test
-  void handsOverWhenAForceStallsAndDoesNotVoteForItself() throws Exception {
+  void transfersLeadershipWhenAForceStallsAndDoesNotVoteForItself() throws Exception {
     var disk = new FailingDisk();
     try (var cluster = new ReplicaCluster(folder, 3)) {
       cluster.set(
@@ -171,7 +171,7 @@ class ReplicaFailureTest {
   }
 
   @Test
-  void handsOverToOneOnProbationWhenTheOthersAllAre() throws Exception {
+  void transfersLeadershipToOneOnProbationWhenTheOthersAllAre() throws Exception {
     var disk = new FailingDisk();
     try (var cluster = new ReplicaCluster(folder, 3)) {
       var limits = new StorageLimits(Duration.ofMillis(300), 1, 0, Duration.ZERO);
@@ -217,7 +217,7 @@ class ReplicaFailureTest {
   }
 
   /** The log must contain every message reported as applied, and none reported as not proposed. */
-  private static void assertToldTheTruth(
+  private static void assertTruthful(
       List<CompletableFuture<ProposalOutcome>> outcomes, ReplicaCluster cluster) throws Exception {
     long last =
         cluster.leader().state().producer("p2").map(StateView.Producer::lastSequence).orElse(0L);
@@ -263,7 +263,7 @@ class ReplicaFailureTest {
   }
 
   @Test
-  void tellsAReaderThatNoLeaderAnswers() throws Exception {
+  void notifiesAReaderThatNoLeaderAnswers() throws Exception {
     try (var cluster = new ReplicaCluster(folder, 3).begin()) {
       cluster.createTopic();
       String leader = cluster.leaderNode();

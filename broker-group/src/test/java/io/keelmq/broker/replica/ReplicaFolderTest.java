@@ -129,10 +129,10 @@ class ReplicaFolderTest {
     assertTrue(replica.status().plan().isEmpty());
   }
 
-  private static void assertInvalid(RaftReplica replica, Plan plan, String told) {
+  private static void assertInvalid(RaftReplica replica, Plan plan, String reported) {
     var refused = assertThrows(Refused.class, () -> replica.prepare(plan));
     assertEquals(Refused.Reason.INVALID, refused.reason());
-    assertTrue(refused.getMessage().contains(told), refused.getMessage());
+    assertTrue(refused.getMessage().contains(reported), refused.getMessage());
   }
 
   @Test
@@ -219,7 +219,7 @@ class ReplicaFolderTest {
   }
 
   @Test
-  void goesOnFromTheVotesOfAnEarlierVersion() throws Exception {
+  void continuesFromTheVotesOfAnEarlierVersion() throws Exception {
     joined();
     Path file = data().resolve("raft-meta").resolve(VoteFile.NAME);
     VoteFile.Vote vote = new VoteFile(file.getParent()).read().orElseThrow();
@@ -311,7 +311,7 @@ class ReplicaFolderTest {
   }
 
   @Test
-  void makesItsRowsAnewWhenTheyAreGone() throws Exception {
+  void makesItsRowsAgainWhenTheyAreGone() throws Exception {
     cluster.begin();
     cluster.createTopic();
     cluster.send("kept");
@@ -327,7 +327,7 @@ class ReplicaFolderTest {
   }
 
   @Test
-  void tellsWhenItsAddressIsTaken() throws Exception {
+  void reportsWhenItsAddressIsTaken() throws Exception {
     var options = cluster.options("n1");
     HostPort address = options.raftListen();
     cluster.open("n1").prepare(cluster.plan());

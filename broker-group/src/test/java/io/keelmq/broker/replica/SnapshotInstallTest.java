@@ -127,7 +127,7 @@ class SnapshotInstallTest {
       String old = cluster.group.leaderNode();
       String other = followerBeside(cluster, away);
       var begun = new CountDownLatch(1);
-      var goOn = new CountDownLatch(1);
+      var proceed = new CountDownLatch(1);
       var back =
           cluster.group.open(
               away,
@@ -135,7 +135,7 @@ class SnapshotInstallTest {
                 begun.countDown();
                 await()
                     .atMost(ReplicaCluster.DEADLINE_SECONDS, SECONDS)
-                    .until(() -> goOn.getCount() == 0);
+                    .until(() -> proceed.getCount() == 0);
                 store.restore(checkpoint);
               });
       assertTrue(begun.await(ReplicaCluster.DEADLINE_SECONDS, SECONDS));
@@ -147,7 +147,7 @@ class SnapshotInstallTest {
           .atMost(ReplicaCluster.DEADLINE_SECONDS, SECONDS)
           .until(() -> back.leadership().leaderNode().equals(Optional.of(other)));
       assertEquals(0, ReplicaCluster.metric(back, "keelmq_snapshot_installs_total"));
-      goOn.countDown();
+      proceed.countDown();
       awaitInstalls(back, 1);
       cluster.assertAllEqual();
     }
@@ -172,18 +172,18 @@ class SnapshotInstallTest {
       String away = leaveBehind(cluster, 10);
       var mayRestore = new CountDownLatch(1);
       var back = openHeld(cluster, away, mayRestore);
-      var told = new CompletableFuture<Boolean>();
+      var reported = new CompletableFuture<Boolean>();
       back.onApplied(
           effects -> {
             if (effects.contains(new Effect.StateReplaced())) {
-              told.complete(true);
+              reported.complete(true);
             }
           });
 
       mayRestore.countDown();
       awaitInstalls(back, 1);
 
-      assertTrue(told.get(ReplicaCluster.DEADLINE_SECONDS, SECONDS));
+      assertTrue(reported.get(ReplicaCluster.DEADLINE_SECONDS, SECONDS));
     }
   }
 
@@ -367,7 +367,7 @@ class SnapshotInstallTest {
    * old leader's snapshot is damaged, so that the download continues until the leader changes.
    */
   @Test
-  void goesOnWithANewLeadersSnapshot() throws Exception {
+  void continuesWithANewLeadersSnapshot() throws Exception {
     try (var cluster = new SnapshotCluster(folder, 3).begin()) {
       String away = leaveBehind(cluster, 60);
       String old = cluster.group.leaderNode();

@@ -118,7 +118,7 @@ class SnapshotJoinTest {
   void startsAsALearnerAgainFromTheSnapshotThatItWasBrought() throws Exception {
     cluster.group.open(wiped);
     cluster.group.joinAsLearner(wiped);
-    int given = cluster.group.seat(wiped).orElseThrow().joining();
+    int given = cluster.group.memberRecord(wiped).orElseThrow().joining();
     // The node sends no further report, so the leader does not make it a voter.
     await()
         .atMost(ReplicaCluster.DEADLINE_SECONDS, SECONDS)
@@ -134,11 +134,11 @@ class SnapshotJoinTest {
   }
 
   @Test
-  void goesOnWithTheDownloadAfterARestart() throws Exception {
+  void continuesWithTheDownloadAfterARestart() throws Exception {
     byte[][] sound = damageBoth();
     cluster.group.open(wiped);
     awaitFailedDownload();
-    int given = cluster.group.seat(wiped).orElseThrow().joining();
+    int given = cluster.group.memberRecord(wiped).orElseThrow().joining();
     cluster.group.close(wiped);
     for (int i = 0; i < sound.length; i++) {
       SnapshotCluster.replace(cluster.fileOfSnapshot(others().get(i), "db", ".sst"), sound[i]);
@@ -160,7 +160,7 @@ class SnapshotJoinTest {
     cluster.group.open(wiped);
     cluster.group.joinUntil(() -> cluster.group.fatal.containsKey(wiped));
     assertInstanceOf(PoisonedLogException.class, cluster.group.fatal.remove(wiped));
-    int given = cluster.group.seat(wiped).orElseThrow().joining();
+    int given = cluster.group.memberRecord(wiped).orElseThrow().joining();
     cluster.group.close(wiped);
     cluster.group.set(wiped, SnapshotCluster::smallSegments);
 
@@ -177,13 +177,13 @@ class SnapshotJoinTest {
    * the third can lead only after the leader's process has returned.
    */
   @Test
-  void goesOnFromTheNextLeaderWhenTheLeaderDies() throws Exception {
+  void continuesFromTheNextLeaderWhenTheLeaderDies() throws Exception {
     String dying = cluster.group.leaderNode();
     String next = third();
     SnapshotCluster.damage(cluster.fileOfSnapshot(dying, "db", ".sst"));
     cluster.group.open(wiped);
     awaitFailedDownload();
-    int given = cluster.group.seat(wiped).orElseThrow().joining();
+    int given = cluster.group.memberRecord(wiped).orElseThrow().joining();
 
     cluster.group.close(dying);
     await()

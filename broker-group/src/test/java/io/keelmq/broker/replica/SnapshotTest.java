@@ -52,7 +52,7 @@ class SnapshotTest {
   }
 
   @Test
-  void goesOnFromItsLiveRowsAfterARestart() throws Exception {
+  void continuesFromItsLiveRowsAfterARestart() throws Exception {
     try (var cluster = new SnapshotCluster(folder, 1).beginQuiet()) {
       cluster.send(30);
       var taken = snapshot(cluster.group.leader());
@@ -302,7 +302,7 @@ class SnapshotTest {
   }
 
   @Test
-  void makesLostRowsAnewFromTheSnapshot() throws Exception {
+  void makesLostRowsAgainFromTheSnapshot() throws Exception {
     try (var cluster = new SnapshotCluster(folder, 1).begin()) {
       cluster.send(30);
       snapshot(cluster.group.leader());
@@ -391,7 +391,7 @@ class SnapshotTest {
   }
 
   @Test
-  void refusesASnapshotThatDoesNotTellItsMembers() throws Exception {
+  void refusesASnapshotThatDoesNotReportItsMembers() throws Exception {
     try (var cluster = new SnapshotCluster(folder, 1).begin()) {
       cluster.send(10);
       cluster.snapshotTwice(cluster.group.leader());

@@ -14,25 +14,25 @@ import org.junit.jupiter.api.Test;
 
 class StressJudgeTest {
 
-  private static final long LOOK_MILLIS = 250;
-  private static final int LOOKS = 100;
+  private static final long SAMPLE_MILLIS = 250;
+  private static final int SAMPLES = 100;
 
-  private final List<Sample> looks = new ArrayList<>();
+  private final List<Sample> probes = new ArrayList<>();
 
   /** The state of a broker at each check. */
   @FunctionalInterface
   private interface Course {
-    BrokerSample at(int look);
+    BrokerSample at(int probe);
   }
 
-  private static BrokerSample sound(int look) {
-    return new BrokerSample(11, true, look);
+  private static BrokerSample sound(int probe) {
+    return new BrokerSample(11, true, probe);
   }
 
   /** Adds the checks of two brokers. */
   private StressJudgeTest watched(Course n1, Course n2) {
-    for (int i = 0; i < LOOKS; i++) {
-      looks.add(new Sample(i * LOOK_MILLIS, true, i, Map.of("n1", n1.at(i), "n2", n2.at(i))));
+    for (int i = 0; i < SAMPLES; i++) {
+      probes.add(new Sample(i * SAMPLE_MILLIS, true, i, Map.of("n1", n1.at(i), "n2", n2.at(i))));
     }
     return this;
   }
@@ -42,7 +42,7 @@ class StressJudgeTest {
   }
 
   private CaseResult result(String name, long bytes, Failures... failures) {
-    return new CaseResult(name, 20, 5, bytes, List.of(failures), looks, Map.of(), Map.of());
+    return new CaseResult(name, 20, 5, bytes, List.of(failures), probes, Map.of(), Map.of());
   }
 
   private static void assertOne(List<String> problems, String part) {
@@ -61,22 +61,23 @@ class StressJudgeTest {
 
   @Test
   void reportsBrokersThatEndedOrRestarted() {
-    watched(look -> new BrokerSample(look < 50 ? 11 : 0, look < 50, look), StressJudgeTest::sound);
+    watched(
+        probe -> new BrokerSample(probe < 50 ? 11 : 0, probe < 50, probe), StressJudgeTest::sound);
     assertOne(StressJudge.problems(result()), "broker n1 was lost");
 
-    looks.clear();
-    watched(StressJudgeTest::sound, look -> new BrokerSample(look < 50 ? 11 : 12, true, look));
+    probes.clear();
+    watched(StressJudgeTest::sound, probe -> new BrokerSample(probe < 50 ? 11 : 12, true, probe));
     assertOne(StressJudge.problems(result()), "broker n2 was lost");
   }
 
   @Test
   void acceptsABrokerThatTheTestHasStopped() {
-    for (int i = 0; i < LOOKS; i++) {
+    for (int i = 0; i < SAMPLES; i++) {
       boolean away = i > 20 && i < 70;
       BrokerSample n1 = new BrokerSample(i < 50 ? 11 : 12, true, i);
-      looks.add(
+      probes.add(
           new Sample(
-              i * LOOK_MILLIS,
+              i * SAMPLE_MILLIS,
               true,
               i,
               away ? Map.of("n2", sound(i)) : Map.of("n1", n1, "n2", sound(i))));
@@ -101,22 +102,23 @@ class StressJudgeTest {
     var definite = new Failures("ILLEGAL_TOPIC", false, 1, "no such name");
 
     var shortRun =
-        new CaseResult("large", 3, 5, 1_000, List.of(unclear, definite), looks, Map.of(), Map.of());
+        new CaseResult(
+            "large", 3, 5, 1_000, List.of(unclear, definite), probes, Map.of(), Map.of());
 
     assertOne(StressJudge.problems(shortRun), "ILLEGAL_TOPIC");
   }
 
   @Test
   void reportsAReadyBrokerWithoutSuccessfulCalls() {
-    watched(look -> new BrokerSample(11, true, Math.min(look, 40)), StressJudgeTest::sound);
+    watched(probe -> new BrokerSample(11, true, Math.min(probe, 40)), StressJudgeTest::sound);
 
     assertOne(StressJudge.problems(result()), "/ready of n1 returned 200 for 14.8 s");
   }
 
   @Test
   void reportsReadyBrokersThatStoreNothing() {
-    for (int i = 0; i < LOOKS; i++) {
-      looks.add(new Sample(i * LOOK_MILLIS, i < 80, Math.min(i, 30), Map.of("n1", sound(i))));
+    for (int i = 0; i < SAMPLES; i++) {
+      probes.add(new Sample(i * SAMPLE_MILLIS, i < 80, Math.min(i, 30), Map.of("n1", sound(i))));
     }
 
     assertOne(StressJudge.problems(result()), "no message of the load was acknowledged");
@@ -124,14 +126,15 @@ class StressJudgeTest {
 
   @Test
   void reportsSuccessfulCallsWithoutAReadyBroker() {
-    watched(look -> new BrokerSample(11, false, look), look -> new BrokerSample(11, false, look));
+    watched(
+        probe -> new BrokerSample(11, false, probe), probe -> new BrokerSample(11, false, probe));
 
     assertOne(StressJudge.problems(result()), "no /ready returned 200");
   }
 
   @Test
   void acceptsABrokerThatReportsThatItIsNotReady() {
-    watched(look -> new BrokerSample(11, look < 40, Math.min(look, 40)), StressJudgeTest::sound);
+    watched(probe -> new BrokerSample(11, probe < 40, Math.min(probe, 40)), StressJudgeTest::sound);
 
     assertEquals(List.of(), StressJudge.problems(result()));
   }
@@ -150,7 +153,8 @@ class StressJudgeTest {
 
   @Test
   void reportsTheVerdictAsTextAndJson() {
-    watched(look -> new BrokerSample(look < 50 ? 11 : 0, look < 50, look), StressJudgeTest::sound);
+    watched(
+        probe -> new BrokerSample(probe < 50 ? 11 : 0, probe < 50, probe), StressJudgeTest::sound);
     var report = new StressReport(List.of(result()));
 
     assertFalse(report.held());

@@ -87,7 +87,7 @@ class HiddenVerdictTest extends LeaseVerdictFixture {
   void ignoresAMessageWhoseAcknowledgementMayHaveSucceeded() {
     script.at(0).joins(1, PLAIN).joins(2, PLAIN).sends(PLAIN, 1);
     Taken taken = script.at(10).took(1, PLAIN, 0, 1);
-    script.at(20).tells(taken, Settling.EXTEND, 1_000);
+    script.at(20).reports(taken, Settling.EXTEND, 1_000);
     script.at(30).settles(taken, Settling.ACK, 0, Outcome.UNKNOWN);
     script.at(40).answered(taken, Settling.EXTEND, Outcome.OK).polls(2);
     script.at(60_000).polled(2);

@@ -129,10 +129,10 @@ final class LeaseScript {
   }
 
   LeaseScript settles(Taken taken, Settling how, long millis, Outcome outcome) {
-    return tells(taken, how, millis).answered(taken, how, outcome);
+    return reports(taken, how, millis).answered(taken, how, outcome);
   }
 
-  LeaseScript tells(Taken taken, Settling how, long millis) {
+  LeaseScript reports(Taken taken, Settling how, long millis) {
     events.add(
         new Event.Settles(
             taken.consumer(),

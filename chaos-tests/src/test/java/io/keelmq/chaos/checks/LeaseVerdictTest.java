@@ -172,7 +172,7 @@ class LeaseVerdictTest extends LeaseVerdictFixture {
   @Test
   void acceptsTheExtendedLeaseInsteadOfItsAnswer() {
     script.at(0).joins(1, PLAIN).sends(PLAIN, 1);
-    script.at(10).tells(script.took(1, PLAIN, 0, 1), Settling.EXTEND, 3_500);
+    script.at(10).reports(script.took(1, PLAIN, 0, 1), Settling.EXTEND, 3_500);
     script.at(600).acks(script.tookLate(1, PLAIN, 0, 1, script.lease(), 2_970));
 
     holds();

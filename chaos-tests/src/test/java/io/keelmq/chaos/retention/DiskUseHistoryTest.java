@@ -27,9 +27,9 @@ class DiskUseHistoryTest {
     }
 
     assertEquals(List.of(), course.problems());
-    String told = course.json().toString();
-    assertTrue(told.contains("\"log_to_live_in_the_end\":1.5"), told);
-    assertTrue(told.contains("\"written_bytes\":6000"), told);
+    String reported = course.json().toString();
+    assertTrue(reported.contains("\"log_to_live_in_the_end\":1.5"), reported);
+    assertTrue(reported.contains("\"written_bytes\":6000"), reported);
     assertTrue(course.thinned().size() <= 40, "the report must have at most 40 samples");
   }
 

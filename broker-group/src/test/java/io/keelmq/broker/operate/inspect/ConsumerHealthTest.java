@@ -45,7 +45,7 @@ class ConsumerHealthTest {
   }
 
   @Test
-  void filterThatHasMatchedIsSuspectOnlyIfItGoesOnMissing() {
+  void filterThatHasMatchedIsSuspectOnlyIfItKeepsMissing() {
     health.saw(Effect.Step.DELIVERED, 99, 1_000);
     health.saw(Effect.Step.FILTERED, 1, 1_000);
     assertFalse(causes(9_000).contains(Cause.FILTER_MATCHES_NOTHING));

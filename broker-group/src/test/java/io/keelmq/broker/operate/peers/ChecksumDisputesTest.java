@@ -16,33 +16,34 @@ import org.junit.jupiter.api.Test;
 class ChecksumDisputesTest {
 
   private static final List<String> VOTERS = List.of("n1", "n2", "n3");
-  private static final ChecksumReport OWN = witness("n1", 0, Map.of(10L, "a"), Map.of(12L, "r"));
-  private static final ChecksumReport OTHER = witness("n2", 0, Map.of(10L, "x"), Map.of());
+  private static final ChecksumReport OWN =
+      checksumReport("n1", 0, Map.of(10L, "a"), Map.of(12L, "r"));
+  private static final ChecksumReport OTHER = checksumReport("n2", 0, Map.of(10L, "x"), Map.of());
 
   private final ChecksumDisputes disputes = new ChecksumDisputes();
 
-  private static ChecksumReport witness(
+  private static ChecksumReport checksumReport(
       String node, long inheritedUpTo, Map<Long, String> digests, Map<Long, String> sums) {
     return new ChecksumReport(
         node, node + ":1:1", new TreeMap<>(digests), new TreeMap<>(sums), inheritedUpTo);
   }
 
-  private void look(ChecksumReport... told) {
-    disputes.evaluate(OWN, List.of(told), VOTERS);
+  private void probe(ChecksumReport... reported) {
+    disputes.evaluate(OWN, List.of(reported), VOTERS);
   }
 
   @Test
-  void isToldWhenItIsSeenTwiceRunning() {
-    var agreeing = anotherIncarnation(witness("n2", 0, Map.of(10L, "a"), Map.of()));
+  void isReportedWhenItIsSeenTwiceRunning() {
+    var agreeing = anotherIncarnation(checksumReport("n2", 0, Map.of(10L, "a"), Map.of()));
 
-    look(OTHER);
+    probe(OTHER);
     assertEquals(Optional.empty(), disputes.undecided());
-    look(agreeing);
-    look(OTHER);
+    probe(agreeing);
+    probe(OTHER);
     assertEquals(Optional.empty(), disputes.undecided());
-    look(OTHER);
+    probe(OTHER);
     assertEquals(Optional.of(new Difference(10, Kind.DIGEST)), disputes.undecided());
-    look(agreeing);
+    probe(agreeing);
     assertEquals(Optional.empty(), disputes.undecided());
   }
 
@@ -52,9 +53,9 @@ class ChecksumDisputesTest {
 
   @Test
   void whoDoesNotAnswerTakesNothingBack() {
-    look(OTHER);
-    look(OTHER);
-    look();
+    probe(OTHER);
+    probe(OTHER);
+    probe();
     assertTrue(disputes.undecided().isPresent());
 
     disputes.evaluate(OWN, List.of(), List.of("n1", "n3"));
@@ -63,41 +64,41 @@ class ChecksumDisputesTest {
 
   @Test
   void aDifferenceThatIsKeptNoMoreIsStillThereUntilALaterSumAgrees() {
-    var wrong = witness("n2", 0, Map.of(10L, "a"), Map.of(12L, "w"));
-    look(wrong);
-    look(wrong);
+    var wrong = checksumReport("n2", 0, Map.of(10L, "a"), Map.of(12L, "w"));
+    probe(wrong);
+    probe(wrong);
 
-    look(witness("n2", 0, Map.of(10L, "a"), Map.of()));
+    probe(checksumReport("n2", 0, Map.of(10L, "a"), Map.of()));
     assertEquals(Optional.of(new Difference(12, Kind.SUM)), disputes.undecided());
 
-    var own = witness("n1", 0, Map.of(10L, "a"), Map.of(12L, "r", 13L, "s"));
-    disputes.evaluate(own, List.of(witness("n2", 0, Map.of(), Map.of(13L, "s"))), VOTERS);
+    var own = checksumReport("n1", 0, Map.of(10L, "a"), Map.of(12L, "r", 13L, "s"));
+    disputes.evaluate(own, List.of(checksumReport("n2", 0, Map.of(), Map.of(13L, "s"))), VOTERS);
     assertEquals(Optional.empty(), disputes.undecided());
   }
 
   @Test
-  void whatAMajorityDecidesIsNotTold() {
-    var third = witness("n3", 0, Map.of(10L, "a"), Map.of());
+  void whatAMajorityDecidesIsNotReported() {
+    var third = checksumReport("n3", 0, Map.of(10L, "a"), Map.of());
 
-    look(OTHER, third);
-    look(OTHER, third);
+    probe(OTHER, third);
+    probe(OTHER, third);
 
     assertEquals(Optional.empty(), disputes.undecided());
   }
 
   @Test
   void whoOnceHadTheSameRowsIsKnownByTheFirstEntryWhenTheirSumsHaveGone() {
-    var copy = witness("n3", 11, Map.of(), Map.of(12L, "r"));
-    var later = witness("n3", 11, Map.of(), Map.of(99L, "s"));
+    var copy = checksumReport("n3", 11, Map.of(), Map.of(12L, "r"));
+    var later = checksumReport("n3", 11, Map.of(), Map.of(99L, "s"));
     assertEquals(OptionalLong.empty(), disputes.sharedWith(copy));
 
-    look(copy);
-    look();
+    probe(copy);
+    probe();
 
     assertEquals(OptionalLong.of(12), disputes.sharedWith(later));
-    disputes.evaluate(witness("n1", 0, Map.of(), Map.of(99L, "s")), List.of(later), VOTERS);
+    disputes.evaluate(checksumReport("n1", 0, Map.of(), Map.of(99L, "s")), List.of(later), VOTERS);
     assertEquals(OptionalLong.of(12), disputes.sharedWith(later), "the first one");
-    var laterCopy = witness("n3", 12, Map.of(), Map.of());
+    var laterCopy = checksumReport("n3", 12, Map.of(), Map.of());
     assertEquals(OptionalLong.empty(), disputes.sharedWith(laterCopy));
     var laterIncarnation = new ChecksumReport("n3", "n3:1:2", copy.digests(), copy.sums(), 11);
     assertEquals(OptionalLong.empty(), disputes.sharedWith(laterIncarnation));
@@ -105,9 +106,9 @@ class ChecksumDisputesTest {
 
   @Test
   void whoTakesOtherRowsItselfKnowsOfNoAgreement() {
-    var copy = witness("n3", 11, Map.of(), Map.of(12L, "r"));
-    look(copy);
-    var other = witness("n1", 20, Map.of(), Map.of());
+    var copy = checksumReport("n3", 11, Map.of(), Map.of(12L, "r"));
+    probe(copy);
+    var other = checksumReport("n1", 20, Map.of(), Map.of());
 
     disputes.evaluate(other, List.of(), VOTERS);
 
@@ -116,8 +117,9 @@ class ChecksumDisputesTest {
 
   @Test
   void whatWasTheSameBeforeItTookItsRowsSaysNothing() {
-    look(witness("n3", 12, Map.of(10L, "a"), Map.of(12L, "r")));
+    probe(checksumReport("n3", 12, Map.of(10L, "a"), Map.of(12L, "r")));
 
-    assertEquals(OptionalLong.empty(), disputes.sharedWith(witness("n3", 12, Map.of(), Map.of())));
+    assertEquals(
+        OptionalLong.empty(), disputes.sharedWith(checksumReport("n3", 12, Map.of(), Map.of())));
   }
 }

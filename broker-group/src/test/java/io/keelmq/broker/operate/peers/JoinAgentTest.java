@@ -88,7 +88,7 @@ class JoinAgentTest {
   }
 
   @Test
-  void tellsWhyItIsRefusedAndGoesOnAsking() throws Exception {
+  void reportsWhyItIsRefusedAndKeepsAsking() throws Exception {
     var strict = new Member(Code.PRECONDITION_FAILED);
 
     agent(new NameServer(route(1, "n1", replica("n1", strict))));

@@ -186,7 +186,7 @@ class LeaderBalancerTest {
     return RouteTable.EMPTY.with(groups);
   }
 
-  private void lookFor(int moreSeconds) {
+  private void searchFor(int moreSeconds) {
     for (int i = 0; i < moreSeconds; i += 30) {
       seconds += 30;
       balancer.poll();
@@ -196,21 +196,21 @@ class LeaderBalancerTest {
   @Test
   void waitsUntilTheClusterIsQuiet() {
     leaders.putAll(Map.of("g0", "n1", "g1", "n1", "g2", "n2"));
-    lookFor(60);
+    searchFor(60);
     bootOfN3++;
-    lookFor(60);
+    searchFor(60);
     term++;
-    lookFor(60);
+    searchFor(60);
     notReady = "n2";
-    lookFor(60);
+    searchFor(60);
     notReady = "";
-    lookFor(30);
+    searchFor(30);
     assertEquals(List.of(), transfers);
 
-    lookFor(30);
+    searchFor(30);
     assertEquals(List.of("g1 to n3"), transfers);
 
-    lookFor(300);
+    searchFor(300);
     assertEquals(1, transfers.size());
   }
 
@@ -219,7 +219,7 @@ class LeaderBalancerTest {
     leaders.putAll(Map.of("g0", "n1", "g1", "n1", "g2", "n2"));
     leadsFirstGroup = false;
 
-    lookFor(300);
+    searchFor(300);
 
     assertEquals(List.of(), transfers);
   }
@@ -228,7 +228,7 @@ class LeaderBalancerTest {
   void neverTransfersTheLeaderOfTheOnlyGroup() {
     leaders.put("g0", "n1");
 
-    lookFor(300);
+    searchFor(300);
 
     assertEquals(List.of(), transfers);
   }
@@ -238,10 +238,10 @@ class LeaderBalancerTest {
     leaders.putAll(Map.of("g0", "n1", "g1", "n1", "g2", "n1"));
     refuses = true;
 
-    lookFor(120);
+    searchFor(120);
     assertEquals(1, transfers.size());
 
-    lookFor(30);
+    searchFor(30);
     assertEquals(2, transfers.size());
   }
 }

@@ -81,14 +81,14 @@ class QuorumProbeTest {
   }
 
   /** Checks what the group would lack without n3, with n1 as leader. */
-  private static void assertLack(String told, GroupReplica... replicas) {
+  private static void assertLack(String reported, GroupReplica... replicas) {
     Optional<String> lack = QuorumProbe.lack(List.of(replicas), "n1", "n3", replica -> true);
-    assertEquals(told.isEmpty(), lack.isEmpty(), lack::toString);
-    assertTrue(lack.orElse("").contains(told), lack::toString);
+    assertEquals(reported.isEmpty(), lack.isEmpty(), lack::toString);
+    assertTrue(lack.orElse("").contains(reported), lack::toString);
   }
 
   @Test
-  void asksTheLeaderThatTheNameServersTell() throws IOException {
+  void asksTheLeaderThatTheNameServersReport() throws IOException {
     HostPort leader = leaderOf(new Replica(ReplicaRole.FOLLOWER, 100, 100));
 
     assertEquals("", probe("c", "n1", leader));

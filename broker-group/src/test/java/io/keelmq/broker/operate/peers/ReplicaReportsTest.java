@@ -53,7 +53,7 @@ class ReplicaReportsTest {
   }
 
   @Test
-  void tellsWhereTheVotersAre() {
+  void reportsWhereTheVotersAre() {
     assertEquals(
         List.of("n1 127.0.0.1:20001", "n2 127.0.0.1:20002", "n3 127.0.0.1:20003"), voters());
 
@@ -68,7 +68,7 @@ class ReplicaReportsTest {
   }
 
   @Test
-  void tellsHowTopicsAreSpread() {
+  void reportsHowTopicsAreSpread() {
     group.raised();
     group.apply(new Command.PutBrokerGroups(Spreads.GROUPS, 0));
     group.apply(new Command.CreateTopic("local", TopicType.NORMAL, 2, 0));

@@ -27,7 +27,7 @@ class LogScrubTest {
   private static final ScrubPolicy FAST = new ScrubPolicy(1L << 30, Duration.ZERO);
 
   @TempDir Path folder;
-  private final List<Throwable> told = new CopyOnWriteArrayList<>();
+  private final List<Throwable> reported = new CopyOnWriteArrayList<>();
   private SegmentedLog log;
   private RocksTables rows;
 
@@ -55,7 +55,8 @@ class LogScrubTest {
   }
 
   private LogScrub scrub(ScrubPolicy policy, boolean hasOthers) {
-    var scrub = new LogScrub(policy, log, rows, "n1", () -> hasOthers, told::add, System::nanoTime);
+    var scrub =
+        new LogScrub(policy, log, rows, "n1", () -> hasOthers, reported::add, System::nanoTime);
     scrub.start();
     return scrub;
   }
@@ -85,8 +86,8 @@ class LogScrubTest {
             "n1",
             () -> true,
             damage -> {
-              told.add(damage);
-              if (told.size() == 1) {
+              reported.add(damage);
+              if (reported.size() == 1) {
                 throw new IllegalStateException("planted");
               }
             },
@@ -108,23 +109,23 @@ class LogScrubTest {
 
     long sealed = log.sealedSegments().stream().mapToLong(each -> each.bytes()).sum();
     assertTrue(scrub.bytes() >= 2 * sealed, () -> scrub.bytes() + " of " + sealed);
-    assertEquals(List.of(), told);
+    assertEquals(List.of(), reported);
   }
 
   @Test
-  void tellsOfDamageAndReadsOn() throws Exception {
+  void reportsDamageAndReadsOn() throws Exception {
     flip(sealedSegment());
 
     LogScrub scrub = scrub(FAST, true);
     awaitPasses(scrub, 1);
     scrub.stop();
 
-    assertTrue(Damage.in(told.get(0)).isPresent(), told::toString);
+    assertTrue(Damage.in(reported.get(0)).isPresent(), reported::toString);
     assertTrue(scrub.damaged() >= 1);
   }
 
   @Test
-  void tellsOfDamagedRows() throws Exception {
+  void reportsDamagedRows() throws Exception {
     assertEquals(2, rows.files().size(), "the format's and ours");
     for (RocksTables.TableFile file : rows.files()) {
       byte[] sound = Files.readAllBytes(file.path());
@@ -134,10 +135,10 @@ class LogScrubTest {
       awaitPasses(scrub, 1);
       scrub.stop();
 
-      assertTrue(Damage.in(told.get(0)).isPresent(), told::toString);
-      assertTrue(told.get(0).getMessage().contains(file.path().getFileName().toString()));
+      assertTrue(Damage.in(reported.get(0)).isPresent(), reported::toString);
+      assertTrue(reported.get(0).getMessage().contains(file.path().getFileName().toString()));
       Files.write(file.path(), sound);
-      told.clear();
+      reported.clear();
     }
   }
 
@@ -150,7 +151,7 @@ class LogScrubTest {
     scrub.stop();
 
     assertTrue(scrub.damaged() >= 2);
-    assertEquals(List.of(), told);
+    assertEquals(List.of(), reported);
   }
 
   @Test

@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Test;
 class StorageHealthTest {
 
   private static final long DISK = 100L << 20;
-  private static final long ROOM = 50L << 20;
+  private static final long FREE_BYTES = 50L << 20;
 
   private final List<String> done = new ArrayList<>();
   private final StorageLimits limits =
@@ -39,65 +39,65 @@ class StorageHealthTest {
         });
   }
 
-  private void look(boolean leads, long forceSeconds, long free) {
-    look(leads, true, forceSeconds, free);
+  private void probe(boolean leads, long forceSeconds, long free) {
+    probe(leads, true, forceSeconds, free);
   }
 
-  private void look(boolean leads, boolean hasLeader, long forceSeconds, long free) {
+  private void probe(boolean leads, boolean hasLeader, long forceSeconds, long free) {
     seconds++;
     health.evaluate(
         new Sample(leads, hasLeader, Duration.ofSeconds(forceSeconds).toNanos(), free, DISK));
   }
 
   @Test
-  void handsOverWhenAForceStallsAndStandsWhenItWasSoundForAsLong() {
-    look(true, 5, ROOM);
+  void transfersLeadershipWhenAForceStallsAndStandsWhenItWasSoundForAsLong() {
+    probe(true, 5, FREE_BYTES);
     assertEquals(List.of(), done);
     assertTrue(stands);
 
-    look(true, 6, ROOM);
+    probe(true, 6, FREE_BYTES);
     assertEquals(List.of("hand over"), done);
     assertFalse(stands);
     assertFalse(health.mayStand());
 
     for (int i = 0; i < 4; i++) {
-      look(false, 0, ROOM);
+      probe(false, 0, FREE_BYTES);
       assertFalse(stands);
     }
-    look(false, 0, ROOM);
+    probe(false, 0, FREE_BYTES);
     assertTrue(stands);
     assertEquals(1, health.stalls());
   }
 
   @Test
   void takesOverAsSoonAsTheDiskAnswers() {
-    look(false, 6, ROOM);
+    probe(false, 6, FREE_BYTES);
     assertFalse(health.mayTakeOver());
 
-    look(false, 0, ROOM);
+    probe(false, 0, FREE_BYTES);
     assertTrue(health.mayTakeOver());
     assertFalse(health.mayStand());
   }
 
   @Test
   void standsOnProbationWhenTheGroupHasNoLeaderUnlessItsDiskStalls() {
-    look(false, 6, ROOM);
-    look(false, false, 6, ROOM);
-    look(false, false, 7, ROOM);
+    probe(false, 6, FREE_BYTES);
+    probe(false, false, 6, FREE_BYTES);
+    probe(false, false, 7, FREE_BYTES);
     assertFalse(stands);
 
-    look(false, false, 0, ROOM);
+    probe(false, false, 0, FREE_BYTES);
     assertTrue(stands);
-    look(false, 0, ROOM);
+    probe(false, 0, FREE_BYTES);
     assertFalse(stands);
-    look(false, false, 0, ROOM);
+    probe(false, false, 0, FREE_BYTES);
     assertFalse(stands);
   }
 
   @Test
   void asksAgainWhileNobodyTakesOver() {
     for (int i = 0; i < 5; i++) {
-      look(true, 6 + i, ROOM);
+      probe(true, 6 + i, FREE_BYTES);
     }
 
     assertEquals(List.of("hand over", "hand over", "hand over"), done);
@@ -105,17 +105,17 @@ class StorageHealthTest {
 
   @Test
   void isLowUntilThereIsAQuarterMore() {
-    look(true, 0, 10L << 20);
+    probe(true, 0, 10L << 20);
     assertFalse(health.isLow());
 
-    look(true, 0, (10L << 20) - 1);
+    probe(true, 0, (10L << 20) - 1);
     assertTrue(health.isLow());
-    look(true, 0, 12L << 20);
+    probe(true, 0, 12L << 20);
     assertTrue(health.isLow());
 
-    look(true, 0, (12L << 20) + (512 << 10));
+    probe(true, 0, (12L << 20) + (512 << 10));
     assertFalse(health.isLow());
-    look(true, 0, 10L << 20);
+    probe(true, 0, 10L << 20);
     assertFalse(health.isLow());
   }
 
@@ -130,10 +130,10 @@ class StorageHealthTest {
     health = health(limits.withStandAfter(Duration.ofSeconds(3)));
     assertFalse(health.mayStand());
 
-    look(false, 0, ROOM);
-    look(false, 0, ROOM);
+    probe(false, 0, FREE_BYTES);
+    probe(false, 0, FREE_BYTES);
     assertFalse(stands);
-    look(false, 0, ROOM);
+    probe(false, 0, FREE_BYTES);
     assertTrue(stands);
   }
 
@@ -141,7 +141,7 @@ class StorageHealthTest {
   void refusesForTheLeaderAndForAMajorityButNotForOneFollower() {
     var disks =
         new BrokerGroupDisks(health, () -> List.of("n2", "n3"), () -> seconds * 1_000_000_000);
-    look(true, 0, ROOM);
+    probe(true, 0, FREE_BYTES);
     assertTrue(disks.refusal().isEmpty());
 
     disks.isLow("n2");
@@ -153,7 +153,7 @@ class StorageHealthTest {
     seconds += 3;
     disks.isLow("n3");
     assertTrue(disks.refusal().isEmpty());
-    look(true, 0, 1);
+    probe(true, 0, 1);
     assertTrue(disks.refusal().orElseThrow().contains("the disk of the leader"));
   }
 }

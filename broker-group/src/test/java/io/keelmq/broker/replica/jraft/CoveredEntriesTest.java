@@ -98,7 +98,7 @@ class CoveredEntriesTest {
   }
 
   @Test
-  void tellsWhatTheSnapshotCannotCover() {
+  void reportsWhatTheSnapshotCannotCover() {
     for (var request : List.of(entries(7, 4, 4), entries(7, 2, 3, 4, 4), request(9, 4).build())) {
       assertTrue(CoveredEntries.contradict(request, SNAPSHOT));
     }

@@ -37,7 +37,7 @@ class LeaderPollerTest {
           () -> changes++);
   private PeerId raft;
   private long millis;
-  private final LeaderPoller look =
+  private final LeaderPoller probe =
       new LeaderPoller("n1", view, () -> raft, () -> TimeUnit.MILLISECONDS.toNanos(millis));
 
   private static Member member(String node, int incarnation) {
@@ -52,12 +52,12 @@ class LeaderPollerTest {
 
   private void raftFollows(PeerId leader) {
     raft = leader;
-    look.poll();
+    probe.poll();
   }
 
-  private void lateLook() {
+  private void lateCheck() {
     millis += LeaderPoller.PATIENCE_MILLIS;
-    look.poll();
+    probe.poll();
   }
 
   private Optional<String> leader() {
@@ -65,25 +65,25 @@ class LeaderPollerTest {
   }
 
   @Test
-  void tellsOfALeaderOnlyWhenTheApplyThreadIsLate() {
+  void reportsALeaderOnlyWhenTheApplyThreadIsLate() {
     view.follows(N2, 5);
     raftFollows(N3);
     assertEquals(Optional.of("n2"), leader());
 
-    lateLook();
+    lateCheck();
 
     assertEquals(Optional.of("n3"), leader());
     assertEquals(5, view.current().term(), "of the new one it is not known");
     int before = changes;
-    lateLook();
+    lateCheck();
     assertEquals(before, changes, "once");
   }
 
   @Test
-  void whatTheApplyThreadTellsAfterwardsDoesNotTakeTheNewLeaderAway() {
+  void whatTheApplyThreadReportsAfterwardsDoesNotTakeTheNewLeaderAway() {
     view.follows(N2, 5);
     raftFollows(N3);
-    lateLook();
+    lateCheck();
 
     view.noLonger(N2);
     assertEquals(Optional.of("n3"), leader());
@@ -95,7 +95,7 @@ class LeaderPollerTest {
   }
 
   @Test
-  void anAnswerFromBeforeWhatTheApplyThreadToldIsNotTaken() {
+  void anAnswerFromBeforeWhatTheApplyThreadReportedIsNotTaken() {
     view.follows(N2, 5);
     var overtaken =
         new LeaderPoller(
@@ -118,18 +118,18 @@ class LeaderPollerTest {
   }
 
   @Test
-  void thatThisReplicaLeadsIsToldByTheApplyThreadAlone() {
+  void thatThisReplicaLeadsIsReportedByTheApplyThreadAlone() {
     raftFollows(SELF);
-    lateLook();
+    lateCheck();
     assertEquals(Optional.empty(), leader());
 
     view.leads(7);
     raftFollows(N3);
-    lateLook();
+    lateCheck();
     Leadership now = view.current();
     assertEquals(Role.LEADER, now.role(), "until it has been told to stop");
     view.noLongerItself();
-    lateLook();
+    lateCheck();
     assertEquals(Optional.of("n3"), leader());
   }
 
@@ -137,9 +137,9 @@ class LeaderPollerTest {
   void knowsNobodyWhereRaftKnowsNobody() {
     view.follows(N2, 5);
     raftFollows(null);
-    lateLook();
+    lateCheck();
     raftFollows(PeerId.emptyPeer());
-    lateLook();
+    lateCheck();
 
     assertEquals(Optional.of("n2"), leader());
   }

@@ -61,7 +61,7 @@ class PreVotesTest {
   }
 
   @Test
-  void theNextTermStartsAnew() {
+  void theNextTermStartsAgain() {
     assertTrue(atB.mayGrant(ofA));
 
     assertTrue(atB.mayCount(request("b", 6, 10)));

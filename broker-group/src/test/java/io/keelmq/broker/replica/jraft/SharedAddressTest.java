@@ -67,7 +67,7 @@ class SharedAddressTest {
   }
 
   @Test
-  void aGroupGoesOnWhileTheLogOfAnotherFails() throws Exception {
+  void aGroupContinuesWhileTheLogOfAnotherFails() throws Exception {
     var disk = new FailingDisk();
     try (var first = new ReplicaCluster(folder, 3).withSteadyLeader().begin();
         var second = first.beside("g1")) {
@@ -96,7 +96,7 @@ class SharedAddressTest {
   }
 
   @Test
-  void aGroupGoesOnWhileAnotherInstallsASnapshot() throws Exception {
+  void aGroupContinuesWhileAnotherInstallsASnapshot() throws Exception {
     try (var first = new ReplicaCluster(folder, 3).withSteadyLeader().begin();
         var second = new SnapshotCluster(first.beside("g1")).begin()) {
       first.createTopic();

@@ -153,7 +153,7 @@ class LevelDriverTest {
   }
 
   @Test
-  void keepsOutWhoDoesNotSupportTheLevelAndTellsWhatToStart() {
+  void keepsOutWhoDoesNotSupportTheLevelAndReportsWhatToStart() {
     assertEquals(Optional.empty(), driver.refusal(arrival(OLD)));
     assertEquals(
         "n4 has version 0.1.0, which supports feature levels 3; the group runs at level 1: start it"
@@ -170,7 +170,7 @@ class LevelDriverTest {
   }
 
   @Test
-  void tellsWhoMeetsALevelWhatToDo() {
+  void notifiesWhoMeetsALevelWhatToDo() {
     var version = new ReplicaVersion("0.2.0", NEW);
 
     assertEquals(

@@ -79,8 +79,9 @@ class MembershipDriverTest {
   }
 
   private Member joining() {
-    MemberRecord seat = state.member("n2").orElseThrow();
-    return new Member("n2", seat.raftAddress(), seat.joining(), seat.clientAddress());
+    MemberRecord memberRecord = state.member("n2").orElseThrow();
+    return new Member(
+        "n2", memberRecord.raftAddress(), memberRecord.joining(), memberRecord.clientAddress());
   }
 
   private static StateView groupThatN2Joins() {

@@ -24,8 +24,8 @@ class MembershipPlannerTest {
   private static final PeerId OLD = peer(3, 300);
   private static final PeerId NEW = peer(3, 301);
 
-  private static final MemberRecord SEAT_A = voter(1, 100);
-  private static final MemberRecord SEAT_B = voter(2, 200);
+  private static final MemberRecord RECORD_A = voter(1, 100);
+  private static final MemberRecord RECORD_B = voter(2, 200);
   private static final MemberRecord REJOINS =
       new MemberRecord("n3", "h:3", "c:3", 300, 301, 9, false, false);
 
@@ -33,15 +33,18 @@ class MembershipPlannerTest {
   void doesNothingWhereAllIsWell() {
     assertEquals(
         Optional.empty(),
-        next(List.of(SEAT_A, SEAT_B, voter(3, 300)), group(List.of(A, B, OLD), List.of()), null));
+        next(
+            List.of(RECORD_A, RECORD_B, voter(3, 300)),
+            group(List.of(A, B, OLD), List.of()),
+            null));
   }
 
   @Test
   void waitsForAReplicaThatWasNotHeardUnderItsIncarnation() {
     var raft = group(List.of(A, B, OLD), List.of());
 
-    assertEquals(Optional.empty(), next(seats(REJOINS), raft, null));
-    assertEquals(Optional.empty(), next(seats(REJOINS), raft, new Heard(300, true)));
+    assertEquals(Optional.empty(), next(memberRecords(REJOINS), raft, null));
+    assertEquals(Optional.empty(), next(memberRecords(REJOINS), raft, new Heard(300, true)));
   }
 
   @Test
@@ -51,26 +54,27 @@ class MembershipPlannerTest {
 
     assertEquals(
         Optional.of(new Step.AddLearner(NEW)),
-        next(seats(REJOINS), group(List.of(A, B, OLD), List.of()), behind));
+        next(memberRecords(REJOINS), group(List.of(A, B, OLD), List.of()), behind));
     assertEquals(
-        Optional.empty(), next(seats(REJOINS), group(List.of(A, B, OLD), List.of(NEW)), behind));
+        Optional.empty(),
+        next(memberRecords(REJOINS), group(List.of(A, B, OLD), List.of(NEW)), behind));
     assertEquals(
         Optional.of(new Step.RemoveLearner(NEW)),
-        next(seats(REJOINS), group(List.of(A, B, OLD), List.of(NEW)), caughtUp));
+        next(memberRecords(REJOINS), group(List.of(A, B, OLD), List.of(NEW)), caughtUp));
     assertEquals(
         Optional.of(new Step.ChangePeers(List.of(A, B, NEW))),
-        next(seats(REJOINS), group(List.of(A, B, OLD), List.of()), caughtUp));
+        next(memberRecords(REJOINS), group(List.of(A, B, OLD), List.of()), caughtUp));
     // From here on, a leader without reports takes the same steps.
     assertEquals(
         Optional.of(new Step.Propose(new Command.ReplicaVotes("n3", 301))),
-        next(seats(REJOINS), group(List.of(A, B, NEW), List.of()), null));
+        next(memberRecords(REJOINS), group(List.of(A, B, NEW), List.of()), null));
   }
 
   @Test
   void makesALearnerAgainOfOneThatFellBehindBetweenTheTwoChanges() {
     assertEquals(
         Optional.of(new Step.AddLearner(NEW)),
-        next(seats(REJOINS), group(List.of(A, B, OLD), List.of()), new Heard(301, false)));
+        next(memberRecords(REJOINS), group(List.of(A, B, OLD), List.of()), new Heard(301, false)));
   }
 
   @Test
@@ -79,10 +83,13 @@ class MembershipPlannerTest {
 
     assertEquals(
         Optional.of(new Step.RemoveLearner(NEW)),
-        next(seats(wipedAgain), group(List.of(A, B, OLD), List.of(NEW)), new Heard(302, true)));
+        next(
+            memberRecords(wipedAgain),
+            group(List.of(A, B, OLD), List.of(NEW)),
+            new Heard(302, true)));
     assertEquals(
         Optional.of(new Step.RemoveLearner(NEW)),
-        next(seats(voter(3, 300)), group(List.of(A, B, OLD), List.of(NEW)), null));
+        next(memberRecords(voter(3, 300)), group(List.of(A, B, OLD), List.of(NEW)), null));
   }
 
   @Test
@@ -90,10 +97,11 @@ class MembershipPlannerTest {
     var learner = group(List.of(A, B, OLD), List.of(NEW), List.of(A, B, OLD));
     var none = group(List.of(A, B, OLD), List.of(), List.of(A, B, OLD));
 
-    assertEquals(Optional.of(new Step.RemoveLearner(NEW)), next(seats(REJOINS), learner, null));
+    assertEquals(
+        Optional.of(new Step.RemoveLearner(NEW)), next(memberRecords(REJOINS), learner, null));
     assertEquals(
         Optional.of(new Step.Propose(new Command.ReplicaLeft("n3", 301))),
-        next(seats(REJOINS), none, null));
+        next(memberRecords(REJOINS), none, null));
   }
 
   @Test
@@ -102,10 +110,10 @@ class MembershipPlannerTest {
 
     assertEquals(
         Optional.of(new Step.AddLearner(NEW)),
-        next(seats(stays), group(List.of(A, B), List.of()), new Heard(301, true)));
+        next(memberRecords(stays), group(List.of(A, B), List.of()), new Heard(301, true)));
     assertEquals(
         Optional.empty(),
-        next(seats(stays), group(List.of(A, B), List.of(NEW)), new Heard(301, true)));
+        next(memberRecords(stays), group(List.of(A, B), List.of(NEW)), new Heard(301, true)));
   }
 
   @Test
@@ -114,31 +122,33 @@ class MembershipPlannerTest {
 
     assertEquals(
         Optional.of(new Step.RemoveLearner(NEW)),
-        next(seats(leaving), group(List.of(A, B, OLD), List.of(NEW)), null));
+        next(memberRecords(leaving), group(List.of(A, B, OLD), List.of(NEW)), null));
     assertEquals(
         Optional.of(new Step.ChangePeers(List.of(A, B))),
-        next(seats(leaving), group(List.of(A, B, OLD), List.of()), null));
+        next(memberRecords(leaving), group(List.of(A, B, OLD), List.of()), null));
     assertEquals(
         Optional.of(new Step.Propose(new Command.ReplicaLeft("n3", 0))),
-        next(seats(leaving), group(List.of(A, B), List.of()), null));
+        next(memberRecords(leaving), group(List.of(A, B), List.of()), null));
   }
 
   @Test
-  void handsOverBeforeTheLeaderLeaves() {
+  void transfersLeadershipBeforeTheLeaderLeaves() {
     var leaving = new MemberRecord("n1", "h:1", "c:1", 100, 0, 0, false, true);
 
     assertEquals(
         Optional.of(new Step.TransferLeadership()),
-        next(List.of(leaving, SEAT_B), group(List.of(A, B), List.of()), null));
+        next(List.of(leaving, RECORD_B), group(List.of(A, B), List.of()), null));
     assertEquals(Optional.empty(), next(List.of(leaving), group(List.of(A), List.of()), null));
   }
 
-  private static Optional<Step> next(List<MemberRecord> seats, RaftGroup raft, Heard third) {
-    return MembershipPlanner.next(seats, raft, third == null ? Map.of() : Map.of("n3", third));
+  private static Optional<Step> next(
+      List<MemberRecord> memberRecords, RaftGroup raft, Heard third) {
+    return MembershipPlanner.next(
+        memberRecords, raft, third == null ? Map.of() : Map.of("n3", third));
   }
 
-  private static List<MemberRecord> seats(MemberRecord third) {
-    return List.of(SEAT_A, SEAT_B, third);
+  private static List<MemberRecord> memberRecords(MemberRecord third) {
+    return List.of(RECORD_A, RECORD_B, third);
   }
 
   private static RaftGroup group(List<PeerId> peers, List<PeerId> learners) {

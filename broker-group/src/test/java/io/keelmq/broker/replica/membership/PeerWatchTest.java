@@ -9,37 +9,37 @@ import org.junit.jupiter.api.Test;
 
 class PeerWatchTest {
 
-  private final List<String> told = new ArrayList<>();
+  private final List<String> reported = new ArrayList<>();
   private final PeerWatch watch =
-      new PeerWatch(peer -> told.add("lost " + peer), peer -> told.add("back " + peer));
+      new PeerWatch(peer -> reported.add("lost " + peer), peer -> reported.add("back " + peer));
 
   @Test
-  void tellsOnceThatAPeerIsLostAndOnceThatItIsBack() {
-    look(10, false);
-    look(10, true);
+  void reportsOnceThatAPeerIsLostAndOnceThatItIsBack() {
+    probe(10, false);
+    probe(10, true);
 
-    assertEquals(List.of("lost b", "back b"), told);
+    assertEquals(List.of("lost b", "back b"), reported);
   }
 
   @Test
   void saysNothingOfAShortPause() {
-    look(PeerWatch.MISSES - 1, false);
-    look(1, true);
-    look(PeerWatch.MISSES - 1, false);
+    probe(PeerWatch.MISSES - 1, false);
+    probe(1, true);
+    probe(PeerWatch.MISSES - 1, false);
 
-    assertEquals(List.of(), told);
+    assertEquals(List.of(), reported);
   }
 
   @Test
-  void beginsAnewWhenItLeadsAgain() {
-    look(PeerWatch.MISSES, false);
+  void beginsAgainWhenItLeadsAgain() {
+    probe(PeerWatch.MISSES, false);
     watch.observe(List.of());
-    look(PeerWatch.MISSES, false);
+    probe(PeerWatch.MISSES, false);
 
-    assertEquals(List.of("lost b", "lost b"), told);
+    assertEquals(List.of("lost b", "lost b"), reported);
   }
 
-  private void look(int times, boolean alive) {
+  private void probe(int times, boolean alive) {
     for (int i = 0; i < times; i++) {
       watch.observe(List.of(new Peer("a", 0, true), new Peer("b", 0, alive)));
     }

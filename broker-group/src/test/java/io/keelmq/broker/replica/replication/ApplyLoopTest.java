@@ -43,7 +43,7 @@ class ApplyLoopTest {
 
   @TempDir Path folder;
 
-  private final List<Effect> told = Collections.synchronizedList(new ArrayList<>());
+  private final List<Effect> reported = Collections.synchronizedList(new ArrayList<>());
   private RocksTables store;
   private SegmentedLog log;
   private Replies replies;
@@ -78,7 +78,7 @@ class ApplyLoopTest {
         new ReplicaVersion("test", LevelRange.OF_THIS_VERSION),
         sums,
         RocksTables::restore,
-        told::addAll);
+        reported::addAll);
   }
 
   @AfterEach
@@ -89,14 +89,14 @@ class ApplyLoopTest {
   }
 
   @Test
-  void makesRowsReadableBeforeItTells() {
+  void makesRowsReadableBeforeItReports() {
     var view = new StateView(store.committed());
 
     loop.apply(entries(1, List.of(createTopic("a"), createTopic("b"))));
 
     assertEquals(2, view.applied().index());
     assertTrue(view.topic("b").isPresent());
-    await().atMost(30, SECONDS).until(() -> told.contains(new Effect.TopicsChanged()));
+    await().atMost(30, SECONDS).until(() -> reported.contains(new Effect.TopicsChanged()));
     assertEquals(2, loop.entriesApplied());
   }
 

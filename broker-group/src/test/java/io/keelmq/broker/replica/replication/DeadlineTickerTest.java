@@ -77,7 +77,7 @@ class DeadlineTickerTest {
   }
 
   @Test
-  void goesOnAtOnceWhileTheCommandLeftSomethingDue() {
+  void continuesAtOnceWhileTheCommandLeftSomethingDue() {
     ticker.leads();
     ticker.tick();
     for (int i = 0; i < 10; i++) {

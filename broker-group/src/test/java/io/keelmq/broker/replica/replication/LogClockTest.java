@@ -36,7 +36,7 @@ class LogClockTest {
   }
 
   @Test
-  void goesOnFromAnotherLeadersStampThoughTheWallClocksAreTenMinutesApart() {
+  void continuesFromAnotherLeadersStampThoughTheWallClocksAreTenMinutesApart() {
     var ahead = new Machine(world, TEN_MINUTES, 0);
     var right = new Machine(world, 0, 0);
     ahead.clock.lead();

@@ -48,7 +48,7 @@ class ProposerTest {
   private final List<ProposalOutcome> outcomes = Collections.synchronizedList(new ArrayList<>());
   private final Replies replies = new Replies("test");
   private volatile boolean raftFails;
-  private Optional<String> noRoom = Optional.empty();
+  private Optional<String> noSpace = Optional.empty();
   private volatile boolean cpuShortage;
   private volatile long lastSentNanos;
   private Proposer proposer;
@@ -74,7 +74,7 @@ class ProposerTest {
             replies,
             new StateView(new MapTables()),
             new MemoryShare(LIMIT),
-            () -> noRoom,
+            () -> noSpace,
             () -> cpuShortage);
     made.start();
     return made;
@@ -115,7 +115,7 @@ class ProposerTest {
   @Test
   void refusesBodiesAndNothingElseWhileDisksAreFull() {
     proposer.lead(7);
-    noRoom = Optional.of("full");
+    noSpace = Optional.of("full");
 
     propose(100);
     var refused = assertInstanceOf(ProposalOutcome.NotProposed.class, outcomes.get(0));
@@ -131,7 +131,7 @@ class ProposerTest {
     assertEquals(ProposalOutcome.Reason.FEATURE_LEVEL, other.reason());
     assertEquals(1, proposer.refusedForFullDisk());
 
-    noRoom = Optional.empty();
+    noSpace = Optional.empty();
     propose(100);
     awaitEntries(2);
   }
@@ -259,7 +259,7 @@ class ProposerTest {
   }
 
   @Test
-  void goesOnAfterAnEntryThatCannotBeSent() {
+  void continuesAfterAnEntryThatCannotBeSent() {
     proposer.lead(7);
     raftFails = true;
     propose(10);
@@ -273,7 +273,7 @@ class ProposerTest {
   }
 
   @Test
-  void tellsTheOthersOfAnEntryWhenOneCallerFails() {
+  void notifiesTheOthersOfAnEntryWhenOneCallerFails() {
     var done = new ArrayList<PendingCommand>();
     for (int i = 0; i < 2; i++) {
       boolean fails = i == 0;
@@ -291,7 +291,7 @@ class ProposerTest {
                   })));
     }
 
-    new EntryInFlight(done, 0, (entry, tell) -> tell.run())
+    new EntryInFlight(done, 0, (entry, report) -> report.run())
         .applied(1, List.of(new Reply.Done(), new Reply.Done()));
 
     assertEquals(List.of(new ProposalOutcome.Applied(1, new Reply.Done())), outcomes);
@@ -363,7 +363,7 @@ class ProposerTest {
   }
 
   @Test
-  void tellsEachCallerOnce() {
+  void notifiesEachCallerOnce() {
     proposer.lead(7);
     propose(1);
     awaitEntries(1);

@@ -90,10 +90,10 @@ final class RowSumBench {
   }
 
   /** Returns the rows committed per second. */
-  private double commitWhile(BooleanSupplier goOn) {
+  private double commitWhile(BooleanSupplier proceed) {
     long began = System.nanoTime();
     long before = next;
-    while (goOn.getAsBoolean()) {
+    while (proceed.getAsBoolean()) {
       commit();
     }
     return (next - before) * 1e9 / (System.nanoTime() - began);

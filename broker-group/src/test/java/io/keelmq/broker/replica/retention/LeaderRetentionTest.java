@@ -138,7 +138,7 @@ class LeaderRetentionTest {
   }
 
   @Test
-  void whatIsKeptMovesSoThatTheOldLogGoesOnEveryReplica() throws Exception {
+  void whatIsKeptMovesSoThatTheOldLogIsDeletedOnEveryReplica() throws Exception {
     try (var cluster = begin(LeaderRetentionTest::hurried)) {
       fill(cluster, 10);
       var leader = cluster.group.leader();
@@ -254,7 +254,7 @@ class LeaderRetentionTest {
   }
 
   @Test
-  void theNextLeaderGoesOnWithWhatTheLastOneLeft() throws Exception {
+  void theNextLeaderContinuesWithWhatTheLastOneLeft() throws Exception {
     // Relocation is so slow that each leader copies only part of the bodies. It waits for the
     // snapshots, during which the first leader could copy them all.
     var ready = new AtomicBoolean();

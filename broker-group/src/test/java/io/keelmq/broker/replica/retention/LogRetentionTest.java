@@ -124,7 +124,7 @@ class LogRetentionTest {
    * in the new log, so retention based on them could delete all of it.
    */
   @Test
-  void looksAtNoRowsThatASnapshotIsReplacing() throws Exception {
+  void checksNoRowsThatASnapshotIsReplacing() throws Exception {
     try (var cluster = new SnapshotCluster(folder, 3).begin()) {
       String away = cluster.followers().get(0);
       cluster.awaitApplied(cluster.group.replica(away));

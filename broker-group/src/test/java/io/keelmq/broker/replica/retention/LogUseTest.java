@@ -51,7 +51,7 @@ class LogUseTest {
   }
 
   @Test
-  void looksAtWhatCanBeFreedOnly() {
+  void checksWhatCanBeFreedOnly() {
     assertEquals(OptionalLong.empty(), use(0, 90, 10, 0, 0).relocateUpTo(20, 0, false, ALL));
     assertEquals(120 - 10, use(0, 90, 0, 0).deadBytesBefore(21));
     assertEquals(10, use(0, 90, 0, 0).deadBytesBefore(20));
@@ -82,7 +82,7 @@ class LogUseTest {
   }
 
   @Test
-  void whoIsPressedCopiesWhateverMakesMoreRoomThanItTakes() {
+  void whoIsPressedCopiesWhateverMakesMoreSpaceThanItTakes() {
     var use = use(500, 50, 90);
     assertTrue(use.isOldestLive());
     assertEquals(OptionalLong.of(10), use.relocateUpTo(ALL, 1_000, true, ALL));

@@ -18,7 +18,7 @@ class ScanPauseTest {
   }
 
   @Test
-  void restsAsLongAsItWasTold() {
+  void restsAsLongAsConfigured() {
     assertEquals(500, afterReading(10, 1, 500));
   }
 

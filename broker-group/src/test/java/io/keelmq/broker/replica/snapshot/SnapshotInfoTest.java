@@ -32,7 +32,7 @@ class SnapshotInfoTest {
   }
 
   @Test
-  void tellsTheLevelInAFormatThatEarlierVersionsRefuse() throws Exception {
+  void reportsTheLevelInAFormatThatEarlierVersionsRefuse() throws Exception {
     Path file = folder.resolve("about");
     for (var features : List.of(new Features(2, "0.2.0", 7), new Features(9, "9 beta", 8))) {
       var about = new SnapshotInfo("c", "g", 9, 8, features);

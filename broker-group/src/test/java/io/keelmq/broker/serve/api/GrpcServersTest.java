@@ -121,21 +121,21 @@ class GrpcServersTest {
               EdgeSecurity.none(),
               MemoryBudget.standard(),
               System::nanoTime);
-      var told = new CompletableFuture<Boolean>();
-      servers.add(shared -> new Watching(shared.context(), told));
+      var reported = new CompletableFuture<Boolean>();
+      servers.add(shared -> new Watching(shared.context(), reported));
       servers.serve(identity(), group.replica(0), group.replica(0), new ApiStats());
 
       servers.start();
 
-      assertTrue(told.get(60, TimeUnit.SECONDS));
+      assertTrue(reported.get(60, TimeUnit.SECONDS));
       servers.stop(Duration.ofSeconds(1));
     }
   }
 
   private static final class Watching implements GrpcServers.Protocol {
 
-    Watching(ServerContext context, CompletableFuture<Boolean> told) {
-      context.watch().add(() -> told.complete(context.replica().leadership().isLeader()));
+    Watching(ServerContext context, CompletableFuture<Boolean> reported) {
+      context.watch().add(() -> reported.complete(context.replica().leadership().isLeader()));
     }
 
     @Override

@@ -347,7 +347,7 @@ class FollowedCatalogueTest {
 
   /** Goal: messages do not wait for the first group. */
   @Test
-  void goesOnWithoutTheFirstGroup() {
+  void continuesWithoutTheFirstGroup() {
     second.elect(1);
     first.elect(-1);
     var shared = new SharedConsumerGroups(context(1), new CatalogueFollower(context(1)));

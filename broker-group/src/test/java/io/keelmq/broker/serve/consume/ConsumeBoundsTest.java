@@ -107,7 +107,7 @@ class ConsumeBoundsTest {
   }
 
   @Test
-  void consumersThatReadNothingMakeRoomForOthers() throws Exception {
+  void consumersThatReadNothingMakeSpaceForOthers() throws Exception {
     publishBig("t", 350);
     // No consumer counts as stuck before the memory is full, however long it takes to fill it.
     cluster.stopClocks();

@@ -177,7 +177,7 @@ class ConsumeInputTest {
   }
 
   @Test
-  void aBadSettlementIsToldInItsResultAndTheOthersAreDone() throws Exception {
+  void aBadSettlementIsReportedInItsResultAndTheOthersAreDone() throws Exception {
     var producer = TestProducer.open(cluster.asyncStreams(0), "p", 0);
     producer.opened();
     producer.publish(1, run("t", 0, "a", "b"));

@@ -243,7 +243,7 @@ class ConsumeOrderTest {
   }
 
   @Test
-  void tellsWhatRetentionTookAndGoesOn() throws Exception {
+  void reportsWhatRetentionTookAndContinues() throws Exception {
     cluster.group.apply(new Command.CreateTopic("short", TopicType.NORMAL, 1, 60_000));
     publish(run("short", 0, messages(0, 5, "")));
     var early = TestConsumer.open(cluster.asyncStreams(0), consumer("c", "g", "short"), 2);
@@ -263,7 +263,7 @@ class ConsumeOrderTest {
   }
 
   @Test
-  void tellsWhatRetentionTookOfWhatWasGivenBack() throws Exception {
+  void reportsWhatRetentionTookOfWhatWasGivenBack() throws Exception {
     cluster.group.apply(new Command.CreateTopic("short", TopicType.NORMAL, 1, 60_000));
     publish(run("short", 0, messages(0, 3, "")));
     var early = TestConsumer.open(cluster.asyncStreams(0), consumer("c", "g", "short"), 3);

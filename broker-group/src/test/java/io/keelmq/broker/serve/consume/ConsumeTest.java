@@ -273,7 +273,7 @@ class ConsumeTest {
   }
 
   @Test
-  void aClientThatComesBackInTimeGoesOnWithWhatItHolds() throws Exception {
+  void aClientThatComesBackInTimeContinuesWithWhatItHolds() throws Exception {
     publishMany("t", 0, 0, 4);
     var consumer =
         TestConsumer.open(
@@ -361,7 +361,7 @@ class ConsumeTest {
   }
 
   @Test
-  void theLaterOfTwoStreamsOfAConsumerGoesOnIfItArrivesFirst() throws Exception {
+  void theLaterOfTwoStreamsOfAConsumerContinuesIfItArrivesFirst() throws Exception {
     var later = TestConsumer.open(cluster.asyncStreams(1), numbered(7, 2), 10);
 
     var late = TestConsumer.start(cluster.asyncStreams(2), numbered(7, 1));

@@ -315,7 +315,7 @@ class GroupFiltersTest {
   }
 
   @Test
-  void goesOnWhileADeploymentChangesTheFilterOfOneInstanceAfterTheOther() throws Exception {
+  void continuesWhileADeploymentChangesTheFilterOfOneInstanceAfterTheOther() throws Exception {
     var first = open("c1", "a");
     var second = open("c2", "a");
     first.close();
@@ -397,7 +397,7 @@ class GroupFiltersTest {
   }
 
   @Test
-  void tellsMembersAndWhatWaitsForEachFilter() throws Exception {
+  void reportsMembersAndWhatWaitsForEachFilter() throws Exception {
     var a = open("ca", "a");
     open("cb", "b").close();
     publish("a", "b", "b");

@@ -172,7 +172,7 @@ class PlannedQueueTest {
   }
 
   @Test
-  void theSameWhereAFilterLooksIntoTheRecords() {
+  void theSameWhereAFilterReadsTheRecords() {
     retentionComesInBetween("red");
   }
 

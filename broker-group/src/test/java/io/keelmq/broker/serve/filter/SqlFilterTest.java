@@ -123,7 +123,7 @@ class SqlFilterTest {
           1 = 1                             | TRUE
           'a' = 'b'                         | FALSE
           """)
-  void tellsTheTruth(String expression, Truth expected) throws Exception {
+  void isTruthful(String expression, Truth expected) throws Exception {
     boolean matches = SqlFilter.compile(expression).matches("red", PROPERTIES);
     boolean oppositeMatches =
         SqlFilter.compile("NOT (" + expression + ")").matches("red", PROPERTIES);

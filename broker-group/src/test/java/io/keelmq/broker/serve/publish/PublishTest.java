@@ -71,7 +71,7 @@ class PublishTest {
   }
 
   @Test
-  void tellsAProducerWhoseBatchWaitsForMemoryThatItWorks() throws Exception {
+  void notifiesAProducerWhoseBatchWaitsForMemoryThatItWorks() throws Exception {
     MemoryShare batches = cluster.context(0).memory().share(MemoryUse.BATCHES);
     // The test takes all memory for batches, as batches of other producers would.
     batches.acquire(batches.limitBytes());
@@ -104,7 +104,7 @@ class PublishTest {
   }
 
   @Test
-  void tellsAGapThatIsTheProducersOwn() throws Exception {
+  void reportsAGapThatIsTheProducersOwn() throws Exception {
     var producer = TestProducer.open(cluster.asyncStreams(0), "p", 0);
     producer.opened();
     producer.publish(1, run("t", 0, "a"));
@@ -115,7 +115,7 @@ class PublishTest {
   }
 
   @Test
-  void rejectsABatchAndLetsTheProducerGoOn() throws Exception {
+  void rejectsABatchAndLetsTheProducerContinue() throws Exception {
     var producer = TestProducer.open(cluster.asyncStreams(1), "p", 0);
     producer.opened();
     producer.publish(1, run("nowhere", 0, "a"));

@@ -67,7 +67,7 @@ class TransactionChecksTest {
     List.of(a, b, slow).forEach(producer -> checks.add(DEALS, producer));
 
     for (int i = 1; i <= 6; i++) {
-      tell(due(half(i)));
+      report(due(half(i)));
     }
 
     assertEquals(6, a.asked.size() + b.asked.size());
@@ -108,12 +108,12 @@ class TransactionChecksTest {
     checks.add(DEALS, slow);
     var check = due(half(1));
 
-    tell(check);
+    report(check);
     assertEquals(1, stats.checksDropped());
 
     slow.ready = true;
     group.hideEntries(true);
-    tell(check);
+    report(check);
     assertEquals(2, stats.checksDropped());
     assertEquals(0, slow.asked.size());
   }
@@ -131,24 +131,24 @@ class TransactionChecksTest {
     var first = due(again);
     var second = due(again);
 
-    tell(ofDecided);
-    tell(first);
+    report(ofDecided);
+    report(first);
     assertEquals(0, producer.asked.size());
 
-    tell(second);
+    report(second);
     assertEquals(2, producer.asked.get(0).getCheck());
     assertEquals(0, stats.checksDropped());
   }
 
   @Test
-  void tellsWhatWasHeardAndNothingElse() {
+  void reportsWhatWasHeardAndNothingElse() {
     var producer = new FakeProducer();
     HeldId half = half(1);
-    tell(due(half));
+    report(due(half));
     checks.add(DEALS, producer);
-    tell(due(half));
+    report(due(half));
     producer.hears = false;
-    tell(due(half));
+    report(due(half));
 
     assertEquals(2, producer.asked.size());
     assertEquals(List.of(new Command.HeardCheck(topicId, half, 2)), heard);
@@ -184,20 +184,20 @@ class TransactionChecksTest {
 
   /** Advances time to the next check of a half message and returns that check. */
   private Effect.CheckTransaction due(HeldId id) {
-    var told = new CompletableFuture<Effect.CheckTransaction>();
+    var reported = new CompletableFuture<Effect.CheckTransaction>();
     group
         .replica(0)
         .onApplied(
             effects -> {
               for (Effect effect : effects) {
                 if (effect instanceof Effect.CheckTransaction check && check.held().equals(id)) {
-                  told.complete(check);
+                  reported.complete(check);
                 }
               }
             });
     group.passTime(Limits.CHECK_INTERVAL_MILLIS);
     group.apply(new Command.AdvanceTime());
-    return told.orTimeout(20, TimeUnit.SECONDS).join();
+    return reported.orTimeout(20, TimeUnit.SECONDS).join();
   }
 
   private HeldId half(long sequence) {
@@ -219,7 +219,7 @@ class TransactionChecksTest {
     return held.get(held.size() - 1).id();
   }
 
-  private void tell(Effect.CheckTransaction check) {
+  private void report(Effect.CheckTransaction check) {
     checks.applied(List.of(check));
     runTasks();
   }

@@ -96,7 +96,7 @@ class ReadBoundsTest {
   }
 
   @Test
-  void readersThatTakeNothingMakeRoomForOthers() throws Exception {
+  void readersThatTakeNothingMakeSpaceForOthers() throws Exception {
     var idle = new ArrayList<Reading>();
     while (!reads.isFull()) {
       long before = reads.usedBytes();

@@ -169,7 +169,7 @@ class ReadTest {
   }
 
   @Test
-  void tellsWhatRetentionTook() throws Exception {
+  void reportsWhatRetentionTook() throws Exception {
     cluster.group.apply(new Command.CreateTopic("r", TopicType.NORMAL, 1, 1_000));
     publish(run("r", 0, "old"));
     cluster.group.passTime(60_000);

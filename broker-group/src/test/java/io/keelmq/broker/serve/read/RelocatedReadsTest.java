@@ -63,7 +63,7 @@ class RelocatedReadsTest {
   }
 
   @Test
-  void aReaderGoesOnAtTheNewPlace() throws Exception {
+  void aReaderContinuesAtTheNewPlace() throws Exception {
     var reader =
         TestReader.open(cluster.asyncStreams(0), ReadRequest.newBuilder().setTopic("t").build());
     assertTrue(reader.response().hasOpened());
@@ -82,7 +82,7 @@ class RelocatedReadsTest {
   }
 
   @Test
-  void aPlannerThatFiltersLooksAtTheNewPlace() throws Exception {
+  void aPlannerThatFiltersChecksTheNewPlace() throws Exception {
     var consumer =
         TestConsumer.open(cluster.asyncStreams(0), consumer("c", "g", "t").setTags("yes"), 9);
 

@@ -112,7 +112,7 @@ class PolledLeasesTest {
   }
 
   /** Advances time and waits until the leases that are due have been checked. */
-  private void skipToTheNextLook() {
+  private void skipToTheNextCheck() {
     skipUntilRenewed(PolledLeases.CHECK_EVERY_MILLIS + 1_000);
   }
 
@@ -177,7 +177,7 @@ class PolledLeasesTest {
     cluster.group.elect(1);
     sendAndReceive(1, "m2");
     passTime(10_000);
-    skipToTheNextLook();
+    skipToTheNextCheck();
     passTime(11_000);
 
     TestSdk.Received again = sdk(1).receive(kept());
@@ -210,7 +210,7 @@ class PolledLeasesTest {
     awaitReached(0, 1);
 
     for (int i = 0; i < 5; i++) {
-      skipToTheNextLook();
+      skipToTheNextCheck();
       passTime(PolledLeases.CHECK_EVERY_MILLIS);
     }
 
@@ -224,7 +224,7 @@ class PolledLeasesTest {
 
   /** The other replica died before it sent the answer to the client. */
   @Test
-  void doesNotKeepUpWhatAnotherReplicaDoesNotTellOf() {
+  void doesNotKeepUpWhatAnotherReplicaDoesNotReport() {
     sdk(0).send("t", "m1");
     receiveUntold(kept());
 
@@ -265,22 +265,22 @@ class PolledLeasesTest {
   }
 
   @Test
-  void aReplicaOfAnEarlierVersionTellsNothingAndIsBelieved() {
+  void aReplicaOfAnEarlierVersionReportsNothingAndIsBelieved() {
     sdk(0).send("t", "m1");
     asForwardedTo(0).receive(kept());
 
-    skipToTheNextLook();
+    skipToTheNextCheck();
 
     assertEquals(0, cluster.stats(0).disownedLeases());
   }
 
   @Test
-  void theNextLeaderIsToldWhatHasReachedItsClient() {
+  void theNextLeaderLearnsWhatHasReachedItsClient() {
     sendAndReceive(2, "m1");
     awaitReached(0, 1);
 
     electAndAwaitReached(1, 1);
-    skipToTheNextLook();
+    skipToTheNextCheck();
     passTime(PolledLeases.CHECK_EVERY_MILLIS);
 
     assertEquals(0, cluster.stats(1).disownedLeases());
@@ -289,17 +289,17 @@ class PolledLeasesTest {
 
   /** The previous leader also reports the leases in its own answers. */
   @Test
-  void theNextLeaderIsToldByTheOneBefore() {
+  void theNextLeaderLearnsFromTheOneBefore() {
     sendAndReceive(0, "m1");
 
     electAndAwaitReached(1, 1);
-    skipToTheNextLook();
+    skipToTheNextCheck();
 
     assertEquals(0, cluster.stats(1).disownedLeases());
   }
 
   @Test
-  void goesOnAfterATransferOfLeadershipThatFailed() {
+  void continuesAfterATransferOfLeadershipThatFailed() {
     sendAndReceive(2, "m1");
     awaitReached(0, 1);
 
@@ -307,7 +307,7 @@ class PolledLeasesTest {
     Awaitility.await().until(() -> cluster.stats(0).planners() == 0);
     cluster.group.lead(0);
     for (int i = 0; i < 2; i++) {
-      skipToTheNextLook();
+      skipToTheNextCheck();
       passTime(PolledLeases.CHECK_EVERY_MILLIS);
     }
 
@@ -332,7 +332,7 @@ class PolledLeasesTest {
     awaitEarlierCalls(0);
 
     for (int i = 0; i < 10; i++) {
-      skipToTheNextLook();
+      skipToTheNextCheck();
       passTime(PolledLeases.CHECK_EVERY_MILLIS);
     }
 
@@ -358,7 +358,7 @@ class PolledLeasesTest {
 
     assertEquals(List.of("m1"), again.ids());
     assertEquals(1, attempt(again));
-    skipToTheNextLook();
+    skipToTheNextCheck();
     assertEquals(0, cluster.stats(1).disownedLeases());
     var acked = sdk(1).ack("g", "t", again.handle());
     assertEquals(Code.OK, acked.getEntries(0).getStatus().getCode());

@@ -134,7 +134,7 @@ class ReceiveTest {
   }
 
   @Test
-  void tellsARetriedSendByItsId() {
+  void recognizesARetriedSendByItsId() {
     var first = sdk(0).send("t", "m1").getEntries(0);
     var again = sdk(2).send("t", "m1").getEntries(0);
 
@@ -224,7 +224,7 @@ class ReceiveTest {
   }
 
   @Test
-  void goesOnAtTheNextLeader() throws Exception {
+  void continuesAtTheNextLeader() throws Exception {
     sdk(0).receive(TestSdk.receive("g", "t").setBatchSize(0));
     TestSdk waiting = sdk(2);
     var poll = CompletableFuture.supplyAsync(() -> waiting.receive(TestSdk.receive("g", "t")));
@@ -354,7 +354,7 @@ class ReceiveTest {
   }
 
   @Test
-  void namesALeaseAnewWhenItIsChanged() {
+  void namesALeaseAgainWhenItIsChanged() {
     sdk(0).send("t", "m1");
     String first = sdk(1).receive(TestSdk.receive("g", "t")).handle();
 

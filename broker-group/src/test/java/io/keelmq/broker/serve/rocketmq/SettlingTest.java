@@ -72,7 +72,7 @@ class SettlingTest {
 
   /** The Go SDK treats every answer as a success and reports only gRPC errors. */
   @Test
-  void tellsGoThatAnAcknowledgementIsInDoubt() {
+  void notifiesGoThatAnAcknowledgementIsInDoubt() {
     var go = sdk("a").put("x-mq-language", "GO");
     go.send("t", "m1");
     String handle = go.receive(TestSdk.receive("g", "t")).handle();

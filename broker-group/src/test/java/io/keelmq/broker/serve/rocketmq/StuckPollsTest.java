@@ -36,7 +36,7 @@ class StuckPollsTest {
   private final MemoryBudget memory = new MemoryBudget(160L << 20, 48L << 20, () -> 0);
 
   /** The memory for delivered but unread messages of all consumers of a replica. */
-  private final long roomBytes = memory.share(MemoryUse.DELIVERIES).limitBytes();
+  private final long spaceBytes = memory.share(MemoryUse.DELIVERIES).limitBytes();
 
   private ApiCluster cluster;
   private ManagedChannel connection;
@@ -81,7 +81,7 @@ class StuckPollsTest {
   }
 
   @Test
-  void pollsThatReadNothingMakeRoomForOthers() throws Exception {
+  void pollsThatReadNothingMakeSpaceForOthers() throws Exception {
     var sdk = new TestSdk(cluster, 0, "client");
     ByteString body = ByteString.copyFrom(new byte[BODY_BYTES]);
     for (int i = 0; i < MESSAGES; i++) {
@@ -92,7 +92,7 @@ class StuckPollsTest {
     var ended = new CompletableFuture<Status>();
     var idle = pollIdly(ended);
     eventually(() -> cluster.stats(0).deliveredMessages() == 1);
-    while (cluster.stats(0).undeliveredBytes() < roomBytes) {
+    while (cluster.stats(0).undeliveredBytes() < spaceBytes) {
       long before = cluster.stats(0).deliveredMessages();
       pollIdly(new CompletableFuture<>());
       eventually(() -> cluster.stats(0).deliveredMessages() > before);
@@ -109,6 +109,6 @@ class StuckPollsTest {
     idle.request(MESSAGES);
     assertTrue(!ended.get(60, TimeUnit.SECONDS).isOk(), "the call is reset");
     assertTrue(cluster.stats(0).refused().get(Code.TOO_MANY_REQUESTS) > 0);
-    eventually(() -> cluster.stats(0).undeliveredBytes() < roomBytes);
+    eventually(() -> cluster.stats(0).undeliveredBytes() < spaceBytes);
   }
 }

@@ -122,7 +122,7 @@ class TelemetryTest {
   }
 
   @Test
-  void tellsAProducerHowToSend() throws Exception {
+  void notifiesAProducerHowToSend() throws Exception {
     var stream = new Stream(sdk(1));
 
     stream.say(producer("delay"));
@@ -140,7 +140,7 @@ class TelemetryTest {
   }
 
   @Test
-  void tellsAConsumerHowItsGroupIs() throws Exception {
+  void notifiesAConsumerHowItsGroupIs() throws Exception {
     cluster.group.apply(
         new Command.CreateConsumerGroup(
             "ordered", new ConsumerGroupSettings(ConsumptionKind.LEASE, true, 5, false)));
@@ -189,7 +189,7 @@ class TelemetryTest {
   }
 
   @Test
-  void tellsAConsumerTheDefaultsWhileThereIsNoLeader() throws Exception {
+  void notifiesAConsumerTheDefaultsWhileThereIsNoLeader() throws Exception {
     cluster.group.elect(-1);
     var stream = new Stream(sdk(1));
 
@@ -284,7 +284,7 @@ class TelemetryTest {
 
   /** Version 1.0.8 of the Node.js SDK reads the seconds of a duration as milliseconds. */
   @Test
-  void tellsNodesProducersPausesThatTheyKeep() throws Exception {
+  void notifiesNodesProducersPausesThatTheyKeep() throws Exception {
     var node =
         new TestSdk(cluster, 0, "node")
             .put("x-mq-language", "HTTP")

@@ -18,7 +18,7 @@ class LeadershipWatchTest {
   private final FakeGroup group = new FakeGroup(1, 2);
   private final ScheduledThreadPoolExecutor timer = new ScheduledThreadPoolExecutor(1);
   private final AtomicInteger refusals = new AtomicInteger();
-  private final AtomicInteger told = new AtomicInteger();
+  private final AtomicInteger reported = new AtomicInteger();
   private final Executor calls =
       task -> {
         if (refusals.getAndUpdate(left -> Math.max(0, left - 1)) > 0) {
@@ -35,20 +35,20 @@ class LeadershipWatchTest {
   }
 
   @Test
-  void tellsOfALeadThatWasTakenBefore() {
+  void reportsALeadThatWasTakenBefore() {
     group.elect(0);
     var late = new LeadershipWatch(group.replica(0), calls, timer);
-    late.add(told::incrementAndGet);
+    late.add(reported::incrementAndGet);
 
     late.changed();
     late.changed();
 
-    assertEquals(1, told.get());
+    assertEquals(1, reported.get());
   }
 
   @Test
-  void tellsWhatCouldNotBeToldAtOnce() {
-    watch.add(told::incrementAndGet);
+  void reportsWhatCouldNotBeReportedAtOnce() {
+    watch.add(reported::incrementAndGet);
     refusals.set(3);
     // The timer repeats the refused notification only after both changes.
     var changesMade = new CompletableFuture<Void>();
@@ -60,11 +60,11 @@ class LeadershipWatchTest {
     watch.changed();
     changesMade.complete(null);
 
-    Awaitility.await().atMost(Duration.ofSeconds(60)).until(() -> told.get() > 0);
+    Awaitility.await().atMost(Duration.ofSeconds(60)).until(() -> reported.get() > 0);
     assertEquals(0, refusals.get());
     group.elect(0);
     watch.changed();
-    Awaitility.await().atMost(Duration.ofSeconds(60)).until(() -> told.get() > 1);
-    assertEquals(2, told.get(), "changes that came while one waited are told together");
+    Awaitility.await().atMost(Duration.ofSeconds(60)).until(() -> reported.get() > 1);
+    assertEquals(2, reported.get(), "changes that came while one waited are told together");
   }
 }

@@ -127,7 +127,7 @@ class RecordScanTest {
 
   /** Prints the speed. It depends on the machine, so the test does not assert it. */
   @Test
-  void looksAtAMillionMessages() {
+  void checksAMillionMessages() {
     ByteString records =
         ApiCluster.records(
             Collections.nCopies(

@@ -248,7 +248,7 @@ class LogEntryBytesTest {
   }
 
   @Test
-  void tellsTheTimeOfAnEntryWithoutReadingTheRest() {
+  void reportsTheTimeOfAnEntryWithoutReadingTheRest() {
     for (long time : new long[] {1, 1_700_000_000_000L, Long.MAX_VALUE}) {
       ByteBuffer entry = LogEntryBytes.encode(time, List.of(), List.of());
       assertEquals(OptionalLong.of(time), LogEntryBytes.timeMillis(entry));
@@ -535,11 +535,11 @@ class LogEntryBytesTest {
         .flip();
   }
 
-  private static void assertUnreadable(ByteBuffer entry, String told) {
+  private static void assertUnreadable(ByteBuffer entry, String reported) {
     var refusal =
         assertThrows(UnreadableEntryException.class, () -> LogEntryBytes.decode(5, entry));
     assertTrue(refusal.getMessage().contains("entry 5"), refusal.getMessage());
-    assertTrue(refusal.getMessage().contains(told), refusal.getMessage());
+    assertTrue(refusal.getMessage().contains(reported), refusal.getMessage());
   }
 
   private static ByteBuffer bytes(String text) {

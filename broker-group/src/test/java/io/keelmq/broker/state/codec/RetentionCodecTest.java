@@ -135,7 +135,7 @@ class RetentionCodecTest {
   }
 
   @Test
-  void aProposalHasTheBytesThatItsBodiesTellOf() {
+  void aProposalHasTheBytesThatItsBodiesReport() {
     var fits =
         new Proposal(Optional.empty(), relocation(0, 0), List.of(FIRST, SECOND), outcome -> {});
     assertEquals(5, fits.recordBytes());

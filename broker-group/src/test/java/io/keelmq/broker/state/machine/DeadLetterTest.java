@@ -71,7 +71,7 @@ class DeadLetterTest {
   }
 
   @Test
-  void neighboursAreBuriedInOneRow() {
+  void neighboursAreDeadLetteredInOneRow() {
     story.sendPlain(5);
     story.deadLetter(story.grantTo(5).get(0).id(), 1, 2, 3);
 
@@ -84,7 +84,7 @@ class DeadLetterTest {
   }
 
   @Test
-  void buriesManyInBoundedSteps() {
+  void deadLettersManyInBoundedSteps() {
     for (int i = 0; i < 1_000; i++) {
       story.sendPlain(1);
     }
@@ -142,7 +142,7 @@ class DeadLetterTest {
   }
 
   @Test
-  void messagesThatAreGoneAreNotBuriedAndNotLeased() {
+  void messagesThatAreGoneAreNotDeadLetteredAndNotLeased() {
     var script = story.script;
     script.apply(new Command.AlterTopic("orders", OptionalInt.empty(), OptionalLong.of(10_000)));
     story.at(0).sendPlain(3);

@@ -73,7 +73,7 @@ class FeatureLevelsTest {
   }
 
   @Test
-  void tellsWhatAReplicaSupports() {
+  void reportsWhatAReplicaSupports() {
     assertEquals(new LevelRange(1, 1), LevelRange.reported(0, 0));
     assertEquals(new LevelRange(2, 4), LevelRange.reported(2, 4));
     assertEquals(new LevelRange(1, 2), new LevelRange(1, 3).heldAt(2));

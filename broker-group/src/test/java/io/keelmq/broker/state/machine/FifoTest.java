@@ -189,7 +189,7 @@ class FifoTest {
   }
 
   @Test
-  void theLastAttemptBuriesTheFirstAndLetsTheOthersGoOn() {
+  void theLastAttemptDeadLettersTheFirstAndLetsTheOthersContinue() {
     story.send(A, A);
     story.at(0).grantTo(2);
     story.at(30_000).advanceTime();

@@ -69,7 +69,7 @@ class HeldMessagesTest {
   }
 
   @Test
-  void tellsTheLeaderWhenSomethingIsDue() {
+  void notifiesTheLeaderWhenSomethingIsDue() {
     var outcome =
         script.outcome(
             Optional.empty(), batch("p", 1, held("later", 0, 100, Placing.at(time(5_000)))));
@@ -331,7 +331,7 @@ class HeldMessagesTest {
   }
 
   @Test
-  void keepsNoMoreThanItHasRoomFor() {
+  void keepsNoMoreThanItHasSpaceFor() {
     script.tables.put(Table.META, Keys.counter(Counters.HELD), Rows.int64(Limits.MAX_HELD - 1));
     var one = held("later", 0, 100, Placing.at(time(50)));
     var other = held("later", 0, 110, Placing.at(time(50)));

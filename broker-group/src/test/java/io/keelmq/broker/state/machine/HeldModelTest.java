@@ -103,7 +103,7 @@ class HeldModelTest {
         case 4, 5 -> decide();
         default -> advance();
       }
-      look();
+      probe();
     }
     // Long enough for every delay and every check. After that, no message may be pending.
     long left = 200_000;
@@ -111,7 +111,7 @@ class HeldModelTest {
       nowMillis = Math.max(nowMillis, script.view.nextDueMillis().getAsLong() - time(0));
       script.at(nowMillis);
       advance();
-      look();
+      probe();
       assertTrue(--left > 0, "seed " + seed + ": no end of what is due");
     }
 
@@ -302,7 +302,7 @@ class HeldModelTest {
   }
 
   /** Reads the new messages of the queues, as a reader would. */
-  private void look() {
+  private void probe() {
     for (var topic : topics.entrySet()) {
       for (int queue = 0; queue < 2; queue++) {
         String key = topic.getKey() + ":" + queue;

@@ -168,7 +168,7 @@ class LeaseTest {
   }
 
   @Test
-  void aLookForReadyBatchesWalksOverNoneThatWere() {
+  void aSearchForReadyBatchesWalksOverNoneThatWere() {
     for (int i = 0; i < 200; i++) {
       story.sendPlain(1);
       story.nack(story.grantTo(i + 1).get(0).id(), 0);
@@ -189,7 +189,7 @@ class LeaseTest {
   }
 
   @Test
-  void tellsOfAReadyBatchThatHasAnotherName() {
+  void reportsAReadyBatchThatHasAnotherName() {
     story.sendPlain(2);
     var lease = story.at(0).grantTo(2).get(0);
     story.at(30_000).advanceTime();
@@ -252,7 +252,7 @@ class LeaseTest {
   }
 
   @Test
-  void pausesWhenTooManyBatchesAreOutAndGoesOnWhenSomeAreSettled() {
+  void pausesWhenTooManyBatchesAreOutAndContinuesWhenSomeAreSettled() {
     for (int i = 0; i < Limits.MAX_BATCHES_PER_QUEUE / 4_000; i++) {
       story.sendPlain(4_000);
     }

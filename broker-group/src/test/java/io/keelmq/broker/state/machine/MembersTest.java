@@ -38,9 +38,10 @@ class MembersTest {
     assertEquals(
         List.of("n1", "n2", "n3"),
         script.view.members().stream().map(Members.MemberRecord::node).toList());
-    assertEquals(FIRST + 2, seat("n2").voting());
-    assertEquals("h:8082", seat("n2").clientAddress());
-    assertTrue(script.view.members().stream().allMatch(seat -> seat.underWay().isEmpty()));
+    assertEquals(FIRST + 2, memberRecord("n2").voting());
+    assertEquals("h:8082", memberRecord("n2").clientAddress());
+    assertTrue(
+        script.view.members().stream().allMatch(memberRecord -> memberRecord.underWay().isEmpty()));
   }
 
   @Test
@@ -64,23 +65,23 @@ class MembersTest {
     script.apply(founders(3));
 
     expect(Reply.Done.class, script.apply(join("n2", 10)));
-    assertEquals(FIRST + 4, seat("n2").joining());
+    assertEquals(FIRST + 4, memberRecord("n2").joining());
     // The same process repeats its request.
     expect(Reply.Done.class, script.apply(join("n2", 10)));
-    assertEquals(FIRST + 4, seat("n2").joining());
+    assertEquals(FIRST + 4, memberRecord("n2").joining());
     // The node was wiped again before it became a voter.
     expect(Reply.Done.class, script.apply(join("n2", 11)));
-    assertEquals(FIRST + 5, seat("n2").joining());
-    assertEquals(FIRST + 2, seat("n2").voting());
+    assertEquals(FIRST + 5, memberRecord("n2").joining());
+    assertEquals(FIRST + 2, memberRecord("n2").voting());
 
     // The report of the replaced incarnation is ignored.
     expect(Reply.Done.class, script.apply(new ReplicaVotes("n2", FIRST + 4)));
-    assertEquals(FIRST + 2, seat("n2").voting());
+    assertEquals(FIRST + 2, memberRecord("n2").voting());
     expect(Reply.Done.class, script.apply(new ReplicaVotes("n2", FIRST + 5)));
-    assertEquals(FIRST + 5, seat("n2").voting());
-    assertEquals(0, seat("n2").joining());
+    assertEquals(FIRST + 5, memberRecord("n2").voting());
+    assertEquals(0, memberRecord("n2").joining());
     expect(Reply.Done.class, script.restart().apply(join("n3", 12)));
-    assertEquals(FIRST + 6, seat("n3").joining());
+    assertEquals(FIRST + 6, memberRecord("n3").joining());
   }
 
   @Test
@@ -94,7 +95,7 @@ class MembersTest {
     script.apply(announce("n2", false));
     script.apply(join("n2", 10));
 
-    assertEquals(FIRST + 5, seat("n2").joining());
+    assertEquals(FIRST + 5, memberRecord("n2").joining());
   }
 
   @Test
@@ -104,7 +105,7 @@ class MembersTest {
 
     expectRejected(Rejection.MEMBERSHIP, script.apply(join("n1", 1)));
 
-    assertEquals(0, seat("n1").joining());
+    assertEquals(0, memberRecord("n1").joining());
   }
 
   @Test
@@ -123,12 +124,12 @@ class MembersTest {
 
     expect(Reply.Done.class, script.apply(announce("n4", false)));
     expect(Reply.Done.class, script.apply(announce("n4", false)));
-    assertTrue(seat("n4").announced());
-    assertTrue(seat("n4").underWay().isPresent());
+    assertTrue(memberRecord("n4").announced());
+    assertTrue(memberRecord("n4").underWay().isPresent());
     script.apply(join("n4", 5));
     script.apply(new ReplicaVotes("n4", FIRST + 4));
 
-    assertEquals(FIRST + 4, seat("n4").voting());
+    assertEquals(FIRST + 4, memberRecord("n4").voting());
     expectRejected(Rejection.MEMBERSHIP, script.apply(announce("n4", false)));
     expectRejected(
         Rejection.MEMBERSHIP, script.apply(new AnnounceReplica("n5", "h:10914", "h:1", false)));
@@ -140,7 +141,7 @@ class MembersTest {
     script.apply(announce("n4", true));
     script.apply(join("n4", 5));
     // A learner that stays a learner does not block other changes.
-    assertEquals(Optional.empty(), seat("n4").underWay());
+    assertEquals(Optional.empty(), memberRecord("n4").underWay());
     expect(Reply.Done.class, script.apply(announce("n5", false)));
 
     expectRejected(Rejection.MEMBERSHIP, script.apply(new PromoteReplica("n4")));
@@ -148,7 +149,7 @@ class MembersTest {
     script.apply(new ReplicaLeft("n5", 0));
     expect(Reply.Done.class, script.apply(new PromoteReplica("n4")));
 
-    assertTrue(seat("n4").underWay().isPresent());
+    assertTrue(memberRecord("n4").underWay().isPresent());
     expectRejected(Rejection.MEMBERSHIP, script.apply(new PromoteReplica("n9")));
     expect(Reply.Done.class, script.apply(new PromoteReplica("n1")));
   }
@@ -191,12 +192,12 @@ class MembersTest {
     script.apply(join("n2", 1));
 
     expect(Reply.Done.class, script.apply(new ReplicaLeft("n2", FIRST)));
-    assertEquals(FIRST + 4, seat("n2").joining());
+    assertEquals(FIRST + 4, memberRecord("n2").joining());
     expect(Reply.Done.class, script.apply(new ReplicaLeft("n2", FIRST + 4)));
 
-    assertEquals(0, seat("n2").joining());
-    assertEquals(FIRST + 2, seat("n2").voting());
-    assertEquals(Optional.empty(), seat("n2").underWay());
+    assertEquals(0, memberRecord("n2").joining());
+    assertEquals(FIRST + 2, memberRecord("n2").voting());
+    assertEquals(Optional.empty(), memberRecord("n2").underWay());
   }
 
   @Test
@@ -215,7 +216,7 @@ class MembersTest {
     assertEquals(script.view.members(), other.view.members());
   }
 
-  private Members.MemberRecord seat(String node) {
+  private Members.MemberRecord memberRecord(String node) {
     return script.view.member(node).orElseThrow();
   }
 

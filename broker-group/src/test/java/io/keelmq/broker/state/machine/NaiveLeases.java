@@ -107,7 +107,7 @@ final class NaiveLeases {
                         (earlier, message) ->
                             assertTrue(
                                 message.hash != hash
-                                    || message.state == State.DOOMED
+                                    || message.state == State.EXHAUSTED
                                     || lease.offsets().contains(earlier),
                                 offset + " is delivered before " + earlier));
               }
@@ -157,7 +157,7 @@ final class NaiveLeases {
     boolean held = false;
     for (long offset : List.copyOf(out.keySet())) {
       NaiveMessage message = out.get(offset);
-      if (message.hash == hash && message.state != State.DOOMED) {
+      if (message.hash == hash && message.state != State.EXHAUSTED) {
         // Blocked messages that retention deleted are removed with the batch that they waited for.
         held |= offset >= first || message.state != State.BLOCKED || !freed.contains(hash);
       }
@@ -256,7 +256,7 @@ final class NaiveLeases {
         || (settlement.kind() == SettlementKind.DISOWN
             && (!chosen.firstEntry().getValue().atClient
                 || chosen.firstEntry().getValue().state == State.READY))
-        || (chosen.firstEntry().getValue().state == State.DOOMED
+        || (chosen.firstEntry().getValue().state == State.EXHAUSTED
             && settlement.kind() != SettlementKind.ACK)) {
       assertEquals(0, reply.messages());
       return;
@@ -375,7 +375,7 @@ final class NaiveLeases {
     boolean lowest = offset == batch.firstKey();
     batch.tailMap(offset, false).values().forEach(message -> block(message, message.attempt - 1));
     if (last) {
-      first.state = State.DOOMED;
+      first.state = State.EXHAUSTED;
       first.hash = 0;
       first.lease = Optional.empty();
       if (lowest) {
@@ -419,7 +419,7 @@ final class NaiveLeases {
         .values()
         .forEach(
             message -> {
-              message.state = State.DOOMED;
+              message.state = State.EXHAUSTED;
               message.hash = 0;
               message.lease = Optional.empty();
             });

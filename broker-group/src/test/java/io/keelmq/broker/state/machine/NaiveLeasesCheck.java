@@ -37,7 +37,7 @@ final class NaiveLeasesCheck {
     naive.freed.clear();
     for (long offset : List.copyOf(naive.out.keySet())) {
       NaiveMessage message = naive.out.get(offset);
-      if (message.state == State.DOOMED && !byOffset.containsKey(offset)) {
+      if (message.state == State.EXHAUSTED && !byOffset.containsKey(offset)) {
         naive.out.remove(offset);
         naive.dead.merge(offset, 1, Integer::sum);
       } else if (message.state == State.BLOCKED) {

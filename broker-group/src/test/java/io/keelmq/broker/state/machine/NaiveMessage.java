@@ -10,7 +10,7 @@ final class NaiveMessage {
     LEASED,
     READY,
     BLOCKED,
-    DOOMED
+    EXHAUSTED
   }
 
   State state;

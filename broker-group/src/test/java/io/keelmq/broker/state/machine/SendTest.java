@@ -211,7 +211,7 @@ class SendTest {
   }
 
   @Test
-  void looksForOldMessageIdsBehindThoseItHasForgotten() {
+  void searchesForOldMessageIdsBehindThoseItHasForgotten() {
     for (int i = 0; i < 1_000; i++) {
       script.at(i).apply(byId("c", "orders", 0, "m" + i));
     }

@@ -120,7 +120,7 @@ class TrimQueuesTest {
   }
 
   @Test
-  void touchesNoMoreRowsThanASweepAndGoesOnWithTheNextCommand() {
+  void touchesNoMoreRowsThanASweepAndContinuesWithTheNextCommand() {
     sizedTopic(0, 50);
     for (int i = 1; i <= 1_000; i++) {
       script.apply(batch("p", i, run("sized", 0, 1)));

@@ -398,7 +398,7 @@ class RocksTablesTest {
   }
 
   @Test
-  void refusesAMissingFileInsteadOfBeginningAnew() throws IOException {
+  void refusesAMissingFileInsteadOfBeginningAgain() throws IOException {
     fill();
     Files.delete(largest(".sst"));
     assertThrows(StoreException.class, () -> RocksTables.open(store()));
@@ -463,7 +463,7 @@ class RocksTablesTest {
   }
 
   @Test
-  void beginsAnewAfterADiscardAndAfterACrashWhileBeingMade() throws IOException {
+  void beginsAgainAfterADiscardAndAfterACrashWhileBeingMade() throws IOException {
     fill();
     RocksTables.discard(store());
     assertFalse(Files.exists(store()));

@@ -178,7 +178,7 @@ public final class FakeTopology implements Topology {
       replicas.add(
           new ClusterStatus.ReplicaState(
               ReplicaRoute.newBuilder().setNode(node).setRole(status.getRole()).build(),
-              Optional.of(status).filter(told -> answers),
+              Optional.of(status).filter(reported -> answers),
               answers ? "" : problem));
       voters.add(
           GroupReplica.newBuilder()

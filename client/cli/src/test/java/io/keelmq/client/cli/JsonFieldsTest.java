@@ -136,7 +136,7 @@ class JsonFieldsTest {
   }
 
   @Test
-  void benchTellsEachFigure() {
+  void benchReportsEachFigure() {
     int exitCode =
         keelmq.run(
             "bench produce -o json --count 500 --warmup 0 --size 10 --in-flight 8".split(" "));
@@ -186,7 +186,7 @@ class JsonFieldsTest {
   }
 
   @Test
-  void benchConsumeTellsEachFigure() {
+  void benchConsumeReportsEachFigure() {
     keelmq.broker.createTopic("bench");
     keelmq.broker.store(
         "bench",

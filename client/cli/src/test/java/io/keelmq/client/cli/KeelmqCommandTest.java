@@ -80,7 +80,7 @@ class KeelmqCommandTest {
   }
 
   @Test
-  void tellsWhatIsWrongWithATopicName() {
+  void reportsWhatIsWrongWithATopicName() {
     keelmq.run("topic", "create", "orders/new");
 
     assertTrue(
@@ -223,7 +223,7 @@ class KeelmqCommandTest {
   }
 
   @Test
-  void tellsFromStatusWhetherTheClusterCanBeUsed() {
+  void reportsFromStatusWhetherTheClusterCanBeUsed() {
     assertEquals(0, keelmq.run("cluster", "status"));
 
     keelmq.topology.leader = "";
@@ -352,7 +352,7 @@ class KeelmqCommandTest {
   }
 
   @Test
-  void waitsForAChangeOfMembersForAsLongAsItIsTold() {
+  void waitsForAChangeOfMembersForAsLongAsAsked() {
     keelmq.run("cluster", "add", "n4", "--raft", "h:1", "--client", "h:2", "--wait", "0s");
 
     // The fake's replica never comes.

@@ -42,7 +42,7 @@ class ExaminationTest {
 
   @Test
   void findsNothingInASoundCluster() {
-    var examination = Examination.of(cluster.sight(), 1);
+    var examination = Examination.of(cluster.observation(), 1);
 
     assertEquals(List.of(), examination.findings());
     assertTrue(examination.isSound());
@@ -54,7 +54,7 @@ class ExaminationTest {
 
     assertEquals(
         List.of("(group g0) is installing a snapshot", "(group g1) is installing a snapshot"),
-        BrokerGroupExamination.of(cluster.sightOfTwoGroups()).stream()
+        BrokerGroupExamination.of(cluster.observationOfTwoGroups()).stream()
             .map(Finding::found)
             .toList());
   }
@@ -78,7 +78,7 @@ class ExaminationTest {
 
     List<Finding> findings =
         ProductionExamination.of(
-            cluster.sight().status(),
+            cluster.observation().status(),
             address -> {
               if (address.startsWith("ns2")) {
                 throw new Unavailable(Code.NO_LEADER, "no answer");
@@ -97,7 +97,7 @@ class ExaminationTest {
     assertEquals(
         List.of(),
         ProductionExamination.of(
-            cluster.sight().status(), address -> ServerDescription.getDefaultInstance()));
+            cluster.observation().status(), address -> ServerDescription.getDefaultInstance()));
   }
 
   @Test
@@ -171,7 +171,7 @@ class ExaminationTest {
   void emptyReplicaOfAGroupWhoseVotersAreCutOffIsNoNewGroup() {
     cluster.absent("n1").absent("n2").routes.get("n3").setRole(ReplicaRole.UNINITIALIZED);
 
-    assertFalse(cluster.sight().status().groups().get(0).awaitsInitialization());
+    assertFalse(cluster.observation().status().groups().get(0).awaitsInitialization());
   }
 
   @Test
@@ -197,12 +197,12 @@ class ExaminationTest {
 
     assertEquals(
         List.of(Kind.NO_LEADER, Kind.REPLICA_SILENT),
-        Examination.of(cluster.sight(), 1).findings().stream().map(Finding::kind).toList());
+        Examination.of(cluster.observation(), 1).findings().stream().map(Finding::kind).toList());
   }
 
   @Test
-  void looksOnceIfThereIsNoTimeForMore() {
-    Observation wrong = cluster.gone("n3").sight();
+  void checksOnceIfThereIsNoTimeForMore() {
+    Observation wrong = cluster.gone("n3").observation();
 
     assertEquals(1, Examination.by(() -> wrong, () -> {}, () -> false).polls());
   }
@@ -300,7 +300,7 @@ class ExaminationTest {
   void loopbackIsRightWhereEverybodyIsOnOneMachine() {
     cluster.addresses.replaceAll((address, seen) -> new AddressSeen(Place.LOOPBACK, ""));
 
-    assertEquals(List.of(), Examination.of(cluster.sight(), 1).findings());
+    assertEquals(List.of(), Examination.of(cluster.observation(), 1).findings());
   }
 
   @Test
@@ -363,11 +363,11 @@ class ExaminationTest {
   }
 
   @Test
-  void fewFsyncsTellNothing() {
+  void fewFsyncsReportNothing() {
     cluster.metric("n1", "keelmq_log_force", "keelmq_log_forces_total 3.0");
     cluster.pages.get("n1").add("keelmq_log_force_seconds_total 80.0");
 
-    assertEquals(List.of(), Examination.of(cluster.sight(), 1).findings());
+    assertEquals(List.of(), Examination.of(cluster.observation(), 1).findings());
   }
 
   @Test
@@ -391,7 +391,7 @@ class ExaminationTest {
         "keelmq_disk_free",
         "keelmq_disk_free_bytes NaN",
         "keelmq_disk_free_bytes{broker_group=\"g1\"} 5.0E11");
-    assertEquals(List.of(), Examination.of(cluster.sight(), 1).findings());
+    assertEquals(List.of(), Examination.of(cluster.observation(), 1).findings());
 
     cluster.metric(
         "n1",
@@ -446,8 +446,8 @@ class ExaminationTest {
             .setCause(Problem.Cause.OFFSET_HELD)
             .setConsumerGroup("billing")
             .setCount(1);
-    Observation plain = cluster.sight();
-    var sight =
+    Observation plain = cluster.observation();
+    var observation =
         new Observation(
             plain.status(),
             plain.addresses(),
@@ -457,7 +457,7 @@ class ExaminationTest {
                 held.setTopic("other").setDetail("queue 0").build(),
                 held.setTopic("orders").setDetail("queue 3 at offset 17, client `c1`").build()));
 
-    Finding found = Examination.of(sight, 1).findings().get(0);
+    Finding found = Examination.of(observation, 1).findings().get(0);
 
     assertEquals(
         "has a message that holds the offset in 1 queue of orders (queue 3 at offset 17, client `c1`)",
@@ -480,7 +480,7 @@ class ExaminationTest {
   }
 
   @Test
-  void tellsWhyTheLastProcessRanOutOfMemory() {
+  void reportsWhyTheLastProcessRanOutOfMemory() {
     cluster.metric(
         "n1",
         "keelmq_last_exit_out_of_memory",
@@ -493,7 +493,7 @@ class ExaminationTest {
   }
 
   @Test
-  void whatAPageDoesNotHaveIsToldAsNotTold() {
+  void whatAPageDoesNotHaveIsReportedAsNotReported() {
     cluster.metric("n1", "keelmq_disk_free").metric("n1", "keelmq_clock");
 
     Finding found = only(cluster, Severity.NOTE, Kind.NOT_TOLD, "n1");
@@ -556,25 +556,27 @@ class ExaminationTest {
   }
 
   @Test
-  void theWorstIsToldFirst() {
+  void theWorstIsReportedFirst() {
     cluster.warmingUp();
     cluster.routes.get("n2").setSoftwareVersion("1.1");
     cluster.statuses.get("n3").setClusterId("c2");
 
     var severities =
-        Examination.of(cluster.sight(), 1).findings().stream().map(Finding::severity).toList();
+        Examination.of(cluster.observation(), 1).findings().stream()
+            .map(Finding::severity)
+            .toList();
 
     assertEquals(List.of(Severity.CRITICAL, Severity.WARNING, Severity.NOTE), severities);
   }
 
   @Test
-  void looksAgainWhileSomethingIsWrongAndTellsTheLastLook() {
-    var looks = new ArrayDeque<Observation>();
-    looks.add(new SoundCluster().gone("n3").sight());
-    looks.add(new SoundCluster().sight());
+  void checksAgainWhileSomethingIsWrongAndReportsTheLastCheck() {
+    var probes = new ArrayDeque<Observation>();
+    probes.add(new SoundCluster().gone("n3").observation());
+    probes.add(new SoundCluster().observation());
     var pauses = new ArrayList<String>();
 
-    var examination = Examination.by(looks::remove, () -> pauses.add("pause"));
+    var examination = Examination.by(probes::remove, () -> pauses.add("pause"));
 
     assertEquals(2, examination.polls());
     assertEquals(1, pauses.size());
@@ -582,8 +584,8 @@ class ExaminationTest {
   }
 
   @Test
-  void looksNoMoreThanThreeTimes() {
-    Observation wrong = new SoundCluster().gone("n3").sight();
+  void checksNoMoreThanThreeTimes() {
+    Observation wrong = new SoundCluster().gone("n3").observation();
 
     var examination = Examination.by(() -> wrong, () -> {});
 
@@ -593,7 +595,7 @@ class ExaminationTest {
 
   /** There is this finding and no other, and it says what to do. */
   private static Finding only(SoundCluster cluster, Severity severity, Kind kind, String subject) {
-    var examination = Examination.of(cluster.sight(), 1);
+    var examination = Examination.of(cluster.observation(), 1);
 
     assertEquals(1, examination.findings().size(), () -> examination.findings().toString());
     Finding finding = examination.findings().get(0);

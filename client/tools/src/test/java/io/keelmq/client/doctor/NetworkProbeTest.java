@@ -38,11 +38,12 @@ class NetworkProbeTest {
           .setRaftAddress(address)
           .setOpsAddress(address);
 
-      Observation sight =
-          new NetworkProbe(cluster.sightOfTwoGroups()::status, () -> Instant.EPOCH, TIMEOUT_MILLIS)
+      Observation observation =
+          new NetworkProbe(
+                  cluster.observationOfTwoGroups()::status, () -> Instant.EPOCH, TIMEOUT_MILLIS)
               .observe();
 
-      assertEquals(1, sight.pages().size());
+      assertEquals(1, observation.pages().size());
       assertEquals(1, requests.get());
     } finally {
       server.stop(0);
@@ -71,10 +72,11 @@ class NetworkProbeTest {
         route.setClientAddress(address).setRaftAddress(address).setOpsAddress(address);
       }
 
-      Observation sight =
-          new NetworkProbe(cluster.sight()::status, () -> Instant.EPOCH, TIMEOUT_MILLIS).observe();
+      Observation observation =
+          new NetworkProbe(cluster.observation()::status, () -> Instant.EPOCH, TIMEOUT_MILLIS)
+              .observe();
 
-      assertEquals(3, sight.pages().size());
+      assertEquals(3, observation.pages().size());
     } finally {
       servers.forEach(server -> server.stop(0));
     }

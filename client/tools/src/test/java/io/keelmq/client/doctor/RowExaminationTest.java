@@ -15,7 +15,7 @@ class RowExaminationTest {
   private final SoundCluster cluster = new SoundCluster();
 
   private Finding only() {
-    List<Finding> findings = Examination.of(cluster.sight(), 1).findings();
+    List<Finding> findings = Examination.of(cluster.observation(), 1).findings();
     assertEquals(List.of(Kind.DIGESTS_DIFFER), findings.stream().map(Finding::kind).toList());
     return findings.get(0);
   }
@@ -89,7 +89,7 @@ class RowExaminationTest {
 
     assertEquals(
         List.of(),
-        Examination.of(cluster.sight(), 1).findings().stream()
+        Examination.of(cluster.observation(), 1).findings().stream()
             .filter(f -> f.kind() == Kind.DIGESTS_DIFFER)
             .toList());
   }

@@ -155,8 +155,8 @@ public final class SoundCluster {
   }
 
   /** The group g1 has the same replicas and faults as g0. */
-  Observation sightOfTwoGroups() {
-    Observation one = sight();
+  Observation observationOfTwoGroups() {
+    Observation one = observation();
     GroupState first = one.status().groups().get(0);
     var second =
         new GroupState(
@@ -169,7 +169,7 @@ public final class SoundCluster {
         one.pages());
   }
 
-  public Observation sight() {
+  public Observation observation() {
     var building =
         BrokerGroupRoute.newBuilder()
             .setClusterId("c1")
@@ -190,10 +190,10 @@ public final class SoundCluster {
     var servers = new ArrayList<NameServerState>();
     for (String address : List.of("ns1:9876", "ns2:9876")) {
       var word = route.toBuilder();
-      words.getOrDefault(address, told -> {}).accept(word);
-      var told = Routes.newBuilder();
+      words.getOrDefault(address, reported -> {}).accept(word);
+      var reported = Routes.newBuilder();
       if (!empty) {
-        told.addGroups(word);
+        reported.addGroups(word);
       }
       servers.add(
           silentNameServers.containsKey(address)
@@ -204,7 +204,7 @@ public final class SoundCluster {
                   true,
                   warmingUp && address.equals("ns2:9876"),
                   "",
-                  Optional.of(told.build())));
+                  Optional.of(reported.build())));
     }
     var replicas =
         routes.values().stream()

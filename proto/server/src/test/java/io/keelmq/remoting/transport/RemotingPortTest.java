@@ -295,7 +295,7 @@ class RemotingPortTest {
 
   @ParameterizedTest
   @EnumSource
-  void goesOnAfterALargeOrMalformedHeader(Encoding encoding) throws Exception {
+  void continuesAfterALargeOrMalformedHeader(Encoding encoding) throws Exception {
     Socket socket = socket();
     var large = Map.of("i", "x".repeat(FrameCodec.MAX_HEADER_BYTES));
     byte[] malformed = bytes(request(encoding, ECHO, Map.of(), NONE));

@@ -64,7 +64,7 @@ class PullFiltersTest {
   }
 
   @Test
-  void withoutALeaderOnlyPullsByTagsGoOn() {
+  void withoutALeaderOnlyPullsByTagsContinue() {
     assertEquals(Optional.of(LARGE), find(SQL, 30, NO_HEARTBEAT));
     cluster = CompletableFuture.failedFuture(new IllegalStateException("no leader"));
     nanos += PullFilters.REUSE.toNanos();

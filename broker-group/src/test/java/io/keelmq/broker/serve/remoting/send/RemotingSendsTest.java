@@ -372,7 +372,7 @@ class RemotingSendsTest {
   }
 
   @Test
-  void refusesWhatCanNeverBeStoredAndGoesOn() throws IOException {
+  void refusesWhatCanNeverBeStoredAndContinues() throws IOException {
     CLUSTER.group.apply(new Command.CreateTopic("plain", TopicType.NORMAL, 1, 0));
     byte[] bomb = zlib(new byte[MessageLimits.MAX_BODY_BYTES + 1]);
 

@@ -42,7 +42,7 @@ class HandlesTest {
   }
 
   @Test
-  void tellsKindsApart() {
+  void distinguishesKinds() {
     var held = new HeldHandle(new HeldName(new HeldId(1, 2), ""), "m");
 
     assertFalse(HeldHandle.ofRecallHandle(held.transactionId()).isPresent());

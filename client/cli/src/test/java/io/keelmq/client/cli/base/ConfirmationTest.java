@@ -35,7 +35,7 @@ class ConfirmationTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"y\n", "Yes\r\n"})
-  void goesOnAfterYes(String answer) {
+  void continuesAfterYes(String answer) {
     ask(true, answer);
 
     assertEquals("This deletes 3 messages. Continue? [y/N] ", err.toString(UTF_8));

@@ -129,7 +129,7 @@ class BackupCommandTest {
   }
 
   @Test
-  void restoreTellsThatItNeedsADistribution() {
+  void restoreReportsThatItNeedsADistribution() {
     ClassLoader withBroker = Thread.currentThread().getContextClassLoader();
     Thread.currentThread().setContextClassLoader(ClassLoader.getPlatformClassLoader());
     int exitCode;

@@ -32,7 +32,7 @@ class DoctorCommandTest {
   }
 
   @Test
-  void tellsWhatToDoAndEndsWithOne() {
+  void reportsWhatToDoAndEndsWithOne() {
     int exitCode = keelmq.run("doctor", "--pause", "0");
 
     assertEquals(1, exitCode, () -> keelmq.errLines().toString());
@@ -44,7 +44,7 @@ class DoctorCommandTest {
   }
 
   @Test
-  void tellsProgramsInOneObject() {
+  void notifiesProgramsInOneObject() {
     int exitCode = keelmq.run("doctor", "--pause", "0", "-o", "json");
 
     assertEquals(1, exitCode);
@@ -68,7 +68,7 @@ class DoctorCommandTest {
   }
 
   @Test
-  void endsWithTwoWhenItCouldNotLook() {
+  void endsWithTwoWhenItCouldNotCheck() {
     keelmq.topology.failure = Optional.of(ClientValues.unavailable("no name server answered"));
 
     int exitCode = keelmq.run("doctor", "-o", "json");

@@ -62,7 +62,7 @@ class DuplicateNodesTest {
     var cluster = new SoundCluster().gone("n2").gone("n3");
     cluster.routes.get("n1").setRole(ReplicaRole.UNINITIALIZED);
     cluster.duplicates.add(THREE);
-    ClusterStatus seen = cluster.sight().status();
+    ClusterStatus seen = cluster.observation().status();
     GroupState group = seen.groups().get(0);
     var leaderless =
         new GroupState(
@@ -83,7 +83,7 @@ class DuplicateNodesTest {
   void statusNamesThemInTextAndJson() {
     var cluster = new SoundCluster();
     cluster.duplicates.add(THREE);
-    keelmq.topology.planted = Optional.of(cluster.sight().status());
+    keelmq.topology.planted = Optional.of(cluster.observation().status());
 
     keelmq.run("cluster", "status");
     assertTrue(keelmq.outLines().contains(CAUSE), keelmq::out);

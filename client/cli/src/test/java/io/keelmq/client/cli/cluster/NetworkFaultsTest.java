@@ -116,7 +116,7 @@ class NetworkFaultsTest {
   }
 
   private String said(int exitCode, String[] parts, String... words) {
-    keelmq.topology.planted = Optional.of(cluster.sight().status());
+    keelmq.topology.planted = Optional.of(cluster.observation().status());
     int actual = keelmq.run(words);
     String text = (keelmq.out() + keelmq.errLines()).replaceAll("\\s+", " ");
     assertEquals(exitCode, actual, text);

@@ -151,7 +151,7 @@ class DlqCommandTest {
   }
 
   @Test
-  void tellsWhatHasNoPlaceToGoTo() {
+  void reportsWhatHasNoPlaceToGoTo() {
     keelmq.broker.createTopic("gone");
     keelmq.broker.deadLetter("billing", "gone", Message.getDefaultInstance());
     keelmq.broker.admin().deleteTopic("gone");

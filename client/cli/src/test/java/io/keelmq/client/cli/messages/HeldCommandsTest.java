@@ -34,7 +34,7 @@ class HeldCommandsTest {
   }
 
   @Test
-  void sendsHalfAndDecidesAtOnceIfTold() {
+  void sendsHalfAndDecidesAtOnceIfAsked() {
     assertEquals(0, keelmq.run("send --topic orders --half one".split(" ")));
     assertTrue(
         keelmq.out().contains("held " + keelmq.broker.pending("orders").get(0).heldId()),

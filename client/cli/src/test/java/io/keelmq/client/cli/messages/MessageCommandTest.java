@@ -46,7 +46,7 @@ class MessageCommandTest {
   }
 
   @Test
-  void tellsThatThereIsNoneYet() {
+  void reportsThatThereIsNoneYet() {
     assertEquals(5, keelmq.run("message get orders 0 10 -o json".split(" ")));
     assertEquals("", keelmq.out());
     assertTrue(keelmq.errLines().get(1).contains("OFFSET_OUT_OF_RANGE"));
@@ -70,7 +70,7 @@ class MessageCommandTest {
   }
 
   @Test
-  void saysThatItDidNotLookAtAll() {
+  void saysThatItDidNotCheckAll() {
     assertEquals(0, keelmq.run("message query orders --scan 4 -o json".split(" ")));
     assertTrue(
         keelmq.out().contains("{\"looked_at\":4,\"found\":4,\"complete\":false"), keelmq::out);
@@ -81,7 +81,7 @@ class MessageCommandTest {
   }
 
   @Test
-  void looksFromAndToATime() {
+  void checksFromAndToATime() {
     List<ReadRequest> reads = keelmq.broker.proxy.record(StreamsGrpc.getReadMethod());
     assertEquals(
         0,

@@ -96,7 +96,7 @@ class ReadCommandTest {
   }
 
   @Test
-  void tellsOfMessagesLostToRetentionAndGoesOn() {
+  void reportsMessagesLostToRetentionAndContinues() {
     store("0", "1", "2", "3", "4", "5", "6", "7", "8", "a");
     keelmq.broker.admin().purgeQueue("orders", 0, 9);
     // As if the messages were deleted just after the reader was opened.
@@ -217,7 +217,7 @@ class ReadCommandTest {
   }
 
   @Test
-  void reportsABodyThatIsNotGzipAndGoesOn() {
+  void reportsABodyThatIsNotGzipAndContinues() {
     keelmq.broker.store(
         "orders",
         Message.newBuilder().setGzip(true).setBody(ByteString.copyFromUtf8("plain")).build());

@@ -148,7 +148,7 @@ class ReceiveCommandTest {
   }
 
   @Test
-  void tellsAMissingTopic() {
+  void reportsAMissingTopic() {
     assertEquals(3, keelmq.run("receive --topic none --group g".split(" ")));
   }
 }

@@ -88,7 +88,7 @@ class SendCommandTest {
   }
 
   @Test
-  void goesOnBehindALineThatFailsAndCounts() {
+  void continuesBehindALineThatFailsAndCounts() {
     keelmq.stdin("{\"body\":\"one\"}\n{\"body\":\"two\",\"tag\":\" \"}\n{\"body\":\"three\"}\n");
 
     assertEquals(2, keelmq.run("send", "--topic", "orders", "--input", "json"));
