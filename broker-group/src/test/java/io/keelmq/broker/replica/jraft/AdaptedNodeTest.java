@@ -2,6 +2,7 @@ package io.keelmq.broker.replica.jraft;
 
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.alipay.remoting.TimerHolder;
 import com.alipay.sofa.jraft.FSMCaller;
@@ -13,12 +14,12 @@ import com.alipay.sofa.jraft.core.NodeImpl;
 import com.alipay.sofa.jraft.error.RaftError;
 import com.alipay.sofa.jraft.rpc.RpcRequests.RequestVoteRequest;
 import com.alipay.sofa.jraft.storage.snapshot.SnapshotReader;
+import com.alipay.sofa.jraft.util.Endpoint;
 import io.keelmq.broker.ReplicaControl.Member;
 import io.keelmq.broker.memory.MemoryBudget;
 import io.keelmq.broker.memory.MemoryShare;
 import io.keelmq.broker.memory.MemoryUse;
 import io.keelmq.broker.replica.ReplicaCluster;
-import io.keelmq.common.HostPort;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
@@ -101,17 +102,15 @@ class AdaptedNodeTest {
   }
 
   @Test
-  void aConnectionToASilentPeerIsClosed() throws Exception {
-    Member silent = followerOtherThanFirst();
-    cluster.close(silent.node());
+  void aNodeDoesNotWaitForASilentPeerAndClosesItsConnection() throws Exception {
+    try (var silent = new ServerSocket(0, 0, InetAddress.getLoopbackAddress())) {
+      // JRaft alone would wait for the answer to a ping, and then return false.
+      assertTrue(
+          node("n1").getRpcService().connect(new Endpoint("127.0.0.1", silent.getLocalPort())));
 
-    try (var port =
-            new ServerSocket(
-                HostPort.parse(silent.raftAddress()).port(), 0, InetAddress.getLoopbackAddress());
-        Socket one = port.accept();
-        Socket other = port.accept()) {
-      // Both other voters connect, and one of them leads.
-      eventually().until(() -> hasEnded(one) || hasEnded(other));
+      try (Socket connection = silent.accept()) {
+        eventually().until(() -> hasEnded(connection));
+      }
     }
   }
 
