@@ -61,7 +61,7 @@ keelmq_any_utf8_locale() {
   printf 'C.UTF-8\n'
 }
 
-# Sets JAVA and JAVA_MAJOR. The release file beside the JDK tells its version without starting it.
+# Sets JAVA and JAVA_MAJOR. The release file beside the JDK has its version without starting it.
 keelmq_find_java() {
   local home line version=
   if [[ -n ${JAVA_HOME:-} ]]; then
@@ -126,7 +126,7 @@ keelmq_exec() {
     shift
   done
   if ((JAVA_MAJOR >= 24)); then
-    # RocksDB and netty load native code and use Unsafe; from 24 on the JVM warns unless it is told.
+    # RocksDB and netty load native code and use Unsafe; from 24 on the JVM warns without these options.
     flags+=(--enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow)
   fi
   if [[ -r $KEELMQ_DIST/lib/classes.jsa ]]; then
