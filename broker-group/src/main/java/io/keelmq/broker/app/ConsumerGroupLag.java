@@ -2,6 +2,7 @@ package io.keelmq.broker.app;
 
 import io.keelmq.broker.Replica;
 import io.keelmq.broker.state.machine.QueueLag;
+import io.keelmq.broker.state.machine.StateRecords;
 import io.keelmq.broker.state.machine.StateView;
 import io.keelmq.server.Metrics;
 import io.prometheus.metrics.core.metrics.GaugeWithCallback;
@@ -36,7 +37,7 @@ final class ConsumerGroupLag {
 
   private static void report(StateView state, GaugeWithCallback.Callback callback) {
     int queues = 0;
-    for (StateView.ConsumerGroup group : state.consumerGroups()) {
+    for (StateRecords.ConsumerGroup group : state.consumerGroups()) {
       var lags = new TreeMap<String, Long>();
       for (QueueLag queue : QueueLag.of(state, group)) {
         lags.merge(queue.topic().name(), queue.lag(), Long::sum);

@@ -3,7 +3,7 @@ package io.keelmq.broker.replica;
 import io.keelmq.broker.Leadership;
 import io.keelmq.broker.RowEvidence;
 import io.keelmq.broker.replica.replication.Replies;
-import io.keelmq.broker.state.machine.StateView;
+import io.keelmq.broker.state.machine.StateRecords;
 import io.keelmq.broker.state.model.LevelRange;
 import io.keelmq.raftlog.LogStats;
 import io.keelmq.server.Metrics;
@@ -293,9 +293,9 @@ final class ReplicaMetrics {
         supported::most);
   }
 
-  private StateView.HeldCounts heldCounts() {
+  private StateRecords.HeldCounts heldCounts() {
     return replica.leadership().role() == Leadership.Role.UNINITIALIZED
-        ? new StateView.HeldCounts(0, 0)
+        ? new StateRecords.HeldCounts(0, 0)
         : replica.state().heldCounts();
   }
 

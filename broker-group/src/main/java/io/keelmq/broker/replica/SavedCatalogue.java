@@ -1,7 +1,7 @@
 package io.keelmq.broker.replica;
 
+import io.keelmq.broker.state.machine.StateRecords.BrokerGroups;
 import io.keelmq.broker.state.machine.StateView;
-import io.keelmq.broker.state.machine.StateView.BrokerGroups;
 import io.keelmq.broker.state.model.Spread;
 import io.keelmq.common.DamagedBackupException;
 import java.util.ArrayList;

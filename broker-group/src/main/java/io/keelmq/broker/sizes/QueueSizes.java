@@ -2,8 +2,9 @@ package io.keelmq.broker.sizes;
 
 import com.google.protobuf.CodedInputStream;
 import io.keelmq.broker.MessageLog;
+import io.keelmq.broker.state.machine.StateRecords;
+import io.keelmq.broker.state.machine.StateRecords.StoredRun;
 import io.keelmq.broker.state.machine.StateView;
-import io.keelmq.broker.state.machine.StateView.StoredRun;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.List;
@@ -57,7 +58,7 @@ public final class QueueSizes {
   /** The oldest messages by which a queue exceeds a limit. The last run never counts among them. */
   public static Excess excess(
       StateView state, long topicId, int queue, long limitBytes, BooleanSupplier stopped) {
-    StateView.QueueBounds bounds = state.bounds(topicId, queue);
+    StateRecords.QueueBounds bounds = state.bounds(topicId, queue);
     long[] excess = {-limitBytes};
     boolean isComplete =
         walk(
@@ -95,7 +96,7 @@ public final class QueueSizes {
       StateView state,
       long topicId,
       int queue,
-      StateView.QueueBounds bounds,
+      StateRecords.QueueBounds bounds,
       Predicate<StoredRun> visitor) {
     for (long next = bounds.firstOffset(); next < bounds.endOffset(); ) {
       List<StoredRun> runs = state.runs(topicId, queue, next, RUNS_PER_READ);

@@ -1,8 +1,9 @@
 package io.keelmq.broker.sizes;
 
 import io.keelmq.broker.Replica;
+import io.keelmq.broker.state.machine.StateRecords;
+import io.keelmq.broker.state.machine.StateRecords.StoredRun;
 import io.keelmq.broker.state.machine.StateView;
-import io.keelmq.broker.state.machine.StateView.StoredRun;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -38,7 +39,11 @@ public final class RetainedBytes {
   private int logReadsLeft = LOG_READS_PER_ROUND;
 
   public Size of(
-      String brokerGroup, Replica replica, long topicId, int number, StateView.QueueBounds bounds) {
+      String brokerGroup,
+      Replica replica,
+      long topicId,
+      int number,
+      StateRecords.QueueBounds bounds) {
     if (bounds.firstOffset() == bounds.endOffset()) {
       return new Size(0, 0);
     }
@@ -68,7 +73,7 @@ public final class RetainedBytes {
 
   /** Returns the first offset that is not measured. */
   private long measure(
-      Replica replica, Queue queue, QueueBytes size, StateView.QueueBounds bounds) {
+      Replica replica, Queue queue, QueueBytes size, StateRecords.QueueBounds bounds) {
     long next = Math.max(bounds.firstOffset(), size.nextOffset());
     while (next < bounds.endOffset() && runsLeft > 0) {
       List<StoredRun> runs =

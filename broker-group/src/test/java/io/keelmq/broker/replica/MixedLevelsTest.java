@@ -16,7 +16,7 @@ import io.keelmq.broker.replica.datadir.UnsupportedLevelException;
 import io.keelmq.broker.replica.datadir.UnusableFolderException;
 import io.keelmq.broker.state.codec.LogEntryBytes;
 import io.keelmq.broker.state.codec.LogEntryBytes.Placed;
-import io.keelmq.broker.state.machine.StateView;
+import io.keelmq.broker.state.machine.StateRecords;
 import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.LevelRange;
 import io.keelmq.broker.state.model.Reply;
@@ -157,7 +157,7 @@ class MixedLevelsTest {
     cluster.apply(new Command.AlterTopic("grows", OptionalInt.of(queues), OptionalLong.empty()));
     cluster.commonState();
     return cluster.replica("n3").state().progress("reader").stream()
-        .map(StateView.Progress::queue)
+        .map(StateRecords.Progress::queue)
         .toList();
   }
 

@@ -15,7 +15,7 @@ import io.keelmq.broker.ReplicaControl.DiskTrouble;
 import io.keelmq.broker.replica.datadir.ReplicaIdentity;
 import io.keelmq.broker.replica.datadir.StorageLimits;
 import io.keelmq.broker.state.codec.UnreadableEntryException;
-import io.keelmq.broker.state.machine.StateView;
+import io.keelmq.broker.state.machine.StateRecords;
 import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.Reply;
 import io.keelmq.broker.state.model.TopicType;
@@ -220,7 +220,7 @@ class ReplicaFailureTest {
   private static void assertTruthful(
       List<CompletableFuture<ProposalOutcome>> outcomes, ReplicaCluster cluster) throws Exception {
     long last =
-        cluster.leader().state().producer("p2").map(StateView.Producer::lastSequence).orElse(0L);
+        cluster.leader().state().producer("p2").map(StateRecords.Producer::lastSequence).orElse(0L);
     for (int i = 0; i < outcomes.size(); i++) {
       long sequence = i + 1L;
       var outcome = outcomes.get(i).get(ReplicaCluster.DEADLINE_SECONDS, SECONDS);

@@ -3,7 +3,7 @@ package io.keelmq.broker.replica;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
-import io.keelmq.broker.state.machine.StateView.BrokerGroups;
+import io.keelmq.broker.state.machine.StateRecords.BrokerGroups;
 import io.keelmq.broker.state.model.RemovalStage;
 import io.keelmq.common.DamagedBackupException;
 import java.util.List;

@@ -3,12 +3,13 @@ package io.keelmq.chaos.golden;
 import io.keelmq.broker.replica.RaftReplica;
 import io.keelmq.broker.state.codec.LogEntryBytes;
 import io.keelmq.broker.state.machine.Members.MemberRecord;
+import io.keelmq.broker.state.machine.StateRecords;
+import io.keelmq.broker.state.machine.StateRecords.Batch;
+import io.keelmq.broker.state.machine.StateRecords.ConsumerGroup;
+import io.keelmq.broker.state.machine.StateRecords.HeldRun;
+import io.keelmq.broker.state.machine.StateRecords.Progress;
+import io.keelmq.broker.state.machine.StateRecords.StoredRun;
 import io.keelmq.broker.state.machine.StateView;
-import io.keelmq.broker.state.machine.StateView.Batch;
-import io.keelmq.broker.state.machine.StateView.ConsumerGroup;
-import io.keelmq.broker.state.machine.StateView.HeldRun;
-import io.keelmq.broker.state.machine.StateView.Progress;
-import io.keelmq.broker.state.machine.StateView.StoredRun;
 import io.keelmq.broker.state.model.LevelRange;
 import io.keelmq.broker.state.model.Spread;
 import io.keelmq.broker.state.model.Subscription;
@@ -84,12 +85,12 @@ final class GoldenManifest {
               run.position(),
               run.skip(),
               run.timeMillis(),
-              run.source().map(StateView.Source::offset),
+              run.source().map(StateRecords.Source::offset),
               bytes(run));
           retry(run);
           run.source()
-              .map(StateView.Source::failure)
-              .filter(failure -> !failure.equals(StateView.Failure.UNKNOWN))
+              .map(StateRecords.Source::failure)
+              .filter(failure -> !failure.equals(StateRecords.Failure.UNKNOWN))
               .ifPresent(
                   failure ->
                       line("      failed %d times with %s.", failure.attempts(), failure.error()));
@@ -213,7 +214,7 @@ final class GoldenManifest {
     if (startMillis > 0) {
       line("  %s started at %d", topic.name(), startMillis);
     }
-    if (state.isUnannounced(new StateView.Unannounced(topic.id(), group.id()))) {
+    if (state.isUnannounced(new StateRecords.Unannounced(topic.id(), group.id()))) {
       line(
           "  %s unannounced and %s",
           topic.name(), state.isStartTentative(group.id(), topic.id()) ? "tentative" : "decided");

@@ -9,7 +9,7 @@ import io.keelmq.broker.replica.RaftReplica;
 import io.keelmq.broker.replica.RaftReplicaOptions;
 import io.keelmq.broker.replica.datadir.UnusableFolderException;
 import io.keelmq.broker.replica.retention.RetentionPolicy;
-import io.keelmq.broker.state.machine.StateView.StoredRun;
+import io.keelmq.broker.state.machine.StateRecords.StoredRun;
 import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.Feature;
 import io.keelmq.broker.state.model.TopicType;

@@ -3,11 +3,12 @@ package io.keelmq.broker.operate.inspect;
 import io.keelmq.broker.Replica;
 import io.keelmq.broker.sizes.RetainedBytes;
 import io.keelmq.broker.state.machine.QueueLag;
+import io.keelmq.broker.state.machine.StateRecords;
+import io.keelmq.broker.state.machine.StateRecords.ConsumerGroup;
+import io.keelmq.broker.state.machine.StateRecords.Progress;
+import io.keelmq.broker.state.machine.StateRecords.QueueBounds;
+import io.keelmq.broker.state.machine.StateRecords.StoredRun;
 import io.keelmq.broker.state.machine.StateView;
-import io.keelmq.broker.state.machine.StateView.ConsumerGroup;
-import io.keelmq.broker.state.machine.StateView.Progress;
-import io.keelmq.broker.state.machine.StateView.QueueBounds;
-import io.keelmq.broker.state.machine.StateView.StoredRun;
 import io.keelmq.broker.state.model.Topic;
 import io.keelmq.v1.Backlog;
 import io.keelmq.v1.TopicActivity;
@@ -88,8 +89,9 @@ record Census(
         || state.heldCounts().waiting() == 0) {
       return activity;
     }
-    List<StateView.HeldRun> runs = state.held(topic.id(), Optional.empty(), MAX_PENDING_RUNS + 1);
-    for (StateView.HeldRun held : runs.subList(0, Math.min(runs.size(), MAX_PENDING_RUNS))) {
+    List<StateRecords.HeldRun> runs =
+        state.held(topic.id(), Optional.empty(), MAX_PENDING_RUNS + 1);
+    for (StateRecords.HeldRun held : runs.subList(0, Math.min(runs.size(), MAX_PENDING_RUNS))) {
       if (held.half()) {
         if (activity.getHalf() == 0) {
           activity.setOldestHalfMillis(held.run().timeMillis());

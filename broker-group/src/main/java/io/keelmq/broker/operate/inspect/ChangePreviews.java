@@ -5,6 +5,7 @@ import io.keelmq.broker.serve.rpc.RequestChecks;
 import io.keelmq.broker.serve.rpc.RpcError;
 import io.keelmq.broker.sizes.QueueSizes;
 import io.keelmq.broker.state.machine.QueueLag;
+import io.keelmq.broker.state.machine.StateRecords;
 import io.keelmq.broker.state.machine.StateView;
 import io.keelmq.broker.state.model.Names;
 import io.keelmq.broker.state.model.Topic;
@@ -65,7 +66,7 @@ final class ChangePreviews {
     var loss = TopicLoss.newBuilder();
     var newFirsts = new HashMap<Integer, Long>();
     for (int queue : topic.ownQueues()) {
-      StateView.QueueBounds bounds = state.bounds(topic.id(), queue);
+      StateRecords.QueueBounds bounds = state.bounds(topic.id(), queue);
       long first = request.getDelete() ? bounds.endOffset() : bounds.firstOffset();
       if (request.getRetentionMillis() > 0) {
         first = state.offsetAt(topic.id(), queue, nowMillis - request.getRetentionMillis() + 1);
@@ -98,7 +99,7 @@ final class ChangePreviews {
       loss.setPending(pending.getDelayed() + pending.getHalf())
           .setIncomplete(pending.getPendingIncomplete());
     }
-    for (StateView.ConsumerGroup group : state.consumersOf(topic.id())) {
+    for (StateRecords.ConsumerGroup group : state.consumersOf(topic.id())) {
       long unconsumed =
           QueueLag.of(state, group, topic).stream()
               .mapToLong(lag -> lag.lagBefore(newFirsts.getOrDefault(lag.progress().queue(), 0L)))
@@ -111,7 +112,7 @@ final class ChangePreviews {
   }
 
   private static long purgeEnd(
-      StateView state, Topic topic, int queue, StateView.QueueBounds bounds, ReadFrom to)
+      StateView state, Topic topic, int queue, StateRecords.QueueBounds bounds, ReadFrom to)
       throws ReadStarts.InvalidRequest {
     if (to.getOffset() > bounds.endOffset()) {
       throw new ReadStarts.InvalidRequest(

@@ -4,8 +4,9 @@ import io.keelmq.broker.Replica;
 import io.keelmq.broker.serve.read.MessageGroupHash;
 import io.keelmq.broker.serve.read.RecordSource;
 import io.keelmq.broker.serve.read.RunRecords;
+import io.keelmq.broker.state.machine.StateRecords;
+import io.keelmq.broker.state.machine.StateRecords.StoredRun;
 import io.keelmq.broker.state.machine.StateView;
-import io.keelmq.broker.state.machine.StateView.StoredRun;
 import io.keelmq.broker.state.model.OffsetSet;
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
@@ -84,7 +85,7 @@ final class KeyIndex {
       return true;
     }
     QueueId queue = round.remove();
-    StateView.QueueBounds bounds = state.bounds(queue.topicId(), queue.queue());
+    StateRecords.QueueBounds bounds = state.bounds(queue.topicId(), queue.queue());
     long block =
         Math.max(nextBlocks.getOrDefault(queue, 0L), bounds.firstOffset() / BLOCK_MESSAGES);
     if (block < bounds.endOffset() / BLOCK_MESSAGES) {

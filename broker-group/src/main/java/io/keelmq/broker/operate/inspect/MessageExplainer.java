@@ -6,10 +6,11 @@ import io.keelmq.broker.serve.read.MessageGroupHash;
 import io.keelmq.broker.serve.read.ReadStarts;
 import io.keelmq.broker.serve.read.RecordHead;
 import io.keelmq.broker.serve.read.RunRecords;
+import io.keelmq.broker.state.machine.StateRecords;
+import io.keelmq.broker.state.machine.StateRecords.ConsumerGroup;
+import io.keelmq.broker.state.machine.StateRecords.OpenBatch;
+import io.keelmq.broker.state.machine.StateRecords.StoredRun;
 import io.keelmq.broker.state.machine.StateView;
-import io.keelmq.broker.state.machine.StateView.ConsumerGroup;
-import io.keelmq.broker.state.machine.StateView.OpenBatch;
-import io.keelmq.broker.state.machine.StateView.StoredRun;
 import io.keelmq.broker.state.model.ConsumptionKind;
 import io.keelmq.broker.state.model.OffsetSet;
 import io.keelmq.broker.state.model.Spread;
@@ -115,8 +116,8 @@ final class MessageExplainer {
   private static OptionalLong oldestOpen(Replica replica, Subscription at, long hash)
       throws RunRecords.NotReadable {
     StateView state = replica.state();
-    StateView.QueueBounds bounds = state.bounds(at.topicId(), at.queue());
-    Optional<StateView.Cursor> cursor = state.cursor(at.groupId(), at.topicId(), at.queue());
+    StateRecords.QueueBounds bounds = state.bounds(at.topicId(), at.queue());
+    Optional<StateRecords.Cursor> cursor = state.cursor(at.groupId(), at.topicId(), at.queue());
     if (cursor.isEmpty()) {
       return OptionalLong.empty();
     }
@@ -207,7 +208,7 @@ final class MessageExplainer {
     long committed =
         state.progress(group.name()).stream()
             .filter(at -> at.topicId() == topic.id() && at.queue() == queue)
-            .mapToLong(StateView.Progress::committedOffset)
+            .mapToLong(StateRecords.Progress::committedOffset)
             .findAny()
             .orElse(0);
     return committed > offset
@@ -221,8 +222,10 @@ final class MessageExplainer {
 
   private MessageStanding.Builder inLeaseGroup(ConsumerGroup group, MessageEvent last) {
     var at = new Subscription(topic.id(), group.id(), queue);
-    StateView.Cursor cursor =
-        state.cursor(group.id(), topic.id(), queue).orElse(new StateView.Cursor(0, 0, 0, 0, 0, 0));
+    StateRecords.Cursor cursor =
+        state
+            .cursor(group.id(), topic.id(), queue)
+            .orElse(new StateRecords.Cursor(0, 0, 0, 0, 0, 0));
     Optional<OpenBatch> own =
         state.findBatch(at, cursor.generation(), batch -> batch.offsets().contains(offset));
     if (own.isPresent()) {
@@ -308,7 +311,7 @@ final class MessageExplainer {
   }
 
   private MessageStanding.Builder inBatch(ConsumerGroup group, OpenBatch open) {
-    StateView.Batch batch = open.batch();
+    StateRecords.Batch batch = open.batch();
     Instant deadline = Instant.ofEpochMilli(batch.deadlineMillis());
     String attempt = batch.attempt() + " of " + group.settings().maxAttempts();
     if (open.deadLetters()) {
@@ -316,7 +319,7 @@ final class MessageExplainer {
     }
     if (open.waitsFor().isPresent()) {
       WantedBy wanted = open.waitsFor().get();
-      List<StateView.GroupFilter> filters = state.filters(group.id(), topic.id());
+      List<StateRecords.GroupFilter> filters = state.filters(group.id(), topic.id());
       return wanted.isUnclaimed()
           ? standing(
               State.FILTERED,
@@ -368,7 +371,7 @@ final class MessageExplainer {
     };
   }
 
-  static String text(List<StateView.GroupFilter> filters) {
+  static String text(List<StateRecords.GroupFilter> filters) {
     String all =
         filters.stream()
             .map(filter -> filter.text().expression())

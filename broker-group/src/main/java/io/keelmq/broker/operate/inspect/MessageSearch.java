@@ -12,8 +12,9 @@ import io.keelmq.broker.serve.rpc.ReplyMapper;
 import io.keelmq.broker.serve.rpc.RequestChecks;
 import io.keelmq.broker.serve.rpc.RpcError;
 import io.keelmq.broker.serve.rpc.ServerContext;
+import io.keelmq.broker.state.machine.StateRecords;
+import io.keelmq.broker.state.machine.StateRecords.StoredRun;
 import io.keelmq.broker.state.machine.StateView;
-import io.keelmq.broker.state.machine.StateView.StoredRun;
 import io.keelmq.broker.state.model.HeldId;
 import io.keelmq.broker.state.model.OffsetSet;
 import io.keelmq.broker.state.model.Topic;
@@ -211,7 +212,7 @@ final class MessageSearch {
   }
 
   private void bound(int queue) {
-    StateView.QueueBounds bounds = state.bounds(topic.id(), queue);
+    StateRecords.QueueBounds bounds = state.bounds(topic.id(), queue);
     long first =
         request.getFromMillis() == 0
             ? bounds.firstOffset()
@@ -308,10 +309,10 @@ final class MessageSearch {
     Optional<HeldId> after =
         HeldName.parse(request.getPosition().getHeldIdsOrDefault(context.group(), ""))
             .map(HeldName::id);
-    List<StateView.HeldRun> page;
+    List<StateRecords.HeldRun> page;
     do {
       page = state.held(topic.id(), after, PENDING_PAGE);
-      for (StateView.HeldRun held : page) {
+      for (StateRecords.HeldRun held : page) {
         if (isFull() || (answer.hasPosition() && isLate.getAsBoolean())) {
           return false;
         }
@@ -329,7 +330,7 @@ final class MessageSearch {
   }
 
   /** A position cannot point into a pending run, so only the limit on bytes ends one early. */
-  private void search(StateView.HeldRun held) throws RunRecords.NotReadable {
+  private void search(StateRecords.HeldRun held) throws RunRecords.NotReadable {
     var pending =
         HeldMessage.newBuilder()
             .setHeldId(context.heldName(held.id()))

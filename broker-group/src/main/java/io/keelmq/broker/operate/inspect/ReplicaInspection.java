@@ -9,6 +9,7 @@ import io.keelmq.broker.serve.rpc.PullingMembers;
 import io.keelmq.broker.serve.rpc.ReplyMapper;
 import io.keelmq.broker.serve.rpc.ServerContext;
 import io.keelmq.broker.serve.rpc.Traffic;
+import io.keelmq.broker.state.machine.StateRecords;
 import io.keelmq.broker.state.machine.StateView;
 import io.keelmq.broker.state.model.ConsumptionKind;
 import io.keelmq.broker.state.model.Effect;
@@ -298,8 +299,8 @@ final class ReplicaInspection {
     PullingMembers pulling = context.port().clients().pulling();
     Set<String> paused =
         census.groups().stream()
-            .filter(StateView.ConsumerGroup::paused)
-            .map(StateView.ConsumerGroup::name)
+            .filter(StateRecords.ConsumerGroup::paused)
+            .map(StateRecords.ConsumerGroup::name)
             .collect(Collectors.toSet());
     pulling.problems().stream()
         .filter(problem -> !paused.contains(problem.getConsumerGroup()))
@@ -322,7 +323,7 @@ final class ReplicaInspection {
 
   /** Whether a lease group that is not FIFO consumes a FIFO topic. */
   private static boolean ignoresOrder(Census census, Census.Pair pair) {
-    StateView.ConsumerGroup group = census.pairs().get(pair).group();
+    StateRecords.ConsumerGroup group = census.pairs().get(pair).group();
     Census.OfTopic topic = census.topics().get(pair.topicId());
     return group.kind() == ConsumptionKind.LEASE
         && !group.settings().fifo()

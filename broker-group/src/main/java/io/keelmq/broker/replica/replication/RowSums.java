@@ -1,6 +1,6 @@
 package io.keelmq.broker.replica.replication;
 
-import io.keelmq.broker.state.machine.StateView.DigestAt;
+import io.keelmq.broker.state.machine.StateRecords.DigestAt;
 import io.keelmq.broker.state.model.Applied;
 import io.keelmq.broker.state.store.PinnedRows;
 import io.keelmq.broker.state.store.RocksTables;

@@ -1,5 +1,6 @@
 package io.keelmq.broker.serve.access;
 
+import io.keelmq.broker.state.machine.StateRecords;
 import io.keelmq.broker.state.machine.StateView;
 import io.keelmq.broker.state.model.HeldId;
 import java.util.List;
@@ -19,7 +20,7 @@ final class PendingBytes {
 
   /** Reads the next page, and returns the best figure so far. */
   long advance(StateView state, long topicId) {
-    List<StateView.HeldRun> page = state.held(topicId, after, RUNS_PER_READ);
+    List<StateRecords.HeldRun> page = state.held(topicId, after, RUNS_PER_READ);
     // A retry has no bytes of its own, and its row has the size of a whole batch.
     counted +=
         page.stream()

@@ -7,6 +7,7 @@ import io.keelmq.broker.serve.rpc.LeaderCall;
 import io.keelmq.broker.serve.rpc.ReplyMapper;
 import io.keelmq.broker.serve.rpc.RpcError;
 import io.keelmq.broker.serve.rpc.ServerContext;
+import io.keelmq.broker.state.machine.StateRecords;
 import io.keelmq.broker.state.machine.StateView;
 import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.CommandOrigin;
@@ -321,7 +322,7 @@ public final class AdminChanges {
     var response = GetOffsetsResponse.newBuilder().setEpoch(epoch);
     if (state.epoch(request.getConsumerGroup(), topic.id()) == epoch) {
       // The stored offsets, not the requested ones: a repeated call may have looked up others.
-      for (StateView.Progress progress : state.progress(request.getConsumerGroup())) {
+      for (StateRecords.Progress progress : state.progress(request.getConsumerGroup())) {
         if (progress.topicId() == topic.id()) {
           response.addOffsets(offset(progress.queue(), progress.committedOffset()));
         }

@@ -3,6 +3,7 @@ package io.keelmq.broker.serve.admin;
 import io.keelmq.broker.serve.read.ReadStarts;
 import io.keelmq.broker.serve.rpc.ReplyMapper;
 import io.keelmq.broker.state.machine.QueueLag;
+import io.keelmq.broker.state.machine.StateRecords;
 import io.keelmq.broker.state.machine.StateView;
 import io.keelmq.broker.state.model.ConsumptionKind;
 import io.keelmq.broker.state.model.FilterText;
@@ -41,7 +42,7 @@ final class AdminQueries {
     Topic topic = ReadStarts.topic(state, name);
     var description = TopicDescription.newBuilder().setTopic(ReplyMapper.topic(topic));
     for (int queue : topic.ownQueues()) {
-      StateView.QueueBounds bounds = state.bounds(topic.id(), queue);
+      StateRecords.QueueBounds bounds = state.bounds(topic.id(), queue);
       QueueState.Builder its =
           description
               .addQueuesBuilder()
@@ -67,7 +68,7 @@ final class AdminQueries {
 
   static ConsumerGroupDescription consumerGroup(StateView state, String name)
       throws ReadStarts.InvalidRequest {
-    StateView.ConsumerGroup group =
+    StateRecords.ConsumerGroup group =
         state
             .consumerGroup(name)
             .orElseThrow(
@@ -92,11 +93,11 @@ final class AdminQueries {
    * Returns the filters with the number of messages waiting for each, in all queues of the topic.
    */
   private static List<GroupFilter> filters(
-      StateView state, StateView.ConsumerGroup group, Topic topic) {
-    List<StateView.GroupFilter> filters = state.filters(group.id(), topic.id());
+      StateView state, StateRecords.ConsumerGroup group, Topic topic) {
+    List<StateRecords.GroupFilter> filters = state.filters(group.id(), topic.id());
     var waiting = new HashMap<Integer, Long>();
     for (int queue : filters.isEmpty() ? List.<Integer>of() : topic.ownQueues()) {
-      for (StateView.Waiting some : state.waiting(group.id(), topic.id(), queue)) {
+      for (StateRecords.Waiting some : state.waiting(group.id(), topic.id(), queue)) {
         some.wanted()
             .filters()
             .forEach(number -> waiting.merge(number, some.messages(), Long::sum));
@@ -115,7 +116,7 @@ final class AdminQueries {
         .toList();
   }
 
-  private static QueueProgress progress(StateView.ConsumerGroup group, QueueLag lag) {
+  private static QueueProgress progress(StateRecords.ConsumerGroup group, QueueLag lag) {
     var queue =
         QueueProgress.newBuilder()
             .setTopic(lag.topic().name())
@@ -147,7 +148,7 @@ final class AdminQueries {
     int inheritsFrom = state.inheritsFrom(topic.id()).orElse(Integer.MAX_VALUE);
     var unknown = new TreeSet<>(topic.readableQueues()).tailSet(inheritsFrom);
     var response = GetOffsetsResponse.newBuilder().setEpoch(state.epoch(consumerGroup, topic.id()));
-    for (StateView.Progress progress : state.progress(consumerGroup)) {
+    for (StateRecords.Progress progress : state.progress(consumerGroup)) {
       if (progress.topicId() == topic.id()) {
         response.addOffsets(
             QueueOffset.newBuilder()

@@ -10,8 +10,9 @@ import io.keelmq.broker.serve.read.RecordCut;
 import io.keelmq.broker.serve.rpc.HeldName;
 import io.keelmq.broker.serve.rpc.RpcError;
 import io.keelmq.broker.serve.rpc.ServerContext;
+import io.keelmq.broker.state.machine.StateRecords;
+import io.keelmq.broker.state.machine.StateRecords.HeldRun;
 import io.keelmq.broker.state.machine.StateView;
-import io.keelmq.broker.state.machine.StateView.HeldRun;
 import io.keelmq.broker.state.model.Topic;
 import io.keelmq.v1.Code;
 import io.keelmq.v1.HeldMessage;
@@ -146,7 +147,7 @@ public final class HeldListing {
 
   /** A retry is one of the records of the batch in which it was sent. */
   private static ByteString records(HeldRun held, ByteBuffer entry) {
-    StateView.StoredRun run = held.run();
+    StateRecords.StoredRun run = held.run();
     int end = run.position() + run.bytes();
     int from = RecordCut.skip(entry, run.position(), end, run.skip());
     int to = run.source().isPresent() ? RecordCut.skip(entry, from, end, run.count()) : end;

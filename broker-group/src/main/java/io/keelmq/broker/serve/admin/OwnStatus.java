@@ -7,6 +7,7 @@ import io.keelmq.broker.ReplicaControl.DiskTrouble;
 import io.keelmq.broker.Unreachable;
 import io.keelmq.broker.serve.rpc.ReplicaRoles;
 import io.keelmq.broker.serve.rpc.ReportedIdentity;
+import io.keelmq.broker.state.machine.StateRecords;
 import io.keelmq.broker.state.machine.StateView;
 import io.keelmq.broker.state.model.Features;
 import io.keelmq.broker.state.model.LevelRange;
@@ -106,11 +107,11 @@ public final class OwnStatus implements Supplier<ReplicaStatus> {
         .setFeatureLevel(features.level())
         .setFeatureLevelRaisedBy(features.raisedBy())
         .setFeatureLevelRaisedAt(features.raisedAt());
-    for (StateView.DigestAt digest : state.digests()) {
+    for (StateRecords.DigestAt digest : state.digests()) {
       answer.addDigests(
           StateDigest.newBuilder().setIndex(digest.index()).setDigest(hex(digest.digest())));
     }
-    for (StateView.DigestAt sum : control.rowEvidence().sums()) {
+    for (StateRecords.DigestAt sum : control.rowEvidence().sums()) {
       answer.addRowSums(
           StateDigest.newBuilder().setIndex(sum.index()).setDigest(hex(sum.digest())));
     }

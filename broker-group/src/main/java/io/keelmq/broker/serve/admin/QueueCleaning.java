@@ -7,8 +7,9 @@ import io.keelmq.broker.serve.rpc.LeaderCall.AtLeader;
 import io.keelmq.broker.serve.rpc.RequestChecks;
 import io.keelmq.broker.serve.rpc.RpcError;
 import io.keelmq.broker.serve.rpc.ServerContext;
+import io.keelmq.broker.state.machine.StateRecords;
+import io.keelmq.broker.state.machine.StateRecords.StoredRun;
 import io.keelmq.broker.state.machine.StateView;
-import io.keelmq.broker.state.machine.StateView.StoredRun;
 import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.Limits;
 import io.keelmq.broker.state.model.Names;
@@ -72,7 +73,7 @@ record QueueCleaning(ServerContext context) {
     return planned(
         state -> {
           Topic topic = topicWith(state, Names.DEAD_LETTERS + request.getConsumerGroup(), queue);
-          StateView.QueueBounds bounds = state.bounds(topic.id(), queue);
+          StateRecords.QueueBounds bounds = state.bounds(topic.id(), queue);
           long end = Math.min(request.getToOffset(), bounds.endOffset());
           if (request.getNewestMillis() > 0 && request.getNewestMillis() < Long.MAX_VALUE) {
             end = Math.min(end, state.offsetAt(topic.id(), queue, request.getNewestMillis() + 1));

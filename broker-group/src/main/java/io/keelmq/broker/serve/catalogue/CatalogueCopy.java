@@ -2,6 +2,7 @@ package io.keelmq.broker.serve.catalogue;
 
 import io.keelmq.broker.serve.rpc.ReplyMapper;
 import io.keelmq.broker.state.codec.CatalogueCodec;
+import io.keelmq.broker.state.machine.StateRecords;
 import io.keelmq.broker.state.machine.StateView;
 import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.ConsumerGroupSettings;
@@ -84,7 +85,7 @@ record CatalogueCopy(String group, StateView state) {
   private Optional<Command> pause(ConsumerGroup wanted) {
     String name = wanted.getConsumerGroup();
     boolean isPaused =
-        state.consumerGroup(name).filter(StateView.ConsumerGroup::paused).isPresent();
+        state.consumerGroup(name).filter(StateRecords.ConsumerGroup::paused).isPresent();
     return isPaused != wanted.getPaused() && state.features().allows(Feature.PAUSED_GROUPS)
         ? Optional.of(new Command.PauseConsumerGroup(name, wanted.getPaused()))
         : Optional.empty();
@@ -94,7 +95,7 @@ record CatalogueCopy(String group, StateView state) {
     String name = wanted.getConsumerGroup();
     ConsumerGroupSettings settings = ReplyMapper.settings(wanted);
     Optional<ConsumerGroupSettings> present =
-        state.consumerGroup(name).map(StateView.ConsumerGroup::settings);
+        state.consumerGroup(name).map(StateRecords.ConsumerGroup::settings);
     if (present.filter(settings::equals).isPresent()) {
       return List.of();
     }

@@ -5,9 +5,10 @@ import io.grpc.stub.StreamObserver;
 import io.keelmq.broker.serve.rpc.ReplyMapper;
 import io.keelmq.broker.serve.rpc.RpcError;
 import io.keelmq.broker.serve.rpc.ServerContext;
+import io.keelmq.broker.state.machine.StateRecords;
+import io.keelmq.broker.state.machine.StateRecords.BrokerGroups;
+import io.keelmq.broker.state.machine.StateRecords.CatalogueChanges;
 import io.keelmq.broker.state.machine.StateView;
-import io.keelmq.broker.state.machine.StateView.BrokerGroups;
-import io.keelmq.broker.state.machine.StateView.CatalogueChanges;
 import io.keelmq.broker.state.model.RemovalStage;
 import io.keelmq.v1.AnnounceSubscriptionRequest;
 import io.keelmq.v1.AnnounceSubscriptionResponse;
@@ -99,7 +100,7 @@ public final class CatalogueService extends CatalogueGrpc.CatalogueImplBase {
     return response.build();
   }
 
-  private static List<CatalogueDeletion> deletions(List<StateView.Deletion> deletions) {
+  private static List<CatalogueDeletion> deletions(List<StateRecords.Deletion> deletions) {
     return deletions.stream()
         .map(
             deletion ->

@@ -1,5 +1,6 @@
 package io.keelmq.broker.serve.catalogue;
 
+import io.keelmq.broker.state.machine.StateRecords;
 import io.keelmq.broker.state.machine.StateView;
 import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.Topic;
@@ -72,7 +73,7 @@ final class FullCopy {
         .filter(name -> !topics.contains(name))
         .forEach(name -> deletions.add(new Command.DeleteTopic(name, later)));
     state.consumerGroups().stream()
-        .map(StateView.ConsumerGroup::name)
+        .map(StateRecords.ConsumerGroup::name)
         .filter(name -> !consumerGroups.contains(name))
         .forEach(name -> deletions.add(new Command.DeleteConsumerGroup(name, later)));
     return deletions;

@@ -1,9 +1,9 @@
 package io.keelmq.broker.serve.catalogue;
 
+import io.keelmq.broker.state.machine.StateRecords.ConsumerGroup;
+import io.keelmq.broker.state.machine.StateRecords.Progress;
+import io.keelmq.broker.state.machine.StateRecords.QueueBounds;
 import io.keelmq.broker.state.machine.StateView;
-import io.keelmq.broker.state.machine.StateView.ConsumerGroup;
-import io.keelmq.broker.state.machine.StateView.Progress;
-import io.keelmq.broker.state.machine.StateView.QueueBounds;
 import io.keelmq.broker.state.model.ConsumptionKind;
 import io.keelmq.broker.state.model.Topic;
 import io.keelmq.v1.TopicUse;

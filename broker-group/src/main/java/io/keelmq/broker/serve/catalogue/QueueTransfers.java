@@ -3,9 +3,10 @@ package io.keelmq.broker.serve.catalogue;
 import io.keelmq.broker.serve.rpc.RpcError;
 import io.keelmq.broker.serve.rpc.ServerContext;
 import io.keelmq.broker.state.codec.CatalogueCodec;
+import io.keelmq.broker.state.machine.StateRecords;
+import io.keelmq.broker.state.machine.StateRecords.ConsumerGroup;
+import io.keelmq.broker.state.machine.StateRecords.MessageIdPage;
 import io.keelmq.broker.state.machine.StateView;
-import io.keelmq.broker.state.machine.StateView.ConsumerGroup;
-import io.keelmq.broker.state.machine.StateView.MessageIdPage;
 import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.ConsumptionKind;
 import io.keelmq.broker.state.model.Feature;
@@ -45,7 +46,7 @@ record QueueTransfers(ServerContext context) {
     if (topic.isEmpty()) {
       return ListMessageIdsResponse.newBuilder().setComplete(true).build();
     }
-    Optional<StateView.MessageIdPosition> after =
+    Optional<StateRecords.MessageIdPosition> after =
         request.hasAfter() ? Optional.of(position(request.getAfter())) : Optional.empty();
     MessageIdPage page = state.messageIds(topic.get().id(), after, limit);
     var response =
@@ -62,12 +63,12 @@ record QueueTransfers(ServerContext context) {
     return response.build();
   }
 
-  private static StateView.MessageIdPosition position(MessageIdPosition position) {
-    return new StateView.MessageIdPosition(
+  private static StateRecords.MessageIdPosition position(MessageIdPosition position) {
+    return new StateRecords.MessageIdPosition(
         position.getTimeMillis(), position.getLogIndex(), position.getOrdinal());
   }
 
-  private static MessageIdPosition position(StateView.MessageIdPosition position) {
+  private static MessageIdPosition position(StateRecords.MessageIdPosition position) {
     return MessageIdPosition.newBuilder()
         .setTimeMillis(position.timeMillis())
         .setLogIndex(position.logIndex())

@@ -2,8 +2,8 @@ package io.keelmq.broker.serve.catalogue;
 
 import io.keelmq.broker.serve.rpc.ReplyMapper;
 import io.keelmq.broker.serve.rpc.ServerContext;
+import io.keelmq.broker.state.machine.StateRecords.ConsumerGroup;
 import io.keelmq.broker.state.machine.StateView;
-import io.keelmq.broker.state.machine.StateView.ConsumerGroup;
 import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.ConsumerGroupSettings;
 import io.keelmq.broker.state.model.Spread;

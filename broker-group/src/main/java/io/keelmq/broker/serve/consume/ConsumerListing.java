@@ -3,6 +3,7 @@ package io.keelmq.broker.serve.consume;
 import io.keelmq.broker.serve.rpc.LeaderCall;
 import io.keelmq.broker.serve.rpc.RpcError;
 import io.keelmq.broker.serve.rpc.ServerContext;
+import io.keelmq.broker.state.machine.StateRecords;
 import io.keelmq.broker.state.machine.StateView;
 import io.keelmq.broker.state.model.ConsumptionKind;
 import io.keelmq.broker.state.model.FilterText;
@@ -53,7 +54,7 @@ public record ConsumerListing(
 
   private LeaderCall.Answer<ListConsumersResponse> answer() {
     StateView state = context.replica().state();
-    Optional<StateView.ConsumerGroup> group = state.consumerGroup(consumerGroup);
+    Optional<StateRecords.ConsumerGroup> group = state.consumerGroup(consumerGroup);
     if (group.isEmpty()) {
       return new LeaderCall.Answer.Refused<>(
           new RpcError(

@@ -7,7 +7,7 @@ import io.keelmq.broker.serve.rpc.InFlightBytes;
 import io.keelmq.broker.serve.rpc.RpcError;
 import io.keelmq.broker.serve.rpc.ServerContext;
 import io.keelmq.broker.serve.rpc.Traffic;
-import io.keelmq.broker.state.machine.StateView;
+import io.keelmq.broker.state.machine.StateRecords;
 import io.keelmq.broker.state.model.ConsumptionKind;
 import io.keelmq.broker.state.model.Topic;
 import io.keelmq.v1.Code;
@@ -53,7 +53,7 @@ final class DeliveryPlanner {
   private final String consumerGroup;
   private final String topic;
   private final Leadership leadership;
-  private final StateView.ConsumerGroup group;
+  private final StateRecords.ConsumerGroup group;
   private final Runnable onEnd;
   private final PlannerInbox mail;
   // A field, because removing the callback takes the same object that was added.
@@ -81,7 +81,7 @@ final class DeliveryPlanner {
       InFlightBytes unsent,
       PollingClients polling,
       DeliveryPlanners.Key key,
-      StateView.ConsumerGroup group,
+      StateRecords.ConsumerGroup group,
       Topic topic,
       Leadership leadership,
       Runnable onEnd) {
@@ -329,7 +329,7 @@ final class DeliveryPlanner {
         .replica()
         .state()
         .consumerGroup(consumerGroup)
-        .filter(StateView.ConsumerGroup::paused)
+        .filter(StateRecords.ConsumerGroup::paused)
         .isPresent();
   }
 

@@ -4,6 +4,7 @@ import io.keelmq.broker.Leadership;
 import io.keelmq.broker.serve.rpc.InFlightBytes;
 import io.keelmq.broker.serve.rpc.RpcError;
 import io.keelmq.broker.serve.rpc.ServerContext;
+import io.keelmq.broker.state.machine.StateRecords;
 import io.keelmq.broker.state.machine.StateView;
 import io.keelmq.broker.state.model.ConsumptionKind;
 import io.keelmq.broker.state.model.Effect;
@@ -84,7 +85,7 @@ public final class DeliveryPlanners {
       Leadership leadership = context.replica().leadership();
       StateView state = context.replica().state();
       Optional<Topic> topic = state.topic(topicName);
-      Optional<StateView.ConsumerGroup> group = state.consumerGroup(consumerGroup);
+      Optional<StateRecords.ConsumerGroup> group = state.consumerGroup(consumerGroup);
       if (!leadership.isLeader() || topic.isEmpty() || group.isEmpty()) {
         return Optional.empty();
       }
@@ -99,7 +100,7 @@ public final class DeliveryPlanners {
 
   /** Returns the planner of a group and topic, and starts it if there is none. */
   private DeliveryPlanner planner(
-      StateView.ConsumerGroup group, Topic topic, Leadership leadership) {
+      StateRecords.ConsumerGroup group, Topic topic, Leadership leadership) {
     var key = new Key(group.id(), topic.id());
     DeliveryPlanner known = planners.get(key);
     if (known != null && known.leadership().term() < leadership.term()) {
@@ -114,7 +115,7 @@ public final class DeliveryPlanners {
   }
 
   private DeliveryPlanner start(
-      Key key, StateView.ConsumerGroup group, Topic topic, Leadership leadership) {
+      Key key, StateRecords.ConsumerGroup group, Topic topic, Leadership leadership) {
     var planner = new DeliveryPlanner[1];
     planner[0] =
         new DeliveryPlanner(
@@ -249,9 +250,9 @@ public final class DeliveryPlanners {
       return;
     }
     StateView state = context.replica().state();
-    var groups = new ArrayList<StateView.ConsumerGroup>();
+    var groups = new ArrayList<StateRecords.ConsumerGroup>();
     boolean complete = isRead(() -> groups.addAll(state.consumerGroups()));
-    for (StateView.ConsumerGroup group : groups) {
+    for (StateRecords.ConsumerGroup group : groups) {
       // The leases of the other groups are renewed anyway.
       complete &=
           isRead(
@@ -277,7 +278,7 @@ public final class DeliveryPlanners {
     }
   }
 
-  private static Stream<Topic> topicsWithLeases(StateView state, StateView.ConsumerGroup group) {
+  private static Stream<Topic> topicsWithLeases(StateView state, StateRecords.ConsumerGroup group) {
     return group.kind() != ConsumptionKind.LEASE
         ? Stream.empty()
         : state.progress(group.name()).stream()
@@ -287,7 +288,7 @@ public final class DeliveryPlanners {
                         .cursor(group.id(), at.topicId(), at.queue())
                         .filter(cursor -> cursor.leased() > 0)
                         .isPresent())
-            .map(StateView.Progress::topicId)
+            .map(StateRecords.Progress::topicId)
             .distinct()
             .flatMap(topicId -> state.topic(topicId).stream());
   }

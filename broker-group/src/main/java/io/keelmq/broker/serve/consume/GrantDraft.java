@@ -1,8 +1,8 @@
 package io.keelmq.broker.serve.consume;
 
 import io.keelmq.broker.serve.read.MessageGroupHash;
-import io.keelmq.broker.state.machine.StateView.Batch;
-import io.keelmq.broker.state.machine.StateView.StoredRun;
+import io.keelmq.broker.state.machine.StateRecords.Batch;
+import io.keelmq.broker.state.machine.StateRecords.StoredRun;
 import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.LeaseId;
 import io.keelmq.broker.state.model.Limits;

@@ -1,6 +1,6 @@
 package io.keelmq.broker.serve.consume;
 
-import io.keelmq.broker.state.machine.StateView.StoredRun;
+import io.keelmq.broker.state.machine.StateRecords.StoredRun;
 import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.LeaseId;
 import java.util.List;

@@ -4,9 +4,10 @@ import io.keelmq.broker.serve.read.RecordSource;
 import io.keelmq.broker.serve.rpc.InFlightBytes;
 import io.keelmq.broker.serve.rpc.ServerContext;
 import io.keelmq.broker.serve.rpc.Traffic;
+import io.keelmq.broker.state.machine.StateRecords;
+import io.keelmq.broker.state.machine.StateRecords.Batch;
+import io.keelmq.broker.state.machine.StateRecords.StoredRun;
 import io.keelmq.broker.state.machine.StateView;
-import io.keelmq.broker.state.machine.StateView.Batch;
-import io.keelmq.broker.state.machine.StateView.StoredRun;
 import io.keelmq.broker.state.model.Names;
 import io.keelmq.broker.state.model.OffsetSet;
 import io.keelmq.broker.state.model.Topic;
@@ -232,7 +233,7 @@ final class LeaseDeliveries {
     }
     StateView state = context.replica().state();
     return runs.stream()
-        .map(run -> run.source().map(StateView.Source::topicId).orElse(key.topicId()))
+        .map(run -> run.source().map(StateRecords.Source::topicId).orElse(key.topicId()))
         .distinct()
         .map(id -> state.topic(id).map(Topic::name).orElse(""))
         .toList();

@@ -6,6 +6,7 @@ import io.keelmq.broker.serve.catalogue.SharedConsumerGroups;
 import io.keelmq.broker.serve.rpc.ReplyMapper;
 import io.keelmq.broker.serve.rpc.RpcError;
 import io.keelmq.broker.serve.rpc.ServerContext;
+import io.keelmq.broker.state.machine.StateRecords;
 import io.keelmq.broker.state.machine.StateView;
 import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.ConsumerGroupSettings;
@@ -108,7 +109,7 @@ final class LocalConsumer implements ConsumeTarget, PlannedConsumer {
 
   /** Whether the group has a start offset in every queue, so that nothing has to be written. */
   private boolean isSubscribed(StateView state, Topic topic) {
-    Optional<StateView.ConsumerGroup> group = state.consumerGroup(open.getConsumerGroup());
+    Optional<StateRecords.ConsumerGroup> group = state.consumerGroup(open.getConsumerGroup());
     if (group.isEmpty() || group.get().kind() != ConsumptionKind.LEASE) {
       return false;
     }

@@ -4,11 +4,11 @@ import io.keelmq.broker.serve.read.MessageFilter;
 import io.keelmq.broker.serve.read.MessageGroupHash;
 import io.keelmq.broker.serve.read.RecordCut;
 import io.keelmq.broker.serve.read.RecordSource;
-import io.keelmq.broker.state.machine.StateView;
-import io.keelmq.broker.state.machine.StateView.Batch;
-import io.keelmq.broker.state.machine.StateView.Cursor;
-import io.keelmq.broker.state.machine.StateView.QueueBounds;
-import io.keelmq.broker.state.machine.StateView.StoredRun;
+import io.keelmq.broker.state.machine.StateRecords;
+import io.keelmq.broker.state.machine.StateRecords.Batch;
+import io.keelmq.broker.state.machine.StateRecords.Cursor;
+import io.keelmq.broker.state.machine.StateRecords.QueueBounds;
+import io.keelmq.broker.state.machine.StateRecords.StoredRun;
 import io.keelmq.broker.state.model.Limits;
 import io.keelmq.broker.state.model.OffsetSet;
 import io.keelmq.broker.state.model.WantedBy;
@@ -261,7 +261,7 @@ final class PlannedQueue {
       return;
     }
     var present = new HashSet<WantedBy>();
-    for (StateView.Waiting some : in.state().waiting(in.groupId(), in.topicId(), queue)) {
+    for (StateRecords.Waiting some : in.state().waiting(in.groupId(), in.topicId(), queue)) {
       WantedBy wanted = some.wanted();
       present.add(wanted);
       if (!mayTake(in, use, wanted)) {

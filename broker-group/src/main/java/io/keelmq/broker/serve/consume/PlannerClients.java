@@ -3,8 +3,9 @@ package io.keelmq.broker.serve.consume;
 import io.keelmq.broker.serve.consume.OwnedLeases.Owned;
 import io.keelmq.broker.serve.consume.OwnedLeases.Owner;
 import io.keelmq.broker.serve.rpc.ServerContext;
+import io.keelmq.broker.state.machine.StateRecords;
+import io.keelmq.broker.state.machine.StateRecords.Batch;
 import io.keelmq.broker.state.machine.StateView;
-import io.keelmq.broker.state.machine.StateView.Batch;
 import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.LeaseId;
 import io.keelmq.broker.state.model.Limits;
@@ -74,7 +75,7 @@ final class PlannerClients {
     long logMillis = state.applied().timeMillis();
     int found = 0;
     for (int queue = queues.nextSetBit(0); queue >= 0; queue = queues.nextSetBit(queue + 1)) {
-      Optional<StateView.Cursor> cursor = state.cursor(groupId, topicId, queue);
+      Optional<StateRecords.Cursor> cursor = state.cursor(groupId, topicId, queue);
       if (cursor.isEmpty() || cursor.get().batches() == 0) {
         continue;
       }
@@ -120,7 +121,7 @@ final class PlannerClients {
 
   /** Returns the batch of a lease if this client owns it. */
   private Optional<Batch> leased(LeaseKey lease, String clientId) {
-    Optional<StateView.Cursor> cursor =
+    Optional<StateRecords.Cursor> cursor =
         context.replica().state().cursor(groupId, topicId, lease.queue());
     if (cursor.isEmpty() || cursor.get().generation() != lease.generation()) {
       return Optional.empty();

@@ -6,8 +6,8 @@ import io.keelmq.broker.serve.read.MessageFilter;
 import io.keelmq.broker.serve.rpc.ReplyMapper;
 import io.keelmq.broker.serve.rpc.RpcError;
 import io.keelmq.broker.serve.rpc.ServerContext;
-import io.keelmq.broker.state.machine.StateView;
-import io.keelmq.broker.state.machine.StateView.GroupFilter;
+import io.keelmq.broker.state.machine.StateRecords;
+import io.keelmq.broker.state.machine.StateRecords.GroupFilter;
 import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.ConsumerGroupSettings;
 import io.keelmq.broker.state.model.Feature;
@@ -325,7 +325,7 @@ final class PlannerFilters {
         .replica()
         .state()
         .consumerGroup(consumerGroup)
-        .map(StateView.ConsumerGroup::settings)
+        .map(StateRecords.ConsumerGroup::settings)
         .map(ConsumerGroupSettings::filterKeepMillis)
         .orElse(ConsumerGroupSettings.DEFAULT_FILTER_KEEP_MILLIS);
   }

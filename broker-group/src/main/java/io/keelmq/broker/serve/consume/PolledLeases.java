@@ -3,7 +3,7 @@ package io.keelmq.broker.serve.consume;
 import io.keelmq.broker.serve.consume.OwnedLeases.Owned;
 import io.keelmq.broker.serve.consume.OwnedLeases.Owner;
 import io.keelmq.broker.serve.rpc.ServerContext;
-import io.keelmq.broker.state.machine.StateView.Batch;
+import io.keelmq.broker.state.machine.StateRecords.Batch;
 import io.keelmq.broker.state.model.Command.SettlementKind;
 import io.keelmq.broker.state.model.OffsetSet;
 import java.util.List;

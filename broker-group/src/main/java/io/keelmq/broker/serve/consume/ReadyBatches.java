@@ -1,6 +1,6 @@
 package io.keelmq.broker.serve.consume;
 
-import io.keelmq.broker.state.machine.StateView.Batch;
+import io.keelmq.broker.state.machine.StateRecords.Batch;
 import io.keelmq.broker.state.model.LeaseId;
 import java.util.ArrayDeque;
 import java.util.Collection;

@@ -11,6 +11,7 @@ import io.keelmq.broker.serve.rpc.RequestChecks;
 import io.keelmq.broker.serve.rpc.RpcError;
 import io.keelmq.broker.serve.rpc.ServerContext;
 import io.keelmq.broker.state.codec.OffsetCodec;
+import io.keelmq.broker.state.machine.StateRecords;
 import io.keelmq.broker.state.machine.StateView;
 import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.ConsumerGroupSettings;
@@ -72,7 +73,7 @@ record OffsetsAtLeader(ServerContext context) {
     if (mayInherit && !response.hasCommittedOffset()) {
       return notYet(request);
     }
-    StateView.QueueBounds bounds = state.bounds(topicId, queue);
+    StateRecords.QueueBounds bounds = state.bounds(topicId, queue);
     state
         .runs(topicId, queue, bounds.firstOffset(), 1)
         .forEach(run -> response.setFirstStoreMillis(run.timeMillis()));

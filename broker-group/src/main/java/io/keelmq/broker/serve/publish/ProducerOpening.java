@@ -3,7 +3,7 @@ package io.keelmq.broker.serve.publish;
 import io.keelmq.broker.Leadership;
 import io.keelmq.broker.serve.rpc.RpcError;
 import io.keelmq.broker.serve.rpc.ServerContext;
-import io.keelmq.broker.state.machine.StateView;
+import io.keelmq.broker.state.machine.StateRecords;
 import io.keelmq.v1.Code;
 import io.keelmq.v1.OpenProducer;
 import java.util.Optional;
@@ -48,8 +48,9 @@ final class ProducerOpening {
   }
 
   private void read(LongConsumer opened, Consumer<RpcError> refused) {
-    Optional<StateView.Producer> known = context.replica().state().producer(open.getProducerId());
-    long epoch = known.map(StateView.Producer::epoch).orElse(0L);
+    Optional<StateRecords.Producer> known =
+        context.replica().state().producer(open.getProducerId());
+    long epoch = known.map(StateRecords.Producer::epoch).orElse(0L);
     if (epoch > open.getEpoch()) {
       refused.accept(
           new RpcError(
@@ -58,6 +59,6 @@ final class ProducerOpening {
       return;
     }
     opened.accept(
-        epoch == open.getEpoch() ? known.map(StateView.Producer::lastSequence).orElse(0L) : 0);
+        epoch == open.getEpoch() ? known.map(StateRecords.Producer::lastSequence).orElse(0L) : 0);
   }
 }

@@ -6,6 +6,7 @@ import io.keelmq.broker.serve.rpc.LeaderCall;
 import io.keelmq.broker.serve.rpc.ReplyMapper;
 import io.keelmq.broker.serve.rpc.RpcError;
 import io.keelmq.broker.serve.rpc.ServerContext;
+import io.keelmq.broker.state.machine.StateRecords;
 import io.keelmq.broker.state.machine.StateView;
 import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.Feature;
@@ -194,7 +195,7 @@ final class SendCall implements LeaderCall.AtLeader<SendResponse> {
         .flatMap(
             topic ->
                 held.isPresent()
-                    ? state.held(topic.id(), held.get()).map(StateView.HeldRun::run)
+                    ? state.held(topic.id(), held.get()).map(StateRecords.HeldRun::run)
                     : state
                         .runs(topic.id(), stored.queues().get(0), stored.firstOffsets().get(0), 1)
                         .stream()

@@ -5,8 +5,9 @@ import io.keelmq.broker.serve.rpc.LeaderCall.Answer;
 import io.keelmq.broker.serve.rpc.LeaderCall.AtLeader;
 import io.keelmq.broker.serve.rpc.RpcError;
 import io.keelmq.broker.serve.rpc.ServerContext;
+import io.keelmq.broker.state.machine.StateRecords;
+import io.keelmq.broker.state.machine.StateRecords.QueueBounds;
 import io.keelmq.broker.state.machine.StateView;
-import io.keelmq.broker.state.machine.StateView.QueueBounds;
 import io.keelmq.broker.state.model.FilterText;
 import io.keelmq.broker.state.model.Topic;
 import io.keelmq.v1.FetchProgress;
@@ -115,7 +116,7 @@ final class QueueFetch {
         !request.getConsumerGroup().isEmpty()
             && state
                 .consumerGroup(request.getConsumerGroup())
-                .filter(StateView.ConsumerGroup::paused)
+                .filter(StateRecords.ConsumerGroup::paused)
                 .isPresent();
     if (offset >= bounds.firstOffset() && offset <= bounds.endOffset() && !isPaused) {
       var scan = new QueueScan(state, context.replica().log(), topic.get().id(), request, filter);

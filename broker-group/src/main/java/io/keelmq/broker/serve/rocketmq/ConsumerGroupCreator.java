@@ -4,6 +4,7 @@ import io.keelmq.broker.Proposal;
 import io.keelmq.broker.serve.catalogue.SharedConsumerGroups;
 import io.keelmq.broker.serve.rpc.LeaderCall;
 import io.keelmq.broker.serve.rpc.ServerContext;
+import io.keelmq.broker.state.machine.StateRecords;
 import io.keelmq.broker.state.machine.StateView;
 import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.ConsumerGroupSettings;
@@ -55,7 +56,7 @@ record ConsumerGroupCreator(
   private void subscribeKnown(
       String groupName, Topic topic, Consumer<LeaderCall.Answer<Boolean>> done) {
     StateView state = context.replica().state();
-    Optional<StateView.ConsumerGroup> group = state.consumerGroup(groupName);
+    Optional<StateRecords.ConsumerGroup> group = state.consumerGroup(groupName);
     if (group.isPresent()
         && group.get().kind() == ConsumptionKind.LEASE
         && state.isSubscribed(group.get().id(), topic.id())) {

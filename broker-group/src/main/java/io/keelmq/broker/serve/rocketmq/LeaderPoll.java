@@ -6,7 +6,7 @@ import io.keelmq.broker.serve.consume.PollOptions;
 import io.keelmq.broker.serve.rocketmq.wire.DeliveredMessages;
 import io.keelmq.broker.serve.rpc.LeaderCall;
 import io.keelmq.broker.serve.rpc.RpcError;
-import io.keelmq.broker.state.machine.StateView;
+import io.keelmq.broker.state.machine.StateRecords;
 import io.keelmq.broker.state.model.Topic;
 import io.keelmq.rocketmq.Caller;
 import io.keelmq.rocketmq.v2.Message;
@@ -53,7 +53,7 @@ final class LeaderPoll implements Poll.Listener {
   private volatile boolean endSoon;
   private volatile boolean lost;
   private String groupName = "";
-  private Optional<StateView.ConsumerGroup> group = Optional.empty();
+  private Optional<StateRecords.ConsumerGroup> group = Optional.empty();
   private Optional<Topic> topic = Optional.empty();
 
   /**

@@ -7,7 +7,7 @@ import io.keelmq.broker.serve.rocketmq.wire.Statuses;
 import io.keelmq.broker.serve.rpc.BrokerGroups;
 import io.keelmq.broker.serve.rpc.ReportedIdentity;
 import io.keelmq.broker.serve.rpc.ServerContext;
-import io.keelmq.broker.state.machine.StateView;
+import io.keelmq.broker.state.machine.StateRecords;
 import io.keelmq.common.HostPort;
 import io.keelmq.rocketmq.Caller;
 import io.keelmq.rocketmq.RepeatedRoutes;
@@ -115,7 +115,7 @@ final class RouteHandler {
             .replica()
             .state()
             .consumerGroup(group)
-            .map(StateView.ConsumerGroup::settings)
+            .map(StateRecords.ConsumerGroup::settings)
             .filter(settings -> settings.fifo())
             .isPresent();
     return RouteShaper.assignment(resource, place, fifo, sdk).setStatus(Statuses.OK).build();

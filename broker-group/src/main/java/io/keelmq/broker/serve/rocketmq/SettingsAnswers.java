@@ -5,6 +5,7 @@ import io.keelmq.broker.serve.rocketmq.wire.ResourceChecks;
 import io.keelmq.broker.serve.rocketmq.wire.Statuses;
 import io.keelmq.broker.serve.rocketmq.wire.Times;
 import io.keelmq.broker.serve.rpc.ServerContext;
+import io.keelmq.broker.state.machine.StateRecords;
 import io.keelmq.broker.state.machine.StateView;
 import io.keelmq.broker.state.model.ConsumerGroupSettings;
 import io.keelmq.broker.state.model.ConsumptionKind;
@@ -66,7 +67,7 @@ record SettingsAnswers(ServerContext context, TopicLookup topics, ConsumerGroupC
       return;
     }
     Subscription subscription = announced.getSubscription();
-    List<StateView.ConsumerGroup> known = groups(subscription, caller);
+    List<StateRecords.ConsumerGroup> known = groups(subscription, caller);
     if (isCertain(subscription, caller) && known.stream().allMatch(this::canBeShared)) {
       done.accept(answer(announced, known.stream().findFirst(), caller));
       return;
@@ -92,8 +93,8 @@ record SettingsAnswers(ServerContext context, TopicLookup topics, ConsumerGroupC
       Caller caller,
       Consumer<Settings> done,
       Consumer<Status> refused) {
-    List<StateView.ConsumerGroup> groups = groups(announced.getSubscription(), caller);
-    Optional<StateView.ConsumerGroup> invalid =
+    List<StateRecords.ConsumerGroup> groups = groups(announced.getSubscription(), caller);
+    Optional<StateRecords.ConsumerGroup> invalid =
         groups.stream().filter(group -> !canBeShared(group)).findFirst();
     if (complete && invalid.isPresent()) {
       context.port().incidents().wrongKind(invalid.get().name());
@@ -121,7 +122,7 @@ record SettingsAnswers(ServerContext context, TopicLookup topics, ConsumerGroupC
   /**
    * The existing groups of the consumer; more than one if its topics are found in different scopes.
    */
-  private List<StateView.ConsumerGroup> groups(Subscription subscription, Caller caller) {
+  private List<StateRecords.ConsumerGroup> groups(Subscription subscription, Caller caller) {
     Resource group = subscription.getGroup();
     List<NameScope> ofTopics =
         subscription.getSubscriptionsList().stream()
@@ -142,7 +143,7 @@ record SettingsAnswers(ServerContext context, TopicLookup topics, ConsumerGroupC
    * Whether consumers can share the group's messages. A group without offsets takes the kind that
    * its first consumer needs.
    */
-  private boolean canBeShared(StateView.ConsumerGroup group) {
+  private boolean canBeShared(StateRecords.ConsumerGroup group) {
     StateView state = context.replica().state();
     return group.kind() == ConsumptionKind.LEASE
         || (state.features().allows(Feature.KIND_OF_FIRST_USE)
@@ -150,12 +151,12 @@ record SettingsAnswers(ServerContext context, TopicLookup topics, ConsumerGroupC
   }
 
   private Settings answer(
-      Settings announced, Optional<StateView.ConsumerGroup> known, Caller caller) {
+      Settings announced, Optional<StateRecords.ConsumerGroup> known, Caller caller) {
     var settings = announced.toBuilder().setMetric(Metric.newBuilder().setOn(false));
     if (announced.hasSubscription()) {
       ConsumerGroupSettings group =
           known
-              .map(StateView.ConsumerGroup::settings)
+              .map(StateRecords.ConsumerGroup::settings)
               .filter(its -> its.kind() == ConsumptionKind.LEASE)
               .orElse(ConsumerGroupSettings.of(ConsumptionKind.LEASE));
       settings.setBackoffPolicy(redelivery(group, caller));

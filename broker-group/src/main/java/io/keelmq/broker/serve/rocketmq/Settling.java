@@ -7,6 +7,7 @@ import io.keelmq.broker.serve.rocketmq.wire.Statuses;
 import io.keelmq.broker.serve.rpc.LeaderCall;
 import io.keelmq.broker.serve.rpc.RpcError;
 import io.keelmq.broker.serve.rpc.ServerContext;
+import io.keelmq.broker.state.machine.StateRecords;
 import io.keelmq.broker.state.machine.StateView;
 import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.Limits;
@@ -124,7 +125,7 @@ record Settling<R>(
   private List<KnownTarget> known(StateView state) {
     var known = new ArrayList<KnownTarget>(targets.size());
     for (Target target : targets) {
-      Optional<StateView.ConsumerGroup> group = state.consumerGroup(target.group());
+      Optional<StateRecords.ConsumerGroup> group = state.consumerGroup(target.group());
       Optional<Topic> topic = state.topic(target.topic());
       if (group.isPresent() && topic.isPresent()) {
         known.add(new KnownTarget(target, group.get().id(), topic.get()));

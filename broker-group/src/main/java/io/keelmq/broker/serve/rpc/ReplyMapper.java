@@ -2,7 +2,7 @@ package io.keelmq.broker.serve.rpc;
 
 import io.keelmq.broker.ProposalOutcome;
 import io.keelmq.broker.state.codec.CatalogueCodec;
-import io.keelmq.broker.state.machine.StateView;
+import io.keelmq.broker.state.machine.StateRecords;
 import io.keelmq.broker.state.model.ConsumerGroupSettings;
 import io.keelmq.broker.state.model.ConsumptionKind;
 import io.keelmq.broker.state.model.Rejection;
@@ -140,7 +140,7 @@ public final class ReplyMapper {
     };
   }
 
-  public static ConsumerGroup group(StateView.ConsumerGroup group) {
+  public static ConsumerGroup group(StateRecords.ConsumerGroup group) {
     return group(group.name(), group.settings()).toBuilder().setPaused(group.paused()).build();
   }
 
@@ -183,7 +183,7 @@ public final class ReplyMapper {
   /**
    * @param topic the name of the source's topic; empty if it is deleted
    */
-  public static MessageSource source(StateView.Source source, String topic) {
+  public static MessageSource source(StateRecords.Source source, String topic) {
     return MessageSource.newBuilder()
         .setTopic(topic)
         .setQueue(source.queue())

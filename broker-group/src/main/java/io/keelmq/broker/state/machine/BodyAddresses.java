@@ -1,6 +1,6 @@
 package io.keelmq.broker.state.machine;
 
-import io.keelmq.broker.state.machine.StateView.StoredRun;
+import io.keelmq.broker.state.machine.StateRecords.StoredRun;
 import io.keelmq.broker.state.model.BodyAddress;
 import io.keelmq.broker.state.model.Command.HeldKey;
 import io.keelmq.broker.state.model.Command.RunKey;

@@ -3,7 +3,7 @@ package io.keelmq.broker.state.machine;
 import io.keelmq.broker.state.machine.CatalogueRows.Change;
 import io.keelmq.broker.state.machine.CatalogueRows.Kind;
 import io.keelmq.broker.state.machine.CatalogueRows.Progress;
-import io.keelmq.broker.state.machine.StateView.BrokerGroups;
+import io.keelmq.broker.state.machine.StateRecords.BrokerGroups;
 import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.Limits;
 import io.keelmq.broker.state.model.LogEntryInfo;

@@ -1,6 +1,6 @@
 package io.keelmq.broker.state.machine;
 
-import io.keelmq.broker.state.machine.StateView.BrokerGroups;
+import io.keelmq.broker.state.machine.StateRecords.BrokerGroups;
 import io.keelmq.broker.state.model.RemovalStage;
 import io.keelmq.broker.state.table.Keys;
 import io.keelmq.broker.state.table.RowReader;

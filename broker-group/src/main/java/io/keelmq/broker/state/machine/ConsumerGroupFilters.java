@@ -1,7 +1,7 @@
 package io.keelmq.broker.state.machine;
 
-import io.keelmq.broker.state.machine.StateView.ConsumerGroup;
-import io.keelmq.broker.state.machine.StateView.GroupFilter;
+import io.keelmq.broker.state.machine.StateRecords.ConsumerGroup;
+import io.keelmq.broker.state.machine.StateRecords.GroupFilter;
 import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.FilterText;
 import io.keelmq.broker.state.model.Limits;

@@ -3,7 +3,7 @@ package io.keelmq.broker.state.machine;
 import io.keelmq.broker.state.machine.Deadlines.Deadline;
 import io.keelmq.broker.state.machine.Deadlines.Kind;
 import io.keelmq.broker.state.machine.Rows.GroupRow;
-import io.keelmq.broker.state.machine.StateView.ConsumerGroup;
+import io.keelmq.broker.state.machine.StateRecords.ConsumerGroup;
 import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.ConsumerGroupSettings;
 import io.keelmq.broker.state.model.ConsumptionKind;

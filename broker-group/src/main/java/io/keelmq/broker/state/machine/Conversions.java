@@ -1,7 +1,7 @@
 package io.keelmq.broker.state.machine;
 
-import io.keelmq.broker.state.machine.StateView.ConsumerGroup;
-import io.keelmq.broker.state.machine.StateView.Cursor;
+import io.keelmq.broker.state.machine.StateRecords.ConsumerGroup;
+import io.keelmq.broker.state.machine.StateRecords.Cursor;
 import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.Command.QueueOffset;
 import io.keelmq.broker.state.model.ConsumerGroupSettings;

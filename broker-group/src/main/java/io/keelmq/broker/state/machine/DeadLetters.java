@@ -1,9 +1,9 @@
 package io.keelmq.broker.state.machine;
 
-import io.keelmq.broker.state.machine.StateView.ConsumerGroup;
-import io.keelmq.broker.state.machine.StateView.Failure;
-import io.keelmq.broker.state.machine.StateView.Source;
-import io.keelmq.broker.state.machine.StateView.StoredRun;
+import io.keelmq.broker.state.machine.StateRecords.ConsumerGroup;
+import io.keelmq.broker.state.machine.StateRecords.Failure;
+import io.keelmq.broker.state.machine.StateRecords.Source;
+import io.keelmq.broker.state.machine.StateRecords.StoredRun;
 import io.keelmq.broker.state.model.Effect;
 import io.keelmq.broker.state.model.Feature;
 import io.keelmq.broker.state.model.LogEntryInfo;

@@ -1,7 +1,7 @@
 package io.keelmq.broker.state.machine;
 
 import io.keelmq.broker.state.machine.Rows.QueueRow;
-import io.keelmq.broker.state.machine.StateView.ConsumerGroup;
+import io.keelmq.broker.state.machine.StateRecords.ConsumerGroup;
 import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.Effect;
 import io.keelmq.broker.state.model.Limits;

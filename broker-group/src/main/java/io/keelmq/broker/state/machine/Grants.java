@@ -1,6 +1,6 @@
 package io.keelmq.broker.state.machine;
 
-import io.keelmq.broker.state.machine.StateView.ConsumerGroup;
+import io.keelmq.broker.state.machine.StateRecords.ConsumerGroup;
 import io.keelmq.broker.state.model.Command.Candidates;
 import io.keelmq.broker.state.model.Command.FromCursor;
 import io.keelmq.broker.state.model.Command.FromReady;

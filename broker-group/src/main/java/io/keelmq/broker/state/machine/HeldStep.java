@@ -2,7 +2,7 @@ package io.keelmq.broker.state.machine;
 
 import io.keelmq.broker.state.machine.Deadlines.Deadline;
 import io.keelmq.broker.state.machine.Rows.HeldRow;
-import io.keelmq.broker.state.machine.StateView.StoredRun;
+import io.keelmq.broker.state.machine.StateRecords.StoredRun;
 import io.keelmq.broker.state.model.Checks;
 import io.keelmq.broker.state.model.Effect;
 import io.keelmq.broker.state.model.HeldId;

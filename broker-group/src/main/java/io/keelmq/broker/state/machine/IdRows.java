@@ -2,7 +2,7 @@ package io.keelmq.broker.state.machine;
 
 import io.keelmq.broker.state.machine.MessageIds.KnownId;
 import io.keelmq.broker.state.machine.MessageIds.Place;
-import io.keelmq.broker.state.machine.StateView.MessageIdPosition;
+import io.keelmq.broker.state.machine.StateRecords.MessageIdPosition;
 import io.keelmq.broker.state.model.HeldId;
 import io.keelmq.broker.state.model.Limits;
 import io.keelmq.broker.state.model.LogEntryInfo;

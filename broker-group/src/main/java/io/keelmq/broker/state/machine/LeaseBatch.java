@@ -143,7 +143,7 @@ record LeaseBatch(
     return new LeaseBatch(id, State.LEASED, offsets, attempt, hash, clientId, attemptId, millis);
   }
 
-  StateView.Batch view() {
-    return new StateView.Batch(id, offsets, attempt, hash, clientId, attemptId, deadlineMillis);
+  StateRecords.Batch view() {
+    return new StateRecords.Batch(id, offsets, attempt, hash, clientId, attemptId, deadlineMillis);
   }
 }

@@ -1,8 +1,8 @@
 package io.keelmq.broker.state.machine;
 
-import io.keelmq.broker.state.machine.StateView.Batch;
-import io.keelmq.broker.state.machine.StateView.Cursor;
-import io.keelmq.broker.state.machine.StateView.Waiting;
+import io.keelmq.broker.state.machine.StateRecords.Batch;
+import io.keelmq.broker.state.machine.StateRecords.Cursor;
+import io.keelmq.broker.state.machine.StateRecords.Waiting;
 import io.keelmq.broker.state.model.LeaseId;
 import io.keelmq.broker.state.model.OffsetSet;
 import io.keelmq.broker.state.model.Subscription;
@@ -132,7 +132,7 @@ final class LeaseQueries {
         .map(row -> LeaseRows.batch(id, row).view());
   }
 
-  static Optional<StateView.OpenBatch> find(
+  static Optional<StateRecords.OpenBatch> find(
       TableReads tables, Subscription at, int generation, Predicate<Batch> wanted) {
     for (char letter : new char[] {LeaseKeys.BATCH, LeaseKeys.WAITING}) {
       byte[] from = LeaseKeys.all(at, letter, generation);
@@ -144,7 +144,7 @@ final class LeaseQueries {
           LeaseBatch batch = LeaseRows.batch(LeaseKeys.batchId(row.key()), row.value());
           if (wanted.test(batch.view())) {
             return Optional.of(
-                new StateView.OpenBatch(
+                new StateRecords.OpenBatch(
                     batch.view(),
                     batch.state() == LeaseBatch.State.EXHAUSTED,
                     batch.isWaiting() ? Optional.of(batch.wanted()) : Optional.empty()));

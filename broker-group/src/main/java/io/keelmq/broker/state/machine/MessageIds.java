@@ -1,7 +1,7 @@
 package io.keelmq.broker.state.machine;
 
-import io.keelmq.broker.state.machine.StateView.MessageIdPage;
-import io.keelmq.broker.state.machine.StateView.MessageIdPosition;
+import io.keelmq.broker.state.machine.StateRecords.MessageIdPage;
+import io.keelmq.broker.state.machine.StateRecords.MessageIdPosition;
 import io.keelmq.broker.state.model.Command.StoredId;
 import io.keelmq.broker.state.model.Feature;
 import io.keelmq.broker.state.model.HeldId;

@@ -1,10 +1,10 @@
 package io.keelmq.broker.state.machine;
 
-import io.keelmq.broker.state.machine.StateView.Batch;
-import io.keelmq.broker.state.machine.StateView.ConsumerGroup;
-import io.keelmq.broker.state.machine.StateView.Cursor;
-import io.keelmq.broker.state.machine.StateView.Progress;
-import io.keelmq.broker.state.machine.StateView.QueueBounds;
+import io.keelmq.broker.state.machine.StateRecords.Batch;
+import io.keelmq.broker.state.machine.StateRecords.ConsumerGroup;
+import io.keelmq.broker.state.machine.StateRecords.Cursor;
+import io.keelmq.broker.state.machine.StateRecords.Progress;
+import io.keelmq.broker.state.machine.StateRecords.QueueBounds;
 import io.keelmq.broker.state.model.ConsumptionKind;
 import io.keelmq.broker.state.model.Limits;
 import io.keelmq.broker.state.model.OffsetSet;
@@ -193,7 +193,7 @@ public final class QueueLag {
         count(state.leased(group.id(), topic.id(), queue, Optional.empty(), most), offset);
     long waiting = 0;
     long unclaimed = 0;
-    for (StateView.Waiting some : state.waiting(group.id(), topic.id(), queue)) {
+    for (StateRecords.Waiting some : state.waiting(group.id(), topic.id(), queue)) {
       long messages =
           count(state.waitingFor(group.id(), topic.id(), queue, some.wanted(), 0, most), offset);
       if (some.wanted().isUnclaimed()) {

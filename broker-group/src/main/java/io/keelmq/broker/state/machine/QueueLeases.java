@@ -2,9 +2,9 @@ package io.keelmq.broker.state.machine;
 
 import io.keelmq.broker.state.machine.Deadlines.Deadline;
 import io.keelmq.broker.state.machine.Rows.QueueRow;
-import io.keelmq.broker.state.machine.StateView.ConsumerGroup;
-import io.keelmq.broker.state.machine.StateView.Cursor;
-import io.keelmq.broker.state.machine.StateView.Failure;
+import io.keelmq.broker.state.machine.StateRecords.ConsumerGroup;
+import io.keelmq.broker.state.machine.StateRecords.Cursor;
+import io.keelmq.broker.state.machine.StateRecords.Failure;
 import io.keelmq.broker.state.model.Effect;
 import io.keelmq.broker.state.model.LeaseId;
 import io.keelmq.broker.state.model.Limits;

@@ -1,8 +1,8 @@
 package io.keelmq.broker.state.machine;
 
 import io.keelmq.broker.state.machine.Deadlines.Deadline;
-import io.keelmq.broker.state.machine.StateView.ConsumerGroup;
-import io.keelmq.broker.state.machine.StateView.QueueLock;
+import io.keelmq.broker.state.machine.StateRecords.ConsumerGroup;
+import io.keelmq.broker.state.machine.StateRecords.QueueLock;
 import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.Effect;
 import io.keelmq.broker.state.model.Limits;

@@ -3,7 +3,7 @@ package io.keelmq.broker.state.machine;
 import io.keelmq.broker.state.machine.Deadlines.Deadline;
 import io.keelmq.broker.state.machine.Deadlines.Kind;
 import io.keelmq.broker.state.machine.Rows.QueueRow;
-import io.keelmq.broker.state.machine.StateView.StoredRun;
+import io.keelmq.broker.state.machine.StateRecords.StoredRun;
 import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.Effect;
 import io.keelmq.broker.state.model.Limits;
@@ -54,6 +54,27 @@ final class Queues {
         .filter(row -> Keys.startsWith(row.key(), Keys.runs(topicId, queue)))
         .map(Queues::read)
         .filter(run -> offset < run.firstOffset() + run.count());
+  }
+
+  /** The first offset whose log time is {@code timeMillis} or later; the end if there is none. */
+  static long offsetAt(TableReads tables, long topicId, int queue, long timeMillis) {
+    QueueRow bounds = find(tables, topicId, queue);
+    long low = bounds.firstOffset();
+    long high = bounds.endOffset();
+    // Log time never goes back, so the runs are ordered by time as well as by offset.
+    while (low < high) {
+      long middle = low + (high - low) / 2;
+      Optional<StoredRun> run = runAt(tables, topicId, queue, middle);
+      if (run.isEmpty()) {
+        // Trimmed since the bounds were read.
+        low = middle + 1;
+      } else if (run.get().timeMillis() >= timeMillis) {
+        high = Math.max(low, run.get().firstOffset());
+      } else {
+        low = run.get().firstOffset() + run.get().count();
+      }
+    }
+    return low;
   }
 
   static StoredRun read(TableReads.Row row) {

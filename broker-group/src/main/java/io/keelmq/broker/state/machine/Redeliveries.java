@@ -1,8 +1,8 @@
 package io.keelmq.broker.state.machine;
 
-import io.keelmq.broker.state.machine.StateView.ConsumerGroup;
-import io.keelmq.broker.state.machine.StateView.Source;
-import io.keelmq.broker.state.machine.StateView.StoredRun;
+import io.keelmq.broker.state.machine.StateRecords.ConsumerGroup;
+import io.keelmq.broker.state.machine.StateRecords.Source;
+import io.keelmq.broker.state.machine.StateRecords.StoredRun;
 import io.keelmq.broker.state.model.ConsumptionKind;
 import io.keelmq.broker.state.model.Effect;
 import io.keelmq.broker.state.model.LeaseId;

@@ -2,8 +2,8 @@ package io.keelmq.broker.state.machine;
 
 import io.keelmq.broker.state.machine.Deadlines.Deadline;
 import io.keelmq.broker.state.machine.Deadlines.Kind;
-import io.keelmq.broker.state.machine.StateView.BrokerGroups;
-import io.keelmq.broker.state.machine.StateView.ConsumerGroup;
+import io.keelmq.broker.state.machine.StateRecords.BrokerGroups;
+import io.keelmq.broker.state.machine.StateRecords.ConsumerGroup;
 import io.keelmq.broker.state.model.Effect;
 import io.keelmq.broker.state.model.LogEntryInfo;
 import io.keelmq.broker.state.model.Names;

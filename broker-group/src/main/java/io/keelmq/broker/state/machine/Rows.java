@@ -1,8 +1,8 @@
 package io.keelmq.broker.state.machine;
 
-import io.keelmq.broker.state.machine.StateView.Failure;
-import io.keelmq.broker.state.machine.StateView.Source;
-import io.keelmq.broker.state.machine.StateView.StoredRun;
+import io.keelmq.broker.state.machine.StateRecords.Failure;
+import io.keelmq.broker.state.machine.StateRecords.Source;
+import io.keelmq.broker.state.machine.StateRecords.StoredRun;
 import io.keelmq.broker.state.model.Applied;
 import io.keelmq.broker.state.model.BodyAddress;
 import io.keelmq.broker.state.model.Checks;
@@ -46,8 +46,8 @@ public final class Rows {
       this(id, settings, false);
     }
 
-    StateView.ConsumerGroup named(String name) {
-      return new StateView.ConsumerGroup(name, id, settings, paused);
+    StateRecords.ConsumerGroup named(String name) {
+      return new StateRecords.ConsumerGroup(name, id, settings, paused);
     }
 
     ConsumptionKind kind() {

@@ -1,7 +1,7 @@
 package io.keelmq.broker.state.machine;
 
-import io.keelmq.broker.state.machine.StateView.ConsumerGroup;
-import io.keelmq.broker.state.machine.StateView.Failure;
+import io.keelmq.broker.state.machine.StateRecords.ConsumerGroup;
+import io.keelmq.broker.state.machine.StateRecords.Failure;
 import io.keelmq.broker.state.model.Command.SettleLeases;
 import io.keelmq.broker.state.model.Command.Settlement;
 import io.keelmq.broker.state.model.Command.SettlementKind;

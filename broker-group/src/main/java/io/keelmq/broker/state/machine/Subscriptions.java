@@ -1,9 +1,9 @@
 package io.keelmq.broker.state.machine;
 
 import io.keelmq.broker.state.machine.Deadlines.Deadline;
-import io.keelmq.broker.state.machine.StateView.ConsumerGroup;
-import io.keelmq.broker.state.machine.StateView.Cursor;
-import io.keelmq.broker.state.machine.StateView.Unannounced;
+import io.keelmq.broker.state.machine.StateRecords.ConsumerGroup;
+import io.keelmq.broker.state.machine.StateRecords.Cursor;
+import io.keelmq.broker.state.machine.StateRecords.Unannounced;
 import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.Command.QueueOffset;
 import io.keelmq.broker.state.model.ConsumptionKind;
@@ -298,7 +298,7 @@ final class Subscriptions {
   private long latest(Subscription at, long startMillis) {
     return startMillis == 0
         ? Queues.find(tables, at.topicId(), at.queue()).endOffset()
-        : new StateView(tables).offsetAt(at.topicId(), at.queue(), startMillis + 1);
+        : Queues.offsetAt(tables, at.topicId(), at.queue(), startMillis + 1);
   }
 
   /**

@@ -1,7 +1,7 @@
 package io.keelmq.broker.state.machine;
 
 import io.keelmq.broker.state.machine.Rows.QueueRow;
-import io.keelmq.broker.state.machine.StateView.StoredRun;
+import io.keelmq.broker.state.machine.StateRecords.StoredRun;
 import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.Limits;
 import io.keelmq.broker.state.model.LogEntryInfo;

@@ -1009,7 +1009,7 @@ public sealed interface Command {
    * Leases messages that a planner found deliverable. Each offset is checked separately. Reply:
    * {@link Reply.Leased}, with fewer messages than requested if some are not available.
    *
-   * @param generation of the queue, see {@code StateView.Cursor}; nothing is leased unless it is
+   * @param generation of the queue, see {@code StateRecords.Cursor}; nothing is leased unless it is
    *     the current one
    * @param attemptId identifies repeats of a receive; may be empty
    * @param judgedUpTo number of the newest filter of the group that the messages were compared

@@ -8,7 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.keelmq.broker.state.machine.BrokerState;
-import io.keelmq.broker.state.machine.StateView.DigestAt;
+import io.keelmq.broker.state.machine.StateRecords.DigestAt;
 import io.keelmq.broker.state.model.Applied;
 import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.LogEntryInfo;

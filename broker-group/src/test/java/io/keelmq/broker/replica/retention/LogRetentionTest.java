@@ -9,7 +9,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.keelmq.broker.replica.RaftReplica;
 import io.keelmq.broker.replica.ReplicaCluster;
 import io.keelmq.broker.replica.SnapshotCluster;
-import io.keelmq.broker.state.machine.StateView.StoredRun;
+import io.keelmq.broker.state.machine.StateRecords.StoredRun;
 import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.TopicType;
 import java.nio.ByteBuffer;

@@ -9,7 +9,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.grpc.StatusRuntimeException;
 import io.keelmq.broker.serve.api.testing.TestConsumer;
-import io.keelmq.broker.state.machine.StateView;
+import io.keelmq.broker.state.machine.StateRecords;
 import io.keelmq.v1.Code;
 import io.keelmq.v1.DeleteConsumerGroupRequest;
 import io.keelmq.v1.UnsubscribeRequest;
@@ -102,7 +102,7 @@ class ConsumerRemovalsTest {
     groups.consume("g1", "g", "right");
     TestConsumer member = groups.consume("g1", "g", "wrong");
     eventually(
-        () -> groups.second.state().unannounced(StateView.Unannounced.BEFORE_ALL, 1).isEmpty());
+        () -> groups.second.state().unannounced(StateRecords.Unannounced.BEFORE_ALL, 1).isEmpty());
     String text = refused(Code.PRECONDITION_FAILED, () -> unsubscribe("g", "wrong", false));
     assertFalse(text.contains("right"), text);
 

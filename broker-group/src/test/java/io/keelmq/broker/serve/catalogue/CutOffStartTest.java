@@ -4,7 +4,7 @@ import static io.keelmq.broker.serve.catalogue.TwoGroups.eventually;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.keelmq.broker.serve.api.testing.TestConsumer;
-import io.keelmq.broker.state.machine.StateView.Unannounced;
+import io.keelmq.broker.state.machine.StateRecords.Unannounced;
 import io.keelmq.broker.state.model.Command;
 import io.keelmq.v1.PrepareQueueRequest;
 import java.util.List;

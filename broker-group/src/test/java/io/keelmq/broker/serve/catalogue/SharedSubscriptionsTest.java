@@ -8,7 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.keelmq.broker.serve.api.testing.ApiCluster;
 import io.keelmq.broker.serve.api.testing.TestConsumer;
-import io.keelmq.broker.state.machine.StateView;
+import io.keelmq.broker.state.machine.StateRecords;
 import io.keelmq.broker.state.model.Command;
 import io.keelmq.v1.Code;
 import io.keelmq.v1.Delivery;
@@ -69,7 +69,7 @@ class SharedSubscriptionsTest {
 
     assertEquals(List.of("between"), firstDeliveryInSecondGroup("g", "t"));
     eventually(
-        () -> groups.first.state().unannounced(StateView.Unannounced.BEFORE_ALL, 1).isEmpty());
+        () -> groups.first.state().unannounced(StateRecords.Unannounced.BEFORE_ALL, 1).isEmpty());
   }
 
   @Test

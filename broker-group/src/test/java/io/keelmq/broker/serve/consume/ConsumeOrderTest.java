@@ -12,6 +12,7 @@ import io.keelmq.broker.serve.api.testing.ApiCluster;
 import io.keelmq.broker.serve.api.testing.FakeGroup;
 import io.keelmq.broker.serve.api.testing.TestConsumer;
 import io.keelmq.broker.serve.api.testing.TestProducer;
+import io.keelmq.broker.state.machine.StateRecords;
 import io.keelmq.broker.state.machine.StateView;
 import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.ConsumerGroupSettings;
@@ -87,7 +88,7 @@ class ConsumeOrderTest {
     return TestConsumer.open(cluster.asyncStreams(1), consumer(clientId, "g", "t"), credit);
   }
 
-  private StateView.Cursor cursor() {
+  private StateRecords.Cursor cursor() {
     StateView state = cluster.group.state();
     return state.cursor(state.consumerGroup("g").orElseThrow().id(), 1, 0).orElseThrow();
   }

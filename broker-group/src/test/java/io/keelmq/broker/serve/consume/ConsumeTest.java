@@ -14,6 +14,7 @@ import io.keelmq.broker.serve.api.testing.ApiCluster;
 import io.keelmq.broker.serve.api.testing.FakeGroup;
 import io.keelmq.broker.serve.api.testing.TestConsumer;
 import io.keelmq.broker.serve.api.testing.TestProducer;
+import io.keelmq.broker.state.machine.StateRecords;
 import io.keelmq.broker.state.machine.StateView;
 import io.keelmq.broker.state.model.Command;
 import io.keelmq.common.SqlConsumers;
@@ -72,7 +73,7 @@ class ConsumeTest {
     return TestConsumer.open(cluster.asyncStreams(node), consumer(clientId, "g", "t"), credit);
   }
 
-  private StateView.Cursor cursor(int queue) {
+  private StateRecords.Cursor cursor(int queue) {
     StateView state = cluster.group.state();
     return state
         .cursor(

@@ -8,8 +8,8 @@ import io.keelmq.broker.serve.api.testing.ApiCluster;
 import io.keelmq.broker.serve.read.RecordHead;
 import io.keelmq.broker.serve.read.RecordSource;
 import io.keelmq.broker.serve.read.TagFilter;
-import io.keelmq.broker.state.machine.StateView;
-import io.keelmq.broker.state.machine.StateView.GroupFilter;
+import io.keelmq.broker.state.machine.StateRecords;
+import io.keelmq.broker.state.machine.StateRecords.GroupFilter;
 import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.Command.SettlementKind;
 import io.keelmq.broker.state.model.ConsumerGroupSettings;
@@ -388,10 +388,10 @@ final class FilterPlay {
                 count("skipped");
               }
             });
-    StateView.Cursor cursor = script.view.cursor(group(), topic(), 0).orElseThrow();
+    StateRecords.Cursor cursor = script.view.cursor(group(), topic(), 0).orElseThrow();
     long waiting =
         script.view.waiting(group(), topic(), 0).stream()
-            .mapToLong(StateView.Waiting::messages)
+            .mapToLong(StateRecords.Waiting::messages)
             .sum();
     assertEquals(cursor.waiting() + cursor.unclaimed(), waiting, "counts by filter");
     happened.merge("waiting", (int) waiting, Math::max);

@@ -9,8 +9,9 @@ import io.keelmq.broker.serve.api.testing.ApiCluster;
 import io.keelmq.broker.serve.api.testing.FakeGroup;
 import io.keelmq.broker.serve.api.testing.TestConsumer;
 import io.keelmq.broker.serve.api.testing.TestProducer;
+import io.keelmq.broker.state.machine.StateRecords;
+import io.keelmq.broker.state.machine.StateRecords.GroupFilter;
 import io.keelmq.broker.state.machine.StateView;
-import io.keelmq.broker.state.machine.StateView.GroupFilter;
 import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.ConsumerGroupSettings;
 import io.keelmq.broker.state.model.ConsumptionKind;
@@ -104,7 +105,7 @@ class GroupFiltersTest {
     assertEquals(count, taken);
   }
 
-  private StateView.Cursor cursor() {
+  private StateRecords.Cursor cursor() {
     StateView state = cluster.group.state();
     return state.cursor(group(), topic(), 0).orElseThrow();
   }

@@ -10,7 +10,7 @@ import io.keelmq.broker.operate.inspect.TestInspections;
 import io.keelmq.broker.serve.api.testing.ApiCluster;
 import io.keelmq.broker.serve.api.testing.FakeGroup;
 import io.keelmq.broker.serve.api.testing.TestConsumer;
-import io.keelmq.broker.state.machine.StateView;
+import io.keelmq.broker.state.machine.StateRecords;
 import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.ConsumerGroupSettings;
 import io.keelmq.broker.state.model.ConsumptionKind;
@@ -304,7 +304,7 @@ class MovedQueueTest {
     return cursorInSecondGroup().leased();
   }
 
-  private StateView.Cursor cursorInSecondGroup() {
+  private StateRecords.Cursor cursorInSecondGroup() {
     var state = second.state();
     long group = state.consumerGroup("billing").orElseThrow().id();
     long topic = state.topic("t").orElseThrow().id();

@@ -9,6 +9,7 @@ import io.keelmq.broker.serve.api.testing.FakeGroup;
 import io.keelmq.broker.serve.consume.DeliveryPlanners;
 import io.keelmq.broker.serve.consume.PolledLeases;
 import io.keelmq.broker.serve.rocketmq.wire.Times;
+import io.keelmq.broker.state.machine.StateRecords;
 import io.keelmq.broker.state.machine.StateView;
 import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.ConsumerGroupSettings;
@@ -101,7 +102,7 @@ class PolledLeasesTest {
   /** The log time at which the newest lease expires. */
   private long newestDeadline() {
     StateView state = cluster.group.state();
-    List<StateView.Batch> leased =
+    List<StateRecords.Batch> leased =
         state.leased(
             state.consumerGroup("g").orElseThrow().id(),
             state.topic("t").orElseThrow().id(),

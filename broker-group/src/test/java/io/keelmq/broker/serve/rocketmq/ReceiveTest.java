@@ -11,6 +11,7 @@ import io.grpc.Context.CancellableContext;
 import io.keelmq.broker.serve.api.testing.ApiCluster;
 import io.keelmq.broker.serve.api.testing.FakeGroup;
 import io.keelmq.broker.serve.rocketmq.wire.Times;
+import io.keelmq.broker.state.machine.StateRecords;
 import io.keelmq.broker.state.machine.StateView;
 import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.ConsumerGroupSettings;
@@ -65,7 +66,7 @@ class ReceiveTest {
     return TestSdk.receive(group, topic).clearInvisibleDuration().setAutoRenew(true);
   }
 
-  private StateView.Cursor cursor(String group, String topic, int queue) {
+  private StateRecords.Cursor cursor(String group, String topic, int queue) {
     StateView state = cluster.group.state();
     return state
         .cursor(

@@ -8,8 +8,8 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.keelmq.broker.state.machine.StateView.Progress;
-import io.keelmq.broker.state.machine.StateView.QueueBounds;
+import io.keelmq.broker.state.machine.StateRecords.Progress;
+import io.keelmq.broker.state.machine.StateRecords.QueueBounds;
 import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.Command.QueueOffset;
 import io.keelmq.broker.state.model.CommandOrigin;
@@ -213,7 +213,7 @@ class CatalogTest {
     assertEquals(List.of(new Progress(id, 0, 0, 7)), script.view.progress("billing"));
     assertEquals(
         Optional.of(ConsumerGroupSettings.of(ConsumptionKind.OFFSET)),
-        script.view.consumerGroup("billing").map(StateView.ConsumerGroup::settings));
+        script.view.consumerGroup("billing").map(StateRecords.ConsumerGroup::settings));
   }
 
   @Test

@@ -5,9 +5,9 @@ import static io.keelmq.broker.state.testing.StateScript.expect;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.keelmq.broker.state.machine.StateView.CatalogueChanges;
-import io.keelmq.broker.state.machine.StateView.ConsumerGroup;
-import io.keelmq.broker.state.machine.StateView.Deletion;
+import io.keelmq.broker.state.machine.StateRecords.CatalogueChanges;
+import io.keelmq.broker.state.machine.StateRecords.ConsumerGroup;
+import io.keelmq.broker.state.machine.StateRecords.Deletion;
 import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.ConsumerGroupSettings;
 import io.keelmq.broker.state.model.ConsumptionKind;

@@ -11,10 +11,10 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.keelmq.broker.state.machine.StateView.BrokerGroups;
-import io.keelmq.broker.state.machine.StateView.CatalogueChanges;
-import io.keelmq.broker.state.machine.StateView.ConsumerGroup;
-import io.keelmq.broker.state.machine.StateView.Deletion;
+import io.keelmq.broker.state.machine.StateRecords.BrokerGroups;
+import io.keelmq.broker.state.machine.StateRecords.CatalogueChanges;
+import io.keelmq.broker.state.machine.StateRecords.ConsumerGroup;
+import io.keelmq.broker.state.machine.StateRecords.Deletion;
 import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.ConsumptionKind;
 import io.keelmq.broker.state.model.Limits;

@@ -39,7 +39,7 @@ class ConversionsTest {
 
   private List<Long> positions() {
     return script.view.progress("billing").stream()
-        .map(StateView.Progress::committedOffset)
+        .map(StateRecords.Progress::committedOffset)
         .toList();
   }
 

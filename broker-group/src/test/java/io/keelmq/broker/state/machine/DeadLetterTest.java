@@ -4,7 +4,7 @@ import static io.keelmq.broker.state.testing.StateScript.expect;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.keelmq.broker.state.machine.StateView.Cursor;
+import io.keelmq.broker.state.machine.StateRecords.Cursor;
 import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.Command.Candidates;
 import io.keelmq.broker.state.model.Command.FromCursor;
@@ -57,9 +57,9 @@ class DeadLetterTest {
         letters);
   }
 
-  private StateView.StoredRun letter(
-      long offset, StateView.StoredRun original, int skip, int count, long timeMillis) {
-    return new StateView.StoredRun(
+  private StateRecords.StoredRun letter(
+      long offset, StateRecords.StoredRun original, int skip, int count, long timeMillis) {
+    return new StateRecords.StoredRun(
         offset,
         count,
         original.logIndex(),
@@ -67,7 +67,7 @@ class DeadLetterTest {
         original.bytes(),
         timeMillis,
         skip,
-        Optional.of(new StateView.Source(story.topicId(), 0, skip)));
+        Optional.of(new StateRecords.Source(story.topicId(), 0, skip)));
   }
 
   @Test

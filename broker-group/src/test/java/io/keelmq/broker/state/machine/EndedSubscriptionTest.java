@@ -44,7 +44,7 @@ class EndedSubscriptionTest {
     done(END);
 
     long other = script.view.topic("other").orElseThrow().id();
-    assertEquals(List.of(new StateView.Progress(other, 0, 0, 0)), script.view.progress(GROUP));
+    assertEquals(List.of(new StateRecords.Progress(other, 0, 0, 0)), script.view.progress(GROUP));
     assertEquals(List.of(), script.view.consumersOf(story.topicId()));
   }
 
@@ -92,7 +92,8 @@ class EndedSubscriptionTest {
     assertEquals(List.of(), script.view.progress("reader"));
     done(new Command.CommitOffsets("reader", TOPIC, 1, List.of(new Command.QueueOffset(0, 1))));
     assertEquals(
-        List.of(new StateView.Progress(story.topicId(), 0, 1, 1)), script.view.progress("reader"));
+        List.of(new StateRecords.Progress(story.topicId(), 0, 1, 1)),
+        script.view.progress("reader"));
   }
 
   @Test

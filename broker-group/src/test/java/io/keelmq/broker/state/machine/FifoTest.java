@@ -3,7 +3,7 @@ package io.keelmq.broker.state.machine;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.keelmq.broker.state.machine.StateView.Cursor;
+import io.keelmq.broker.state.machine.StateRecords.Cursor;
 import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.Command.Candidates;
 import io.keelmq.broker.state.model.Command.FromCursor;
@@ -30,7 +30,7 @@ class FifoTest {
 
   private OffsetSet readyOffsets() {
     return story.ready().stream()
-        .map(StateView.Batch::offsets)
+        .map(StateRecords.Batch::offsets)
         .reduce(OffsetSet.EMPTY, OffsetSet::plus);
   }
 

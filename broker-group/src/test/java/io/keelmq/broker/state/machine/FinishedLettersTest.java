@@ -6,8 +6,8 @@ import static io.keelmq.broker.state.testing.StateScript.expect;
 import static io.keelmq.broker.state.testing.StateScript.expectRejected;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import io.keelmq.broker.state.machine.StateView.Cursor;
-import io.keelmq.broker.state.machine.StateView.Failure;
+import io.keelmq.broker.state.machine.StateRecords.Cursor;
+import io.keelmq.broker.state.machine.StateRecords.Failure;
 import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.Command.Candidates;
 import io.keelmq.broker.state.model.Command.Settlement;

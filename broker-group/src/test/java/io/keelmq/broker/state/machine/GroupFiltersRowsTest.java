@@ -5,7 +5,7 @@ import static io.keelmq.broker.state.testing.StateScript.expectRejected;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.keelmq.broker.state.machine.StateView.GroupFilter;
+import io.keelmq.broker.state.machine.StateRecords.GroupFilter;
 import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.Command.FromCursor;
 import io.keelmq.broker.state.model.Command.Waits;
@@ -56,7 +56,7 @@ class GroupFiltersRowsTest {
     return script.view.topic("t").orElseThrow().id();
   }
 
-  private StateView.Cursor cursor() {
+  private StateRecords.Cursor cursor() {
     return script.view.cursor(group(), topic(), 0).orElseThrow();
   }
 

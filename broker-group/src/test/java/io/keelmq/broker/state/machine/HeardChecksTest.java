@@ -8,8 +8,8 @@ import static io.keelmq.broker.state.testing.StateScript.time;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.keelmq.broker.state.machine.StateView.HeldCounts;
-import io.keelmq.broker.state.machine.StateView.HeldRun;
+import io.keelmq.broker.state.machine.StateRecords.HeldCounts;
+import io.keelmq.broker.state.machine.StateRecords.HeldRun;
 import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.Command.HeardCheck;
 import io.keelmq.broker.state.model.Command.Placing;

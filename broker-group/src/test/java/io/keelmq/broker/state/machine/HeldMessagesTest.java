@@ -10,9 +10,9 @@ import static io.keelmq.broker.state.testing.StateScript.time;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.keelmq.broker.state.machine.StateView.HeldCounts;
-import io.keelmq.broker.state.machine.StateView.HeldRun;
-import io.keelmq.broker.state.machine.StateView.StoredRun;
+import io.keelmq.broker.state.machine.StateRecords.HeldCounts;
+import io.keelmq.broker.state.machine.StateRecords.HeldRun;
+import io.keelmq.broker.state.machine.StateRecords.StoredRun;
 import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.Command.Placing;
 import io.keelmq.broker.state.model.CommandOrigin;
@@ -144,7 +144,7 @@ class HeldMessagesTest {
     assertEquals(0, script.view.bounds(later, 0).firstOffset());
 
     script.at(72_000).apply(new Command.AdvanceTime());
-    assertEquals(new StateView.QueueBounds(1, 1), script.view.bounds(later, 0));
+    assertEquals(new StateRecords.QueueBounds(1, 1), script.view.bounds(later, 0));
     assertEquals(List.of(), script.view.runs(later, 0, 1, 1));
   }
 

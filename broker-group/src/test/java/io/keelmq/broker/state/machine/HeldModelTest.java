@@ -5,7 +5,7 @@ import static io.keelmq.broker.state.testing.StateScript.time;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.keelmq.broker.state.machine.StateView.HeldCounts;
+import io.keelmq.broker.state.machine.StateRecords.HeldCounts;
 import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.Command.Placing;
 import io.keelmq.broker.state.model.Effect;

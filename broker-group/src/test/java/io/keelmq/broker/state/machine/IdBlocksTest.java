@@ -7,8 +7,8 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.keelmq.broker.state.machine.StateView.MessageIdPage;
-import io.keelmq.broker.state.machine.StateView.MessageIdPosition;
+import io.keelmq.broker.state.machine.StateRecords.MessageIdPage;
+import io.keelmq.broker.state.machine.StateRecords.MessageIdPosition;
 import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.HeldId;
 import io.keelmq.broker.state.model.Limits;

@@ -71,7 +71,8 @@ class InheritedSubscriptionsTest {
 
   private Map<Integer, Long> offsets() {
     return script.view.progress("g").stream()
-        .collect(Collectors.toMap(StateView.Progress::queue, StateView.Progress::committedOffset));
+        .collect(
+            Collectors.toMap(StateRecords.Progress::queue, StateRecords.Progress::committedOffset));
   }
 
   @Test

@@ -3,8 +3,8 @@ package io.keelmq.broker.state.machine;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.keelmq.broker.state.machine.StateView.Batch;
-import io.keelmq.broker.state.machine.StateView.Source;
+import io.keelmq.broker.state.machine.StateRecords.Batch;
+import io.keelmq.broker.state.machine.StateRecords.Source;
 import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.Command.Candidates;
 import io.keelmq.broker.state.model.Command.FromCursor;
@@ -404,7 +404,7 @@ final class LeasePlay {
             count("dead");
           }
         });
-    StateView.Cursor cursor = script.view.cursor(at.groupId(), topicId, queue).orElseThrow();
+    StateRecords.Cursor cursor = script.view.cursor(at.groupId(), topicId, queue).orElseThrow();
     assertEquals(model.next, cursor.nextOffset(), "cursor of " + at);
     assertEquals(model.generation, cursor.generation());
     assertEquals(

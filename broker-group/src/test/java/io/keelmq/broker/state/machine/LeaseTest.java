@@ -5,7 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.keelmq.broker.state.machine.StateView.Cursor;
+import io.keelmq.broker.state.machine.StateRecords.Cursor;
 import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.Command.Candidates;
 import io.keelmq.broker.state.model.Command.FromCursor;
@@ -211,7 +211,7 @@ class LeaseTest {
     assertEquals(
         List.of(
             OffsetSet.range(0, 1_024), OffsetSet.range(1_024, 1_024), OffsetSet.range(2_048, 452)),
-        story.ready().stream().map(StateView.Batch::offsets).toList());
+        story.ready().stream().map(StateRecords.Batch::offsets).toList());
     assertEquals(0, story.ack(story.ready().get(0).id()), "nobody had it");
     // The earlier grant arrives late: its offsets are no longer beyond the cursor.
     assertEquals(List.of(), story.grantFrom(0, 2_500 - 2_000));

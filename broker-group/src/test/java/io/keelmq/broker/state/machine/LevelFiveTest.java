@@ -62,8 +62,8 @@ class LevelFiveTest {
     assertEquals(0, script.view.startMillis(early.groupId(), topicId));
     assertTrue(script.view.isStartUndecided(late));
     assertEquals(
-        List.of(new StateView.Unannounced(topicId, late.groupId())),
-        script.view.unannounced(StateView.Unannounced.BEFORE_ALL, 10));
+        List.of(new StateRecords.Unannounced(topicId, late.groupId())),
+        script.view.unannounced(StateRecords.Unannounced.BEFORE_ALL, 10));
   }
 
   private static long fromLatest(StateScript script, String name) {

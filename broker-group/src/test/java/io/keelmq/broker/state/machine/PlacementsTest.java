@@ -269,6 +269,6 @@ class PlacementsTest {
     assertTrue(outcome.effects().contains(new Effect.DueAt(second.nowMillis())));
     second.apply(new Command.AdvanceTime());
     long id = second.view.topic("orders").orElseThrow().id();
-    assertEquals(new StateView.QueueBounds(5, 5), second.view.bounds(id, 1));
+    assertEquals(new StateRecords.QueueBounds(5, 5), second.view.bounds(id, 1));
   }
 }

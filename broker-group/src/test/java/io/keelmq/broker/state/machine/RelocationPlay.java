@@ -2,7 +2,7 @@ package io.keelmq.broker.state.machine;
 
 import static io.keelmq.broker.state.testing.StateScript.time;
 
-import io.keelmq.broker.state.machine.StateView.StoredRun;
+import io.keelmq.broker.state.machine.StateRecords.StoredRun;
 import io.keelmq.broker.state.model.BodyAddress;
 import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.Command.Body;

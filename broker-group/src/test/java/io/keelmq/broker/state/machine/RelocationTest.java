@@ -9,7 +9,7 @@ import static io.keelmq.broker.state.testing.StateScript.time;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.keelmq.broker.state.machine.StateView.StoredRun;
+import io.keelmq.broker.state.machine.StateRecords.StoredRun;
 import io.keelmq.broker.state.model.BodyAddress;
 import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.Command.Body;
@@ -76,7 +76,7 @@ class RelocationTest {
     StoredRun after = stored("kept", 3);
     assertEquals(now(TO), after.address());
     assertEquals(before.movedTo(after.address()), after);
-    assertEquals(new StateView.QueueBounds(0, 5), script.view.bounds(id("kept"), 0));
+    assertEquals(new StateRecords.QueueBounds(0, 5), script.view.bounds(id("kept"), 0));
     assertEquals(other, stored("kept", 0), "the other run stays where it lies");
   }
 

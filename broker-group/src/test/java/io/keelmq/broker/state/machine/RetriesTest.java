@@ -6,8 +6,8 @@ import static io.keelmq.broker.state.testing.StateScript.expectRejected;
 import static io.keelmq.broker.state.testing.StateScript.run;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import io.keelmq.broker.state.machine.StateView.Source;
-import io.keelmq.broker.state.machine.StateView.StoredRun;
+import io.keelmq.broker.state.machine.StateRecords.Source;
+import io.keelmq.broker.state.machine.StateRecords.StoredRun;
 import io.keelmq.broker.state.model.BodyAddress;
 import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.Command.Commit;
@@ -112,7 +112,7 @@ class RetriesTest {
     commit(0);
     passTo(20_000);
 
-    assertEquals(new StateView.QueueBounds(1, 3), script.view.bounds(id(RETRIES), 0));
+    assertEquals(new StateRecords.QueueBounds(1, 3), script.view.bounds(id(RETRIES), 0));
     assertEquals(OptionalLong.of(1), script.view.committed("g", id(RETRIES), 0));
     assertEquals(OptionalLong.empty(), script.view.nextDueMillis());
     // The repeat of a message that is trimmed.

@@ -5,9 +5,9 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.keelmq.broker.state.machine.Deadlines.Deadline;
 import io.keelmq.broker.state.machine.Deadlines.Kind;
-import io.keelmq.broker.state.machine.StateView.BrokerGroups;
-import io.keelmq.broker.state.machine.StateView.Source;
-import io.keelmq.broker.state.machine.StateView.StoredRun;
+import io.keelmq.broker.state.machine.StateRecords.BrokerGroups;
+import io.keelmq.broker.state.machine.StateRecords.Source;
+import io.keelmq.broker.state.machine.StateRecords.StoredRun;
 import io.keelmq.broker.state.model.ConsumerGroupSettings;
 import io.keelmq.broker.state.model.ConsumptionKind;
 import io.keelmq.broker.state.model.LeaseId;
@@ -227,7 +227,7 @@ class RowsTest {
     byte[] row = hex("01 00000002 ffffffffffffffff 00000000000f4240 000163 0000 02 ac02 02 03 01");
     assertArrayEquals(row, LeaseRows.batch(batch));
     assertEquals(batch, LeaseRows.batch(batch.id(), row));
-    var cursor = new StateView.Cursor(1, 306, 1, 3, 0, 0);
+    var cursor = new StateRecords.Cursor(1, 306, 1, 3, 0, 0);
     assertEquals(cursor, LeaseRows.cursor(LeaseRows.cursor(cursor)));
   }
 

@@ -10,8 +10,8 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.keelmq.broker.state.machine.StateView.QueueBounds;
-import io.keelmq.broker.state.machine.StateView.StoredRun;
+import io.keelmq.broker.state.machine.StateRecords.QueueBounds;
+import io.keelmq.broker.state.machine.StateRecords.StoredRun;
 import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.Limits;
 import io.keelmq.broker.state.model.Rejection;
@@ -122,7 +122,7 @@ class SendTest {
     expectRejected(Rejection.SEQUENCE_GAP, script.apply(batch("p", 1, 2, run("orders", 0, 1))));
     offsets(script.apply(batch("p", 1, 1, run("orders", 0, 1))));
     expectRejected(Rejection.PRODUCER_FENCED, script.apply(batch("p", 0, 66, run("orders", 0, 1))));
-    assertEquals(Optional.of(new StateView.Producer(1, 1)), script.view.producer("p"));
+    assertEquals(Optional.of(new StateRecords.Producer(1, 1)), script.view.producer("p"));
   }
 
   @Test

@@ -234,7 +234,7 @@ class StateModelTest {
         List.of(random.nextInt(9)));
   }
 
-  private Command.Grant randomFromReady(StateView.Batch batch) {
+  private Command.Grant randomFromReady(StateRecords.Batch batch) {
     long first = batch.offsets().first();
     return new Command.FromReady(
         batch.id(),

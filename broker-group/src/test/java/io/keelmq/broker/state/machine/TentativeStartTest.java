@@ -75,7 +75,7 @@ class TentativeStartTest {
     assertFalse(isUndecided());
     assertEquals(1, nextOffset());
     assertEquals(time(1_500), script.view.startMillis(groupId, topicId));
-    assertTrue(script.view.isUnannounced(new StateView.Unannounced(topicId, groupId)));
+    assertTrue(script.view.isUnannounced(new StateRecords.Unannounced(topicId, groupId)));
   }
 
   @Test

@@ -7,7 +7,7 @@ import static io.keelmq.broker.state.testing.StateScript.run;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.keelmq.broker.state.machine.StateView.QueueBounds;
+import io.keelmq.broker.state.machine.StateRecords.QueueBounds;
 import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.Command.ByDisk;
 import io.keelmq.broker.state.model.Command.BySize;

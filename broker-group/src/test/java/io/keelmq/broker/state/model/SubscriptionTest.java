@@ -7,8 +7,8 @@ import static io.keelmq.broker.state.testing.StateScript.run;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.keelmq.broker.state.machine.StateView;
-import io.keelmq.broker.state.machine.StateView.Cursor;
+import io.keelmq.broker.state.machine.StateRecords;
+import io.keelmq.broker.state.machine.StateRecords.Cursor;
 import io.keelmq.broker.state.model.Command.Candidates;
 import io.keelmq.broker.state.model.Command.FromCursor;
 import io.keelmq.broker.state.model.Command.Settlement;
@@ -112,8 +112,8 @@ class SubscriptionTest {
     assertEquals(0, script.view.cursor(late, story.topicId(), 1).orElseThrow().nextOffset());
     assertEquals(
         List.of(
-            new StateView.Progress(story.topicId(), 0, 0, 5),
-            new StateView.Progress(story.topicId(), 1, 0, 0)),
+            new StateRecords.Progress(story.topicId(), 0, 0, 5),
+            new StateRecords.Progress(story.topicId(), 1, 0, 0)),
         script.view.progress("late"));
   }
 

@@ -1,6 +1,6 @@
 package io.keelmq.broker.state.testing;
 
-import io.keelmq.broker.state.machine.StateView;
+import io.keelmq.broker.state.machine.StateRecords;
 import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.Command.Candidates;
 import io.keelmq.broker.state.model.Command.Settlement;
@@ -93,7 +93,7 @@ public final class LeaseScript {
   /** Grants all messages that are ready for redelivery. */
   public List<Reply.Lease> grantReady() {
     var grants = new ArrayList<Command.Grant>();
-    for (StateView.Batch batch : ready()) {
+    for (StateRecords.Batch batch : ready()) {
       grants.add(new Command.FromReady(batch.id(), candidates(batch.offsets()), OffsetSet.EMPTY));
     }
     return grant(grants.toArray(new Command.Grant[0]));
@@ -179,15 +179,15 @@ public final class LeaseScript {
     return script.view.consumerGroup(GROUP).orElseThrow().id();
   }
 
-  public StateView.Cursor cursor() {
+  public StateRecords.Cursor cursor() {
     return script.view.cursor(groupId(), topicId(), 0).orElseThrow();
   }
 
-  public List<StateView.Batch> ready() {
+  public List<StateRecords.Batch> ready() {
     return script.view.ready(groupId(), topicId(), 0, 0, 1_000);
   }
 
-  public List<StateView.Batch> leased() {
+  public List<StateRecords.Batch> leased() {
     return script.view.leased(groupId(), topicId(), 0, Optional.empty(), 1_000);
   }
 

@@ -1,6 +1,7 @@
 package io.keelmq.broker.serve.rocketmq.wire;
 
 import io.keelmq.broker.serve.consume.LeaseKey;
+import io.keelmq.broker.state.machine.StateRecords;
 import io.keelmq.broker.state.machine.StateView;
 import io.keelmq.broker.state.model.Topic;
 import io.keelmq.rocketmq.Sdk;
@@ -25,7 +26,7 @@ import java.util.List;
 public record DeliveredMessages(
     String brokerGroup,
     StateView state,
-    StateView.ConsumerGroup group,
+    StateRecords.ConsumerGroup group,
     Topic topic,
     Resource resource,
     Sdk sdk,
@@ -81,7 +82,7 @@ public record DeliveredMessages(
   private void nameSource(SystemProperties.Builder system, int queue, long offset) {
     state.runs(topic.id(), queue, offset, 1).stream()
         .findFirst()
-        .flatMap(StateView.StoredRun::source)
+        .flatMap(StateRecords.StoredRun::source)
         .ifPresent(
             source ->
                 system.setDeadLetterQueue(

@@ -10,6 +10,7 @@ import com.google.common.collect.Streams;
 import com.google.protobuf.ByteString;
 import io.keelmq.broker.serve.remoting.message.MessageProperties;
 import io.keelmq.broker.serve.remoting.message.ReadMessage;
+import io.keelmq.broker.state.machine.StateRecords;
 import io.keelmq.broker.state.machine.StateView;
 import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.Limits;
@@ -521,7 +522,7 @@ class RemotingSendsTest {
     passTime(0);
   }
 
-  private static List<StateView.HeldRun> pending(String topic) {
+  private static List<StateRecords.HeldRun> pending(String topic) {
     StateView state = CLUSTER.group.state();
     return state.held(state.topic(topic).orElseThrow().id(), Optional.empty(), 9);
   }

@@ -19,7 +19,7 @@ import io.keelmq.broker.serve.rocketmq.RocketmqOptions;
 import io.keelmq.broker.serve.rocketmq.RocketmqProtocols;
 import io.keelmq.broker.serve.rpc.ApiStats;
 import io.keelmq.broker.serve.rpc.ReportedIdentity;
-import io.keelmq.broker.state.machine.StateView;
+import io.keelmq.broker.state.machine.StateRecords;
 import io.keelmq.common.HostPort;
 import io.keelmq.edge.guard.EdgeSecurity;
 import io.keelmq.remoting.Connection;
@@ -181,7 +181,7 @@ final class SendCluster {
   List<Message> stored(String topic, int queue) throws IOException {
     var messages = new ArrayList<Message>();
     long topicId = group.state().topic(topic).orElseThrow().id();
-    for (StateView.StoredRun run : group.state().runs(topicId, queue, 0, 1_000)) {
+    for (StateRecords.StoredRun run : group.state().runs(topicId, queue, 0, 1_000)) {
       ByteBuffer entry = group.replica(0).log().entry(run.logIndex()).orElseThrow();
       InputStream in = ByteString.copyFrom(entry.slice(run.position(), run.bytes())).newInput();
       for (int i = 0; i < run.count(); i++) {
