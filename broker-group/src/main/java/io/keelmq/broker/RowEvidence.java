@@ -1,6 +1,6 @@
 package io.keelmq.broker;
 
-import io.keelmq.broker.state.machine.StateRecords.DigestAt;
+import io.keelmq.broker.state.model.StateRecords.DigestAt;
 import java.util.List;
 
 /** What other replicas need, besides the digests, to find out whose rows are wrong. Thread-safe. */

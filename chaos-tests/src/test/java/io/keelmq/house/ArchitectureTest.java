@@ -59,14 +59,24 @@ class ArchitectureTest {
 
           broker.state
           broker.state.codec            broker.state.model v1 v1.log
-          broker.state.machine          broker.state.model broker.state.table
+          broker.state.leases           broker.state.model broker.state.rows broker.state.table
+          broker.state.leases           broker.state.topics
+          broker.state.machine          broker.state.leases broker.state.model broker.state.offsets
+          broker.state.machine          broker.state.rows broker.state.sends broker.state.table
+          broker.state.machine          broker.state.topics
           broker.state.model
+          broker.state.offsets          broker.state.leases broker.state.model broker.state.rows
+          broker.state.offsets          broker.state.sends broker.state.table broker.state.topics
+          broker.state.rows             broker.state.model broker.state.table
+          broker.state.sends            broker.state.model broker.state.rows broker.state.table
+          broker.state.sends            broker.state.topics
           broker.state.store            broker.state.table failpoint
           broker.state.table            broker.state.model
+          broker.state.topics           broker.state.model broker.state.rows broker.state.table
 
           broker                        broker.state.machine broker.state.model
           broker.memory
-          broker.sizes                  broker broker.state.machine
+          broker.sizes                  broker broker.state.machine broker.state.model
 
           broker.replica                broker broker.memory broker.replica.datadir
           broker.replica                broker.replica.jraft broker.replica.membership
@@ -243,7 +253,15 @@ class ArchitectureTest {
 
   /** The packages of the state machine. They import only {@code java.*} and each other. */
   private static final Set<String> PURE =
-      Set.of("broker.state.model", "broker.state.table", "broker.state.machine");
+      Set.of(
+          "broker.state.model",
+          "broker.state.table",
+          "broker.state.rows",
+          "broker.state.topics",
+          "broker.state.sends",
+          "broker.state.leases",
+          "broker.state.offsets",
+          "broker.state.machine");
 
   /** Packages without rules: main programs, and tools that use all modules. */
   private static final Set<String> FREE =

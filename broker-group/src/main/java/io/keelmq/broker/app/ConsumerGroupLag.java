@@ -2,8 +2,8 @@ package io.keelmq.broker.app;
 
 import io.keelmq.broker.Replica;
 import io.keelmq.broker.state.machine.QueueLag;
-import io.keelmq.broker.state.machine.StateRecords;
 import io.keelmq.broker.state.machine.StateView;
+import io.keelmq.broker.state.model.StateRecords;
 import io.keelmq.server.Metrics;
 import io.prometheus.metrics.core.metrics.GaugeWithCallback;
 import java.util.TreeMap;

@@ -1,8 +1,8 @@
 package io.keelmq.broker.replica;
 
-import io.keelmq.broker.state.machine.StateRecords.BrokerGroups;
 import io.keelmq.broker.state.machine.StateView;
 import io.keelmq.broker.state.model.Spread;
+import io.keelmq.broker.state.model.StateRecords.BrokerGroups;
 import io.keelmq.common.DamagedBackupException;
 import java.util.ArrayList;
 import java.util.Comparator;

@@ -2,9 +2,9 @@ package io.keelmq.broker.sizes;
 
 import com.google.protobuf.CodedInputStream;
 import io.keelmq.broker.MessageLog;
-import io.keelmq.broker.state.machine.StateRecords;
-import io.keelmq.broker.state.machine.StateRecords.StoredRun;
 import io.keelmq.broker.state.machine.StateView;
+import io.keelmq.broker.state.model.StateRecords;
+import io.keelmq.broker.state.model.StateRecords.StoredRun;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.List;

@@ -1,9 +1,9 @@
 package io.keelmq.broker.sizes;
 
 import io.keelmq.broker.Replica;
-import io.keelmq.broker.state.machine.StateRecords;
-import io.keelmq.broker.state.machine.StateRecords.StoredRun;
 import io.keelmq.broker.state.machine.StateView;
+import io.keelmq.broker.state.model.StateRecords;
+import io.keelmq.broker.state.model.StateRecords.StoredRun;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;

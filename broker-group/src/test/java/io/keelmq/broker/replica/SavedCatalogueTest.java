@@ -3,8 +3,8 @@ package io.keelmq.broker.replica;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
-import io.keelmq.broker.state.machine.StateRecords.BrokerGroups;
 import io.keelmq.broker.state.model.RemovalStage;
+import io.keelmq.broker.state.model.StateRecords.BrokerGroups;
 import io.keelmq.common.DamagedBackupException;
 import java.util.List;
 import java.util.Map;

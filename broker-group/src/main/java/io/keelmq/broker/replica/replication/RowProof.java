@@ -2,7 +2,7 @@ package io.keelmq.broker.replica.replication;
 
 import io.keelmq.broker.RowEvidence;
 import io.keelmq.broker.replica.datadir.RestoredRows;
-import io.keelmq.broker.state.machine.StateRecords.DigestAt;
+import io.keelmq.broker.state.model.StateRecords.DigestAt;
 import java.util.List;
 
 /** The evidence about the rows of one replica's folder. */

@@ -1,7 +1,7 @@
 package io.keelmq.broker.replica.replication;
 
-import io.keelmq.broker.state.machine.StateRecords.DigestAt;
 import io.keelmq.broker.state.model.Applied;
+import io.keelmq.broker.state.model.StateRecords.DigestAt;
 import io.keelmq.broker.state.store.PinnedRows;
 import io.keelmq.broker.state.store.RocksTables;
 import io.keelmq.broker.state.store.StoreException;

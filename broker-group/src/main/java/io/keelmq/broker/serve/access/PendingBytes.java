@@ -1,8 +1,8 @@
 package io.keelmq.broker.serve.access;
 
-import io.keelmq.broker.state.machine.StateRecords;
 import io.keelmq.broker.state.machine.StateView;
 import io.keelmq.broker.state.model.HeldId;
+import io.keelmq.broker.state.model.StateRecords;
 import java.util.List;
 import java.util.Optional;
 

@@ -2,11 +2,11 @@ package io.keelmq.broker.serve.catalogue;
 
 import io.keelmq.broker.serve.rpc.ReplyMapper;
 import io.keelmq.broker.state.codec.CatalogueCodec;
-import io.keelmq.broker.state.machine.StateRecords;
 import io.keelmq.broker.state.machine.StateView;
 import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.ConsumerGroupSettings;
 import io.keelmq.broker.state.model.Feature;
+import io.keelmq.broker.state.model.StateRecords;
 import io.keelmq.v1.BrokerGroup;
 import io.keelmq.v1.CatalogueDeletion;
 import io.keelmq.v1.ConsumerGroup;

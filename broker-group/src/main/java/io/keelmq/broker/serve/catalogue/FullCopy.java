@@ -1,8 +1,8 @@
 package io.keelmq.broker.serve.catalogue;
 
-import io.keelmq.broker.state.machine.StateRecords;
 import io.keelmq.broker.state.machine.StateView;
 import io.keelmq.broker.state.model.Command;
+import io.keelmq.broker.state.model.StateRecords;
 import io.keelmq.broker.state.model.Topic;
 import io.keelmq.v1.ConsumerGroup;
 import io.keelmq.v1.GetChangesResponse;

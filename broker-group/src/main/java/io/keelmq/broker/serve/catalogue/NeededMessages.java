@@ -1,10 +1,10 @@
 package io.keelmq.broker.serve.catalogue;
 
-import io.keelmq.broker.state.machine.StateRecords.ConsumerGroup;
-import io.keelmq.broker.state.machine.StateRecords.Progress;
-import io.keelmq.broker.state.machine.StateRecords.QueueBounds;
 import io.keelmq.broker.state.machine.StateView;
 import io.keelmq.broker.state.model.ConsumptionKind;
+import io.keelmq.broker.state.model.StateRecords.ConsumerGroup;
+import io.keelmq.broker.state.model.StateRecords.Progress;
+import io.keelmq.broker.state.model.StateRecords.QueueBounds;
 import io.keelmq.broker.state.model.Topic;
 import io.keelmq.v1.TopicUse;
 import java.util.ArrayList;

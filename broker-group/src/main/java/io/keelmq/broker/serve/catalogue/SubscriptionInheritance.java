@@ -2,11 +2,11 @@ package io.keelmq.broker.serve.catalogue;
 
 import io.keelmq.broker.serve.rpc.ReplyMapper;
 import io.keelmq.broker.serve.rpc.ServerContext;
-import io.keelmq.broker.state.machine.StateRecords.ConsumerGroup;
 import io.keelmq.broker.state.machine.StateView;
 import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.ConsumerGroupSettings;
 import io.keelmq.broker.state.model.Spread;
+import io.keelmq.broker.state.model.StateRecords.ConsumerGroup;
 import io.keelmq.broker.state.model.Topic;
 import io.keelmq.v1.ListSubscriptionsRequest;
 import io.keelmq.v1.ListSubscriptionsResponse;

@@ -1,12 +1,12 @@
 package io.keelmq.broker.serve.consume;
 
 import io.keelmq.broker.serve.read.MessageGroupHash;
-import io.keelmq.broker.state.machine.StateRecords.Batch;
-import io.keelmq.broker.state.machine.StateRecords.StoredRun;
 import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.LeaseId;
 import io.keelmq.broker.state.model.Limits;
 import io.keelmq.broker.state.model.OffsetSet;
+import io.keelmq.broker.state.model.StateRecords.Batch;
+import io.keelmq.broker.state.model.StateRecords.StoredRun;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.LinkedHashMap;

@@ -1,8 +1,8 @@
 package io.keelmq.broker.serve.consume;
 
-import io.keelmq.broker.state.machine.StateRecords.StoredRun;
 import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.LeaseId;
+import io.keelmq.broker.state.model.StateRecords.StoredRun;
 import java.util.List;
 import java.util.Set;
 

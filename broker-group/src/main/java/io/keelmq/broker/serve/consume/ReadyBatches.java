@@ -1,7 +1,7 @@
 package io.keelmq.broker.serve.consume;
 
-import io.keelmq.broker.state.machine.StateRecords.Batch;
 import io.keelmq.broker.state.model.LeaseId;
+import io.keelmq.broker.state.model.StateRecords.Batch;
 import java.util.ArrayDeque;
 import java.util.Collection;
 import java.util.HashMap;

@@ -1,8 +1,8 @@
 package io.keelmq.broker.serve.read;
 
 import io.keelmq.broker.MessageLog;
-import io.keelmq.broker.state.machine.StateRecords.StoredRun;
 import io.keelmq.broker.state.machine.StateView;
+import io.keelmq.broker.state.model.StateRecords.StoredRun;
 import io.keelmq.broker.state.model.Topic;
 import io.keelmq.v1.FetchRequest;
 import io.keelmq.v1.ReadBatch;

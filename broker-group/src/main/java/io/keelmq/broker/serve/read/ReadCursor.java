@@ -1,6 +1,6 @@
 package io.keelmq.broker.serve.read;
 
-import io.keelmq.broker.state.machine.StateRecords.StoredRun;
+import io.keelmq.broker.state.model.StateRecords.StoredRun;
 import java.util.ArrayDeque;
 
 /** The position of a read stream in one queue. Owned by the pass of its stream. */

@@ -2,7 +2,7 @@ package io.keelmq.broker.serve.read;
 
 import com.google.protobuf.UnsafeByteOperations;
 import io.keelmq.broker.serve.rpc.ReplyMapper;
-import io.keelmq.broker.state.machine.StateRecords.StoredRun;
+import io.keelmq.broker.state.model.StateRecords.StoredRun;
 import io.keelmq.v1.CaughtUp;
 import io.keelmq.v1.ReadBatch;
 import io.keelmq.v1.ReadOpened;

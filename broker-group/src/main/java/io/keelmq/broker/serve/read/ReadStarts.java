@@ -1,8 +1,8 @@
 package io.keelmq.broker.serve.read;
 
 import io.keelmq.broker.serve.rpc.RpcError;
-import io.keelmq.broker.state.machine.StateRecords.QueueBounds;
 import io.keelmq.broker.state.machine.StateView;
+import io.keelmq.broker.state.model.StateRecords.QueueBounds;
 import io.keelmq.broker.state.model.Topic;
 import io.keelmq.v1.Code;
 import io.keelmq.v1.ReadFrom;

@@ -6,7 +6,7 @@ import io.keelmq.broker.serve.consume.PollOptions;
 import io.keelmq.broker.serve.rocketmq.wire.DeliveredMessages;
 import io.keelmq.broker.serve.rpc.LeaderCall;
 import io.keelmq.broker.serve.rpc.RpcError;
-import io.keelmq.broker.state.machine.StateRecords;
+import io.keelmq.broker.state.model.StateRecords;
 import io.keelmq.broker.state.model.Topic;
 import io.keelmq.rocketmq.Caller;
 import io.keelmq.rocketmq.v2.Message;

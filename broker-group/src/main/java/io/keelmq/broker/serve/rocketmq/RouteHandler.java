@@ -7,7 +7,7 @@ import io.keelmq.broker.serve.rocketmq.wire.Statuses;
 import io.keelmq.broker.serve.rpc.BrokerGroups;
 import io.keelmq.broker.serve.rpc.ReportedIdentity;
 import io.keelmq.broker.serve.rpc.ServerContext;
-import io.keelmq.broker.state.machine.StateRecords;
+import io.keelmq.broker.state.model.StateRecords;
 import io.keelmq.common.HostPort;
 import io.keelmq.rocketmq.Caller;
 import io.keelmq.rocketmq.RepeatedRoutes;

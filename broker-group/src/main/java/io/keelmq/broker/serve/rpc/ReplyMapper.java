@@ -2,11 +2,11 @@ package io.keelmq.broker.serve.rpc;
 
 import io.keelmq.broker.ProposalOutcome;
 import io.keelmq.broker.state.codec.CatalogueCodec;
-import io.keelmq.broker.state.machine.StateRecords;
 import io.keelmq.broker.state.model.ConsumerGroupSettings;
 import io.keelmq.broker.state.model.ConsumptionKind;
 import io.keelmq.broker.state.model.Rejection;
 import io.keelmq.broker.state.model.Reply;
+import io.keelmq.broker.state.model.StateRecords;
 import io.keelmq.v1.Code;
 import io.keelmq.v1.ConsumerGroup;
 import io.keelmq.v1.ConsumerGroupKind;

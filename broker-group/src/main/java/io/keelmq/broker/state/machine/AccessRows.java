@@ -7,10 +7,13 @@ import io.keelmq.broker.state.model.Names;
 import io.keelmq.broker.state.model.Outcome;
 import io.keelmq.broker.state.model.Rejection;
 import io.keelmq.broker.state.model.Reply;
+import io.keelmq.broker.state.rows.Counters;
+import io.keelmq.broker.state.rows.Rows;
 import io.keelmq.broker.state.table.Keys;
 import io.keelmq.broker.state.table.Table;
 import io.keelmq.broker.state.table.TableReads;
 import io.keelmq.broker.state.table.Tables;
+import io.keelmq.broker.state.topics.Catalogue;
 import java.util.List;
 import java.util.Optional;
 

@@ -1,10 +1,11 @@
 package io.keelmq.broker.state.machine;
 
-import io.keelmq.broker.state.machine.StateRecords.StoredRun;
 import io.keelmq.broker.state.model.BodyAddress;
 import io.keelmq.broker.state.model.Command.HeldKey;
 import io.keelmq.broker.state.model.Command.RunKey;
 import io.keelmq.broker.state.model.HeldId;
+import io.keelmq.broker.state.model.StateRecords.StoredRun;
+import io.keelmq.broker.state.rows.Rows;
 import io.keelmq.broker.state.table.RowReader;
 import io.keelmq.broker.state.table.Table;
 

@@ -7,6 +7,7 @@ import io.keelmq.broker.state.model.Names;
 import io.keelmq.broker.state.model.Outcome;
 import io.keelmq.broker.state.model.Rejection;
 import io.keelmq.broker.state.model.Reply;
+import io.keelmq.broker.state.rows.Rows;
 import io.keelmq.broker.state.table.Keys;
 import io.keelmq.broker.state.table.RowReader;
 import io.keelmq.broker.state.table.RowWriter;

@@ -1,13 +1,14 @@
 package io.keelmq.broker.state.machine;
 
-import io.keelmq.broker.state.machine.StateRecords.Batch;
-import io.keelmq.broker.state.machine.StateRecords.ConsumerGroup;
-import io.keelmq.broker.state.machine.StateRecords.Cursor;
-import io.keelmq.broker.state.machine.StateRecords.Progress;
-import io.keelmq.broker.state.machine.StateRecords.QueueBounds;
 import io.keelmq.broker.state.model.ConsumptionKind;
 import io.keelmq.broker.state.model.Limits;
 import io.keelmq.broker.state.model.OffsetSet;
+import io.keelmq.broker.state.model.StateRecords;
+import io.keelmq.broker.state.model.StateRecords.Batch;
+import io.keelmq.broker.state.model.StateRecords.ConsumerGroup;
+import io.keelmq.broker.state.model.StateRecords.Cursor;
+import io.keelmq.broker.state.model.StateRecords.Progress;
+import io.keelmq.broker.state.model.StateRecords.QueueBounds;
 import io.keelmq.broker.state.model.Subscription;
 import io.keelmq.broker.state.model.Topic;
 import java.util.ArrayList;

@@ -4,6 +4,8 @@ import io.keelmq.broker.state.model.CommandOrigin;
 import io.keelmq.broker.state.model.Limits;
 import io.keelmq.broker.state.model.LogEntryInfo;
 import io.keelmq.broker.state.model.Reply;
+import io.keelmq.broker.state.rows.Counters;
+import io.keelmq.broker.state.rows.Rows;
 import io.keelmq.broker.state.table.Keys;
 import io.keelmq.broker.state.table.OldestRows;
 import io.keelmq.broker.state.table.RowReader;

@@ -1,9 +1,6 @@
 /**
- * The state of a broker group, and every decision that it makes: a deterministic state machine, fed
- * from the commit log. The same log produces the same rows on every replica.
- *
- * <p>Owned by the apply thread, except {@link io.keelmq.broker.state.machine.StateView}, which any
- * thread may use. Imports {@code model}, {@code table} and {@code java.*}: no clock, thread,
- * randomness, network or disk.
+ * The doors of the state machine: {@code BrokerState} applies a command, on the apply thread, and
+ * {@code StateView} answers queries, on any thread. The same log produces the same rows on every
+ * replica. Like the packages that it calls, it uses no clock, thread, randomness, network or disk.
  */
 package io.keelmq.broker.state.machine;

@@ -8,10 +8,10 @@ import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.keelmq.broker.state.machine.BrokerState;
-import io.keelmq.broker.state.machine.StateRecords.DigestAt;
 import io.keelmq.broker.state.model.Applied;
 import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.LogEntryInfo;
+import io.keelmq.broker.state.model.StateRecords.DigestAt;
 import io.keelmq.broker.state.model.TopicType;
 import io.keelmq.broker.state.store.RocksTables;
 import io.keelmq.broker.state.table.Table;

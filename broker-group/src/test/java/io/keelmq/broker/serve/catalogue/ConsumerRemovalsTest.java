@@ -9,7 +9,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.grpc.StatusRuntimeException;
 import io.keelmq.broker.serve.api.testing.TestConsumer;
-import io.keelmq.broker.state.machine.StateRecords;
+import io.keelmq.broker.state.model.StateRecords;
 import io.keelmq.v1.Code;
 import io.keelmq.v1.DeleteConsumerGroupRequest;
 import io.keelmq.v1.UnsubscribeRequest;

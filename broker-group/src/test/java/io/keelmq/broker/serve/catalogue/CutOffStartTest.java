@@ -4,8 +4,8 @@ import static io.keelmq.broker.serve.catalogue.TwoGroups.eventually;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.keelmq.broker.serve.api.testing.TestConsumer;
-import io.keelmq.broker.state.machine.StateRecords.Unannounced;
 import io.keelmq.broker.state.model.Command;
+import io.keelmq.broker.state.model.StateRecords.Unannounced;
 import io.keelmq.v1.PrepareQueueRequest;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;

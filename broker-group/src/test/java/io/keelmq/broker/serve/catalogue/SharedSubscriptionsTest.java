@@ -8,8 +8,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.keelmq.broker.serve.api.testing.ApiCluster;
 import io.keelmq.broker.serve.api.testing.TestConsumer;
-import io.keelmq.broker.state.machine.StateRecords;
 import io.keelmq.broker.state.model.Command;
+import io.keelmq.broker.state.model.StateRecords;
 import io.keelmq.v1.Code;
 import io.keelmq.v1.Delivery;
 import io.keelmq.v1.DescribeConsumerGroupRequest;

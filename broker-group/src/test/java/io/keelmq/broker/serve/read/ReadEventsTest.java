@@ -4,8 +4,8 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 
 import com.google.protobuf.ByteString;
-import io.keelmq.broker.state.machine.StateRecords.Source;
-import io.keelmq.broker.state.machine.StateRecords.StoredRun;
+import io.keelmq.broker.state.model.StateRecords.Source;
+import io.keelmq.broker.state.model.StateRecords.StoredRun;
 import io.keelmq.v1.Message;
 import io.keelmq.v1.MessageSource;
 import io.keelmq.v1.ReadBatch;

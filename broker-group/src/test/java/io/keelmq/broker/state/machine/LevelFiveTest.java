@@ -10,6 +10,7 @@ import io.keelmq.broker.state.model.ConsumptionKind;
 import io.keelmq.broker.state.model.Names;
 import io.keelmq.broker.state.model.Rejection;
 import io.keelmq.broker.state.model.Reply;
+import io.keelmq.broker.state.model.StateRecords;
 import io.keelmq.broker.state.model.Subscription;
 import io.keelmq.broker.state.testing.LevelFive;
 import io.keelmq.broker.state.testing.Spreads;

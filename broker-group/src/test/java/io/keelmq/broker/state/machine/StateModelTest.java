@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.keelmq.broker.state.leases.LeaseRowChecks;
 import io.keelmq.broker.state.model.BodyAddress;
 import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.Command.Candidates;
@@ -25,6 +26,7 @@ import io.keelmq.broker.state.model.Outcome;
 import io.keelmq.broker.state.model.Rejection;
 import io.keelmq.broker.state.model.Reply;
 import io.keelmq.broker.state.model.Spread;
+import io.keelmq.broker.state.model.StateRecords;
 import io.keelmq.broker.state.model.TopicType;
 import io.keelmq.broker.state.testing.MapTables;
 import io.keelmq.broker.state.testing.Spreads;

@@ -7,12 +7,11 @@ import static io.keelmq.broker.state.testing.StateScript.run;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.keelmq.broker.state.machine.StateRecords;
-import io.keelmq.broker.state.machine.StateRecords.Cursor;
 import io.keelmq.broker.state.model.Command.Candidates;
 import io.keelmq.broker.state.model.Command.FromCursor;
 import io.keelmq.broker.state.model.Command.Settlement;
 import io.keelmq.broker.state.model.Command.SettlementKind;
+import io.keelmq.broker.state.model.StateRecords.Cursor;
 import io.keelmq.broker.state.table.Table;
 import io.keelmq.broker.state.testing.LeaseScript;
 import io.keelmq.broker.state.testing.StateScript;

@@ -1,6 +1,5 @@
 package io.keelmq.broker.state.testing;
 
-import io.keelmq.broker.state.machine.StateRecords;
 import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.Command.Candidates;
 import io.keelmq.broker.state.model.Command.Settlement;
@@ -11,6 +10,7 @@ import io.keelmq.broker.state.model.LeaseId;
 import io.keelmq.broker.state.model.OffsetSet;
 import io.keelmq.broker.state.model.Outcome;
 import io.keelmq.broker.state.model.Reply;
+import io.keelmq.broker.state.model.StateRecords;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashMap;

@@ -1,8 +1,8 @@
 package io.keelmq.broker.serve.rocketmq.wire;
 
 import io.keelmq.broker.serve.consume.LeaseKey;
-import io.keelmq.broker.state.machine.StateRecords;
 import io.keelmq.broker.state.machine.StateView;
+import io.keelmq.broker.state.model.StateRecords;
 import io.keelmq.broker.state.model.Topic;
 import io.keelmq.rocketmq.Sdk;
 import io.keelmq.rocketmq.v2.DeadLetterQueue;

@@ -19,7 +19,7 @@ import io.keelmq.broker.serve.rocketmq.RocketmqOptions;
 import io.keelmq.broker.serve.rocketmq.RocketmqProtocols;
 import io.keelmq.broker.serve.rpc.ApiStats;
 import io.keelmq.broker.serve.rpc.ReportedIdentity;
-import io.keelmq.broker.state.machine.StateRecords;
+import io.keelmq.broker.state.model.StateRecords;
 import io.keelmq.common.HostPort;
 import io.keelmq.edge.guard.EdgeSecurity;
 import io.keelmq.remoting.Connection;

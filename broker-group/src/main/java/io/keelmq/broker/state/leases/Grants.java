@@ -1,0 +1,432 @@
+package io.keelmq.broker.state.leases;
+
+import io.keelmq.broker.state.model.Command.Candidates;
+import io.keelmq.broker.state.model.Command.FromCursor;
+import io.keelmq.broker.state.model.Command.FromReady;
+import io.keelmq.broker.state.model.Command.Grant;
+import io.keelmq.broker.state.model.Command.GrantLeases;
+import io.keelmq.broker.state.model.Command.Waits;
+import io.keelmq.broker.state.model.Effect;
+import io.keelmq.broker.state.model.Feature;
+import io.keelmq.broker.state.model.LeaseId;
+import io.keelmq.broker.state.model.Limits;
+import io.keelmq.broker.state.model.LogEntryInfo;
+import io.keelmq.broker.state.model.OffsetSet;
+import io.keelmq.broker.state.model.Outcome;
+import io.keelmq.broker.state.model.Rejection;
+import io.keelmq.broker.state.model.Reply;
+import io.keelmq.broker.state.model.StateRecords.ConsumerGroup;
+import io.keelmq.broker.state.model.Topic;
+import io.keelmq.broker.state.model.WantedBy;
+import io.keelmq.broker.state.rows.FeatureLevels;
+import io.keelmq.broker.state.rows.LeaseBatch;
+import io.keelmq.broker.state.table.Tables;
+import io.keelmq.broker.state.topics.ConsumerGroupFilters;
+import io.keelmq.broker.state.topics.ConsumerGroups;
+import io.keelmq.broker.state.topics.Queues;
+import io.keelmq.broker.state.topics.Topics;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * Checks the leases that planners request, and grants them. A planner may be late, or there may be
+ * two. In any case a message is leased only if it is beyond the cursor or ready, and never twice.
+ * In a FIFO group it is never leased before an earlier message of its message group.
+ *
+ * <p>Owned by the apply thread.
+ */
+public final class Grants {
+
+  /**
+   * The grants of one command.
+   *
+   * @param counts whether skipped messages are counted
+   * @param maySkip whether the messages were compared with all filters of the group
+   */
+  private record Granting(
+      GrantLeases command,
+      QueueLeases queue,
+      long deadlineMillis,
+      List<Reply.Lease> leases,
+      boolean counts,
+      boolean maySkip) {
+
+    WantedBy wanted(Waits waits) {
+      return new WantedBy(command.judgedUpTo(), waits.filters());
+    }
+
+    /**
+     * Keeps messages that no filter matches, because other consumers may be about to start, or
+     * skips them.
+     */
+    void pass(OffsetSet offsets) {
+      queue.report(Effect.Step.FILTERED, offsets, 0, "");
+      // In a FIFO group such consumers could not get them in the order of their message groups.
+      boolean keeps = counts && !queue.isFifo() && queue.group().settings().filterKeepMillis() > 0;
+      if (keeps && !offsets.isEmpty()) {
+        queue.waitingMessages().addUnclaimed(command.judgedUpTo(), offsets);
+      } else {
+        skip(offsets.size());
+      }
+    }
+
+    void skip(long messages) {
+      if (counts) {
+        queue.addSkipped(messages);
+      }
+    }
+  }
+
+  private final Tables tables;
+  private final Leases leases;
+
+  public Grants(Tables tables, Leases leases) {
+    this.tables = tables;
+    this.leases = leases;
+  }
+
+  public Outcome apply(LogEntryInfo entry, GrantLeases command) {
+    Optional<Topic> topic = Topics.find(tables, command.topic());
+    if (topic.isEmpty()) {
+      return Topics.notFound(command.topic());
+    }
+    Optional<ConsumerGroup> group = ConsumerGroups.findNamed(tables, command.consumerGroup());
+    Optional<Outcome> wrong =
+        ConsumerGroups.checkLeases(topic.get(), command.consumerGroup(), group, command.queue())
+            .or(() -> check(topic.get(), command));
+    if (wrong.isPresent()) {
+      return wrong.get();
+    }
+    boolean hasFilters = FeatureLevels.read(tables).allows(Feature.GROUP_FILTERS);
+    boolean maySkip =
+        !hasFilters
+            || command.judgedUpTo()
+                == ConsumerGroupFilters.newest(tables, topic.get().id(), group.get().id());
+    LeaseStep step = leases.begin(entry);
+    var granted = new ArrayList<Reply.Lease>();
+    step.open(topic.get(), group.get(), command.queue())
+        .filter(queue -> queue.generation() == command.generation() && !group.get().paused())
+        .ifPresent(
+            queue ->
+                grant(
+                    new Granting(
+                        command,
+                        queue,
+                        entry.timeMillis() + command.invisibleMillis(),
+                        granted,
+                        hasFilters,
+                        maySkip)));
+    return new Outcome(new Reply.Leased(granted), step.end());
+  }
+
+  private static void grant(Granting granting) {
+    long gapLeft = Limits.MAX_GRANT_SPAN;
+    for (int i = 0; i < granting.command().grants().size(); i++) {
+      Grant grant = granting.command().grants().get(i);
+      if (grant instanceof FromCursor fromCursor) {
+        gapLeft -= fromCursor(granting, i, fromCursor, gapLeft);
+      } else {
+        fromReady(granting, i, (FromReady) grant);
+      }
+    }
+  }
+
+  /**
+   * Returns how many offsets between the cursor and the grant became ready.
+   *
+   * @param gapMost the maximum number of these offsets
+   */
+  private static long fromCursor(Granting granting, int number, FromCursor grant, long gapMost) {
+    QueueLeases queue = granting.queue();
+    if (grant.toOffset() <= queue.nextOffset() || queue.isFull()) {
+      return 0;
+    }
+    // Messages that retention has deleted are not granted, even if they were planned.
+    long retained = Math.max(queue.nextOffset(), queue.firstOffset());
+    long gap = Math.max(0, grant.fromOffset() - retained);
+    // In a FIFO group the message groups in a gap are unknown, so a later message could overtake an
+    // earlier one. The previous grant was lost, and the planner must start at the cursor again.
+    if (gap > (queue.isFifo() ? 0 : gapMost)) {
+      return 0;
+    }
+    long first = Math.max(retained, grant.fromOffset());
+    if (!granting.maySkip() && named(grant, first).size() < grant.toOffset() - first) {
+      return 0;
+    }
+    for (long from = retained; from < grant.fromOffset(); from += Limits.GAP_BATCH_MESSAGES) {
+      long count = Math.min(Limits.GAP_BATCH_MESSAGES, grant.fromOffset() - from);
+      queue.add(LeaseBatch.ready(queue.nextId(), OffsetSet.range(from, (int) count), 0, 0));
+    }
+    queue.moveTo(grant.toOffset());
+    if (first >= grant.toOffset()) {
+      return gap;
+    }
+    OffsetSet left = OffsetSet.range(first, (int) (grant.toOffset() - first));
+    for (Candidates candidates : grant.candidates()) {
+      long hash = queue.isFifo() ? candidates.messageGroupHash() : 0;
+      OffsetSet taken = candidates.offsets().and(left).between(0, firstThatWaits(grant, hash));
+      if (!taken.isEmpty()) {
+        left = left.minus(taken);
+        if (hash != 0 && queue.messageGroups().isHeld(hash)) {
+          queue.messageGroups().block(hash, taken, 0);
+        } else {
+          lease(granting, number, taken, 1, hash);
+        }
+      }
+    }
+    for (Waits waits : grant.waits()) {
+      left = left.minus(await(granting, grant, waits, left));
+    }
+    granting.pass(left);
+    return gap;
+  }
+
+  /** The offsets from {@code first} on that a grant names, as candidates or as waiting. */
+  private static OffsetSet named(FromCursor grant, long first) {
+    OffsetSet named = OffsetSet.EMPTY;
+    for (Candidates candidates : grant.candidates()) {
+      named = named.plus(candidates.offsets());
+    }
+    for (Waits waits : grant.waits()) {
+      named = named.plus(waits.offsets());
+    }
+    return named.between(first, grant.toOffset());
+  }
+
+  /**
+   * The offset of the first message of a message group that waits. No later message of the group is
+   * leased.
+   */
+  private static long firstThatWaits(Grant grant, long hash) {
+    long first = Long.MAX_VALUE;
+    if (hash != 0) {
+      for (Waits waits : grant.waits()) {
+        if (waits.messageGroupHash() == hash && !waits.offsets().isEmpty()) {
+          first = Math.min(first, waits.offsets().first());
+        }
+      }
+    }
+    return first;
+  }
+
+  /**
+   * Lets messages of a grant from the cursor wait for consumers with other filters. Returns these
+   * messages.
+   */
+  private static OffsetSet await(Granting granting, FromCursor grant, Waits waits, OffsetSet left) {
+    QueueLeases queue = granting.queue();
+    long hash = queue.isFifo() ? waits.messageGroupHash() : 0;
+    OffsetSet taken = waits.offsets();
+    for (Candidates candidates : hash == 0 ? List.<Candidates>of() : grant.candidates()) {
+      if (candidates.messageGroupHash() == hash) {
+        taken = taken.plus(candidates.offsets());
+      }
+    }
+    taken = taken.and(left);
+    if (taken.isEmpty()) {
+      return taken;
+    }
+    if (hash == 0) {
+      queue.waitingMessages().add(granting.wanted(waits), taken, 0, Optional.empty());
+    } else if (queue.messageGroups().isHeld(hash)) {
+      queue.messageGroups().block(hash, taken, 0);
+    } else {
+      LeaseId id = queue.nextId();
+      queue.add(LeaseBatch.ready(id, taken, 0, hash).waitingFor(granting.wanted(waits)));
+      queue.messageGroups().hold(hash, id);
+    }
+    return taken;
+  }
+
+  private static void fromReady(Granting granting, int number, FromReady grant) {
+    QueueLeases queue = granting.queue();
+    Optional<LeaseBatch> found = queue.find(grant.batch()).filter(LeaseBatch::isOffered);
+    if (found.isEmpty()) {
+      return;
+    }
+    LeaseBatch batch = found.get();
+    OffsetSet retained = batch.offsets().between(queue.firstOffset(), Long.MAX_VALUE);
+    OffsetSet left = granting.maySkip() ? retained.minus(grant.done()) : retained;
+    granting.skip(retained.size() - left.size());
+    queue.report(Effect.Step.FILTERED, retained.minus(left), 0, "");
+    if (left.isEmpty()) {
+      queue.take(batch, batch.offsets());
+    } else if (batch.hash() != 0) {
+      fromMessageGroup(granting, number, grant, batch, left);
+    } else {
+      for (Candidates candidates : grant.candidates()) {
+        OffsetSet taken = candidates.offsets().and(left);
+        if (!taken.isEmpty() && (!queue.isFifo() || candidates.messageGroupHash() == 0)) {
+          left = left.minus(taken);
+          lease(granting, number, taken, batch.attempt() + 1, 0);
+        }
+      }
+      for (Waits waits : grant.waits()) {
+        OffsetSet taken =
+            queue.isFifo() && waits.messageGroupHash() != 0
+                ? OffsetSet.EMPTY
+                : waits.offsets().and(left);
+        WantedBy wanted = granting.wanted(waits);
+        boolean unclaimed = wanted.isUnclaimed();
+        if (taken.isEmpty() || (unclaimed && batch.attempt() > 0)) {
+          continue;
+        }
+        left = left.minus(taken);
+        if (unclaimed && !batch.isUnclaimed()) {
+          granting.pass(taken);
+          continue;
+        }
+        if (taken.size() == batch.offsets().size()) {
+          // The batch keeps its id, so that its last consumer can still settle it.
+          queue.replace(
+              batch,
+              unclaimed
+                  ? batch.unclaimedUntil(wanted, batch.deadlineMillis())
+                  : batch.waitingFor(wanted));
+          return;
+        }
+        if (unclaimed) {
+          queue.waitingMessages().addUnclaimed(wanted, taken, batch.deadlineMillis());
+        } else {
+          queue.waitingMessages().add(wanted, taken, batch.attempt(), Optional.of(batch.id()));
+        }
+      }
+      keep(queue, batch, left);
+    }
+  }
+
+  /** Leases the first messages of a batch that locks a message group, without a gap. */
+  private static void fromMessageGroup(
+      Granting granting, int number, FromReady grant, LeaseBatch batch, OffsetSet left) {
+    QueueLeases queue = granting.queue();
+    OffsetSet wanted = OffsetSet.EMPTY;
+    for (Candidates candidates : grant.candidates()) {
+      if (candidates.messageGroupHash() == batch.hash()) {
+        wanted = wanted.plus(candidates.offsets().and(left));
+      }
+    }
+    OffsetSet missing = left.minus(wanted);
+    OffsetSet taken = missing.isEmpty() ? left : left.between(0, missing.first());
+    if (taken.isEmpty()) {
+      Optional<Waits> waits =
+          grant.waits().stream()
+              .filter(one -> one.messageGroupHash() == batch.hash() && !one.filters().isEmpty())
+              .filter(one -> one.offsets().contains(left.first()))
+              .findFirst();
+      if (waits.isPresent()) {
+        queue.replace(batch, batch.with(left).waitingFor(granting.wanted(waits.get())));
+      } else {
+        keep(queue, batch, left);
+      }
+      return;
+    }
+    queue.remove(batch);
+    lease(granting, number, taken, batch.attempt() + 1, batch.hash());
+    queue.messageGroups().block(batch.hash(), left.minus(taken), batch.attempt());
+  }
+
+  private static void keep(QueueLeases queue, LeaseBatch batch, OffsetSet left) {
+    if (left.isEmpty()) {
+      queue.remove(batch);
+    } else if (left.size() < batch.offsets().size()) {
+      queue.replace(batch, batch.with(left));
+    }
+  }
+
+  private static void lease(
+      Granting granting, int number, OffsetSet offsets, int attempt, long hash) {
+    LeaseId id = granting.queue().nextId();
+    granting
+        .queue()
+        .add(
+            new LeaseBatch(
+                id,
+                LeaseBatch.State.LEASED,
+                offsets,
+                attempt,
+                hash,
+                granting.command().clientId(),
+                granting.command().attemptId(),
+                granting.deadlineMillis()));
+    if (hash != 0) {
+      granting.queue().messageGroups().hold(hash, id);
+    }
+    granting.queue().report(Effect.Step.DELIVERED, offsets, attempt, granting.command().clientId());
+    granting.leases().add(new Reply.Lease(id, number, offsets, attempt, granting.deadlineMillis()));
+  }
+
+  private Optional<Outcome> check(Topic topic, GrantLeases command) {
+    if (command.invisibleMillis() < Limits.MIN_INVISIBLE_MILLIS
+        || command.invisibleMillis() > Limits.MAX_INVISIBLE_MILLIS) {
+      return Settlements.invisibleRejected(command.invisibleMillis(), Limits.MIN_INVISIBLE_MILLIS);
+    }
+    if (command.clientId().length() > Limits.MAX_CLIENT_ID
+        || command.attemptId().length() > Limits.MAX_ATTEMPT_ID) {
+      return invalid(
+          "client id of "
+              + command.clientId().length()
+              + " and attempt id of "
+              + command.attemptId().length()
+              + " characters: expected at most "
+              + Limits.MAX_CLIENT_ID
+              + " and "
+              + Limits.MAX_ATTEMPT_ID);
+    }
+    long messages = 0;
+    long waiting = 0;
+    long parts = 0;
+    for (Grant grant : command.grants()) {
+      parts += 1 + grant.candidates().size() + grant.waits().size();
+      for (Waits waits : grant.waits()) {
+        waiting += waits.offsets().size();
+        if (grant instanceof FromCursor && waits.filters().isEmpty()) {
+          return invalid("messages wait for no filter");
+        }
+        if (waits.filters().size() > Limits.MAX_FILTERS_PER_GROUP) {
+          return invalid(waits.filters().size() + " filters want a message");
+        }
+      }
+      for (Candidates candidates : grant.candidates()) {
+        messages += candidates.offsets().size();
+      }
+    }
+    if (messages > Limits.MAX_GRANT_MESSAGES || parts > Limits.MAX_GRANT_PARTS) {
+      return invalid(
+          messages
+              + " messages in "
+              + parts
+              + " grants and candidates: expected at most "
+              + Limits.MAX_GRANT_MESSAGES
+              + " in "
+              + Limits.MAX_GRANT_PARTS);
+    }
+    if (waiting > Limits.MAX_GRANT_WAITING) {
+      return invalid(
+          waiting + " messages wait: expected at most " + Limits.MAX_GRANT_WAITING + " at a time");
+    }
+    long end = Queues.find(tables, topic.id(), command.queue()).endOffset();
+    for (Grant grant : command.grants()) {
+      if (grant instanceof FromCursor from
+          && (from.fromOffset() < 0
+              || from.toOffset() < from.fromOffset()
+              || from.toOffset() - from.fromOffset() > Limits.MAX_GRANT_SPAN
+              || from.toOffset() > end)) {
+        return invalid(
+            "a grant from "
+                + from.fromOffset()
+                + " to "
+                + from.toOffset()
+                + ": expected at most "
+                + Limits.MAX_GRANT_SPAN
+                + " offsets below the queue's end, which is "
+                + end);
+      }
+    }
+    return Optional.empty();
+  }
+
+  private static Optional<Outcome> invalid(String message) {
+    return Optional.of(Outcome.rejected(Rejection.INVALID, message));
+  }
+}

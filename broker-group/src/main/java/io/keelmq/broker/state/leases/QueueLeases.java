@@ -1,0 +1,328 @@
+package io.keelmq.broker.state.leases;
+
+import io.keelmq.broker.state.model.Effect;
+import io.keelmq.broker.state.model.LeaseId;
+import io.keelmq.broker.state.model.Limits;
+import io.keelmq.broker.state.model.OffsetSet;
+import io.keelmq.broker.state.model.StateRecords.ConsumerGroup;
+import io.keelmq.broker.state.model.StateRecords.Cursor;
+import io.keelmq.broker.state.model.StateRecords.Failure;
+import io.keelmq.broker.state.model.Subscription;
+import io.keelmq.broker.state.model.Topic;
+import io.keelmq.broker.state.rows.Deadlines.Deadline;
+import io.keelmq.broker.state.rows.LeaseBatch;
+import io.keelmq.broker.state.rows.LeaseKeys;
+import io.keelmq.broker.state.rows.LeaseRows;
+import io.keelmq.broker.state.rows.Rows.QueueRow;
+import io.keelmq.broker.state.table.Table;
+import io.keelmq.broker.state.table.Tables;
+import io.keelmq.broker.state.topics.Queues;
+import java.util.Optional;
+
+/**
+ * The outstanding messages of a consumer group of kind lease in one queue. Each message before the
+ * cursor that is not settled is in exactly one batch, or is blocked by one. The cursor row contains
+ * the number of each.
+ *
+ * <p>Owned by the apply thread, for one command.
+ */
+final class QueueLeases {
+
+  private final LeaseStep step;
+  private final Tables tables;
+  private final Topic topic;
+  private final ConsumerGroup group;
+  private final Subscription at;
+  private final MessageGroups messageGroups;
+  private final WaitingMessages waitingMessages;
+  private final Cursor before;
+
+  private long nextOffset;
+  private int batches;
+  private long leased;
+  private long ready;
+  private long blocked;
+  private long waiting;
+  private int waitingBatches;
+  private long skipped;
+  private long unclaimed;
+  private long madeReadyFrom = Long.MAX_VALUE;
+  private Optional<QueueRow> bounds = Optional.empty();
+
+  QueueLeases(
+      LeaseStep step,
+      Tables tables,
+      Topic topic,
+      ConsumerGroup group,
+      Subscription at,
+      Cursor cursor) {
+    this.step = step;
+    this.tables = tables;
+    this.topic = topic;
+    this.group = group;
+    this.at = at;
+    this.messageGroups = new MessageGroups(tables, this);
+    this.waitingMessages = new WaitingMessages(tables, this);
+    this.before = cursor;
+    this.nextOffset = cursor.nextOffset();
+    this.batches = cursor.batches();
+    this.leased = cursor.leased();
+    this.ready = cursor.ready();
+    this.blocked = cursor.blocked();
+    this.waiting = cursor.waiting();
+    this.waitingBatches = cursor.waitingBatches();
+    this.skipped = cursor.skipped();
+    this.unclaimed = cursor.unclaimed();
+  }
+
+  Topic topic() {
+    return topic;
+  }
+
+  ConsumerGroup group() {
+    return group;
+  }
+
+  Subscription at() {
+    return at;
+  }
+
+  boolean isFifo() {
+    return group.settings().fifo();
+  }
+
+  int maxAttempts() {
+    return group.settings().maxAttempts();
+  }
+
+  int generation() {
+    return before.generation();
+  }
+
+  long nextOffset() {
+    return nextOffset;
+  }
+
+  void moveTo(long offset) {
+    nextOffset = Math.max(nextOffset, offset);
+  }
+
+  /** The queue's oldest retained offset. */
+  long firstOffset() {
+    return bounds().firstOffset();
+  }
+
+  MessageGroups messageGroups() {
+    return messageGroups;
+  }
+
+  WaitingMessages waitingMessages() {
+    return waitingMessages;
+  }
+
+  LeaseId nextId() {
+    return step.nextId();
+  }
+
+  void report(Effect.Step what, OffsetSet offsets, int attempt, String clientId) {
+    step.report(what, at, offsets, attempt, clientId);
+  }
+
+  long nowMillis() {
+    return step.nowMillis();
+  }
+
+  /**
+   * Whether a limit on outstanding messages is reached, so that nothing is granted from the cursor.
+   */
+  boolean isFull() {
+    return isFull(batches, blocked, waitingBatches);
+  }
+
+  Optional<LeaseBatch> find(LeaseId id) {
+    Optional<byte[]> row = tables.get(Table.LEASES, LeaseKeys.batch(at, generation(), id));
+    if (row.isEmpty() && waitingBatches > 0) {
+      row = tables.get(Table.LEASES, LeaseKeys.waiting(at, generation(), id));
+    }
+    return row.map(bytes -> LeaseRows.batch(id, bytes));
+  }
+
+  void add(LeaseBatch batch) {
+    change(Optional.empty(), Optional.of(batch));
+  }
+
+  void replace(LeaseBatch old, LeaseBatch with) {
+    change(Optional.of(old), Optional.of(with));
+  }
+
+  void remove(LeaseBatch batch) {
+    change(Optional.of(batch), Optional.empty());
+  }
+
+  /** Removes messages from a batch. When the batch is empty, its message group is unlocked. */
+  void take(LeaseBatch batch, OffsetSet offsets) {
+    OffsetSet left = batch.offsets().minus(offsets);
+    if (!left.isEmpty()) {
+      replace(batch, batch.with(left));
+      return;
+    }
+    remove(batch);
+    if (batch.hash() != 0) {
+      messageGroups.free(batch.hash());
+    }
+  }
+
+  /** Moves messages that are in no batch to the dead letter topic, at once or step by step. */
+  void deadLetter(OffsetSet offsets, Failure failure) {
+    OffsetSet left = offsets.minus(step.deadLetter(this, offsets, failure));
+    if (!left.isEmpty()) {
+      add(
+          LeaseBatch.exhausted(
+              nextId(), left, failure.attempts(), step.deadLetterAgainMillis(this)));
+    }
+  }
+
+  /** Continues with a batch of pending dead letters whose deadline is due. */
+  void deadLetterMore(LeaseBatch exhausted) {
+    OffsetSet left =
+        exhausted
+            .offsets()
+            .minus(
+                step.deadLetter(this, exhausted.offsets(), new Failure(exhausted.attempt(), "")));
+    // Not replaced: its old deadline row is already deleted, and the new deadline may be the same.
+    remove(exhausted);
+    if (!left.isEmpty()) {
+      add(
+          LeaseBatch.exhausted(
+              exhausted.id(), left, exhausted.attempt(), step.deadLetterAgainMillis(this)));
+    }
+  }
+
+  void addBlocked(long messages) {
+    blocked += messages;
+  }
+
+  /** Counts messages that no filter of the group matched. */
+  void addSkipped(long messages) {
+    skipped += messages;
+  }
+
+  /** Whether there is more to deliver than before the command. */
+  boolean hasMore() {
+    return madeReadyFrom != Long.MAX_VALUE
+        || (isFull(before.batches(), before.blocked(), before.waitingBatches()) && !isFull());
+  }
+
+  /** The lowest first offset of all batches that became ready. */
+  long madeReadyFrom() {
+    return madeReadyFrom;
+  }
+
+  void end() {
+    var after =
+        new Cursor(
+            before.generation(),
+            nextOffset,
+            batches,
+            leased,
+            ready,
+            blocked,
+            waiting,
+            waitingBatches,
+            skipped,
+            unclaimed);
+    if (!after.equals(before)) {
+      tables.put(Table.LEASES, LeaseKeys.cursor(at), LeaseRows.cursor(after));
+    }
+    waitingMessages.end();
+  }
+
+  private void change(Optional<LeaseBatch> old, Optional<LeaseBatch> now) {
+    if (old.isPresent() && now.map(batch -> !isSameRow(batch, old.get())).orElse(true)) {
+      tables.delete(Table.LEASES, rowKey(old.get()));
+    }
+    now.ifPresent(batch -> tables.put(Table.LEASES, rowKey(batch), LeaseRows.batch(batch)));
+    Optional<Deadline> oldDeadline = old.flatMap(this::deadline);
+    Optional<Deadline> newDeadline = now.flatMap(this::deadline);
+    if (!oldDeadline.equals(newDeadline)) {
+      oldDeadline.ifPresent(step::remove);
+      newDeadline.ifPresent(step::add);
+    }
+    changeIndex(old.filter(LeaseBatch::isOffered), now.filter(LeaseBatch::isOffered));
+    old.ifPresent(batch -> count(batch, -1));
+    now.ifPresent(batch -> count(batch, 1));
+  }
+
+  private static boolean isSameRow(LeaseBatch one, LeaseBatch other) {
+    return one.id().equals(other.id()) && one.isWaiting() == other.isWaiting();
+  }
+
+  private byte[] rowKey(LeaseBatch batch) {
+    return batch.isWaiting()
+        ? LeaseKeys.waiting(at, generation(), batch.id())
+        : LeaseKeys.batch(at, generation(), batch.id());
+  }
+
+  private void changeIndex(Optional<LeaseBatch> old, Optional<LeaseBatch> now) {
+    boolean same =
+        old.isPresent()
+            && now.isPresent()
+            && old.get().id().equals(now.get().id())
+            && old.get().wanted().equals(now.get().wanted())
+            && old.get().isWaiting() == now.get().isWaiting();
+    // With another id or other filters, it is a new batch for readers of the index.
+    if (now.isPresent() && (!same || now.get().offsets().size() > old.get().offsets().size())) {
+      madeReadyFrom = Math.min(madeReadyFrom, now.get().offsets().first());
+    }
+    if (same && old.get().offsets().first() == now.get().offsets().first()) {
+      return;
+    }
+    old.ifPresent(batch -> tables.delete(Table.LEASES, indexKey(batch)));
+    now.ifPresent(batch -> tables.put(Table.LEASES, indexKey(batch), new byte[0]));
+  }
+
+  private void count(LeaseBatch batch, int sign) {
+    if (batch.isWaiting()) {
+      waitingBatches += sign;
+      if (batch.isUnclaimed()) {
+        unclaimed += sign * (long) batch.offsets().size();
+      } else {
+        waiting += sign * (long) batch.offsets().size();
+      }
+      waitingMessages.count(batch, sign);
+      return;
+    }
+    batches += sign;
+    if (batch.isReady()) {
+      ready += sign * (long) batch.offsets().size();
+    } else {
+      leased += sign * (long) batch.offsets().size();
+    }
+  }
+
+  private byte[] indexKey(LeaseBatch batch) {
+    long first = batch.offsets().first();
+    return batch.isWaiting()
+        ? LeaseKeys.waitingFor(at, generation(), batch.wanted(), first, batch.id())
+        : LeaseKeys.ready(at, generation(), first, batch.id());
+  }
+
+  private Optional<Deadline> deadline(LeaseBatch batch) {
+    return batch.isOffered() && !batch.isUnclaimed()
+        ? Optional.empty()
+        : Optional.of(Deadline.ofLease(batch.deadlineMillis(), at, generation(), batch.id()));
+  }
+
+  private QueueRow bounds() {
+    if (bounds.isEmpty()) {
+      bounds = Optional.of(Queues.find(tables, at.topicId(), at.queue()));
+    }
+    return bounds.get();
+  }
+
+  private static boolean isFull(int batches, long blocked, int waitingBatches) {
+    return batches >= Limits.MAX_BATCHES_PER_QUEUE
+        || blocked >= Limits.MAX_BLOCKED_PER_QUEUE
+        || waitingBatches >= Limits.MAX_WAITING_BATCHES_PER_QUEUE;
+  }
+}

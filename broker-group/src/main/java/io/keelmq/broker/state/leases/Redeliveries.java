@@ -1,0 +1,186 @@
+package io.keelmq.broker.state.leases;
+
+import io.keelmq.broker.state.model.ConsumptionKind;
+import io.keelmq.broker.state.model.Effect;
+import io.keelmq.broker.state.model.LeaseId;
+import io.keelmq.broker.state.model.Limits;
+import io.keelmq.broker.state.model.LogEntryInfo;
+import io.keelmq.broker.state.model.OffsetSet;
+import io.keelmq.broker.state.model.Outcome;
+import io.keelmq.broker.state.model.Rejection;
+import io.keelmq.broker.state.model.StateRecords.ConsumerGroup;
+import io.keelmq.broker.state.model.StateRecords.Source;
+import io.keelmq.broker.state.model.StateRecords.StoredRun;
+import io.keelmq.broker.state.model.Subscription;
+import io.keelmq.broker.state.model.Topic;
+import io.keelmq.broker.state.rows.LeaseBatch;
+import io.keelmq.broker.state.table.Tables;
+import io.keelmq.broker.state.topics.Queues;
+import io.keelmq.broker.state.topics.RetryTopics;
+import io.keelmq.broker.state.topics.Subscriptions;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.stream.Collectors;
+
+/**
+ * Gives dead letters back to their consumer group, and to no other. In a lease group the original
+ * message becomes ready again, with all its attempts. A group of kind offset gets the letter in its
+ * retry topic. Nothing is copied.
+ *
+ * <p>Owned by the apply thread.
+ */
+public final class Redeliveries {
+
+  /**
+   * @param run the run of the dead letter topic that contains it
+   * @param hash of its message group
+   */
+  record Letter(long offset, StoredRun run, long hash) {
+    Optional<Source> source() {
+      return run.from(offset).source();
+    }
+
+    long sourceOffset() {
+      return source().orElseThrow().offset();
+    }
+  }
+
+  private final Tables tables;
+  private final Leases leases;
+  private final Queues queues;
+  private final RetryTopics retryTopics;
+
+  public Redeliveries(Tables tables, Leases leases, Queues queues, RetryTopics retryTopics) {
+    this.tables = tables;
+    this.leases = leases;
+    this.queues = queues;
+    this.retryTopics = retryTopics;
+  }
+
+  /** The rejection if the group cannot take the letters at present. */
+  Optional<Outcome> check(ConsumerGroup group, List<Letter> letters) {
+    if (group.kind() == ConsumptionKind.OFFSET) {
+      return retryTopics.checkOpen(group.name());
+    }
+    boolean isFull =
+        byQueue(group, letters).keySet().stream()
+            .flatMap(at -> Subscriptions.cursor(tables, at).stream())
+            // Half of each limit, so that the group can still take new messages.
+            .anyMatch(
+                cursor ->
+                    cursor.batches() >= Limits.MAX_BATCHES_PER_QUEUE / 2
+                        || cursor.blocked() >= Limits.MAX_BLOCKED_PER_QUEUE / 2);
+    return isFull
+        ? Optional.of(
+            Outcome.rejected(
+                Rejection.TOO_MANY,
+                "consumer group "
+                    + group.name()
+                    + " has too many messages outstanding: continue when it has consumed some"))
+        : Optional.empty();
+  }
+
+  /**
+   * @param letters ascending
+   * @param effects the resulting effects are added to it
+   * @return the offsets of the letters that the group gets
+   */
+  OffsetSet deliver(
+      LogEntryInfo entry, ConsumerGroup group, List<Letter> letters, List<Effect> effects) {
+    if (letters.isEmpty()) {
+      return OffsetSet.EMPTY;
+    }
+    if (group.kind() == ConsumptionKind.OFFSET) {
+      Topic retries = retryTopics.open(entry, group, effects);
+      queues.appendStored(
+          entry,
+          retries,
+          retries.ownQueues().get(0),
+          letters.stream().map(Redeliveries::asRetry).toList(),
+          effects);
+      return offsets(letters);
+    }
+    LeaseStep step = leases.begin(entry);
+    OffsetSet delivered = OffsetSet.EMPTY;
+    for (var ofQueue : byQueue(group, letters).entrySet()) {
+      Optional<QueueLeases> open = step.open(ofQueue.getKey());
+      if (open.isPresent()) {
+        QueueLeases queue = open.get();
+        List<Letter> retained =
+            ofQueue.getValue().stream()
+                .filter(letter -> letter.sourceOffset() >= queue.firstOffset())
+                .toList();
+        makeReady(queue, retained);
+        delivered = delivered.plus(offsets(retained));
+      }
+    }
+    effects.addAll(step.end());
+    return delivered;
+  }
+
+  private static Map<Subscription, List<Letter>> byQueue(
+      ConsumerGroup group, List<Letter> letters) {
+    return letters.stream()
+        .filter(letter -> letter.source().isPresent())
+        .collect(
+            Collectors.groupingBy(
+                letter -> subscription(group, letter.source().orElseThrow()),
+                LinkedHashMap::new,
+                Collectors.toList()));
+  }
+
+  private static Subscription subscription(ConsumerGroup group, Source source) {
+    return new Subscription(source.topicId(), group.id(), source.queue());
+  }
+
+  private void makeReady(QueueLeases queue, List<Letter> letters) {
+    Map<Long, OffsetSet> byMessageGroup = new LinkedHashMap<>();
+    OffsetSet all = OffsetSet.EMPTY;
+    for (Letter letter : letters) {
+      // A message has two letters if it failed again after a reset.
+      if (!all.contains(letter.sourceOffset())) {
+        OffsetSet one = OffsetSet.of(letter.sourceOffset());
+        byMessageGroup.merge(queue.isFifo() ? letter.hash() : 0, one, OffsetSet::plus);
+        all = all.plus(one);
+      }
+    }
+    // After a reset, the group gets some of them anyway.
+    OffsetSet outstanding = LeaseQueries.outstanding(tables, queue.at(), queue.generation(), all);
+    byMessageGroup.forEach((hash, offsets) -> makeReady(queue, hash, offsets.minus(outstanding)));
+  }
+
+  private static void makeReady(QueueLeases queue, long hash, OffsetSet offsets) {
+    if (offsets.isEmpty()) {
+      return;
+    }
+    if (hash != 0 && queue.messageGroups().isHeld(hash)) {
+      // A row for each: rows of blocked messages must not overlap.
+      offsets.forEach(offset -> queue.messageGroups().block(hash, OffsetSet.of(offset), 0));
+      return;
+    }
+    LeaseId id = queue.nextId();
+    queue.add(LeaseBatch.ready(id, offsets, 0, hash));
+    if (hash != 0) {
+      queue.messageGroups().hold(hash, id);
+    }
+  }
+
+  private static StoredRun asRetry(Letter letter) {
+    StoredRun run = letter.run().from(letter.offset());
+    return new StoredRun(
+        run.firstOffset(),
+        1,
+        run.logIndex(),
+        run.position(),
+        run.bytes(),
+        run.timeMillis(),
+        run.skip(),
+        run.source().map(source -> source.withReconsumeTimes(0)));
+  }
+
+  private static OffsetSet offsets(List<Letter> ascending) {
+    return OffsetSet.of(ascending.stream().mapToLong(Letter::offset).toArray());
+  }
+}

@@ -1,0 +1,275 @@
+package io.keelmq.broker.state.leases;
+
+import io.keelmq.broker.state.model.Command.SettleLeases;
+import io.keelmq.broker.state.model.Command.Settlement;
+import io.keelmq.broker.state.model.Command.SettlementKind;
+import io.keelmq.broker.state.model.Effect;
+import io.keelmq.broker.state.model.Limits;
+import io.keelmq.broker.state.model.LogEntryInfo;
+import io.keelmq.broker.state.model.OffsetSet;
+import io.keelmq.broker.state.model.Outcome;
+import io.keelmq.broker.state.model.Rejection;
+import io.keelmq.broker.state.model.Reply;
+import io.keelmq.broker.state.model.Reply.SettledPart;
+import io.keelmq.broker.state.model.StateRecords.ConsumerGroup;
+import io.keelmq.broker.state.model.StateRecords.Failure;
+import io.keelmq.broker.state.model.Topic;
+import io.keelmq.broker.state.rows.LeaseBatch;
+import io.keelmq.broker.state.table.Tables;
+import io.keelmq.broker.state.topics.ConsumerGroups;
+import io.keelmq.broker.state.topics.Topics;
+import java.util.ArrayList;
+import java.util.Map;
+import java.util.Optional;
+
+/**
+ * Settles leased messages. An expired lease can still be settled until its messages are granted
+ * again, because they keep its id until then.
+ *
+ * <p>In a FIFO group messages are settled in order. If a message is returned, all later messages of
+ * its batch are redelivered after it, and this delivery does not count as an attempt for them.
+ *
+ * <p>Owned by the apply thread.
+ */
+public final class Settlements {
+
+  private static final SettledPart NOTHING = new SettledPart(0, Optional.empty(), 0);
+
+  private static final Map<SettlementKind, Effect.Step> REPORTED =
+      Map.of(
+          SettlementKind.ACK,
+          Effect.Step.ACKNOWLEDGED,
+          SettlementKind.NACK,
+          Effect.Step.RETURNED,
+          SettlementKind.RELEASE,
+          Effect.Step.RELEASED);
+
+  private final Tables tables;
+  private final Leases leases;
+
+  public Settlements(Tables tables, Leases leases) {
+    this.tables = tables;
+    this.leases = leases;
+  }
+
+  public Outcome apply(LogEntryInfo entry, SettleLeases command) {
+    Optional<Topic> topic = Topics.find(tables, command.topic());
+    if (topic.isEmpty()) {
+      return Topics.notFound(command.topic());
+    }
+    Optional<ConsumerGroup> group = ConsumerGroups.findNamed(tables, command.consumerGroup());
+    Optional<Outcome> wrong =
+        ConsumerGroups.checkLeases(topic.get(), command.consumerGroup(), group, command.queue())
+            .or(() -> check(command));
+    if (wrong.isPresent()) {
+      return wrong.get();
+    }
+    LeaseStep step = leases.begin(entry);
+    Optional<QueueLeases> queue =
+        step.open(topic.get(), group.get(), command.queue())
+            .filter(open -> open.generation() == command.generation());
+    var parts = new ArrayList<SettledPart>(command.settlements().size());
+    for (Settlement settlement : command.settlements()) {
+      parts.add(queue.map(open -> settle(open, settlement)).orElse(NOTHING));
+    }
+    return new Outcome(new Reply.Settled(parts), step.end());
+  }
+
+  private static SettledPart settle(QueueLeases queue, Settlement settlement) {
+    Optional<LeaseBatch> found = queue.find(settlement.lease());
+    // A batch without an attempt was never delivered under its id.
+    if (found.isEmpty() || found.get().attempt() == 0) {
+      return NOTHING;
+    }
+    LeaseBatch batch = found.get();
+    OffsetSet chosen =
+        settlement.offsets().isEmpty()
+            ? batch.offsets()
+            : batch.offsets().and(settlement.offsets());
+    boolean exhausted = batch.state() == LeaseBatch.State.EXHAUSTED;
+    if (chosen.isEmpty() || (exhausted && settlement.kind() != SettlementKind.ACK)) {
+      return NOTHING;
+    }
+    if (REPORTED.containsKey(settlement.kind())) {
+      queue.report(REPORTED.get(settlement.kind()), chosen, batch.attempt(), batch.clientId());
+    }
+    switch (settlement.kind()) {
+      case ACK -> queue.take(batch, chosen);
+      case NACK -> nack(queue, batch, chosen, settlement);
+      case RELEASE -> release(queue, batch, chosen);
+      case DEAD_LETTER -> {
+        queue.take(batch, chosen);
+        queue.deadLetter(chosen, new Failure(batch.attempt(), settlement.error()));
+      }
+      case DISOWN -> {
+        return disown(queue, batch, settlement.millis());
+      }
+      case EXTEND -> {
+        // A returned message has no client. A renewal that was already in progress must not hide
+        // it.
+        return batch.clientId().isEmpty()
+            ? NOTHING
+            : extend(queue, batch, chosen, settlement.millis());
+      }
+    }
+    return new SettledPart(chosen.size(), Optional.empty(), 0);
+  }
+
+  private static void nack(
+      QueueLeases queue, LeaseBatch batch, OffsetSet chosen, Settlement settlement) {
+    long millis = settlement.millis();
+    boolean last = batch.attempt() >= queue.maxAttempts();
+    if (batch.hash() != 0) {
+      nackInOrder(
+          queue,
+          unheld(queue, batch, chosen.first()),
+          chosen.first(),
+          millis,
+          last,
+          settlement.error());
+    } else if (last) {
+      queue.take(batch, chosen);
+      queue.deadLetter(chosen, new Failure(batch.attempt(), settlement.error()));
+    } else {
+      apart(queue, batch, chosen, released(queue, batch.unowned(), millis));
+    }
+  }
+
+  /**
+   * For a message group: gives the batch a new id if its lowest message is returned. Its consumer
+   * may assume that it still owns the others. If it renewed the lease, it would hide the lowest
+   * message from all consumers for as long as it runs.
+   */
+  private static LeaseBatch unheld(QueueLeases queue, LeaseBatch batch, long offset) {
+    if (batch.offsets().first() != offset) {
+      return batch;
+    }
+    LeaseBatch renamed = batch.unowned().named(queue.nextId());
+    queue.replace(batch, renamed);
+    queue.messageGroups().hold(batch.hash(), renamed.id());
+    return renamed;
+  }
+
+  /** Returns one message of a message group. Later messages of the batch count as not processed. */
+  static void nackInOrder(
+      QueueLeases queue, LeaseBatch batch, long offset, long millis, boolean last, String error) {
+    MessageGroups groups = queue.messageGroups();
+    OffsetSet one = OffsetSet.of(offset);
+    OffsetSet below = batch.offsets().between(0, offset);
+    OffsetSet above = batch.offsets().between(offset + 1, Long.MAX_VALUE);
+    groups.block(batch.hash(), above, batch.attempt() - 1);
+    if (last) {
+      queue.take(batch, one.plus(above));
+      queue.deadLetter(one, new Failure(batch.attempt(), error));
+    } else if (below.isEmpty()) {
+      queue.replace(batch, released(queue, batch.with(one), millis));
+    } else {
+      groups.block(batch.hash(), one, batch.attempt());
+      queue.replace(batch, batch.with(below));
+    }
+  }
+
+  private static LeaseBatch released(QueueLeases queue, LeaseBatch batch, long millis) {
+    return millis == 0 ? batch.madeReady() : batch.waiting(queue.nowMillis() + millis);
+  }
+
+  /** Released messages get a new lease id, so that their consumer cannot settle them. */
+  private static void release(QueueLeases queue, LeaseBatch batch, OffsetSet chosen) {
+    LeaseBatch released = batch.unowned().madeReady().after(batch.attempt() - 1);
+    if (batch.hash() == 0) {
+      queue.take(batch, chosen);
+      queue.add(released.with(chosen).named(queue.nextId()));
+      return;
+    }
+    OffsetSet below = batch.offsets().between(0, chosen.first());
+    OffsetSet rest = batch.offsets().minus(below);
+    if (below.isEmpty()) {
+      LeaseBatch renamed = released.named(queue.nextId());
+      queue.replace(batch, renamed);
+      queue.messageGroups().hold(batch.hash(), renamed.id());
+    } else {
+      queue.messageGroups().block(batch.hash(), rest, batch.attempt() - 1);
+      queue.replace(batch, batch.with(below));
+    }
+  }
+
+  private static SettledPart disown(QueueLeases queue, LeaseBatch batch, long millis) {
+    if (batch.clientId().isEmpty() || batch.isOffered()) {
+      return NOTHING;
+    }
+    long deadline = Math.min(batch.deadlineMillis(), queue.nowMillis() + millis);
+    queue.replace(batch, batch.waiting(deadline));
+    return new SettledPart(batch.offsets().size(), Optional.of(batch.id()), deadline);
+  }
+
+  /**
+   * Extends the lease of a message group as a whole. Otherwise a part of its batch could overtake
+   * the rest. Extending a part never shortens the lease, because the rest may have a later
+   * deadline.
+   */
+  private static SettledPart extend(
+      QueueLeases queue, LeaseBatch batch, OffsetSet chosen, long millis) {
+    long deadline = queue.nowMillis() + millis;
+    if (batch.hash() != 0 && chosen.size() < batch.offsets().size()) {
+      deadline = Math.max(deadline, batch.deadlineMillis());
+    }
+    OffsetSet extended = batch.hash() == 0 ? chosen : batch.offsets();
+    LeaseBatch part = apart(queue, batch, extended, batch.leasedUntil(deadline));
+    return new SettledPart(chosen.size(), Optional.of(part.id()), deadline);
+  }
+
+  /**
+   * Changes messages of a batch to {@code into}, as a separate batch if other messages are left.
+   */
+  private static LeaseBatch apart(
+      QueueLeases queue, LeaseBatch batch, OffsetSet chosen, LeaseBatch into) {
+    if (chosen.size() == batch.offsets().size()) {
+      queue.replace(batch, into);
+      return into;
+    }
+    queue.replace(batch, batch.with(batch.offsets().minus(chosen)));
+    LeaseBatch part = into.with(chosen).named(queue.nextId());
+    queue.add(part);
+    return part;
+  }
+
+  private static Optional<Outcome> check(SettleLeases command) {
+    if (command.settlements().size() > Limits.MAX_SETTLEMENTS) {
+      return Optional.of(
+          Outcome.rejected(
+              Rejection.INVALID,
+              command.settlements().size()
+                  + " settlements: expected at most "
+                  + Limits.MAX_SETTLEMENTS));
+    }
+    for (Settlement settlement : command.settlements()) {
+      if (settlement.error().length() > Limits.MAX_ERROR) {
+        return Optional.of(
+            Outcome.rejected(
+                Rejection.INVALID, "an error has at most " + Limits.MAX_ERROR + " characters"));
+      }
+      long millis = settlement.millis();
+      if (settlement.kind() == SettlementKind.NACK
+          && (millis < 0 || millis > Limits.MAX_INVISIBLE_MILLIS)) {
+        return invisibleRejected(millis, 0);
+      }
+      if ((settlement.kind() == SettlementKind.EXTEND || settlement.kind() == SettlementKind.DISOWN)
+          && (millis < Limits.MIN_INVISIBLE_MILLIS || millis > Limits.MAX_INVISIBLE_MILLIS)) {
+        return invisibleRejected(millis, Limits.MIN_INVISIBLE_MILLIS);
+      }
+    }
+    return Optional.empty();
+  }
+
+  static Optional<Outcome> invisibleRejected(long millis, long least) {
+    return Optional.of(
+        Outcome.rejected(
+            Rejection.ILLEGAL_INVISIBLE_TIME,
+            "invisible for "
+                + millis
+                + " ms: expected "
+                + least
+                + " to "
+                + Limits.MAX_INVISIBLE_MILLIS));
+  }
+}

@@ -1,0 +1,190 @@
+package io.keelmq.broker.state.offsets;
+
+import io.keelmq.broker.state.model.Command;
+import io.keelmq.broker.state.model.Effect;
+import io.keelmq.broker.state.model.Limits;
+import io.keelmq.broker.state.model.LockOwner;
+import io.keelmq.broker.state.model.LogEntryInfo;
+import io.keelmq.broker.state.model.Names;
+import io.keelmq.broker.state.model.Outcome;
+import io.keelmq.broker.state.model.Rejection;
+import io.keelmq.broker.state.model.Reply;
+import io.keelmq.broker.state.model.StateRecords.ConsumerGroup;
+import io.keelmq.broker.state.model.StateRecords.QueueLock;
+import io.keelmq.broker.state.model.Subscription;
+import io.keelmq.broker.state.model.Topic;
+import io.keelmq.broker.state.rows.Counters;
+import io.keelmq.broker.state.rows.Deadlines;
+import io.keelmq.broker.state.rows.Deadlines.Deadline;
+import io.keelmq.broker.state.table.Keys;
+import io.keelmq.broker.state.table.RowReader;
+import io.keelmq.broker.state.table.RowWriter;
+import io.keelmq.broker.state.table.Table;
+import io.keelmq.broker.state.table.TableReads;
+import io.keelmq.broker.state.table.Tables;
+import io.keelmq.broker.state.topics.ConsumerGroups;
+import io.keelmq.broker.state.topics.RetryTopics;
+import io.keelmq.broker.state.topics.Topics;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.TreeSet;
+
+/**
+ * The locks with which members of a consumer group of kind offset keep the order of a queue. Each
+ * lock has one deadline, which deletes its row. So the locks of a deleted topic or consumer group,
+ * which no name leads to, need no sweep.
+ *
+ * <p>Owned by the apply thread.
+ */
+public final class QueueLocks {
+  /** Stands for the group's retry topic, whose queue is locked before its first retry exists. */
+  private static final long RETRY_TOPIC = 0;
+
+  private final Tables tables;
+  private final Counters counters;
+  private final Deadlines deadlines;
+  private final ConsumerGroups groups;
+
+  public QueueLocks(Tables tables, Counters counters, Deadlines deadlines, ConsumerGroups groups) {
+    this.tables = tables;
+    this.counters = counters;
+    this.deadlines = deadlines;
+    this.groups = groups;
+  }
+
+  /** The lock may be past its deadline. */
+  public static Optional<QueueLock> find(TableReads tables, String group, String topic, int queue) {
+    OptionalLong topicId = topicId(tables, group, topic);
+    return ConsumerGroups.find(tables, group)
+        .filter(row -> topicId.isPresent())
+        .flatMap(row -> find(tables, new Subscription(topicId.getAsLong(), row.id(), queue)));
+  }
+
+  private static Optional<QueueLock> find(TableReads tables, Subscription at) {
+    return tables
+        .get(Table.CATALOG, key(at))
+        .map(RowReader::new)
+        .map(in -> new QueueLock(new LockOwner(in.text(), in.text()), in.int64()));
+  }
+
+  private static OptionalLong topicId(TableReads tables, String group, String name) {
+    Optional<Topic> topic = Topics.find(tables, name);
+    if (name.equals(Names.RETRIES + group)
+        && topic.map(found -> RetryTopics.isPart(tables, found)).orElse(true)) {
+      return OptionalLong.of(RETRY_TOPIC);
+    }
+    return topic.isPresent() ? OptionalLong.of(topic.get().id()) : OptionalLong.empty();
+  }
+
+  public Outcome lock(LogEntryInfo entry, Command.LockQueues command) {
+    OptionalLong topicId = topicId(tables, command.consumerGroup(), command.topic());
+    if (topicId.isEmpty()) {
+      return Topics.notFound(command.topic());
+    }
+    Optional<Outcome> refusal =
+        check(command.owner(), command.queues())
+            .or(() -> groups.takeForOffsets(entry, command.consumerGroup()));
+    if (refusal.isPresent()) {
+      return refusal.get();
+    }
+    long groupId = ConsumerGroups.find(tables, command.consumerGroup()).orElseThrow().id();
+    Optional<Topic> topic = Topics.find(tables, topicId.getAsLong());
+    var wanted = new QueueLock(command.owner(), entry.timeMillis() + Limits.LOCK_MILLIS);
+    var locked = new ArrayList<Integer>();
+    for (int queue : new TreeSet<>(command.queues())) {
+      boolean isHere =
+          topic.isPresent() ? topic.get().has(queue) : queue == RetryTopics.ownQueue(tables);
+      if (isHere && take(entry, new Subscription(topicId.getAsLong(), groupId, queue), wanted)) {
+        locked.add(queue);
+      }
+    }
+    return new Outcome(
+        new Reply.Locked(locked),
+        locked.isEmpty() ? List.of() : List.of(new Effect.DueAt(wanted.deadlineMillis())));
+  }
+
+  private boolean take(LogEntryInfo entry, Subscription at, QueueLock wanted) {
+    Optional<QueueLock> present = find(tables, at);
+    if (present.isPresent()) {
+      if (!present.get().owner().equals(wanted.owner())
+          && present.get().deadlineMillis() > entry.timeMillis()) {
+        return false;
+      }
+      deadlines.remove(Deadline.ofLock(present.get().deadlineMillis(), at));
+    } else if (counters.get(Counters.LOCKS) >= Limits.MAX_LOCKS) {
+      return false;
+    } else {
+      counters.add(Counters.LOCKS, 1);
+    }
+    tables.put(
+        Table.CATALOG,
+        key(at),
+        new RowWriter(64)
+            .text(wanted.owner().clientId())
+            .text(wanted.owner().address())
+            .int64(wanted.deadlineMillis())
+            .done());
+    deadlines.add(Deadline.ofLock(wanted.deadlineMillis(), at));
+    return true;
+  }
+
+  public Outcome unlock(Command.UnlockQueues command) {
+    Optional<Outcome> refusal = check(command.owner(), command.queues());
+    if (refusal.isPresent()) {
+      return refusal.get();
+    }
+    OptionalLong topicId = topicId(tables, command.consumerGroup(), command.topic());
+    Optional<ConsumerGroup> group = ConsumerGroups.findNamed(tables, command.consumerGroup());
+    if (topicId.isEmpty() || group.isEmpty()) {
+      return Outcome.of(new Reply.Done());
+    }
+    boolean isAnyFreed = false;
+    for (int queue : command.queues()) {
+      var at = new Subscription(topicId.getAsLong(), group.get().id(), queue);
+      Optional<QueueLock> own =
+          find(tables, at).filter(lock -> lock.owner().equals(command.owner()));
+      if (own.isPresent()) {
+        deadlines.remove(Deadline.ofLock(own.get().deadlineMillis(), at));
+        delete(at);
+        isAnyFreed = true;
+      }
+    }
+    return new Outcome(
+        new Reply.Done(),
+        isAnyFreed ? List.of(new Effect.QueuesUnlocked(command.consumerGroup())) : List.of());
+  }
+
+  /**
+   * @param due of kind {@link Deadlines.Kind#LOCK}; its row is already deleted
+   */
+  public Optional<Effect> expire(Deadline due) {
+    delete(due.subscription());
+    return ConsumerGroups.find(tables, due.subscription().groupId())
+        .map(group -> new Effect.QueuesUnlocked(group.name()));
+  }
+
+  private void delete(Subscription at) {
+    tables.delete(Table.CATALOG, key(at));
+    counters.add(Counters.LOCKS, -1);
+  }
+
+  private static byte[] key(Subscription at) {
+    return Keys.lock(at.topicId(), at.groupId(), at.queue());
+  }
+
+  private static Optional<Outcome> check(LockOwner owner, List<Integer> queues) {
+    if (queues.size() > Limits.MAX_LOCKED_QUEUES) {
+      return invalid(queues.size() + " queues: expected at most " + Limits.MAX_LOCKED_QUEUES);
+    }
+    return owner.clientId().isEmpty()
+            || Math.max(owner.clientId().length(), owner.address().length()) > Limits.MAX_CLIENT_ID
+        ? invalid("client id and address: expected 1 to " + Limits.MAX_CLIENT_ID + " characters")
+        : Optional.empty();
+  }
+
+  private static Optional<Outcome> invalid(String message) {
+    return Optional.of(Outcome.rejected(Rejection.INVALID, message));
+  }
+}

@@ -1,0 +1,177 @@
+package io.keelmq.broker.state.offsets;
+
+import io.keelmq.broker.state.model.Command;
+import io.keelmq.broker.state.model.Effect;
+import io.keelmq.broker.state.model.Limits;
+import io.keelmq.broker.state.model.LogEntryInfo;
+import io.keelmq.broker.state.model.Names;
+import io.keelmq.broker.state.model.Outcome;
+import io.keelmq.broker.state.model.Rejection;
+import io.keelmq.broker.state.model.Reply;
+import io.keelmq.broker.state.model.StateRecords.ConsumerGroup;
+import io.keelmq.broker.state.model.StateRecords.Source;
+import io.keelmq.broker.state.model.StateRecords.StoredRun;
+import io.keelmq.broker.state.model.Topic;
+import io.keelmq.broker.state.sends.MessageIds;
+import io.keelmq.broker.state.table.Tables;
+import io.keelmq.broker.state.topics.ConsumerGroups;
+import io.keelmq.broker.state.topics.DeadLetterTopics;
+import io.keelmq.broker.state.topics.DeadLetters;
+import io.keelmq.broker.state.topics.HeldMessages;
+import io.keelmq.broker.state.topics.Queues;
+import io.keelmq.broker.state.topics.RetryTopics;
+import io.keelmq.broker.state.topics.Subscriptions;
+import io.keelmq.broker.state.topics.Topics;
+import java.util.ArrayList;
+import java.util.Optional;
+
+/**
+ * Messages that a consumer group of kind offset sends back. Each becomes a pending message of the
+ * group's retry topic, or a dead letter. Its row points to the original bytes; nothing is copied.
+ *
+ * <p>Owned by the apply thread.
+ */
+public final class Retries {
+  /**
+   * Repeats are recognized among the message ids, with the id of the consumer group in place of a
+   * topic's. The two never have the same id, so no producer can reach these rows.
+   */
+  private static final String NO_CLIENT = "";
+
+  private final Tables tables;
+  private final ConsumerGroups groups;
+  private final RetryTopics retryTopics;
+  private final DeadLetterTopics deadLetterTopics;
+  private final DeadLetters deadLetters;
+  private final HeldMessages held;
+  private final MessageIds messageIds;
+
+  public Retries(
+      Tables tables,
+      ConsumerGroups groups,
+      RetryTopics retryTopics,
+      DeadLetterTopics deadLetterTopics,
+      DeadLetters deadLetters,
+      HeldMessages held,
+      MessageIds messageIds) {
+    this.tables = tables;
+    this.groups = groups;
+    this.retryTopics = retryTopics;
+    this.deadLetterTopics = deadLetterTopics;
+    this.deadLetters = deadLetters;
+    this.held = held;
+    this.messageIds = messageIds;
+  }
+
+  /**
+   * @param ordinal a number that no message id of the entry has
+   */
+  public Outcome sendBack(LogEntryInfo entry, Command.SendBack command, int ordinal) {
+    Optional<Topic> found = Topics.find(tables, command.topic());
+    if (found.isEmpty()) {
+      return Topics.notFound(command.topic());
+    }
+    Topic topic = found.get();
+    String name = command.consumerGroup();
+    // First, because the commit that followed the first copy may have trimmed the message.
+    if (ConsumerGroups.findNamed(tables, name)
+        .flatMap(group -> messageIds.find(group.id(), NO_CLIENT, id(group, topic, command)))
+        .isPresent()) {
+      return Outcome.of(new Reply.Done());
+    }
+    Optional<StoredRun> run = Queues.runAt(tables, topic.id(), command.queue(), command.offset());
+    boolean isDead = command.delayMillis().isEmpty();
+    Optional<Outcome> refusal =
+        check(command, run)
+            .or(() -> checkOpen(name, isDead))
+            .or(() -> held.checkCapacity(isDead ? 0 : 1))
+            .or(() -> messageIds.checkCapacity(entry, 1))
+            .or(() -> groups.takeForOffsets(entry, name));
+    if (refusal.isPresent()) {
+      return refusal.get();
+    }
+    ConsumerGroup group = ConsumerGroups.findNamed(tables, name).orElseThrow();
+    StoredRun message = message(topic, run.orElseThrow(), command);
+    var effects = new ArrayList<Effect>();
+    if (isDead) {
+      deadLetters.deadLetter(entry, group, message, effects);
+    } else {
+      long dueMillis = entry.timeMillis() + command.delayMillis().getAsLong();
+      held.holdRetry(
+          entry, ordinal, retryTopics.open(entry, group, effects), message, dueMillis, effects);
+    }
+    messageIds.remember(
+        entry,
+        ordinal,
+        group.id(),
+        NO_CLIENT,
+        id(group, topic, command),
+        new MessageIds.Place(command.queue(), command.offset(), Optional.empty()));
+    return new Outcome(new Reply.Done(), effects);
+  }
+
+  /** After a reset, which raises the epoch, the same message can fail again. */
+  private String id(ConsumerGroup group, Topic topic, Command.SendBack command) {
+    long epoch = Subscriptions.epoch(tables, group.id(), topic.id());
+    return topic.id() + "-" + command.queue() + "-" + command.offset() + "-" + epoch;
+  }
+
+  /** A retry of a retry keeps the source of the first one. */
+  private StoredRun message(Topic topic, StoredRun run, Command.SendBack command) {
+    Source source =
+        run.source()
+            .filter(any -> RetryTopics.isPart(tables, topic))
+            .orElseGet(() -> new Source(topic.id(), command.queue(), command.offset()));
+    return run.part(command.offset(), 1, source.withReconsumeTimes(command.reconsumeTimes()));
+  }
+
+  public Outcome open(LogEntryInfo entry, Command.OpenGroupTopic command) {
+    String name = command.consumerGroup();
+    Optional<Outcome> refusal =
+        checkOpen(name, command.deadLetters()).or(() -> groups.takeForOffsets(entry, name));
+    if (refusal.isPresent()) {
+      return refusal.get();
+    }
+    var effects = new ArrayList<Effect>();
+    if (command.deadLetters()) {
+      deadLetterTopics.open(entry, Names.DEAD_LETTERS + name, effects);
+    } else {
+      retryTopics.open(entry, ConsumerGroups.findNamed(tables, name).orElseThrow(), effects);
+    }
+    return new Outcome(new Reply.Done(), effects);
+  }
+
+  private Optional<Outcome> checkOpen(String consumerGroup, boolean forDeadLetters) {
+    return forDeadLetters
+        ? deadLetterTopics.checkCapacity(Names.DEAD_LETTERS + consumerGroup)
+        : retryTopics.checkOpen(consumerGroup);
+  }
+
+  private static Optional<Outcome> check(Command.SendBack command, Optional<StoredRun> run) {
+    long delayMillis = command.delayMillis().orElse(0);
+    if (delayMillis < 0 || delayMillis > Limits.MAX_DELAY_MILLIS) {
+      return reject(
+          Rejection.ILLEGAL_DELIVERY_TIME,
+          "delivery in " + delayMillis + " ms: expected 0 to " + Limits.MAX_DELAY_MILLIS);
+    }
+    if (command.reconsumeTimes() < 0) {
+      return reject(
+          Rejection.INVALID,
+          "reconsume times " + command.reconsumeTimes() + ": expected 0 or more");
+    }
+    return run.isPresent() && command.offset() >= 0
+        ? Optional.empty()
+        : reject(
+            Rejection.OFFSET_OUT_OF_RANGE,
+            "queue "
+                + command.queue()
+                + " of topic "
+                + command.topic()
+                + " has no message at offset "
+                + command.offset());
+  }
+
+  private static Optional<Outcome> reject(Rejection reason, String message) {
+    return Optional.of(Outcome.rejected(reason, message));
+  }
+}

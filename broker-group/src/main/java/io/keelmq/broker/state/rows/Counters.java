@@ -1,0 +1,62 @@
+package io.keelmq.broker.state.rows;
+
+import io.keelmq.broker.state.table.Keys;
+import io.keelmq.broker.state.table.Table;
+import io.keelmq.broker.state.table.Tables;
+
+/**
+ * Numbers that are stored as rows: the next id, and how many topics, groups and other things exist.
+ */
+public final class Counters {
+
+  public static final String TOPICS = "topics";
+  public static final String CONSUMER_GROUPS = "groups";
+  public static final String DEAD_LETTER_SETTINGS = "dead letter settings";
+  public static final String LOCKS = "locks";
+  public static final String PRODUCERS = "producers";
+  public static final String MESSAGE_IDS = "ids";
+  public static final String REPLIES = "replies";
+
+  /** Delayed and half runs. */
+  public static final String HELD = "held";
+
+  /** The number of changes of users and quotas. */
+  public static final String ACCESS_VERSION = "access";
+
+  /** The size of the rows of users and quotas. */
+  public static final String ACCESS_BYTES = "accessbytes";
+
+  public static final String DECISIONS = "decisions";
+
+  /** Half messages that were rolled back because no transaction check was answered; only rises. */
+  public static final String UNANSWERED = "unanswered";
+
+  /**
+   * Messages that could not be dead-lettered, because they were already deleted or came from a dead
+   * letter topic.
+   */
+  public static final String DEAD_LETTERS_DROPPED = "deaddropped";
+
+  private final Tables tables;
+
+  public Counters(Tables tables) {
+    this.tables = tables;
+  }
+
+  /** An id that was never returned before, from 1. */
+  public long nextId() {
+    long id = Rows.int64(tables.get(Table.META, Keys.nextId()), 1);
+    tables.put(Table.META, Keys.nextId(), Rows.int64(id + 1));
+    return id;
+  }
+
+  public long get(String name) {
+    return Rows.int64(tables.get(Table.META, Keys.counter(name)), 0);
+  }
+
+  public void add(String name, long delta) {
+    if (delta != 0) {
+      tables.put(Table.META, Keys.counter(name), Rows.int64(get(name) + delta));
+    }
+  }
+}

@@ -1,0 +1,583 @@
+package io.keelmq.broker.state.rows;
+
+import io.keelmq.broker.state.model.Applied;
+import io.keelmq.broker.state.model.BodyAddress;
+import io.keelmq.broker.state.model.Checks;
+import io.keelmq.broker.state.model.ConsumerGroupSettings;
+import io.keelmq.broker.state.model.ConsumptionKind;
+import io.keelmq.broker.state.model.HeldId;
+import io.keelmq.broker.state.model.LeaseId;
+import io.keelmq.broker.state.model.Rejection;
+import io.keelmq.broker.state.model.Reply;
+import io.keelmq.broker.state.model.Spread;
+import io.keelmq.broker.state.model.StateRecords;
+import io.keelmq.broker.state.model.StateRecords.Failure;
+import io.keelmq.broker.state.model.StateRecords.Source;
+import io.keelmq.broker.state.model.StateRecords.StoredRun;
+import io.keelmq.broker.state.model.Topic;
+import io.keelmq.broker.state.model.TopicType;
+import io.keelmq.broker.state.table.RowReader;
+import io.keelmq.broker.state.table.RowWriter;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.OptionalInt;
+import java.util.function.Function;
+
+/** Encodes and decodes the value of every row. New fields are added only at the end. */
+public final class Rows {
+
+  /**
+   * @param lastRun first offset of the queue's last run, which can be extended while its entry is
+   *     being applied
+   * @param lastRunIndex log index of that run; 0 if the queue has none, or if the run cannot be
+   *     extended
+   */
+  public record QueueRow(long firstOffset, long endOffset, long lastRun, long lastRunIndex) {
+    public static final QueueRow EMPTY = new QueueRow(0, 0, 0, 0);
+
+    /** The row after the messages before {@code offset} were deleted. */
+    public QueueRow from(long offset) {
+      return new QueueRow(offset, endOffset, lastRun, lastRunIndex);
+    }
+  }
+
+  public record GroupRow(long id, ConsumerGroupSettings settings, boolean paused) {
+    public GroupRow(long id, ConsumerGroupSettings settings) {
+      this(id, settings, false);
+    }
+
+    public StateRecords.ConsumerGroup named(String name) {
+      return new StateRecords.ConsumerGroup(name, id, settings, paused);
+    }
+
+    public ConsumptionKind kind() {
+      return settings.kind();
+    }
+  }
+
+  public record ProducerRow(long epoch, long lastSequence, long usedMinute) {}
+
+  /**
+   * @param held for each run, its id if its first offset is {@link Reply.Stored#HELD}; an empty
+   *     list if there is no such run
+   */
+  public record BatchRow(
+      long epoch, long sequence, List<Long> firstOffsets, List<Optional<HeldId>> held) {}
+
+  /**
+   * A pending run, which has no offset yet.
+   *
+   * @param dueMillis log time of its delivery, or of its next transaction check
+   * @param checks the transaction checks so far
+   * @param moved address of the records after a relocation; if empty, the run's id contains it
+   * @param skip as in {@link StoredRun}, like {@code source}. A run with a source is a retry, and
+   *     has {@code moved} from the start
+   */
+  public record HeldRow(
+      int queue,
+      int count,
+      int bytes,
+      long storedMillis,
+      long dueMillis,
+      boolean half,
+      Checks checks,
+      Optional<BodyAddress> moved,
+      int skip,
+      Optional<Source> source) {
+
+    public HeldRow(
+        int queue,
+        int count,
+        int bytes,
+        long storedMillis,
+        long dueMillis,
+        boolean half,
+        Checks checks,
+        Optional<BodyAddress> moved) {
+      this(queue, count, bytes, storedMillis, dueMillis, half, checks, moved, 0, Optional.empty());
+    }
+
+    public BodyAddress address(HeldId name) {
+      return moved.orElseGet(() -> new BodyAddress(name.logIndex(), name.position()));
+    }
+
+    public HeldRow dueAt(long nextMillis, Checks now) {
+      return new HeldRow(
+          queue, count, bytes, storedMillis, nextMillis, half, now, moved, skip, source);
+    }
+
+    public HeldRow movedTo(BodyAddress address) {
+      return new HeldRow(
+          queue,
+          count,
+          bytes,
+          storedMillis,
+          dueMillis,
+          half,
+          checks,
+          Optional.of(address),
+          skip,
+          source);
+    }
+  }
+
+  /** The outcome of a half message; {@code offset} is -1 if it was rolled back. */
+  public record DecisionRow(int queue, long offset) {
+    public static final long ROLLED_BACK = -1;
+  }
+
+  private Rows() {}
+
+  public static byte[] int64(long value) {
+    return new RowWriter(8).int64(value).done();
+  }
+
+  public static long int64(Optional<byte[]> row, long absent) {
+    return row.map(bytes -> new RowReader(bytes).int64()).orElse(absent);
+  }
+
+  /** Reads a queue, or a number of queues, that {@link #int64(long)} has written. */
+  public static OptionalInt queueNumber(Optional<byte[]> row) {
+    return row.isPresent() ? OptionalInt.of((int) int64(row, 0)) : OptionalInt.empty();
+  }
+
+  public static byte[] applied(Applied applied) {
+    return new RowWriter(32)
+        .int64(applied.index())
+        .int64(applied.term())
+        .int64(applied.timeMillis())
+        .int64(applied.digest())
+        .done();
+  }
+
+  public static Applied applied(byte[] row) {
+    var in = new RowReader(row);
+    return new Applied(in.int64(), in.int64(), in.int64(), in.int64());
+  }
+
+  /** Added to the code of a topic's type, because the end of its row is taken by the spread. */
+  private static final int BROKER_CHOOSES_QUEUE = 0x40;
+
+  public static byte[] topic(Topic topic) {
+    var out =
+        new RowWriter(29)
+            .int64(topic.id())
+            .int8(topic.type().code() | (topic.brokerChoosesQueue() ? BROKER_CHOOSES_QUEUE : 0))
+            .int32(topic.queues())
+            .int64(topic.retentionMillis());
+    // Omitted in most rows, as in those of versions without the fields.
+    if (topic.retentionBytes() != 0 || topic.spread().isPresent()) {
+      out.int64(topic.retentionBytes());
+    }
+    topic.spread().ifPresent(spread -> spread(out, spread));
+    return out.done();
+  }
+
+  private static void spread(RowWriter out, Spread spread) {
+    out.int64(spread.version()).varint(spread.self() + 1L).varint(spread.groups().size());
+    spread.groups().forEach(out::text);
+    numbers(out, spread.homes());
+    numbers(out, spread.heads());
+    Spread.Moves moves = spread.moves();
+    // Omitted in most rows.
+    if (!moves.equals(Spread.Moves.NONE)) {
+      numbers(out, moves.follows());
+      numbers(out, moves.targets());
+      out.varint(moves.opening() + 1L).int8(moves.wasWhole() ? 1 : 0);
+    }
+  }
+
+  /** Numbers from -1, most of them small. */
+  private static void numbers(RowWriter out, List<Integer> numbers) {
+    out.varint(numbers.size());
+    numbers.forEach(number -> out.varint(number + 1L));
+  }
+
+  private static Spread spread(RowReader in) {
+    long version = in.int64();
+    int self = (int) in.varint() - 1;
+    var groups = new ArrayList<String>();
+    for (long left = in.varint(); left > 0; left--) {
+      groups.add(in.text());
+    }
+    return new Spread(
+        version,
+        groups,
+        numbers(in),
+        numbers(in),
+        self,
+        in.hasMore()
+            ? new Spread.Moves(numbers(in), numbers(in), (int) in.varint() - 1, in.int8() == 1)
+            : Spread.Moves.NONE);
+  }
+
+  private static List<Integer> numbers(RowReader in) {
+    int count = (int) in.varint();
+    var numbers = new ArrayList<Integer>(count);
+    for (int i = 0; i < count; i++) {
+      numbers.add((int) in.varint() - 1);
+    }
+    return numbers;
+  }
+
+  public static Topic topic(String name, byte[] row) {
+    var in = new RowReader(row);
+    long id = in.int64();
+    int type = in.int8();
+    return new Topic(
+        id,
+        name,
+        TopicType.ofCode(type & ~BROKER_CHOOSES_QUEUE),
+        in.int32(),
+        in.int64(),
+        in.hasMore() ? in.int64() : 0,
+        in.hasMore() ? Optional.of(spread(in)) : Optional.empty(),
+        (type & BROKER_CHOOSES_QUEUE) != 0);
+  }
+
+  public static byte[] queue(QueueRow queue) {
+    return new RowWriter(32)
+        .int64(queue.firstOffset())
+        .int64(queue.endOffset())
+        .int64(queue.lastRun())
+        .int64(queue.lastRunIndex())
+        .done();
+  }
+
+  public static QueueRow queue(byte[] row) {
+    var in = new RowReader(row);
+    return new QueueRow(in.int64(), in.int64(), in.int64(), in.int64());
+  }
+
+  public static byte[] run(StoredRun run) {
+    var out =
+        new RowWriter(52)
+            .int64(run.logIndex())
+            .int64(run.timeMillis())
+            .int32(run.position())
+            .int32(run.bytes())
+            .int32(run.count());
+    // Omitted in most rows, as in those of versions without the field.
+    source(out, run.skip(), run.source());
+    return out.done();
+  }
+
+  private static void source(RowWriter out, int skip, Optional<Source> source) {
+    if (skip > 0 || source.isPresent()) {
+      out.int32(skip);
+    }
+    if (source.isPresent()) {
+      Source from = source.get();
+      out.int64(from.topicId()).int32(from.queue()).int64(from.offset());
+      boolean hasFailure = !from.failure().equals(Failure.UNKNOWN);
+      if (from.reconsumeTimes() > 0 || hasFailure) {
+        out.int32(from.reconsumeTimes());
+      }
+      if (hasFailure) {
+        out.int32(from.failure().attempts()).text(from.failure().error());
+      }
+    }
+  }
+
+  private static Optional<Source> source(RowReader in) {
+    return in.hasMore()
+        ? Optional.of(
+            new Source(
+                in.int64(),
+                in.int32(),
+                in.int64(),
+                in.hasMore() ? in.int32() : 0,
+                in.hasMore() ? new Failure(in.int32(), in.text()) : Failure.UNKNOWN))
+        : Optional.empty();
+  }
+
+  public static StoredRun run(long firstOffset, byte[] row) {
+    var in = new RowReader(row);
+    long logIndex = in.int64();
+    long timeMillis = in.int64();
+    int position = in.int32();
+    int bytes = in.int32();
+    int count = in.int32();
+    int skip = in.hasMore() ? in.int32() : 0;
+    return new StoredRun(
+        firstOffset, count, logIndex, position, bytes, timeMillis, skip, source(in));
+  }
+
+  /** Added to the code of a group's kind, because the end of its row is taken by the delays. */
+  private static final int PAUSED = 0x40;
+
+  public static byte[] group(GroupRow group) {
+    var settings = group.settings();
+    var out =
+        new RowWriter(15)
+            .int64(group.id())
+            .int8(settings.kind().code() | (group.paused() ? PAUSED : 0));
+    if (settings.kind() == ConsumptionKind.LEASE) {
+      out.int8(settings.fifo() ? 1 : 0)
+          .int32(settings.maxAttempts())
+          .int8(settings.fromLatest() ? 1 : 0);
+      // The default is omitted, as in versions without the setting.
+      if (!settings.isOfFirstLevel()) {
+        out.int64(settings.filterKeepMillis());
+        settings.retryDelaysMillis().forEach(out::int64);
+      }
+    }
+    return out.done();
+  }
+
+  public static GroupRow group(byte[] row) {
+    var in = new RowReader(row);
+    long id = in.int64();
+    int code = in.int8();
+    ConsumptionKind kind = ConsumptionKind.ofCode(code & ~PAUSED);
+    boolean paused = (code & PAUSED) != 0;
+    if (!in.hasMore()) {
+      return new GroupRow(id, ConsumerGroupSettings.of(kind), paused);
+    }
+    return new GroupRow(
+        id,
+        new ConsumerGroupSettings(
+            kind,
+            in.int8() == 1,
+            in.int32(),
+            in.int8() == 1,
+            in.hasMore() ? in.int64() : ConsumerGroupSettings.DEFAULT_FILTER_KEEP_MILLIS,
+            remainingNumbers(in)),
+        paused);
+  }
+
+  private static List<Long> remainingNumbers(RowReader in) {
+    var numbers = new ArrayList<Long>();
+    while (in.hasMore()) {
+      numbers.add(in.int64());
+    }
+    return numbers;
+  }
+
+  public static byte[] producer(ProducerRow producer) {
+    return new RowWriter(24)
+        .int64(producer.epoch())
+        .int64(producer.lastSequence())
+        .int64(producer.usedMinute())
+        .done();
+  }
+
+  public static ProducerRow producer(byte[] row) {
+    var in = new RowReader(row);
+    return new ProducerRow(in.int64(), in.int64(), in.int64());
+  }
+
+  public static byte[] batch(BatchRow batch) {
+    var out = new RowWriter(18 + 8 * batch.firstOffsets().size());
+    out.int64(batch.epoch()).int64(batch.sequence()).int16(batch.firstOffsets().size());
+    batch.firstOffsets().forEach(out::int64);
+    held(out, batch.held());
+    return out.done();
+  }
+
+  public static BatchRow batch(byte[] row) {
+    var in = new RowReader(row);
+    long epoch = in.int64();
+    long sequence = in.int64();
+    List<Long> firstOffsets = offsets(in);
+    return new BatchRow(epoch, sequence, firstOffsets, held(in, firstOffsets));
+  }
+
+  private static final int DELAYED = 0;
+
+  /** A half run whose transaction checks were all received, or count as received. */
+  private static final int HALF = 1;
+
+  private static final int HALF_WITH_CHECKS = 2;
+
+  public static byte[] held(HeldRow held) {
+    var out =
+        new RowWriter(48)
+            .int32(held.queue())
+            .int32(held.count())
+            .int32(held.bytes())
+            .int64(held.storedMillis())
+            .int64(held.dueMillis());
+    Checks checks = held.checks();
+    if (checks.asked() == checks.heard()) {
+      out.int8(held.half() ? HALF : DELAYED).int8(checks.asked());
+    } else {
+      out.int8(HALF_WITH_CHECKS).int8(checks.missed()).int32(checks.asked()).int8(checks.heard());
+    }
+    held.moved().ifPresent(to -> out.int64(to.logIndex()).int32(to.position()));
+    source(out, held.skip(), held.source());
+    return out.done();
+  }
+
+  public static HeldRow held(byte[] row) {
+    var in = new RowReader(row);
+    int queue = in.int32();
+    int count = in.int32();
+    int bytes = in.int32();
+    long storedMillis = in.int64();
+    long dueMillis = in.int64();
+    int kind = in.int8();
+    int last = in.int8();
+    Checks checks =
+        kind == HALF_WITH_CHECKS
+            ? new Checks(in.int32(), in.int8(), last)
+            : new Checks(last, last, 0);
+    Optional<BodyAddress> moved =
+        in.hasMore() ? Optional.of(new BodyAddress(in.int64(), in.int32())) : Optional.empty();
+    int skip = in.hasMore() ? in.int32() : 0;
+    return new HeldRow(
+        queue,
+        count,
+        bytes,
+        storedMillis,
+        dueMillis,
+        kind != DELAYED,
+        checks,
+        moved,
+        skip,
+        source(in));
+  }
+
+  public static byte[] decision(DecisionRow decision) {
+    return new RowWriter(12).int32(decision.queue()).int64(decision.offset()).done();
+  }
+
+  public static DecisionRow decision(byte[] row) {
+    var in = new RowReader(row);
+    return new DecisionRow(in.int32(), in.int64());
+  }
+
+  private static final int STORED = 1;
+  private static final int TOPIC_SETTINGS = 2;
+  private static final int EPOCH = 3;
+  private static final int DONE = 4;
+  private static final int REJECTED = 5;
+  private static final int LEASED = 6;
+  private static final int SETTLED = 7;
+  private static final int LOCKED = 8;
+
+  public static byte[] reply(Reply reply) {
+    var out = new RowWriter(32);
+    if (reply instanceof Reply.Stored stored) {
+      out.int8(STORED).int8(stored.duplicate() ? 1 : 0).int16(stored.firstOffsets().size());
+      stored.firstOffsets().forEach(out::int64);
+      stored.queues().forEach(out::int32);
+      held(out, stored.held());
+    } else if (reply instanceof Reply.TopicSettings settings) {
+      out.int8(TOPIC_SETTINGS).text(settings.topic().name()).raw(topic(settings.topic()));
+    } else if (reply instanceof Reply.Epoch epoch) {
+      out.int8(EPOCH).int64(epoch.epoch());
+    } else if (reply instanceof Reply.Rejected rejected) {
+      out.int8(REJECTED).int8(rejected.reason().code()).text(rejected.message());
+    } else if (reply instanceof Reply.Leased leased) {
+      out.int8(LEASED).int16(leased.leases().size());
+      leased.leases().forEach(lease -> lease(out, lease));
+    } else if (reply instanceof Reply.Settled settled) {
+      out.int8(SETTLED).int16(settled.parts().size());
+      settled.parts().forEach(part -> part(out, part));
+    } else if (reply instanceof Reply.Locked locked) {
+      out.int8(LOCKED).int16(locked.queues().size());
+      locked.queues().forEach(out::int32);
+    } else if (reply instanceof Reply.Done) {
+      out.int8(DONE);
+    } else {
+      throw new IllegalStateException("no row form for " + reply.getClass());
+    }
+    return out.done();
+  }
+
+  private static void lease(RowWriter out, Reply.Lease lease) {
+    out.int64(lease.id().logIndex())
+        .int32(lease.id().ordinal())
+        .int16(lease.grant())
+        .int32(lease.attempt())
+        .int64(lease.deadlineMillis());
+    LeaseRows.offsets(out, lease.offsets());
+  }
+
+  private static Reply.Lease lease(RowReader in) {
+    var id = new LeaseId(in.int64(), in.int32());
+    int grant = in.int16();
+    int attempt = in.int32();
+    long deadlineMillis = in.int64();
+    return new Reply.Lease(id, grant, LeaseRows.offsets(in), attempt, deadlineMillis);
+  }
+
+  private static void part(RowWriter out, Reply.SettledPart part) {
+    out.int32(part.messages()).int64(part.deadlineMillis()).int8(part.lease().isPresent() ? 1 : 0);
+    part.lease().ifPresent(id -> out.int64(id.logIndex()).int32(id.ordinal()));
+  }
+
+  private static Reply.SettledPart part(RowReader in) {
+    int messages = in.int32();
+    long deadlineMillis = in.int64();
+    Optional<LeaseId> lease =
+        in.int8() == 1 ? Optional.of(new LeaseId(in.int64(), in.int32())) : Optional.empty();
+    return new Reply.SettledPart(messages, lease, deadlineMillis);
+  }
+
+  private static <T> List<T> list(RowReader in, Function<RowReader, T> read) {
+    int count = in.int16();
+    var list = new ArrayList<T>(count);
+    for (int i = 0; i < count; i++) {
+      list.add(read.apply(in));
+    }
+    return list;
+  }
+
+  public static Reply reply(byte[] row) {
+    var in = new RowReader(row);
+    int kind = in.int8();
+    return switch (kind) {
+      case STORED -> {
+        boolean duplicate = in.int8() == 1;
+        List<Long> firstOffsets = offsets(in);
+        List<Integer> queues = firstOffsets.stream().map(offset -> in.int32()).toList();
+        yield new Reply.Stored(queues, firstOffsets, held(in, firstOffsets), duplicate);
+      }
+      case TOPIC_SETTINGS -> {
+        String name = in.text();
+        yield new Reply.TopicSettings(topic(name, in.rest()));
+      }
+      case EPOCH -> new Reply.Epoch(in.int64());
+      case DONE -> new Reply.Done();
+      case REJECTED -> new Reply.Rejected(Rejection.ofCode(in.int8()), in.text());
+      case LEASED -> new Reply.Leased(list(in, Rows::lease));
+      case SETTLED -> new Reply.Settled(list(in, Rows::part));
+      case LOCKED -> new Reply.Locked(list(in, RowReader::int32));
+      default -> throw new IllegalStateException("stored reply of kind " + kind + ", expected 1-8");
+    };
+  }
+
+  /** The ids of the pending runs, in order. The first offsets show which runs these are. */
+  private static void held(RowWriter out, List<Optional<HeldId>> held) {
+    for (Optional<HeldId> name : held) {
+      name.ifPresent(id -> out.int64(id.logIndex()).int32(id.position()));
+    }
+  }
+
+  /** Rows of versions without pending messages have no such offset, and end before this field. */
+  private static List<Optional<HeldId>> held(RowReader in, List<Long> firstOffsets) {
+    if (!firstOffsets.contains(Reply.Stored.HELD)) {
+      return List.of();
+    }
+    var held = new ArrayList<Optional<HeldId>>(firstOffsets.size());
+    for (long offset : firstOffsets) {
+      held.add(
+          offset == Reply.Stored.HELD
+              ? Optional.of(new HeldId(in.int64(), in.int32()))
+              : Optional.empty());
+    }
+    return held;
+  }
+
+  private static List<Long> offsets(RowReader in) {
+    int count = in.int16();
+    var offsets = new ArrayList<Long>(count);
+    for (int i = 0; i < count; i++) {
+      offsets.add(in.int64());
+    }
+    return offsets;
+  }
+}

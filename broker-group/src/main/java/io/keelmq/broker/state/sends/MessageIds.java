@@ -1,0 +1,213 @@
+package io.keelmq.broker.state.sends;
+
+import io.keelmq.broker.state.model.Command.StoredId;
+import io.keelmq.broker.state.model.Feature;
+import io.keelmq.broker.state.model.HeldId;
+import io.keelmq.broker.state.model.Limits;
+import io.keelmq.broker.state.model.LogEntryInfo;
+import io.keelmq.broker.state.model.Outcome;
+import io.keelmq.broker.state.model.Rejection;
+import io.keelmq.broker.state.model.Reply;
+import io.keelmq.broker.state.model.StateRecords.MessageIdPage;
+import io.keelmq.broker.state.model.StateRecords.MessageIdPosition;
+import io.keelmq.broker.state.rows.Counters;
+import io.keelmq.broker.state.rows.FeatureLevels;
+import io.keelmq.broker.state.table.Digest;
+import io.keelmq.broker.state.table.TableReads;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.BiConsumer;
+
+/**
+ * The offsets of recently stored messages, by client, topic and message id. A client's retry is
+ * answered from here, instead of storing a second copy.
+ *
+ * <p>Owned by the apply thread. Limited by age and number. Each new id removes a few old ones, so
+ * that no command has to remove many.
+ */
+public final class MessageIds {
+
+  /**
+   * Where a message was stored.
+   *
+   * @param offset {@link Reply.Stored#HELD} if {@code held} is present
+   */
+  public record Place(int queue, long offset, Optional<HeldId> held) {}
+
+  /**
+   * @param ordinal numbers the ids of an entry
+   * @param timeMillis when the message was stored, maybe by another broker group
+   */
+  record KnownId(
+      int ordinal, long timeMillis, long topicId, String clientId, String messageId, Place place) {
+
+    boolean is(long otherTopicId, String otherClientId, String otherMessageId) {
+      return topicId == otherTopicId
+          && messageId.equals(otherMessageId)
+          && clientId.equals(otherClientId);
+    }
+  }
+
+  private final Digest tables;
+  private final Counters counters;
+  private final IdRows rows;
+  private final IdBlocks blocks;
+
+  /** Levels never fall, so the row of the level is not read again. */
+  private boolean writesBlocks;
+
+  /** The number of ids, and what the row of the counter has until the entry ends. */
+  private long count;
+
+  private long storedCount;
+
+  public MessageIds(Digest tables, Counters counters) {
+    this.tables = tables;
+    this.counters = counters;
+    this.rows = new IdRows(tables);
+    this.blocks = new IdBlocks(tables);
+    this.count = counters.get(Counters.MESSAGE_IDS);
+    this.storedCount = count;
+  }
+
+  public Optional<Place> find(long topicId, String clientId, String messageId) {
+    Optional<Place> found = blocks.find(topicId, clientId, messageId);
+    return found.isPresent() ? found : rows.find(topicId, clientId, messageId);
+  }
+
+  /** The rejection if {@code more} ids do not fit; otherwise empty. */
+  public Optional<Outcome> checkCapacity(LogEntryInfo entry, int more) {
+    return hasCapacity(entry, more)
+        ? Optional.empty()
+        : Optional.of(
+            Outcome.rejected(
+                Rejection.TOO_MANY,
+                Limits.MAX_MESSAGE_IDS
+                    + " message ids of the last "
+                    + Limits.DEDUP_MIN_MILLIS / 1_000
+                    + " s are remembered, more do not fit: send more slowly"));
+  }
+
+  /**
+   * Whether {@code more} ids fit without removing one that is younger than {@link
+   * Limits#DEDUP_MIN_MILLIS}.
+   */
+  private boolean hasCapacity(LogEntryInfo entry, int more) {
+    long oldMillis = entry.timeMillis() - Limits.DEDUP_MIN_MILLIS;
+    return count + more <= Limits.MAX_MESSAGE_IDS
+        || rows.countUpTo(oldMillis, more) + blocks.countUpTo(oldMillis, more) >= more;
+  }
+
+  /**
+   * @param ordinal number of the id within its entry; each is higher than the one before
+   */
+  public void remember(
+      LogEntryInfo entry,
+      int ordinal,
+      long topicId,
+      String clientId,
+      String messageId,
+      Place place) {
+    add(entry, new KnownId(ordinal, entry.timeMillis(), topicId, clientId, messageId, place));
+  }
+
+  /**
+   * Remembers messages that another broker group has stored. Ids that are known do not change.
+   *
+   * @param firstOrdinal the first of consecutive numbers, one for each id
+   */
+  void adopt(LogEntryInfo entry, int firstOrdinal, long topicId, List<StoredId> ids) {
+    for (int i = 0; i < ids.size(); i++) {
+      StoredId id = ids.get(i);
+      if (!isCrowdedOut(entry, id) && find(topicId, id.clientId(), id.messageId()).isEmpty()) {
+        // The clocks of the groups may differ.
+        long timeMillis = Math.min(id.timeMillis(), entry.timeMillis());
+        var place = new Place(id.queue(), id.offset(), id.held());
+        add(
+            entry,
+            new KnownId(
+                firstOrdinal + i, timeMillis, topicId, id.clientId(), id.messageId(), place));
+      }
+    }
+  }
+
+  /** A block is as young as its entry. Old ids in it could fill the table for a minute. */
+  private boolean isCrowdedOut(LogEntryInfo entry, StoredId id) {
+    return writesBlocks()
+        && count >= Limits.MAX_MESSAGE_IDS / 2
+        && entry.timeMillis() - id.timeMillis() >= Limits.DEDUP_MIN_MILLIS;
+  }
+
+  private void add(LogEntryInfo entry, KnownId id) {
+    forget(entry);
+    count++;
+    if (writesBlocks()) {
+      blocks.add(entry, id);
+    } else {
+      rows.add(entry, id);
+      storeCount();
+    }
+  }
+
+  /** Ends an entry. Entries without ids remove old ones too, so that their memory becomes free. */
+  public void finish(LogEntryInfo entry) {
+    if (writesBlocks()) {
+      blocks.finish(entry);
+      forget(entry);
+      storeCount();
+    }
+  }
+
+  private boolean writesBlocks() {
+    writesBlocks = writesBlocks || FeatureLevels.read(tables).allows(Feature.ID_BLOCKS);
+    return writesBlocks;
+  }
+
+  private void forget(LogEntryInfo entry) {
+    boolean full = count >= Limits.MAX_MESSAGE_IDS;
+    long oldMillis =
+        entry.timeMillis() - (full ? Limits.DEDUP_MIN_MILLIS : Limits.MESSAGE_ID_MILLIS);
+    count -= rows.forgetUpTo(oldMillis) + blocks.forgetUpTo(oldMillis);
+  }
+
+  private void storeCount() {
+    counters.add(Counters.MESSAGE_IDS, count - storedCount);
+    storedCount = count;
+  }
+
+  /**
+   * The ids of a topic among those after a position, by age.
+   *
+   * @param limit the number of ids to inspect, including those of other topics
+   */
+  public static MessageIdPage page(
+      TableReads tables, long topicId, Optional<MessageIdPosition> after, int limit) {
+    var found = new ArrayList<StoredId>();
+    var positions = new ArrayList<>(after.stream().toList());
+    BiConsumer<MessageIdPosition, KnownId> visitor =
+        (position, id) -> {
+          positions.add(position);
+          if (id.topicId() == topicId) {
+            Place at = id.place();
+            found.add(
+                new StoredId(
+                    id.clientId(),
+                    id.messageId(),
+                    id.timeMillis(),
+                    at.queue(),
+                    at.offset(),
+                    at.held()));
+          }
+        };
+    // All ids with rows of their own are older than the first block. The level is read first:
+    // if it allows blocks, no such row can be added between the two visits.
+    boolean hasBlocks = FeatureLevels.read(tables).allows(Feature.ID_BLOCKS);
+    int inspected = IdRows.visit(tables, after, limit, visitor);
+    if (hasBlocks) {
+      inspected += IdBlocks.visit(tables, after, limit - inspected, visitor);
+    }
+    return new MessageIdPage(
+        found, positions.stream().reduce((earlier, later) -> later), inspected < limit);
+  }
+}

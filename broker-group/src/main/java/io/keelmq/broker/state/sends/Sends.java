@@ -1,0 +1,283 @@
+package io.keelmq.broker.state.sends;
+
+import io.keelmq.broker.state.model.Command;
+import io.keelmq.broker.state.model.Effect;
+import io.keelmq.broker.state.model.HeldId;
+import io.keelmq.broker.state.model.Limits;
+import io.keelmq.broker.state.model.LogEntryInfo;
+import io.keelmq.broker.state.model.Outcome;
+import io.keelmq.broker.state.model.Rejection;
+import io.keelmq.broker.state.model.Reply;
+import io.keelmq.broker.state.model.Topic;
+import io.keelmq.broker.state.table.Tables;
+import io.keelmq.broker.state.topics.ConsumerGroups;
+import io.keelmq.broker.state.topics.HeldMessages;
+import io.keelmq.broker.state.topics.Queues;
+import io.keelmq.broker.state.topics.Topics;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+
+/**
+ * Stores messages: all runs of a command or none, and no message twice.
+ *
+ * <p>Owned by the apply thread.
+ */
+public final class Sends {
+
+  private final Tables tables;
+  private final Queues queues;
+  private final Producers producers;
+  private final MessageIds messageIds;
+  private final HeldMessages held;
+
+  public Sends(
+      Tables tables, Queues queues, HeldMessages held, Producers producers, MessageIds messageIds) {
+    this.tables = tables;
+    this.queues = queues;
+    this.held = held;
+    this.producers = producers;
+    this.messageIds = messageIds;
+  }
+
+  /**
+   * @param firstOrdinal the first of consecutive numbers, one for each run, that no other message
+   *     id of the entry has
+   */
+  public Outcome apply(LogEntryInfo entry, Command.SendMessages send, int firstOrdinal) {
+    // A repeat is recognized first: its topic may have been deleted since it was stored.
+    if (send.dedup() instanceof Command.ProducerSequence batch) {
+      Optional<Outcome> answer = producers.judge(entry, batch, queues(send));
+      if (answer.isPresent()) {
+        return answer.get();
+      }
+    }
+    var topics = new HashMap<String, Topic>();
+    Optional<Outcome> wrong = check(entry, send, topics);
+    if (wrong.isPresent()) {
+      return wrong.get();
+    }
+    return send.dedup() instanceof Command.ProducerSequence batch
+        ? appendBatch(entry, send, batch, topics)
+        : appendById(entry, send, (Command.ClientMessageIds) send.dedup(), topics, firstOrdinal);
+  }
+
+  /**
+   * @param firstOrdinal as in {@link #apply}, one for each id
+   */
+  public Outcome adopt(LogEntryInfo entry, Command.AdoptMessageIds command, int firstOrdinal) {
+    Optional<Topic> topic = Topics.find(tables, command.topic());
+    if (topic.isEmpty()) {
+      return Topics.notFound(command.topic());
+    }
+    Optional<Outcome> wrong =
+        check(command.ids()).or(() -> messageIds.checkCapacity(entry, command.ids().size()));
+    if (wrong.isPresent()) {
+      return wrong.get();
+    }
+    messageIds.adopt(entry, firstOrdinal, topic.get().id(), command.ids());
+    return Outcome.of(new Reply.Done());
+  }
+
+  private static Optional<Outcome> check(List<Command.StoredId> ids) {
+    if (ids.size() > Limits.MAX_ADOPTED_IDS) {
+      return invalid(ids.size() + " message ids: expected at most " + Limits.MAX_ADOPTED_IDS);
+    }
+    return ids.stream().flatMap(id -> checkId(id.clientId(), id.messageId()).stream()).findFirst();
+  }
+
+  private Outcome appendBatch(
+      LogEntryInfo entry,
+      Command.SendMessages send,
+      Command.ProducerSequence batch,
+      Map<String, Topic> topics) {
+    int waiting = 0;
+    for (var run : send.runs()) {
+      waiting += HeldMessages.waits(entry, run.placing()) ? 1 : 0;
+    }
+    Optional<Outcome> full = held.checkCapacity(waiting);
+    if (full.isPresent()) {
+      return full.get();
+    }
+    var effects = new ArrayList<Effect>(send.runs().size());
+    var firstOffsets = new ArrayList<Long>(send.runs().size());
+    var names = new ArrayList<Optional<HeldId>>(send.runs().size());
+    for (var run : send.runs()) {
+      MessageIds.Place place = store(entry, topics.get(run.topic()), run, effects);
+      firstOffsets.add(place.offset());
+      names.add(place.held());
+    }
+    var stored = new Reply.Stored(queues(send), firstOffsets, orNone(names), false);
+    producers.remember(entry, batch, stored);
+    return new Outcome(stored, effects);
+  }
+
+  /** Assigns offsets to a run, or stores it as pending. */
+  private MessageIds.Place store(
+      LogEntryInfo entry, Topic topic, Command.Run run, List<Effect> effects) {
+    return HeldMessages.waits(entry, run.placing())
+        ? new MessageIds.Place(
+            run.queue(), Reply.Stored.HELD, Optional.of(held.hold(entry, topic, run, effects)))
+        : new MessageIds.Place(
+            run.queue(), queues.append(entry, topic, run, effects), Optional.empty());
+  }
+
+  private static List<Optional<HeldId>> orNone(List<Optional<HeldId>> names) {
+    return names.stream().anyMatch(Optional::isPresent) ? names : List.of();
+  }
+
+  private Outcome appendById(
+      LogEntryInfo entry,
+      Command.SendMessages send,
+      Command.ClientMessageIds ids,
+      Map<String, Topic> topics,
+      int firstOrdinal) {
+    Optional<Outcome> full =
+        messageIds
+            .checkCapacity(entry, send.runs().size())
+            .or(() -> held.checkCapacity(newWaiting(entry, send, ids, topics)));
+    if (full.isPresent()) {
+      return full.get();
+    }
+    var effects = new ArrayList<Effect>();
+    var queuesUsed = new ArrayList<Integer>(send.runs().size());
+    var firstOffsets = new ArrayList<Long>(send.runs().size());
+    var names = new ArrayList<Optional<HeldId>>(send.runs().size());
+    boolean allKnown = true;
+    for (int i = 0; i < send.runs().size(); i++) {
+      var run = send.runs().get(i);
+      Topic topic = topics.get(run.topic());
+      String messageId = run.messageIds().get(0);
+      Optional<MessageIds.Place> known = messageIds.find(topic.id(), ids.clientId(), messageId);
+      MessageIds.Place place;
+      if (known.isPresent()) {
+        place = known.get();
+      } else {
+        allKnown = false;
+        place = store(entry, topic, run, effects);
+        messageIds.remember(entry, firstOrdinal + i, topic.id(), ids.clientId(), messageId, place);
+      }
+      queuesUsed.add(place.queue());
+      firstOffsets.add(place.offset());
+      names.add(place.held());
+    }
+    return new Outcome(
+        new Reply.Stored(queuesUsed, firstOffsets, orNone(names), allKnown), effects);
+  }
+
+  /** The number of pending runs that the command adds. */
+  private int newWaiting(
+      LogEntryInfo entry,
+      Command.SendMessages send,
+      Command.ClientMessageIds ids,
+      Map<String, Topic> topics) {
+    int waiting = 0;
+    for (var run : send.runs()) {
+      if (HeldMessages.waits(entry, run.placing())
+          && messageIds
+              .find(topics.get(run.topic()).id(), ids.clientId(), run.messageIds().get(0))
+              .isEmpty()) {
+        waiting++;
+      }
+    }
+    return waiting;
+  }
+
+  private static List<Integer> queues(Command.SendMessages send) {
+    return send.runs().stream().map(Command.Run::queue).toList();
+  }
+
+  private Optional<Outcome> check(
+      LogEntryInfo entry, Command.SendMessages send, Map<String, Topic> topics) {
+    if (send.runs().isEmpty() || send.runs().size() > Limits.MAX_RUNS) {
+      return invalid(send.runs().size() + " runs: expected 1 to " + Limits.MAX_RUNS);
+    }
+    long messages = 0;
+    for (var run : send.runs()) {
+      Topic topic = topics.get(run.topic());
+      if (topic == null) {
+        Optional<Topic> found = Topics.find(tables, run.topic());
+        if (found.isEmpty()) {
+          return Optional.of(Topics.notFound(run.topic()));
+        }
+        topic = found.get();
+        topics.put(run.topic(), topic);
+      }
+      // A queue that this copy of a spread topic does not know may be new in another group.
+      if (run.queue() < 0 || (topic.spread().isEmpty() && !topic.has(run.queue()))) {
+        return Optional.of(ConsumerGroups.queueNotFound(topic, run.queue()));
+      }
+      if (run.count() < 1 || run.bytes() < run.count() || run.position() < 0) {
+        return invalid(
+            "a run of "
+                + run.count()
+                + " messages in "
+                + run.bytes()
+                + " bytes: expected at least one message, and a byte for each");
+      }
+      Optional<Outcome> misplaced = HeldMessages.check(entry, topic, run.placing());
+      if (misplaced.isPresent()) {
+        return misplaced;
+      }
+      messages += run.count();
+    }
+    if (messages > Limits.MAX_MESSAGES) {
+      return invalid(messages + " messages: expected at most " + Limits.MAX_MESSAGES);
+    }
+    Optional<Outcome> wrongIds =
+        send.dedup() instanceof Command.ClientMessageIds ids
+            ? checkIds(ids, send.runs())
+            : Optional.empty();
+    return wrongIds.or(() -> checkPlaces(send, topics));
+  }
+
+  /** Rejects new messages for queues that take none. Repeats keep the queue of the first copy. */
+  private Optional<Outcome> checkPlaces(Command.SendMessages send, Map<String, Topic> topics) {
+    for (var run : send.runs()) {
+      Topic topic = topics.get(run.topic());
+      boolean isRepeat =
+          send.dedup() instanceof Command.ClientMessageIds ids
+              && !topic.takes(run.queue())
+              && messageIds.find(topic.id(), ids.clientId(), run.messageIds().get(0)).isPresent();
+      if (!topic.takes(run.queue()) && !isRepeat) {
+        return Optional.of(
+            Outcome.rejected(
+                Rejection.QUEUE_MOVED,
+                (topic.has(run.queue())
+                        ? "queue " + run.queue() + " of topic " + topic.name() + " is closed"
+                        : topic.whyNot(run.queue()))
+                    + ": fetch the routes and send the messages to the queue that takes them"));
+      }
+    }
+    return Optional.empty();
+  }
+
+  private static Optional<Outcome> checkIds(Command.ClientMessageIds ids, List<Command.Run> runs) {
+    for (var run : runs) {
+      // A command may contain repeats and new messages, and the reply has one offset per run.
+      if (run.messageIds().size() != 1) {
+        return invalid("a run told by message ids: expected one message with its id");
+      }
+      Optional<Outcome> wrong = checkId(ids.clientId(), run.messageIds().get(0));
+      if (wrong.isPresent()) {
+        return wrong;
+      }
+    }
+    return Optional.empty();
+  }
+
+  private static Optional<Outcome> checkId(String clientId, String messageId) {
+    if (clientId.isEmpty() || clientId.length() > Limits.MAX_CLIENT_ID) {
+      return invalid("client id: expected 1 to " + Limits.MAX_CLIENT_ID + " characters");
+    }
+    return messageId.isEmpty() || messageId.length() > Limits.MAX_MESSAGE_ID
+        ? invalid("message id: expected 1 to " + Limits.MAX_MESSAGE_ID + " characters")
+        : Optional.empty();
+  }
+
+  private static Optional<Outcome> invalid(String message) {
+    return Optional.of(Outcome.rejected(Rejection.INVALID, message));
+  }
+}

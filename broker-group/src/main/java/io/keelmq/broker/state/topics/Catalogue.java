@@ -1,0 +1,293 @@
+package io.keelmq.broker.state.topics;
+
+import io.keelmq.broker.state.model.Command;
+import io.keelmq.broker.state.model.Limits;
+import io.keelmq.broker.state.model.LogEntryInfo;
+import io.keelmq.broker.state.model.Names;
+import io.keelmq.broker.state.model.Outcome;
+import io.keelmq.broker.state.model.Rejection;
+import io.keelmq.broker.state.model.RemovalStage;
+import io.keelmq.broker.state.model.Reply;
+import io.keelmq.broker.state.model.StateRecords.BrokerGroups;
+import io.keelmq.broker.state.rows.CatalogueRows;
+import io.keelmq.broker.state.rows.CatalogueRows.Change;
+import io.keelmq.broker.state.rows.CatalogueRows.Kind;
+import io.keelmq.broker.state.rows.CatalogueRows.Progress;
+import io.keelmq.broker.state.rows.Rows;
+import io.keelmq.broker.state.table.Keys;
+import io.keelmq.broker.state.table.OldestRows;
+import io.keelmq.broker.state.table.Table;
+import io.keelmq.broker.state.table.Tables;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.TreeMap;
+
+/**
+ * What the broker groups of a cluster have in common: the list of these groups, the topics that are
+ * spread over them, and the consumer groups. It changes in the log of the first group, and a
+ * version is the log index of a change. The first group records which objects have changed, for the
+ * others to copy.
+ *
+ * <p>Each object has one record, with the version of its last change. A deleted object keeps its
+ * record until there are more than {@link Limits#MAX_CATALOGUE_DELETIONS}. The records begin with
+ * the first list of broker groups or the first spread topic, so a group that has neither writes
+ * none of these rows.
+ *
+ * <p>Owned by the apply thread.
+ */
+public final class Catalogue {
+
+  private final Tables tables;
+  private final OldestRows deletionsByAge;
+
+  public Catalogue(Tables tables) {
+    this.tables = tables;
+    this.deletionsByAge = new OldestRows(tables, Table.CATALOG, Keys.prefix('D'));
+  }
+
+  public Outcome put(LogEntryInfo entry, Command.PutBrokerGroups command) {
+    BrokerGroups known = CatalogueRows.groups(tables);
+    Optional<Outcome> wrong = check(command).or(() -> check(known, command));
+    if (wrong.isPresent()) {
+      return wrong.get();
+    }
+    if (command.names().size() <= known.names().size()) {
+      // A repeat, or an older list.
+      return Outcome.of(new Reply.Done());
+    }
+    put(new BrokerGroups(command.names(), command.self(), known.stages()));
+    if (command.self() == 0) {
+      begin(entry);
+      Progress now = CatalogueRows.progress(tables);
+      put(
+          new Progress(
+              now.begun(), entry.index(), entry.index(), now.forgotten(), now.deletions()));
+    }
+    return Outcome.of(new Reply.Done());
+  }
+
+  private static Optional<Outcome> check(Command.PutBrokerGroups command) {
+    List<String> names = command.names();
+    if (names.isEmpty() || names.size() > Limits.MAX_BROKER_GROUPS) {
+      return invalid(names.size() + " broker groups: expected 1 to " + Limits.MAX_BROKER_GROUPS);
+    }
+    if (command.self() < 0 || command.self() >= names.size()) {
+      return invalid(
+          "broker group number " + command.self() + ": expected 0 to " + (names.size() - 1));
+    }
+    return checkNames(names);
+  }
+
+  /** Checks that these can be the names of different broker groups. */
+  static Optional<Outcome> checkNames(List<String> names) {
+    for (String name : names) {
+      if (!Names.isBrokerGroup(name)) {
+        return invalid(
+            "broker group name \""
+                + name
+                + "\": expected 1 to "
+                + Limits.MAX_BROKER_GROUP_NAME
+                + " of letters, digits, _ and -");
+      }
+    }
+    return new HashSet<>(names).size() < names.size()
+        ? invalid("broker groups " + names + ": expected each only once")
+        : Optional.empty();
+  }
+
+  private Optional<Outcome> check(BrokerGroups known, Command.PutBrokerGroups command) {
+    int both = Math.min(known.names().size(), command.names().size());
+    if (!known.names().subList(0, both).equals(command.names().subList(0, both))) {
+      return invalid(
+          "the broker groups are "
+              + known.names()
+              + ", not "
+              + command.names()
+              + ": groups can only be added at the end, because each keeps its number");
+    }
+    if (!known.names().isEmpty() && known.self() != command.self()) {
+      return invalid(
+          "this broker group has number " + known.self() + ", which cannot become another one");
+    }
+    return command.self() > 0 && CatalogueRows.progress(tables).begun() > 0
+        ? invalid("this broker group has spread topics of its own, so it can only be the first one")
+        : Optional.empty();
+  }
+
+  public Outcome drain(LogEntryInfo entry, Command.DrainBrokerGroup command) {
+    BrokerGroups known = CatalogueRows.groups(tables);
+    Optional<Outcome> wrong = checkIsFirst().or(() -> check(known, command));
+    if (wrong.isPresent()) {
+      return wrong.get();
+    }
+    setStage(
+        entry,
+        known,
+        command.brokerGroup(),
+        command.drained() ? RemovalStage.DRAINED : RemovalStage.OPEN);
+    return Outcome.of(new Reply.Done());
+  }
+
+  public Outcome remove(LogEntryInfo entry, Command.RemoveBrokerGroup command) {
+    BrokerGroups known = CatalogueRows.groups(tables);
+    String name = command.brokerGroup();
+    if (known.names().indexOf(name) < 1 || known.stage(name) == RemovalStage.OPEN) {
+      return Outcome.rejected(
+          Rejection.INVALID,
+          "broker group "
+              + name
+              + " cannot be removed: expected a drained group other than the first one");
+    }
+    if (!known.stage(name).stays()
+        || command.checkedVersion() == CatalogueRows.progress(tables).version()) {
+      boolean isNamed =
+          Topics.all(tables).stream()
+              .flatMap(topic -> topic.spread().stream())
+              .anyMatch(spread -> spread.groups().contains(name));
+      setStage(entry, known, name, isNamed ? RemovalStage.LEAVING : RemovalStage.REMOVED);
+    }
+    return Outcome.of(new Reply.Done());
+  }
+
+  private void setStage(LogEntryInfo entry, BrokerGroups known, String name, RemovalStage stage) {
+    if (known.stage(name) == stage) {
+      return;
+    }
+    var stages = new TreeMap<>(known.stages());
+    stages.put(name, stage);
+    put(new BrokerGroups(known.names(), known.self(), stages));
+    Progress now = CatalogueRows.progress(tables);
+    put(
+        new Progress(
+            now.begun(), entry.index(), now.groupsVersion(), now.forgotten(), now.deletions()));
+  }
+
+  private static Optional<Outcome> check(BrokerGroups known, Command.DrainBrokerGroup command) {
+    if (!known.staying().contains(command.brokerGroup())) {
+      return invalid(
+          "there is no broker group "
+              + command.brokerGroup()
+              + ": the cluster has "
+              + known.staying());
+    }
+    return command.drained() && known.open().equals(List.of(command.brokerGroup()))
+        ? invalid("all other broker groups are drained, and one has to take new messages")
+        : Optional.empty();
+  }
+
+  public Outcome followed(Command.CatalogueFollowed command) {
+    Optional<Outcome> refusal = checkFollows();
+    if (refusal.isPresent()) {
+      return refusal.get();
+    }
+    if (!hasFollowed(command.version())) {
+      put(new Progress(0, command.version(), 0, 0, 0));
+    }
+    return Outcome.of(new Reply.Done());
+  }
+
+  /** Why this group cannot copy changes of the catalogue; empty if it follows the catalogue. */
+  Optional<Outcome> checkFollows() {
+    BrokerGroups groups = CatalogueRows.groups(tables);
+    if (groups.self() > 0) {
+      return Optional.empty();
+    }
+    return invalid(
+        groups.names().isEmpty()
+            ? "this broker group has no number yet: put the list of broker groups first"
+            : "this is the first broker group, which has the catalogue itself: only other groups"
+                + " copy it");
+  }
+
+  /** Why this group cannot change what the catalogue lists; empty if it is the first group. */
+  public Optional<Outcome> checkIsFirst() {
+    BrokerGroups groups = CatalogueRows.groups(tables);
+    return groups.self() == 0
+        ? Optional.empty()
+        : invalid(
+            "topics are created, changed and deleted in the first broker group, which is "
+                + groups.names().get(0));
+  }
+
+  /** Whether this group has copied all changes up to a version. */
+  boolean hasFollowed(long version) {
+    return version <= CatalogueRows.progress(tables).version();
+  }
+
+  /** Starts to record changes, unless that has begun. */
+  void begin(LogEntryInfo entry) {
+    if (CatalogueRows.progress(tables).begun() == 0) {
+      put(new Progress(entry.index(), entry.index(), 0, 0, 0));
+    }
+  }
+
+  /** Records that an object was created or changed. */
+  void changed(LogEntryInfo entry, Kind kind, long id) {
+    Progress before = CatalogueRows.progress(tables);
+    if (before.begun() == 0) {
+      return;
+    }
+    removeLast(kind, id);
+    tables.put(Table.CATALOG, Keys.change(entry.index(), kind.code(), id), new byte[0]);
+    tables.put(Table.CATALOG, Keys.lastChange(kind.code(), id), Rows.int64(entry.index()));
+    put(
+        new Progress(
+            before.begun(),
+            entry.index(),
+            before.groupsVersion(),
+            before.forgotten(),
+            before.deletions()));
+  }
+
+  /** Records that an object was deleted. */
+  void deleted(LogEntryInfo entry, Kind kind, long id, String name) {
+    Progress before = CatalogueRows.progress(tables);
+    if (before.begun() == 0) {
+      return;
+    }
+    removeLast(kind, id);
+    tables.delete(Table.CATALOG, Keys.lastChange(kind.code(), id));
+    tables.put(
+        Table.CATALOG, Keys.change(entry.index(), kind.code(), id), CatalogueRows.deleted(name));
+    byte[] age = Keys.deletion(entry.index(), kind.code(), id);
+    tables.put(Table.CATALOG, age, new byte[0]);
+    deletionsByAge.added(age);
+    boolean full = before.deletions() >= Limits.MAX_CATALOGUE_DELETIONS;
+    put(
+        new Progress(
+            before.begun(),
+            entry.index(),
+            before.groupsVersion(),
+            full ? forgetOldestDeletion() : before.forgotten(),
+            full ? before.deletions() : before.deletions() + 1));
+  }
+
+  private void removeLast(Kind kind, long id) {
+    tables
+        .get(Table.CATALOG, Keys.lastChange(kind.code(), id))
+        .map(row -> Rows.int64(Optional.of(row), 0))
+        .ifPresent(version -> tables.delete(Table.CATALOG, Keys.change(version, kind.code(), id)));
+  }
+
+  /** Returns the version of the deletion. */
+  private long forgetOldestDeletion() {
+    var row = deletionsByAge.first(1).get(0);
+    Change oldest = CatalogueRows.change(row);
+    tables.delete(Table.CATALOG, row.key());
+    tables.delete(Table.CATALOG, Keys.change(oldest.version(), oldest.kind(), oldest.id()));
+    return oldest.version();
+  }
+
+  private void put(BrokerGroups groups) {
+    tables.put(Table.CATALOG, Keys.brokerGroups(), CatalogueRows.groups(groups));
+  }
+
+  private void put(Progress progress) {
+    tables.put(Table.CATALOG, Keys.catalogue(), CatalogueRows.progress(progress));
+  }
+
+  private static Optional<Outcome> invalid(String message) {
+    return Optional.of(Outcome.rejected(Rejection.INVALID, message));
+  }
+}

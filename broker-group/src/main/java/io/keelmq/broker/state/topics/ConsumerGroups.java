@@ -1,0 +1,700 @@
+package io.keelmq.broker.state.topics;
+
+import io.keelmq.broker.state.model.Command;
+import io.keelmq.broker.state.model.ConsumerGroupSettings;
+import io.keelmq.broker.state.model.ConsumptionKind;
+import io.keelmq.broker.state.model.Effect;
+import io.keelmq.broker.state.model.Feature;
+import io.keelmq.broker.state.model.Limits;
+import io.keelmq.broker.state.model.LogEntryInfo;
+import io.keelmq.broker.state.model.Names;
+import io.keelmq.broker.state.model.Outcome;
+import io.keelmq.broker.state.model.Rejection;
+import io.keelmq.broker.state.model.Reply;
+import io.keelmq.broker.state.model.StateRecords.ConsumerGroup;
+import io.keelmq.broker.state.model.Subscription;
+import io.keelmq.broker.state.model.Topic;
+import io.keelmq.broker.state.rows.CatalogueRows;
+import io.keelmq.broker.state.rows.Counters;
+import io.keelmq.broker.state.rows.Deadlines;
+import io.keelmq.broker.state.rows.Deadlines.Deadline;
+import io.keelmq.broker.state.rows.Deadlines.Kind;
+import io.keelmq.broker.state.rows.FeatureLevels;
+import io.keelmq.broker.state.rows.LeaseSweeps;
+import io.keelmq.broker.state.rows.Rows;
+import io.keelmq.broker.state.rows.Rows.GroupRow;
+import io.keelmq.broker.state.table.Keys;
+import io.keelmq.broker.state.table.RowReader;
+import io.keelmq.broker.state.table.RowWriter;
+import io.keelmq.broker.state.table.Table;
+import io.keelmq.broker.state.table.TableReads;
+import io.keelmq.broker.state.table.Tables;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.OptionalInt;
+import java.util.function.BiFunction;
+
+/**
+ * Consumer groups, and the committed offsets of those of kind {@link ConsumptionKind#OFFSET}. A
+ * seek moves them anywhere and begins the next epoch, which fences the commits of the earlier one.
+ *
+ * <p>Owned by the apply thread.
+ */
+public final class ConsumerGroups {
+
+  private final Tables tables;
+  private final Counters counters;
+  private final Deadlines deadlines;
+  private final Subscriptions subscriptions;
+  private final LeaseSweeps leases;
+  private final Catalogue catalogue;
+  private final RetryTopics retryTopics;
+
+  public ConsumerGroups(
+      Tables tables,
+      Counters counters,
+      Deadlines deadlines,
+      LeaseSweeps leases,
+      Catalogue catalogue,
+      RetryTopics retryTopics) {
+    this.tables = tables;
+    this.retryTopics = retryTopics;
+    this.catalogue = catalogue;
+    this.counters = counters;
+    this.deadlines = deadlines;
+    this.subscriptions = new Subscriptions(tables, deadlines);
+    this.leases = leases;
+  }
+
+  public static Optional<GroupRow> find(TableReads tables, String name) {
+    return tables.get(Table.CATALOG, Keys.group(name)).map(Rows::group);
+  }
+
+  public static Optional<ConsumerGroup> findNamed(TableReads tables, String name) {
+    return find(tables, name).map(row -> row.named(name));
+  }
+
+  public static Optional<ConsumerGroup> find(TableReads tables, long groupId) {
+    return tables
+        .get(Table.CATALOG, Keys.groupName(groupId))
+        .flatMap(row -> findNamed(tables, new RowReader(row).text()));
+  }
+
+  /** Why a group cannot lease messages from a queue of a topic; empty if it can. */
+  public static Optional<Outcome> checkLeases(
+      Topic topic, String name, Optional<ConsumerGroup> group, int queue) {
+    return checkLeases(name, group)
+        .or(() -> topic.has(queue) ? Optional.empty() : Optional.of(queueNotFound(topic, queue)));
+  }
+
+  /** Why a group cannot lease messages; empty if it can. */
+  static Optional<Outcome> checkLeases(String name, Optional<ConsumerGroup> group) {
+    if (group.isEmpty()) {
+      return Optional.of(notFound(name));
+    }
+    return group.get().kind() == ConsumptionKind.LEASE
+        ? Optional.empty()
+        : Optional.of(noLeases(name));
+  }
+
+  public Outcome create(LogEntryInfo entry, Command.CreateConsumerGroup command) {
+    Optional<Outcome> invalid = check(command.settings());
+    if (invalid.isPresent()) {
+      return invalid.get();
+    }
+    Optional<GroupRow> present = find(tables, command.consumerGroup());
+    if (present.isEmpty()) {
+      return make(entry, command.consumerGroup(), command.settings())
+          .orElseGet(() -> Outcome.of(new Reply.Done()));
+    }
+    if (kindFollowsUse()) {
+      if (isUnused(tables, present.get()) && present.get().kind() == ConsumptionKind.OFFSET) {
+        put(entry, command.consumerGroup(), present.get().id(), command.settings());
+        return Outcome.of(new Reply.Done());
+      }
+      // The group was created without a kind, and took the kind that its first consumer needed.
+      if (command.settings().equals(ConsumerGroupSettings.of(ConsumptionKind.OFFSET))
+          && isSame(present.get().settings(), ConsumerGroupSettings.of(ConsumptionKind.LEASE))) {
+        return Outcome.of(new Reply.Done());
+      }
+    }
+    if (command.settings().kind() == ConsumptionKind.OFFSET && copiesKindOffset()) {
+      return takeForOffsets(entry, command.consumerGroup())
+          .orElseGet(() -> Outcome.of(new Reply.Done()));
+    }
+    return isSame(present.get().settings(), command.settings())
+        ? Outcome.of(new Reply.Done())
+        : Outcome.rejected(
+            Rejection.CONSUMER_GROUP_EXISTS,
+            "consumer group "
+                + command.consumerGroup()
+                + " exists and is "
+                + present.get().settings().describe()
+                + ": delete it first, or take its settings");
+  }
+
+  /**
+   * Whether this broker group follows the catalogue, in which any unused group can take that kind.
+   */
+  private boolean copiesKindOffset() {
+    return CatalogueRows.groups(tables).self() > 0
+        && FeatureLevels.read(tables).allows(Feature.LOCKS_AND_RETRIES);
+  }
+
+  /** Ignores how long filters are kept, and retry delays that the caller has left out. */
+  public static boolean isSame(ConsumerGroupSettings present, ConsumerGroupSettings wanted) {
+    return present.kind() == wanted.kind()
+        && present.fifo() == wanted.fifo()
+        && present.maxAttempts() == wanted.maxAttempts()
+        && present.fromLatest() == wanted.fromLatest()
+        && (wanted.retryDelaysMillis().isEmpty()
+            || wanted.retryDelaysMillis().equals(present.retryDelaysMillis()));
+  }
+
+  public Outcome alter(LogEntryInfo entry, Command.AlterConsumerGroup command) {
+    Optional<GroupRow> found = find(tables, command.consumerGroup());
+    if (found.isEmpty()) {
+      return notFound(command.consumerGroup());
+    }
+    ConsumerGroupSettings settings = found.get().settings();
+    if (settings.kind() != ConsumptionKind.LEASE) {
+      return Outcome.rejected(
+          Rejection.CONSUMER_GROUP_KIND_CONFLICT,
+          "consumer group "
+              + command.consumerGroup()
+              + " is of kind offset, which has neither filters nor attempts");
+    }
+    ConsumerGroupSettings altered = settings.with(command);
+    Optional<Outcome> invalid = check(altered);
+    if (invalid.isPresent()) {
+      return invalid.get();
+    }
+    put(entry, command.consumerGroup(), found.get().id(), altered);
+    return Outcome.of(new Reply.Done());
+  }
+
+  /** Whether an unused group takes the kind that its first consumer needs. */
+  private boolean kindFollowsUse() {
+    return FeatureLevels.read(tables).allows(Feature.KIND_OF_FIRST_USE);
+  }
+
+  /** Whether a group of the other kind becomes one of this kind when it is used so. */
+  private boolean mayTake(GroupRow group, ConsumptionKind kind) {
+    return (kind == ConsumptionKind.LEASE
+            || group.settings().equals(ConsumerGroupSettings.of(ConsumptionKind.LEASE)))
+        && kindFollowsUse()
+        && isUnused(tables, group);
+  }
+
+  /** Whether the group has neither committed offsets nor a subscription at any topic. */
+  private static boolean isUnused(TableReads tables, GroupRow group) {
+    byte[] epochs = Keys.epochs(group.id());
+    return tables.range(Table.CATALOG, epochs, Keys.after(epochs), 1).isEmpty();
+  }
+
+  public void put(LogEntryInfo entry, String name, long id, ConsumerGroupSettings settings) {
+    put(
+        entry,
+        name,
+        new GroupRow(id, settings, find(tables, name).filter(GroupRow::paused).isPresent()));
+  }
+
+  private void put(LogEntryInfo entry, String name, GroupRow row) {
+    tables.put(Table.CATALOG, Keys.group(name), Rows.group(row));
+    catalogue.changed(entry, CatalogueRows.Kind.CONSUMER_GROUP, row.id());
+  }
+
+  public Outcome pause(LogEntryInfo entry, Command.PauseConsumerGroup command) {
+    Optional<GroupRow> found = find(tables, command.consumerGroup());
+    if (found.isEmpty()) {
+      return notFound(command.consumerGroup());
+    }
+    GroupRow group = found.get();
+    if (group.paused() == command.paused()) {
+      return Outcome.of(new Reply.Done());
+    }
+    put(
+        entry,
+        command.consumerGroup(),
+        new GroupRow(group.id(), group.settings(), command.paused()));
+    return new Outcome(
+        new Reply.Done(),
+        command.paused() ? List.of() : List.of(new Effect.GroupResumed(group.id())));
+  }
+
+  public Outcome delete(LogEntryInfo entry, Command.DeleteConsumerGroup command) {
+    Optional<GroupRow> found = find(tables, command.consumerGroup());
+    if (command.catalogueVersion().isPresent()) {
+      Optional<Outcome> refusal = catalogue.checkFollows();
+      if (refusal.isPresent()) {
+        return refusal.get();
+      }
+      if (found.isEmpty() || catalogue.hasFollowed(command.catalogueVersion().getAsLong())) {
+        return Outcome.of(new Reply.Done());
+      }
+    }
+    if (found.isEmpty()) {
+      return notFound(command.consumerGroup());
+    }
+    long id = found.get().id();
+    catalogue.deleted(entry, CatalogueRows.Kind.CONSUMER_GROUP, id, command.consumerGroup());
+    tables.delete(Table.CATALOG, Keys.group(command.consumerGroup()));
+    tables.delete(Table.CATALOG, Keys.groupName(id));
+    counters.add(Counters.CONSUMER_GROUPS, -1);
+    var effects = new ArrayList<Effect>(retryTopics.delete(entry, command.consumerGroup()));
+    effects.add(deadlines.add(new Deadline(entry.timeMillis(), Kind.SWEEP_CONSUMER_GROUP, id, 0)));
+    return new Outcome(new Reply.Done(), effects);
+  }
+
+  public Outcome commit(LogEntryInfo entry, Command.CommitOffsets command) {
+    Optional<Topic> topic = Topics.find(tables, command.topic());
+    if (topic.isEmpty()) {
+      return Topics.notFound(command.topic());
+    }
+    Optional<Outcome> wrong = check(topic.get(), command.offsets());
+    if (wrong.isPresent()) {
+      return wrong.get();
+    }
+    Optional<GroupRow> group = find(tables, command.consumerGroup());
+    boolean takesKind = group.isPresent() && mayTake(group.get(), ConsumptionKind.OFFSET);
+    if (group.isPresent() && group.get().kind() != ConsumptionKind.OFFSET && !takesKind) {
+      return kindConflict(command.consumerGroup());
+    }
+    long epoch =
+        group.map(row -> Subscriptions.epoch(tables, row.id(), topic.get().id())).orElse(0L);
+    if (command.epoch() != epoch) {
+      return Outcome.rejected(
+          Rejection.EPOCH_FENCED,
+          "consumer group "
+              + command.consumerGroup()
+              + " is in epoch "
+              + epoch
+              + " at topic "
+              + command.topic()
+              + ", not "
+              + command.epoch()
+              + ": it was moved; read its offsets again");
+    }
+    if (group.isEmpty()) {
+      Optional<Outcome> refused =
+          make(entry, command.consumerGroup(), ConsumerGroupSettings.of(ConsumptionKind.OFFSET));
+      if (refused.isPresent()) {
+        return refused.get();
+      }
+    }
+    long groupId = find(tables, command.consumerGroup()).orElseThrow().id();
+    if (takesKind) {
+      put(
+          entry,
+          command.consumerGroup(),
+          groupId,
+          ConsumerGroupSettings.of(ConsumptionKind.OFFSET));
+    }
+    subscriptions.subscribe(topic.get(), findNamed(tables, command.consumerGroup()).orElseThrow());
+    for (var target : command.offsets()) {
+      byte[] key = Keys.committed(topic.get().id(), groupId, target.queue());
+      if (target.offset() > Rows.int64(tables.get(Table.CATALOG, key), -1)) {
+        putOffset(topic.get(), groupId, target.queue(), target.offset());
+      }
+    }
+    return new Outcome(new Reply.Done(), retryTopics.committed(entry, topic.get(), groupId));
+  }
+
+  public Outcome set(LogEntryInfo entry, Command.SetOffsets command) {
+    String name = command.consumerGroup();
+    Optional<Topic> found = Topics.find(tables, command.topic());
+    // Consumers commit the start of their retry queue before it has its first message.
+    if (found.isEmpty() && !command.topic().equals(Names.RETRIES + name)) {
+      return Topics.notFound(command.topic());
+    }
+    if (command.commits().size() > Limits.MAX_QUEUES) {
+      return Outcome.rejected(
+          Rejection.INVALID,
+          command.commits().size() + " offsets: expected at most " + Limits.MAX_QUEUES);
+    }
+    Optional<Outcome> refusal = takeForOffsets(entry, name);
+    if (refusal.isPresent() || found.isEmpty()) {
+      return refusal.orElseGet(() -> Outcome.of(new Reply.Done()));
+    }
+    Topic topic = found.get();
+    ConsumerGroup group = findNamed(tables, name).orElseThrow();
+    long epoch = Subscriptions.epoch(tables, group.id(), topic.id());
+    List<Command.Commit> valid =
+        command.commits().stream()
+            .filter(commit -> commit.epoch() == epoch || commit.epoch() == Command.Commit.ANY_EPOCH)
+            .filter(commit -> topic.has(commit.queue()) && commit.offset() >= 0)
+            .filter(
+                commit ->
+                    commit.offset() <= Queues.find(tables, topic.id(), commit.queue()).endOffset())
+            .toList();
+    if (valid.isEmpty()) {
+      return Outcome.of(new Reply.Done());
+    }
+    subscriptions.subscribe(topic, group);
+    boolean isOfRetries = RetryTopics.isPart(tables, topic);
+    for (Command.Commit commit : valid) {
+      // Retries are trimmed when they are consumed, so a late commit must not count them as lost.
+      long least = isOfRetries ? Queues.find(tables, topic.id(), commit.queue()).firstOffset() : 0;
+      putOffset(topic, group.id(), commit.queue(), Math.max(least, commit.offset()));
+    }
+    return new Outcome(new Reply.Done(), retryTopics.committed(entry, topic, group.id()));
+  }
+
+  public void putOffset(Topic topic, long groupId, int queue, long offset) {
+    tables.put(Table.CATALOG, Keys.committed(topic.id(), groupId, queue), Rows.int64(offset));
+  }
+
+  /**
+   * Makes sure that a group exists and is of kind offset. An unused group of kind lease loses its
+   * settings: RocketMQ's tools create groups with attempts and order for clients of either kind.
+   *
+   * @return the rejection if that is not possible; nothing is changed then
+   */
+  public Optional<Outcome> takeForOffsets(LogEntryInfo entry, String name) {
+    Optional<GroupRow> group = find(tables, name);
+    if (group.isEmpty()) {
+      return make(entry, name, ConsumerGroupSettings.of(ConsumptionKind.OFFSET));
+    }
+    if (group.get().kind() == ConsumptionKind.OFFSET) {
+      return Optional.empty();
+    }
+    Optional<Outcome> refusal = refusesOffsets(tables, name).map(Outcome::of);
+    if (refusal.isEmpty()) {
+      put(entry, name, group.get().id(), ConsumerGroupSettings.of(ConsumptionKind.OFFSET));
+    }
+    return refusal;
+  }
+
+  public static Optional<Reply.Rejected> refusesOffsets(TableReads tables, String name) {
+    return find(tables, name)
+        .filter(group -> group.kind() == ConsumptionKind.LEASE && !isUnused(tables, group))
+        .map(
+            group ->
+                new Reply.Rejected(
+                    Rejection.CONSUMER_GROUP_KIND_CONFLICT,
+                    "consumer group "
+                        + name
+                        + " is of kind lease, and this consumer needs kind offset: use another group, or run keelmq group convert"));
+  }
+
+  public Outcome subscribe(LogEntryInfo entry, Command.SubscribeGroup command) {
+    return subscribe(
+        entry,
+        command.consumerGroup(),
+        command.topic(),
+        (topic, group) -> {
+          subscriptions.subscribe(topic, group);
+          return List.of();
+        });
+  }
+
+  public Outcome start(LogEntryInfo entry, Command.StartSubscription command) {
+    Optional<Outcome> wrong = checkStart(command.startMillis());
+    if (wrong.isPresent()) {
+      return wrong.get();
+    }
+    // A late announcement must not bring a deleted group back.
+    if (command.startMillis() > 0 && find(tables, command.consumerGroup()).isEmpty()) {
+      return notFound(command.consumerGroup());
+    }
+    return subscribe(
+        entry,
+        command.consumerGroup(),
+        command.topic(),
+        (topic, group) -> subscriptions.start(entry, topic, group, command.startMillis()));
+  }
+
+  private static Optional<Outcome> checkStart(long millis) {
+    return millis >= 0 && millis < Long.MAX_VALUE
+        ? Optional.empty()
+        : Optional.of(
+            Outcome.rejected(
+                Rejection.INVALID, "start at " + millis + ": expected milliseconds since 1970"));
+  }
+
+  /** Creates the group or changes its kind, if it needs that to lease messages. */
+  private Outcome subscribe(
+      LogEntryInfo entry,
+      String name,
+      String topicName,
+      BiFunction<Topic, ConsumerGroup, List<Effect>> begin) {
+    Optional<Topic> topic = Topics.find(tables, topicName);
+    if (topic.isEmpty()) {
+      return Topics.notFound(topicName);
+    }
+    Optional<ConsumerGroup> group = findNamed(tables, name);
+    if (group.isPresent() && group.get().kind() != ConsumptionKind.LEASE) {
+      GroupRow row = find(tables, name).orElseThrow();
+      if (!mayTake(row, ConsumptionKind.LEASE)) {
+        return noLeases(name);
+      }
+      put(entry, name, row.id(), ConsumerGroupSettings.of(ConsumptionKind.LEASE));
+      group = findNamed(tables, name);
+    }
+    if (group.isEmpty()) {
+      Optional<Outcome> refused =
+          make(entry, name, ConsumerGroupSettings.of(ConsumptionKind.LEASE));
+      if (refused.isPresent()) {
+        return refused.get();
+      }
+      group = findNamed(tables, name);
+    }
+    return new Outcome(new Reply.Done(), begin.apply(topic.get(), group.orElseThrow()));
+  }
+
+  public Outcome announced(Command.SubscriptionAnnounced command) {
+    // A tentative start was never announced, so the command is about an earlier subscription.
+    boolean isLate =
+        Subscriptions.isStartTentative(tables, command.groupId(), command.topicId())
+            && Topics.find(tables, command.topicId()).isPresent()
+            && find(tables, command.groupId()).isPresent();
+    if (!isLate) {
+      subscriptions.announced(command.topicId(), command.groupId());
+    }
+    return Outcome.of(new Reply.Done());
+  }
+
+  public Outcome end(LogEntryInfo entry, Command.EndSubscription command) {
+    Optional<Topic> topic = Topics.find(tables, command.topic());
+    Optional<ConsumerGroup> group = findNamed(tables, command.consumerGroup());
+    return new Outcome(
+        new Reply.Done(),
+        topic.isPresent() && group.isPresent()
+            ? subscriptions.end(entry, topic.get(), group.get())
+            : List.of());
+  }
+
+  public Outcome inherit(LogEntryInfo entry, Command.InheritSubscription command) {
+    if (command.startQueues() < 0 || command.startQueues() > Limits.MAX_QUEUES) {
+      return Outcome.rejected(
+          Rejection.INVALID, command.startQueues() + " queues: expected 0 to " + Limits.MAX_QUEUES);
+    }
+    Optional<Outcome> wrong = checkStart(command.startMillis());
+    if (wrong.isPresent()) {
+      return wrong.get();
+    }
+    OptionalInt inheritsFrom = AddedQueues.inheritsFrom(tables, command.topicId());
+    if (inheritsFrom.isEmpty()) {
+      return Outcome.of(new Reply.Done());
+    }
+    String name = command.consumerGroup();
+    Optional<GroupRow> group = find(tables, name);
+    if (group.isEmpty()) {
+      return notFound(name);
+    }
+    if (group.get().kind() != command.kind()) {
+      // Whatever its settings: the group is in use with the other kind elsewhere.
+      if (!isUnused(tables, group.get())) {
+        return command.kind() == ConsumptionKind.LEASE ? noLeases(name) : kindConflict(name);
+      }
+      put(entry, name, group.get().id(), ConsumerGroupSettings.of(command.kind()));
+    }
+    return new Outcome(
+        new Reply.Done(),
+        subscriptions.inherit(
+            entry,
+            Topics.find(tables, command.topicId()).orElseThrow(),
+            findNamed(tables, name).orElseThrow(),
+            inheritsFrom.getAsInt(),
+            command.startQueues(),
+            command.startMillis()));
+  }
+
+  public Outcome earlierConsumed(Command.EarlierQueuesConsumed command) {
+    Subscription at = command.at();
+    // No sweep would find a row that is written after its topic or group was deleted.
+    if (Topics.find(tables, at.topicId()).isPresent() && find(tables, at.groupId()).isPresent()) {
+      subscriptions.earlierConsumed(at, command.generation());
+    }
+    return Outcome.of(new Reply.Done());
+  }
+
+  public Outcome seek(LogEntryInfo entry, Command.SeekOffsets command) {
+    Optional<Topic> topic = Topics.find(tables, command.topic());
+    if (topic.isEmpty()) {
+      return Topics.notFound(command.topic());
+    }
+    Optional<ConsumerGroup> group = findNamed(tables, command.consumerGroup());
+    if (group.isEmpty()) {
+      return notFound(command.consumerGroup());
+    }
+    Optional<Outcome> wrong = check(topic.get(), command.offsets());
+    if (wrong.isPresent()) {
+      return wrong.get();
+    }
+    List<Effect> effects =
+        group.get().kind() == ConsumptionKind.LEASE
+            ? subscriptions.seek(entry, topic.get(), group.get(), command.offsets())
+            : List.of();
+    if (FeatureLevels.read(tables).allows(Feature.INHERITED_SUBSCRIPTIONS)) {
+      // For a group of kind offset, whose first use this may be.
+      subscriptions.subscribe(topic.get(), group.get());
+    }
+    long groupId = group.get().id();
+    long epoch = Subscriptions.epoch(tables, groupId, topic.get().id()) + 1;
+    tables.put(Table.CATALOG, Keys.epoch(groupId, topic.get().id()), Rows.int64(epoch));
+    if (group.get().kind() == ConsumptionKind.OFFSET) {
+      for (var target : command.offsets()) {
+        putOffset(topic.get(), groupId, target.queue(), target.offset());
+      }
+      effects = new ArrayList<>(retryTopics.committed(entry, topic.get(), groupId));
+      effects.add(new Effect.OffsetsReset(groupId, topic.get().id()));
+    }
+    return new Outcome(new Reply.Epoch(epoch), effects);
+  }
+
+  /**
+   * Deletes some rows of a deleted consumer group.
+   *
+   * @param rows the maximum number of rows
+   * @return true when none are left
+   */
+  public boolean sweep(long groupId, int rows) {
+    byte[] epochs = Keys.epochs(groupId);
+    int left = rows;
+    while (left > 0) {
+      var next = tables.range(Table.CATALOG, epochs, Keys.after(epochs), 1);
+      if (next.isEmpty()) {
+        return true;
+      }
+      long topicId = new RowReader(next.get(0).key()).skip(9).int64();
+      byte[] prefix = Keys.committedOfGroup(topicId, groupId);
+      var committed = tables.range(Table.CATALOG, prefix, Keys.after(prefix), left);
+      committed.forEach(row -> tables.delete(Table.CATALOG, row.key()));
+      left -= committed.size();
+      left = left > 0 ? leases.group(topicId, groupId, left) : 0;
+      if (left > 0) {
+        tables.delete(Table.CATALOG, next.get(0).key());
+        left--;
+      }
+    }
+    return false;
+  }
+
+  /** Creates a consumer group. Returns the rejection if that is not possible, otherwise empty. */
+  private Optional<Outcome> make(LogEntryInfo entry, String name, ConsumerGroupSettings settings) {
+    if (!Names.isConsumerGroup(name)) {
+      return Optional.of(
+          Outcome.rejected(
+              Rejection.ILLEGAL_CONSUMER_GROUP,
+              "consumer group name \""
+                  + name
+                  + "\": expected 1 to "
+                  + Limits.MAX_CONSUMER_GROUP_NAME
+                  + " of letters, digits, %, _ and -"));
+    }
+    if (counters.get(Counters.CONSUMER_GROUPS) >= Limits.MAX_CONSUMER_GROUPS) {
+      return Optional.of(
+          Outcome.rejected(
+              Rejection.TOO_MANY,
+              "there are " + Limits.MAX_CONSUMER_GROUPS + " consumer groups: delete one first"));
+    }
+    long id = counters.nextId();
+    tables.put(Table.CATALOG, Keys.group(name), Rows.group(new GroupRow(id, settings)));
+    tables.put(
+        Table.CATALOG, Keys.groupName(id), new RowWriter(name.length() + 2).text(name).done());
+    counters.add(Counters.CONSUMER_GROUPS, 1);
+    catalogue.changed(entry, CatalogueRows.Kind.CONSUMER_GROUP, id);
+    return Optional.empty();
+  }
+
+  private Optional<Outcome> check(Topic topic, List<Command.QueueOffset> offsets) {
+    if (offsets.isEmpty() || offsets.size() > Limits.MAX_QUEUES) {
+      return Optional.of(
+          Outcome.rejected(
+              Rejection.INVALID, offsets.size() + " offsets: expected 1 to " + Limits.MAX_QUEUES));
+    }
+    for (var target : offsets) {
+      if (!topic.has(target.queue())) {
+        return Optional.of(queueNotFound(topic, target.queue()));
+      }
+      if (target.offset() < 0) {
+        return Optional.of(
+            Outcome.rejected(
+                Rejection.ILLEGAL_OFFSET, "offset " + target.offset() + ": expected 0 or more"));
+      }
+      long end = Queues.find(tables, topic.id(), target.queue()).endOffset();
+      if (target.offset() > end) {
+        return Optional.of(
+            Outcome.rejected(
+                Rejection.OFFSET_OUT_OF_RANGE,
+                "offset "
+                    + target.offset()
+                    + " is beyond the end of queue "
+                    + target.queue()
+                    + " of topic "
+                    + topic.name()
+                    + ", which is "
+                    + end));
+      }
+    }
+    return Optional.empty();
+  }
+
+  public static Outcome queueNotFound(Topic topic, int queue) {
+    return Outcome.rejected(Rejection.QUEUE_NOT_FOUND, topic.whyNot(queue));
+  }
+
+  public static Optional<Outcome> check(ConsumerGroupSettings settings) {
+    if (settings.kind() == ConsumptionKind.OFFSET
+        && !settings.equals(ConsumerGroupSettings.of(ConsumptionKind.OFFSET))) {
+      return Optional.of(
+          Outcome.rejected(
+              Rejection.INVALID,
+              "FIFO, attempts, from where to begin and how long filters are kept are settings of"
+                  + " consumer groups of kind LEASE: choose that kind, or leave them out"));
+    }
+    if (settings.maxAttempts() < 1 || settings.maxAttempts() > Limits.MAX_ATTEMPTS) {
+      return Optional.of(
+          Outcome.rejected(
+              Rejection.INVALID,
+              settings.maxAttempts() + " attempts: expected 1 to " + Limits.MAX_ATTEMPTS));
+    }
+    List<Long> delays = settings.retryDelaysMillis();
+    if (delays.size() > Limits.MAX_RETRY_DELAYS
+        || delays.stream()
+            .anyMatch(
+                millis ->
+                    millis < Limits.MIN_RETRY_DELAY_MILLIS
+                        || millis > Limits.MAX_INVISIBLE_MILLIS)) {
+      return Optional.of(
+          Outcome.rejected(
+              Rejection.INVALID,
+              "retry delays: expected at most " + Limits.MAX_RETRY_DELAYS + ", each 1 s to 12 h"));
+    }
+    return settings.filterKeepMillis() < 0
+            || settings.filterKeepMillis() > Limits.MAX_FILTER_KEEP_MILLIS
+        ? Optional.of(
+            Outcome.rejected(
+                Rejection.INVALID,
+                "filters kept for "
+                    + settings.filterKeepMillis()
+                    + " ms: expected 0 to "
+                    + Limits.MAX_FILTER_KEEP_MILLIS))
+        : Optional.empty();
+  }
+
+  private static Outcome noLeases(String name) {
+    return Outcome.rejected(
+        Rejection.CONSUMER_GROUP_KIND_CONFLICT,
+        "consumer group "
+            + name
+            + " is of kind offset, whose readers commit offsets, and this consumer needs kind"
+            + " lease: consume with another group, or delete this one and let the consumer make"
+            + " it again");
+  }
+
+  public static Outcome notFound(String name) {
+    return Outcome.rejected(
+        Rejection.CONSUMER_GROUP_NOT_FOUND, "there is no consumer group \"" + name + "\"");
+  }
+
+  private static Outcome kindConflict(String name) {
+    return Outcome.rejected(
+        Rejection.CONSUMER_GROUP_KIND_CONFLICT,
+        "the broker keeps the place of consumer group "
+            + name
+            + " by leases: move it with SeekOffsets instead of committing offsets");
+  }
+}

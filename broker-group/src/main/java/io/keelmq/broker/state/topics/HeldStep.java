@@ -1,0 +1,116 @@
+package io.keelmq.broker.state.topics;
+
+import io.keelmq.broker.state.model.Checks;
+import io.keelmq.broker.state.model.Effect;
+import io.keelmq.broker.state.model.HeldId;
+import io.keelmq.broker.state.model.LogEntryInfo;
+import io.keelmq.broker.state.model.StateRecords.StoredRun;
+import io.keelmq.broker.state.model.Topic;
+import io.keelmq.broker.state.rows.Counters;
+import io.keelmq.broker.state.rows.Deadlines;
+import io.keelmq.broker.state.rows.Deadlines.Deadline;
+import io.keelmq.broker.state.rows.Rows.HeldRow;
+import io.keelmq.broker.state.table.Keys;
+import io.keelmq.broker.state.table.Table;
+import io.keelmq.broker.state.table.Tables;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+
+/**
+ * The pending messages that become due in one command. Deliveries are collected and get their
+ * offsets at the {@link #end}, queue by queue, so that the row of each queue is written only once.
+ * Within a queue, messages keep the order in which they became due.
+ *
+ * <p>Owned by the apply thread, for one command.
+ */
+public final class HeldStep {
+
+  private record Place(Topic topic, int queue) {}
+
+  private final Tables tables;
+  private final LogEntryInfo entry;
+  private final Counters counters;
+  private final Queues queues;
+  private final HeldMessages held;
+  private final boolean onlyHeardCount;
+  private final Map<Long, Optional<Topic>> topics = new HashMap<>();
+  private final Map<Place, List<StoredRun>> deliveries = new LinkedHashMap<>();
+  private final List<Effect> effects = new ArrayList<>();
+  private long gone;
+  private long unanswered;
+
+  /**
+   * @param onlyHeardCount whether transaction checks count only if a producer received them
+   */
+  HeldStep(
+      Tables tables,
+      LogEntryInfo entry,
+      Counters counters,
+      Queues queues,
+      HeldMessages held,
+      boolean onlyHeardCount) {
+    this.tables = tables;
+    this.entry = entry;
+    this.counters = counters;
+    this.queues = queues;
+    this.held = held;
+    this.onlyHeardCount = onlyHeardCount;
+  }
+
+  /**
+   * Delivers a delayed message, sends a transaction check for a half message, or rolls the half
+   * message back if there were too many checks.
+   *
+   * @param due of kind {@link Deadlines.Kind#HELD}; its row is already deleted
+   */
+  public void serve(Deadline due) {
+    long topicId = due.id();
+    HeldId id = due.held().orElseThrow();
+    Optional<HeldRow> found = HeldMessages.find(tables, topicId, id);
+    // The rows of a deleted topic are removed by its sweep.
+    Optional<Topic> topic = topics.computeIfAbsent(topicId, any -> Topics.find(tables, topicId));
+    if (found.isEmpty() || found.get().dueMillis() != due.timeMillis() || topic.isEmpty()) {
+      return;
+    }
+    HeldRow row = found.get();
+    if (!row.half()) {
+      delete(topicId, id);
+      deliveries
+          .computeIfAbsent(new Place(topic.get(), row.queue()), place -> new ArrayList<>())
+          .add(HeldMessages.stored(id, row));
+    } else if (!row.checks().isOver()) {
+      ask(topicId, id, row);
+    } else {
+      delete(topicId, id);
+      unanswered++;
+      held.remember(entry, topicId, id, HeldMessages.rolledBack(row));
+    }
+  }
+
+  private void ask(long topicId, HeldId id, HeldRow row) {
+    // From now on, not from the due time: producers get the full interval even after a pause of the
+    // group.
+    Checks asked = onlyHeardCount ? row.checks().ask() : row.checks().ask().hear();
+    long next = entry.timeMillis() + asked.pauseMillis();
+    held.put(topicId, id, row.dueAt(next, asked), effects);
+    effects.add(new Effect.CheckTransaction(topicId, id, asked.asked()));
+  }
+
+  private void delete(long topicId, HeldId id) {
+    tables.delete(Table.HELD, Keys.held(topicId, id));
+    gone++;
+  }
+
+  /** Writes the remaining changes and returns the resulting effects. */
+  public List<Effect> end() {
+    deliveries.forEach(
+        (place, runs) -> queues.appendStored(entry, place.topic(), place.queue(), runs, effects));
+    counters.add(Counters.HELD, -gone);
+    counters.add(Counters.UNANSWERED, unanswered);
+    return effects;
+  }
+}

@@ -1,0 +1,355 @@
+package io.keelmq.broker.state.topics;
+
+import io.keelmq.broker.state.model.Command.PlaceTopic;
+import io.keelmq.broker.state.model.Limits;
+import io.keelmq.broker.state.model.LogEntryInfo;
+import io.keelmq.broker.state.model.Outcome;
+import io.keelmq.broker.state.model.Rejection;
+import io.keelmq.broker.state.model.Reply;
+import io.keelmq.broker.state.model.Spread;
+import io.keelmq.broker.state.model.StateRecords.BrokerGroups;
+import io.keelmq.broker.state.model.Topic;
+import io.keelmq.broker.state.rows.CatalogueRows;
+import io.keelmq.broker.state.table.Tables;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * Creates and changes topics that are spread over broker groups. The first group decides, by
+ * comparing the version that a change replaces. The others copy its decisions, and a copy that
+ * arrives late or twice changes nothing.
+ *
+ * <p>A queue stays in its group for as long as the topic exists, because its messages do not move.
+ * To move new messages to another group, a new queue replaces one of the heads, in two steps: first
+ * the head is closed, and when the new group knows what was sent to it, the new queue opens. A
+ * closed queue never opens again, so a message that it refused cannot be stored there later.
+ *
+ * <p>Owned by the apply thread.
+ */
+public final class Placements {
+
+  private final Tables tables;
+  private final Topics topics;
+  private final Catalogue catalogue;
+
+  public Placements(Tables tables, Topics topics, Catalogue catalogue) {
+    this.tables = tables;
+    this.topics = topics;
+    this.catalogue = catalogue;
+  }
+
+  public Outcome apply(LogEntryInfo entry, PlaceTopic command) {
+    Optional<Outcome> wrong =
+        check(command)
+            .or(() -> check(command.spread()))
+            .or(() -> RetryTopics.checkChange(tables, command.topic()));
+    if (wrong.isPresent()) {
+      return wrong.get();
+    }
+    return command.replaces().isPresent()
+        ? decide(entry, command, command.replaces().getAsLong())
+        : copy(entry, command);
+  }
+
+  private Outcome decide(LogEntryInfo entry, PlaceTopic command, long replaces) {
+    Optional<Outcome> wrong = catalogue.checkIsFirst().or(() -> checkKnown(command.spread()));
+    if (wrong.isPresent()) {
+      return wrong.get();
+    }
+    Optional<Topic> present = Topics.find(tables, command.topic());
+    if (present.filter(topic -> isAsWanted(topic, command)).isPresent()) {
+      return Outcome.of(new Reply.TopicSettings(present.get()));
+    }
+    wrong = checkStages(present, command.spread());
+    if (wrong.isPresent()) {
+      return wrong.get();
+    }
+    Spread spread = command.spread().withVersion(entry.index());
+    Outcome outcome =
+        replaces == 0
+            ? create(entry, present, settings(command, spread))
+            : replace(entry, present, replaces, settings(command, spread));
+    if (outcome.reply() instanceof Reply.TopicSettings placed) {
+      catalogue.begin(entry);
+      catalogue.changed(entry, CatalogueRows.Kind.TOPIC, placed.topic().id());
+    }
+    return outcome;
+  }
+
+  /** A group that leaves gets no queue, and only the queues of such a group are dropped. */
+  private Optional<Outcome> checkStages(Optional<Topic> present, Spread to) {
+    BrokerGroups known = CatalogueRows.groups(tables);
+    Optional<Spread> from = present.flatMap(Topic::spread);
+    for (String group : to.groups()) {
+      if (!known.stage(group).stays()
+          && from.filter(spread -> spread.groups().contains(group)).isEmpty()) {
+        return leaves(group);
+      }
+    }
+    int queuesBefore = present.map(Topic::queues).orElse(0);
+    for (int queue = 0; queue < to.homes().size(); queue++) {
+      Optional<String> home = to.groupOf(queue);
+      boolean isNew = queue >= queuesBefore;
+      if (home.isPresent()) {
+        if (isNew && !known.stage(home.get()).stays()) {
+          return leaves(home.get());
+        }
+      } else if (isNew
+          || from.isEmpty()
+          || to.heads().contains(queue)
+          || queue == to.moves().opening()
+          || from.get().groupOf(queue).filter(group -> known.stage(group).stays()).isPresent()) {
+        return invalid(
+            "queue "
+                + queue
+                + " has no group: expected that only of closed queues whose group leaves the cluster");
+      }
+    }
+    return Optional.empty();
+  }
+
+  private static Optional<Outcome> leaves(String group) {
+    return invalid("broker group " + group + " leaves the cluster and gets no queues");
+  }
+
+  private static boolean isAsWanted(Topic topic, PlaceTopic command) {
+    return topic.isInCatalogue()
+        && topic.equals(
+            settings(command, command.spread().withVersion(topic.spread().get().version()))
+                .withId(topic.id()));
+  }
+
+  /** The topic without an id. */
+  private static Topic settings(PlaceTopic command, Spread spread) {
+    return new Topic(
+        0,
+        command.topic(),
+        command.type(),
+        spread.homes().size(),
+        command.retentionMillis(),
+        command.retentionBytes(),
+        Optional.of(spread),
+        command.brokerChoosesQueue());
+  }
+
+  private Outcome create(LogEntryInfo entry, Optional<Topic> present, Topic wanted) {
+    if (present.isPresent()) {
+      return Topics.exists(present.get());
+    }
+    return topics.checkCapacity().orElseGet(() -> topics.make(entry, wanted));
+  }
+
+  private Outcome replace(
+      LogEntryInfo entry, Optional<Topic> present, long replaces, Topic wanted) {
+    if (present.isEmpty()) {
+      return Topics.notFound(wanted.name());
+    }
+    long version = present.get().spread().map(Spread::version).orElse(PlaceTopic.WHOLE);
+    return version == replaces
+        ? checkHeads(before(present.get(), wanted), wanted.spread().orElseThrow())
+            .orElseGet(() -> change(entry, present.get(), wanted))
+        : Outcome.rejected(
+            Rejection.TOPIC_CHANGED,
+            "topic "
+                + wanted.name()
+                + " has version "
+                + Math.max(0, version)
+                + ", not "
+                + replaces
+                + ": read it again");
+  }
+
+  private Outcome copy(LogEntryInfo entry, PlaceTopic command) {
+    Optional<Outcome> wrong = catalogue.checkFollows().or(() -> checkSelf(command.spread()));
+    if (wrong.isPresent()) {
+      return wrong.get();
+    }
+    long version = command.spread().version();
+    if (version < 1) {
+      return Outcome.rejected(
+          Rejection.INVALID, "version " + version + " of a copied topic: expected 1 or more");
+    }
+    Topic wanted = settings(command, command.spread());
+    Optional<Topic> present = Topics.find(tables, command.topic());
+    if (present.isEmpty()) {
+      if (catalogue.hasFollowed(version)) {
+        // A late copy of a topic that was deleted.
+        return Outcome.of(new Reply.Done());
+      }
+      return topics.checkInternalCapacity().isEmpty()
+          ? topics.make(entry, wanted)
+          : Outcome.rejected(Rejection.TOO_MANY, "there are " + Topics.MOST + " topics");
+    }
+    if (!present.get().isInCatalogue()) {
+      return Outcome.rejected(
+          Rejection.TOPIC_EXISTS,
+          "this broker group has another topic "
+              + command.topic()
+              + ", which is not in the catalogue: delete it in this group");
+    }
+    return version > present.get().spread().get().version()
+        ? change(entry, present.get(), wanted)
+        : Outcome.of(new Reply.TopicSettings(present.get()));
+  }
+
+  private Outcome change(LogEntryInfo entry, Topic before, Topic wanted) {
+    if (wanted.type() != before.type()) {
+      return Outcome.rejected(
+          Rejection.INVALID,
+          "topic "
+              + before.name()
+              + " is of type "
+              + before.type()
+              + ", which cannot become "
+              + wanted.type());
+    }
+    Spread from = before(before, wanted);
+    Spread to = wanted.spread().orElseThrow();
+    for (int queue = 0; queue < before.queues(); queue++) {
+      boolean isDropped =
+          queue < to.homes().size() && to.groupOf(queue).isEmpty() && !from.has(queue);
+      // The move of a head may be cancelled until the new queue opens.
+      if (queue != from.moves().opening()
+          && !isDropped
+          && !from.groupOf(queue).equals(to.groupOf(queue))) {
+        return Outcome.rejected(
+            Rejection.INVALID,
+            before.whyNot(queue) + ", and stays there: queues can only be added");
+      }
+    }
+    return topics.change(entry, before, wanted.withId(before.id()));
+  }
+
+  /** How the topic is spread before the change. */
+  private Spread before(Topic before, Topic wanted) {
+    return before
+        .spread()
+        .orElseGet(
+            () ->
+                Spread.ofWhole(
+                    CatalogueRows.groups(tables).names().stream()
+                        .findFirst()
+                        // Without a list, there is only this group.
+                        .orElse(wanted.spread().orElseThrow().groups().get(0)),
+                    before.queues()));
+  }
+
+  private static Optional<Outcome> checkHeads(Spread from, Spread to) {
+    for (int head : to.heads()) {
+      boolean known = head != Spread.MOVING && head < from.homes().size();
+      if (known && head != from.moves().opening() && !from.heads().contains(head)) {
+        return invalid("queue " + head + " was closed, and a closed queue does not open again");
+      }
+    }
+    return from.moves().wasWhole() == to.moves().wasWhole()
+        ? Optional.empty()
+        : invalid("whether the topic was in one broker group cannot change");
+  }
+
+  private static Optional<Outcome> check(PlaceTopic command) {
+    if (command.topic().startsWith(DeadLetters.TOPIC_PREFIX)) {
+      return invalid(
+          "topic "
+              + command.topic()
+              + " holds dead letters: each broker group creates its part of it by itself");
+    }
+    return Topics.checkName(command.topic())
+        .or(() -> Topics.checkQueues(command.spread().homes().size()))
+        .or(
+            () ->
+                Topics.checkRetention(
+                    command.topic(), command.retentionMillis(), command.retentionBytes()));
+  }
+
+  private static Optional<Outcome> check(Spread spread) {
+    int groups = spread.groups().size();
+    if (groups < 1 || groups > Limits.MAX_BROKER_GROUPS) {
+      return invalid(groups + " broker groups: expected 1 to " + Limits.MAX_BROKER_GROUPS);
+    }
+    if (spread.heads().isEmpty() || spread.heads().size() > Limits.MAX_QUEUES) {
+      return invalid(
+          spread.heads().size()
+              + " queues that take new messages: expected 1 to "
+              + Limits.MAX_QUEUES);
+    }
+    return Catalogue.checkNames(spread.groups())
+        .or(() -> checkRange("group of a queue", spread.homes(), -1, groups - 1))
+        .or(
+            () ->
+                checkRange(
+                    "queue that takes new messages", spread.heads(), -1, spread.homes().size() - 1))
+        .or(() -> checkRange("place of this group", List.of(spread.self()), -1, groups - 1))
+        .or(() -> check(spread, spread.moves()));
+  }
+
+  private static Optional<Outcome> check(Spread spread, Spread.Moves moves) {
+    int queues = spread.homes().size();
+    if (!moves.follows().isEmpty() && moves.follows().size() != queues) {
+      return invalid(
+          moves.follows().size() + " earlier queues: expected one for each of the " + queues);
+    }
+    for (int queue = 0; queue < moves.follows().size(); queue++) {
+      if (moves.follows().get(queue) < -1 || moves.follows().get(queue) >= queue) {
+        return invalid(
+            "queue "
+                + queue
+                + " follows queue "
+                + moves.follows().get(queue)
+                + ": expected a lower number, or -1");
+      }
+    }
+    if (moves.opening() >= 0
+        && (!spread.heads().contains(Spread.MOVING) || spread.heads().contains(moves.opening()))) {
+      return invalid("queue " + moves.opening() + " opens, but no head moves to it");
+    }
+    return checkRange("queue that opens", List.of(moves.opening()), -1, queues - 1)
+        .or(
+            () ->
+                checkRange(
+                    "group that is to have heads", moves.targets(), 0, spread.groups().size() - 1));
+  }
+
+  private static Optional<Outcome> checkRange(
+      String what, List<Integer> numbers, int least, int most) {
+    for (int number : numbers) {
+      if (number < least || number > most) {
+        return invalid(what + " " + number + ": expected " + least + " to " + most);
+      }
+    }
+    return Optional.empty();
+  }
+
+  /** Without a list of broker groups there is only this one, whose name is not known here. */
+  private Optional<Outcome> checkKnown(Spread spread) {
+    List<String> known = CatalogueRows.groups(tables).names();
+    if (known.isEmpty()) {
+      return spread.groups().size() == 1 && spread.self() == 0
+          ? Optional.empty()
+          : invalid("this cluster has one broker group, not " + spread.groups());
+    }
+    return known.containsAll(spread.groups())
+        ? checkSelf(spread)
+        : invalid("broker groups " + spread.groups() + ": the cluster has " + known);
+  }
+
+  private Optional<Outcome> checkSelf(Spread spread) {
+    BrokerGroups known = CatalogueRows.groups(tables);
+    String name = known.names().get(known.self());
+    int self = spread.groups().indexOf(name);
+    return self == spread.self()
+        ? Optional.empty()
+        : invalid(
+            "this broker group, "
+                + name
+                + ", has place "
+                + self
+                + " among "
+                + spread.groups()
+                + ", not "
+                + spread.self());
+  }
+
+  private static Optional<Outcome> invalid(String message) {
+    return Optional.of(Outcome.rejected(Rejection.INVALID, message));
+  }
+}

@@ -1,0 +1,234 @@
+package io.keelmq.broker.state.topics;
+
+import io.keelmq.broker.state.model.Command;
+import io.keelmq.broker.state.model.Effect;
+import io.keelmq.broker.state.model.Limits;
+import io.keelmq.broker.state.model.LogEntryInfo;
+import io.keelmq.broker.state.model.StateRecords.StoredRun;
+import io.keelmq.broker.state.model.Topic;
+import io.keelmq.broker.state.rows.Deadlines;
+import io.keelmq.broker.state.rows.Deadlines.Deadline;
+import io.keelmq.broker.state.rows.Deadlines.Kind;
+import io.keelmq.broker.state.rows.Rows;
+import io.keelmq.broker.state.rows.Rows.QueueRow;
+import io.keelmq.broker.state.table.Keys;
+import io.keelmq.broker.state.table.RowReader;
+import io.keelmq.broker.state.table.Table;
+import io.keelmq.broker.state.table.TableReads;
+import io.keelmq.broker.state.table.Tables;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * The positions of each queue's messages in the log. Offsets start at 0 and have no gaps. The index
+ * has one row for a run of messages that are adjacent in one entry.
+ *
+ * <p>Owned by the apply thread.
+ */
+public final class Queues {
+
+  /**
+   * Retention checks a queue at most this often, so that a busy queue is not trimmed run by run.
+   */
+  private static final long MIN_TRIM_INTERVAL_MILLIS = 1_000;
+
+  private static final long MAX_TRIM_INTERVAL_MILLIS = 60_000;
+
+  private final Tables tables;
+  private final Deadlines deadlines;
+
+  public Queues(Tables tables, Deadlines deadlines) {
+    this.tables = tables;
+    this.deadlines = deadlines;
+  }
+
+  public static QueueRow find(TableReads tables, long topicId, int queue) {
+    return tables
+        .get(Table.CATALOG, Keys.queue(topicId, queue))
+        .map(Rows::queue)
+        .orElse(QueueRow.EMPTY);
+  }
+
+  /** The run that contains {@code offset}; empty if the offset is trimmed or beyond the end. */
+  public static Optional<StoredRun> runAt(TableReads tables, long topicId, int queue, long offset) {
+    return tables
+        .floor(Table.RUNS, Keys.run(topicId, queue, offset))
+        .filter(row -> Keys.startsWith(row.key(), Keys.runs(topicId, queue)))
+        .map(Queues::read)
+        .filter(run -> offset < run.firstOffset() + run.count());
+  }
+
+  /** The first offset whose log time is {@code timeMillis} or later; the end if there is none. */
+  public static long offsetAt(TableReads tables, long topicId, int queue, long timeMillis) {
+    QueueRow bounds = find(tables, topicId, queue);
+    long low = bounds.firstOffset();
+    long high = bounds.endOffset();
+    // Log time never goes back, so the runs are ordered by time as well as by offset.
+    while (low < high) {
+      long middle = low + (high - low) / 2;
+      Optional<StoredRun> run = runAt(tables, topicId, queue, middle);
+      if (run.isEmpty()) {
+        // Trimmed since the bounds were read.
+        low = middle + 1;
+      } else if (run.get().timeMillis() >= timeMillis) {
+        high = Math.max(low, run.get().firstOffset());
+      } else {
+        low = run.get().firstOffset() + run.get().count();
+      }
+    }
+    return low;
+  }
+
+  public static StoredRun read(TableReads.Row row) {
+    return Rows.run(new RowReader(row.key()).skip(12).int64(), row.value());
+  }
+
+  /**
+   * Assigns the next offsets of its queue to a run of messages.
+   *
+   * @param effects the resulting effects are added to it
+   * @return the offset of the first message
+   */
+  public long append(LogEntryInfo entry, Topic topic, Command.Run run, List<Effect> effects) {
+    QueueRow queue = find(tables, topic.id(), run.queue());
+    long first = queue.endOffset();
+    Optional<StoredRun> before = adjacent(entry, topic, run, queue);
+    StoredRun stored =
+        before
+            .map(
+                last ->
+                    new StoredRun(
+                        last.firstOffset(),
+                        last.count() + run.count(),
+                        last.logIndex(),
+                        last.position(),
+                        last.bytes() + run.bytes(),
+                        last.timeMillis()))
+            .orElseGet(
+                () ->
+                    new StoredRun(
+                        first,
+                        run.count(),
+                        entry.index(),
+                        run.position(),
+                        run.bytes(),
+                        entry.timeMillis()));
+    long end = first + run.count();
+    tables.put(
+        Table.RUNS, Keys.run(topic.id(), run.queue(), stored.firstOffset()), Rows.run(stored));
+    tables.put(
+        Table.CATALOG,
+        Keys.queue(topic.id(), run.queue()),
+        Rows.queue(new QueueRow(queue.firstOffset(), end, stored.firstOffset(), entry.index())));
+    if (topic.retentionMillis() > 0 && queue.firstOffset() == queue.endOffset()) {
+      effects.add(deadlines.add(trimDeadline(topic, run.queue(), entry.timeMillis())));
+    }
+    effects.add(new Effect.QueueGrew(topic.id(), run.queue(), end));
+    return first;
+  }
+
+  /**
+   * Assigns the next offsets of a queue to messages that are already stored.
+   *
+   * @param runs at least one; their offsets and times are replaced
+   * @param effects the resulting effects are added to it
+   * @return the offset of the first message
+   */
+  public long appendStored(
+      LogEntryInfo entry, Topic topic, int number, List<StoredRun> runs, List<Effect> effects) {
+    QueueRow queue = find(tables, topic.id(), number);
+    long last = queue.lastRun();
+    long first = queue.endOffset();
+    long end = first;
+    for (StoredRun run : runs) {
+      last = end;
+      tables.put(
+          Table.RUNS,
+          Keys.run(topic.id(), number, end),
+          Rows.run(
+              new StoredRun(
+                  end,
+                  run.count(),
+                  run.logIndex(),
+                  run.position(),
+                  run.bytes(),
+                  entry.timeMillis(),
+                  run.skip(),
+                  run.source())));
+      end += run.count();
+    }
+    // No log index: the bytes of the last run are in another entry, so the run is never extended.
+    tables.put(
+        Table.CATALOG,
+        Keys.queue(topic.id(), number),
+        Rows.queue(new QueueRow(queue.firstOffset(), end, last, 0)));
+    if (topic.retentionMillis() > 0 && queue.firstOffset() == queue.endOffset()) {
+      effects.add(deadlines.add(trimDeadline(topic, number, entry.timeMillis())));
+    }
+    effects.add(new Effect.QueueGrew(topic.id(), number, end));
+    return first;
+  }
+
+  /**
+   * Deletes the messages of a queue that are older than its topic's retention, or the retries that
+   * are consumed, a limited number of rows at a time.
+   *
+   * @return when to check again; empty if there is nothing to wait for
+   */
+  public Optional<Deadline> trim(LogEntryInfo entry, Topic topic, int queue) {
+    QueueRow row = find(tables, topic.id(), queue);
+    boolean isOfRetries = RetryTopics.isPart(tables, topic);
+    if ((topic.retentionMillis() == 0 && !isOfRetries) || row.firstOffset() == row.endOffset()) {
+      return Optional.empty();
+    }
+    byte[] prefix = Keys.runs(topic.id(), queue);
+    // Not from the prefix: the store skips over deleted rows until a compaction has removed them.
+    byte[] first = Keys.run(topic.id(), queue, row.firstOffset());
+    var rows = tables.range(Table.RUNS, first, Keys.after(prefix), Limits.SWEEP_ROWS);
+    long firstOffset = row.firstOffset();
+    Optional<Deadline> next = Optional.empty();
+    long toOffset = isOfRetries ? RetryTopics.consumed(tables, topic) : row.endOffset();
+    for (var candidate : rows) {
+      StoredRun run = read(candidate);
+      if (run.firstOffset() + run.count() > toOffset) {
+        toOffset = firstOffset;
+        break;
+      }
+      if (run.timeMillis() + topic.retentionMillis() > entry.timeMillis()) {
+        next = Optional.of(trimDeadline(topic, queue, run.timeMillis()));
+        break;
+      }
+      tables.delete(Table.RUNS, candidate.key());
+      firstOffset = run.firstOffset() + run.count();
+    }
+    tables.put(Table.CATALOG, Keys.queue(topic.id(), queue), Rows.queue(row.from(firstOffset)));
+    if (next.isEmpty() && firstOffset < toOffset) {
+      // The limit for one step is reached: continue with the next command.
+      return Optional.of(new Deadline(entry.timeMillis(), Kind.QUEUE_RETENTION, topic.id(), queue));
+    }
+    return next;
+  }
+
+  /** The queue's last run, if {@code run} directly follows it in the same entry. */
+  private Optional<StoredRun> adjacent(
+      LogEntryInfo entry, Topic topic, Command.Run run, QueueRow queue) {
+    if (queue.lastRunIndex() != entry.index()) {
+      return Optional.empty();
+    }
+    return tables
+        .get(Table.RUNS, Keys.run(topic.id(), run.queue(), queue.lastRun()))
+        .map(row -> Rows.run(queue.lastRun(), row))
+        .filter(last -> last.position() + last.bytes() == run.position());
+  }
+
+  private static Deadline trimDeadline(Topic topic, int queue, long storedMillis) {
+    long interval =
+        Math.max(
+            MIN_TRIM_INTERVAL_MILLIS,
+            Math.min(MAX_TRIM_INTERVAL_MILLIS, topic.retentionMillis() / 20));
+    long expires = storedMillis + topic.retentionMillis();
+    // Rounded up, so that one check covers all runs that expire within the interval.
+    long due = expires + interval - Math.floorMod(expires, interval);
+    return new Deadline(due, Kind.QUEUE_RETENTION, topic.id(), queue);
+  }
+}

@@ -1,0 +1,382 @@
+package io.keelmq.broker.state.topics;
+
+import io.keelmq.broker.state.model.Command;
+import io.keelmq.broker.state.model.Effect;
+import io.keelmq.broker.state.model.Limits;
+import io.keelmq.broker.state.model.LogEntryInfo;
+import io.keelmq.broker.state.model.Names;
+import io.keelmq.broker.state.model.Outcome;
+import io.keelmq.broker.state.model.Rejection;
+import io.keelmq.broker.state.model.Reply;
+import io.keelmq.broker.state.model.Topic;
+import io.keelmq.broker.state.rows.CatalogueRows;
+import io.keelmq.broker.state.rows.Counters;
+import io.keelmq.broker.state.rows.Deadlines;
+import io.keelmq.broker.state.rows.Deadlines.Deadline;
+import io.keelmq.broker.state.rows.Deadlines.Kind;
+import io.keelmq.broker.state.rows.LeaseSweeps;
+import io.keelmq.broker.state.rows.Rows;
+import io.keelmq.broker.state.table.Keys;
+import io.keelmq.broker.state.table.RowReader;
+import io.keelmq.broker.state.table.RowWriter;
+import io.keelmq.broker.state.table.Table;
+import io.keelmq.broker.state.table.TableReads;
+import io.keelmq.broker.state.table.Tables;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * Topics by name. A deleted topic loses its name at once, and its rows step by step. Its id is
+ * never reused, so the remaining rows are unreachable.
+ *
+ * <p>Owned by the apply thread.
+ */
+public final class Topics {
+
+  /** The maximum number of topics, including those that the state machine creates itself. */
+  public static final int MOST = Limits.MAX_TOPICS + Limits.MAX_CONSUMER_GROUPS;
+
+  private final Tables tables;
+  private final Counters counters;
+  private final Deadlines deadlines;
+  private final LeaseSweeps leases;
+  private final HeldMessages held;
+  private final Catalogue catalogue;
+  private final AddedQueues added;
+
+  public Topics(
+      Tables tables,
+      Counters counters,
+      Deadlines deadlines,
+      LeaseSweeps leases,
+      HeldMessages held,
+      Catalogue catalogue) {
+    this.tables = tables;
+    this.catalogue = catalogue;
+    this.added = new AddedQueues(tables);
+    this.held = held;
+    this.counters = counters;
+    this.deadlines = deadlines;
+    this.leases = leases;
+  }
+
+  public static Optional<Topic> find(TableReads tables, String name) {
+    return tables.get(Table.CATALOG, Keys.topic(name)).map(row -> Rows.topic(name, row));
+  }
+
+  public static Optional<Topic> find(TableReads tables, long topicId) {
+    return tables
+        .get(Table.CATALOG, Keys.topicName(topicId))
+        .flatMap(row -> find(tables, new RowReader(row).text()));
+  }
+
+  /** By name. */
+  public static List<Topic> all(TableReads tables) {
+    byte[] all = Keys.prefix('T');
+    var topics = new ArrayList<Topic>();
+    for (var row : tables.range(Table.CATALOG, all, Keys.after(all), MOST)) {
+      topics.add(Rows.topic(new RowReader(row.key()).skip(1).text(), row.value()));
+    }
+    topics.sort(Comparator.comparing(Topic::name));
+    return topics;
+  }
+
+  public Outcome create(LogEntryInfo entry, Command.CreateTopic command) {
+    Optional<Outcome> wrong =
+        checkName(command.topic())
+            .or(() -> checkQueues(command.queues()))
+            .or(
+                () ->
+                    checkRetention(
+                        command.topic(), command.retentionMillis(), command.retentionBytes()))
+            // Another group's topic could have the same name.
+            .or(catalogue::checkIsFirst);
+    if (wrong.isPresent()) {
+      return wrong.get();
+    }
+    Optional<Topic> present = find(tables, command.topic());
+    if (present.isPresent()) {
+      return same(present.get(), command)
+          ? Outcome.of(new Reply.TopicSettings(present.get()))
+          : exists(present.get());
+    }
+    Optional<Outcome> full = checkCapacity();
+    if (full.isPresent()) {
+      return full.get();
+    }
+    return make(
+        entry,
+        new Topic(
+            0,
+            command.topic(),
+            command.type(),
+            command.queues(),
+            command.retentionMillis(),
+            command.retentionBytes(),
+            Optional.empty(),
+            command.brokerChoosesQueue()));
+  }
+
+  static Outcome exists(Topic topic) {
+    return Outcome.rejected(
+        Rejection.TOPIC_EXISTS,
+        "topic " + topic.name() + " exists with other settings: " + settings(topic));
+  }
+
+  /** The rejection if clients cannot create another topic; otherwise empty. */
+  Optional<Outcome> checkCapacity() {
+    return counters.get(Counters.TOPICS) < Limits.MAX_TOPICS
+        ? Optional.empty()
+        : reject(
+            Rejection.TOO_MANY, "there are " + Limits.MAX_TOPICS + " topics: delete one first");
+  }
+
+  /** The same for a topic that the state machine creates itself, for which there is more space. */
+  Optional<Outcome> checkInternalCapacity() {
+    return counters.get(Counters.TOPICS) < MOST
+        ? Optional.empty()
+        : reject(Rejection.TOO_MANY, "there are " + MOST + " topics: delete one first");
+  }
+
+  /**
+   * @param settings all settings except the id
+   */
+  Outcome make(LogEntryInfo entry, Topic settings) {
+    Topic topic = settings.withId(counters.nextId());
+    tables.put(
+        Table.CATALOG,
+        Keys.topicName(topic.id()),
+        new RowWriter(topic.name().length() + 2).text(topic.name()).done());
+    counters.add(Counters.TOPICS, 1);
+    added.created(topic);
+    return changed(entry, topic);
+  }
+
+  public Outcome alter(LogEntryInfo entry, Command.AlterTopic command) {
+    Optional<Topic> found = find(tables, command.topic());
+    if (found.isEmpty()) {
+      return notFound(command.topic());
+    }
+    Topic before = found.get();
+    if (before.isInCatalogue()) {
+      return Outcome.rejected(
+          Rejection.INVALID,
+          "topic "
+              + before.name()
+              + " is spread over broker groups, which all need the change: change it with PlaceTopic"
+              + " in the first group");
+    }
+    int queues = command.queues().orElse(before.queues());
+    long retentionMillis = command.retentionMillis().orElse(before.retentionMillis());
+    long retentionBytes = command.retentionBytes().orElse(before.retentionBytes());
+    Optional<Outcome> wrong =
+        RetryTopics.checkChange(tables, before.name()).or(() -> checkQueues(queues));
+    if (wrong.isPresent()) {
+      return wrong.get();
+    }
+    if (queues != before.queues() && before.spread().isPresent()) {
+      return Outcome.rejected(
+          Rejection.INVALID,
+          "topic " + before.name() + " has one queue in each broker group, not " + queues);
+    }
+    if (queues < before.queues()) {
+      return Outcome.rejected(
+          Rejection.INVALID,
+          "topic "
+              + before.name()
+              + " has "
+              + before.queues()
+              + " queues and cannot shrink to "
+              + queues
+              + ": queues can be added, not taken away");
+    }
+    wrong = checkRetention(before.name(), retentionMillis, retentionBytes);
+    if (wrong.isPresent()) {
+      return wrong.get();
+    }
+    return change(
+        entry,
+        before,
+        new Topic(
+            before.id(),
+            before.name(),
+            before.type(),
+            queues,
+            retentionMillis,
+            retentionBytes,
+            before.spread(),
+            command.brokerChoosesQueue().orElse(before.brokerChoosesQueue())));
+  }
+
+  /** Replaces the settings of a topic. */
+  Outcome change(LogEntryInfo entry, Topic before, Topic after) {
+    // First, so that a reader that finds a new queue also finds these rows.
+    added.changed(before, after);
+    Outcome outcome = changed(entry, after);
+    if (after.retentionMillis() == before.retentionMillis() || after.retentionMillis() == 0) {
+      return outcome;
+    }
+    // Messages that expire under the new retention are found queue by queue, beginning at once.
+    for (int queue : before.ownQueues()) {
+      deadlines.add(new Deadline(entry.timeMillis(), Kind.QUEUE_RETENTION, before.id(), queue));
+    }
+    return new Outcome(
+        outcome.reply(), List.of(new Effect.TopicsChanged(), new Effect.DueAt(entry.timeMillis())));
+  }
+
+  public Outcome delete(LogEntryInfo entry, Command.DeleteTopic command) {
+    Optional<Topic> found = find(tables, command.topic());
+    if (command.catalogueVersion().isPresent()) {
+      return copyDeletion(entry, found, command.catalogueVersion().getAsLong());
+    }
+    if (found.isEmpty()) {
+      return notFound(command.topic());
+    }
+    Optional<Outcome> refusal =
+        found.get().isInCatalogue() ? catalogue.checkIsFirst() : Optional.empty();
+    return refusal.orElseGet(() -> remove(entry, found.get()));
+  }
+
+  private Outcome copyDeletion(LogEntryInfo entry, Optional<Topic> found, long version) {
+    Optional<Outcome> refusal = catalogue.checkFollows();
+    if (refusal.isPresent()) {
+      return refusal.get();
+    }
+    boolean isOutdated =
+        catalogue.hasFollowed(version)
+            || found
+                .filter(Topic::isInCatalogue)
+                .flatMap(Topic::spread)
+                .filter(spread -> spread.version() < version)
+                .isEmpty();
+    return isOutdated ? Outcome.of(new Reply.Done()) : remove(entry, found.get());
+  }
+
+  Outcome remove(LogEntryInfo entry, Topic topic) {
+    if (RetryTopics.isPart(tables, topic)) {
+      tables.delete(Table.CATALOG, Keys.retryTopic(topic.id()));
+    }
+    if (topic.isInCatalogue()) {
+      catalogue.deleted(entry, CatalogueRows.Kind.TOPIC, topic.id(), topic.name());
+    }
+    tables.delete(Table.CATALOG, Keys.topic(topic.name()));
+    tables.delete(Table.CATALOG, Keys.topicName(topic.id()));
+    tables.put(Table.META, Keys.topicsVersion(), Rows.int64(entry.index()));
+    counters.add(Counters.TOPICS, -1);
+    added.deleted(topic.id());
+    Effect due = deadlines.add(new Deadline(entry.timeMillis(), Kind.SWEEP_TOPIC, topic.id(), 0));
+    return Outcome.of(new Reply.Done(), new Effect.TopicsChanged(), due);
+  }
+
+  /**
+   * Deletes some rows of a deleted topic.
+   *
+   * @param rows the maximum number of rows
+   * @return true when none are left
+   */
+  public boolean sweep(long topicId, int rows) {
+    int left = rows;
+    left -= deleteRange(Table.RUNS, Keys.runsOfTopic(topicId), left);
+    left -= deleteRange(Table.CATALOG, Keys.queues(topicId), left);
+    left -= held.sweep(topicId, left);
+    for (var row : rangeOf(Table.CATALOG, Keys.committedOfTopic(topicId), left)) {
+      long groupId = new RowReader(row.key()).skip(9).int64();
+      tables.delete(Table.CATALOG, Keys.epoch(groupId, topicId));
+      tables.delete(Table.CATALOG, row.key());
+      left--;
+    }
+    return left > 0 && leases.topic(topicId, left) > 0;
+  }
+
+  public static Outcome notFound(String name) {
+    return Outcome.rejected(
+        Rejection.TOPIC_NOT_FOUND, "there is no topic \"" + name + "\": create it first");
+  }
+
+  private Outcome changed(LogEntryInfo entry, Topic topic) {
+    tables.put(Table.CATALOG, Keys.topic(topic.name()), Rows.topic(topic));
+    tables.put(Table.META, Keys.topicsVersion(), Rows.int64(entry.index()));
+    return Outcome.of(new Reply.TopicSettings(topic), new Effect.TopicsChanged());
+  }
+
+  private int deleteRange(Table table, byte[] prefix, int limit) {
+    var rows = rangeOf(table, prefix, limit);
+    rows.forEach(row -> tables.delete(table, row.key()));
+    return rows.size();
+  }
+
+  private List<TableReads.Row> rangeOf(Table table, byte[] prefix, int limit) {
+    return limit < 1 ? List.of() : tables.range(table, prefix, Keys.after(prefix), limit);
+  }
+
+  private static boolean same(Topic topic, Command.CreateTopic command) {
+    return topic.type() == command.type()
+        && topic.queues() == command.queues()
+        && topic.retentionMillis() == command.retentionMillis()
+        && topic.retentionBytes() == command.retentionBytes()
+        && (topic.brokerChoosesQueue() || !command.brokerChoosesQueue());
+  }
+
+  private static String settings(Topic topic) {
+    return "type "
+        + topic.type()
+        + ", "
+        + topic.queues()
+        + " queues, retention "
+        + (topic.retentionMillis() == 0 ? "for ever" : topic.retentionMillis() + " ms")
+        + (topic.retentionBytes() == 0
+            ? ""
+            : ", at most " + topic.retentionBytes() + " bytes a queue");
+  }
+
+  static Optional<Outcome> checkName(String topic) {
+    return Names.isTopic(topic)
+        ? Optional.empty()
+        : reject(
+            Rejection.ILLEGAL_TOPIC,
+            "topic name \""
+                + topic
+                + "\": expected 1 to "
+                + Limits.MAX_TOPIC_NAME
+                + " of letters, digits, %, _ and -");
+  }
+
+  static Optional<Outcome> checkQueues(int queues) {
+    return queues >= 1 && queues <= Limits.MAX_QUEUES
+        ? Optional.empty()
+        : reject(Rejection.INVALID, queues + " queues: expected 1 to " + Limits.MAX_QUEUES);
+  }
+
+  static Optional<Outcome> checkRetention(String topic, long millis, long bytes) {
+    if (millis < 0 || millis > Limits.MAX_RETENTION_MILLIS) {
+      return reject(
+          Rejection.INVALID,
+          "retention of "
+              + millis
+              + " ms: expected 0 (for ever) to "
+              + Limits.MAX_RETENTION_MILLIS);
+    }
+    if (bytes < 0 || bytes > Limits.MAX_RETENTION_BYTES) {
+      return reject(
+          Rejection.INVALID,
+          "retention of "
+              + bytes
+              + " bytes a queue: expected 0 (any number) to "
+              + Limits.MAX_RETENTION_BYTES);
+    }
+    // Dead letters are stored among other messages, so their own size is unknown.
+    return bytes > 0 && topic.startsWith(DeadLetters.TOPIC_PREFIX)
+        ? reject(
+            Rejection.INVALID,
+            "topic "
+                + topic
+                + " holds dead letters, which have no size of their own: limit them by time")
+        : Optional.empty();
+  }
+
+  private static Optional<Outcome> reject(Rejection reason, String message) {
+    return Optional.of(Outcome.rejected(reason, message));
+  }
+}

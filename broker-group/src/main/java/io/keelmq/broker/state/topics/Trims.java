@@ -1,0 +1,99 @@
+package io.keelmq.broker.state.topics;
+
+import io.keelmq.broker.state.model.Command;
+import io.keelmq.broker.state.model.Limits;
+import io.keelmq.broker.state.model.LogEntryInfo;
+import io.keelmq.broker.state.model.Outcome;
+import io.keelmq.broker.state.model.Rejection;
+import io.keelmq.broker.state.model.Reply;
+import io.keelmq.broker.state.model.StateRecords.StoredRun;
+import io.keelmq.broker.state.rows.Rows;
+import io.keelmq.broker.state.rows.Rows.QueueRow;
+import io.keelmq.broker.state.table.Keys;
+import io.keelmq.broker.state.table.Table;
+import io.keelmq.broker.state.table.Tables;
+
+/**
+ * Deletes the oldest messages of queues that are too large or purged, or when free disk space is
+ * low. The state may have changed since it was measured, so this class compares the topic's size
+ * limit and checks the age of messages again.
+ *
+ * <p>Owned by the apply thread.
+ */
+public final class Trims {
+
+  private final Tables tables;
+
+  public Trims(Tables tables) {
+    this.tables = tables;
+  }
+
+  public Outcome apply(LogEntryInfo entry, Command.TrimQueues command) {
+    if (command.trims().size() > Limits.MAX_TRIMS) {
+      return Outcome.rejected(
+          Rejection.INVALID,
+          command.trims().size() + " queues: expected at most " + Limits.MAX_TRIMS);
+    }
+    int rows = Limits.SWEEP_ROWS;
+    for (Command.Trim trim : command.trims()) {
+      if (rows < 1) {
+        break;
+      }
+      if (isDue(trim)) {
+        rows -= trim(entry, trim, rows);
+      }
+    }
+    return Outcome.of(new Reply.Done());
+  }
+
+  private boolean isDue(Command.Trim trim) {
+    return trim.reason() instanceof Command.BySize size
+        ? size.retentionBytes() > 0
+            && Topics.find(tables, trim.topicId())
+                .filter(topic -> topic.retentionBytes() == size.retentionBytes())
+                .isPresent()
+        : Topics.find(tables, trim.topicId()).isPresent();
+  }
+
+  /** Returns the number of rows to count towards the limit. */
+  public int trim(LogEntryInfo entry, Command.Trim trim, int most) {
+    QueueRow row = Queues.find(tables, trim.topicId(), trim.queue());
+    byte[] first = Keys.run(trim.topicId(), trim.queue(), row.firstOffset());
+    byte[] end = Keys.after(Keys.runs(trim.topicId(), trim.queue()));
+    long firstOffset = row.firstOffset();
+    int gone = 0;
+    for (var candidate : tables.range(Table.RUNS, first, end, most)) {
+      StoredRun run = Queues.read(candidate);
+      long behind = run.firstOffset() + run.count();
+      boolean isCut =
+          behind > trim.toOffset()
+              && run.firstOffset() < trim.toOffset()
+              && trim.reason() instanceof Command.ByPurge;
+      if ((behind > trim.toOffset() && !isCut) || isTooYoung(entry, run, trim.reason())) {
+        break;
+      }
+      tables.delete(Table.RUNS, candidate.key());
+      firstOffset = isCut ? trim.toOffset() : behind;
+      gone++;
+      if (isCut) {
+        tables.put(
+            Table.RUNS,
+            Keys.run(trim.topicId(), trim.queue(), firstOffset),
+            Rows.run(run.from(firstOffset)));
+      }
+    }
+    if (gone > 0) {
+      tables.put(
+          Table.CATALOG,
+          Keys.queue(trim.topicId(), trim.queue()),
+          Rows.queue(row.from(firstOffset)));
+    }
+    return gone + 1;
+  }
+
+  private static boolean isTooYoung(LogEntryInfo entry, StoredRun run, Command.TrimReason reason) {
+    // A difference, because the sum of two times may overflow.
+    return reason instanceof Command.ByDisk disk
+        && entry.timeMillis() - run.timeMillis() < Math.max(0, disk.keepMillis());
+  }
+}

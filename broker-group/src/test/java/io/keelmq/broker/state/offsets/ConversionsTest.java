@@ -1,0 +1,112 @@
+package io.keelmq.broker.state.offsets;
+
+import static io.keelmq.broker.state.testing.StateScript.batch;
+import static io.keelmq.broker.state.testing.StateScript.expect;
+import static io.keelmq.broker.state.testing.StateScript.expectRejected;
+import static io.keelmq.broker.state.testing.StateScript.run;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import io.keelmq.broker.state.leases.LeaseRowChecks;
+import io.keelmq.broker.state.model.Command;
+import io.keelmq.broker.state.model.Command.Commit;
+import io.keelmq.broker.state.model.ConsumerGroupSettings;
+import io.keelmq.broker.state.model.ConsumptionKind;
+import io.keelmq.broker.state.model.Limits;
+import io.keelmq.broker.state.model.Rejection;
+import io.keelmq.broker.state.model.Reply;
+import io.keelmq.broker.state.model.StateRecords;
+import io.keelmq.broker.state.testing.LeaseScript;
+import io.keelmq.broker.state.testing.StateScript;
+import java.util.List;
+import java.util.Optional;
+import java.util.OptionalLong;
+import org.junit.jupiter.api.Test;
+
+class ConversionsTest {
+  private final LeaseScript story = new LeaseScript(new StateScript().raised(), false, 3);
+  private final StateScript script = story.script;
+
+  private Reply convert(ConsumptionKind kind, String... topics) {
+    return script.apply(
+        new Command.ConvertConsumerGroup(
+            "billing", ConsumerGroupSettings.of(kind), List.of(topics)));
+  }
+
+  private void commit(String topic, long offset, long epoch) {
+    expect(
+        Reply.Done.class,
+        script.apply(
+            new Command.SetOffsets("billing", topic, List.of(new Commit(0, offset, epoch)))));
+  }
+
+  private List<Long> positions() {
+    return script.view.progress("billing").stream()
+        .map(StateRecords.Progress::committedOffset)
+        .toList();
+  }
+
+  @Test
+  void keepsTheFirstMessageThatIsNotConsumedBothWays() {
+    story.sendPlain(9);
+    story.ack(story.grantTo(6).get(0).id(), 0, 1, 3, 4);
+
+    expect(Reply.Done.class, convert(ConsumptionKind.OFFSET));
+    assertEquals(List.of(2L), positions());
+    commit("orders", 7, Commit.ANY_EPOCH);
+    expect(Reply.Done.class, convert(ConsumptionKind.LEASE));
+
+    assertEquals(7, story.cursor().nextOffset());
+    story.at(LeaseScript.INVISIBLE_MILLIS).advanceTime();
+    assertEquals(List.of(), story.ready());
+    assertEquals(2, story.grantTo(9).get(0).offsets().size());
+    LeaseRowChecks.check(script.tables);
+  }
+
+  @Test
+  void aRepeatChangesNothing() {
+    story.sendPlain(9);
+    convert(ConsumptionKind.OFFSET, "orders");
+    commit("orders", 7, Commit.ANY_EPOCH);
+    long digest = script.state().applied().digest();
+
+    expect(Reply.Done.class, convert(ConsumptionKind.OFFSET, "orders"));
+
+    assertEquals(digest, script.state().applied().digest());
+  }
+
+  @Test
+  void startsAtTheFirstMessageOfATopicThatOnlyOtherBrokerGroupsHaveSeen() {
+    script.topic("elsewhere", 1);
+    script.apply(batch("q", 1, run("elsewhere", 0, 4)));
+
+    convert(ConsumptionKind.OFFSET, "elsewhere", "unknown");
+
+    assertEquals(
+        OptionalLong.of(0),
+        script.view.committed("billing", script.view.topic("elsewhere").orElseThrow().id(), 0));
+  }
+
+  @Test
+  void waitsUntilTheRetriesAreConsumed() {
+    story.sendPlain(1);
+    convert(ConsumptionKind.OFFSET);
+    script.apply(new Command.SendBack("billing", "orders", 0, 0, 1, OptionalLong.of(10)));
+
+    expectRejected(Rejection.NOT_CONVERTIBLE, convert(ConsumptionKind.LEASE));
+    story.at(10).advanceTime();
+    expectRejected(Rejection.NOT_CONVERTIBLE, convert(ConsumptionKind.LEASE));
+    commit("%RETRY%billing", 1, Commit.ANY_EPOCH);
+    expect(Reply.Done.class, convert(ConsumptionKind.LEASE));
+
+    assertEquals(Optional.empty(), script.view.topic("%RETRY%billing"));
+  }
+
+  @Test
+  void refusesOtherSettingsForTheSameKindAndTooManyQueues() {
+    expectRejected(Rejection.NOT_CONVERTIBLE, convert(ConsumptionKind.LEASE));
+    String[] wide = {"a", "b", "c", "d"};
+    List.of(wide).forEach(name -> script.topic(name, Limits.MAX_QUEUES));
+
+    expectRejected(Rejection.NOT_CONVERTIBLE, convert(ConsumptionKind.OFFSET, wide));
+  }
+}
