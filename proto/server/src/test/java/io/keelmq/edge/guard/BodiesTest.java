@@ -80,7 +80,7 @@ class BodiesTest {
   @BeforeAll
   @SuppressWarnings("unchecked")
   static void findAllMethods() throws Exception {
-    try (Stream<Path> files = Files.walk(Path.of("src/main/proto"))) {
+    try (Stream<Path> files = Files.walk(Path.of("../src/main/proto"))) {
       for (Path file : files.filter(Files::isRegularFile).toList()) {
         String text = Files.readString(file);
         Matcher javaPackage = Pattern.compile("java_package = \"(.*)\"").matcher(text);
