@@ -1,5 +1,6 @@
 package io.keelmq.sdk;
 
+import io.keelmq.common.Daemons;
 import io.keelmq.local.Waiting;
 import java.io.BufferedReader;
 import java.io.IOException;
@@ -24,8 +25,7 @@ final class SdkProgram implements AutoCloseable {
   private SdkProgram(Process process, Path log) {
     this.process = process;
     this.log = log;
-    this.reader = new Thread(this::read, "sdk-program");
-    reader.setDaemon(true);
+    this.reader = Daemons.thread(this::read, "sdk-program");
     reader.start();
   }
 

@@ -3,8 +3,8 @@ package io.keelmq.nameserver;
 import io.grpc.CallOptions;
 import io.grpc.MethodDescriptor;
 import io.grpc.stub.ClientCalls;
-import io.grpc.stub.StreamObserver;
 import io.keelmq.common.HostPort;
+import io.keelmq.common.Observers;
 import io.keelmq.common.StatusDetails;
 import io.keelmq.route.TopicLayout;
 import io.keelmq.v1.AdminGrpc;
@@ -84,22 +84,7 @@ final class BrokerQueries {
               .newCall(
                   method, CallOptions.DEFAULT.withDeadlineAfter(millis, TimeUnit.MILLISECONDS)),
           request,
-          new StreamObserver<>() {
-            @Override
-            public void onNext(R response) {
-              result.complete(response);
-            }
-
-            @Override
-            public void onError(Throwable failure) {
-              result.completeExceptionally(failure);
-            }
-
-            @Override
-            public void onCompleted() {
-              // The response has arrived.
-            }
-          });
+          Observers.completing(result));
     } catch (IllegalStateException stopping) {
       result.completeExceptionally(stopping);
     }

@@ -2,6 +2,7 @@ package io.keelmq.nameserver;
 
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
+import io.keelmq.common.Observers;
 import io.keelmq.common.Sizes;
 import io.keelmq.common.StatusDetails;
 import io.keelmq.edge.guard.CallGuard;
@@ -63,7 +64,7 @@ final class RegistryService {
           new ReportOutcome.Rejected(
               Code.TOO_MANY_REQUESTS,
               MAX_STREAMS + " report streams are open, which is the maximum"));
-      return new Refused();
+      return Observers.ignoring();
     }
     var stream = new ReportStream(lastStream.incrementAndGet(), replies);
     replies.disableAutoRequest();
@@ -184,17 +185,5 @@ final class RegistryService {
           "more than one replica claims to be the leader group=%s term=%d: check that no node runs twice"
               .formatted(group, report.getTerm()));
     }
-  }
-
-  /** Ignores messages on a stream that was refused when it was opened. */
-  private static final class Refused implements StreamObserver<ReplicaReport> {
-    @Override
-    public void onNext(ReplicaReport report) {}
-
-    @Override
-    public void onError(Throwable failure) {}
-
-    @Override
-    public void onCompleted() {}
   }
 }

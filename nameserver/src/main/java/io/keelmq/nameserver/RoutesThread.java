@@ -1,5 +1,6 @@
 package io.keelmq.nameserver;
 
+import io.keelmq.common.Daemons;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Executor;
 import java.util.concurrent.Executors;
@@ -14,12 +15,7 @@ import java.util.concurrent.TimeUnit;
 final class RoutesThread implements Executor, AutoCloseable {
 
   private final ScheduledExecutorService thread =
-      Executors.newSingleThreadScheduledExecutor(
-          task -> {
-            var created = new Thread(task, "routes");
-            created.setDaemon(true);
-            return created;
-          });
+      Executors.newSingleThreadScheduledExecutor(Daemons.named("routes"));
 
   /** Skips the task after {@link #close}. */
   @Override

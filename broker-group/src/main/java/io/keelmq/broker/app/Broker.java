@@ -17,6 +17,7 @@ import io.keelmq.broker.serve.remoting.RemotingContext;
 import io.keelmq.broker.serve.remoting.RemotingDrain;
 import io.keelmq.broker.serve.rocketmq.RocketmqProtocols;
 import io.keelmq.broker.state.model.Effect;
+import io.keelmq.common.Daemons;
 import io.keelmq.edge.guard.AccessRules;
 import io.keelmq.edge.guard.EdgeSecurity;
 import io.keelmq.edge.guard.MemberCalls;
@@ -302,12 +303,7 @@ final class Broker {
     BrokerMetrics.memory(metrics, memory, groups::indexBytes, memoryGuard);
     BrokerMetrics.process(metrics, wall);
     ScheduledExecutorService timer =
-        Executors.newSingleThreadScheduledExecutor(
-            task -> {
-              var thread = new Thread(task, "readiness");
-              thread.setDaemon(true);
-              return thread;
-            });
+        Executors.newSingleThreadScheduledExecutor(Daemons.named("readiness"));
     return new Background(memoryGuard, lost, removed, balancer, timer);
   }
 

@@ -3,6 +3,7 @@ package io.keelmq.broker.app;
 import io.keelmq.broker.replica.datadir.Damage;
 import io.keelmq.broker.replica.datadir.StorageFailure;
 import io.keelmq.broker.replica.datadir.StorageLimits;
+import io.keelmq.common.Daemons;
 import io.keelmq.common.Sizes;
 import io.keelmq.server.Metrics;
 import io.keelmq.server.Shutdown;
@@ -143,9 +144,7 @@ final class DiskRepair {
   }
 
   private void begin(Runnable repair) {
-    var thread = new Thread(repair, "disk-repair");
-    thread.setDaemon(true);
-    thread.start();
+    Daemons.thread(repair, "disk-repair").start();
   }
 
   private void repairDamage(Throwable cause) {

@@ -4,6 +4,7 @@ import io.keelmq.broker.ReplicaControl.Refused;
 import io.keelmq.broker.replica.datadir.BrokerFolder;
 import io.keelmq.broker.replica.datadir.UnusableFolderException;
 import io.keelmq.broker.serve.admin.BrokerGroupHosting;
+import io.keelmq.common.Daemons;
 import io.keelmq.server.OpsServer;
 import java.io.IOException;
 import java.nio.file.DirectoryStream;
@@ -246,8 +247,7 @@ final class HostedReplicas implements BrokerGroupHosting {
   void sideBySide(Consumer<HostedReplica> step) throws InterruptedException {
     var threads = new ArrayList<Thread>();
     for (HostedReplica group : all()) {
-      var thread = new Thread(() -> step.accept(group), "end-" + group.name());
-      thread.setDaemon(true);
+      var thread = Daemons.thread(() -> step.accept(group), "end-" + group.name());
       thread.start();
       threads.add(thread);
     }

@@ -2,6 +2,7 @@ package io.keelmq.broker.app;
 
 import io.keelmq.broker.memory.MemoryBudget;
 import io.keelmq.broker.memory.MemoryWatch;
+import io.keelmq.common.Daemons;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Map;
@@ -32,12 +33,7 @@ final class MemoryGuard implements AutoCloseable {
   private final MemoryWatch watch;
   private final LongSupplier nanos;
   private final ScheduledExecutorService thread =
-      Executors.newSingleThreadScheduledExecutor(
-          task -> {
-            var started = new Thread(task, "memory-watch");
-            started.setDaemon(true);
-            return started;
-          });
+      Executors.newSingleThreadScheduledExecutor(Daemons.named("memory-watch"));
 
   /** The current content of {@link #lastExit}. Owned by the thread. */
   private String written = "";

@@ -5,6 +5,7 @@ import com.alipay.sofa.jraft.Node;
 import com.alipay.sofa.jraft.entity.PeerId;
 import io.keelmq.broker.ReplicaControl.Peer;
 import io.keelmq.broker.replica.snapshot.SnapshotTrigger;
+import io.keelmq.common.Daemons;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
@@ -62,8 +63,7 @@ final class NodeView implements SnapshotTrigger.Raft {
    * hangs never ends.
    */
   void awaitEnd(long millis) throws InterruptedException {
-    var joining = new Thread(this::join, "raft-join");
-    joining.setDaemon(true);
+    var joining = Daemons.thread(this::join, "raft-join");
     joining.start();
     joining.join(millis);
     if (joining.isAlive()) {

@@ -1,5 +1,6 @@
 package io.keelmq.broker.replica;
 
+import io.keelmq.common.Daemons;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.Executors;
@@ -33,13 +34,7 @@ final class Pulse {
   synchronized void add(Runnable check) {
     checks.add(check);
     if (thread == null) {
-      thread =
-          Executors.newSingleThreadScheduledExecutor(
-              task -> {
-                var started = new Thread(task, "raft-pulse");
-                started.setDaemon(true);
-                return started;
-              });
+      thread = Executors.newSingleThreadScheduledExecutor(Daemons.named("raft-pulse"));
       thread.scheduleWithFixedDelay(this::beat, MILLIS, MILLIS, TimeUnit.MILLISECONDS);
     }
   }

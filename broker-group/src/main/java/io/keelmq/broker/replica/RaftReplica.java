@@ -25,6 +25,7 @@ import io.keelmq.broker.state.machine.StateView;
 import io.keelmq.broker.state.model.Effect;
 import io.keelmq.broker.state.model.LevelRange;
 import io.keelmq.broker.state.store.RocksTables;
+import io.keelmq.common.Daemons;
 import io.keelmq.failpoint.Failpoint;
 import io.keelmq.server.Metrics;
 import io.keelmq.server.Ticks;
@@ -125,12 +126,7 @@ public final class RaftReplica implements Replica, ReplicaControl {
     ReplicaFolder folder = ReplicaFolder.open(options, departure::damaged);
     departure.of(folder);
     ScheduledExecutorService timer =
-        Executors.newSingleThreadScheduledExecutor(
-            task -> {
-              var thread = new Thread(task, "raft-timer-" + options.name());
-              thread.setDaemon(true);
-              return thread;
-            });
+        Executors.newSingleThreadScheduledExecutor(Daemons.named("raft-timer-" + options.name()));
     var terms = new AppliedTerms();
     var parts =
         new ReplicaParts(

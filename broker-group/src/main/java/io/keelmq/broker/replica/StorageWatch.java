@@ -14,6 +14,7 @@ import io.keelmq.broker.replica.datadir.StorageLimits;
 import io.keelmq.broker.replica.datadir.VoteStorage;
 import io.keelmq.broker.replica.membership.Roster;
 import io.keelmq.broker.replica.membership.TransferTargets;
+import io.keelmq.common.Daemons;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -114,12 +115,7 @@ final class StorageWatch {
             onDamage,
             options.nanos());
     this.thread =
-        Executors.newSingleThreadExecutor(
-            task -> {
-              var started = new Thread(task, "storage-watch-" + options.name());
-              started.setDaemon(true);
-              return started;
-            });
+        Executors.newSingleThreadExecutor(Daemons.named("storage-watch-" + options.name()));
   }
 
   void start() {

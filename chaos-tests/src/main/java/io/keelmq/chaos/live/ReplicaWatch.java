@@ -6,6 +6,7 @@ import io.grpc.ManagedChannel;
 import io.grpc.StatusRuntimeException;
 import io.keelmq.chaos.report.Election;
 import io.keelmq.common.BrokerGroupHeader;
+import io.keelmq.common.Daemons;
 import io.keelmq.local.Node;
 import io.keelmq.local.Waiting;
 import io.keelmq.v1.AdminGrpc;
@@ -59,8 +60,7 @@ final class ReplicaWatch implements AutoCloseable {
 
   void start() {
     for (Node broker : brokers) {
-      var thread = new Thread(() -> watch(broker), "watch-" + broker.id());
-      thread.setDaemon(true);
+      var thread = Daemons.thread(() -> watch(broker), "watch-" + broker.id());
       thread.start();
     }
   }

@@ -1,6 +1,7 @@
 package io.keelmq.chaos.workload;
 
 import io.keelmq.client.KeelClient;
+import io.keelmq.common.Daemons;
 import io.keelmq.local.LocalProgram;
 import io.keelmq.local.Seed;
 import io.keelmq.local.Waiting;
@@ -74,8 +75,7 @@ public final class ConsumerProcess implements Callable<Integer> {
   }
 
   private void start(RecordedConsumer member) {
-    var thread = new Thread(member::run, "crew-" + members.indexOf(member));
-    thread.setDaemon(true);
+    var thread = Daemons.thread(member::run, "crew-" + members.indexOf(member));
     thread.setUncaughtExceptionHandler(
         (who, failure) -> System.err.println(who.getName() + " ended with " + failure));
     thread.start();

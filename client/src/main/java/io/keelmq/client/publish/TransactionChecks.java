@@ -1,5 +1,6 @@
 package io.keelmq.client.publish;
 
+import io.keelmq.common.Daemons;
 import io.keelmq.v1.TransactionCheck;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -45,11 +46,7 @@ final class TransactionChecks {
             0,
             TimeUnit.SECONDS,
             new LinkedBlockingQueue<>(),
-            work -> {
-              var made = new Thread(work, "keelmq-checks");
-              made.setDaemon(true);
-              return made;
-            },
+            Daemons.named("keelmq-checks"),
             new ThreadPoolExecutor.DiscardPolicy());
   }
 

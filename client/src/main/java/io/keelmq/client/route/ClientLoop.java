@@ -1,5 +1,6 @@
 package io.keelmq.client.route;
 
+import io.keelmq.common.Daemons;
 import java.util.concurrent.Future;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.ThreadPoolExecutor;
@@ -26,8 +27,7 @@ public final class ClientLoop {
         new ScheduledThreadPoolExecutor(
             1,
             work -> {
-              var made = new Thread(work, name);
-              made.setDaemon(true);
+              var made = Daemons.thread(work, name);
               thread = made;
               return made;
             },

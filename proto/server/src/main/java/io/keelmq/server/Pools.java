@@ -1,5 +1,6 @@
 package io.keelmq.server;
 
+import io.keelmq.common.Daemons;
 import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.ThreadPoolExecutor;
@@ -28,10 +29,6 @@ public final class Pools {
 
   public static ThreadFactory named(String name) {
     var number = new AtomicInteger();
-    return task -> {
-      var thread = new Thread(task, name + "-" + number.incrementAndGet());
-      thread.setDaemon(true);
-      return thread;
-    };
+    return task -> Daemons.thread(task, name + "-" + number.incrementAndGet());
   }
 }

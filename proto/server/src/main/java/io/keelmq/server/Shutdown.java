@@ -1,5 +1,6 @@
 package io.keelmq.server;
 
+import io.keelmq.common.Daemons;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Queue;
@@ -269,8 +270,6 @@ public final class Shutdown {
   }
 
   private static Thread daemon(String name, Runnable task) {
-    var thread = new Thread(task, name);
-    thread.setDaemon(true);
-    return thread;
+    return Daemons.thread(task, name);
   }
 }

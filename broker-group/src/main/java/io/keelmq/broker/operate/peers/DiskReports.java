@@ -1,10 +1,10 @@
 package io.keelmq.broker.operate.peers;
 
-import io.grpc.stub.StreamObserver;
 import io.keelmq.broker.Leadership;
 import io.keelmq.broker.Replica;
 import io.keelmq.broker.ReplicaControl;
 import io.keelmq.broker.ReplicaControl.DiskTrouble;
+import io.keelmq.common.Observers;
 import io.keelmq.edge.connections.ReplicaChannels;
 import io.keelmq.edge.guard.MemberCalls;
 import io.keelmq.v1.ReportLowDiskRequest;
@@ -57,7 +57,11 @@ public final class DiskReports implements AutoCloseable {
               .withDeadlineAfter(INTERVAL_MILLIS, TimeUnit.MILLISECONDS);
       if (troubles.contains(DiskTrouble.LOW)) {
         leader.reportLowDisk(
-            ReportLowDiskRequest.newBuilder().setNode(node).build(), new Unheard<>());
+            ReportLowDiskRequest.newBuilder().setNode(node).build(),
+            Observers.of(
+                empty -> {},
+                failure ->
+                    LOG.debug("the disk report to the leader failed: {}", failure.toString())));
       }
       boolean onProbation = troubles.contains(DiskTrouble.ON_PROBATION);
       if (onProbation || troubles.contains(DiskTrouble.NOT_STANDING)) {
@@ -65,7 +69,10 @@ public final class DiskReports implements AutoCloseable {
         // report.
         leader.reportNotStanding(
             ReportNotStandingRequest.newBuilder().setNode(node).setOnProbation(onProbation).build(),
-            new Unheard<>());
+            Observers.of(
+                empty -> {},
+                failure ->
+                    LOG.debug("the disk report to the leader failed: {}", failure.toString())));
       }
     } catch (RuntimeException e) {
       // The task of a timer, which never calls a task again that throws.
@@ -76,22 +83,5 @@ public final class DiskReports implements AutoCloseable {
   @Override
   public void close() {
     channels.close();
-  }
-
-  private static final class Unheard<R> implements StreamObserver<R> {
-    @Override
-    public void onNext(R answer) {
-      // The response is empty.
-    }
-
-    @Override
-    public void onError(Throwable failure) {
-      LOG.debug("the disk report to the leader failed: {}", failure.toString());
-    }
-
-    @Override
-    public void onCompleted() {
-      // Nothing to do.
-    }
   }
 }

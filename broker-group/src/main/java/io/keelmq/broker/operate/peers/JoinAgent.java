@@ -1,6 +1,7 @@
 package io.keelmq.broker.operate.peers;
 
 import io.grpc.StatusRuntimeException;
+import io.keelmq.common.Daemons;
 import io.keelmq.common.HostPort;
 import io.keelmq.common.StatusDetails;
 import io.keelmq.edge.guard.MemberCalls;
@@ -47,14 +48,7 @@ public final class JoinAgent implements AutoCloseable {
   public JoinAgent(List<HostPort> nameServers, Joiner joiner, MemberCalls memberCalls) {
     this.routes = new PeerRoutes(nameServers, memberCalls);
     this.joiner = joiner;
-    this.thread =
-        new ScheduledThreadPoolExecutor(
-            1,
-            task -> {
-              var started = new Thread(task, "join");
-              started.setDaemon(true);
-              return started;
-            });
+    this.thread = new ScheduledThreadPoolExecutor(1, Daemons.named("join"));
     thread.setExecuteExistingDelayedTasksAfterShutdownPolicy(false);
   }
 

@@ -3,6 +3,7 @@ package io.keelmq.broker.operate.peers;
 import io.grpc.ClientInterceptor;
 import io.grpc.StatusRuntimeException;
 import io.keelmq.common.BrokerGroupHeader;
+import io.keelmq.common.Daemons;
 import io.keelmq.edge.connections.ReplicaChannels;
 import io.keelmq.edge.guard.MemberCalls;
 import io.keelmq.server.Ticks;
@@ -55,14 +56,7 @@ final class PeerPolls implements AutoCloseable {
             MOST_CHANNELS, "this replica is shutting down", memberCalls.credentials());
     this.memberCalls = memberCalls;
     this.callMillis = callMillis;
-    this.thread =
-        new ScheduledThreadPoolExecutor(
-            1,
-            task -> {
-              var started = new Thread(task, name);
-              started.setDaemon(true);
-              return started;
-            });
+    this.thread = new ScheduledThreadPoolExecutor(1, Daemons.named(name));
   }
 
   /**

@@ -1,5 +1,6 @@
 package io.keelmq.broker.operate.peers;
 
+import io.keelmq.common.Daemons;
 import io.keelmq.common.HostPort;
 import io.keelmq.edge.guard.MemberCalls;
 import io.keelmq.server.Ticks;
@@ -47,14 +48,7 @@ public final class RegistryAgent implements AutoCloseable {
       ReplicaFacts facts,
       DoubleSupplier jitter,
       MemberCalls memberCalls) {
-    registryThread =
-        new ScheduledThreadPoolExecutor(
-            1,
-            task -> {
-              var thread = new Thread(task, "registry");
-              thread.setDaemon(true);
-              return thread;
-            });
+    registryThread = new ScheduledThreadPoolExecutor(1, Daemons.named("registry"));
     registryThread.setExecuteExistingDelayedTasksAfterShutdownPolicy(false);
     registryThread.setRemoveOnCancelPolicy(true);
     links =

@@ -1,6 +1,7 @@
 package io.keelmq.broker.replica.datadir;
 
 import io.keelmq.broker.state.store.RocksTables;
+import io.keelmq.common.Daemons;
 import io.keelmq.raftlog.Scrub;
 import io.keelmq.raftlog.SegmentedLog;
 import io.keelmq.raftlog.disk.DiskException;
@@ -64,8 +65,7 @@ public final class LogScrub {
     this.hasOthers = hasOthers;
     this.onDamage = onDamage;
     this.nanos = nanos;
-    this.thread = new Thread(this::run, "scrub-" + node);
-    thread.setDaemon(true);
+    this.thread = Daemons.thread(this::run, "scrub-" + node);
   }
 
   public void start() {

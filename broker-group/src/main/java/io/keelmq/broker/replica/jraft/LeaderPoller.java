@@ -2,6 +2,7 @@ package io.keelmq.broker.replica.jraft;
 
 import com.alipay.sofa.jraft.entity.PeerId;
 import io.keelmq.broker.replica.membership.LeadershipView;
+import io.keelmq.common.Daemons;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
@@ -53,13 +54,7 @@ public final class LeaderPoller {
     this.leaderOfRaft = leaderOfRaft;
     this.nanos = nanos;
     this.polledAtNanos = nanos.getAsLong();
-    this.thread =
-        Executors.newSingleThreadExecutor(
-            task -> {
-              var started = new Thread(task, "leader-poll-" + node);
-              started.setDaemon(true);
-              return started;
-            });
+    this.thread = Executors.newSingleThreadExecutor(Daemons.named("leader-poll-" + node));
   }
 
   /**

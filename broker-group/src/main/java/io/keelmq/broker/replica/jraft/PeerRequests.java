@@ -13,6 +13,7 @@ import com.alipay.sofa.jraft.rpc.RpcRequests.RequestVoteResponse;
 import com.alipay.sofa.jraft.rpc.impl.core.AppendEntriesRequestProcessor;
 import com.alipay.sofa.jraft.rpc.impl.core.GetFileRequestProcessor;
 import io.keelmq.broker.replica.snapshot.Snapshots.Published;
+import io.keelmq.common.Daemons;
 import java.util.Optional;
 import java.util.concurrent.Executor;
 import java.util.concurrent.LinkedBlockingQueue;
@@ -123,12 +124,8 @@ public final class PeerRequests {
             60,
             TimeUnit.SECONDS,
             new LinkedBlockingQueue<>(QUEUED_REQUESTS),
-            task -> {
-              var thread =
-                  new Thread(task, threads == 1 ? name : name + "-" + number.incrementAndGet());
-              thread.setDaemon(true);
-              return thread;
-            });
+            task ->
+                Daemons.thread(task, threads == 1 ? name : name + "-" + number.incrementAndGet()));
     pool.allowCoreThreadTimeOut(true);
     return pool;
   }

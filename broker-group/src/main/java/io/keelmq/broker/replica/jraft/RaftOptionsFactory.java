@@ -6,6 +6,7 @@ import com.alipay.sofa.jraft.util.ThreadPoolsFactory;
 import com.alipay.sofa.jraft.util.concurrent.DefaultFixedThreadsExecutorGroup;
 import com.alipay.sofa.jraft.util.concurrent.FixedThreadsExecutorGroup;
 import io.keelmq.broker.memory.MemoryBudget;
+import io.keelmq.common.Daemons;
 import io.keelmq.server.Dialer;
 import io.keelmq.server.tls.Certificates;
 import java.time.Duration;
@@ -124,11 +125,7 @@ public final class RaftOptionsFactory {
             TimeUnit.SECONDS,
             // Unbounded by design; the entries in flight limit its length.
             new LinkedBlockingQueue<>(),
-            task -> {
-              var thread = new Thread(task, name);
-              thread.setDaemon(true);
-              return thread;
-            });
+            Daemons.named(name));
     pool.allowCoreThreadTimeOut(true);
     return pool;
   }

@@ -6,6 +6,7 @@ import com.alipay.sofa.jraft.util.timer.RaftTimerFactory;
 import com.alipay.sofa.jraft.util.timer.Timeout;
 import com.alipay.sofa.jraft.util.timer.Timer;
 import com.alipay.sofa.jraft.util.timer.TimerTask;
+import io.keelmq.common.Daemons;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ScheduledFuture;
@@ -87,11 +88,7 @@ public final class RaftTimers implements RaftTimerFactory {
     Threads() {
       super(
           LEAST_THREADS,
-          task -> {
-            var thread = new Thread(task, "raft-timeouts-" + STARTED.incrementAndGet());
-            thread.setDaemon(true);
-            return thread;
-          });
+          task -> Daemons.thread(task, "raft-timeouts-" + STARTED.incrementAndGet()));
       setRemoveOnCancelPolicy(true);
     }
 

@@ -10,6 +10,7 @@ import io.keelmq.broker.state.codec.LogEntryBytes;
 import io.keelmq.broker.state.machine.StateView;
 import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.LevelRange;
+import io.keelmq.common.Daemons;
 import io.keelmq.common.Sizes;
 import io.keelmq.v1.log.LogCommand;
 import java.nio.ByteBuffer;
@@ -123,8 +124,7 @@ public final class Proposer {
     this.memory = memory;
     this.diskFull = diskFull;
     this.partial = new PartialBatches(cpuShortage);
-    this.thread = new Thread(this::run, "raft-proposer-" + name);
-    this.thread.setDaemon(true);
+    this.thread = Daemons.thread(this::run, "raft-proposer-" + name);
   }
 
   public void start() {

@@ -1,5 +1,6 @@
 package io.keelmq.broker.replica.replication;
 
+import io.keelmq.common.Daemons;
 import java.util.ArrayDeque;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.Semaphore;
@@ -38,11 +39,7 @@ public final class Replies {
             0,
             TimeUnit.SECONDS,
             new LinkedBlockingQueue<>(),
-            task -> {
-              var started = new Thread(task, "raft-replies-" + name);
-              started.setDaemon(true);
-              return started;
-            },
+            Daemons.named("raft-replies-" + name),
             new ThreadPoolExecutor.DiscardPolicy());
   }
 

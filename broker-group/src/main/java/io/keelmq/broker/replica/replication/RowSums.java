@@ -7,6 +7,7 @@ import io.keelmq.broker.state.store.RocksTables;
 import io.keelmq.broker.state.store.StoreException;
 import io.keelmq.broker.state.table.RowHash;
 import io.keelmq.broker.state.table.Table;
+import io.keelmq.common.Daemons;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -107,9 +108,7 @@ public final class RowSums {
     PinnedRows rows = store.pin();
     reading = true;
     // This happens rarely enough to start a thread each time.
-    var thread = new Thread(() -> tryRead(now.index(), rows, of), "row-sum-" + node);
-    thread.setDaemon(true);
-    thread.start();
+    Daemons.thread(() -> tryRead(now.index(), rows, of), "row-sum-" + node).start();
   }
 
   private void tryRead(long index, PinnedRows rows, long of) {

@@ -14,6 +14,7 @@ import com.alipay.sofa.jraft.util.ByteBufferCollector;
 import io.keelmq.broker.replica.datadir.BadSnapshotException;
 import io.keelmq.broker.replica.datadir.SnapshotFile;
 import io.keelmq.broker.replica.datadir.SnapshotListing;
+import io.keelmq.common.Daemons;
 import io.keelmq.failpoint.Failpoint;
 import io.keelmq.raftlog.SegmentedLog;
 import java.io.IOException;
@@ -70,8 +71,7 @@ final class SnapshotDownload extends SnapshotCopier {
     this.log = log;
     this.seeds = seeds;
     this.counters = counters;
-    this.thread = new Thread(this::run, "snapshot-download-" + node);
-    thread.setDaemon(true);
+    this.thread = Daemons.thread(this::run, "snapshot-download-" + node);
   }
 
   /** Returns false if the leader cannot be reached. */

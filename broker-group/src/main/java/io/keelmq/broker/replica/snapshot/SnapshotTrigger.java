@@ -4,6 +4,7 @@ import com.alipay.sofa.jraft.Closure;
 import io.keelmq.broker.ReplicaControl.Refused;
 import io.keelmq.broker.ReplicaControl.Snapshot;
 import io.keelmq.broker.replica.replication.ApplyLoop;
+import io.keelmq.common.Daemons;
 import io.keelmq.raftlog.SegmentedLog;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -116,12 +117,7 @@ public final class SnapshotTrigger {
 
   /** The thread on which snapshots are requested and finished. */
   public static ExecutorService thread(String node) {
-    return Executors.newSingleThreadExecutor(
-        task -> {
-          var thread = new Thread(task, "snapshot-" + node);
-          thread.setDaemon(true);
-          return thread;
-        });
+    return Executors.newSingleThreadExecutor(Daemons.named("snapshot-" + node));
   }
 
   /** The bytes by which the log has grown since the last snapshot. */

@@ -9,6 +9,7 @@ import io.keelmq.broker.SnapshotCopy;
 import io.keelmq.broker.serve.rpc.ReportedIdentity;
 import io.keelmq.broker.serve.rpc.RpcError;
 import io.keelmq.broker.serve.rpc.ServerContext;
+import io.keelmq.common.Daemons;
 import io.keelmq.v1.Code;
 import io.keelmq.v1.CopySnapshotResponse;
 import io.keelmq.v1.SnapshotFile;
@@ -81,8 +82,8 @@ final class SnapshotSending {
                 receiver.refuse(ReplicaCalls.refusal(failure));
                 return;
               }
-              var thread = new Thread(() -> send(snapshot, receiver), "keelmq-snapshot-sending");
-              thread.setDaemon(true);
+              var thread =
+                  Daemons.thread(() -> send(snapshot, receiver), "keelmq-snapshot-sending");
               thread.start();
             });
   }

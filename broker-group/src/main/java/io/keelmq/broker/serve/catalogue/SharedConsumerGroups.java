@@ -1,15 +1,14 @@
 package io.keelmq.broker.serve.catalogue;
 
 import io.grpc.Context;
-import io.grpc.stub.StreamObserver;
 import io.keelmq.broker.ProposalOutcome;
 import io.keelmq.broker.serve.rpc.ReplyMapper;
 import io.keelmq.broker.serve.rpc.ServerContext;
 import io.keelmq.broker.state.machine.StateView;
 import io.keelmq.broker.state.model.ConsumerGroupSettings;
 import io.keelmq.broker.state.model.ConsumptionKind;
+import io.keelmq.common.Observers;
 import io.keelmq.v1.AdminGrpc;
-import io.keelmq.v1.ConsumerGroup;
 import io.keelmq.v1.CreateConsumerGroupRequest;
 import java.util.Optional;
 import java.util.function.Consumer;
@@ -111,22 +110,7 @@ public record SharedConsumerGroups(ServerContext context, CatalogueFollower foll
         () ->
             AdminGrpc.newStub(first.get().forwarder().to(leader.get()))
                 .withDeadline(context.deadline(CALL_MILLIS))
-                .createConsumerGroup(request, new Ended(then)));
-  }
-
-  /** Another client may have created the group meanwhile, with other settings: these are used. */
-  private record Ended(Runnable then) implements StreamObserver<ConsumerGroup> {
-    @Override
-    public void onNext(ConsumerGroup created) {}
-
-    @Override
-    public void onError(Throwable failure) {
-      then.run();
-    }
-
-    @Override
-    public void onCompleted() {
-      then.run();
-    }
+                .createConsumerGroup(
+                    request, Observers.of(created -> {}, failure -> then.run(), then)));
   }
 }

@@ -4,6 +4,7 @@ import io.grpc.ManagedChannel;
 import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
 import io.grpc.netty.shaded.io.netty.channel.ChannelOption;
 import io.grpc.stub.StreamObserver;
+import io.keelmq.common.Daemons;
 import io.keelmq.common.HostPort;
 import io.keelmq.common.StatusDetails;
 import io.keelmq.edge.guard.MemberCalls;
@@ -51,14 +52,7 @@ public final class RouteWatch implements KnownRoutes, AutoCloseable {
   public RouteWatch(List<HostPort> nameServers, DoubleSupplier jitter, MemberCalls memberCalls) {
     this.jitter = jitter;
     this.complete = nameServers.isEmpty();
-    this.thread =
-        new ScheduledThreadPoolExecutor(
-            1,
-            task -> {
-              var started = new Thread(task, "routes");
-              started.setDaemon(true);
-              return started;
-            });
+    this.thread = new ScheduledThreadPoolExecutor(1, Daemons.named("routes"));
     thread.setExecuteExistingDelayedTasksAfterShutdownPolicy(false);
     this.watches = nameServers.stream().map(server -> new Watch(server, memberCalls)).toList();
   }

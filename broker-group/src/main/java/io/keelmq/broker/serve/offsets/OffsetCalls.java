@@ -2,7 +2,6 @@ package io.keelmq.broker.serve.offsets;
 
 import io.grpc.Context;
 import io.grpc.MethodDescriptor;
-import io.grpc.stub.StreamObserver;
 import io.keelmq.broker.serve.rpc.BrokerGroups;
 import io.keelmq.broker.serve.rpc.LeaderCall;
 import io.keelmq.broker.serve.rpc.ServerContext;
@@ -11,6 +10,7 @@ import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.Limits;
 import io.keelmq.broker.state.model.LockOwner;
 import io.keelmq.broker.state.model.Names;
+import io.keelmq.common.Observers;
 import io.keelmq.common.StatusDetails;
 import io.keelmq.v1.Code;
 import io.keelmq.v1.GetPositionRequest;
@@ -264,7 +264,7 @@ public record OffsetCalls(BrokerGroups groups) {
     LeaderCall.AtLeader<R> here = atLeader.apply(new OffsetsAtLeader(context.get()), request);
     // In the root context the call is this broker's own, which the leader admits.
     Context.ROOT.run(
-        () -> LeaderCall.start(context.get(), method, request, here, new Completes<>(result)));
+        () -> LeaderCall.start(context.get(), method, request, here, Observers.completing(result)));
     return result;
   }
 
@@ -280,20 +280,5 @@ public record OffsetCalls(BrokerGroups groups) {
 
   private static <R> CompletableFuture<R> failed(Code code, String message) {
     return CompletableFuture.failedFuture(StatusDetails.toException(code, message));
-  }
-
-  private record Completes<R>(CompletableFuture<R> result) implements StreamObserver<R> {
-    @Override
-    public void onNext(R response) {
-      result.complete(response);
-    }
-
-    @Override
-    public void onError(Throwable failure) {
-      result.completeExceptionally(failure);
-    }
-
-    @Override
-    public void onCompleted() {}
   }
 }

@@ -9,6 +9,7 @@ import io.keelmq.broker.serve.rocketmq.wire.CallerChecks;
 import io.keelmq.broker.serve.rocketmq.wire.ResourceChecks;
 import io.keelmq.broker.serve.rocketmq.wire.Statuses;
 import io.keelmq.broker.serve.rpc.LeaderForwarder;
+import io.keelmq.common.Observers;
 import io.keelmq.rocketmq.Caller;
 import io.keelmq.rocketmq.v2.HeartbeatRequest;
 import io.keelmq.rocketmq.v2.HeartbeatResponse;
@@ -43,7 +44,7 @@ record Heartbeats(ServiceContext served, ServedBrokerGroups groups) {
     }
     for (ServiceContext group : concerned()) {
       group.clients().seen(from.clientId());
-      notifyLeader(group, from, leader -> leader.heartbeat(request, new IgnoredAnswer<>()));
+      notifyLeader(group, from, leader -> leader.heartbeat(request, Observers.ignoring()));
     }
     caller.answer(HeartbeatResponse.newBuilder().setStatus(Statuses.OK).build());
   }
@@ -105,7 +106,7 @@ record Heartbeats(ServiceContext served, ServedBrokerGroups groups) {
         from,
         leader ->
             leader.notifyClientTermination(
-                NotifyClientTerminationRequest.getDefaultInstance(), new IgnoredAnswer<>()));
+                NotifyClientTerminationRequest.getDefaultInstance(), Observers.ignoring()));
   }
 
   private static void notifyLeader(

@@ -81,8 +81,7 @@ final class HeldHandler {
         origin,
         topic,
         handle.held(),
-        MappedAnswer.to(
-            caller,
+        caller.converting(
             response ->
                 RecallMessageResponse.newBuilder()
                     .setStatus(Statuses.OK)
@@ -149,8 +148,7 @@ final class HeldHandler {
         topic,
         handle.held(),
         commit,
-        MappedAnswer.to(
-            caller,
+        caller.converting(
             response -> EndTransactionResponse.newBuilder().setStatus(Statuses.OK).build()));
   }
 

@@ -12,6 +12,7 @@ import io.keelmq.broker.serve.rocketmq.wire.Times;
 import io.keelmq.broker.serve.rpc.HeldName;
 import io.keelmq.broker.serve.rpc.ReplyMapper;
 import io.keelmq.broker.serve.rpc.ServerContext;
+import io.keelmq.common.Observers;
 import io.keelmq.rocketmq.Caller;
 import io.keelmq.rocketmq.v2.Code;
 import io.keelmq.rocketmq.v2.Encoding;
@@ -175,25 +176,15 @@ public final class SendHandler {
 
     StreamObserver<SendResponse> of(int index) {
       String messageId = messages.get(index).getSystemProperties().getMessageId();
-      return new StreamObserver<>() {
-        @Override
-        public void onNext(SendResponse response) {
-          set(index, entry(messages.get(index), response));
-        }
-
-        @Override
-        public void onError(Throwable failure) {
-          set(
-              index,
-              SendResultEntry.newBuilder()
-                  .setStatus(UnaryCaller.status(failure))
-                  .setMessageId(messageId)
-                  .build());
-        }
-
-        @Override
-        public void onCompleted() {}
-      };
+      return Observers.of(
+          response -> set(index, entry(messages.get(index), response)),
+          failure ->
+              set(
+                  index,
+                  SendResultEntry.newBuilder()
+                      .setStatus(UnaryCaller.status(failure))
+                      .setMessageId(messageId)
+                      .build()));
     }
 
     private void set(int index, SendResultEntry result) {

@@ -13,6 +13,7 @@ import io.keelmq.broker.serve.rpc.ForwardedMethod;
 import io.keelmq.broker.serve.rpc.LeaderCall;
 import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.Limits;
+import io.keelmq.common.Observers;
 import io.keelmq.rocketmq.Caller;
 import io.keelmq.rocketmq.Sdk;
 import io.keelmq.rocketmq.v2.AckMessageEntry;
@@ -75,7 +76,7 @@ final class SettleHandler {
         handle -> request.addEntries(AckMessageEntry.newBuilder().setReceiptHandle(handle)));
     // If this fails, the leases expire at their deadlines. Runs in the root context, because the
     // context of the client's call has ended.
-    Context.ROOT.run(() -> ack(from, request.build(), true, new IgnoredAnswer<>()));
+    Context.ROOT.run(() -> ack(from, request.build(), true, Observers.ignoring()));
   }
 
   private void ack(

@@ -4,6 +4,7 @@ import io.grpc.stub.StreamObserver;
 import io.keelmq.broker.serve.rocketmq.wire.Statuses;
 import io.keelmq.broker.serve.rpc.LeaderForwarder;
 import io.keelmq.broker.serve.rpc.RpcError;
+import io.keelmq.common.Observers;
 import io.keelmq.common.StatusDetails;
 import io.keelmq.rocketmq.v2.Status;
 import io.keelmq.v1.ErrorDetail;
@@ -25,6 +26,12 @@ public final class UnaryCaller<R> implements StreamObserver<R> {
   public UnaryCaller(StreamObserver<R> caller, Function<Status, R> failed) {
     this.caller = caller;
     this.failed = failed;
+  }
+
+  /** Takes the response of another call, and answers this caller with its conversion. */
+  <Q> StreamObserver<Q> converting(Function<Q, R> convert) {
+    return Observers.of(
+        response -> onNext(convert.apply(response)), this::onError, this::onCompleted);
   }
 
   @Override

@@ -15,6 +15,7 @@ import io.grpc.ServerCallHandler;
 import io.grpc.ServerInterceptor;
 import io.grpc.stub.StreamObserver;
 import io.keelmq.common.BrokerGroupHeader;
+import io.keelmq.common.Observers;
 import io.keelmq.edge.connections.ReplicaChannels;
 import io.keelmq.edge.guard.CallGuard;
 import io.keelmq.edge.guard.MemberCalls;
@@ -183,28 +184,10 @@ public final class LeaderForwarder implements AutoCloseable {
   public <R> void report(
       String address, UnaryCall<R> unary, Runnable heard, Consumer<Throwable> unheard) {
     try {
-      Context.ROOT.run(() -> unary.callLeader(to(address), new Answer<>(heard, unheard)));
+      Context.ROOT.run(
+          () -> unary.callLeader(to(address), Observers.of(empty -> {}, unheard, heard)));
     } catch (RuntimeException e) {
       unheard.accept(e);
-    }
-  }
-
-  private record Answer<R>(Runnable heard, Consumer<Throwable> unheard)
-      implements StreamObserver<R> {
-
-    @Override
-    public void onNext(R answer) {
-      // The response is empty.
-    }
-
-    @Override
-    public void onError(Throwable failure) {
-      unheard.accept(failure);
-    }
-
-    @Override
-    public void onCompleted() {
-      heard.run();
     }
   }
 

@@ -3,6 +3,7 @@ package io.keelmq.bench.stress;
 import com.google.protobuf.ByteString;
 import io.grpc.ManagedChannel;
 import io.grpc.StatusRuntimeException;
+import io.keelmq.common.Daemons;
 import io.keelmq.local.LocalCluster;
 import io.keelmq.local.Node;
 import io.keelmq.local.ProcessStatus;
@@ -200,8 +201,7 @@ final class BrokerMonitor implements AutoCloseable {
     Pulse(Node node) {
       channel = LoadContext.connect(node);
       client = "pulse-" + node.id() + "-" + System.nanoTime();
-      thread = new Thread(this::run, "pulse-" + node.id());
-      thread.setDaemon(true);
+      thread = Daemons.thread(this::run, "pulse-" + node.id());
     }
 
     private void run() {

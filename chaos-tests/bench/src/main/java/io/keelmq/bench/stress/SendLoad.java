@@ -5,6 +5,7 @@ import io.keelmq.client.KeelException;
 import io.keelmq.client.OutgoingMessage;
 import io.keelmq.client.Producer;
 import io.keelmq.client.Receipt;
+import io.keelmq.common.Daemons;
 import io.keelmq.local.Seed;
 import io.keelmq.local.Waiting;
 import java.util.ArrayList;
@@ -84,8 +85,7 @@ final class SendLoad implements Load {
     Sender(int number) {
       long buffer = Math.max(LEAST_BUFFER_BYTES, 2L * inFlight * bodyBytes);
       producer = client.producer().bufferBytes(buffer).deliveryTimeout(stage.delivery()).open();
-      thread = new Thread(this::run, topic + "-" + number);
-      thread.setDaemon(true);
+      thread = Daemons.thread(this::run, topic + "-" + number);
     }
 
     private void run() {

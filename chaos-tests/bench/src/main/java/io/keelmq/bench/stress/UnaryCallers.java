@@ -6,6 +6,7 @@ import io.grpc.ManagedChannel;
 import io.grpc.Metadata;
 import io.grpc.StatusRuntimeException;
 import io.grpc.stub.MetadataUtils;
+import io.keelmq.common.Daemons;
 import io.keelmq.local.Node;
 import io.keelmq.local.Seed;
 import io.keelmq.local.Waiting;
@@ -72,8 +73,7 @@ final class UnaryCallers implements Load {
       ManagedChannel channel = LoadContext.connect(leader);
       String client = "unary-" + i;
       Call call = i % 2 == 0 ? ours(channel, client) : rocketmq(channel, client);
-      var thread = new Thread(() -> run(call, client), client);
-      thread.setDaemon(true);
+      var thread = Daemons.thread(() -> run(call, client), client);
       channels.add(channel);
       threads.add(thread);
       thread.start();

@@ -5,6 +5,7 @@ import io.keelmq.client.ConsumedMessage;
 import io.keelmq.client.KeelClient;
 import io.keelmq.client.OutcomeUnknown;
 import io.keelmq.client.Unavailable;
+import io.keelmq.common.Daemons;
 import io.keelmq.local.LocalProgram;
 import java.io.BufferedOutputStream;
 import java.io.DataOutputStream;
@@ -57,8 +58,7 @@ public final class DemoConsumer implements Callable<Integer> {
 
   @Override
   public Integer call() throws IOException {
-    var watch = new Thread(this::awaitEndOfInput, "end-of-input");
-    watch.setDaemon(true);
+    var watch = Daemons.thread(this::awaitEndOfInput, "end-of-input");
     watch.start();
     try (var client = KeelClient.connect(endpoints);
         var consumer = client.consumer().group(group).topic(topic).open()) {

@@ -2,6 +2,7 @@ package io.keelmq.local.demo;
 
 import io.keelmq.client.KeelClient;
 import io.keelmq.client.KeelException;
+import io.keelmq.common.Daemons;
 import io.keelmq.local.ClusterFailure;
 import io.keelmq.local.Distribution;
 import io.keelmq.local.LocalCluster;
@@ -54,8 +55,7 @@ final class DemoConsumerGroup implements AutoCloseable {
               .redirectError(
                   NodeLauncher.logFile(cluster.dir(), "consumer-" + (number + 1)).toFile())
               .start();
-      var listener = new Thread(() -> listen(number, process), "consumer-" + number);
-      listener.setDaemon(true);
+      var listener = Daemons.thread(() -> listen(number, process), "consumer-" + number);
       listener.start();
       members.add(new Member(number, process, listener));
     } catch (IOException e) {

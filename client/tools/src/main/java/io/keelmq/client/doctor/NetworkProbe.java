@@ -7,6 +7,7 @@ import io.keelmq.client.KeelClient;
 import io.keelmq.client.KeelException;
 import io.keelmq.client.doctor.Observation.AddressSeen;
 import io.keelmq.client.doctor.Observation.Place;
+import io.keelmq.common.Daemons;
 import io.keelmq.common.HostPort;
 import io.keelmq.v1.Activity;
 import io.keelmq.v1.ConsumerGroupDescription;
@@ -126,7 +127,8 @@ public final class NetworkProbe implements Examination.Probe {
             .flatMap(group -> group.replicas().stream())
             .filter(replica -> replica.reports() || replica.reachable())
             .toList();
-    ExecutorService threads = Executors.newFixedThreadPool(MAX_THREADS, NetworkProbe::daemon);
+    ExecutorService threads =
+        Executors.newFixedThreadPool(MAX_THREADS, Daemons.named("keelmq-doctor"));
     try {
       var connecting = new TreeMap<String, CompletableFuture<AddressSeen>>();
       // A broker has one page for all its groups.
@@ -193,12 +195,6 @@ public final class NetworkProbe implements Examination.Probe {
       // The findings have only their counts.
       return List.of();
     }
-  }
-
-  private static Thread daemon(Runnable work) {
-    var thread = new Thread(work, "keelmq-doctor");
-    thread.setDaemon(true);
-    return thread;
   }
 
   private CompletableFuture<AddressSeen> connect(String address, Executor threads) {

@@ -1,5 +1,6 @@
 package io.keelmq.client.cli.base;
 
+import io.keelmq.common.Daemons;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
@@ -19,12 +20,7 @@ public final class ProgressLine implements AutoCloseable {
   private final Console console;
   private final Supplier<String> text;
   private final ScheduledExecutorService timer =
-      Executors.newSingleThreadScheduledExecutor(
-          task -> {
-            var thread = new Thread(task, "keelmq-progress");
-            thread.setDaemon(true);
-            return thread;
-          });
+      Executors.newSingleThreadScheduledExecutor(Daemons.named("keelmq-progress"));
   private boolean shown;
 
   private ProgressLine(Console console, Supplier<String> text) {

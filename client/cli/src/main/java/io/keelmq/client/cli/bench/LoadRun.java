@@ -4,6 +4,7 @@ import io.keelmq.client.KeelException;
 import io.keelmq.client.OutgoingMessage;
 import io.keelmq.client.Producer;
 import io.keelmq.client.Receipt;
+import io.keelmq.common.Daemons;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;
@@ -77,8 +78,7 @@ final class LoadRun implements AutoCloseable {
     for (int i = 0; i < sinks.size(); i++) {
       Producer sink = sinks.get(i);
       int number = i;
-      var thread = new Thread(() -> produce(sink, number), "keelmq-bench-" + i);
-      thread.setDaemon(true);
+      var thread = Daemons.thread(() -> produce(sink, number), "keelmq-bench-" + i);
       threads.add(thread);
       thread.start();
     }
