@@ -23,6 +23,7 @@ class PreviewsTest {
   @BeforeEach
   void createTopic() {
     keelmq.broker.createTopic("orders");
+    keelmq.broker.createTopic("other");
     keelmq.broker.admin().createConsumerGroup("billing", ConsumerGroupKind.OFFSET);
     keelmq.broker.admin().createConsumerGroup("shipping", ConsumerGroupKind.LEASE);
     BusyConsumerGroups.plantIn(keelmq.broker.proxy);
