@@ -7,6 +7,7 @@ import io.keelmq.client.Unavailable;
 import io.keelmq.client.route.ClientCore;
 import io.keelmq.client.route.Failures;
 import io.keelmq.client.route.LeaderRouting;
+import io.keelmq.client.route.PacedStream;
 import io.keelmq.client.route.RetryPolicy;
 import io.keelmq.common.Durations;
 import io.keelmq.v1.Code;
@@ -24,7 +25,7 @@ import org.slf4j.LoggerFactory;
  * stops answering or violates the protocol, or the leader changes. Owned by the loop, except {@link
  * #complaint} and {@link #lastError}.
  */
-final class ConsumeLink implements ConsumeStream.Events {
+final class ConsumeLink implements PacedStream.Events<ConsumeResponse> {
 
   private static final Logger LOG = LoggerFactory.getLogger(ConsumeLink.class);
 
@@ -142,7 +143,7 @@ final class ConsumeLink implements ConsumeStream.Events {
       return;
     }
     ConsumeStream opening = stream;
-    stream.start(events.open());
+    stream.open(events.open());
     stream.askForMore();
     core.loop()
         .schedule(
@@ -211,7 +212,7 @@ final class ConsumeLink implements ConsumeStream.Events {
   }
 
   @Override
-  public void response(ConsumeStream from, ConsumeResponse response) {
+  public void response(PacedStream<?, ?> from, ConsumeResponse response) {
     progressNanos = core.loop().nanoTime();
     if (opened == response.hasOpened()) {
       breach(
@@ -224,7 +225,7 @@ final class ConsumeLink implements ConsumeStream.Events {
   }
 
   @Override
-  public void ended(ConsumeStream from, Status status, Throwable failure) {
+  public void ended(PacedStream<?, ?> from, Status status, Throwable failure) {
     if (status.isOk()) {
       if (endAsked) {
         stream = null;

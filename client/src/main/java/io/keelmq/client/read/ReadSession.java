@@ -1,5 +1,6 @@
 package io.keelmq.client.read;
 
+import io.grpc.MethodDescriptor;
 import io.grpc.Status;
 import io.keelmq.client.ClientClosed;
 import io.keelmq.client.MessagesTrimmed;
@@ -9,7 +10,9 @@ import io.keelmq.client.Unavailable;
 import io.keelmq.client.route.ClientCore;
 import io.keelmq.client.route.Failures;
 import io.keelmq.client.route.LeaderRouting;
+import io.keelmq.client.route.PacedStream;
 import io.keelmq.client.route.RetryPolicy;
+import io.keelmq.common.SharedBytes;
 import io.keelmq.v1.Code;
 import io.keelmq.v1.ErrorDetail;
 import io.keelmq.v1.ReadBatch;
@@ -17,6 +20,7 @@ import io.keelmq.v1.ReadFrom;
 import io.keelmq.v1.ReadOpened;
 import io.keelmq.v1.ReadRequest;
 import io.keelmq.v1.ReadResponse;
+import io.keelmq.v1.StreamsGrpc;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -35,7 +39,11 @@ import java.util.concurrent.atomic.AtomicBoolean;
  * limit, and continues at the next offset of each queue when a stream ends. Owned by the loop,
  * except {@link #start}, {@link #taken} and {@link #close}.
  */
-final class ReadSession implements ReadStream.Events {
+final class ReadSession implements PacedStream.Events<ReadResponse> {
+
+  private static final int RESPONSES_ASKED_FOR = 8;
+  private static final MethodDescriptor<ReadRequest, ReadResponse> READ =
+      SharedBytes.inResponses(StreamsGrpc.getReadMethod(), ReadResponse.parser());
 
   /** A replica that has not opened a stream by then is left. */
   static final long OPEN_MILLIS = 5_000;
@@ -68,7 +76,7 @@ final class ReadSession implements ReadStream.Events {
   private final String group;
   private StartAt.Fixed from;
   private SortedMap<Integer, Long> committed;
-  private ReadStream stream;
+  private PacedStream<ReadRequest, ReadResponse> stream;
   private boolean streamOpened;
   private boolean reconnecting;
   private boolean done;
@@ -155,13 +163,16 @@ final class ReadSession implements ReadStream.Events {
       return;
     }
     try {
-      stream = new ReadStream(core.loop(), core.channels(), target.get(), this);
+      stream =
+          new PacedStream<>(
+              core.loop(), core.channels(), target.get(), READ, RESPONSES_ASKED_FOR, this);
     } catch (ClientClosed e) {
       return;
     }
     streamOpened = false;
-    ReadStream opening = stream;
+    PacedStream<?, ?> opening = stream;
     stream.start(request());
+    stream.halfClose();
     stream.askForMore();
     core.loop()
         .schedule(
@@ -212,7 +223,7 @@ final class ReadSession implements ReadStream.Events {
   }
 
   @Override
-  public void response(ReadStream from, ReadResponse response) {
+  public void response(PacedStream<?, ?> from, ReadResponse response) {
     switch (response.getEventCase()) {
       case OPENED -> opened(response.getOpened());
       case BATCH -> batch(from, response.getBatch());
@@ -235,7 +246,7 @@ final class ReadSession implements ReadStream.Events {
   }
 
   @Override
-  public void ended(ReadStream from, Status status, Throwable failure) {
+  public void ended(PacedStream<?, ?> from, Status status, Throwable failure) {
     if (status.isOk()) {
       boolean all =
           streamOpened
@@ -303,7 +314,7 @@ final class ReadSession implements ReadStream.Events {
     return kept;
   }
 
-  private void batch(ReadStream from, ReadBatch batch) {
+  private void batch(PacedStream<?, ?> from, ReadBatch batch) {
     Long expected = next.get(batch.getQueue());
     if (expected == null || batch.getFirstOffset() > expected) {
       // Never skip messages silently: request them again from the current offset.
@@ -341,7 +352,7 @@ final class ReadSession implements ReadStream.Events {
     }
   }
 
-  private void broken(ReadStream from, String reason) {
+  private void broken(PacedStream<?, ?> from, String reason) {
     lastError = reason;
     core.routing().failed(from.target());
     leaveStream("broken");
