@@ -41,7 +41,7 @@ import org.junit.jupiter.api.Test;
 @Tag("system")
 class MemoryBudgetTest {
 
-  private static final String BATCHES_PEAK = "keelmq_memory_peak_bytes{share=\"batches\"}";
+  private static final String PEAK = "keelmq_memory_peak_bytes";
 
   private static final Duration PROGRESS = Duration.ofSeconds(60);
   private static final int ROUNDS = 4;
@@ -80,7 +80,7 @@ class MemoryBudgetTest {
                         pids.get(node.id()),
                         cluster.pid(node),
                         () -> node.id() + " died: " + String.join("\n", cluster.tail(node, 20)));
-                    peaks.put(node.id(), OpsProbe.metric(node, BATCHES_PEAK));
+                    peaks.put(node.id(), OpsProbe.metric(node, PEAK, "share=\"batches\""));
                     assertEquals(0, OpsProbe.metric(node, "keelmq_last_exit_out_of_memory"));
                   }
                 });

@@ -92,7 +92,7 @@ public final class FullDisks implements AutoCloseable {
     disks.get(1).free();
     long began = System.nanoTime();
     faults.cluster().awaitReady(List.of(node), LocalCluster.START_DEADLINE);
-    figures.since(began, "room for a follower until it was back");
+    figures.since(began, "free space for a follower until it was back");
     faults.awaitMoreOks(50, PROGRESS);
   }
 
@@ -103,7 +103,7 @@ public final class FullDisks implements AutoCloseable {
     awaitRefusals(faults, faults.cluster().node("n2"));
     requireReadsAndAdmin(faults.cluster());
     disks.get(1).free();
-    resumes(faults, "room for a leader that was low until writes went on");
+    resumes(faults, "free space for a leader that was low until writes resumed");
   }
 
   private void leaderRunsIntoTheWall(Faults faults) {
@@ -122,7 +122,7 @@ public final class FullDisks implements AutoCloseable {
                 || OpsProbe.metric(node, REFUSALS) > refused);
     figures.since(began, "a full leader until it noticed");
     disks.get(1).free();
-    resumes(faults, "room for a leader that was full until writes went on");
+    resumes(faults, "free space for a leader that was full until writes resumed");
     awaitAllOpen(faults);
   }
 
@@ -131,7 +131,7 @@ public final class FullDisks implements AutoCloseable {
     awaitRefusals(faults, faults.cluster().leader());
     requireReadsAndAdmin(faults.cluster());
     disks.forEach(Tmpfs::free);
-    resumes(faults, "room for all, who were low, until writes went on");
+    resumes(faults, "free space for all, who were low, until writes resumed");
   }
 
   /** A force that fails on a full disk is as serious as any other: the affected replicas close. */
@@ -145,7 +145,7 @@ public final class FullDisks implements AutoCloseable {
     faults.note(
         "closed: " + cluster.brokers().stream().filter(node -> isClosed(cluster, node)).toList());
     disks.forEach(Tmpfs::free);
-    resumes(faults, "room for all, who were full, until writes went on");
+    resumes(faults, "free space for all, who were full, until writes resumed");
     awaitAllOpen(faults);
   }
 
