@@ -1,6 +1,5 @@
 package io.keelmq.broker.state.rows;
 
-
 import io.keelmq.broker.state.model.RemovalStage;
 import io.keelmq.broker.state.model.StateRecords.BrokerGroups;
 import io.keelmq.broker.state.table.Keys;

@@ -1,6 +1,5 @@
 package io.keelmq.broker.state.rows;
 
-
 import io.keelmq.broker.state.model.FilterText;
 import io.keelmq.broker.state.model.LeaseId;
 import io.keelmq.broker.state.model.OffsetSet;

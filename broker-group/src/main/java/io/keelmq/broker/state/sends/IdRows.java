@@ -1,6 +1,5 @@
 package io.keelmq.broker.state.sends;
 
-
 import io.keelmq.broker.state.model.HeldId;
 import io.keelmq.broker.state.model.Limits;
 import io.keelmq.broker.state.model.LogEntryInfo;

@@ -1,6 +1,5 @@
 package io.keelmq.broker.state.leases;
 
-
 import static io.keelmq.broker.state.testing.LeaseScript.GROUP;
 import static io.keelmq.broker.state.testing.LeaseScript.TOPIC;
 import static io.keelmq.broker.state.testing.StateScript.expect;

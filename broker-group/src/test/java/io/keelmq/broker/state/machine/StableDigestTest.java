@@ -1,6 +1,5 @@
 package io.keelmq.broker.state.machine;
 
-
 import static io.keelmq.broker.state.testing.StateScript.batch;
 import static io.keelmq.broker.state.testing.StateScript.byId;
 import static io.keelmq.broker.state.testing.StateScript.run;

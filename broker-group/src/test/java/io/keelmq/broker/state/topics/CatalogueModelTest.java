@@ -1,6 +1,5 @@
 package io.keelmq.broker.state.topics;
 
-
 import static io.keelmq.broker.state.testing.Spreads.GROUPS;
 import static io.keelmq.broker.state.testing.StateScript.expect;
 import static org.junit.jupiter.api.Assertions.assertEquals;

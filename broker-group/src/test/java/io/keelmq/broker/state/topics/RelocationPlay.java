@@ -1,6 +1,5 @@
 package io.keelmq.broker.state.topics;
 
-
 import static io.keelmq.broker.state.testing.StateScript.time;
 
 import io.keelmq.broker.state.model.BodyAddress;
