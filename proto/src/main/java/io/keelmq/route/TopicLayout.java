@@ -48,6 +48,12 @@ public final class TopicLayout {
   /** For each queue, the one that it replaced, or -1; empty if no queue has moved. */
   private final List<Integer> follows;
 
+  /** As in {@link Spread}. */
+  private final List<Long> starts;
+
+  /** Computed at its first use, because most layouts never need it. */
+  private volatile QueueChains chains;
+
   private final boolean wasWhole;
   private final boolean brokerChoosesQueue;
   private final BitSet open = new BitSet();
@@ -55,7 +61,7 @@ public final class TopicLayout {
 
   private TopicLayout(
       String topic, TopicType type, long version, List<String> homes, List<Integer> heads) {
-    this(topic, type, version, homes, heads, List.of(), false, false);
+    this(topic, type, version, homes, heads, List.of(), List.of(), false, false);
   }
 
   private TopicLayout(
@@ -65,9 +71,11 @@ public final class TopicLayout {
       List<String> homes,
       List<Integer> heads,
       List<Integer> follows,
+      List<Long> starts,
       boolean wasWhole,
       boolean brokerChoosesQueue) {
     this.follows = List.copyOf(follows);
+    this.starts = List.copyOf(starts);
     this.wasWhole = wasWhole;
     this.brokerChoosesQueue = brokerChoosesQueue;
     this.topic = topic;
@@ -93,7 +101,12 @@ public final class TopicLayout {
     Optional<TopicRoute> newest =
         byGroup.values().stream()
             .filter(route -> route.getSpread().getVersion() > 0)
-            .max(Comparator.comparingLong(route -> route.getSpread().getVersion()));
+            // The copy of a group below feature level 6 has no starts.
+            .max(
+                Comparator.comparing(
+                    TopicRoute::getSpread,
+                    Comparator.comparingLong(Spread::getVersion)
+                        .thenComparingInt(Spread::getStartsCount)));
     Optional<TopicLayout> layout =
         newest.isPresent()
             ? newest.map(route -> ofSpread(route.getTopic(), route.getType(), route.getSpread()))
@@ -149,6 +162,7 @@ public final class TopicLayout {
         homes(spread),
         heads(spread),
         spread.getFollowsList(),
+        spread.getStartsList(),
         spread.getWasWhole(),
         false);
   }
@@ -156,7 +170,7 @@ public final class TopicLayout {
   private TopicLayout withBrokerChoice(boolean chooses) {
     return chooses == brokerChoosesQueue
         ? this
-        : new TopicLayout(topic, type, version, homes, heads, follows, wasWhole, chooses);
+        : new TopicLayout(topic, type, version, homes, heads, follows, starts, wasWhole, chooses);
   }
 
   /**
@@ -241,6 +255,14 @@ public final class TopicLayout {
     return existing.isEmpty()
         ? "no queue"
         : (existing.cardinality() == 1 ? "queue " : "queues ") + String.join(", ", ranges);
+  }
+
+  /** The queues as Remoting clients see them. */
+  public QueueChains chains() {
+    if (chains == null) {
+      chains = new QueueChains(queues(), follows, starts);
+    }
+    return chains;
   }
 
   /** Whether more than one broker group has queues of the topic. */
@@ -373,6 +395,7 @@ public final class TopicLayout {
         && version == layout.version
         && brokerChoosesQueue == layout.brokerChoosesQueue
         && homes.equals(layout.homes)
+        && starts.equals(layout.starts)
         && heads.equals(layout.heads);
   }
 

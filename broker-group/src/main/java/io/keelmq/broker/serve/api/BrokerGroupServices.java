@@ -13,6 +13,7 @@ import io.keelmq.broker.serve.admin.HeldListing;
 import io.keelmq.broker.serve.admin.StorageService;
 import io.keelmq.broker.serve.catalogue.CatalogueFollower;
 import io.keelmq.broker.serve.catalogue.CatalogueService;
+import io.keelmq.broker.serve.catalogue.OutboxForwarder;
 import io.keelmq.broker.serve.catalogue.SharedConsumerGroups;
 import io.keelmq.broker.serve.catalogue.TopicMoves;
 import io.keelmq.broker.serve.consume.DeliveryPlanners;
@@ -55,6 +56,7 @@ final class BrokerGroupServices {
   private final StreamsService streams;
   private final ForwardsService forwards;
   private final CatalogueFollower follower;
+  private final OutboxForwarder outbox;
   private final Optional<TopicMoves> moves;
   private final List<GrpcServers.Protocol> protocols;
   private final List<ServerServiceDefinition> definitions = new ArrayList<>();
@@ -91,6 +93,7 @@ final class BrokerGroupServices {
             context.stats(),
             context::heldName);
     this.follower = new CatalogueFollower(context);
+    this.outbox = new OutboxForwarder(context, readers);
     this.moves =
         context.group().equals(context.groups().first())
             ? Optional.of(new TopicMoves(context))
@@ -148,6 +151,7 @@ final class BrokerGroupServices {
     // Earlier changes are not reported again.
     context.watch().changed();
     follower.start();
+    outbox.start();
     moves.ifPresent(TopicMoves::start);
   }
 
@@ -159,6 +163,7 @@ final class BrokerGroupServices {
       parked.applied(effects);
       planners.applied(effects);
       checks.applied(effects);
+      outbox.applied(effects);
     }
     protocols.forEach(protocol -> protocol.applied(effects));
   }
@@ -189,6 +194,7 @@ final class BrokerGroupServices {
   /** Refuses new calls and ends open-ended streams. Producers still get their receipts. */
   void stop() {
     follower.stop();
+    outbox.stop();
     moves.ifPresent(TopicMoves::stop);
     streams.stop();
     forwards.stop();

@@ -6,6 +6,7 @@ import io.keelmq.broker.state.machine.StateView;
 import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.ConsumerGroupSettings;
 import io.keelmq.broker.state.model.Feature;
+import io.keelmq.broker.state.model.Spread;
 import io.keelmq.broker.state.model.StateRecords;
 import io.keelmq.v1.BrokerGroup;
 import io.keelmq.v1.CatalogueDeletion;
@@ -70,12 +71,17 @@ record CatalogueCopy(String group, StateView state) {
   }
 
   private Command place(Topic topic) {
+    Spread spread = CatalogueCodec.spread(topic.getSpread(), group);
+    if (!state.features().allows(Feature.CONTINUED_QUEUES)) {
+      // Such a group has no sealed queue, because a move waits for its level.
+      spread = spread.withMoves(spread.moves().withStarts(List.of()));
+    }
     return new Command.PlaceTopic(
         topic.getTopic(),
         ReplyMapper.type(topic.getType()),
         topic.getRetentionMillis(),
         topic.getRetentionBytes(),
-        CatalogueCodec.spread(topic.getSpread(), group),
+        spread,
         OptionalLong.empty(),
         // Waiting for the level would hold up all later changes. The first group reports the
         // setting.

@@ -35,6 +35,8 @@ import io.keelmq.v1.PrepareQueueRequest;
 import io.keelmq.v1.PrepareQueueResponse;
 import io.keelmq.v1.ShareDeadLetterSettingsRequest;
 import io.keelmq.v1.ShareDeadLetterSettingsResponse;
+import io.keelmq.v1.StoreDueRequest;
+import io.keelmq.v1.StoreDueResponse;
 import io.keelmq.v1.UnsubscribeRequest;
 import io.keelmq.v1.UnsubscribeResponse;
 import java.util.ArrayList;
@@ -131,7 +133,10 @@ public final class CatalogueService extends CatalogueGrpc.CatalogueImplBase {
     letCancel(caller);
     Runnable answer =
         () -> {
-          caller.onNext(FollowResponse.getDefaultInstance());
+          caller.onNext(
+              FollowResponse.newBuilder()
+                  .setFeatureLevel(context.replica().state().features().level())
+                  .build());
           caller.onCompleted();
         };
     follower.followTo(
@@ -224,6 +229,11 @@ public final class CatalogueService extends CatalogueGrpc.CatalogueImplBase {
         caller,
         PrepareQueueResponse.getDefaultInstance(),
         done -> transfers.prepare(request, done));
+  }
+
+  @Override
+  public void storeDue(StoreDueRequest request, StreamObserver<StoreDueResponse> caller) {
+    change(caller, StoreDueResponse.getDefaultInstance(), done -> transfers.store(request, done));
   }
 
   @Override

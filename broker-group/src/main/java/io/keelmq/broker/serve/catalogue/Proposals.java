@@ -24,15 +24,15 @@ final class Proposals {
 
   /** Proposes commands in order. Each one that is not applied, or is rejected, is a failure. */
   static void propose(Replica replica, List<Command> commands, Consumer<Optional<RpcError>> done) {
-    propose(
-        replica,
-        commands,
-        (command, outcome) ->
-            outcome instanceof ProposalOutcome.Applied applied
-                    && !(applied.reply() instanceof Reply.Rejected)
-                ? Optional.empty()
-                : Optional.of(RpcError.noLeader("the change was not stored: " + outcome)),
-        done);
+    propose(replica, commands, (command, outcome) -> unlessAccepted(outcome), done);
+  }
+
+  /** Why a command had no effect; empty if it was applied and not rejected. */
+  static Optional<RpcError> unlessAccepted(ProposalOutcome outcome) {
+    return outcome instanceof ProposalOutcome.Applied applied
+            && !(applied.reply() instanceof Reply.Rejected)
+        ? Optional.empty()
+        : Optional.of(RpcError.noLeader("the change was not stored: " + outcome));
   }
 
   /**

@@ -1,5 +1,6 @@
 package io.keelmq.broker.serve.catalogue;
 
+import io.keelmq.broker.Proposal;
 import io.keelmq.broker.serve.rpc.RpcError;
 import io.keelmq.broker.serve.rpc.ServerContext;
 import io.keelmq.broker.state.codec.CatalogueCodec;
@@ -13,12 +14,15 @@ import io.keelmq.broker.state.model.StateRecords.ConsumerGroup;
 import io.keelmq.broker.state.model.StateRecords.MessageIdPage;
 import io.keelmq.broker.state.model.Subscription;
 import io.keelmq.broker.state.model.Topic;
+import io.keelmq.v1.DueRun;
 import io.keelmq.v1.IsConsumedRequest;
 import io.keelmq.v1.IsConsumedResponse;
 import io.keelmq.v1.ListMessageIdsRequest;
 import io.keelmq.v1.ListMessageIdsResponse;
 import io.keelmq.v1.MessageIdPosition;
 import io.keelmq.v1.PrepareQueueRequest;
+import io.keelmq.v1.StoreDueRequest;
+import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -55,6 +59,9 @@ record QueueTransfers(ServerContext context) {
                 CatalogueCodec.encode(new Command.AdoptMessageIds(request.getTopic(), page.ids())))
             .setComplete(page.complete());
     page.last().map(QueueTransfers::position).ifPresent(response::setNext);
+    if (request.hasSealedQueue() && topic.get().isSealed(request.getSealedQueue())) {
+      response.setSealedEnd(state.bounds(topic.get().id(), request.getSealedQueue()).endOffset());
+    }
     if (page.complete() && request.getCatalogueVersion() > 0) {
       state.consumersOf(topic.get().id()).stream()
           .map(ConsumerGroup::name)
@@ -110,6 +117,38 @@ record QueueTransfers(ServerContext context) {
             .isPresent()
         && state.committed(request.getConsumerGroup(), topic.id(), request.getQueue()).orElse(0)
             >= state.bounds(topic.id(), request.getQueue()).endOffset();
+  }
+
+  /**
+   * Stores what an {@link OutboxForwarder} sends. Repeats are recognized like those of clients.
+   *
+   * @param done called once, on any thread, with the reason if the messages may not be stored
+   */
+  void store(StoreDueRequest request, Consumer<Optional<RpcError>> done) {
+    var runs = new ArrayList<Command.Run>();
+    var records = new ArrayList<ByteBuffer>();
+    for (DueRun run : request.getRunsList()) {
+      runs.add(
+          new Command.Run(
+              request.getTopic(),
+              request.getQueue(),
+              run.getCount(),
+              0,
+              run.getRecords().size(),
+              List.of(run.getId())));
+      records.add(run.getRecords().asReadOnlyByteBuffer());
+    }
+    var send =
+        new Command.SendMessages(
+            new Command.ClientMessageIds("outbox of " + request.getSourceGroup()), runs);
+    context
+        .replica()
+        .propose(
+            new Proposal(
+                Optional.empty(),
+                send,
+                records,
+                outcome -> done.accept(Proposals.unlessAccepted(outcome))));
   }
 
   /**

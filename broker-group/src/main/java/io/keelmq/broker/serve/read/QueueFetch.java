@@ -109,6 +109,8 @@ final class QueueFetch {
     var response =
         FetchResponse.newBuilder()
             .setExists(true)
+            .setSealed(topic.get().isSealed(queue))
+            .setTopicId(topic.get().id())
             .setFirstOffset(bounds.firstOffset())
             .setEndOffset(bounds.endOffset())
             .setNextOffset(bounds.firstOffset());

@@ -111,6 +111,7 @@ public final class QueueWaits {
   private static boolean hasChanged(StateView state, Topic topic, AwaitChangeRequest request) {
     return topic.has(request.getQueue())
         && (state.bounds(topic.id(), request.getQueue()).endOffset() > request.getOffset()
+            || (request.getUntilSealed() && topic.isSealed(request.getQueue()))
             || (!request.getConsumerGroup().isEmpty()
                 && state.epoch(request.getConsumerGroup(), topic.id()) > request.getEpoch()));
   }

@@ -300,6 +300,7 @@ public final class CatalogueCodec {
             .addAllHeads(spread.heads())
             .addAllFollows(moves.follows())
             .addAllTargets(moves.targets())
+            .addAllStarts(moves.starts())
             .setWasWhole(moves.wasWhole());
     if (moves.opening() >= 0) {
       out.setOpening(moves.opening());
@@ -327,6 +328,7 @@ public final class CatalogueCodec {
             spread.getFollowsList(),
             spread.getTargetsList(),
             spread.hasOpening() ? spread.getOpening() : -1,
-            spread.getWasWhole()));
+            spread.getWasWhole(),
+            spread.getStartsList()));
   }
 }

@@ -17,6 +17,7 @@ import io.keelmq.v1.log.ConvertConsumerGroup;
 import io.keelmq.v1.log.DeleteConsumerGroup;
 import io.keelmq.v1.log.DeleteTopic;
 import io.keelmq.v1.log.HeardChecks;
+import io.keelmq.v1.log.HeldForwarded;
 import io.keelmq.v1.log.LogBody;
 import io.keelmq.v1.log.LogCommand;
 import io.keelmq.v1.log.LogEndTransaction;
@@ -107,6 +108,7 @@ final class CommandDecoder {
       case RECALL_MESSAGE -> recall(known(log.getRecallMessage()));
       case END_TRANSACTION -> end(known(log.getEndTransaction()));
       case HEARD_CHECKS -> heard(known(log.getHeardChecks()));
+      case HELD_FORWARDED -> forwarded(known(log.getHeldForwarded()));
       case RELOCATE_BODIES -> relocate(known(log.getRelocateBodies()));
       case TRIM_QUEUES -> RetentionCodec.decode(index, log.getTrimQueues());
       case PLACE_TOPIC -> CatalogueCodec.decode(index, log.getPlaceTopic());
@@ -315,6 +317,11 @@ final class CommandDecoder {
 
   private Command end(LogEndTransaction log) {
     return new Command.EndTransaction(log.getTopic(), held(log.getHeld()), log.getCommit());
+  }
+
+  private Command forwarded(HeldForwarded log) {
+    return new Command.HeldForwarded(
+        log.getTopicId(), log.getHeldList().stream().map(this::held).toList());
   }
 
   private Command heard(HeardChecks log) {

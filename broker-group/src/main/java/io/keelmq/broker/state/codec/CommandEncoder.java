@@ -17,6 +17,7 @@ import io.keelmq.v1.log.DeleteConsumerGroup;
 import io.keelmq.v1.log.DeleteTopic;
 import io.keelmq.v1.log.GroupKind;
 import io.keelmq.v1.log.HeardChecks;
+import io.keelmq.v1.log.HeldForwarded;
 import io.keelmq.v1.log.LogCommand;
 import io.keelmq.v1.log.LogEndTransaction;
 import io.keelmq.v1.log.LogHeardCheck;
@@ -247,6 +248,13 @@ public final class CommandEncoder {
     @Override
     public LogCommand.Builder visit(Command.HeardChecks heard) {
       return log.setHeardChecks(heard(heard));
+    }
+
+    @Override
+    public LogCommand.Builder visit(Command.HeldForwarded forwarded) {
+      var out = HeldForwarded.newBuilder().setTopicId(forwarded.topicId());
+      forwarded.held().forEach(id -> out.addHeld(held(id)));
+      return log.setHeldForwarded(out);
     }
 
     @Override

@@ -411,6 +411,11 @@ public final class BrokerState {
     }
 
     @Override
+    public Outcome visit(Command.HeldForwarded forwarded) {
+      return held.forwarded(forwarded);
+    }
+
+    @Override
     public Outcome visit(Command.AdvanceTime advance) {
       return advanceTime(entry);
     }

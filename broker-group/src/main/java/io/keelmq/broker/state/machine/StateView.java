@@ -15,6 +15,7 @@ import io.keelmq.broker.state.model.LeaseId;
 import io.keelmq.broker.state.model.Limits;
 import io.keelmq.broker.state.model.OffsetSet;
 import io.keelmq.broker.state.model.Reply;
+import io.keelmq.broker.state.model.StateRecords;
 import io.keelmq.broker.state.model.StateRecords.Batch;
 import io.keelmq.broker.state.model.StateRecords.BrokerGroups;
 import io.keelmq.broker.state.model.StateRecords.CatalogueChanges;
@@ -56,6 +57,7 @@ import io.keelmq.broker.state.topics.ConsumerGroupFilters;
 import io.keelmq.broker.state.topics.ConsumerGroups;
 import io.keelmq.broker.state.topics.DeadLetterTopics;
 import io.keelmq.broker.state.topics.HeldMessages;
+import io.keelmq.broker.state.topics.Outbox;
 import io.keelmq.broker.state.topics.Queues;
 import io.keelmq.broker.state.topics.RetryTopics;
 import io.keelmq.broker.state.topics.Subscriptions;
@@ -513,6 +515,11 @@ public final class StateView {
 
   public Optional<HeldRun> held(long topicId, HeldId id) {
     return HeldMessages.run(tables, topicId, id);
+  }
+
+  /** See {@link Outbox#after}. */
+  public Optional<StateRecords.DueRuns> outboxAfter(long topicId, int queue) {
+    return Outbox.after(tables, topicId, queue);
   }
 
   public HeldCounts heldCounts() {

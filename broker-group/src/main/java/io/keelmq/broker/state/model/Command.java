@@ -96,6 +96,8 @@ public sealed interface Command {
 
     R visit(HeardChecks heard);
 
+    R visit(HeldForwarded command);
+
     R visit(AdvanceTime advance);
 
     R visit(RelocateBodies relocate);
@@ -348,6 +350,9 @@ public sealed interface Command {
 
     @Override
     public int neededLevel() {
+      if (!spread.moves().starts().isEmpty()) {
+        return Feature.CONTINUED_QUEUES.level();
+      }
       return Math.max(
           Math.max(type.neededLevel(), Names.levelOfTopic(topic)),
           (brokerChoosesQueue ? Feature.BROKER_CHOOSES_QUEUE : Feature.SPREAD_TOPICS).level());
@@ -1215,6 +1220,27 @@ public sealed interface Command {
    * {@link Reply.Done} after a rollback.
    */
   record EndTransaction(String topic, HeldId held, boolean commit) implements Command {
+    @Override
+    public <R> R accept(Visitor<R> visitor) {
+      return visitor.visit(this);
+    }
+  }
+
+  /**
+   * Deletes due messages of a sealed queue, which the queue that continues it has stored. Other ids
+   * are skipped. Reply: {@link Reply.Done}.
+   */
+  record HeldForwarded(long topicId, List<HeldId> held) implements Command {
+
+    public HeldForwarded {
+      held = List.copyOf(held);
+    }
+
+    @Override
+    public int neededLevel() {
+      return Feature.CONTINUED_QUEUES.level();
+    }
+
     @Override
     public <R> R accept(Visitor<R> visitor) {
       return visitor.visit(this);

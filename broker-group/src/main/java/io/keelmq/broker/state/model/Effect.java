@@ -25,6 +25,9 @@ public sealed interface Effect {
    */
   record CheckTransaction(long topicId, HeldId held, int check) implements Effect {}
 
+  /** A sealed queue has a due message, which the leader has to forward. */
+  record OutboxGrew() implements Effect {}
+
   /** A step in the delivery of messages. */
   enum Step {
     DELIVERED,

@@ -105,6 +105,9 @@ public final class Limits {
   /** The maximum number of transaction checks in one {@link Command.HeardChecks}. */
   public static final int MAX_HEARD_CHECKS = 256;
 
+  /** Due runs of a sealed queue that are forwarded together. */
+  public static final int MAX_FORWARDED_RUNS = 256;
+
   /** The longest time from storing a half message to its first transaction check. */
   public static final long MAX_FIRST_CHECK_MILLIS = 24 * 3_600_000L;
 

@@ -42,14 +42,47 @@ public record Spread(
    * @param opening the queue that replaces the head that is moving; -1 if none is
    * @param wasWhole whether the topic was in one group before, so that brokers still choose heads
    *     by the rule for such topics
+   * @param starts for each queue that continues the one that it replaced, the offset that Remoting
+   *     clients see at its first message. Otherwise {@link #SEPARATE}. Empty if no queue continues
+   *     another one
    */
-  public record Moves(List<Integer> follows, List<Integer> targets, int opening, boolean wasWhole) {
+  public record Moves(
+      List<Integer> follows,
+      List<Integer> targets,
+      int opening,
+      boolean wasWhole,
+      List<Long> starts) {
+
+    /** In {@code starts}: Remoting clients see the queue under an id of its own. */
+    public static final long SEPARATE = -1;
+
+    /** In {@code starts}: the queue is opening, and the end of the earlier one is not known yet. */
+    public static final long UNDECIDED = -2;
 
     public static final Moves NONE = new Moves(List.of(), List.of(), -1, false);
 
     public Moves {
       follows = List.copyOf(follows);
       targets = List.copyOf(targets);
+      starts = List.copyOf(starts);
+    }
+
+    /** No queue continues another one. */
+    public Moves(List<Integer> follows, List<Integer> targets, int opening, boolean wasWhole) {
+      this(follows, targets, opening, wasWhole, List.of());
+    }
+
+    public Moves withTargets(List<Integer> others) {
+      return new Moves(follows, others, opening, wasWhole, starts);
+    }
+
+    public Moves withStarts(List<Long> others) {
+      return new Moves(follows, targets, opening, wasWhole, others);
+    }
+
+    /** The entry of a queue in {@code starts}, which may end before the last queue. */
+    public long start(int queue) {
+      return queue >= 0 && queue < starts.size() ? starts.get(queue) : SEPARATE;
     }
 
     /** Whether the topic got a queue after it was created, by growth or by a move. */
@@ -108,6 +141,13 @@ public record Spread(
     return has(queue) && heads.contains(queue);
   }
 
+  /** Whether another queue continues the offsets of this one, whose end therefore never changes. */
+  public boolean isSealed(int queue) {
+    return queue >= 0
+        && !moves.starts().isEmpty()
+        && moves.start(moves.follows().indexOf(queue)) != Moves.SEPARATE;
+  }
+
   /** Whether a group has a queue that takes new messages, or takes part in the current move. */
   public boolean hasHeadIn(String group) {
     return Stream.concat(heads.stream(), Stream.of(moves.opening(), moves.before(moves.opening())))
@@ -149,6 +189,10 @@ public record Spread(
     }
     Collections.reverse(all);
     return all;
+  }
+
+  public Spread withMoves(Moves others) {
+    return new Spread(version, groups, homes, heads, self, others);
   }
 
   public Spread withVersion(long other) {

@@ -314,4 +314,7 @@ public final class StateRecords {
   public record DigestAt(long index, long digest) {}
 
   private StateRecords() {}
+
+  /** The oldest due runs of a sealed queue, which wait to be forwarded. */
+  public record DueRuns(long topicId, int queue, List<HeldRun> runs) {}
 }

@@ -54,6 +54,11 @@ public record Topic(
     return spread.isPresent() ? spread.get().takes(queue) : has(queue);
   }
 
+  /** See {@link Spread#isSealed}. */
+  public boolean isSealed(int queue) {
+    return spread.isPresent() && spread.get().isSealed(queue);
+  }
+
   /** The queues of this broker group, ascending. */
   public List<Integer> ownQueues() {
     return spread.map(Spread::own).orElseGet(() -> IntStream.range(0, queues).boxed().toList());

@@ -107,6 +107,12 @@ public final class Rows {
           queue, count, bytes, storedMillis, nextMillis, half, now, moved, skip, source);
     }
 
+    /** A half run after its commit, as long as it has no offset. */
+    public HeldRow committedAt(long timeMillis) {
+      return new HeldRow(
+          queue, count, bytes, storedMillis, timeMillis, false, checks, moved, skip, source);
+    }
+
     public HeldRow movedTo(BodyAddress address) {
       return new HeldRow(
           queue,
@@ -125,6 +131,9 @@ public final class Rows {
   /** The outcome of a half message; {@code offset} is -1 if it was rolled back. */
   public record DecisionRow(int queue, long offset) {
     public static final long ROLLED_BACK = -1;
+
+    /** It was committed in a sealed queue, and gets its offset in another one. */
+    public static final long FORWARDED = -2;
   }
 
   private Rows() {}
@@ -186,6 +195,10 @@ public final class Rows {
       numbers(out, moves.targets());
       out.varint(moves.opening() + 1L).int8(moves.wasWhole() ? 1 : 0);
     }
+    if (!moves.starts().isEmpty()) {
+      out.varint(moves.starts().size());
+      moves.starts().forEach(out::int64);
+    }
   }
 
   /** Numbers from -1, most of them small. */
@@ -208,8 +221,17 @@ public final class Rows {
         numbers(in),
         self,
         in.hasMore()
-            ? new Spread.Moves(numbers(in), numbers(in), (int) in.varint() - 1, in.int8() == 1)
+            ? new Spread.Moves(
+                numbers(in), numbers(in), (int) in.varint() - 1, in.int8() == 1, starts(in))
             : Spread.Moves.NONE);
+  }
+
+  private static List<Long> starts(RowReader in) {
+    var starts = new ArrayList<Long>();
+    for (long left = in.hasMore() ? in.varint() : 0; left > 0; left--) {
+      starts.add(in.int64());
+    }
+    return starts;
   }
 
   private static List<Integer> numbers(RowReader in) {

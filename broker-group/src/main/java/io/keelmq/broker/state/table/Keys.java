@@ -37,6 +37,7 @@ import java.util.Arrays;
  *            R topic name                     settings of a dead letter topic in all broker groups
  *            Y topic id                       the consumer group whose retries the topic has
  *            L topic id, group id, queue      lock: owner, deadline. Topic 0 is the retry topic
+ *            F topic id, queue, time, held id a due message of a sealed queue, to be forwarded
  * RUNS       topic id, queue, first offset    position of the run in the log
  * DEDUP      p producer id                    epoch, last sequence, when last used
  *            q producer id, slot              receipt of one batch
@@ -257,6 +258,19 @@ public final class Keys {
 
   public static byte[] held(long topicId, HeldId held) {
     return new RowWriter(20).int64(topicId).int64(held.logIndex()).int32(held.position()).done();
+  }
+
+  public static byte[] outbox(long topicId, int queue) {
+    return new RowWriter(13).int8('F').int64(topicId).int32(queue).done();
+  }
+
+  public static byte[] outbox(long topicId, int queue, long dueMillis, HeldId held) {
+    return new RowWriter(33)
+        .raw(outbox(topicId, queue))
+        .int64(dueMillis)
+        .int64(held.logIndex())
+        .int32(held.position())
+        .done();
   }
 
   public static byte[] heldOfTopic(long topicId) {

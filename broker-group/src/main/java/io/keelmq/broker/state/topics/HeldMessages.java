@@ -36,7 +36,8 @@ import java.util.Optional;
  * Pending messages, which have no offset yet: delayed messages until log time reaches their
  * delivery time, and half messages until their transaction is committed or rolled back. Their
  * bodies stay in the log where they were stored, or where they were relocated to. When a message
- * gets its offset, a run row with that address is written; nothing is copied.
+ * gets its offset, a run row with that address is written; nothing is copied. The messages of a
+ * sealed queue go through the {@link Outbox} instead.
  *
  * <p>Owned by the apply thread. Every row has one deadline: the delivery of a delayed run, or the
  * next transaction check of a half run. The outcome of a half message is kept for a while, to
@@ -186,7 +187,7 @@ public final class HeldMessages {
     if (topic.isEmpty()) {
       return Topics.notFound(command.topic());
     }
-    Optional<HeldRow> held = find(tables, topic.get().id(), command.held());
+    Optional<HeldRow> held = undecided(topic.get(), command.held());
     if (held.isEmpty()) {
       return Outcome.rejected(
           Rejection.HELD_NOT_FOUND,
@@ -211,7 +212,7 @@ public final class HeldMessages {
     if (topic.isEmpty()) {
       return Topics.notFound(command.topic());
     }
-    Optional<HeldRow> held = find(tables, topic.get().id(), command.held());
+    Optional<HeldRow> held = undecided(topic.get(), command.held());
     if (held.isEmpty()) {
       return decidedBefore(topic.get(), command);
     }
@@ -219,6 +220,9 @@ public final class HeldMessages {
       return Outcome.rejected(
           Rejection.INVALID,
           "message " + command.held() + " is delayed, not half: it can be recalled, not decided");
+    }
+    if (command.commit() && topic.get().isSealed(held.get().queue())) {
+      return commitToOutbox(entry, topic.get().id(), command.held(), held.get());
     }
     var effects = new ArrayList<Effect>();
     remove(topic.get().id(), command.held(), held.get());
@@ -235,7 +239,39 @@ public final class HeldMessages {
             effects);
     var decision = new DecisionRow(held.get().queue(), offset);
     remember(entry, topic.get().id(), command.held(), decision);
-    return new Outcome(committed(decision, false), effects);
+    return new Outcome(committed(command.held(), decision, false), effects);
+  }
+
+  /** A message in the outbox may already have its offset in another broker group. */
+  private Optional<HeldRow> undecided(Topic topic, HeldId id) {
+    return find(tables, topic.id(), id)
+        .filter(row -> !topic.isSealed(row.queue()) || !Outbox.has(tables, topic.id(), id, row));
+  }
+
+  private Outcome commitToOutbox(LogEntryInfo entry, long topicId, HeldId id, HeldRow half) {
+    deadlines.remove(Deadline.ofHeld(half.dueMillis(), topicId, id));
+    HeldRow due = half.committedAt(entry.timeMillis());
+    tables.put(Table.HELD, Keys.held(topicId, id), Rows.held(due));
+    var decision = new DecisionRow(due.queue(), DecisionRow.FORWARDED);
+    remember(entry, topicId, id, decision);
+    return new Outcome(
+        committed(id, decision, false), List.of(Outbox.add(tables, topicId, id, due)));
+  }
+
+  public Outcome forwarded(Command.HeldForwarded command) {
+    if (command.held().size() > Limits.MAX_FORWARDED_RUNS) {
+      return Outcome.rejected(
+          Rejection.INVALID,
+          command.held().size() + " runs: expected at most " + Limits.MAX_FORWARDED_RUNS);
+    }
+    for (HeldId id : command.held()) {
+      Optional<HeldRow> row = find(tables, command.topicId(), id);
+      if (row.isPresent() && Outbox.remove(tables, command.topicId(), id, row.get())) {
+        tables.delete(Table.HELD, Keys.held(command.topicId(), id));
+        counters.add(Counters.HELD, -1);
+      }
+    }
+    return Outcome.of(new Reply.Done());
   }
 
   private Outcome decidedBefore(Topic topic, Command.EndTransaction command) {
@@ -260,7 +296,8 @@ public final class HeldMessages {
               + (wasCommitted ? "committed" : "rolled back")
               + " before");
     }
-    return Outcome.of(wasCommitted ? committed(decision.get(), true) : new Reply.Done());
+    return Outcome.of(
+        wasCommitted ? committed(command.held(), decision.get(), true) : new Reply.Done());
   }
 
   /** Records that producers received transaction checks. */
@@ -307,6 +344,7 @@ public final class HeldMessages {
     for (var row : rows) {
       // The deadline may be weeks ahead, so it is deleted too.
       deadlines.remove(Deadline.ofHeld(Rows.held(row.value()).dueMillis(), topicId, idOf(row)));
+      Outbox.remove(tables, topicId, idOf(row), Rows.held(row.value()));
       tables.delete(Table.HELD, row.key());
     }
     counters.add(Counters.HELD, -rows.size());
@@ -407,7 +445,14 @@ public final class HeldMessages {
     return new DecisionRow(held.queue(), DecisionRow.ROLLED_BACK);
   }
 
-  private static Reply committed(DecisionRow decision, boolean duplicate) {
+  private static Reply committed(HeldId id, DecisionRow decision, boolean duplicate) {
+    if (decision.offset() == DecisionRow.FORWARDED) {
+      return new Reply.Stored(
+          List.of(decision.queue()),
+          List.of(Reply.Stored.HELD),
+          List.of(Optional.of(id)),
+          duplicate);
+    }
     return new Reply.Stored(List.of(decision.queue()), List.of(decision.offset()), duplicate);
   }
 

@@ -77,7 +77,9 @@ public final class HeldStep {
       return;
     }
     HeldRow row = found.get();
-    if (!row.half()) {
+    if (!row.half() && topic.get().isSealed(row.queue())) {
+      effects.add(Outbox.add(tables, topicId, id, row));
+    } else if (!row.half()) {
       delete(topicId, id);
       deliveries
           .computeIfAbsent(new Place(topic.get(), row.queue()), place -> new ArrayList<>())

@@ -241,6 +241,14 @@ public final class Placements {
         return invalid("queue " + head + " was closed, and a closed queue does not open again");
       }
     }
+    for (int queue = 0; queue < from.homes().size(); queue++) {
+      long start = from.moves().start(queue);
+      long wanted = to.moves().start(queue);
+      if (wanted != start && (start != Spread.Moves.UNDECIDED || wanted < 0)) {
+        return invalid(
+            "the offset at which queue " + queue + " continues another one cannot change");
+      }
+    }
     return from.moves().wasWhole() == to.moves().wasWhole()
         ? Optional.empty()
         : invalid("whether the topic was in one broker group cannot change");
@@ -298,6 +306,12 @@ public final class Placements {
                 + ": expected a lower number, or -1");
       }
     }
+    for (int queue = 0; queue < moves.starts().size(); queue++) {
+      if (queue >= queues || !isValidStart(moves, queue)) {
+        return invalid(
+            "queue " + queue + " cannot continue another one at offset " + moves.start(queue));
+      }
+    }
     if (moves.opening() >= 0
         && (!spread.heads().contains(Spread.MOVING) || spread.heads().contains(moves.opening()))) {
       return invalid("queue " + moves.opening() + " opens, but no head moves to it");
@@ -307,6 +321,18 @@ public final class Placements {
             () ->
                 checkRange(
                     "group that is to have heads", moves.targets(), 0, spread.groups().size() - 1));
+  }
+
+  private static boolean isValidStart(Spread.Moves moves, int queue) {
+    long start = moves.start(queue);
+    int before = moves.before(queue);
+    if (start == Spread.Moves.SEPARATE) {
+      return true;
+    }
+    return before >= 0
+        && (queue == moves.opening()
+            ? start == Spread.Moves.UNDECIDED
+            : start >= Math.max(0, moves.start(before)));
   }
 
   private static Optional<Outcome> checkRange(

@@ -1,0 +1,208 @@
+package io.keelmq.broker.serve.catalogue;
+
+import com.google.protobuf.ByteString;
+import io.keelmq.broker.serve.publish.TransactionChecks;
+import io.keelmq.broker.serve.rpc.ServerContext;
+import io.keelmq.broker.state.machine.StateView;
+import io.keelmq.broker.state.model.Command;
+import io.keelmq.broker.state.model.Effect;
+import io.keelmq.broker.state.model.HeldId;
+import io.keelmq.broker.state.model.Limits;
+import io.keelmq.broker.state.model.StateRecords.DueRuns;
+import io.keelmq.broker.state.model.StateRecords.HeldRun;
+import io.keelmq.route.TopicLayout;
+import io.keelmq.v1.DueRun;
+import io.keelmq.v1.StoreDueRequest;
+import io.keelmq.v1.StoreDueResponse;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.OptionalInt;
+import java.util.Set;
+import java.util.concurrent.Executor;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.atomic.AtomicBoolean;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Sends the due messages of sealed queues to the queues that continue them, while this replica
+ * leads. A message leaves the outbox only after the other queue has stored it. Nothing survives a
+ * crash: the outbox shows what is left to do.
+ *
+ * <p>Thread-safe: one round runs at a time, with one batch in flight.
+ */
+public final class OutboxForwarder {
+
+  /** Of one batch. A single run may be larger. */
+  private static final int MAX_BYTES = 1 << 20;
+
+  private static final long CALL_MILLIS = 3_000;
+  private static final long RETRY_MILLIS = 200;
+  private static final Logger LOG = LoggerFactory.getLogger(OutboxForwarder.class);
+
+  private final ServerContext context;
+  private final Executor readers;
+  private final AtomicBoolean running = new AtomicBoolean();
+
+  /** The outbox may have changed since the last round began. */
+  private volatile boolean changed;
+
+  private volatile boolean stopped;
+
+  /**
+   * @param readers may read from disk
+   */
+  public OutboxForwarder(ServerContext context, Executor readers) {
+    this.context = context;
+    this.readers = readers;
+  }
+
+  public void start() {
+    context.watch().add(this::wake);
+    wake();
+  }
+
+  public void stop() {
+    stopped = true;
+  }
+
+  /** Called on the replica's listener thread. */
+  public void applied(List<Effect> effects) {
+    for (Effect effect : effects) {
+      if (effect instanceof Effect.OutboxGrew) {
+        wake();
+        return;
+      }
+    }
+  }
+
+  private void wake() {
+    changed = true;
+    if (mayForward() && running.compareAndSet(false, true)) {
+      changed = false;
+      new Round().continueAfter(0, 0);
+    }
+  }
+
+  private boolean mayForward() {
+    return !stopped && context.replica().leadership().isLeader();
+  }
+
+  /** Sends one batch of each queue. One step runs at a time. */
+  private final class Round {
+
+    /** A broker group that does not answer delays the queues of the others only once. */
+    private final Set<String> silent = new HashSet<>();
+
+    private boolean hasWork;
+    private boolean hasProgress;
+
+    void continueAfter(long topicId, int queue) {
+      try {
+        readers.execute(() -> step(topicId, queue));
+      } catch (RejectedExecutionException shuttingDown) {
+        running.set(false);
+      }
+    }
+
+    private void step(long topicId, int queue) {
+      try {
+        Optional<DueRuns> due =
+            mayForward() ? context.replica().state().outboxAfter(topicId, queue) : Optional.empty();
+        due.ifPresentOrElse(this::forward, this::end);
+      } catch (RuntimeException e) {
+        LOG.warn("group={} cannot read the due messages of a moved queue", context.group(), e);
+        hasWork = true;
+        end();
+      }
+    }
+
+    private void forward(DueRuns due) {
+      hasWork = true;
+      Runnable next = () -> continueAfter(due.topicId(), due.queue());
+      Optional<TopicLayout> layout =
+          context
+              .replica()
+              .state()
+              .topic(due.topicId())
+              .flatMap(topic -> context.groups().topic(topic.name()));
+      OptionalInt head =
+          layout.map(found -> found.openAfter(due.queue())).orElse(OptionalInt.empty());
+      Optional<String> home =
+          layout
+              .flatMap(found -> found.groupOf(head.orElse(-1)))
+              .filter(group -> !silent.contains(group));
+      var request = StoreDueRequest.newBuilder().setSourceGroup(context.group());
+      List<HeldId> ids = home.isPresent() ? read(due, request) : List.of();
+      if (ids.isEmpty()) {
+        next.run();
+        return;
+      }
+      request.setTopic(layout.orElseThrow().topic()).setQueue(head.orElseThrow());
+      new BrokerGroupLeaders(context.groups())
+          .<StoreDueResponse>ask(
+              home.get(),
+              CALL_MILLIS,
+              (leader, answer) -> leader.storeDue(request.build(), answer),
+              stored -> {
+                if (stored.isPresent()) {
+                  delete(new Command.HeldForwarded(due.topicId(), ids), next);
+                } else {
+                  silent.add(home.get());
+                  next.run();
+                }
+              });
+    }
+
+    /** Adds the first runs to the request, and returns their ids. */
+    private List<HeldId> read(DueRuns due, StoreDueRequest.Builder request) {
+      StateView state = context.replica().state();
+      var ids = new ArrayList<HeldId>();
+      long bytes = 0;
+      int messages = 0;
+      for (HeldRun held : due.runs()) {
+        bytes += held.run().bytes();
+        messages += held.run().count();
+        if ((bytes > MAX_BYTES || messages > Limits.MAX_MESSAGES) && !ids.isEmpty()) {
+          break;
+        }
+        Optional<ByteString> records =
+            TransactionChecks.entry(state, context.replica().log(), due.topicId(), held)
+                .map(found -> TransactionChecks.records(found.held(), found.entry()));
+        if (records.isEmpty()) {
+          break;
+        }
+        request.addRuns(
+            DueRun.newBuilder()
+                .setId(held.id().toString())
+                .setCount(held.run().count())
+                .setRecords(records.get()));
+        ids.add(held.id());
+      }
+      return ids;
+    }
+
+    private void delete(Command.HeldForwarded forwarded, Runnable next) {
+      Proposals.propose(
+          context.replica(),
+          List.of(forwarded),
+          failure -> {
+            hasProgress |= failure.isEmpty();
+            next.run();
+          });
+    }
+
+    private void end() {
+      if (hasWork) {
+        context.callLater(() -> new Round().continueAfter(0, 0), hasProgress ? 0 : RETRY_MILLIS);
+        return;
+      }
+      running.set(false);
+      if (changed) {
+        wake();
+      }
+    }
+  }
+}

@@ -1,0 +1,55 @@
+package io.keelmq.route;
+
+import java.util.List;
+
+/**
+ * A queue as Remoting clients see it. When a topic moves, a new queue replaces an old one, and
+ * starts at offset 0. Those clients keep the id of the first queue, and count the offsets on.
+ * Immutable.
+ *
+ * @param id what these clients call {@code queueId}
+ * @param links the queues, oldest first; at least one
+ */
+public record QueueChain(int id, List<Link> links) {
+
+  /**
+   * One queue of a chain.
+   *
+   * @param start the offset in the chain of the queue's offset 0
+   * @param end the start of the next link; {@link Long#MAX_VALUE} in the last one
+   */
+  public record Link(int queue, long start, long end) {
+
+    public boolean isLast() {
+      return end == Long.MAX_VALUE;
+    }
+
+    /** The offset in this queue that is closest to an offset of the chain. */
+    public long nearest(long chainOffset) {
+      return Math.max(start, Math.min(chainOffset, end)) - start;
+    }
+  }
+
+  public QueueChain {
+    links = List.copyOf(links);
+  }
+
+  /** A queue that has never been replaced. */
+  public static QueueChain of(int id, int queue) {
+    return new QueueChain(id, List.of(new Link(queue, 0, Long.MAX_VALUE)));
+  }
+
+  /** The link that has, or will have, the message at an offset of the chain. */
+  public Link at(long offset) {
+    for (Link link : links) {
+      if (offset < link.end()) {
+        return link;
+      }
+    }
+    return last();
+  }
+
+  public Link last() {
+    return links.get(links.size() - 1);
+  }
+}
