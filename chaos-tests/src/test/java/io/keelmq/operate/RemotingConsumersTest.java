@@ -33,6 +33,7 @@ import io.keelmq.remoting.MessageQueue;
 import io.keelmq.remoting.RemotingJson;
 import io.keelmq.remoting.RequestCode;
 import io.keelmq.remoting.ResponseCode;
+import io.keelmq.route.TopicLayout;
 import io.keelmq.testing.RemotingTestClient;
 import io.keelmq.testing.RemotingTestClient.Received;
 import io.keelmq.v1.ConsumerGroupKind;
@@ -362,6 +363,94 @@ class RemotingConsumersTest {
     }
   }
 
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aMovedQueueKeepsItsIdAndItsOffsets(boolean relayed) throws IOException {
+    String topic = topic(relayed, "a", "b");
+    try (var reader = new Reader(0, topic).joined("BROADCASTING")) {
+      int waiting = reader.client.send(PULL.number(), reader.longPull(2), NO_BODY);
+      move(topic, relayed ? near : FAR);
+      Received receipt = reader.produce("2c");
+
+      assertEquals("0", receipt.field("queueId"));
+      assertEquals("2", receipt.field("queueOffset"));
+      Received answer = reader.finish(waiting, reader.longPull(2));
+      assertEquals(List.of("2c"), bodies(answer));
+      assertEquals(2, messages(answer).get(0).offset());
+      assertEquals(0, ByteBuffer.wrap(answer.body()).getInt(12), "the queue id");
+
+      move(topic, relayed ? FAR : near);
+      assertEquals("3", reader.produce("3d").field("queueOffset"));
+
+      assertEquals(List.of("0a", "1b", "2c", "3d"), reader.readTo(4));
+      assertEquals("4", reader.ask(GET_END_OFFSET, reader.fields()).field("offset"));
+      assertEquals("0", reader.ask(GET_FIRST_OFFSET, reader.fields()).field("offset"));
+      assertNext(ResponseCode.OFFSET_OUT_OF_RANGE, 0, reader.ask(PULL, reader.pull(5)));
+    }
+  }
+
+  @Test
+  void commitsLocksAndResetsHoldAcrossAMove() throws IOException {
+    String topic = topic(false, "a", "b");
+    try (var first = new Reader(0, topic);
+        var second = new Reader(1, topic)) {
+      first.ask(SET_OFFSET, first.fields("commitOffset", "1"));
+      assertEquals(List.of(first.queue()), first.lock());
+      move(topic, FAR);
+      first.produce("2c");
+      second.produce("3d");
+
+      assertEquals(List.of(), second.lock());
+      assertEquals("1", second.offset());
+      first.ask(SET_OFFSET, first.fields("commitOffset", "3"));
+      assertEquals("3", second.offset());
+      assertEquals(
+          1,
+          admin.describeConsumerGroup(first.group).getQueuesList().stream()
+              .mapToLong(queue -> queue.getLag())
+              .sum());
+
+      admin.seek(first.group, topic, StartAt.earliest());
+
+      assertNext(ResponseCode.OFFSET_OUT_OF_RANGE, 0, second.ask(PULL, second.pull(3)));
+    }
+  }
+
+  @Test
+  void aHalfMessageFromBeforeAMoveGetsTheNextOffset() throws IOException {
+    String topic = "moved-half";
+    admin.createTopic(
+        Topic.newBuilder().setTopic(topic).setType(TopicType.MIXED).setQueues(1).build(),
+        List.of(near));
+    try (var reader = new Reader(0, topic)) {
+      reader.produce(
+          "half",
+          "sysFlag",
+          "4",
+          "properties",
+          "TRAN_MSG\u0001true\u0002PGROUP\u0001senders\u0002UNIQ_KEY\u0001half\u0002");
+      String heldId = keel.heldMessages().list(topic, 1, "").get(0).heldId();
+      move(topic, FAR);
+      reader.produce("plain");
+
+      keel.heldMessages().commitSync(topic, heldId);
+
+      assertEquals(List.of("plain", "half"), reader.readTo(2));
+      await().atMost(DEADLINE).until(() -> keel.heldMessages().list(topic, 1, "").isEmpty());
+      assertEquals("2", reader.ask(GET_END_OFFSET, reader.fields()).field("offset"));
+    }
+  }
+
+  private static void move(String topic, String group) {
+    CommandRun.at(
+            cluster.endpoints(), "topic", "alter", topic, "--groups", group, "--timeout", "60s")
+        .succeeded();
+    await()
+        .atMost(DEADLINE)
+        .until(
+            () -> !TopicLayout.of(admin.describeTopic(topic), near).openQueuesOf(group).isEmpty());
+  }
+
   /** Creates a topic of one queue with a message for each tag, which all brokers know. */
   private static String topic(boolean relayed, String... tags) throws IOException {
     String name = "topic" + ++topics;
@@ -467,6 +556,40 @@ class RemotingConsumersTest {
           .put("consumerGroup", group)
           .put("clientId", id)
           .put("mqSet", List.of(queue()));
+    }
+
+    Received produce(String body, String... more) {
+      Map<String, String> fields =
+          fields(
+              "producerGroup",
+              "senders",
+              "sysFlag",
+              "0",
+              "bornTimestamp",
+              "1",
+              "flag",
+              "0",
+              "properties",
+              "UNIQ_KEY\u0001" + body + "\u0002");
+      Received receipt = ask(RequestCode.SEND, with(fields, more), body.getBytes(UTF_8));
+      assertEquals(0, receipt.code(), receipt::toString);
+      return receipt;
+    }
+
+    /** Reads from offset 0 as a client does that keeps its offset itself. */
+    List<String> readTo(int end) {
+      var all = new ArrayList<String>();
+      await()
+          .atMost(DEADLINE)
+          .pollInSameThread()
+          .until(
+              () -> {
+                Received answer = ask(PULL, pull(all.size()));
+                all.addAll(bodies(answer));
+                assertEquals(Integer.toString(all.size()), answer.field("nextBeginOffset"));
+                return all.size() >= end;
+              });
+      return all;
     }
 
     String offset() {

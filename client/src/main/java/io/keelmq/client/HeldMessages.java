@@ -41,7 +41,10 @@ public final class HeldMessages {
     this.timeout = timeout;
   }
 
-  /** The queue and offset of a committed half message. */
+  /**
+   * The queue and offset of a committed half message. The offset is {@link Receipt#NO_OFFSET} if
+   * the queue was replaced after the send: the message then reaches the new queue a moment later.
+   */
   public record Placed(String topic, int queue, long offset) {}
 
   /** Appends a half message to its queue. Repeating it is safe and returns the same offset. */

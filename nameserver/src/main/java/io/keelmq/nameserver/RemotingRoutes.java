@@ -47,12 +47,12 @@ final class RemotingRoutes {
   /**
    * The numbers of a topic's queues.
    *
-   * @param read ids are the numbers of queues
-   * @param write ids are positions among the heads, which stay the same when a head moves
+   * @param read ids are those of chains, which stay the same when a head moves
+   * @param write ids are positions among the heads, which do too
    */
   private record Queues(int read, int write) {
     static Queues of(TopicLayout layout) {
-      return new Queues(layout.queues(), layout.heads());
+      return new Queues(layout.chains().size(), layout.heads());
     }
   }
 

@@ -1,6 +1,7 @@
 package io.keelmq.route;
 
 import java.util.List;
+import java.util.Map;
 
 /**
  * A queue as Remoting clients see it. When a topic moves, a new queue replaces an old one, and
@@ -34,9 +35,9 @@ public record QueueChain(int id, List<Link> links) {
     links = List.copyOf(links);
   }
 
-  /** A queue that has never been replaced. */
-  public static QueueChain of(int id, int queue) {
-    return new QueueChain(id, List.of(new Link(queue, 0, Long.MAX_VALUE)));
+  /** A queue that has its number as its id, and has never been replaced. */
+  public static QueueChain of(int queue) {
+    return new QueueChain(queue, List.of(new Link(queue, 0, Long.MAX_VALUE)));
   }
 
   /** The link that has, or will have, the message at an offset of the chain. */
@@ -47,6 +48,22 @@ public record QueueChain(int id, List<Link> links) {
       }
     }
     return last();
+  }
+
+  /**
+   * Joins places in the queues to one offset of the chain: the first that is not at the end of its
+   * queue.
+   *
+   * @param offsets by queue. A queue that is missing has nothing to read
+   */
+  public long join(Map<Integer, Long> offsets) {
+    for (Link link : links) {
+      Long offset = offsets.get(link.queue());
+      if (offset != null && offset < link.end() - link.start()) {
+        return link.start() + offset;
+      }
+    }
+    return last().start();
   }
 
   public Link last() {

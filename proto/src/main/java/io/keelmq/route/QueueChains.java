@@ -1,6 +1,7 @@
 package io.keelmq.route;
 
 import io.keelmq.route.QueueChain.Link;
+import io.keelmq.v1.Topic;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -45,6 +46,12 @@ public final class QueueChains {
     links.forEach(chain -> chains.add(new QueueChain(chains.size(), chain)));
   }
 
+  /** Of a topic as a broker describes it. */
+  public static QueueChains of(Topic topic) {
+    return new QueueChains(
+        topic.getQueues(), topic.getSpread().getFollowsList(), topic.getSpread().getStartsList());
+  }
+
   /** The number of chains; their ids start at 0. */
   public int size() {
     return chains.size();
@@ -55,6 +62,11 @@ public final class QueueChains {
    */
   public QueueChain get(int id) {
     return chains.get(id);
+  }
+
+  /** The chain to which a queue belongs. */
+  public QueueChain with(int queue) {
+    return queue >= 0 && queue < ids.length ? get(ids[queue]) : QueueChain.of(queue);
   }
 
   /** The id under which clients see a queue. */

@@ -19,9 +19,11 @@ import io.keelmq.broker.state.codec.LogEntryBytes.Placed;
 import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.LevelRange;
 import io.keelmq.broker.state.model.Reply;
+import io.keelmq.broker.state.model.Spread;
 import io.keelmq.broker.state.model.StateRecords;
 import io.keelmq.broker.state.model.TopicType;
 import io.keelmq.broker.state.testing.LevelFive;
+import io.keelmq.broker.state.testing.Spreads;
 import io.keelmq.raftlog.LogRecord;
 import io.keelmq.raftlog.SegmentedLog;
 import io.keelmq.raftlog.SegmentedLogOptions;
@@ -131,6 +133,36 @@ class MixedLevelsTest {
       cluster.commonState();
       assertTrue(cluster.replica("n3").state().topic("a|b").isPresent());
       assertTrue(cluster.replica("n3").state().topic("%DLQ%r").isPresent());
+      assertTrue(cluster.fatal.isEmpty(), cluster.fatal::toString);
+    }
+  }
+
+  @Test
+  void continuesQueuesOnlyWhenAllReplicasSupportLevelSix() throws Exception {
+    var level6 = new ReplicaVersion("0.6.0", new LevelRange(1, 6));
+    var moves = new Spread.Moves(List.of(-1, 0), List.of(), -1, false, List.of(-1L, 7L));
+    var place =
+        Spreads.place("t", new Spread(0, List.of("g0"), List.of(0, 0), List.of(1), 0, moves), 0);
+    try (var cluster = new ReplicaCluster(folder, 3)) {
+      List.of("n1", "n2")
+          .forEach(node -> cluster.set(node, options -> options.withVersion(level6)));
+      cluster.set(
+          "n3", options -> options.withVersion(new ReplicaVersion("0.5.0", new LevelRange(1, 5))));
+      cluster.begin();
+      hearUntil(cluster, () -> cluster.leader().state().features().level() == 5);
+      assertInstanceOf(
+          ProposalOutcome.NotProposed.class,
+          ReplicaCluster.propose(cluster.leader(), place)
+              .get(ReplicaCluster.DEADLINE_SECONDS, SECONDS));
+
+      cluster.close("n3");
+      cluster.set("n3", options -> options.withVersion(level6));
+      cluster.open("n3");
+      hearUntil(cluster, () -> cluster.leader().state().features().level() == 6);
+      cluster.apply(place);
+
+      cluster.commonState();
+      assertTrue(cluster.replica("n3").state().topic("t").orElseThrow().isSealed(0));
       assertTrue(cluster.fatal.isEmpty(), cluster.fatal::toString);
     }
   }

@@ -107,6 +107,7 @@ final class GoldenContent {
     removeGroup();
     locksAndRetries();
     housekeeping();
+    continuedQueue();
     send(TopicType.NORMAL, 0, 30);
     sendByMessageId(TopicType.FIFO, 1, 5);
   }
@@ -431,6 +432,21 @@ final class GoldenContent {
     int opening = heads.contains(Spread.MOVING) ? NEW_QUEUE : -1;
     var moves = new Spread.Moves(follows, List.of(0, 1), opening, true);
     place(TopicType.MIXED, new Spread(0, groups, homes, heads, 0, moves));
+  }
+
+  /** Seals a queue with two half messages. One stays in the outbox after its commit. */
+  private void continuedQueue() {
+    TopicType type = TopicType.TRANSACTION;
+    HeldId forwarded = send(type, 0, Placing.onCommit(0)).held().get(0).orElseThrow();
+    HeldId waiting = send(type, 0, Placing.onCommit(0)).held().get(0).orElseThrow();
+    long topicId = replica.replica().state().topic(topic(type)).orElseThrow().id();
+    long end = replica.replica().state().bounds(topicId, 0).endOffset();
+    var moves = new Spread.Moves(List.of(-1, -1, 0), List.of(), -1, true, List.of(-1L, -1L, end));
+    place(type, new Spread(0, List.of("g0"), List.of(0, 0, 0), List.of(2, 1), 0, moves));
+    for (HeldId id : List.of(forwarded, waiting)) {
+      replica.apply(Reply.Stored.class, new Command.EndTransaction(topic(type), id, true));
+    }
+    apply(new Command.HeldForwarded(topicId, List.of(forwarded)));
   }
 
   /** Changes how the topic of a type is spread. */

@@ -151,6 +151,16 @@ final class GoldenManifest {
     line(
         "  follows %s targets %s opening %d was whole %s",
         moves.follows(), moves.targets(), moves.opening(), moves.wasWhole());
+    if (!moves.starts().isEmpty()) {
+      line("  starts %s", moves.starts());
+      state
+          .outboxAfter(0, 0)
+          .filter(due -> due.topicId() == topic.id())
+          .ifPresent(
+              due ->
+                  due.runs()
+                      .forEach(run -> line("  outbox of queue %d has %s", due.queue(), run.id())));
+    }
     for (var id : state.messageIds(topic.id(), Optional.empty(), MOST).ids()) {
       line("  id %s %s queue %d offset %d", id.clientId(), id.messageId(), id.queue(), id.offset());
     }

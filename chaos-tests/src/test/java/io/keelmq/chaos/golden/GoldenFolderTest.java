@@ -87,6 +87,18 @@ class GoldenFolderTest {
     assertTrue(manifest("level-5").stream().anyMatch(line -> line.contains(kind)), kind);
   }
 
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "  starts [",
+        "outbox of queue 0",
+        "PlaceTopic of level 6",
+        "HeldForwarded of level 6"
+      })
+  void level6HasEachOfItsRowsAndCommands(String kind) throws Exception {
+    assertTrue(manifest("level-6").stream().anyMatch(line -> line.contains(kind)), kind);
+  }
+
   @Test
   void detectsChangedAndMissingRows() throws Exception {
     var planted = new ArrayList<String>();

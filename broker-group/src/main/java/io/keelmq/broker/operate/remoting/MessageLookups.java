@@ -14,6 +14,7 @@ import io.keelmq.remoting.Answer;
 import io.keelmq.remoting.RemotingException;
 import io.keelmq.remoting.Request;
 import io.keelmq.remoting.ResponseCode;
+import io.keelmq.route.QueueChains;
 import io.keelmq.v1.FindMessagesRequest;
 import io.keelmq.v1.FindMessagesResponse;
 import io.keelmq.v1.FoundMessage;
@@ -180,12 +181,14 @@ record MessageLookups(ToolCluster cluster) {
 
   private MessageWriter writer(Request request, String topic) {
     RemotingContext context = cluster.context();
+    QueueChains chains = context.chains(topic);
     return new MessageWriter(
         topic,
         request.scope().clientTopic(topic),
         StoreHost.of(context.firstBrokerOf(request.connection()).toString()),
         context.options().cluster(),
-        MAX_ANSWER_BYTES);
+        MAX_ANSWER_BYTES,
+        own -> own.at(chains.idOf(own.queue()), chains.offsetOf(own.queue(), own.offset())));
   }
 
   private static boolean write(Request request, MessageWriter writer, FoundMessage found) {

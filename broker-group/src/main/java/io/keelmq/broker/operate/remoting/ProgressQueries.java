@@ -3,9 +3,9 @@ package io.keelmq.broker.operate.remoting;
 import io.keelmq.remoting.Answer;
 import io.keelmq.remoting.RemotingJson;
 import io.keelmq.remoting.Request;
+import io.keelmq.route.QueueChain;
 import io.keelmq.v1.ConsumerGroup;
 import io.keelmq.v1.LocateResponse;
-import io.keelmq.v1.QueueProgress;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
@@ -30,7 +30,7 @@ record ProgressQueries(ToolCluster cluster) {
             .collect(Collectors.toSet());
     Predicate<String> topics =
         topic -> (asked.isEmpty() || asked.contains(topic)) && view.seesTopic(topic);
-    List<QueueProgress> queues = queues(group, topics);
+    List<ChainProgress> queues = queues(group, topics);
     checkRows(queues.size());
     double rate = Rates.ifKnown(cluster, request).consumed(group::equals, topics);
     return Answer.OK.withBody(table(view, queues, rate, new StoreTimes(cluster.context())).bytes());
@@ -41,11 +41,11 @@ record ProgressQueries(ToolCluster cluster) {
     var rates = new Rates(cluster.activity());
     var times = new StoreTimes(cluster.context());
     var tables = new ArrayList<RemotingJson>();
-    var all = new ArrayList<QueueProgress>();
+    var all = new ArrayList<ChainProgress>();
     for (ConsumerGroup each : cluster.admin().consumerGroups()) {
       String group = each.getConsumerGroup();
       if (view.seesInside(group) && (each.getFifo() || !request.isTrue("isOrder"))) {
-        List<QueueProgress> queues = queues(group, view::seesTopic);
+        List<ChainProgress> queues = queues(group, view::seesTopic);
         all.addAll(queues);
         checkRows(all.size());
         RemotingJson table =
@@ -57,29 +57,29 @@ record ProgressQueries(ToolCluster cluster) {
         new RemotingJson()
             .put("brokerAddr", cluster.context().address().toString())
             .put("consumeStatsList", tables)
-            .put("totalDiff", all.stream().mapToLong(QueueProgress::getLag).sum())
-            .put("totalInflightDiff", all.stream().mapToLong(QueueProgress::getLeased).sum())
+            .put("totalDiff", all.stream().mapToLong(ChainProgress::lag).sum())
+            .put("totalInflightDiff", all.stream().mapToLong(ChainProgress::leased).sum())
             .bytes());
   }
 
   Answer timeSpans(Request request) {
     String topic = request.topic("topic");
-    List<QueueProgress> queues =
+    List<ChainProgress> queues =
         cluster.isRepeat(request) ? List.of() : queues(request.group("group"), topic::equals);
     var times = new StoreTimes(cluster.context());
     var spans = new ArrayList<RemotingJson>();
-    for (QueueProgress queue : queues) {
-      int number = queue.getQueue();
-      long next = QueuePosition.of(queue).consumerOffset();
-      long oldestOpen = queue.getLag() == 0 ? 0 : times.at(topic, number, next);
-      LocateResponse ends = times.ends(topic, number);
+    for (ChainProgress queue : queues) {
+      QueueChain chain = queue.chain();
+      long next = queue.consumerOffset();
+      long oldestOpen = queue.lag() == 0 ? 0 : times.at(topic, chain, next);
+      LocateResponse ends = times.ends(topic, chain);
       long now = cluster.context().wall().millis();
       spans.add(
           new RemotingJson()
-              .put("messageQueue", CallerView.of(request).queue(topic, number))
+              .put("messageQueue", CallerView.of(request).queue(topic, chain.id()))
               .put("minTimeStamp", ends.getFirstTimeMillis())
               .put("maxTimeStamp", ends.getLastTimeMillis())
-              .put("consumeTimeStamp", times.at(topic, number, next - 1))
+              .put("consumeTimeStamp", times.at(topic, chain, next - 1))
               .put("delayTime", oldestOpen == 0 ? 0 : Math.max(0, now - oldestOpen)));
     }
     return Answer.OK.withBody(new RemotingJson().put("consumeTimeSpanSet", spans).bytes());
@@ -101,17 +101,19 @@ record ProgressQueries(ToolCluster cluster) {
     var view = CallerView.of(request);
     List<String> names =
         queues(request.group("group"), view::seesTopic).stream()
-            .map(queue -> view.topic(queue.getTopic()))
+            .map(queue -> view.topic(queue.topic()))
             .distinct()
             .toList();
     return Answer.OK.withBody(new RemotingJson().put("topicList", names).bytes());
   }
 
-  private List<QueueProgress> queues(String group, Predicate<String> topics) {
-    return cluster.group(group).stream()
-        .flatMap(described -> described.getQueuesList().stream())
-        .filter(queue -> topics.test(queue.getTopic()))
-        .toList();
+  private List<ChainProgress> queues(String group, Predicate<String> topics) {
+    return ChainProgress.of(
+        cluster.group(group).stream()
+            .flatMap(described -> described.getQueuesList().stream())
+            .filter(each -> topics.test(each.getTopic()))
+            .toList(),
+        cluster.context()::chains);
   }
 
   private static void checkRows(int rows) {
@@ -122,18 +124,17 @@ record ProgressQueries(ToolCluster cluster) {
   }
 
   private static RemotingJson table(
-      CallerView view, List<QueueProgress> queues, double rate, StoreTimes times) {
+      CallerView view, List<ChainProgress> queues, double rate, StoreTimes times) {
     var table = new RemotingJson();
-    for (QueueProgress queue : queues) {
-      var position = QueuePosition.of(queue);
-      long next = position.consumerOffset();
+    for (ChainProgress queue : queues) {
+      long next = queue.consumerOffset();
       table.put(
-          view.queue(queue.getTopic(), queue.getQueue()),
+          view.queue(queue.topic(), queue.chain().id()),
           new RemotingJson()
-              .put("brokerOffset", position.brokerOffset())
+              .put("brokerOffset", next + queue.lag())
               .put("consumerOffset", next)
-              .put("pullOffset", next + queue.getLeased())
-              .put("lastTimestamp", times.at(queue.getTopic(), queue.getQueue(), next - 1)));
+              .put("pullOffset", next + queue.leased())
+              .put("lastTimestamp", times.at(queue.topic(), queue.chain(), next - 1)));
     }
     return new RemotingJson().put("consumeTps", rate).put("offsetTable", table);
   }

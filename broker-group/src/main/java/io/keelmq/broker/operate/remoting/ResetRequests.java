@@ -9,6 +9,8 @@ import io.keelmq.remoting.Answer;
 import io.keelmq.remoting.RemotingJson;
 import io.keelmq.remoting.Request;
 import io.keelmq.remoting.RequestCode;
+import io.keelmq.route.QueueChain;
+import io.keelmq.route.QueueChains;
 import io.keelmq.v1.AccessRule.Action;
 import io.keelmq.v1.ConsumerGroupKind;
 import io.keelmq.v1.LocateRequest;
@@ -85,14 +87,18 @@ record ResetRequests(ToolCluster cluster) {
         cluster.topic(topic).orElseThrow(() -> RemotingContext.noTopic(topic));
     ToolCluster.requireWhole(description.getUnreachableGroupsList());
     long offset = onlyQueue < 0 ? NOT_GIVEN : request.number("offset", NOT_GIVEN);
+    QueueChains chains = QueueChains.of(description.getTopic());
+    if (offset != NOT_GIVEN && onlyQueue < chains.size()) {
+      check(description, chains.get(onlyQueue), offset);
+    }
     var targets = new TreeMap<Integer, Long>();
     for (QueueState queue : description.getQueuesList()) {
-      if (onlyQueue < 0 || queue.getQueue() == onlyQueue) {
+      if (onlyQueue < 0 || chains.idOf(queue.getQueue()) == onlyQueue) {
         targets.put(
             queue.getQueue(),
             offset == NOT_GIVEN
                 ? offsetAt(topic, queue, request.number("timestamp"))
-                : checked(queue, offset));
+                : nearest(queue, offset - chains.offsetOf(queue.getQueue(), 0)));
       }
     }
     if (targets.isEmpty()) {
@@ -114,13 +120,16 @@ record ResetRequests(ToolCluster cluster) {
         .getOffsetAtTime();
   }
 
-  private static long checked(QueueState queue, long offset) {
-    if (offset < queue.getFirstOffset() || offset > queue.getEndOffset()) {
-      throw ToolCluster.refusal(
-          "offset %d: expected %d to %d"
-              .formatted(offset, queue.getFirstOffset(), queue.getEndOffset()));
+  private static void check(TopicDescription topic, QueueChain chain, long offset) {
+    long first = chain.join(TopicQueries.byQueue(topic, QueueState::getFirstOffset));
+    long end = chain.join(TopicQueries.byQueue(topic, QueueState::getEndOffset));
+    if (offset < first || offset > end) {
+      throw ToolCluster.refusal("offset %d: expected %d to %d".formatted(offset, first, end));
     }
-    return offset;
+  }
+
+  private static long nearest(QueueState queue, long offset) {
+    return Math.max(queue.getFirstOffset(), Math.min(offset, queue.getEndOffset()));
   }
 
   /** The brokers notify the members when they see the group's new epoch. */
@@ -151,10 +160,14 @@ record ResetRequests(ToolCluster cluster) {
             .sendToGroup(request.group("group"), RequestCode.OFFSETS_RESET, fields, table));
   }
 
-  private static ByteString table(Request request, String topic, Map<Integer, Long> offsets) {
+  private ByteString table(Request request, String topic, Map<Integer, Long> offsets) {
     var table = new RemotingJson();
-    offsets.forEach(
-        (queue, offset) -> table.put(CallerView.of(request).queue(topic, queue), offset));
+    offsets.keySet().stream()
+        .map(cluster.context().chains(topic)::with)
+        .distinct()
+        .forEach(
+            chain ->
+                table.put(CallerView.of(request).queue(topic, chain.id()), chain.join(offsets)));
     return new RemotingJson().put("offsetTable", table).bytes();
   }
 }

@@ -1,9 +1,11 @@
 package io.keelmq.broker.operate.remoting;
 
+import io.keelmq.broker.serve.read.ChainBounds;
 import io.keelmq.broker.serve.read.QueueReads;
 import io.keelmq.broker.serve.remoting.RemotingContext;
 import io.keelmq.broker.serve.remoting.RemotingErrors;
 import io.keelmq.broker.serve.rpc.ServerContext;
+import io.keelmq.route.QueueChain;
 import io.keelmq.v1.FetchRequest;
 import io.keelmq.v1.FetchResponse;
 import io.keelmq.v1.LocateRequest;
@@ -29,24 +31,23 @@ final class StoreTimes {
   }
 
   /** Has the times of a queue's oldest and newest message. */
-  LocateResponse ends(String topic, int queue) {
-    var request = LocateRequest.newBuilder().setTopic(topic).setQueue(queue).build();
-    return home(topic, queue)
-        .map(group -> ToolCluster.locate(group, request))
-        .orElse(LocateResponse.getDefaultInstance());
+  LocateResponse ends(String topic, QueueChain chain) {
+    var request = LocateRequest.newBuilder().setTopic(topic).build();
+    return ToolCluster.await(ChainBounds.locate(chain, request, queue -> home(topic, queue)));
   }
 
   /** Of the message at an offset; 0 if there is none. */
-  long at(String topic, int queue, long offset) {
-    Optional<ServerContext> group = home(topic, queue);
+  long at(String topic, QueueChain chain, long offset) {
+    QueueChain.Link link = chain.at(offset);
+    Optional<ServerContext> group = home(topic, link.queue());
     if (offset < 0 || group.isEmpty()) {
       return 0;
     }
     var request =
         FetchRequest.newBuilder()
             .setTopic(topic)
-            .setQueue(queue)
-            .setOffset(offset)
+            .setQueue(link.queue())
+            .setOffset(offset - link.start())
             .setMaxMessages(1)
             .setConfirmEnd(true)
             .build();

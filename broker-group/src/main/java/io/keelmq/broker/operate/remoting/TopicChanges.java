@@ -111,7 +111,7 @@ final class TopicChanges {
     try {
       for (long left = ROUTE_NANOS;
           left > 0
-              && context.routes().table().topic(name).map(TopicLayout::queues).orElse(0) < queues;
+              && context.routes().table().topic(name).map(TopicLayout::heads).orElse(0) < queues;
           left = deadlineNanos - context.port().now()) {
         TimeUnit.NANOSECONDS.timedWait(this, left);
       }

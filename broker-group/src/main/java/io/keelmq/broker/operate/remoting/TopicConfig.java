@@ -4,6 +4,7 @@ import io.keelmq.broker.state.model.Limits;
 import io.keelmq.remoting.RemotingException;
 import io.keelmq.remoting.RemotingJson;
 import io.keelmq.remoting.Request;
+import io.keelmq.route.QueueChains;
 import io.keelmq.route.TopicLayout;
 import io.keelmq.v1.Topic;
 import io.keelmq.v1.TopicType;
@@ -45,7 +46,7 @@ record TopicConfig(int readQueues, int writeQueues, Optional<TopicType> type) {
 
   static TopicConfig of(Topic topic) {
     return new TopicConfig(
-        topic.getQueues(), TopicLayout.openQueues(topic), Optional.of(topic.getType()));
+        QueueChains.of(topic).size(), TopicLayout.openQueues(topic), Optional.of(topic.getType()));
   }
 
   /** RocketMQ lets Remoting clients send any message to a normal topic, and programs rely on it. */
@@ -78,7 +79,7 @@ record TopicConfig(int readQueues, int writeQueues, Optional<TopicType> type) {
           "topic %s has %d queues and cannot shrink to %d: queues can be added, not taken away"
               .formatted(topic.getTopic(), open, writeQueues));
     }
-    checkReadQueues(topic.getQueues() - open);
+    checkReadQueues(QueueChains.of(topic).size() - open);
     return writeQueues > open;
   }
 

@@ -6,13 +6,18 @@ import io.keelmq.remoting.Answer;
 import io.keelmq.remoting.BrokerNames;
 import io.keelmq.remoting.RemotingJson;
 import io.keelmq.remoting.Request;
+import io.keelmq.route.QueueChain;
+import io.keelmq.route.QueueChains;
 import io.keelmq.v1.QueueState;
 import io.keelmq.v1.Topic;
 import io.keelmq.v1.TopicDescription;
 import io.keelmq.v1.TopicType;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.function.Function;
+import java.util.stream.Collectors;
 
 /** The settings and offsets of topics. Thread-safe. */
 record TopicQueries(ToolCluster cluster) {
@@ -47,18 +52,27 @@ record TopicQueries(ToolCluster cluster) {
     var view = CallerView.of(request);
     var times = new StoreTimes(cluster.context());
     var table = new RemotingJson();
+    Map<Integer, Long> firsts = byQueue(topic, QueueState::getFirstOffset);
+    Map<Integer, Long> ends = byQueue(topic, QueueState::getEndOffset);
+    QueueChains chains = QueueChains.of(topic.getTopic());
     // Tools expect every queue of the route, also those of a removed broker group.
-    for (int queue = 0; queue < topic.getTopic().getQueues(); queue++) {
-      table.put(view.queue(name, queue), offsets(QueueState.getDefaultInstance(), 0));
+    for (int id = 0; id < chains.size(); id++) {
+      QueueChain chain = chains.get(id);
+      long end = chain.join(ends);
+      // Programs poll a new topic with this request, so an empty one waits for no time and no rate.
+      table.put(
+          view.queue(name, id),
+          new RemotingJson()
+              .put("minOffset", chain.join(firsts))
+              .put("maxOffset", end)
+              .put(
+                  "lastUpdateTimestamp",
+                  end == 0 ? 0 : times.ends(name, chain).getLastTimeMillis()));
     }
-    // Programs poll a new topic with this request, so an empty one waits for no time and no rate.
-    List<QueueState> used =
-        topic.getQueuesList().stream().filter(queue -> queue.getEndOffset() > 0).toList();
-    for (QueueState queue : used) {
-      long lastMillis = times.ends(name, queue.getQueue()).getLastTimeMillis();
-      table.put(view.queue(name, queue.getQueue()), offsets(queue, lastMillis));
-    }
-    Rates rates = used.isEmpty() ? Rates.NONE : Rates.ifKnown(cluster, request);
+    Rates rates =
+        ends.values().stream().allMatch(end -> end == 0)
+            ? Rates.NONE
+            : Rates.ifKnown(cluster, request);
     return Answer.OK.withBody(
         new RemotingJson()
             .put("offsetTable", table)
@@ -86,14 +100,15 @@ record TopicQueries(ToolCluster cluster) {
             Topic.newBuilder()
                 .setTopic(name)
                 .setType(TopicType.MIXED)
-                .setQueues(cluster.admin().brokerGroups().size()))
+                .setQueues(
+                    Math.max(
+                        cluster.admin().brokerGroups().size(),
+                        topic.map(found -> found.getTopic().getQueues()).orElse(0))))
         .build();
   }
 
-  private static RemotingJson offsets(QueueState queue, long lastMillis) {
-    return new RemotingJson()
-        .put("minOffset", queue.getFirstOffset())
-        .put("maxOffset", queue.getEndOffset())
-        .put("lastUpdateTimestamp", lastMillis);
+  static Map<Integer, Long> byQueue(TopicDescription topic, Function<QueueState, Long> offset) {
+    return topic.getQueuesList().stream()
+        .collect(Collectors.toMap(QueueState::getQueue, offset, Math::max));
   }
 }

@@ -10,6 +10,7 @@ import io.keelmq.v1.PrepareQueueRequest;
 import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -19,10 +20,12 @@ import java.util.function.Function;
  *
  * <ol>
  *   <li>The new group learns which message ids the old group has stored, while sends go on.
- *   <li>The catalogue closes the queue. Its messages wait.
+ *   <li>The catalogue closes the queue. Its messages wait, and its end is final.
  *   <li>The new group learns the last message ids, and the consumer groups of the topic.
  *   <li>The catalogue opens another queue in the new group, or in the old one if this takes long.
  * </ol>
+ *
+ * <p>The new queue starts where the old one ends, so it cannot open while the old group is silent.
  *
  * <p>One change of the catalogue decides, so there is never a moment with two owners. Every step
  * can be repeated. Nothing survives a crash: the next leader of the first group cancels the move.
@@ -81,6 +84,14 @@ final class HeadMove {
   private int pages;
   private long closedNanos;
 
+  /** The version of the catalogue that closed the head, and the queue that replaces it. */
+  private long closedVersion;
+
+  private int opening;
+
+  /** The end of the closed queue, when its group has reported it. */
+  private OptionalLong sealedEnd = OptionalLong.empty();
+
   /**
    * @param done takes true if the new group has the head
    */
@@ -107,6 +118,23 @@ final class HeadMove {
         });
   }
 
+  /**
+   * Cancels a move that was interrupted while its head was closed.
+   *
+   * @param done runs when the head is open, or this attempt has failed
+   */
+  static void cancelInterrupted(Cluster cluster, String topic, Spread closed, Runnable done) {
+    var interrupted =
+        new HeadMove(cluster, topic, SpreadChanges.current(closed), moved -> done.run());
+    interrupted.noteClosed(closed);
+    interrupted.cancel();
+  }
+
+  private void noteClosed(Spread spread) {
+    closedVersion = spread.version();
+    opening = spread.moves().opening();
+  }
+
   private void copyWhileOpen() {
     copy(
         request().build(),
@@ -123,7 +151,11 @@ final class HeadMove {
   }
 
   private ListMessageIdsRequest.Builder request() {
-    var request = ListMessageIdsRequest.newBuilder().setTopic(topic);
+    var request =
+        ListMessageIdsRequest.newBuilder()
+            .setTopic(topic)
+            .setCatalogueVersion(closedVersion)
+            .setSealedQueue(move.queue());
     copied.ifPresent(request::setAfter);
     return request;
   }
@@ -147,6 +179,7 @@ final class HeadMove {
             return;
           }
           ListMessageIdsResponse page = found.get();
+          noteEnd(page);
           if (page.hasNext()) {
             copied = Optional.of(page.getNext());
           }
@@ -176,48 +209,76 @@ final class HeadMove {
             done.accept(false);
             return;
           }
-          int opening = closed.get().moves().opening();
-          long version = closed.get().version();
+          noteClosed(closed.get());
           cluster.follow(
-              version,
+              closedVersion,
               List.of(move.from(), move.to()),
               followed -> {
                 if (followed) {
-                  copyTheRest(version, opening);
+                  copyTheRest();
                 } else {
-                  cancel(opening);
+                  cancel();
                 }
               });
         });
   }
 
-  private void copyTheRest(long version, int opening) {
+  private void copyTheRest() {
     if (cluster.nowNanos() - closedNanos > MAX_CLOSED_NANOS) {
-      cancel(opening);
+      cancel();
       return;
     }
     copy(
-        request().setCatalogueVersion(version).build(),
+        request().build(),
         PrepareQueueRequest.newBuilder().setQueue(opening).build(),
         page -> {
           if (page.isEmpty()) {
-            cancel(opening);
+            cancel();
           } else if (page.get().getComplete()) {
-            end(spread -> SpreadChanges.opened(spread, opening), true);
+            end(true);
           } else {
-            copyTheRest(version, opening);
+            copyTheRest();
           }
         });
   }
 
-  private void cancel(int opening) {
-    end(spread -> SpreadChanges.cancelled(spread, opening), false);
+  private void noteEnd(ListMessageIdsResponse page) {
+    if (page.hasSealedEnd()) {
+      sealedEnd = OptionalLong.of(page.getSealedEnd());
+    }
   }
 
-  private void end(Function<Spread, Optional<Spread>> change, boolean moves) {
+  private boolean lacksEnd() {
+    return move.continues() && sealedEnd.isEmpty();
+  }
+
+  private void cancel() {
+    if (!lacksEnd()) {
+      end(false);
+      return;
+    }
+    cluster.messageIds(
+        move.from(),
+        request().build(),
+        page -> {
+          page.ifPresent(this::noteEnd);
+          end(false);
+        });
+  }
+
+  private void end(boolean moves) {
+    if (lacksEnd()) {
+      done.accept(false);
+      return;
+    }
     cluster.change(
         topic,
-        change,
+        spread -> {
+          Spread sealed = SpreadChanges.sealedAt(spread, sealedEnd.orElse(0));
+          return moves
+              ? SpreadChanges.opened(sealed, opening)
+              : SpreadChanges.cancelled(sealed, opening);
+        },
         ended -> {
           if (ended.isEmpty()) {
             done.accept(false);

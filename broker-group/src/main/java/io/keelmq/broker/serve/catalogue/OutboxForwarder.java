@@ -1,9 +1,7 @@
 package io.keelmq.broker.serve.catalogue;
 
-import com.google.protobuf.ByteString;
-import io.keelmq.broker.serve.publish.TransactionChecks;
+import io.keelmq.broker.serve.read.RecordSource;
 import io.keelmq.broker.serve.rpc.ServerContext;
-import io.keelmq.broker.state.machine.StateView;
 import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.Effect;
 import io.keelmq.broker.state.model.HeldId;
@@ -158,7 +156,7 @@ public final class OutboxForwarder {
 
     /** Adds the first runs to the request, and returns their ids. */
     private List<HeldId> read(DueRuns due, StoreDueRequest.Builder request) {
-      StateView state = context.replica().state();
+      var source = new RecordSource(context.replica().log());
       var ids = new ArrayList<HeldId>();
       long bytes = 0;
       int messages = 0;
@@ -168,17 +166,12 @@ public final class OutboxForwarder {
         if ((bytes > MAX_BYTES || messages > Limits.MAX_MESSAGES) && !ids.isEmpty()) {
           break;
         }
-        Optional<ByteString> records =
-            TransactionChecks.entry(state, context.replica().log(), due.topicId(), held)
-                .map(found -> TransactionChecks.records(found.held(), found.entry()));
-        if (records.isEmpty()) {
+        Optional<DueRun.Builder> run =
+            source.whole(held.run()).map(DueRun.newBuilder()::setRecords);
+        if (run.isEmpty()) {
           break;
         }
-        request.addRuns(
-            DueRun.newBuilder()
-                .setId(held.id().toString())
-                .setCount(held.run().count())
-                .setRecords(records.get()));
+        request.addRuns(run.get().setId(held.id().toString()).setCount(held.run().count()));
         ids.add(held.id());
       }
       return ids;

@@ -21,8 +21,23 @@ final class SpreadChanges {
    * @param head its position among the heads
    * @param queue the queue that is closed
    * @param to the broker group of the queue that replaces it
+   * @param continues whether that queue continues its offsets for Remoting clients
    */
-  record Move(int head, int queue, String from, String to) {}
+  record Move(int head, int queue, String from, String to, boolean continues) {
+
+    Move(int head, int queue, String from, String to) {
+      this(head, queue, from, to, false);
+    }
+
+    Move continuing() {
+      return new Move(head, queue, from, to, true);
+    }
+  }
+
+  /**
+   * Stands for the end of a queue whose broker group is lost. No client has reached such an offset.
+   */
+  static final long LOST_END = 1L << 40;
 
   private SpreadChanges() {}
 
@@ -76,11 +91,7 @@ final class SpreadChanges {
         spread.homes(),
         spread.heads(),
         groups.indexOf(here),
-        new Moves(
-            moves.follows(),
-            targets.size() == groups.size() ? List.of() : targets,
-            moves.opening(),
-            moves.wasWhole()));
+        moves.withTargets(targets.size() == groups.size() ? List.of() : targets));
   }
 
   /**
@@ -169,7 +180,7 @@ final class SpreadChanges {
             spread.homes(),
             spread.heads(),
             groups.indexOf(here),
-            new Moves(moves.follows(), targets(spread), moves.opening(), moves.wasWhole())));
+            moves.withTargets(targets(spread))));
   }
 
   /**
@@ -196,12 +207,12 @@ final class SpreadChanges {
             spread.homes().stream().map(renumbered).toList(),
             spread.heads(),
             groups.indexOf(here),
-            new Moves(moves.follows(), targets, moves.opening(), moves.wasWhole())));
+            moves.withTargets(targets)));
   }
 
   /** Moves a head in one step, without its message ids. Empty if the topic has changed. */
   static Optional<Spread> replaced(Spread spread, Move move) {
-    return closed(spread, move).map(closed -> open(closed, closed.homes()));
+    return closed(spread, move).map(closed -> open(sealedAt(closed, LOST_END), closed.homes()));
   }
 
   /** Closes a head, and adds the queue that replaces it. Empty if the topic has changed. */
@@ -224,7 +235,40 @@ final class SpreadChanges {
       follows.addAll(Collections.nCopies(opening, -1));
     }
     follows.add(move.queue());
-    return Optional.of(with(spread, homes, heads, follows, opening));
+    Spread closed = with(spread, homes, heads, follows, opening);
+    return Optional.of(move.continues() ? startingAt(closed, Moves.UNDECIDED) : closed);
+  }
+
+  /** The move of a topic that has a closed head. */
+  static Move current(Spread spread) {
+    int opening = spread.moves().opening();
+    int closed = spread.moves().before(opening);
+    return new Move(
+        spread.heads().indexOf(Spread.MOVING),
+        closed,
+        spread.groupOf(closed).orElseThrow(),
+        spread.groupOf(opening).orElseThrow(),
+        spread.isSealed(closed));
+  }
+
+  /**
+   * Lets the queue that is opening start at the end of the one that it continues, if there is one.
+   */
+  static Spread sealedAt(Spread spread, long endOffset) {
+    Moves moves = spread.moves();
+    int closed = moves.before(moves.opening());
+    return spread.isSealed(closed)
+        ? startingAt(spread, Math.max(0, moves.start(closed)) + endOffset)
+        : spread;
+  }
+
+  private static Spread startingAt(Spread spread, long start) {
+    Moves moves = spread.moves();
+    return spread.withMoves(
+        moves.withStarts(
+            IntStream.range(0, spread.homes().size())
+                .mapToObj(queue -> queue == moves.opening() ? start : moves.start(queue))
+                .toList()));
   }
 
   /** Opens the queue that replaces a head. Empty if another one is opening, or none. */
@@ -262,6 +306,6 @@ final class SpreadChanges {
         homes,
         heads,
         spread.self(),
-        new Moves(follows, moves.targets(), opening, moves.wasWhole()));
+        new Moves(follows, moves.targets(), opening, moves.wasWhole(), moves.starts()));
   }
 }

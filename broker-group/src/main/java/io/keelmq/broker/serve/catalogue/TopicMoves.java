@@ -5,11 +5,14 @@ import io.keelmq.broker.serve.catalogue.SpreadChanges.Move;
 import io.keelmq.broker.serve.rpc.ServerContext;
 import io.keelmq.broker.state.machine.StateView;
 import io.keelmq.broker.state.model.Command;
+import io.keelmq.broker.state.model.Feature;
 import io.keelmq.broker.state.model.RemovalStage;
 import io.keelmq.broker.state.model.Spread;
 import io.keelmq.broker.state.model.StateRecords.BrokerGroups;
 import io.keelmq.broker.state.model.Topic;
 import io.keelmq.route.TopicLayout;
+import io.keelmq.v1.FollowRequest;
+import io.keelmq.v1.FollowResponse;
 import io.keelmq.v1.ListMessageIdsRequest;
 import io.keelmq.v1.ListMessageIdsResponse;
 import io.keelmq.v1.PrepareQueueRequest;
@@ -19,6 +22,8 @@ import java.util.Collection;
 import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
@@ -39,6 +44,9 @@ import org.slf4j.LoggerFactory;
 public final class TopicMoves {
 
   private static final long POLL_MILLIS = 1_000;
+
+  /** Between two attempts to open a closed head. */
+  private static final long REOPEN_MILLIS = 100;
 
   /** The pause of all topics after a step that failed. */
   private static final long SHORT_PAUSE_MILLIS = 2_000;
@@ -69,7 +77,7 @@ public final class TopicMoves {
 
   private long pausedVersion;
 
-  /** The number of queues that the topic of the last attempt had before it. */
+  /** The number of queues that the topic of the last attempt had before its move began. */
   private int queuesBefore;
 
   /** Up to this version of the catalogue, the leadership of this term has nothing to move. */
@@ -82,6 +90,12 @@ public final class TopicMoves {
 
   /** The topic of the last attempt, so that one that cannot move does not delay the others. */
   private String last = "";
+
+  /**
+   * These topics take their turn like any other, because their closed head may wait for a group
+   * that is away.
+   */
+  private final Set<String> triedToReopen = ConcurrentHashMap.newKeySet();
 
   /**
    * @param context of the first broker group
@@ -146,7 +160,7 @@ public final class TopicMoves {
             .findFirst();
     Optional<Topic> next =
         topics.stream()
-            .filter(TopicMoves::hasClosedHead)
+            .filter(topic -> hasClosedHead(topic) && !triedToReopen.contains(topic.name()))
             .findFirst()
             .or(
                 () ->
@@ -165,12 +179,13 @@ public final class TopicMoves {
           failure -> proceed(failure.isEmpty()));
     } else if (next.isPresent()) {
       last = next.get().name();
-      queuesBefore = next.get().queues();
+      queuesBefore = next.get().queues() - (hasClosedHead(next.get()) ? 1 : 0);
       begin(last, spread(next.get()), known);
     } else if (topics.stream().anyMatch(topic -> isUnfinished(topic, known))) {
       running.set(false);
     } else {
       pauses.clear();
+      triedToReopen.clear();
       doneVersion = version;
       doneTerm = leadership.term();
       running.set(false);
@@ -186,7 +201,8 @@ public final class TopicMoves {
   }
 
   private static boolean isUnfinished(Topic topic, BrokerGroups known) {
-    return groupToDrop(spread(topic), known).isPresent()
+    return hasClosedHead(topic)
+        || groupToDrop(spread(topic), known).isPresent()
         || nextOf(topic.name(), spread(topic), known).isPresent();
   }
 
@@ -206,10 +222,8 @@ public final class TopicMoves {
   private void begin(String topic, Spread spread, BrokerGroups known) {
     begunNanos = context.now();
 
-    int opening = spread.moves().opening();
-    if (opening >= 0) {
-      // The leader that began this move is gone. Messages wait for the queue.
-      change(topic, now -> SpreadChanges.cancelled(now, opening));
+    if (spread.moves().opening() >= 0) {
+      reopen(topic, spread, known);
       return;
     }
     Optional<String> leaving = groupToDrop(spread, known);
@@ -222,11 +236,53 @@ public final class TopicMoves {
       change(topic, now -> SpreadChanges.joinedBy(now, move.to(), context.group()));
       return;
     }
+    boolean continues = context.replica().state().features().allows(Feature.CONTINUED_QUEUES);
     if (!known.stage(move.from()).stays()) {
       // An operator has forced the removal of a group that does not answer.
-      change(topic, now -> SpreadChanges.replaced(now, move));
-      return;
+      change(topic, now -> SpreadChanges.replaced(now, continues ? move.continuing() : move));
+    } else if (continues) {
+      moveIfUpgraded(topic, spread, move.continuing());
+    } else {
+      move(topic, spread, move);
     }
+  }
+
+  /** Ends a move that was interrupted. Messages wait for its queue. */
+  private void reopen(String topic, Spread spread, BrokerGroups known) {
+    int opening = spread.moves().opening();
+    triedToReopen.add(topic);
+    if (known.stage(SpreadChanges.current(spread).from()).stays()) {
+      HeadMove.cancelInterrupted(new Groups(), topic, spread, () -> proceed(false));
+    } else {
+      change(
+          topic,
+          now ->
+              SpreadChanges.opened(SpreadChanges.sealedAt(now, SpreadChanges.LOST_END), opening));
+    }
+  }
+
+  /** A group of an earlier feature level would not seal its queue. */
+  private void moveIfUpgraded(String topic, Spread spread, Move move) {
+    var request = FollowRequest.newBuilder().setVersion(spread.version()).build();
+    List<String> both = List.of(move.from(), move.to());
+    leaders.<FollowResponse>askAll(
+        both,
+        CALL_MILLIS,
+        (leader, answer) -> leader.follow(request, answer),
+        answers -> {
+          if (answers.keySet().containsAll(both)
+              && answers.values().stream()
+                  .allMatch(it -> it.getFeatureLevel() >= Feature.CONTINUED_QUEUES.level())) {
+            move(topic, spread, move);
+          } else {
+            report(topic, move, false);
+            proceed(false);
+          }
+        });
+  }
+
+  private void move(String topic, Spread spread, Move move) {
+    triedToReopen.remove(topic);
     new HeadMove(
             new Groups(),
             topic,
@@ -283,6 +339,7 @@ public final class TopicMoves {
     long pauseMillis = SHORT_PAUSE_MILLIS;
     if (topic.filter(TopicMoves::hasClosedHead).isPresent()) {
       pauseMillis = 0;
+      context.callLater(this::wake, REOPEN_MILLIS);
     } else if (topic.filter(now -> now.queues() > queuesBefore).isPresent()) {
       pauses.cancelled(last, spread(topic.get()).version(), context.now());
     }

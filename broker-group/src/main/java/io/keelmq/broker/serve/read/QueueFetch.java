@@ -110,7 +110,6 @@ final class QueueFetch {
         FetchResponse.newBuilder()
             .setExists(true)
             .setSealed(topic.get().isSealed(queue))
-            .setTopicId(topic.get().id())
             .setFirstOffset(bounds.firstOffset())
             .setEndOffset(bounds.endOffset())
             .setNextOffset(bounds.firstOffset());

@@ -42,6 +42,12 @@ public final class RecordSource {
     return log.entry(index);
   }
 
+  /** Returns all records of a run that a producer has sent. Empty as in {@link #entry}. */
+  public Optional<ByteString> whole(StoredRun run) {
+    return entry(run.logIndex())
+        .map(bytes -> ByteString.copyFrom(bytes.slice(run.position(), run.bytes())));
+  }
+
   /**
    * Returns the runs that contain these offsets, in order. Some are missing if retention removed
    * them meanwhile.

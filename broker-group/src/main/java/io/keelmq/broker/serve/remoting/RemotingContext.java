@@ -16,6 +16,7 @@ import io.keelmq.remoting.RemotingException;
 import io.keelmq.remoting.RemotingOptions;
 import io.keelmq.remoting.ResponseCode;
 import io.keelmq.rocketmq.ResolveNames;
+import io.keelmq.route.QueueChains;
 import io.keelmq.route.RouteTable;
 import io.keelmq.route.TopicLayout;
 import io.keelmq.server.HostNames;
@@ -115,6 +116,11 @@ public record RemotingContext(
                     done -> done.accept(new LeaderCall.Answer.NotDone<>(RpcError.notInitialized())),
                     observer))
         .thenApply(found -> TopicLayout.of(found, first.group()));
+  }
+
+  /** The queues of a topic as Remoting clients see them, as far as this broker knows. */
+  public QueueChains chains(String topic) {
+    return groups.topic(topic).map(TopicLayout::chains).orElse(QueueChains.NONE);
   }
 
   /**

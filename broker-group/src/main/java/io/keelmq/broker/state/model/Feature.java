@@ -73,16 +73,7 @@ public enum Feature {
   PAUSED_GROUPS(5),
 
   /** A queue that replaces another continues its offsets for Remoting clients. */
-  CONTINUED_QUEUES(6),
-
-  /** A consumer group of kind offset starts once, in all queues of a topic. */
-  OFFSET_START(6),
-
-  /** A topic can say that Remoting sends with the same id and content are one message. */
-  DEDUPLICATED_TOPICS(6),
-
-  /** A waiting retry is open work of its consumer group in its original topic. */
-  OPEN_RETRIES(6);
+  CONTINUED_QUEUES(6);
 
   private final int level;
 

@@ -8,17 +8,21 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.keelmq.broker.serve.catalogue.SpreadChanges.Move;
+import io.keelmq.broker.state.codec.CatalogueCodec;
 import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.Reply;
 import io.keelmq.broker.state.model.Spread;
 import io.keelmq.broker.state.model.Topic;
 import io.keelmq.broker.state.testing.Spreads;
 import io.keelmq.broker.state.testing.StateScript;
+import io.keelmq.route.QueueChain;
+import io.keelmq.route.QueueChains;
 import io.keelmq.route.TopicLayout;
 import io.keelmq.testing.Seeds;
 import io.keelmq.v1.ListMessageIdsRequest;
 import io.keelmq.v1.ListMessageIdsResponse;
 import io.keelmq.v1.PrepareQueueRequest;
+import io.keelmq.v1.TopicType;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
@@ -41,6 +45,7 @@ class HeadMoveTest {
 
   private static final String TOPIC = "orders";
   private static final int KEYS = 6;
+  private static final int EARLIER_QUEUES = 20;
 
   /** What the planted fault breaks. */
   private enum Fault {
@@ -48,7 +53,9 @@ class HeadMoveTest {
     /** The new group does not learn what the old one has stored. */
     FORGETS_IDS,
     /** The old group stores messages after its queue is closed. */
-    TWO_OWNERS
+    TWO_OWNERS,
+    /** The old group reports that its queue is empty. */
+    WRONG_END
   }
 
   /** The messages of one message group, one after the other. */
@@ -152,14 +159,20 @@ class HeadMoveTest {
       int opening = now.moves().opening();
       if (opening >= 0) {
         // As the next leader does.
-        change(TOPIC, spread -> SpreadChanges.cancelled(spread, opening), cancelled -> {});
+        HeadMove.cancelInterrupted(this, TOPIC, now, () -> {});
         return;
       }
       int head = random.nextInt(now.heads().size());
       int queue = now.heads().get(head);
       var move =
           new Move(head, queue, now.groupOf(queue).orElseThrow(), GROUPS.get(random.nextInt(3)));
-      new HeadMove(this, TOPIC, move, ended -> moved += ended ? 1 : 0).start(now.version());
+      // The first moves are those of a cluster below feature level 6.
+      new HeadMove(
+              this,
+              TOPIC,
+              now.homes().size() < EARLIER_QUEUES ? move : move.continuing(),
+              ended -> moved += ended ? 1 : 0)
+          .start(now.version());
     }
 
     void play() {
@@ -179,6 +192,23 @@ class HeadMoveTest {
       }
       assertEquals(senders.stream().mapToLong(sender -> sender.sent).sum(), stored, name);
       assertTrue(moved > 5, name + ": only " + moved + " moves");
+      checkChains();
+    }
+
+    /** Each queue starts where the one before it ends, and the later moves have added no id. */
+    private void checkChains() {
+      QueueChains chains =
+          TopicLayout.ofSpread(TOPIC, TopicType.NORMAL, CatalogueCodec.spread(spread())).chains();
+      assertEquals(EARLIER_QUEUES, chains.size(), name);
+      for (int id = 0; id < chains.size(); id++) {
+        assertEquals(id, chains.get(id).links().get(0).queue(), name);
+        long next = 0;
+        for (QueueChain.Link link : chains.get(id).links()) {
+          assertEquals(next, link.start(), name + ": start of queue " + link.queue());
+          int home = spread().homes().get(link.queue());
+          next += groups.get(home).view.bounds(topic(home).id(), link.queue()).endOffset();
+        }
+      }
     }
 
     @Override
@@ -229,11 +259,17 @@ class HeadMoveTest {
         done.accept(Optional.empty());
         return;
       }
-      var state = groups.get(GROUPS.indexOf(group)).view;
+      int number = GROUPS.indexOf(group);
+      if (number > 0
+          && request.getCatalogueVersion() > 0
+          && (fault != Fault.TWO_OWNERS || spread().isSealed(request.getSealedQueue()))) {
+        follow(number);
+      }
+      ListMessageIdsResponse page =
+          QueueTransfers.messageIds(
+              groups.get(number).view, request, (1 + random.nextInt(4)) * (10 + (int) stored / 4));
       done.accept(
-          Optional.of(
-              QueueTransfers.messageIds(
-                  state, request, (1 + random.nextInt(4)) * (10 + (int) stored / 4))));
+          Optional.of(fault == Fault.WRONG_END ? page.toBuilder().setSealedEnd(0).build() : page));
     }
 
     @Override
@@ -268,6 +304,11 @@ class HeadMoveTest {
   @Test
   void noticesTwoOwners() {
     assertThrows(AssertionError.class, () -> playAll(Fault.TWO_OWNERS));
+  }
+
+  @Test
+  void noticesOffsetsThatDoNotContinue() {
+    assertThrows(AssertionError.class, () -> playAll(Fault.WRONG_END));
   }
 
   private void playAll(Fault fault) {

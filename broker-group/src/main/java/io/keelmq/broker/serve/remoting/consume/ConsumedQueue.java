@@ -5,10 +5,15 @@ import io.keelmq.broker.serve.remoting.RemotingErrors;
 import io.keelmq.broker.serve.rpc.RpcError;
 import io.keelmq.common.ResourceNames;
 import io.keelmq.remoting.Request;
+import io.keelmq.route.QueueChain;
 import io.keelmq.route.TopicLayout;
 import io.keelmq.v1.FetchRequest;
 
-/** A queue as one consumer group reads it, with the cluster's names. */
+/**
+ * A queue as one consumer group reads it, with the cluster's names.
+ *
+ * @param queue the client's id of it, which is that of a {@link QueueChain}
+ */
 record ConsumedQueue(String group, String topic, int queue) {
 
   /** RocketMQ's tools and its dashboard read messages under this name, and keep no place. */
@@ -60,7 +65,7 @@ record ConsumedQueue(String group, String topic, int queue) {
     return request.text("consumerGroup").equals(TOOLS);
   }
 
-  FetchRequest.Builder fetch() {
-    return FetchRequest.newBuilder().setTopic(topic).setQueue(queue);
+  FetchRequest.Builder fetch(QueueChain.Link link) {
+    return FetchRequest.newBuilder().setTopic(topic).setQueue(link.queue());
   }
 }

@@ -27,7 +27,7 @@ import java.util.concurrent.TimeUnit;
  * The queue locks of orderly consumers. A lock outlives its connection, because its owner goes on
  * consuming. Runs on the loops of the connections.
  */
-record Locks(OffsetCalls calls, Offsets offsets, ClientDirectory members) {
+record Locks(OffsetCalls calls, QueueLookup lookup, Offsets offsets, ClientDirectory members) {
 
   /** A client waits this long for its locks. */
   private static final long CLIENT_WAITS_MILLIS = 1_000;
@@ -157,16 +157,25 @@ record Locks(OffsetCalls calls, Offsets offsets, ClientDirectory members) {
                 sessions.at(new ConsumedQueue(asked.group(), topic, queue)).lockOwner =
                     Optional.of(asked.owner());
               }
+              Map<Integer, Integer> locked = lockedQueues(topic, numbers);
               parts.add(
                   calls
-                      .lock(asked.group(), topic, asked.owner(), numbers)
+                      .lock(asked.group(), topic, asked.owner(), locked.values())
                       .exceptionallyCompose(Locks::noneOfDeletedTopic)
                       .thenApply(
                           owned ->
-                              queues.stream().filter(it -> owned.contains(it.queueId())).toList()));
+                              queues.stream()
+                                  .filter(it -> owned.contains(locked.get(it.queueId())))
+                                  .toList()));
             });
     return CompletableFuture.allOf(parts.toArray(CompletableFuture<?>[]::new))
         .thenApply(all -> parts.stream().flatMap(part -> part.join().stream()).toList());
+  }
+
+  private Map<Integer, Integer> lockedQueues(String topic, List<Integer> ids) {
+    var byId = new TreeMap<Integer, Integer>();
+    ids.forEach(id -> byId.put(id, lookup.lockedQueue(topic, id)));
+    return byId;
   }
 
   /** A deleted topic must not cost the client its locks of other topics. */
@@ -187,7 +196,8 @@ record Locks(OffsetCalls calls, Offsets offsets, ClientDirectory members) {
     }
     CompletableFuture<Void> freed =
         CompletableFuture.allOf(stored.toArray(CompletableFuture<?>[]::new))
-            .thenCompose(all -> calls.unlock(group, topic, owner, queues));
+            .thenCompose(
+                all -> calls.unlock(group, topic, owner, lockedQueues(topic, queues).values()));
     sessions.unlocked =
         CompletableFuture.allOf(sessions.unlocked, freed.exceptionally(failure -> null));
     return freed;

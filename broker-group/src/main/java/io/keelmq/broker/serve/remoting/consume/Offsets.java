@@ -13,14 +13,15 @@ import io.keelmq.remoting.Connection;
 import io.keelmq.remoting.Frame;
 import io.keelmq.remoting.Request;
 import io.keelmq.remoting.ResponseCode;
+import io.keelmq.route.QueueChain.Link;
 import io.keelmq.v1.FetchProgress;
 import java.util.Map;
 import java.util.Optional;
-import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Function;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -69,11 +70,11 @@ final class Offsets {
     QueueSession session = Sessions.of(request.connection()).at(at);
     return flush(at)
         .thenCompose(flushed -> queues.known(at.topic()))
-        .thenCompose(known -> position(at))
+        .thenCompose(known -> queues.position(at))
         .handleAsync(
             (position, failure) -> {
               if (failure == null) {
-                session.begin(position.epoch());
+                session.begin(position.epochs());
                 return answer(request, position);
               }
               if (Failures.isConflict(failure)) {
@@ -116,44 +117,72 @@ final class Offsets {
       if (ConsumedQueue.isOfTools(request)) {
         return CompletableFuture.completedFuture(Answer.OK);
       }
-      commit(connection, session, offset, ONEWAY_COMMIT_MILLIS);
-      return compare(request, session, offset).thenApply(compared -> Answer.OK);
+      return inEachLink(
+              at,
+              link -> {
+                commit(connection, session, link, offset, ONEWAY_COMMIT_MILLIS);
+                return compare(request, session, link, offset);
+              })
+          .thenApply(compared -> Answer.OK);
     }
     if (session.isConflicted() && session.pulls()) {
       throw Failures.conflict(at.group());
     }
-    session.forget(offset);
-    // A caller that does not consume the queue is a tool, whose offset counts in any epoch.
-    Optional<Command.Commit> commit =
-        session.pulls()
-            ? session.commit(offset)
-            : Optional.of(new Command.Commit(at.queue(), offset, Command.Commit.ANY_EPOCH));
-    return queues
-        .known(at.topic())
-        .thenCompose(
-            known ->
-                queues
-                    .homeOf(at.topic(), at.queue())
-                    .flatMap(home -> commit.map(it -> commits.add(part(at, home.group()), it, 0)))
-                    .orElse(CompletableFuture.completedFuture(null)))
+    CompletableFuture<?> known = queues.known(at.topic());
+    Function<Object, CompletableFuture<Void>> store =
+        topic -> inEachLink(at, link -> store(session, link, offset));
+    // At once if possible, so that a later commit of this connection stays the later one.
+    return (known.isDone()
+            ? known.thenCompose(store)
+            : known.thenComposeAsync(store, connection.loop()))
         .thenApply(stored -> Answer.OK);
   }
 
   void commitOfPull(Connection connection, QueueSession session, long offset) {
-    commit(connection, session, offset, PULL_COMMIT_MILLIS);
+    for (Link link : queues.stored(session.at.topic(), queues.chain(session.at))) {
+      commit(connection, session, link, offset, PULL_COMMIT_MILLIS);
+    }
   }
 
   /** Completes when the commits that this broker has for a queue are stored, or have failed. */
   CompletableFuture<Void> flush(ConsumedQueue at) {
-    return partOf(at).map(commits::flush).orElse(CompletableFuture.completedFuture(null));
+    return inEachLink(
+        at,
+        link ->
+            partOf(at, link).map(commits::flush).orElse(CompletableFuture.completedFuture(null)));
   }
 
-  private void commit(Connection connection, QueueSession session, long offset, long delayMillis) {
-    Optional<Commits.Part> part = partOf(session.at);
+  /** An offset concerns all links: the earlier ones are consumed, and the later ones are not. */
+  private CompletableFuture<Void> inEachLink(
+      ConsumedQueue at, Function<Link, CompletableFuture<Void>> step) {
+    return CompletableFuture.allOf(
+        queues.chain(at).links().stream()
+            .filter(link -> link.start() < link.end())
+            .map(step)
+            .toArray(CompletableFuture<?>[]::new));
+  }
+
+  private CompletableFuture<Void> store(QueueSession session, Link link, long offset) {
+    session.forget(link, offset);
+    // A caller that does not consume the queue is a tool, whose offset counts in any epoch.
+    Optional<Command.Commit> commit =
+        session.pulls()
+            ? session.commit(link, offset)
+            : Optional.of(
+                new Command.Commit(link.queue(), link.nearest(offset), Command.Commit.ANY_EPOCH));
+    return queues
+        .homeOf(session.at.topic(), link.queue())
+        .flatMap(home -> commit.map(it -> commits.add(part(session.at, home.group()), it, 0)))
+        .orElse(CompletableFuture.completedFuture(null));
+  }
+
+  private void commit(
+      Connection connection, QueueSession session, Link link, long offset, long delayMillis) {
+    Optional<Commits.Part> part = partOf(session.at, link);
     if (part.isEmpty()) {
       return;
     }
-    Optional<Command.Commit> commit = session.commit(offset);
+    Optional<Command.Commit> commit = session.commit(link, offset);
     if (commit.isEmpty()) {
       // A pull may have brought the same offset, which then waits for longer.
       if (delayMillis < PULL_COMMIT_MILLIS) {
@@ -166,7 +195,7 @@ final class Offsets {
             .add(part.get(), commit.get(), delayMillis)
             .exceptionallyAsync(
                 failure -> {
-                  session.forget(offset);
+                  session.forget(link, offset);
                   return null;
                 },
                 connection.loop());
@@ -176,65 +205,51 @@ final class Offsets {
    * Compares a client's periodic commit with the group's offset. This finds a reset although the
    * client does not pull, and an offset that a late commit of the queue's last owner has lowered.
    */
-  private CompletableFuture<Void> compare(Request request, QueueSession session, long offset) {
+  private CompletableFuture<Void> compare(
+      Request request, QueueSession session, Link link, long offset) {
     ConsumedQueue at = session.at;
-    Optional<ServerContext> home = queues.homeOf(at.topic(), at.queue());
+    Optional<ServerContext> home = queues.homeOf(at.topic(), link.queue());
     if (home.isEmpty()) {
       return CompletableFuture.completedFuture(null);
     }
     boolean wasStored = !commits.has(part(at, home.get().group()));
-    return QueueLookup.fetch(home.get(), at.fetch().setConsumerGroup(at.group()))
+    return QueueLookup.fetch(home.get(), at.fetch(link).setConsumerGroup(at.group()))
         .thenAcceptAsync(
             found -> {
               FetchProgress progress = found.getProgress();
               if (!found.getExists() || progress.getLeases()) {
                 return;
               }
-              if (session.differsFrom(progress.getEpoch())) {
+              if (session.differsFrom(link.queue(), progress.getEpoch())) {
                 resets.notifyClient(request, at);
               } else if (wasStored
-                  && (!progress.hasCommittedOffset() || progress.getCommittedOffset() < offset)
-                  && session.forget(offset)) {
-                commit(request.connection(), session, offset, ONEWAY_COMMIT_MILLIS);
+                  && (!progress.hasCommittedOffset()
+                      || progress.getCommittedOffset() < link.nearest(offset))
+                  && session.forget(link, offset)) {
+                commit(request.connection(), session, link, offset, ONEWAY_COMMIT_MILLIS);
               }
             },
             request.connection().loop());
   }
 
-  private CompletableFuture<OffsetCalls.Position> position(ConsumedQueue at) {
-    return queues.homeOf(at.topic(), at.queue()).isPresent()
-        ? calls.position(at.group(), at.topic(), at.queue())
-        : CompletableFuture.completedFuture(
-            new OffsetCalls.Position(
-                OptionalLong.empty(), Command.Commit.ANY_EPOCH, 0, 0, OptionalLong.empty()));
-  }
-
-  private Answer answer(Request request, OffsetCalls.Position position) {
+  private Answer answer(Request request, ChainPosition position) {
     if (position.committed().isPresent()) {
       return offset(position.committed().getAsLong());
     }
     boolean takesZero =
         request.find("setZeroIfNotFound").isEmpty() || request.isTrue("setZeroIfNotFound");
     long oldestMillis = context.wall().millis() - context.options().youngQueue().toMillis();
-    return takesZero && isYoung(position, oldestMillis)
+    return takesZero && position.isYoung(oldestMillis)
         ? offset(0)
         : Answer.of(ResponseCode.NOT_FOUND, "the consumer group has no offset in this queue");
-  }
-
-  /**
-   * RocketMQ starts a new group at offset 0 while that message is in memory. Programs rely on it.
-   */
-  static boolean isYoung(OffsetCalls.Position position, long oldestMillis) {
-    return position.firstOffset() == 0
-        && (position.endOffset() == 0 || position.firstStoreMillis().orElse(0) > oldestMillis);
   }
 
   static Answer offset(long offset) {
     return Answer.OK.withFields(Map.of("offset", Long.toString(offset)));
   }
 
-  private Optional<Commits.Part> partOf(ConsumedQueue at) {
-    return calls.brokerGroupOf(at.topic(), at.queue()).map(home -> part(at, home));
+  private Optional<Commits.Part> partOf(ConsumedQueue at, Link link) {
+    return calls.brokerGroupOf(at.topic(), link.queue()).map(home -> part(at, home));
   }
 
   private static Commits.Part part(ConsumedQueue at, String brokerGroup) {

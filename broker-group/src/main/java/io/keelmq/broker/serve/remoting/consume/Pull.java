@@ -10,6 +10,7 @@ import io.keelmq.broker.state.model.FilterText;
 import io.keelmq.remoting.Answer;
 import io.keelmq.remoting.Request;
 import io.keelmq.remoting.ResponseCode;
+import io.keelmq.route.QueueChain;
 import io.keelmq.v1.AwaitChangeRequest;
 import io.keelmq.v1.FetchProgress;
 import io.keelmq.v1.FetchRequest;
@@ -20,6 +21,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 
@@ -53,6 +55,11 @@ final class Pull {
   private FilterText filter = Filters.ALL;
   private CompletableFuture<Void> pause = CompletableFuture.completedFuture(null);
   private boolean abandoned;
+
+  /** The queues behind the client's id at the last attempt, and the one that has its offset. */
+  private QueueChain chain;
+
+  private QueueChain.Link link;
 
   /** The leader has messages that this broker's replica did not have. */
   private boolean replicaIsBehind;
@@ -93,11 +100,12 @@ final class Pull {
     if (queues.isStopped()) {
       throw RemotingErrors.of(RpcError.shuttingDown());
     }
-    Optional<ServerContext> home = queues.homeOf(at.topic(), at.queue());
+    chain = queues.chain(at);
+    // A pull from -1 asks for the group's offset, which needs a link that has a broker group.
+    link = query.offset() < 0 ? chain.last() : chain.at(query.offset());
+    Optional<ServerContext> home = queues.homeOf(at.topic(), link.queue());
     if (home.isEmpty()) {
-      return millisLeft() > 0
-          ? after(millisLeft(), changed -> queues.awaitHome(at, changed), this::attempt)
-          : nothingNew(FetchResponse.getDefaultInstance());
+      return afterLink(FetchResponse.getDefaultInstance());
     }
     ReadPermits permits = queues.permitsOf(home.get());
     return permits
@@ -108,6 +116,27 @@ final class Pull {
         .whenCompleteAsync((read, failure) -> permits.release(), loop)
         .thenCompose(
             read -> read.map(found -> decide(home.get(), found)).orElseGet(this::heldBack));
+  }
+
+  /**
+   * The link has nothing more. The pull goes on in the next one, or waits until this broker knows
+   * it.
+   */
+  private CompletableFuture<Answer> afterLink(FetchResponse found) {
+    if (!link.isLast()) {
+      return answer(ResponseCode.NOTHING_MATCHED, "", found, link.end());
+    }
+    BooleanSupplier hasChanged =
+        () ->
+            !queues.chain(at).equals(chain)
+                || (!found.getExists() && queues.stored(at.topic(), chain).contains(link));
+    return millisLeft() > 0
+        ? after(millisLeft(), changed -> queues.awaitLayout(hasChanged, changed), this::attempt)
+        : nothingNew(found);
+  }
+
+  private long offsetInLink() {
+    return query.offset() < 0 ? query.offset() : query.offset() - link.start();
   }
 
   /** Empty if nothing may be read now. */
@@ -138,11 +167,12 @@ final class Pull {
         request.scope().clientTopic(at.topic()),
         StoreHost.of(context.firstBrokerOf(request.connection()).toString()),
         context.options().cluster(),
-        query.maxBytes());
+        query.maxBytes(),
+        placement -> placement.at(chain.id(), link.start() + placement.offset()));
   }
 
   private FetchRequest.Builder fetch() {
-    return at.fetch().setOffset(query.offset()).setConsumerGroup(trackedGroup());
+    return at.fetch(link).setOffset(offsetInLink()).setConsumerGroup(trackedGroup());
   }
 
   private String trackedGroup() {
@@ -173,7 +203,7 @@ final class Pull {
           changed -> {},
           () -> millisLeft() > 0 ? attempt() : nothingNew(pulled.found()));
     }
-    if (!pulled.found().hasProgress() || !session.differsFrom(progress.getEpoch())) {
+    if (!pulled.found().hasProgress() || !session.differsFrom(link.queue(), progress.getEpoch())) {
       return deliver(home, pulled);
     }
     // The messages are dropped, so that none are kept while the leader is asked.
@@ -189,11 +219,11 @@ final class Pull {
    * first offset it would consume the whole queue again.
    */
   private CompletableFuture<Answer> resume(FetchResponse bounds) {
-    return resets
+    return queues
         .position(at)
         .thenComposeAsync(
             position -> {
-              session.begin(position.epoch());
+              session.begin(position.epochs());
               long offset = position.committed().orElse(position.firstOffset());
               return answer(ResponseCode.NOTHING_MATCHED, "", bounds, offset);
             },
@@ -208,30 +238,37 @@ final class Pull {
           changed -> {},
           () -> answer(ResponseCode.NOTHING_MATCHED, "", bounds, query.offset()));
     }
-    session.moved(reset.epoch(), reset.offset());
+    session.moved(reset.epochs(), reset.offset());
     return answer(
         ResponseCode.OFFSET_OUT_OF_RANGE, "the consumer group was reset", bounds, reset.offset());
   }
 
   private CompletableFuture<Answer> deliver(ServerContext home, Pulled pulled) {
     FetchResponse found = pulled.found();
+    long nextOffset = found.getExists() ? link.start() + pulled.nextOffset() : query.offset();
     if (pulled.messages() > 0) {
       request.permit().delivered(pulled.messages(), pulled.recordBytes());
       pulled.count(context, home, query);
-      return answer(ResponseCode.SUCCESS, "", found, pulled.nextOffset())
+      return answer(ResponseCode.SUCCESS, "", found, nextOffset)
           .thenApply(answer -> answer.withBody(pulled.body()));
     }
     pulled.deniedSource().ifPresent(request.permit()::requireBodyFrom);
-    if (found.getExists() && query.offset() > found.getEndOffset()) {
+    if (found.getSealed() && offsetInLink() >= found.getEndOffset()) {
+      return afterLink(found);
+    }
+    if (found.getExists() && offsetInLink() > found.getEndOffset()) {
       // The leader has confirmed the end, so the offset belongs to an earlier topic of this name.
       return answer(
           ResponseCode.OFFSET_OUT_OF_RANGE,
-          "the queue ends at offset " + found.getEndOffset(),
+          "the queue ends at offset " + endOffset(found),
           found,
-          found.getFirstOffset());
+          firstOffset(found));
     }
-    if (pulled.nextOffset() != query.offset() || pulled.deniedSource().isPresent()) {
-      return answer(ResponseCode.NOTHING_MATCHED, "", found, pulled.nextOffset());
+    if (found.getExists() && query.offset() < 0) {
+      return answer(ResponseCode.NOTHING_MATCHED, "", found, firstOffset(found));
+    }
+    if (nextOffset != query.offset() || pulled.deniedSource().isPresent()) {
+      return answer(ResponseCode.NOTHING_MATCHED, "", found, nextOffset);
     }
     return idle(home, found);
   }
@@ -242,8 +279,9 @@ final class Pull {
       AwaitChangeRequest change =
           AwaitChangeRequest.newBuilder()
               .setTopic(at.topic())
-              .setQueue(at.queue())
-              .setOffset(query.offset())
+              .setQueue(link.queue())
+              .setOffset(offsetInLink())
+              .setUntilSealed(true)
               .setConsumerGroup(trackedGroup())
               .setEpoch(found.getProgress().getEpoch())
               .setWaitMillis(millis)
@@ -257,7 +295,9 @@ final class Pull {
     return QueueLookup.fetch(home, fetch().setConfirmEnd(true))
         .thenComposeAsync(
             confirmed -> {
-              replicaIsBehind = confirmed.getExists() && confirmed.getEndOffset() > query.offset();
+              replicaIsBehind =
+                  confirmed.getExists()
+                      && (confirmed.getEndOffset() > offsetInLink() || confirmed.getSealed());
               return replicaIsBehind ? attempt() : nothingNew(confirmed);
             },
             loop);
@@ -275,9 +315,21 @@ final class Pull {
             .withFields(
                 Map.of(
                     "nextBeginOffset", Long.toString(nextOffset),
-                    "minOffset", Long.toString(bounds.getFirstOffset()),
-                    "maxOffset", Long.toString(bounds.getEndOffset()),
+                    "minOffset", Long.toString(firstOffset(bounds)),
+                    "maxOffset", Long.toString(endOffset(bounds)),
                     "suggestWhichBrokerId", "0")));
+  }
+
+  /**
+   * Not after the first message of the chain. A pull does not ask the earlier links for their
+   * bounds.
+   */
+  private long firstOffset(FetchResponse bounds) {
+    return link.start() == 0 ? bounds.getFirstOffset() : 0;
+  }
+
+  private long endOffset(FetchResponse bounds) {
+    return chain.last().start() + (link.isLast() ? bounds.getEndOffset() : 0);
   }
 
   /**

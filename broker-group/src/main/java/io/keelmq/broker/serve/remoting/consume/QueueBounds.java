@@ -1,7 +1,6 @@
 package io.keelmq.broker.serve.remoting.consume;
 
-import io.keelmq.broker.serve.read.QueueReads;
-import io.keelmq.broker.serve.remoting.RemotingErrors;
+import io.keelmq.broker.serve.read.ChainBounds;
 import io.keelmq.remoting.Answer;
 import io.keelmq.remoting.Request;
 import io.keelmq.v1.LocateRequest;
@@ -44,19 +43,13 @@ record QueueBounds(QueueLookup queues) {
 
   private CompletableFuture<LocateResponse> locate(Request request, LocateRequest.Builder locate) {
     String topic = ConsumedQueue.topicOf(request);
-    int queue = ConsumedQueue.queueOf(request);
-    LocateRequest whole = locate.setTopic(topic).setQueue(queue).build();
+    int id = ConsumedQueue.queueOf(request);
+    LocateRequest whole = locate.setTopic(topic).build();
     return queues
         .known(topic)
         .thenCompose(
             known ->
-                queues
-                    .homeOf(topic, queue)
-                    .map(
-                        home ->
-                            RemotingErrors.<LocateResponse>future(
-                                caller -> QueueReads.locate(home, whole, caller)))
-                    .orElse(
-                        CompletableFuture.completedFuture(LocateResponse.getDefaultInstance())));
+                ChainBounds.locate(
+                    queues.chain(topic, id), whole, queue -> queues.homeOf(topic, queue)));
   }
 }

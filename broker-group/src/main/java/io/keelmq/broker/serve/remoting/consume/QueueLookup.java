@@ -9,6 +9,8 @@ import io.keelmq.broker.serve.rpc.RpcError;
 import io.keelmq.broker.serve.rpc.ServerContext;
 import io.keelmq.broker.state.model.Limits;
 import io.keelmq.remoting.BrokerNames;
+import io.keelmq.route.QueueChain;
+import io.keelmq.route.QueueChains;
 import io.keelmq.route.TopicLayout;
 import io.keelmq.v1.AwaitChangeRequest;
 import io.keelmq.v1.Code;
@@ -18,12 +20,16 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.BooleanSupplier;
 import java.util.stream.IntStream;
 
 /** Finds the broker group of a queue, reads it there, and waits for it to change. Thread-safe. */
 final class QueueLookup {
+
+  private static final int NO_QUEUE = -1;
 
   private final RemotingContext context;
   private final OffsetCalls calls;
@@ -33,8 +39,8 @@ final class QueueLookup {
 
   private final Map<String, ReadPermits> permits = new ConcurrentHashMap<>();
 
-  /** The waits for queues without a broker group. */
-  private final Set<CompletableFuture<Void>> homeless = ConcurrentHashMap.newKeySet();
+  /** The waits for a change of a layout. */
+  private final Set<CompletableFuture<Void>> layoutWaits = ConcurrentHashMap.newKeySet();
 
   /** All waits. */
   private final Set<CompletableFuture<Void>> open = ConcurrentHashMap.newKeySet();
@@ -66,7 +72,7 @@ final class QueueLookup {
   }
 
   void layoutsChanged() {
-    homeless.forEach(changed -> changed.complete(null));
+    layoutWaits.forEach(changed -> changed.complete(null));
   }
 
   /** Fails unless the topic exists. A retry topic is there before its first message. */
@@ -92,14 +98,72 @@ final class QueueLookup {
     return calls.brokerGroupOf(topic, queue).map(context::group);
   }
 
-  /** The queues that consumers divide among themselves, ascending. */
+  /**
+   * The queues behind a client's id. An id that this broker does not know has one without a broker
+   * group.
+   */
+  QueueChain chain(String topic, int id) {
+    QueueChains chains = context.chains(topic);
+    if (id < chains.size()) {
+      return chains.get(id);
+    }
+    // The number must not lead into another chain.
+    boolean isOfAnother = chains.idOf(id) != id;
+    return isOfAnother ? new QueueChain(id, QueueChain.of(NO_QUEUE).links()) : QueueChain.of(id);
+  }
+
+  QueueChain chain(ConsumedQueue at) {
+    return chain(at.topic(), at.queue());
+  }
+
+  /**
+   * The links whose broker groups exist, without those that were sealed before their first message.
+   */
+  List<QueueChain.Link> stored(String topic, QueueChain chain) {
+    return chain.links().stream()
+        .filter(
+            link ->
+                link.start() < link.end() && calls.brokerGroupOf(topic, link.queue()).isPresent())
+        .toList();
+  }
+
+  /**
+   * The queue that has the lock of a whole chain: the oldest one, so that a move keeps the lock.
+   */
+  int lockedQueue(String topic, int id) {
+    return chain(topic, id).links().stream()
+        .map(QueueChain.Link::queue)
+        .filter(queue -> calls.brokerGroupOf(topic, queue).isPresent())
+        .findFirst()
+        .orElse(NO_QUEUE);
+  }
+
+  /** Asks the leaders, because a replica that is behind reports an earlier epoch. */
+  CompletableFuture<ChainPosition> position(ConsumedQueue at) {
+    QueueChain chain = chain(at);
+    var asked = new TreeMap<Integer, CompletableFuture<OffsetCalls.Position>>();
+    // Fails for a queue that does not exist.
+    var unused = homeOf(at.topic(), chain.last().queue());
+    for (QueueChain.Link link : stored(at.topic(), chain)) {
+      asked.put(link.queue(), calls.position(at.group(), at.topic(), link.queue()));
+    }
+    return CompletableFuture.allOf(asked.values().toArray(CompletableFuture<?>[]::new))
+        .thenApply(
+            all -> {
+              var found = new TreeMap<Integer, OffsetCalls.Position>();
+              asked.forEach((queue, answer) -> found.put(queue, answer.join()));
+              return new ChainPosition(chain, found);
+            });
+  }
+
+  /** The ids of the queues that consumers divide among themselves, ascending. */
   List<Integer> readable(String topic) {
     int queues =
         isRetries(topic)
             ? Math.min(Limits.MAX_BROKER_GROUPS, TopicLayout.MAX_QUEUES)
-            : layout(topic).queues();
+            : layout(topic).chains().size();
     return IntStream.range(0, queues)
-        .filter(queue -> calls.brokerGroupOf(topic, queue).isPresent())
+        .filter(id -> !stored(topic, chain(topic, id)).isEmpty())
         .boxed()
         .toList();
   }
@@ -124,13 +188,13 @@ final class QueueLookup {
     }
   }
 
-  /** Waits until the queue may have got a broker group. */
+  /** Waits until a layout changes, unless the change that the caller needs has happened. */
   @SuppressWarnings("CollectionUndefinedEquality") // A future equals only itself.
-  void awaitHome(ConsumedQueue at, CompletableFuture<Void> changed) {
+  void awaitLayout(BooleanSupplier hasChanged, CompletableFuture<Void> changed) {
     endAtStop(changed);
-    homeless.add(changed);
-    var unused = changed.thenRun(() -> homeless.remove(changed));
-    if (calls.brokerGroupOf(at.topic(), at.queue()).isPresent()) {
+    layoutWaits.add(changed);
+    var unused = changed.thenRun(() -> layoutWaits.remove(changed));
+    if (hasChanged.getAsBoolean()) {
       changed.complete(null);
     }
   }

@@ -1,8 +1,10 @@
 package io.keelmq.broker.serve.remoting.consume;
 
-import io.keelmq.broker.serve.offsets.OffsetCalls;
 import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.LockOwner;
+import io.keelmq.route.QueueChain;
+import java.util.HashMap;
+import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 
@@ -13,9 +15,6 @@ import java.util.OptionalLong;
  */
 final class QueueSession {
 
-  /** The epoch of a client whose offset is not that of the group. No group has it. */
-  private static final long NO_PLACE = Long.MAX_VALUE;
-
   private static final long NONE = -1;
 
   final ConsumedQueue at;
@@ -23,11 +22,15 @@ final class QueueSession {
   /** Present from the connection's lock until its unlock. */
   Optional<LockOwner> lockOwner = Optional.empty();
 
-  private long epoch = Command.Commit.ANY_EPOCH;
-  private long lastCommit = NONE;
-  private boolean pulls;
+  /** By the queues of the chain. One that is missing gets the first epoch that is reported. */
+  private final Map<Integer, Long> epochs = new HashMap<>();
 
-  private long notifiedEpoch = NONE;
+  /** By the queues of the chain, in their own offsets. */
+  private final Map<Integer, Long> lastCommits = new HashMap<>();
+
+  private boolean conflicted;
+  private boolean pulls;
+  private Map<Integer, Long> notifiedEpochs = Map.of();
   private long notifiedNanos;
 
   /**
@@ -43,59 +46,67 @@ final class QueueSession {
   }
 
   /** The client has read the group's offset, or goes on with its own in another epoch. */
-  void begin(long newEpoch) {
-    epoch = newEpoch;
-    lastCommit = NONE;
+  void begin(Map<Integer, Long> newEpochs) {
+    epochs.clear();
+    epochs.putAll(newEpochs);
+    lastCommits.clear();
+    conflicted = false;
     movedFrom = NONE;
   }
 
   /** The group is of kind lease. If it is converted, the client must get the group's offset. */
   void conflicted() {
-    begin(NO_PLACE);
+    begin(Map.of());
+    conflicted = true;
   }
 
   boolean isConflicted() {
-    return epoch == NO_PLACE;
+    return conflicted;
   }
 
   /** Whether an epoch that a replica has reported may be that of a reset. */
-  boolean differsFrom(long reported) {
-    if (epoch == Command.Commit.ANY_EPOCH) {
-      epoch = reported;
-    }
-    return epoch != reported;
+  boolean differsFrom(int queue, long reported) {
+    return conflicted || epochs.computeIfAbsent(queue, first -> reported) != reported;
+  }
+
+  boolean differsFrom(Map<Integer, Long> reported) {
+    return reported.entrySet().stream()
+        .anyMatch(link -> differsFrom(link.getKey(), link.getValue()));
   }
 
   /** Returns the offset to which the group was reset since the client read its own, if it was. */
-  OptionalLong resetIn(OffsetCalls.Position confirmed) {
-    if (!differsFrom(confirmed.epoch())) {
+  OptionalLong resetIn(ChainPosition confirmed) {
+    if (!differsFrom(confirmed.epochs())) {
       return OptionalLong.empty();
     }
     // The epoch falls when the topic or the group is deleted.
-    if (confirmed.committed().isEmpty() || (confirmed.epoch() < epoch && !isConflicted())) {
-      begin(confirmed.epoch());
+    boolean hasRisen =
+        confirmed.epochs().entrySet().stream()
+            .anyMatch(link -> link.getValue() > epochs.getOrDefault(link.getKey(), Long.MAX_VALUE));
+    if (confirmed.committed().isEmpty() || (!hasRisen && !conflicted)) {
+      begin(confirmed.epochs());
       return OptionalLong.empty();
     }
     return confirmed.committed();
   }
 
   /** Returns true once for each reset. */
-  boolean notifies(long ofEpoch, long nowNanos) {
-    if (notifiedEpoch == ofEpoch) {
+  boolean notifies(Map<Integer, Long> ofEpochs, long nowNanos) {
+    if (notifiedEpochs.equals(ofEpochs)) {
       return false;
     }
-    notifiedEpoch = ofEpoch;
+    notifiedEpochs = ofEpochs;
     notifiedNanos = nowNanos;
     return true;
   }
 
-  boolean wasNotifiedBefore(long ofEpoch, long nanos) {
-    return notifiedEpoch == ofEpoch && notifiedNanos - nanos < 0;
+  boolean wasNotifiedBefore(Map<Integer, Long> ofEpochs, long nanos) {
+    return notifiedEpochs.equals(ofEpochs) && notifiedNanos - nanos < 0;
   }
 
   /** A pull is answered with the offset of a reset. */
-  void moved(long newEpoch, long offset) {
-    begin(newEpoch);
+  void moved(Map<Integer, Long> newEpochs, long offset) {
+    begin(newEpochs);
     movedFrom = offset;
     movedTo = offset;
   }
@@ -116,23 +127,27 @@ final class QueueSession {
     return pulls;
   }
 
-  /** Returns what is to be stored for a client's commit; empty if it is unchanged or stale. */
-  Optional<Command.Commit> commit(long offset) {
-    if (offset == lastCommit || !isSinceMove(offset) || isConflicted()) {
+  /**
+   * Returns what is to be stored in a link for a client's commit; empty if it is unchanged or
+   * stale.
+   */
+  Optional<Command.Commit> commit(QueueChain.Link link, long offset) {
+    long inLink = link.nearest(offset);
+    if (inLink == lastCommits.getOrDefault(link.queue(), NONE)
+        || !isSinceMove(offset)
+        || conflicted) {
       return Optional.empty();
     }
     movedFrom = NONE;
-    lastCommit = offset;
-    return Optional.of(new Command.Commit(at.queue(), offset, epoch));
+    lastCommits.put(link.queue(), inLink);
+    return Optional.of(
+        new Command.Commit(
+            link.queue(), inLink, epochs.getOrDefault(link.queue(), Command.Commit.ANY_EPOCH)));
   }
 
   /** The next commit of this offset does not count as unchanged. Returns whether it would have. */
-  boolean forget(long offset) {
-    if (lastCommit != offset) {
-      return false;
-    }
-    lastCommit = NONE;
-    return true;
+  boolean forget(QueueChain.Link link, long offset) {
+    return lastCommits.remove(link.queue(), link.nearest(offset));
   }
 
   private boolean isSinceMove(long offset) {

@@ -30,13 +30,14 @@ public final class RemotingConsumers implements Function<GrpcServers.Shared, Grp
 
   public RemotingConsumers(RemotingContext context, ClientDirectory members) {
     var calls = new OffsetCalls(context.groups());
-    var resets = new Resets(context, calls, members);
+
     this.members = members;
     this.queues = new QueueLookup(context, calls);
+    var resets = new Resets(context, queues, members);
     this.commits = new Commits(calls::commit, context.port()::callLater);
     this.offsets = new Offsets(context, calls, queues, commits, resets, members);
     this.pulls = new Pulls(context, queues, offsets, resets, members);
-    this.locks = new Locks(calls, offsets, members);
+    this.locks = new Locks(calls, queues, offsets, members);
     this.sendBacks = new SendBacks(context, calls, queues);
     context.routes().onChange(queues::layoutsChanged);
     members.onUnregister((connection, group, member) -> locks.left(connection, group));

@@ -1,6 +1,5 @@
 package io.keelmq.broker.serve.remoting.consume;
 
-import io.keelmq.broker.serve.offsets.OffsetCalls;
 import io.keelmq.broker.serve.remoting.RemotingContext;
 import io.keelmq.broker.serve.remoting.members.ClientDirectory;
 import io.keelmq.remoting.BrokerNames;
@@ -31,31 +30,27 @@ final class Resets {
   private static final Duration OBEYS_WITHIN = Duration.ofSeconds(15);
 
   private final RemotingContext context;
-  private final OffsetCalls calls;
+  private final QueueLookup queues;
   private final ClientDirectory members;
 
-  /** The offset to which a group was reset in a queue, and the epoch that began with it. */
-  record Reset(QueueSession session, long epoch, long offset) {}
+  /** The offset to which a group was reset in a queue, and the epochs that began with it. */
+  record Reset(QueueSession session, Map<Integer, Long> epochs, long offset) {}
 
-  Resets(RemotingContext context, OffsetCalls calls, ClientDirectory members) {
+  Resets(RemotingContext context, QueueLookup queues, ClientDirectory members) {
     this.context = context;
-    this.calls = calls;
+    this.queues = queues;
     this.members = members;
   }
 
-  /** Asks the leader, because a replica that is behind reports an earlier epoch. */
   CompletableFuture<Optional<Reset>> find(Connection connection, QueueSession session) {
-    return position(session.at)
+    return queues
+        .position(session.at)
         .thenApplyAsync(
             position ->
                 session.resetIn(position).stream()
-                    .mapToObj(offset -> new Reset(session, position.epoch(), offset))
+                    .mapToObj(offset -> new Reset(session, position.epochs(), offset))
                     .findFirst(),
             connection.loop());
-  }
-
-  CompletableFuture<OffsetCalls.Position> position(ConsumedQueue at) {
-    return calls.position(at.group(), at.topic(), at.queue());
   }
 
   /** Whether the client is expected to take the queue again by itself. */
@@ -63,7 +58,8 @@ final class Resets {
     QueueSession session = reset.session();
     return isPush(connection, session.at)
         && !session.isConflicted()
-        && !session.wasNotifiedBefore(reset.epoch(), context.port().now() - OBEYS_WITHIN.toNanos());
+        && !session.wasNotifiedBefore(
+            reset.epochs(), context.port().now() - OBEYS_WITHIN.toNanos());
   }
 
   /** Sends a push consumer the resets of a topic that it does not know yet. */
@@ -103,8 +99,8 @@ final class Resets {
     var offsets = new TreeMap<MessageQueue, Long>();
     for (Reset reset : resets) {
       QueueSession session = reset.session();
-      if (session.differsFrom(reset.epoch())
-          && session.notifies(reset.epoch(), context.port().now())) {
+      if (session.differsFrom(reset.epochs())
+          && session.notifies(reset.epochs(), context.port().now())) {
         offsets.put(
             new MessageQueue(clientTopic, BrokerNames.FIRST, session.at.queue()), reset.offset());
       }

@@ -13,6 +13,7 @@ import io.keelmq.remoting.Answer;
 import io.keelmq.remoting.RemotingException;
 import io.keelmq.remoting.Request;
 import io.keelmq.remoting.ResponseCode;
+import io.keelmq.v1.FetchRequest;
 import io.keelmq.v1.FetchResponse;
 import io.keelmq.v1.ReadBatch;
 import java.util.HexFormat;
@@ -70,7 +71,7 @@ record SendBacks(RemotingContext context, OffsetCalls calls, QueueLookup queues)
     ServerContext home = queues.homeOf(at.topic(), at.queue()).orElseThrow(() -> notFound(request));
     ReadPermits permits = queues.permitsOf(home);
     // The address has only the low bits of the offset. The end of the queue supplies the others.
-    return QueueLookup.fetch(home, at.fetch().setOffset(address.lowOffset()).setConfirmEnd(true))
+    return QueueLookup.fetch(home, fetch(at).setOffset(address.lowOffset()).setConfirmEnd(true))
         .thenApply(
             bounds ->
                 address.offsetBelow(bounds.getEndOffset()).orElseThrow(() -> notFound(request)))
@@ -82,7 +83,7 @@ record SendBacks(RemotingContext context, OffsetCalls calls, QueueLookup queues)
                         permit ->
                             QueueLookup.fetch(
                                 home,
-                                at.fetch().setOffset(offset).setMaxMessages(1).setConfirmEnd(true)))
+                                fetch(at).setOffset(offset).setMaxMessages(1).setConfirmEnd(true)))
                     .thenApply(found -> check(request, at, found))
                     .whenCompleteAsync(
                         (found, failure) -> permits.release(), context.port().bodyReads()));
@@ -118,5 +119,10 @@ record SendBacks(RemotingContext context, OffsetCalls calls, QueueLookup queues)
         ResponseCode.SYSTEM_ERROR,
         "the message at offset=%d is not stored, or is another one"
             .formatted(request.number("offset")));
+  }
+
+  /** An address has the number of its own queue, whichever chain that is a part of. */
+  private static FetchRequest.Builder fetch(ConsumedQueue at) {
+    return FetchRequest.newBuilder().setTopic(at.topic()).setQueue(at.queue());
   }
 }

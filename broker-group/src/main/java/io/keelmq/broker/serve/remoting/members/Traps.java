@@ -231,16 +231,17 @@ final class Traps {
           }
         }
       }
-      for (int queue = 0; queue < layout.queues(); queue++) {
-        if (layout.groupOf(queue).isPresent() && !accounted.contains(queue)) {
+      for (int queue = 0; queue < layout.chains().size(); queue++) {
+        if (layout.groupOf(layout.chains().get(queue).last().queue()).isPresent()
+            && !accounted.contains(queue)) {
           saw(new Case(Cause.QUEUE_NOT_PULLED, group, topic, "" + queue), 1, "queue " + queue);
         }
       }
-      if (members.size() > layout.queues()) {
+      if (members.size() > layout.chains().size()) {
         saw(
             new Case(Cause.MORE_MEMBERS_THAN_QUEUES, group, topic, ""),
-            members.size() - layout.queues(),
-            "members: %d, queues: %d".formatted(members.size(), layout.queues()));
+            members.size() - layout.chains().size(),
+            "members: %d, queues: %d".formatted(members.size(), layout.chains().size()));
       }
     }
 

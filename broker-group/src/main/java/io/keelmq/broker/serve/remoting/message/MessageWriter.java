@@ -9,6 +9,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalInt;
+import java.util.function.UnaryOperator;
 import java.util.zip.CRC32;
 
 /**
@@ -33,6 +34,7 @@ public final class MessageWriter {
   private final StoreHost storeHost;
   private final String cluster;
   private final int maxBytes;
+  private final UnaryOperator<Placement> asSeen;
   private final CRC32 crc = new CRC32();
   private ByteBuffer out = ByteBuffer.allocate(0);
   private int count;
@@ -44,6 +46,21 @@ public final class MessageWriter {
    */
   public MessageWriter(
       String topic, String clientTopic, StoreHost storeHost, String cluster, int maxBytes) {
+    this(topic, clientTopic, storeHost, cluster, maxBytes, UnaryOperator.identity());
+  }
+
+  /**
+   * @param asSeen gives the queue id and offset that clients see. A message's address keeps those
+   *     of its own queue
+   */
+  public MessageWriter(
+      String topic,
+      String clientTopic,
+      StoreHost storeHost,
+      String cluster,
+      int maxBytes,
+      UnaryOperator<Placement> asSeen) {
+    this.asSeen = asSeen;
     this.topic = topic;
     this.clientTopic = clientTopic.getBytes(StandardCharsets.UTF_8);
     this.storeHost = storeHost;
@@ -110,8 +127,9 @@ public final class MessageWriter {
     reserve(size);
     out.putInt(size).putInt(longTopic ? MAGIC_OF_LONG_TOPICS : MAGIC);
     int crcAt = out.position();
-    out.putInt(0).putInt(placement.queue()).putInt(head.getFlag());
-    out.putLong(Math.max(0, placement.offset())).putLong(commitLogOffset(placement));
+    Placement seen = asSeen.apply(placement);
+    out.putInt(0).putInt(seen.queue()).putInt(head.getFlag());
+    out.putLong(Math.max(0, seen.offset())).putLong(commitLogOffset(placement));
     // No system flag is set: the body is plain, and both hosts have four bytes.
     out.putInt(0);
     out.putLong(head.getBornTimeMillis() == 0 ? placement.storeMillis() : head.getBornTimeMillis());

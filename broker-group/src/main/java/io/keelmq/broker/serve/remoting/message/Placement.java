@@ -19,6 +19,10 @@ public record Placement(
     this(queue, offset, storeMillis, 0, "");
   }
 
+  public Placement at(int otherQueue, long otherOffset) {
+    return new Placement(otherQueue, otherOffset, storeMillis, reconsumeTimes, sourceTopic);
+  }
+
   /**
    * The number that a reader gets. That of the record counts only where a consumer has sent its
    * copy: a dead letter that is resent to its topic starts again.

@@ -20,6 +20,7 @@ import io.keelmq.remoting.Handler;
 import io.keelmq.remoting.RemotingException;
 import io.keelmq.remoting.Request;
 import io.keelmq.remoting.ResponseCode;
+import io.keelmq.route.QueueChains;
 import io.keelmq.route.TopicLayout;
 import io.keelmq.v1.SendResponse;
 import java.net.InetSocketAddress;
@@ -208,8 +209,11 @@ final class SendFrameHandler implements Handler {
 
     private Answer answer(Send send, SendResponse stored) {
       var fields = new HashMap<String, String>();
-      fields.put("queueId", Integer.toString(stored.getQueue()));
-      fields.put("queueOffset", Long.toString(Math.max(0, stored.getOffset())));
+      QueueChains chains = context.chains(send.topic());
+      fields.put("queueId", Integer.toString(chains.idOf(stored.getQueue())));
+      fields.put(
+          "queueOffset",
+          Long.toString(Math.max(0, chains.offsetOf(stored.getQueue(), stored.getOffset()))));
       fields.put("msgId", offsetIds(send, stored));
       // Clients before 5.0 write traces only for sends whose answer has a region.
       fields.put("MSG_REGION", "DefaultRegion");

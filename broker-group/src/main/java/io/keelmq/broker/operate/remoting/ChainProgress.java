@@ -1,0 +1,51 @@
+package io.keelmq.broker.operate.remoting;
+
+import io.keelmq.route.QueueChain;
+import io.keelmq.route.QueueChains;
+import io.keelmq.v1.QueueProgress;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Function;
+import java.util.stream.Collectors;
+
+/**
+ * A consumer group's progress in a queue as tools see it. Immutable.
+ *
+ * @param consumerOffset the first open message, as in {@link QueuePosition}
+ */
+record ChainProgress(String topic, QueueChain chain, long consumerOffset, long lag, long leased) {
+
+  /**
+   * @param chains by topic
+   */
+  static List<ChainProgress> of(List<QueueProgress> queues, Function<String, QueueChains> chains) {
+    return queues.stream()
+        .collect(
+            Collectors.groupingBy(
+                queue ->
+                    Map.entry(
+                        queue.getTopic(), chains.apply(queue.getTopic()).with(queue.getQueue())),
+                LinkedHashMap::new,
+                Collectors.toList()))
+        .entrySet()
+        .stream()
+        .map(same -> joined(same.getKey().getValue(), same.getValue()))
+        .toList();
+  }
+
+  private static ChainProgress joined(QueueChain chain, List<QueueProgress> links) {
+    return new ChainProgress(
+        links.get(0).getTopic(),
+        chain,
+        chain.join(
+            links.stream()
+                .collect(
+                    Collectors.toMap(
+                        QueueProgress::getQueue,
+                        link -> QueuePosition.of(link).consumerOffset(),
+                        Math::min))),
+        links.stream().mapToLong(QueueProgress::getLag).sum(),
+        links.stream().mapToLong(QueueProgress::getLeased).sum());
+  }
+}

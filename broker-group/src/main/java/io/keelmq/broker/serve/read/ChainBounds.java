@@ -1,0 +1,67 @@
+package io.keelmq.broker.serve.read;
+
+import io.grpc.Context;
+import io.keelmq.broker.serve.rpc.ServerContext;
+import io.keelmq.common.Observers;
+import io.keelmq.route.QueueChain;
+import io.keelmq.v1.LocateRequest;
+import io.keelmq.v1.LocateResponse;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.IntFunction;
+
+/** Finds the bounds of a queue, and an offset by time, as Remoting clients see them. Stateless. */
+public final class ChainBounds {
+
+  private ChainBounds() {}
+
+  /**
+   * @param request without a queue
+   * @param homes the broker group of each queue that is to be asked
+   */
+  public static CompletableFuture<LocateResponse> locate(
+      QueueChain chain, LocateRequest request, IntFunction<Optional<ServerContext>> homes) {
+    var found = new TreeMap<Integer, CompletableFuture<LocateResponse>>();
+    for (QueueChain.Link link : chain.links()) {
+      LocateRequest ofLink = request.toBuilder().setQueue(link.queue()).build();
+      homes.apply(link.queue()).ifPresent(home -> found.put(link.queue(), ask(home, ofLink)));
+    }
+    return CompletableFuture.allOf(found.values().toArray(CompletableFuture<?>[]::new))
+        .thenApply(all -> joined(chain, found));
+  }
+
+  private static CompletableFuture<LocateResponse> ask(ServerContext home, LocateRequest request) {
+    var answer = new CompletableFuture<LocateResponse>();
+    Context.ROOT.run(() -> QueueReads.locate(home, request, Observers.completing(answer)));
+    return answer;
+  }
+
+  private static LocateResponse joined(
+      QueueChain chain, Map<Integer, CompletableFuture<LocateResponse>> oldestFirst) {
+    var whole = LocateResponse.newBuilder().setEndOffset(chain.last().start());
+    var firstOffsets = new HashMap<Integer, Long>();
+    var offsetsAtTime = new HashMap<Integer, Long>();
+    oldestFirst.forEach(
+        (queue, answer) -> {
+          LocateResponse link = answer.join();
+          firstOffsets.put(queue, link.getFirstOffset());
+          offsetsAtTime.put(queue, link.getOffsetAtTime());
+          if (whole.getFirstTimeMillis() == 0) {
+            whole.setFirstTimeMillis(link.getFirstTimeMillis());
+          }
+          whole.setLastTimeMillis(Math.max(whole.getLastTimeMillis(), link.getLastTimeMillis()));
+          if (queue == chain.last().queue()) {
+            whole
+                .setExists(link.getExists())
+                .setEndOffset(chain.last().start() + link.getEndOffset());
+          }
+        });
+    return whole
+        .setFirstOffset(chain.join(firstOffsets))
+        .setOffsetAtTime(chain.join(offsetsAtTime))
+        .build();
+  }
+}

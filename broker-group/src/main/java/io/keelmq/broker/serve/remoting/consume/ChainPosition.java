@@ -1,0 +1,58 @@
+package io.keelmq.broker.serve.remoting.consume;
+
+import io.keelmq.broker.serve.offsets.OffsetCalls.Position;
+import io.keelmq.route.QueueChain;
+import java.util.Map;
+import java.util.OptionalLong;
+import java.util.SortedMap;
+import java.util.function.ToLongFunction;
+import java.util.stream.Collectors;
+
+/**
+ * Where a consumer group is in a queue as Remoting clients see it. Immutable.
+ *
+ * @param links by queue; without those whose broker group was removed
+ */
+record ChainPosition(QueueChain chain, SortedMap<Integer, Position> links) {
+
+  /** The first offset that is not committed; empty if the group has committed in no link. */
+  OptionalLong committed() {
+    return links.values().stream().anyMatch(link -> link.committed().isPresent())
+        ? OptionalLong.of(joined(this::next))
+        : OptionalLong.empty();
+  }
+
+  long firstOffset() {
+    return joined(Position::firstOffset);
+  }
+
+  /** By queue: each broker group counts its resets itself. */
+  Map<Integer, Long> epochs() {
+    return byQueue(Position::epoch);
+  }
+
+  /**
+   * RocketMQ starts a new group at offset 0 while that message is in memory. Programs rely on it.
+   */
+  boolean isYoung(long oldestMillis) {
+    return firstOffset() == 0
+        && links.values().stream()
+            .allMatch(
+                link -> link.endOffset() == 0 || link.firstStoreMillis().orElse(0) > oldestMillis);
+  }
+
+  /** Deleted messages of an earlier link must not take the group back from a later one. */
+  private long next(Position link) {
+    long committed = link.committed().orElse(0);
+    return links.size() > 1 ? Math.max(committed, link.firstOffset()) : committed;
+  }
+
+  private long joined(ToLongFunction<Position> offset) {
+    return chain.join(byQueue(offset));
+  }
+
+  private Map<Integer, Long> byQueue(ToLongFunction<Position> value) {
+    return links.entrySet().stream()
+        .collect(Collectors.toMap(Map.Entry::getKey, link -> value.applyAsLong(link.getValue())));
+  }
+}
