@@ -71,7 +71,7 @@ class SimulationTest {
   @Test
   void leaderChangesHitStreamsAtWork() {
     Cluster cluster =
-        Runs.pass(Scenario.leaderChanges(), 1, "keepsLeasesWhileLeadersChange").cluster();
+        Runs.pass(Scenario.leaderChanges(), 2, "keepsLeasesWhileLeadersChange").cluster();
 
     assertTrue(cluster.leaderChanges() > 3, "leader changes");
     assertTrue(cluster.count(ApiStats::forwards) > 3, "calls that followers forwarded");
