@@ -38,7 +38,8 @@ import java.util.stream.IntStream;
 
 /**
  * A Remoting producer and an orderly consumer of a topic with one open queue. The consumer is
- * slower, and tries the newest queue first, so only its locks keep the order. For one thread.
+ * slower, and knows only queue 0, so it depends on offsets that continue after a move. For one
+ * thread.
  */
 final class RemotingLoad implements AutoCloseable {
 
@@ -54,8 +55,9 @@ final class RemotingLoad implements AutoCloseable {
 
   private final Admin admin;
   private final RemotingTestClient client;
-  private final Map<Integer, String> nextOffsets = new HashMap<>();
+
   private final List<Integer> consumed = new ArrayList<>();
+  private String nextOffset = "0";
   private int sent;
   private int attempts;
 
@@ -86,9 +88,13 @@ final class RemotingLoad implements AutoCloseable {
             WITHIN,
             () -> {
               send();
-              int queue = send();
+              long offset = send();
               consume(1);
-              return layout().groupOf(queue).filter(isWanted).isPresent();
+              TopicLayout layout = layout();
+              return layout
+                  .groupOf(layout.chains().get(0).at(offset).queue())
+                  .filter(isWanted)
+                  .isPresent();
             }));
   }
 
@@ -106,8 +112,8 @@ final class RemotingLoad implements AutoCloseable {
     client.close();
   }
 
-  /** Returns the queue of the message. */
-  private int send() {
+  /** Returns the offset of the message. */
+  private long send() {
     var fields =
         Map.of(
             "producerGroup",
@@ -118,48 +124,43 @@ final class RemotingLoad implements AutoCloseable {
             "0",
             "properties",
             "UNIQ_KEY\1" + sent);
-    var queues = new ArrayList<Integer>();
+    var receipts = new ArrayList<Received>();
     assertTrue(
         Waiting.until(
             WITHIN,
             () -> {
               attempts++;
               ask(RequestCode.SEND, fields, ByteString.copyFromUtf8(Integer.toString(sent)))
-                  .ifPresent(stored -> queues.add(Integer.parseInt(stored.field("queueId"))));
-              return !queues.isEmpty();
+                  .ifPresent(receipts::add);
+              return !receipts.isEmpty();
             }));
     sent++;
-    return queues.get(0);
+    assertEquals("0", receipts.get(0).field("queueId"));
+    return Long.parseLong(receipts.get(0).field("queueOffset"));
   }
 
-  /** Returns false if a commit has failed. */
+  /** Returns false if the lock or the commit has failed. */
   private boolean consume(int most) {
-    TopicLayout layout = layout();
-    boolean committed = true;
-    for (int queue = layout.queues() - 1; queue >= 0; queue--) {
-      if (lock(queue)) {
-        pull(queue, most);
-        committed &=
-            ask(RequestCode.SET_OFFSET, fields(queue, "commitOffset"), ByteString.EMPTY)
-                .isPresent();
-      }
+    if (!lock()) {
+      return false;
     }
-    return committed;
+    pull(most);
+    return ask(RequestCode.SET_OFFSET, fields("commitOffset"), ByteString.EMPTY).isPresent();
   }
 
-  private boolean lock(int queue) {
+  private boolean lock() {
     RemotingJson body =
         new RemotingJson()
             .put("consumerGroup", GROUP)
             .put("clientId", "c")
-            .put("mqSet", List.of(new MessageQueue(TOPIC, BrokerNames.FIRST, queue)));
+            .put("mqSet", List.of(new MessageQueue(TOPIC, BrokerNames.FIRST, 0)));
     return ask(RequestCode.LOCK_QUEUES, Map.of(), body.bytes())
         .filter(answer -> answer.text().contains(TOPIC))
         .isPresent();
   }
 
-  private void pull(int queue, int most) {
-    Map<String, String> fields = fields(queue, "queueOffset");
+  private void pull(int most) {
+    Map<String, String> fields = fields("queueOffset");
     fields.putAll(Map.of("maxMsgNums", Integer.toString(most), "sysFlag", "4"));
     Optional<Received> answer = ask(RequestCode.PULL, fields, ByteString.EMPTY);
     byte[] bytes = answer.map(Received::body).orElse(new byte[0]);
@@ -167,20 +168,12 @@ final class RemotingLoad implements AutoCloseable {
     for (int at = 0; at < bytes.length; at += in.getInt(at)) {
       consumed.add(Integer.parseInt(new String(bytes, at + 88, in.getInt(at + 84), UTF_8)));
     }
-    answer.ifPresent(pulled -> nextOffsets.put(queue, pulled.field("nextBeginOffset")));
+    answer.ifPresent(pulled -> nextOffset = pulled.field("nextBeginOffset"));
   }
 
-  private Map<String, String> fields(int queue, String offsetField) {
+  private Map<String, String> fields(String offsetField) {
     return new HashMap<>(
-        Map.of(
-            "consumerGroup",
-            GROUP,
-            "topic",
-            TOPIC,
-            "queueId",
-            Integer.toString(queue),
-            offsetField,
-            nextOffsets.getOrDefault(queue, "0")));
+        Map.of("consumerGroup", GROUP, "topic", TOPIC, "queueId", "0", offsetField, nextOffset));
   }
 
   /** Empty where a client tries again: a consumer after any failure, a producer after some. */
