@@ -17,4 +17,9 @@ public interface FrameService {
   default boolean trusts(Connection connection) {
     return true;
   }
+
+  /**
+   * The port has refused a request that is too large or malformed. Runs on the connection's loop.
+   */
+  default void unread(Connection connection, RemotingException why) {}
 }

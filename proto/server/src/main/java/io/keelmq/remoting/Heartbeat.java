@@ -2,6 +2,7 @@ package io.keelmq.remoting;
 
 import io.keelmq.access.Need;
 import io.keelmq.v1.AccessRule.Action;
+import io.keelmq.v1.ClientRefusal.Cause;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -40,6 +41,21 @@ public record Heartbeat(String clientId, List<String> producerGroups, List<Consu
   public record Subscription(
       String topic, String expressionType, String expression, long version) {}
 
+  private static final class LastClient {
+    static final int MAX_ID_CHARS = 255;
+
+    volatile String id = "";
+
+    static LastClient of(Connection connection) {
+      return connection.attachment(LastClient.class, LastClient::new);
+    }
+  }
+
+  /** For display: the id in a connection's last heartbeat, also in a refused one. May be empty. */
+  public static String lastClientId(Connection connection) {
+    return LastClient.of(connection).id;
+  }
+
   /**
    * Leaves out the groups and topics on which the caller lacks Sub, and audits that. One heartbeat
    * is for all consumers of a process, so refusing it would stop the permitted ones too.
@@ -48,26 +64,30 @@ public record Heartbeat(String clientId, List<String> producerGroups, List<Consu
    */
   public static Heartbeat of(Request request) {
     RemotingJson body = RemotingJson.parse(request.body());
+    String clientId = body.text("clientID");
+    LastClient.of(request.connection()).id =
+        clientId.substring(0, Math.min(clientId.length(), LastClient.MAX_ID_CHARS));
     var consumers = new ArrayList<Consumer>();
     for (RemotingJson each : body.objects("consumerDataSet")) {
       String group = request.scope().group(each.text("groupName"));
-      if (isPermitted(request, Need.group(group, Action.SUB))) {
+      if (isPermitted(request, Need.group(group, Action.SUB), "", group)) {
         consumers.add(
             new Consumer(
                 group,
                 constant(each, "consumeType", CONSUME_TYPES, "CONSUME_PASSIVELY"),
                 constant(each, "messageModel", MESSAGE_MODELS, "CLUSTERING"),
                 constant(each, "consumeFromWhere", STARTS, STARTS.get(0)),
-                subscriptions(request, each)));
+                subscriptions(request, group, each)));
       }
     }
     return new Heartbeat(
-        body.text("clientID"),
+        clientId,
         body.objects("producerDataSet").stream().map(each -> each.text("groupName")).toList(),
         List.copyOf(consumers));
   }
 
-  private static List<Subscription> subscriptions(Request request, RemotingJson consumer) {
+  private static List<Subscription> subscriptions(
+      Request request, String group, RemotingJson consumer) {
     return consumer.objects("subscriptionDataSet").stream()
         .map(
             each ->
@@ -76,15 +96,17 @@ public record Heartbeat(String clientId, List<String> producerGroups, List<Consu
                     each.findText("expressionType").filter(type -> !type.isEmpty()).orElse("TAG"),
                     each.findText("subString").orElse("*"),
                     number(each, "subVersion").orElse(0L)))
-        .filter(each -> isPermitted(request, Need.topic(each.topic(), Action.SUB)))
+        .filter(
+            each -> isPermitted(request, Need.topic(each.topic(), Action.SUB), each.topic(), group))
         .toList();
   }
 
-  private static boolean isPermitted(Request request, Need need) {
+  private static boolean isPermitted(Request request, Need need, String topic, String group) {
     try {
       request.permit().require(need);
       return true;
     } catch (RemotingException refusal) {
+      request.permit().ignored(Cause.ACCESS_DENIED, topic, group, refusal.getMessage());
       return false;
     }
   }

@@ -1,6 +1,7 @@
 package io.keelmq.remoting;
 
 import io.keelmq.access.Need;
+import io.keelmq.v1.ClientRefusal.Cause;
 
 /**
  * What the caller of one request may do. The guard checks every right that the request itself
@@ -46,6 +47,9 @@ public interface Permit {
 
         @Override
         public void changed(String what) {}
+
+        @Override
+        public void ignored(Cause cause, String topic, String group, String reason) {}
       };
 
   /** The access key; empty in a cluster without users. */
@@ -79,4 +83,12 @@ public interface Permit {
 
   /** Audits a change that the request's code does not show, such as an automatic creation. */
   void changed(String what);
+
+  /**
+   * Reports to operators what a handler has left undone without answering an error. The guard
+   * counts errors itself, also those of oneway requests.
+   *
+   * @param topic the cluster's name, or empty; likewise the consumer group
+   */
+  void ignored(Cause cause, String topic, String group, String reason);
 }

@@ -2,6 +2,7 @@ package io.keelmq.remoting;
 
 import com.google.protobuf.ByteString;
 import io.keelmq.rocketmq.NameScope;
+import io.keelmq.v1.ClientRefusal.Cause;
 import java.util.Optional;
 
 /**
@@ -62,6 +63,34 @@ public record Request(
 
   public ByteString body() {
     return frame.body();
+  }
+
+  /** As {@link Permit#ignored}, for the topic and the consumer group that the request names. */
+  public void ignored(Cause cause, String reason) {
+    permit.ignored(cause, topicOf(frame, scope), groupOf(frame, scope), reason);
+  }
+
+  /** Returns {@link Answer#SILENCE}, and reports the reason to operators. */
+  public Answer unanswered(RemotingException why) {
+    ignored(
+        why.code() == ResponseCode.NO_TOPIC ? Cause.TOPIC_MISSING : Cause.NOT_SERVED,
+        why.getMessage());
+    return Answer.SILENCE;
+  }
+
+  /** The cluster's name of the topic in the fields of any request; empty if they have none. */
+  public static String topicOf(Frame frame, NameScope scope) {
+    return either(frame, "topic", "originTopic").map(scope::topic).orElse("");
+  }
+
+  /** The same for the consumer group. */
+  public static String groupOf(Frame frame, NameScope scope) {
+    return either(frame, "consumerGroup", "group").map(scope::group).orElse("");
+  }
+
+  private static Optional<String> either(Frame frame, String field, String other) {
+    return Optional.ofNullable(frame.fields().getOrDefault(field, frame.fields().get(other)))
+        .filter(value -> !value.isEmpty());
   }
 
   private static RemotingException malformed(String why) {

@@ -41,6 +41,7 @@ public record EdgeSecurity(
     Quotas quotas,
     AuditLog audit,
     OpenConnections connections,
+    ClientRefusals refusals,
     Dialer dialer) {
 
   /** The folders in a broker's data folder. */
@@ -85,6 +86,7 @@ public record EdgeSecurity(
         new Quotas(nanos),
         new AuditLog(auditFile, options.auditFileBytes(), wall),
         new OpenConnections(wall),
+        new ClientRefusals(nanos),
         Dialer.DIRECT);
   }
 
@@ -108,6 +110,7 @@ public record EdgeSecurity(
         new Quotas(System::nanoTime),
         new AuditLog(options.auditFile(), options.auditFileBytes(), InstantSource.system()),
         new OpenConnections(InstantSource.system()),
+        new ClientRefusals(System::nanoTime),
         Dialer.DIRECT);
   }
 
@@ -119,7 +122,7 @@ public record EdgeSecurity(
   /** The same, with another dialer. */
   public EdgeSecurity through(Dialer other) {
     return new EdgeSecurity(
-        options, certificates, credentials, accounts, quotas, audit, connections, other);
+        options, certificates, credentials, accounts, quotas, audit, connections, refusals, other);
   }
 
   /** Checks each call before any service sees it. */
@@ -171,6 +174,7 @@ public record EdgeSecurity(
   public void register(Metrics metrics) {
     audit.register(metrics);
     quotas.register(metrics);
+    refusals.register(metrics);
     metrics.gauge(
         "keelmq_access_version",
         "The version of users, rights and quotas in use; -1: none yet.",

@@ -7,11 +7,14 @@ import io.keelmq.remoting.FrameService;
 import io.keelmq.remoting.Handler;
 import io.keelmq.remoting.Handlers;
 import io.keelmq.remoting.OtherCodes;
+import io.keelmq.remoting.RemotingException;
 import io.keelmq.remoting.RequestCode;
 import io.keelmq.remoting.ResponseCode;
+import io.keelmq.rocketmq.NameScope;
 import io.keelmq.rocketmq.Namespaces;
 import io.keelmq.server.Metrics;
 import io.keelmq.server.tls.Identity;
+import io.keelmq.v1.ClientRefusal.Cause;
 import io.prometheus.metrics.core.metrics.Counter;
 import java.util.Locale;
 import java.util.Map;
@@ -51,7 +54,7 @@ final class FrameGuard implements FrameService {
 
   final EdgeSecurity security;
   final Authentication authentication;
-  final Namespaces namespaces;
+  private final Namespaces namespaces;
   final FrameRules rules;
   private final Handlers handlers;
   private final Counter requests;
@@ -81,7 +84,7 @@ final class FrameGuard implements FrameService {
     Optional<Handler> handler = code.flatMap(handlers::of);
     CompletionStage<Answer> answer =
         handler.isEmpty()
-            ? CompletableFuture.completedFuture(OtherCodes.answer(request.code()))
+            ? CompletableFuture.completedFuture(unsupported(connection, request))
             : new GuardedRequest(this, code.orElseThrow(), handler.get(), request, connection)
                 .start();
     String label = code.isEmpty() ? OTHER : Integer.toString(request.code());
@@ -95,6 +98,23 @@ final class FrameGuard implements FrameService {
   @Override
   public boolean trusts(Connection connection) {
     return security.accounts().file().isEmpty() || sessionOf(connection).isProven().get();
+  }
+
+  @Override
+  public void unread(Connection connection, RemotingException why) {
+    new FrameRefusals(this, connection, "", "")
+        .add(Cause.REQUEST_REFUSED, "", "", why.getMessage());
+  }
+
+  private Answer unsupported(Connection connection, Frame request) {
+    Answer answer = OtherCodes.answer(request.code());
+    new FrameRefusals(this, connection, request.language(), "")
+        .add(Cause.NOT_SUPPORTED, "", "", answer.remark());
+    return answer;
+  }
+
+  NameScope scopeOf(Frame request) {
+    return namespaces.remotingScope(request.fields().getOrDefault("ns", ""));
   }
 
   Session sessionOf(Connection connection) {

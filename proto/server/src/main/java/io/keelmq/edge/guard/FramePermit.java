@@ -3,9 +3,11 @@ package io.keelmq.edge.guard;
 import io.keelmq.access.Need;
 import io.keelmq.remoting.Permit;
 import io.keelmq.remoting.RequestCode;
+import io.keelmq.v1.ClientRefusal.Cause;
 
 /** Judges the caller of a Remoting request by the rights that its user has now. Thread-safe. */
-record FramePermit(FrameGuard guard, RequestCode code, Principal caller, CallQuotas quotas)
+record FramePermit(
+    FrameGuard guard, RequestCode code, Principal caller, CallQuotas quotas, FrameRefusals refusals)
     implements Permit {
 
   private interface Check {
@@ -57,6 +59,11 @@ record FramePermit(FrameGuard guard, RequestCode code, Principal caller, CallQuo
   @Override
   public void changed(String what) {
     new AuditedCall(guard.security.audit(), caller, FrameRules.nameOf(code), what).end("OK");
+  }
+
+  @Override
+  public void ignored(Cause cause, String topic, String group, String reason) {
+    refusals.add(cause, topic, group, reason);
   }
 
   private boolean passes(Check check) {

@@ -16,10 +16,8 @@ import io.keelmq.remoting.ResponseCode;
 import io.keelmq.remoting.SendFields;
 import io.keelmq.rocketmq.NameScope;
 import java.net.InetAddress;
-import java.util.EnumSet;
 import java.util.List;
 import java.util.Optional;
-import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
@@ -36,10 +34,6 @@ final class GuardedRequest {
 
   private static final Logger LOG = LoggerFactory.getLogger(GuardedRequest.class);
 
-  /** Clients take any error for "no offset" and "no members", and skip or drop their queues. */
-  private static final Set<RequestCode> ERRORS_MISLEAD =
-      EnumSet.of(RequestCode.GET_OFFSET, RequestCode.LIST_MEMBERS);
-
   private static final List<ResponseCode> TEMPORARY =
       List.of(
           ResponseCode.SYSTEM_ERROR,
@@ -55,6 +49,7 @@ final class GuardedRequest {
   private final Session session;
   private final CompletableFuture<Answer> answer = new CompletableFuture<>();
   private RequestOrder.Ticket ticket;
+  private String user = "";
   private Optional<AuditedCall> audit = Optional.empty();
 
   GuardedRequest(
@@ -104,7 +99,7 @@ final class GuardedRequest {
             });
         return;
       }
-      String user = Authentication.claimedName(signature.accessKey(), session.certificate());
+      user = Authentication.claimedName(signature.accessKey(), session.certificate());
       why.audit(guard.security.audit(), user, from, FrameRules.nameOf(code));
       refuse(why);
       ticket.skip();
@@ -113,12 +108,13 @@ final class GuardedRequest {
 
   private void admit(Principal caller) throws Refusal {
     session.isProven().set(true);
+    user = caller.name();
     Rule rule = guard.rules.of(code);
     list(caller, rule.kind());
     var quotas = new CallQuotas(guard.security.quotas(), caller.name(), session.client());
-    var permit = new FramePermit(guard, code, caller, quotas);
+    var permit = new FramePermit(guard, code, caller, quotas, refusals());
     // The rule and the handler read the same fields in the same scope.
-    NameScope scope = guard.namespaces.remotingScope(frame.fields().getOrDefault("ns", ""));
+    NameScope scope = guard.scopeOf(frame);
     var request =
         new Request(code, SendFields.withLongNames(code, frame), connection, scope, permit);
 
@@ -195,7 +191,7 @@ final class GuardedRequest {
     if (failure instanceof RemotingException refusal
         && refusal.code() == ResponseCode.SYSTEM_ERROR) {
       // The request is malformed, so a repeat would fail too.
-      complete(refusal.answer());
+      complete(refusal.answer(), false);
     } else {
       end(answerTo(failure));
     }
@@ -215,18 +211,32 @@ final class GuardedRequest {
   }
 
   private void end(Answer given) {
-    boolean misleads = ERRORS_MISLEAD.contains(code) && TEMPORARY.stream().anyMatch(given::is);
-    complete(misleads ? Answer.SILENCE : given);
+    complete(given, true);
   }
 
-  private void complete(Answer given) {
+  /** Every answer leaves here. */
+  private void complete(Answer given, boolean isWellFormed) {
     audit.ifPresent(line -> line.answered(given));
-    // The Go client takes any answer for "the broker will retry it", and commits past the message.
-    boolean losesMessage =
-        code == RequestCode.SEND_BACK
-            && frame.language().equals("GO")
-            && !given.is(ResponseCode.SUCCESS);
-    answer.complete(losesMessage ? Answer.SILENCE : given);
+    refusals().answered(code, frame, given);
+    answer.complete(misleads(given, isWellFormed) ? Answer.SILENCE : given);
+  }
+
+  /** Whether the client would take an error for a result. */
+  private boolean misleads(Answer given, boolean isWellFormed) {
+    return switch (code) {
+      // Clients take any code for "no offset", and skip the backlog.
+      case GET_OFFSET -> !given.is(ResponseCode.SUCCESS) && !given.is(ResponseCode.NOT_FOUND);
+      // They take it for "no members", and drop their queues.
+      case LIST_MEMBERS -> isWellFormed && TEMPORARY.stream().anyMatch(given::is);
+      // The Go client takes any answer for "the broker will retry it", and commits past the
+      // message.
+      case SEND_BACK -> frame.language().equals("GO") && !given.is(ResponseCode.SUCCESS);
+      default -> false;
+    };
+  }
+
+  private FrameRefusals refusals() {
+    return new FrameRefusals(guard, connection, frame.language(), user);
   }
 
   private void later(long nanos, Runnable step) {

@@ -111,6 +111,7 @@ public final class SecurityService extends SecurityGrpc.SecurityImplBase {
     ServerDescription.Builder answer =
         ServerDescription.newBuilder()
             .addAllGaps(gaps.find())
+            .addAllRefusals(security.refusals().recent())
             .addAllQuotas(security.quotas().all().map(Meter::use).toList())
             .setAccessVersion(security.accounts().list().getVersion());
     process.map(Supplier::get).ifPresent(answer::setProcess);

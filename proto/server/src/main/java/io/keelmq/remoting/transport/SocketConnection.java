@@ -277,7 +277,10 @@ final class SocketConnection implements Connection {
   void refused(Frame frame, RemotingException why) {
     if (frame.kind() == Kind.RESPONSE) {
       calls.fail(frame.number(), why);
-    } else if (frame.kind() == Kind.REQUEST) {
+      return;
+    }
+    port.service().unread(this, why);
+    if (frame.kind() == Kind.REQUEST) {
       send(frame.encoding(), Kind.RESPONSE, frame.number(), why.answer());
     }
   }

@@ -51,6 +51,7 @@ import io.keelmq.server.tls.Identity;
 import io.keelmq.server.tls.NewCertificate;
 import io.keelmq.v1.AccessList;
 import io.keelmq.v1.AccessRule;
+import io.keelmq.v1.ClientRefusal;
 import io.keelmq.v1.Quota;
 import io.keelmq.v1.User;
 import java.io.ByteArrayInputStream;
@@ -193,9 +194,9 @@ class FrameGuardTest {
       for (String missing : rights) {
         String resource = missing.substring(0, missing.indexOf('='));
         allow("*=All", "!" + resource + "=All");
-        assertRefused(resource, signed(code, words.get(1)));
+        assertDenied(code, resource, signed(code, words.get(1)));
       }
-      assertRefused("asks for credentials", now(frame(code.number(), words.get(1))));
+      assertDenied(code, "asks for credentials", now(frame(code.number(), words.get(1))));
     }
 
     assertEquals(
@@ -345,6 +346,9 @@ class FrameGuardTest {
             "g", "CONSUME_ACTIVELY", "BROADCASTING", "CONSUME_FROM_LAST_OFFSET", subscriptions);
     assertEquals(new Heartbeat("c", List.of("p"), List.of(consumer)), Heartbeat.of(handled.get(0)));
     assertTrue(auditedUpTo("Topic:payroll").contains("needs Sub on Group:bank"));
+    assertEquals(List.of("ACCESS_DENIED /bank 1", "ACCESS_DENIED payroll/g 1"), refusals());
+    ClientRefusal first = security.refusals().recent().get(0);
+    assertEquals(List.of("c", "anna"), List.of(first.getClientId(), first.getUser()));
   }
 
   @Test
@@ -518,12 +522,70 @@ class FrameGuardTest {
     assertTrue(signed(SEND, "-").is(ResponseCode.NOT_AVAILABLE));
     assertEquals(Answer.SILENCE, signed(LIST_MEMBERS, "-"));
     failLater(ResponseCode.NO_TOPIC);
-    assertTrue(signed(GET_OFFSET, "-").is(ResponseCode.NO_TOPIC));
+    assertTrue(signed(LIST_MEMBERS, "-").is(ResponseCode.NO_TOPIC));
     handler =
         request ->
             CompletableFuture.completedFuture(
                 Answer.of(ResponseCode.SUCCESS, request.text("topic")));
-    assertEquals("the field topic is missing", signed(GET_OFFSET, "-").remark());
+    assertEquals("the field topic is missing", signed(LIST_MEMBERS, "-").remark());
+    assertEquals(Answer.SILENCE, signed(GET_OFFSET, "-"));
+  }
+
+  @Test
+  void aRequestForAnOffsetGetsNoErrorCode() {
+    start();
+
+    for (ResponseCode code : ResponseCode.values()) {
+      failLater(code);
+      boolean isResult = code == ResponseCode.SUCCESS || code == ResponseCode.NOT_FOUND;
+      assertEquals(isResult ? Answer.of(code, "planted") : Answer.SILENCE, signed(GET_OFFSET, "-"));
+    }
+  }
+
+  @Test
+  void countsErrorsWhetherOrNotTheClientGetsThem() {
+    start();
+
+    failLater(ResponseCode.NO_TOPIC);
+    signed(GET_ROUTE, "topic=t");
+    signed(SEND_SHORT, "b=t");
+    failLater(ResponseCode.SYSTEM_ERROR);
+    now(oneway(15, Map.of("topic", "t", "consumerGroup", "g")));
+    now(oneway(37, Map.of()));
+    failLater(ResponseCode.NOT_AVAILABLE);
+    now(oneway(310, Map.of("b", "lost")));
+    signed(GET_OFFSET, "topic=t,consumerGroup=g");
+    now(frame(200050, "-"));
+    guard.unread(connection, new RemotingException(ResponseCode.ILLEGAL_MESSAGE, "too large"));
+
+    assertEquals(
+        List.of(
+            "TOPIC_MISSING t/ 2",
+            "COMMIT_IGNORED t/g 1",
+            "TRANSACTION_REFUSED / 1",
+            "SEND_REFUSED lost/ 1",
+            "NOT_SUPPORTED / 1",
+            "NOT_SERVED t/g 1",
+            "REQUEST_REFUSED / 1"),
+        refusals());
+  }
+
+  @Test
+  void countsNothingOfHealthyClients() {
+    start();
+
+    signed(SEND, "topic=t");
+    failLater(ResponseCode.NO_TOPIC);
+    signed(GET_ROUTE, "topic=TBW102");
+    signed(GET_ROUTE, "topic=%DLQ%g");
+    failLater(ResponseCode.NOTHING_NEW);
+    signed(PULL, "topic=t,consumerGroup=g");
+    failLater(ResponseCode.NOT_FOUND);
+    signed(GET_OFFSET, "topic=t,consumerGroup=g");
+    failLater(ResponseCode.CONSUMER_OFFLINE);
+    signed(GET_RUNNING_INFO, "consumerGroup=g");
+
+    assertEquals(List.of(), refusals());
   }
 
   @Test
@@ -593,6 +655,7 @@ class FrameGuardTest {
             new Quotas(() -> 0),
             new AuditLog(options.auditFile(), options.auditFileBytes(), InstantSource.system()),
             new OpenConnections(InstantSource.system()),
+            new ClientRefusals(() -> 0),
             Dialer.DIRECT);
     var handlers = new Handlers();
     for (RequestCode code : RequestCode.values()) {
@@ -685,6 +748,31 @@ class FrameGuardTest {
         .until(
             () -> Files.readString(folder.resolve("audit")),
             log -> log.contains(text) && log.endsWith("\n"));
+  }
+
+  private List<String> refusals() {
+    return security.refusals().recent().stream()
+        .map(
+            its ->
+                "%s %s/%s %d"
+                    .formatted(
+                        its.getCause(), its.getTopic(), its.getConsumerGroup(), its.getCount()))
+        .toList();
+  }
+
+  private void assertDenied(RequestCode code, String reason, Answer answer) {
+    if (code == GET_OFFSET) {
+      assertEquals(Answer.SILENCE, answer);
+    } else {
+      assertRefused(reason, answer);
+    }
+    List<ClientRefusal> counted = security.refusals().recent();
+    assertTrue(counted.get(counted.size() - 1).getReason().contains(reason), counted::toString);
+  }
+
+  private static Frame oneway(int code, Map<String, String> fields) {
+    return new Frame(
+        Frame.Encoding.JSON, Frame.Kind.ONEWAY, code, "JAVA", 409, 1, "", fields, ByteString.EMPTY);
   }
 
   private static void assertRefused(String reason, Answer answer) {
