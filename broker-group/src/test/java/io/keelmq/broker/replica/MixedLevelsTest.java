@@ -17,6 +17,7 @@ import io.keelmq.broker.replica.datadir.UnusableFolderException;
 import io.keelmq.broker.state.codec.LogEntryBytes;
 import io.keelmq.broker.state.codec.LogEntryBytes.Placed;
 import io.keelmq.broker.state.model.Command;
+import io.keelmq.broker.state.model.Deduplication;
 import io.keelmq.broker.state.model.LevelRange;
 import io.keelmq.broker.state.model.Reply;
 import io.keelmq.broker.state.model.Spread;
@@ -138,7 +139,7 @@ class MixedLevelsTest {
   }
 
   @Test
-  void continuesQueuesOnlyWhenAllReplicasSupportLevelSix() throws Exception {
+  void usesLevelSixOnlyWhenAllReplicasSupportIt() throws Exception {
     var level6 = new ReplicaVersion("0.6.0", new LevelRange(1, 6));
     var moves = new Spread.Moves(List.of(-1, 0), List.of(), -1, false, List.of(-1L, 7L));
     var place =
@@ -150,16 +151,23 @@ class MixedLevelsTest {
           "n3", options -> options.withVersion(new ReplicaVersion("0.5.0", new LevelRange(1, 5))));
       cluster.begin();
       hearUntil(cluster, () -> cluster.leader().state().features().level() == 5);
-      assertInstanceOf(
-          ProposalOutcome.NotProposed.class,
-          ReplicaCluster.propose(cluster.leader(), place)
-              .get(ReplicaCluster.DEADLINE_SECONDS, SECONDS));
+      List<Command> commands =
+          List.of(
+              place,
+              new Command.CreateTopic("once", TopicType.NORMAL, 1, 0, 0, false, Deduplication.ON),
+              new Command.LocateSend("once", 0, 1, "c", "m", OptionalInt.of(0)));
+      for (Command command : commands) {
+        assertInstanceOf(
+            ProposalOutcome.NotProposed.class,
+            ReplicaCluster.propose(cluster.leader(), command)
+                .get(ReplicaCluster.DEADLINE_SECONDS, SECONDS));
+      }
 
       cluster.close("n3");
       cluster.set("n3", options -> options.withVersion(level6));
       cluster.open("n3");
       hearUntil(cluster, () -> cluster.leader().state().features().level() == 6);
-      cluster.apply(place);
+      commands.forEach(cluster::apply);
 
       cluster.commonState();
       assertTrue(cluster.replica("n3").state().topic("t").orElseThrow().isSealed(0));

@@ -15,6 +15,7 @@ import io.keelmq.broker.state.model.CommandOrigin;
 import io.keelmq.broker.state.model.ConsumerGroupSettings;
 import io.keelmq.broker.state.model.ConsumptionKind;
 import io.keelmq.broker.state.model.DeadLetterSettings;
+import io.keelmq.broker.state.model.Deduplication;
 import io.keelmq.broker.state.model.FilterText;
 import io.keelmq.broker.state.model.HeldId;
 import io.keelmq.broker.state.model.LeaseId;
@@ -36,6 +37,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.OptionalLong;
 import java.util.stream.Stream;
 
@@ -108,6 +110,7 @@ final class GoldenContent {
     locksAndRetries();
     housekeeping();
     continuedQueue();
+    deduplicatedTopic();
     send(TopicType.NORMAL, 0, 30);
     sendByMessageId(TopicType.FIFO, 1, 5);
   }
@@ -447,6 +450,39 @@ final class GoldenContent {
       replica.apply(Reply.Stored.class, new Command.EndTransaction(topic(type), id, true));
     }
     apply(new Command.HeldForwarded(topicId, List.of(forwarded)));
+  }
+
+  /** A topic with the setting, a growth, a send that is bound, and runs of two clients. */
+  private void deduplicatedTopic() {
+    String name = "golden-once";
+    replica.apply(
+        Reply.TopicSettings.class,
+        new Command.CreateTopic(name, TopicType.NORMAL, 1, 0, 0, false, Deduplication.ON));
+    Topic grown =
+        replica
+            .apply(
+                Reply.TopicSettings.class,
+                new Command.PlaceTopic(
+                    name,
+                    TopicType.NORMAL,
+                    0,
+                    0,
+                    Spread.ofWhole("g0", 2),
+                    OptionalLong.of(Command.PlaceTopic.WHOLE),
+                    false,
+                    Deduplication.ON,
+                    List.of()))
+            .topic();
+    replica.apply(
+        Reply.Stored.class, new Command.LocateSend(name, 0, 2, "a", "m", OptionalInt.of(1)));
+    ByteBuffer record = record();
+    var run = new Run(name, 1, 1, 0, record.remaining(), List.of("m"));
+    var ids = new Command.ClientMessageIds("a", List.of("b"), OptionalLong.of(grown.version()));
+    replica.apply(
+        Reply.Stored.class,
+        new Command.SendMessages(ids, List.of(run, run)),
+        record,
+        record.duplicate());
   }
 
   /** Changes how the topic of a type is spread. */

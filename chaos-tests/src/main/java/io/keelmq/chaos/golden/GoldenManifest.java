@@ -4,6 +4,7 @@ import io.keelmq.broker.replica.RaftReplica;
 import io.keelmq.broker.state.codec.LogEntryBytes;
 import io.keelmq.broker.state.machine.Members.MemberRecord;
 import io.keelmq.broker.state.machine.StateView;
+import io.keelmq.broker.state.model.Deduplication;
 import io.keelmq.broker.state.model.LevelRange;
 import io.keelmq.broker.state.model.Spread;
 import io.keelmq.broker.state.model.StateRecords;
@@ -66,6 +67,14 @@ final class GoldenManifest {
       if (topic.brokerChoosesQueue()) {
         line("  the broker chooses the queue");
       }
+      if (topic.deduplication() != Deduplication.DEFAULT) {
+        line("  deduplication %s", topic.deduplication());
+      }
+      topic
+          .growths()
+          .forEach(
+              growth ->
+                  line("  grew from %d heads at %d", growth.headsBefore(), growth.timeMillis()));
       if (state.isRetryTopic(topic)) {
         line("  retries of a consumer group");
       }

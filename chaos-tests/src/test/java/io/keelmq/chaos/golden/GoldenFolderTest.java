@@ -92,6 +92,10 @@ class GoldenFolderTest {
       strings = {
         "  starts [",
         "outbox of queue 0",
+        "  deduplication ON",
+        "  grew from 1 heads",
+        "LocateSend of level 6",
+        "SendMessages of level 6",
         "PlaceTopic of level 6",
         "HeldForwarded of level 6"
       })

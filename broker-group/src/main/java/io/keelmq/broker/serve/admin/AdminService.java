@@ -178,7 +178,9 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
     Origin origin = changes.name(request.getOrigin());
     change(
         caller,
-        refusal.or(() -> catalogue.checkDecides(request.getTopic())),
+        refusal
+            .or(() -> RequestChecks.deduplication(request.getDeduplication()))
+            .or(() -> catalogue.checkDecides(request.getTopic())),
         AdminGrpc.getAlterTopicMethod(),
         request.toBuilder().setOrigin(origin).build(),
         () -> catalogue.alter(origin, request));

@@ -10,6 +10,7 @@ import io.keelmq.broker.serve.rpc.RpcError;
 import io.keelmq.broker.serve.rpc.ServerContext;
 import io.keelmq.broker.state.machine.StateView;
 import io.keelmq.broker.state.model.Command;
+import io.keelmq.broker.state.model.Deduplication;
 import io.keelmq.broker.state.model.Feature;
 import io.keelmq.broker.state.model.Limits;
 import io.keelmq.broker.state.model.Names;
@@ -135,7 +136,8 @@ final class CatalogueChanges {
             topic.getQueues() == 0 ? defaultQueues : topic.getQueues(),
             topic.getRetentionMillis(),
             topic.getRetentionBytes(),
-            topic.getBrokerChoosesQueue()),
+            topic.getBrokerChoosesQueue(),
+            Deduplication.ofCode(topic.getDeduplicationValue())),
         CatalogueChanges::topic);
   }
 
@@ -212,6 +214,9 @@ final class CatalogueChanges {
                     : OptionalLong.empty(),
                 request.hasBrokerChoosesQueue()
                     ? Optional.of(request.getBrokerChoosesQueue())
+                    : Optional.empty(),
+                request.hasDeduplication()
+                    ? Optional.of(Deduplication.ofCode(request.getDeduplicationValue()))
                     : Optional.empty()),
             CatalogueChanges::topic);
     return done -> {

@@ -2,9 +2,11 @@ package io.keelmq.broker.serve.catalogue;
 
 import io.keelmq.broker.serve.rpc.ReplyMapper;
 import io.keelmq.broker.state.codec.CatalogueCodec;
+import io.keelmq.broker.state.codec.DeduplicationCodec;
 import io.keelmq.broker.state.machine.StateView;
 import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.ConsumerGroupSettings;
+import io.keelmq.broker.state.model.Deduplication;
 import io.keelmq.broker.state.model.Feature;
 import io.keelmq.broker.state.model.Spread;
 import io.keelmq.broker.state.model.StateRecords;
@@ -76,6 +78,7 @@ record CatalogueCopy(String group, StateView state) {
       // Such a group has no sealed queue, because a move waits for its level.
       spread = spread.withMoves(spread.moves().withStarts(List.of()));
     }
+    boolean deduplicates = state.features().allows(Feature.DEDUPLICATED_TOPICS);
     return new Command.PlaceTopic(
         topic.getTopic(),
         ReplyMapper.type(topic.getType()),
@@ -85,7 +88,9 @@ record CatalogueCopy(String group, StateView state) {
         OptionalLong.empty(),
         // Waiting for the level would hold up all later changes. The first group reports the
         // setting.
-        topic.getBrokerChoosesQueue() && state.features().allows(Feature.BROKER_CHOOSES_QUEUE));
+        topic.getBrokerChoosesQueue() && state.features().allows(Feature.BROKER_CHOOSES_QUEUE),
+        deduplicates ? Deduplication.ofCode(topic.getDeduplicationValue()) : Deduplication.DEFAULT,
+        deduplicates ? DeduplicationCodec.decode(topic.getGrowthsList()) : List.of());
   }
 
   private Optional<Command> pause(ConsumerGroup wanted) {

@@ -8,6 +8,7 @@ import io.keelmq.broker.serve.rpc.RpcError;
 import io.keelmq.broker.serve.rpc.ServerContext;
 import io.keelmq.broker.state.machine.StateView;
 import io.keelmq.broker.state.model.Command;
+import io.keelmq.broker.state.model.Deduplication;
 import io.keelmq.broker.state.model.Limits;
 import io.keelmq.broker.state.model.Names;
 import io.keelmq.broker.state.model.Rejection;
@@ -101,7 +102,9 @@ public final class TopicPlacer {
             SpreadChanges.ofNew(
                 wanted.getTopic(), queues, groups.stream().distinct().toList(), first.group()),
             OptionalLong.of(0),
-            wanted.getBrokerChoosesQueue()));
+            wanted.getBrokerChoosesQueue(),
+            Deduplication.ofCode(wanted.getDeduplicationValue()),
+            List.of()));
   }
 
   /** Priorities order the messages of one broker group, so such a topic gets only one. */
@@ -119,7 +122,8 @@ public final class TopicPlacer {
             || present.queues() == wanted.getQueues())
         && present.retentionMillis() == wanted.getRetentionMillis()
         && present.retentionBytes() == wanted.getRetentionBytes()
-        && (present.brokerChoosesQueue() || !wanted.getBrokerChoosesQueue());
+        && (present.brokerChoosesQueue() || !wanted.getBrokerChoosesQueue())
+        && Deduplication.ofCode(wanted.getDeduplicationValue()).accepts(present);
   }
 
   /**
@@ -185,7 +189,11 @@ public final class TopicPlacer {
             OptionalLong.of(version(topic)),
             request.hasBrokerChoosesQueue()
                 ? request.getBrokerChoosesQueue()
-                : topic.brokerChoosesQueue()));
+                : topic.brokerChoosesQueue(),
+            request.hasDeduplication()
+                ? Deduplication.ofCode(request.getDeduplicationValue())
+                : topic.deduplication(),
+            List.of()));
   }
 
   private static Optional<RpcError> checkGroups(List<String> wanted, List<String> known) {
@@ -237,7 +245,9 @@ public final class TopicPlacer {
             topic.retentionBytes(),
             next.get(),
             OptionalLong.of(version(topic)),
-            topic.brokerChoosesQueue()));
+            topic.brokerChoosesQueue(),
+            topic.deduplication(),
+            List.of()));
   }
 
   private void decide(Function<StateView, Step> step, int attempt, Consumer<Answer<Topic>> done) {

@@ -2,6 +2,7 @@ package io.keelmq.broker.serve.rpc;
 
 import io.keelmq.broker.ProposalOutcome;
 import io.keelmq.broker.state.codec.CatalogueCodec;
+import io.keelmq.broker.state.codec.DeduplicationCodec;
 import io.keelmq.broker.state.model.ConsumerGroupSettings;
 import io.keelmq.broker.state.model.ConsumptionKind;
 import io.keelmq.broker.state.model.Rejection;
@@ -99,7 +100,9 @@ public final class ReplyMapper {
             .setQueues(topic.queues())
             .setRetentionMillis(topic.retentionMillis())
             .setRetentionBytes(topic.retentionBytes())
-            .setBrokerChoosesQueue(topic.brokerChoosesQueue());
+            .addAllGrowths(DeduplicationCodec.encode(topic.growths()))
+            .setBrokerChoosesQueue(topic.brokerChoosesQueue())
+            .setDeduplicationValue(topic.deduplication().code());
     topic.spread().map(CatalogueCodec::spread).ifPresent(mapped::setSpread);
     return mapped.build();
   }
@@ -111,7 +114,8 @@ public final class ReplyMapper {
             .setTopic(topic.name())
             .setType(type(topic.type()))
             .setQueues(topic.queues())
-            .setBrokerChoosesQueue(topic.brokerChoosesQueue());
+            .setBrokerChoosesQueue(topic.brokerChoosesQueue())
+            .setDeduplicationValue(topic.deduplication().code());
     topic.spread().map(CatalogueCodec::spread).ifPresent(route::setSpread);
     return route.build();
   }

@@ -8,6 +8,7 @@ import io.keelmq.common.Sizes;
 import io.keelmq.v1.Batch;
 import io.keelmq.v1.Code;
 import io.keelmq.v1.ConsumerGroupKind;
+import io.keelmq.v1.Deduplication;
 import io.keelmq.v1.ListHeldRequest;
 import io.keelmq.v1.OpenProducer;
 import io.keelmq.v1.QueueOffset;
@@ -297,7 +298,14 @@ public final class RequestChecks {
             () ->
                 topic.getRetentionBytes() == 0
                     ? FINE
-                    : retentionBytes(topic.getRetentionBytes(), sizes));
+                    : retentionBytes(topic.getRetentionBytes(), sizes))
+        .or(() -> deduplication(topic.getDeduplication()));
+  }
+
+  public static Optional<RpcError> deduplication(Deduplication wanted) {
+    return wanted == Deduplication.UNRECOGNIZED
+        ? Optional.of(RpcError.invalid("deduplication: expected the default, on or off"))
+        : Optional.empty();
   }
 
   public static Optional<RpcError> queues(int queues) {

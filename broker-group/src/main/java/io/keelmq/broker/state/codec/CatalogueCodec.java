@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.ConsumptionKind;
 import io.keelmq.broker.state.model.DeadLetterSettings;
+import io.keelmq.broker.state.model.Deduplication;
 import io.keelmq.broker.state.model.HeldId;
 import io.keelmq.broker.state.model.Reply;
 import io.keelmq.broker.state.model.Spread;
@@ -43,6 +44,8 @@ public final class CatalogueCodec {
             .setRetentionMillis(place.retentionMillis())
             .setRetentionBytes(place.retentionBytes())
             .setBrokerChoosesQueue(place.brokerChoosesQueue())
+            .setDeduplicationValue(place.deduplication().code())
+            .addAllGrowths(DeduplicationCodec.encode(place.growths()))
             .setSpread(spread(place.spread()))
             .setSelf(place.spread().self());
     place.replaces().ifPresent(log::setReplaces);
@@ -52,6 +55,7 @@ public final class CatalogueCodec {
   static Command decode(long index, PlaceTopic log) {
     CommandDecoder.refuseUnknownFields(index, log);
     CommandDecoder.refuseUnknownFields(index, log.getSpread());
+    log.getGrowthsList().forEach(growth -> CommandDecoder.refuseUnknownFields(index, growth));
     try {
       return new Command.PlaceTopic(
           log.getTopic(),
@@ -60,7 +64,9 @@ public final class CatalogueCodec {
           log.getRetentionBytes(),
           spread(log.getSpread(), log.getSelf()),
           log.hasReplaces() ? OptionalLong.of(log.getReplaces()) : OptionalLong.empty(),
-          log.getBrokerChoosesQueue());
+          log.getBrokerChoosesQueue(),
+          Deduplication.ofCode(log.getDeduplicationValue()),
+          DeduplicationCodec.decode(log.getGrowthsList()));
     } catch (IllegalArgumentException e) {
       throw CommandDecoder.unreadable(index, e.getMessage());
     }

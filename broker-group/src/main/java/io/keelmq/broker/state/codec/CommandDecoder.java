@@ -7,6 +7,7 @@ import io.keelmq.broker.state.model.Command.SendDedup;
 import io.keelmq.broker.state.model.CommandOrigin;
 import io.keelmq.broker.state.model.ConsumerGroupSettings;
 import io.keelmq.broker.state.model.ConsumptionKind;
+import io.keelmq.broker.state.model.Deduplication;
 import io.keelmq.broker.state.model.FilterText;
 import io.keelmq.broker.state.model.HeldId;
 import io.keelmq.broker.state.model.LevelRange;
@@ -125,6 +126,7 @@ final class CommandDecoder {
       case INHERIT_SUBSCRIPTION -> CatalogueCodec.decode(index, log.getInheritSubscription());
       case SUBSCRIPTIONS_INHERITED -> CatalogueCodec.decode(index, log.getSubscriptionsInherited());
       case AWAIT_MESSAGE_GROUPS -> CatalogueCodec.decode(index, log.getAwaitMessageGroups());
+      case LOCATE_SEND -> DeduplicationCodec.decode(known(log.getLocateSend()));
       case ADOPT_MESSAGE_IDS -> CatalogueCodec.decode(index, log.getAdoptMessageIds());
       case RECORD_MEMBERS,
           JOIN_REPLICA,
@@ -198,9 +200,23 @@ final class CommandDecoder {
         yield new Command.ProducerSequence(
             producer.getProducerId(), producer.getEpoch(), producer.getSequence());
       }
-      case CLIENT_ID -> new ClientMessageIds(log.getClientId());
+      case CLIENT_ID ->
+          new ClientMessageIds(
+              log.getClientId(),
+              log.getLaterClientIdsList(),
+              log.hasTopicVersion()
+                  ? OptionalLong.of(log.getTopicVersion())
+                  : OptionalLong.empty());
       case DEDUP_NOT_SET -> throw unreadable("a send without a way to recognize repeats");
     };
+  }
+
+  private Deduplication deduplication(PutTopic log) {
+    try {
+      return Deduplication.ofCode(log.getDeduplicationValue());
+    } catch (IllegalArgumentException e) {
+      throw unreadable(e.getMessage());
+    }
   }
 
   private Command put(PutTopic log) {
@@ -214,9 +230,8 @@ final class CommandDecoder {
               ? OptionalLong.empty()
               : OptionalLong.of(log.getRetentionMillis()),
           log.hasRetentionBytes() ? OptionalLong.of(log.getRetentionBytes()) : OptionalLong.empty(),
-          log.hasBrokerChoosesQueue()
-              ? Optional.of(log.getBrokerChoosesQueue())
-              : Optional.empty());
+          log.hasBrokerChoosesQueue() ? Optional.of(log.getBrokerChoosesQueue()) : Optional.empty(),
+          log.hasDeduplication() ? Optional.of(deduplication(log)) : Optional.empty());
     }
     try {
       return new Command.CreateTopic(
@@ -225,7 +240,8 @@ final class CommandDecoder {
           log.getQueues(),
           log.getRetentionMillis(),
           log.getRetentionBytes(),
-          log.getBrokerChoosesQueue());
+          log.getBrokerChoosesQueue(),
+          deduplication(log));
     } catch (IllegalArgumentException e) {
       throw unreadable(e.getMessage());
     }

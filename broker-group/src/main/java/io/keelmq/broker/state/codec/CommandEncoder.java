@@ -5,6 +5,7 @@ import io.keelmq.broker.state.model.Command.ClientMessageIds;
 import io.keelmq.broker.state.model.Command.ProducerSequence;
 import io.keelmq.broker.state.model.CommandOrigin;
 import io.keelmq.broker.state.model.ConsumerGroupSettings;
+import io.keelmq.broker.state.model.Deduplication;
 import io.keelmq.broker.state.model.FilterText;
 import io.keelmq.broker.state.model.HeldId;
 import io.keelmq.v1.Origin;
@@ -148,6 +149,11 @@ public final class CommandEncoder {
     @Override
     public LogCommand.Builder visit(Command.AdoptMessageIds adopt) {
       return log.setAdoptMessageIds(CatalogueCodec.encode(adopt));
+    }
+
+    @Override
+    public LogCommand.Builder visit(Command.LocateSend locate) {
+      return log.setLocateSend(DeduplicationCodec.encode(locate));
     }
 
     @Override
@@ -326,7 +332,8 @@ public final class CommandEncoder {
               .setEpoch(producer.epoch())
               .setSequence(producer.sequence()));
     } else if (send.dedup() instanceof ClientMessageIds ids) {
-      log.setClientId(ids.clientId());
+      log.setClientId(ids.clientId()).addAllLaterClientIds(ids.laterClientIds());
+      ids.topicVersion().ifPresent(log::setTopicVersion);
     }
     for (Command.Run run : send.runs()) {
       log.addRuns(
@@ -414,6 +421,9 @@ public final class CommandEncoder {
     if (create.brokerChoosesQueue()) {
       log.setBrokerChoosesQueue(true);
     }
+    if (create.deduplication() != Deduplication.DEFAULT) {
+      log.setDeduplicationValue(create.deduplication().code());
+    }
     return log.build();
   }
 
@@ -433,6 +443,7 @@ public final class CommandEncoder {
                     : retention);
     alter.retentionBytes().ifPresent(log::setRetentionBytes);
     alter.brokerChoosesQueue().ifPresent(log::setBrokerChoosesQueue);
+    alter.deduplication().map(Deduplication::code).ifPresent(log::setDeduplicationValue);
     return log.build();
   }
 

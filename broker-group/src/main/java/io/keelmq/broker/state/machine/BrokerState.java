@@ -226,6 +226,11 @@ public final class BrokerState {
     }
 
     @Override
+    public Outcome visit(Command.LocateSend locate) {
+      return sends.locate(entry, locate, ordinal++);
+    }
+
+    @Override
     public Outcome visit(Command.CreateTopic create) {
       return topics.create(entry, create);
     }

@@ -22,6 +22,8 @@ public sealed interface Command {
 
     R visit(AdoptMessageIds adopt);
 
+    R visit(LocateSend locate);
+
     R visit(CreateTopic create);
 
     R visit(AlterTopic alter);
@@ -134,8 +136,52 @@ public sealed interface Command {
    */
   record ProducerSequence(String producerId, long epoch, long sequence) implements SendDedup {}
 
-  /** Each run has its own id, unique for the client and topic. */
-  record ClientMessageIds(String clientId) implements SendDedup {}
+  /**
+   * Each run has its own id, unique for the client and topic.
+   *
+   * @param laterClientIds those of the runs after the first; empty if all have the same
+   * @param topicVersion the {@link Topic#version} with which the leader has ruled out a copy in
+   *     another broker group. With any other, the command is rejected
+   */
+  record ClientMessageIds(String clientId, List<String> laterClientIds, OptionalLong topicVersion)
+      implements SendDedup {
+
+    public ClientMessageIds {
+      laterClientIds = List.copyOf(laterClientIds);
+    }
+
+    public ClientMessageIds(String clientId) {
+      this(clientId, List.of(), OptionalLong.empty());
+    }
+
+    public String clientOf(int run) {
+      return run == 0 || laterClientIds.isEmpty() ? clientId : laterClientIds.get(run - 1);
+    }
+  }
+
+  /**
+   * Asks where a send is stored, or is to be stored. Reply: {@link Reply.Stored} as a duplicate if
+   * it is stored. Otherwise {@link Reply.Stored} whose queue is the position to which the send is
+   * bound, or {@link Reply.Done} if the command has no position.
+   *
+   * @param queue must be a head in this broker group, so that a move takes the answer along
+   * @param heads the topic must have at least so many here
+   * @param position among the heads; the first one that is named for a send holds
+   */
+  record LocateSend(
+      String topic, int queue, int heads, String clientId, String messageId, OptionalInt position)
+      implements Command {
+
+    @Override
+    public int neededLevel() {
+      return Feature.DEDUPLICATED_TOPICS.level();
+    }
+
+    @Override
+    public <R> R accept(Visitor<R> visitor) {
+      return visitor.visit(this);
+    }
+  }
 
   /**
    * Consecutive messages of one queue.
@@ -196,7 +242,10 @@ public sealed interface Command {
 
     @Override
     public int neededLevel() {
-      if (dedup instanceof ClientMessageIds) {
+      if (dedup instanceof ClientMessageIds ids) {
+        if (!ids.laterClientIds().isEmpty() || ids.topicVersion().isPresent()) {
+          return Feature.DEDUPLICATED_TOPICS.level();
+        }
         for (Run run : runs) {
           if (run.count() > 1 && run.messageIds().size() == 1) {
             return Feature.BATCH_IDS.level();
@@ -224,8 +273,27 @@ public sealed interface Command {
       int queues,
       long retentionMillis,
       long retentionBytes,
-      boolean brokerChoosesQueue)
+      boolean brokerChoosesQueue,
+      Deduplication deduplication)
       implements Command {
+
+    /** A topic with the default deduplication. */
+    public CreateTopic(
+        String topic,
+        TopicType type,
+        int queues,
+        long retentionMillis,
+        long retentionBytes,
+        boolean brokerChoosesQueue) {
+      this(
+          topic,
+          type,
+          queues,
+          retentionMillis,
+          retentionBytes,
+          brokerChoosesQueue,
+          Deduplication.DEFAULT);
+    }
 
     /** A topic whose producers choose their queues. */
     public CreateTopic(
@@ -240,6 +308,9 @@ public sealed interface Command {
 
     @Override
     public int neededLevel() {
+      if (deduplication != Deduplication.DEFAULT) {
+        return Feature.DEDUPLICATED_TOPICS.level();
+      }
       int level =
           Math.max(
               Math.max(type.neededLevel(), Names.levelOfTopic(topic)),
@@ -259,16 +330,17 @@ public sealed interface Command {
       OptionalInt queues,
       OptionalLong retentionMillis,
       OptionalLong retentionBytes,
-      Optional<Boolean> brokerChoosesQueue)
+      Optional<Boolean> brokerChoosesQueue,
+      Optional<Deduplication> deduplication)
       implements Command {
 
-    /** Does not change who chooses the queue. */
+    /** Does not change the settings for Remoting sends. */
     public AlterTopic(
         String topic,
         OptionalInt queues,
         OptionalLong retentionMillis,
         OptionalLong retentionBytes) {
-      this(topic, queues, retentionMillis, retentionBytes, Optional.empty());
+      this(topic, queues, retentionMillis, retentionBytes, Optional.empty(), Optional.empty());
     }
 
     /** Does not change the size limit of queues. */
@@ -278,6 +350,9 @@ public sealed interface Command {
 
     @Override
     public int neededLevel() {
+      if (deduplication.isPresent()) {
+        return Feature.DEDUPLICATED_TOPICS.level();
+      }
       if (brokerChoosesQueue.isPresent()) {
         return Feature.BROKER_CHOOSES_QUEUE.level();
       }
@@ -323,6 +398,7 @@ public sealed interface Command {
    *     a new topic, {@link #WHOLE} for one without a spread. The log index becomes the version.
    *     Empty in the logs of other groups, which copy the topic and ignore versions that are not
    *     newer than theirs; the reply is {@link Reply.Done} if the topic was deleted since
+   * @param growths ignored if {@code replaces} is present
    */
   record PlaceTopic(
       String topic,
@@ -331,11 +407,17 @@ public sealed interface Command {
       long retentionBytes,
       Spread spread,
       OptionalLong replaces,
-      boolean brokerChoosesQueue)
+      boolean brokerChoosesQueue,
+      Deduplication deduplication,
+      List<Growth> growths)
       implements Command {
 
     /** Replaces a topic that is whole in the first broker group. */
     public static final long WHOLE = -1;
+
+    public PlaceTopic {
+      growths = List.copyOf(growths);
+    }
 
     /** A topic whose producers choose their queues. */
     public PlaceTopic(
@@ -345,13 +427,25 @@ public sealed interface Command {
         long retentionBytes,
         Spread spread,
         OptionalLong replaces) {
-      this(topic, type, retentionMillis, retentionBytes, spread, replaces, false);
+      this(
+          topic,
+          type,
+          retentionMillis,
+          retentionBytes,
+          spread,
+          replaces,
+          false,
+          Deduplication.DEFAULT,
+          List.of());
     }
 
     @Override
     public int neededLevel() {
       if (!spread.moves().starts().isEmpty()) {
         return Feature.CONTINUED_QUEUES.level();
+      }
+      if (deduplication != Deduplication.DEFAULT || !growths.isEmpty()) {
+        return Feature.DEDUPLICATED_TOPICS.level();
       }
       return Math.max(
           Math.max(type.neededLevel(), Names.levelOfTopic(topic)),

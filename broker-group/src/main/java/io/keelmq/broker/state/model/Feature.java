@@ -73,7 +73,12 @@ public enum Feature {
   PAUSED_GROUPS(5),
 
   /** A queue that replaces another continues its offsets for Remoting clients. */
-  CONTINUED_QUEUES(6);
+  CONTINUED_QUEUES(6),
+
+  /**
+   * A topic can store equal Remoting sends once, and broker groups find the sends of each other.
+   */
+  DEDUPLICATED_TOPICS(6);
 
   private final int level;
 

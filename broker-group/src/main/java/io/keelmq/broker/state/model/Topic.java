@@ -15,6 +15,7 @@ import java.util.stream.IntStream;
  *     are deleted; 0: no limit
  * @param spread which broker group has each queue; empty if this group has them all
  * @param brokerChoosesQueue whether brokers ignore the queue that a Remoting producer has chosen
+ * @param growths those that were recent at the last growth, oldest first
  */
 public record Topic(
     long id,
@@ -24,7 +25,13 @@ public record Topic(
     long retentionMillis,
     long retentionBytes,
     Optional<Spread> spread,
-    boolean brokerChoosesQueue) {
+    boolean brokerChoosesQueue,
+    Deduplication deduplication,
+    List<Growth> growths) {
+
+  public Topic {
+    growths = List.copyOf(growths);
+  }
 
   /** A topic whose producers choose their queues. */
   public Topic(
@@ -35,7 +42,17 @@ public record Topic(
       long retentionMillis,
       long retentionBytes,
       Optional<Spread> spread) {
-    this(id, name, type, queues, retentionMillis, retentionBytes, spread, false);
+    this(
+        id,
+        name,
+        type,
+        queues,
+        retentionMillis,
+        retentionBytes,
+        spread,
+        false,
+        Deduplication.DEFAULT,
+        List.of());
   }
 
   /** A topic whose queues are all in this broker group. */
@@ -75,6 +92,11 @@ public record Topic(
     return ownQueues().stream().filter(queue -> queue != opening).toList();
   }
 
+  /** The version of the spread; 0 if the catalogue does not have the topic. */
+  public long version() {
+    return spread.map(Spread::version).orElse(0L);
+  }
+
   /** Whether the catalogue has the topic, so that it is changed in all broker groups together. */
   public boolean isInCatalogue() {
     return spread.filter(known -> known.version() > 0).isPresent();
@@ -103,11 +125,30 @@ public record Topic(
   }
 
   public Topic withRetentionMillis(long millis) {
-    return new Topic(id, name, type, queues, millis, retentionBytes, spread, brokerChoosesQueue);
+    return new Topic(
+        id,
+        name,
+        type,
+        queues,
+        millis,
+        retentionBytes,
+        spread,
+        brokerChoosesQueue,
+        deduplication,
+        growths);
   }
 
   public Topic withId(long other) {
     return new Topic(
-        other, name, type, queues, retentionMillis, retentionBytes, spread, brokerChoosesQueue);
+        other,
+        name,
+        type,
+        queues,
+        retentionMillis,
+        retentionBytes,
+        spread,
+        brokerChoosesQueue,
+        deduplication,
+        growths);
   }
 }

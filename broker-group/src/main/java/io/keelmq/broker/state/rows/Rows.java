@@ -5,6 +5,8 @@ import io.keelmq.broker.state.model.BodyAddress;
 import io.keelmq.broker.state.model.Checks;
 import io.keelmq.broker.state.model.ConsumerGroupSettings;
 import io.keelmq.broker.state.model.ConsumptionKind;
+import io.keelmq.broker.state.model.Deduplication;
+import io.keelmq.broker.state.model.Growth;
 import io.keelmq.broker.state.model.HeldId;
 import io.keelmq.broker.state.model.LeaseId;
 import io.keelmq.broker.state.model.Rejection;
@@ -168,13 +170,21 @@ public final class Rows {
   /** Added to the code of a topic's type, because the end of its row is taken by the spread. */
   private static final int BROKER_CHOOSES_QUEUE = 0x40;
 
+  /** Added likewise if the deduplication and the growths follow the type. Feature level 6. */
+  private static final int HAS_DEDUPLICATION = 0x20;
+
   public static byte[] topic(Topic topic) {
-    var out =
-        new RowWriter(29)
-            .int64(topic.id())
-            .int8(topic.type().code() | (topic.brokerChoosesQueue() ? BROKER_CHOOSES_QUEUE : 0))
-            .int32(topic.queues())
-            .int64(topic.retentionMillis());
+    int type = topic.type().code() | (topic.brokerChoosesQueue() ? BROKER_CHOOSES_QUEUE : 0);
+    var out = new RowWriter(29).int64(topic.id());
+    if (topic.deduplication() == Deduplication.DEFAULT && topic.growths().isEmpty()) {
+      out.int8(type);
+    } else {
+      out.int8(type | HAS_DEDUPLICATION)
+          .int8(topic.deduplication().code())
+          .varint(topic.growths().size());
+      topic.growths().forEach(growth -> out.int32(growth.headsBefore()).int64(growth.timeMillis()));
+    }
+    out.int32(topic.queues()).int64(topic.retentionMillis());
     // Omitted in most rows, as in those of versions without the fields.
     if (topic.retentionBytes() != 0 || topic.spread().isPresent()) {
       out.int64(topic.retentionBytes());
@@ -247,15 +257,25 @@ public final class Rows {
     var in = new RowReader(row);
     long id = in.int64();
     int type = in.int8();
+    Deduplication deduplication = Deduplication.DEFAULT;
+    var growths = new ArrayList<Growth>();
+    if ((type & HAS_DEDUPLICATION) != 0) {
+      deduplication = Deduplication.ofCode(in.int8());
+      for (long left = in.varint(); left > 0; left--) {
+        growths.add(new Growth(in.int32(), in.int64()));
+      }
+    }
     return new Topic(
         id,
         name,
-        TopicType.ofCode(type & ~BROKER_CHOOSES_QUEUE),
+        TopicType.ofCode(type & ~(BROKER_CHOOSES_QUEUE | HAS_DEDUPLICATION)),
         in.int32(),
         in.int64(),
         in.hasMore() ? in.int64() : 0,
         in.hasMore() ? Optional.of(spread(in)) : Optional.empty(),
-        (type & BROKER_CHOOSES_QUEUE) != 0);
+        (type & BROKER_CHOOSES_QUEUE) != 0,
+        deduplication,
+        growths);
   }
 
   public static byte[] queue(QueueRow queue) {

@@ -49,7 +49,7 @@ final class IdBlocks {
    * The blocks that were searched last, by log index. The ids of a repeated batch, or of a topic
    * that moves back, share blocks.
    */
-  private final Map<Long, Map<Name, Place>> decoded =
+  private final Map<Long, Map<Name, KnownId>> decoded =
       new LinkedHashMap<>(2 * DECODED_BLOCKS, 1, true);
 
   /** The first blocks, read ahead. */
@@ -73,7 +73,8 @@ final class IdBlocks {
     }
   }
 
-  Optional<Place> find(long topicId, String clientId, String messageId) {
+  /** Finds an id that was stored after a time. A name can occur again once it has expired. */
+  Optional<Place> find(long topicId, String clientId, String messageId, long afterMillis) {
     return index.find(
         topicId,
         clientId,
@@ -81,20 +82,23 @@ final class IdBlocks {
         logIndex ->
             logIndex == openIndex && !open.isEmpty()
                 ? open.stream()
-                    .filter(id -> id.is(topicId, clientId, messageId))
+                    .filter(
+                        id -> id.is(topicId, clientId, messageId) && id.timeMillis() > afterMillis)
                     .findFirst()
                     .map(KnownId::place)
-                : Optional.ofNullable(block(logIndex).get(new Name(topicId, clientId, messageId))));
+                : Optional.ofNullable(block(logIndex).get(new Name(topicId, clientId, messageId)))
+                    .filter(id -> id.timeMillis() > afterMillis)
+                    .map(KnownId::place));
   }
 
   /** Empty if the block is deleted. */
-  private Map<Name, Place> block(long logIndex) {
-    Map<Name, Place> places = decoded.get(logIndex);
+  private Map<Name, KnownId> block(long logIndex) {
+    Map<Name, KnownId> places = decoded.get(logIndex);
     if (places == null) {
       places = new HashMap<>();
       for (KnownId id :
           tables.get(Table.DEDUP, Keys.messageIds(logIndex)).map(IdBlocks::ids).orElse(List.of())) {
-        places.putIfAbsent(new Name(id.topicId(), id.clientId(), id.messageId()), id.place());
+        places.put(new Name(id.topicId(), id.clientId(), id.messageId()), id);
       }
       if (decoded.size() == DECODED_BLOCKS) {
         decoded.remove(decoded.keySet().iterator().next());

@@ -57,6 +57,8 @@ public final class MessageIds {
   /** Levels never fall, so the row of the level is not read again. */
   private boolean writesBlocks;
 
+  private boolean expiresOnTime;
+
   /** The number of ids, and what the row of the counter has until the entry ends. */
   private long count;
 
@@ -72,7 +74,25 @@ public final class MessageIds {
   }
 
   public Optional<Place> find(long topicId, String clientId, String messageId) {
-    Optional<Place> found = blocks.find(topicId, clientId, messageId);
+    return findAfter(Long.MIN_VALUE, topicId, clientId, messageId);
+  }
+
+  /** Like {@link #find}, but ignores an id that has expired at this time and is not yet removed. */
+  Optional<Place> findAt(long timeMillis, long topicId, String clientId, String messageId) {
+    Optional<Place> found = find(topicId, clientId, messageId);
+    return found.isPresent() && expiresOnTime()
+        ? findAfter(timeMillis - Limits.MESSAGE_ID_MILLIS, topicId, clientId, messageId)
+        : found;
+  }
+
+  private boolean expiresOnTime() {
+    expiresOnTime = expiresOnTime || FeatureLevels.read(tables).allows(Feature.DEDUPLICATED_TOPICS);
+    return expiresOnTime;
+  }
+
+  private Optional<Place> findAfter(
+      long timeMillis, long topicId, String clientId, String messageId) {
+    Optional<Place> found = blocks.find(topicId, clientId, messageId, timeMillis);
     return found.isPresent() ? found : rows.find(topicId, clientId, messageId);
   }
 
@@ -120,9 +140,10 @@ public final class MessageIds {
   void adopt(LogEntryInfo entry, int firstOrdinal, long topicId, List<StoredId> ids) {
     for (int i = 0; i < ids.size(); i++) {
       StoredId id = ids.get(i);
-      if (!isCrowdedOut(entry, id) && find(topicId, id.clientId(), id.messageId()).isEmpty()) {
-        // The clocks of the groups may differ.
-        long timeMillis = Math.min(id.timeMillis(), entry.timeMillis());
+      // The clocks of the groups may differ.
+      long timeMillis = Math.min(id.timeMillis(), entry.timeMillis());
+      if (!isCrowdedOut(entry, id)
+          && findAt(timeMillis, topicId, id.clientId(), id.messageId()).isEmpty()) {
         var place = new Place(id.queue(), id.offset(), id.held());
         add(
             entry,

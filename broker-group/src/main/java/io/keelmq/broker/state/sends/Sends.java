@@ -27,6 +27,9 @@ import java.util.Optional;
  */
 public final class Sends {
 
+  /** Before a client id: the place of such an id is the position to which its send is bound. */
+  private static final String BOUND = "bound:";
+
   private final Tables tables;
   private final Queues queues;
   private final Producers producers;
@@ -79,6 +82,56 @@ public final class Sends {
     }
     messageIds.adopt(entry, firstOrdinal, topic.get().id(), command.ids());
     return Outcome.of(new Reply.Done());
+  }
+
+  /**
+   * @param ordinal as in {@link #apply}
+   */
+  public Outcome locate(LogEntryInfo entry, Command.LocateSend send, int ordinal) {
+    Optional<Topic> found = Topics.find(tables, send.topic());
+    if (found.isEmpty()) {
+      return Topics.notFound(send.topic());
+    }
+    Topic topic = found.get();
+    Optional<MessageIds.Place> stored =
+        messageIds.findAt(entry.timeMillis(), topic.id(), send.clientId(), send.messageId());
+    if (stored.isPresent()) {
+      return located(stored.get(), true);
+    }
+    if (!topic.takes(send.queue()) || topic.openQueues() < send.heads()) {
+      return Outcome.rejected(
+          Rejection.QUEUE_MOVED,
+          "the queues of topic " + topic.name() + " are changing: send the message again");
+    }
+    return send.position().isPresent()
+        ? bind(entry, topic, send, ordinal)
+        : Outcome.of(new Reply.Done());
+  }
+
+  private Outcome bind(LogEntryInfo entry, Topic topic, Command.LocateSend send, int ordinal) {
+    String binder = BOUND + send.clientId();
+    Optional<MessageIds.Place> bound =
+        messageIds.findAt(entry.timeMillis(), topic.id(), binder, send.messageId());
+    if (bound.isPresent()) {
+      return located(bound.get(), false);
+    }
+    Optional<Outcome> wrong =
+        checkId(binder, send.messageId()).or(() -> messageIds.checkCapacity(entry, 1));
+    if (wrong.isPresent()) {
+      return wrong.get();
+    }
+    var place = new MessageIds.Place(send.position().orElseThrow(), 0, Optional.empty());
+    messageIds.remember(entry, ordinal, topic.id(), binder, send.messageId(), place);
+    return located(place, false);
+  }
+
+  private static Outcome located(MessageIds.Place place, boolean isStored) {
+    return Outcome.of(
+        new Reply.Stored(
+            List.of(place.queue()),
+            List.of(place.offset()),
+            orNone(List.of(place.held())),
+            isStored));
   }
 
   private static Optional<Outcome> check(List<Command.StoredId> ids) {
@@ -150,14 +203,14 @@ public final class Sends {
       var run = send.runs().get(i);
       Topic topic = topics.get(run.topic());
       String messageId = run.messageIds().get(0);
-      Optional<MessageIds.Place> known = messageIds.find(topic.id(), ids.clientId(), messageId);
+      Optional<MessageIds.Place> known = firstCopy(entry, topic, ids.clientOf(i), run);
       MessageIds.Place place;
       if (known.isPresent()) {
         place = known.get();
       } else {
         allKnown = false;
         place = store(entry, topic, run, effects);
-        messageIds.remember(entry, firstOrdinal + i, topic.id(), ids.clientId(), messageId, place);
+        messageIds.remember(entry, firstOrdinal + i, topic.id(), ids.clientOf(i), messageId, place);
       }
       queuesUsed.add(place.queue());
       firstOffsets.add(place.offset());
@@ -167,6 +220,11 @@ public final class Sends {
         new Reply.Stored(queuesUsed, firstOffsets, orNone(names), allKnown), effects);
   }
 
+  private Optional<MessageIds.Place> firstCopy(
+      LogEntryInfo entry, Topic topic, String clientId, Command.Run run) {
+    return messageIds.findAt(entry.timeMillis(), topic.id(), clientId, run.messageIds().get(0));
+  }
+
   /** The number of pending runs that the command adds. */
   private int newWaiting(
       LogEntryInfo entry,
@@ -174,11 +232,10 @@ public final class Sends {
       Command.ClientMessageIds ids,
       Map<String, Topic> topics) {
     int waiting = 0;
-    for (var run : send.runs()) {
+    for (int i = 0; i < send.runs().size(); i++) {
+      var run = send.runs().get(i);
       if (HeldMessages.waits(entry, run.placing())
-          && messageIds
-              .find(topics.get(run.topic()).id(), ids.clientId(), run.messageIds().get(0))
-              .isEmpty()) {
+          && firstCopy(entry, topics.get(run.topic()), ids.clientOf(i), run).isEmpty()) {
         waiting++;
       }
     }
@@ -230,17 +287,25 @@ public final class Sends {
         send.dedup() instanceof Command.ClientMessageIds ids
             ? checkIds(ids, send.runs())
             : Optional.empty();
-    return wrongIds.or(() -> checkPlaces(send, topics));
+    return wrongIds.or(() -> checkPlaces(entry, send, topics));
   }
 
   /** Rejects new messages for queues that take none. Repeats keep the queue of the first copy. */
-  private Optional<Outcome> checkPlaces(Command.SendMessages send, Map<String, Topic> topics) {
-    for (var run : send.runs()) {
+  private Optional<Outcome> checkPlaces(
+      LogEntryInfo entry, Command.SendMessages send, Map<String, Topic> topics) {
+    for (int i = 0; i < send.runs().size(); i++) {
+      var run = send.runs().get(i);
       Topic topic = topics.get(run.topic());
+      if (send.dedup() instanceof Command.ClientMessageIds ids
+          && ids.topicVersion().orElse(topic.version()) != topic.version()) {
+        return Optional.of(
+            Outcome.rejected(
+                Rejection.TOPIC_CHANGED, "topic " + topic.name() + " has changed: send it again"));
+      }
       boolean isRepeat =
           send.dedup() instanceof Command.ClientMessageIds ids
               && !topic.takes(run.queue())
-              && messageIds.find(topic.id(), ids.clientId(), run.messageIds().get(0)).isPresent();
+              && firstCopy(entry, topic, ids.clientOf(i), run).isPresent();
       if (!topic.takes(run.queue()) && !isRepeat) {
         return Optional.of(
             Outcome.rejected(
@@ -255,12 +320,16 @@ public final class Sends {
   }
 
   private static Optional<Outcome> checkIds(Command.ClientMessageIds ids, List<Command.Run> runs) {
-    for (var run : runs) {
+    if (!ids.laterClientIds().isEmpty() && ids.laterClientIds().size() != runs.size() - 1) {
+      return invalid("client ids: expected one, or one for each run");
+    }
+    for (int i = 0; i < runs.size(); i++) {
+      var run = runs.get(i);
       // A command may contain repeats and new messages, and the reply has one offset per run.
       if (run.messageIds().size() != 1) {
         return invalid("a run told by message ids: expected one message with its id");
       }
-      Optional<Outcome> wrong = checkId(ids.clientId(), run.messageIds().get(0));
+      Optional<Outcome> wrong = checkId(ids.clientOf(i), run.messageIds().get(0));
       if (wrong.isPresent()) {
         return wrong;
       }

@@ -1,6 +1,8 @@
 package io.keelmq.broker.state.topics;
 
 import io.keelmq.broker.state.model.Command.PlaceTopic;
+import io.keelmq.broker.state.model.Feature;
+import io.keelmq.broker.state.model.Growth;
 import io.keelmq.broker.state.model.Limits;
 import io.keelmq.broker.state.model.LogEntryInfo;
 import io.keelmq.broker.state.model.Outcome;
@@ -10,7 +12,9 @@ import io.keelmq.broker.state.model.Spread;
 import io.keelmq.broker.state.model.StateRecords.BrokerGroups;
 import io.keelmq.broker.state.model.Topic;
 import io.keelmq.broker.state.rows.CatalogueRows;
+import io.keelmq.broker.state.rows.FeatureLevels;
 import io.keelmq.broker.state.table.Tables;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 
@@ -65,15 +69,30 @@ public final class Placements {
       return wrong.get();
     }
     Spread spread = command.spread().withVersion(entry.index());
+    Topic wanted =
+        settings(
+            command,
+            spread,
+            present.map(before -> growths(entry, before, spread)).orElse(List.of()));
     Outcome outcome =
-        replaces == 0
-            ? create(entry, present, settings(command, spread))
-            : replace(entry, present, replaces, settings(command, spread));
+        replaces == 0 ? create(entry, present, wanted) : replace(entry, present, replaces, wanted);
     if (outcome.reply() instanceof Reply.TopicSettings placed) {
       catalogue.begin(entry);
       catalogue.changed(entry, CatalogueRows.Kind.TOPIC, placed.topic().id());
     }
     return outcome;
+  }
+
+  /** Each growth adds heads, so there are fewer growths than queues. */
+  private List<Growth> growths(LogEntryInfo entry, Topic before, Spread after) {
+    if (after.heads().size() <= before.openQueues()
+        || !FeatureLevels.read(tables).allows(Feature.DEDUPLICATED_TOPICS)) {
+      return before.growths();
+    }
+    var growths = new ArrayList<>(before.growths());
+    growths.removeIf(growth -> !growth.isRecent(entry.timeMillis()));
+    growths.add(new Growth(before.openQueues(), entry.timeMillis()));
+    return growths;
   }
 
   /** A group that leaves gets no queue, and only the queues of such a group are dropped. */
@@ -115,12 +134,15 @@ public final class Placements {
   private static boolean isAsWanted(Topic topic, PlaceTopic command) {
     return topic.isInCatalogue()
         && topic.equals(
-            settings(command, command.spread().withVersion(topic.spread().get().version()))
+            settings(
+                    command,
+                    command.spread().withVersion(topic.spread().get().version()),
+                    topic.growths())
                 .withId(topic.id()));
   }
 
   /** The topic without an id. */
-  private static Topic settings(PlaceTopic command, Spread spread) {
+  private static Topic settings(PlaceTopic command, Spread spread, List<Growth> growths) {
     return new Topic(
         0,
         command.topic(),
@@ -129,7 +151,9 @@ public final class Placements {
         command.retentionMillis(),
         command.retentionBytes(),
         Optional.of(spread),
-        command.brokerChoosesQueue());
+        command.brokerChoosesQueue(),
+        command.deduplication(),
+        growths);
   }
 
   private Outcome create(LogEntryInfo entry, Optional<Topic> present, Topic wanted) {
@@ -169,7 +193,7 @@ public final class Placements {
       return Outcome.rejected(
           Rejection.INVALID, "version " + version + " of a copied topic: expected 1 or more");
     }
-    Topic wanted = settings(command, command.spread());
+    Topic wanted = settings(command, command.spread(), command.growths());
     Optional<Topic> present = Topics.find(tables, command.topic());
     if (present.isEmpty()) {
       if (catalogue.hasFollowed(version)) {

@@ -116,7 +116,9 @@ public final class Topics {
             command.retentionMillis(),
             command.retentionBytes(),
             Optional.empty(),
-            command.brokerChoosesQueue()));
+            command.brokerChoosesQueue(),
+            command.deduplication(),
+            List.of()));
   }
 
   static Outcome exists(Topic topic) {
@@ -207,7 +209,9 @@ public final class Topics {
             retentionMillis,
             retentionBytes,
             before.spread(),
-            command.brokerChoosesQueue().orElse(before.brokerChoosesQueue())));
+            command.brokerChoosesQueue().orElse(before.brokerChoosesQueue()),
+            command.deduplication().orElse(before.deduplication()),
+            before.growths()));
   }
 
   /** Replaces the settings of a topic. */
@@ -316,7 +320,8 @@ public final class Topics {
         && topic.queues() == command.queues()
         && topic.retentionMillis() == command.retentionMillis()
         && topic.retentionBytes() == command.retentionBytes()
-        && (topic.brokerChoosesQueue() || !command.brokerChoosesQueue());
+        && (topic.brokerChoosesQueue() || !command.brokerChoosesQueue())
+        && command.deduplication().accepts(topic);
   }
 
   private static String settings(Topic topic) {

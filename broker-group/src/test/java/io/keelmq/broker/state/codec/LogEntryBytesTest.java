@@ -16,7 +16,9 @@ import io.keelmq.broker.state.model.CommandOrigin;
 import io.keelmq.broker.state.model.ConsumerGroupSettings;
 import io.keelmq.broker.state.model.ConsumptionKind;
 import io.keelmq.broker.state.model.DeadLetterSettings;
+import io.keelmq.broker.state.model.Deduplication;
 import io.keelmq.broker.state.model.FilterText;
+import io.keelmq.broker.state.model.Growth;
 import io.keelmq.broker.state.model.HeldId;
 import io.keelmq.broker.state.model.LeaseId;
 import io.keelmq.broker.state.model.LockOwner;
@@ -25,6 +27,7 @@ import io.keelmq.broker.state.model.Reply;
 import io.keelmq.broker.state.model.Spread;
 import io.keelmq.broker.state.model.Subscription;
 import io.keelmq.broker.state.model.TopicType;
+import io.keelmq.broker.state.testing.Spreads;
 import io.keelmq.broker.state.testing.StateScript;
 import io.keelmq.testing.Seeds;
 import io.keelmq.v1.log.GrantLeases;
@@ -126,6 +129,21 @@ class LogEntryBytesTest {
               List.of("t", "u")),
           new Command.PutDeadLetterSettings(new DeadLetterSettings("%DLQ%g", 5_000, 2)),
           new Command.SubscriptionsInherited(3, 77),
+          new Command.LocateSend("t", 1, 4, "c", "m", OptionalInt.of(0)),
+          new Command.LocateSend("t", 1, 4, "c", "m", OptionalInt.empty()),
+          new Command.SendMessages(
+              new Command.ClientMessageIds("c", List.of("d"), OptionalLong.of(0)), List.of()),
+          new Command.CreateTopic("t", TopicType.NORMAL, 1, 0, 0, false, Deduplication.ON),
+          new Command.PlaceTopic(
+              "t",
+              TopicType.NORMAL,
+              0,
+              0,
+              Spreads.even(0, 7, 3),
+              OptionalLong.empty(),
+              false,
+              Deduplication.OFF,
+              List.of(new Growth(2, 1_234))),
           new Command.AdoptMessageIds(
               "t",
               List.of(

@@ -4,6 +4,7 @@ import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.ConsumerGroupSettings;
 import io.keelmq.broker.state.model.ConsumptionKind;
 import io.keelmq.broker.state.model.DeadLetterSettings;
+import io.keelmq.broker.state.model.Deduplication;
 import io.keelmq.broker.state.model.LockOwner;
 import io.keelmq.broker.state.model.OffsetSet;
 import io.keelmq.broker.state.model.Spread;
@@ -37,7 +38,8 @@ public final class LevelFive {
               OptionalInt.empty(),
               OptionalLong.empty(),
               OptionalLong.empty(),
-              Optional.of(false)),
+              Optional.of(false),
+              Optional.empty()),
           new Command.PlaceTopic(
               "placed",
               TopicType.NORMAL,
@@ -45,7 +47,9 @@ public final class LevelFive {
               0,
               new Spread(0, List.of("g0"), List.of(0), List.of(0), 0),
               OptionalLong.of(0),
-              true),
+              true,
+              Deduplication.DEFAULT,
+              List.of()),
           new Command.CreateConsumerGroup("g".repeat(121), ConsumptionKind.LEASE),
           new Command.SubscribeGroup("a|b", "t"),
           new Command.CommitOffsets(

@@ -1,0 +1,14 @@
+package io.keelmq.broker.state.model;
+
+/**
+ * A spread topic got more heads, so the repeat of an earlier send may select another broker group.
+ *
+ * @param timeMillis log time of the first broker group
+ */
+public record Growth(int headsBefore, long timeMillis) {
+
+  /** Whether the ids of sends from before the growth may still be known. */
+  public boolean isRecent(long nowMillis) {
+    return nowMillis - timeMillis < Limits.MESSAGE_ID_MILLIS;
+  }
+}
