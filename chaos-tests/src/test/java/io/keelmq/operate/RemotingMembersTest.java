@@ -2,17 +2,21 @@ package io.keelmq.operate;
 
 import static io.keelmq.operate.Operator.assertHas;
 import static io.keelmq.operate.Operator.eventually;
+import static io.keelmq.remoting.RequestCode.GET_ROUTE;
 import static io.keelmq.remoting.RequestCode.HEARTBEAT;
 import static io.keelmq.remoting.RequestCode.LIST_MEMBERS;
 import static io.keelmq.remoting.RequestCode.MEMBERS_CHANGED;
+import static io.keelmq.remoting.RequestCode.SET_OFFSET;
 import static io.keelmq.remoting.RequestCode.UNREGISTER;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import io.keelmq.client.KeelClient;
 import io.keelmq.client.RequestRejected;
 import io.keelmq.client.doctor.Examination;
 import io.keelmq.client.doctor.NetworkProbe;
+import io.keelmq.common.HostPort;
 import io.keelmq.embedded.TestCluster;
 import io.keelmq.embedded.TestClusters;
 import io.keelmq.local.Node;
@@ -84,6 +88,8 @@ class RemotingMembersTest {
             assertOperatorsSeeBoth(client);
           });
 
+      assertTheDoctorNamesRefusals(cluster, client, a);
+
       client.admin().transferLeadership("", followers.get(0).id());
       eventually(
           () -> {
@@ -111,14 +117,40 @@ class RemotingMembersTest {
             .map(Backlog::getMembers)
             .toList());
     assertHas(
-        Examination.once(new NetworkProbe(client, InstantSource.system())).findings().toString(),
-        "2 different subscriptions of orders",
-        "(tags paid: a; tags sent: b)");
+        findings(client), "2 different subscriptions of orders", "(tags paid: a; tags sent: b)");
     assertHas(
         assertThrows(
                 RequestRejected.class, () -> client.admin().deleteConsumerGroup("billing", false))
             .getMessage(),
         "has members: a (topic orders), b (topic orders)");
+  }
+
+  private static void assertTheDoctorNamesRefusals(
+      TestCluster cluster, KeelClient client, RemotingTestClient member) throws IOException {
+    int port = HostPort.parse(cluster.endpoints().split("[,;]", -1)[0]).port();
+    try (var nameServer = RemotingTestClient.connect(port)) {
+      assertEquals(17, nameServer.call(GET_ROUTE.number(), Map.of("topic", "typo")).code());
+    }
+    member.call(
+        SET_OFFSET.number(),
+        Map.of(
+            "consumerGroup", "billing", "topic", "orders", "queueId", "0", "commitOffset", "-5"));
+
+    eventually(
+        () ->
+            assertHas(
+                findings(client),
+                "TOPIC_MISSING, subject=typo",
+                "keelmq topic create",
+                "COMMIT_IGNORED, subject=billing",
+                "client a at 127.0.0.1",
+                "commitOffset=-5"));
+    client.admin().createTopic("typo", 1);
+    eventually(() -> assertFalse(findings(client).contains("TOPIC_MISSING")));
+  }
+
+  private static String findings(KeelClient client) {
+    return Examination.once(new NetworkProbe(client, InstantSource.system())).findings().toString();
   }
 
   private static void heartbeat(RemotingTestClient connection, String clientId, String tags) {

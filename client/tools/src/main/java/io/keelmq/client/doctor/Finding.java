@@ -79,7 +79,18 @@ public record Finding(Severity severity, Kind kind, String subject, String found
     MORE_MEMBERS_THAN_QUEUES,
     MODES_DIFFER,
     FALLING_BEHIND,
-    GROUP_PAUSED
+    GROUP_PAUSED,
+    TOPIC_MISSING,
+    ACCESS_DENIED,
+    SUBSCRIPTION_REFUSED,
+    COMMIT_IGNORED,
+    TRANSACTION_REFUSED,
+    SEND_REFUSED,
+    RETRY_REFUSED,
+    NOT_SUPPORTED,
+    CLIENT_ID_TAKEN,
+    NOT_SERVED,
+    REQUEST_REFUSED
   }
 
   static Finding critical(Kind kind, String subject, String found, String action) {

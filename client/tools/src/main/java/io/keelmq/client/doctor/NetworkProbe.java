@@ -2,6 +2,7 @@ package io.keelmq.client.doctor;
 
 import io.keelmq.client.Admin;
 import io.keelmq.client.ClusterStatus;
+import io.keelmq.client.ClusterStatus.NameServerState;
 import io.keelmq.client.ClusterStatus.ReplicaState;
 import io.keelmq.client.KeelClient;
 import io.keelmq.client.KeelException;
@@ -10,6 +11,7 @@ import io.keelmq.client.doctor.Observation.Place;
 import io.keelmq.common.Daemons;
 import io.keelmq.common.HostPort;
 import io.keelmq.v1.Activity;
+import io.keelmq.v1.ClientRefusal;
 import io.keelmq.v1.ConsumerGroupDescription;
 import io.keelmq.v1.Problem;
 import java.io.BufferedReader;
@@ -36,6 +38,7 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 
 /**
  * Inspects a cluster from this machine: through the client, by connecting to advertised addresses,
@@ -61,6 +64,7 @@ public final class NetworkProbe implements Examination.Probe {
   private final Function<String, List<String>> metrics;
   private final Function<String, ConsumerGroupDescription> describe;
   private final Supplier<Activity> activity;
+  private final Function<String, List<ClientRefusal>> refusals;
   private final InstantSource clock;
   private final int timeoutMillis;
 
@@ -79,6 +83,11 @@ public final class NetworkProbe implements Examination.Probe {
         address -> admin.describeServer(address, true).getMetricsList(),
         admin.withTimeout(Duration.ofMillis(TIMEOUT_MILLIS))::describeConsumerGroup,
         activity,
+        address ->
+            admin
+                .withTimeout(Duration.ofMillis(TIMEOUT_MILLIS))
+                .describeServer(address, false)
+                .getRefusalsList(),
         clock,
         TIMEOUT_MILLIS);
   }
@@ -96,6 +105,7 @@ public final class NetworkProbe implements Examination.Probe {
         address -> List.of(),
         group -> ConsumerGroupDescription.getDefaultInstance(),
         Activity::getDefaultInstance,
+        address -> List.of(),
         clock,
         timeoutMillis);
   }
@@ -108,8 +118,10 @@ public final class NetworkProbe implements Examination.Probe {
       Function<String, List<String>> metrics,
       Function<String, ConsumerGroupDescription> describe,
       Supplier<Activity> activity,
+      Function<String, List<ClientRefusal>> refusals,
       InstantSource clock,
       int timeoutMillis) {
+    this.refusals = refusals;
     this.describe = describe;
     this.activity = activity;
     this.metrics = metrics;
@@ -130,6 +142,17 @@ public final class NetworkProbe implements Examination.Probe {
     ExecutorService threads =
         Executors.newFixedThreadPool(MAX_THREADS, Daemons.named("keelmq-doctor"));
     try {
+      List<CompletableFuture<List<ClientRefusal>>> refused =
+          Stream.concat(
+                  now.nameServers().stream()
+                      .filter(NameServerState::reachable)
+                      .map(NameServerState::address),
+                  replicas.stream()
+                      .filter(ReplicaState::reachable)
+                      .map(replica -> replica.route().getClientAddress()))
+              .distinct()
+              .map(address -> CompletableFuture.supplyAsync(() -> refusalsAt(address), threads))
+              .toList();
       var connecting = new TreeMap<String, CompletableFuture<AddressSeen>>();
       // A broker has one page for all its groups.
       var reading = new TreeMap<String, CompletableFuture<Optional<OpsPage>>>();
@@ -153,7 +176,12 @@ public final class NetworkProbe implements Examination.Probe {
       connecting.forEach((address, seen) -> addresses.put(address, seen.join()));
       reading.forEach((ops, read) -> read.join().ifPresent(page -> pages.put(ops, page)));
       return new Observation(
-          now, addresses, pages, waitingGroups(pages.values()), details(pages.values()));
+          now,
+          addresses,
+          pages,
+          waitingGroups(pages.values()),
+          details(pages.values()),
+          refused.stream().flatMap(each -> each.join().stream()).toList());
     } finally {
       threads.shutdownNow();
     }
@@ -178,6 +206,15 @@ public final class NetworkProbe implements Examination.Probe {
       }
     }
     return groups;
+  }
+
+  private List<ClientRefusal> refusalsAt(String address) {
+    try {
+      return refusals.apply(address);
+    } catch (KeelException e) {
+      // Other findings report a server that does not answer.
+      return List.of();
+    }
   }
 
   /** Metrics have no client ids or offsets. */

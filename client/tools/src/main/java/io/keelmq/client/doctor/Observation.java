@@ -4,6 +4,7 @@ import io.keelmq.client.ClusterStatus;
 import io.keelmq.client.ClusterStatus.GroupState;
 import io.keelmq.client.ClusterStatus.ReplicaState;
 import io.keelmq.common.HostPort;
+import io.keelmq.v1.ClientRefusal;
 import io.keelmq.v1.ConsumerGroupDescription;
 import io.keelmq.v1.Problem;
 import io.keelmq.v1.ReplicaRoute;
@@ -19,19 +20,31 @@ import java.util.stream.Stream;
  * @param pages the metrics pages that answered, by ops address
  * @param consumerGroups those that wait for a replaced queue, by name
  * @param detailed the problems for which the brokers name clients, queues or offsets
+ * @param refusals of all brokers and name servers that answered
  */
 public record Observation(
     ClusterStatus status,
     Map<String, AddressSeen> addresses,
     Map<String, OpsPage> pages,
     Map<String, ConsumerGroupDescription> consumerGroups,
-    List<Problem> detailed) {
+    List<Problem> detailed,
+    List<ClientRefusal> refusals) {
 
   public Observation {
     addresses = Map.copyOf(addresses);
     pages = Map.copyOf(pages);
     consumerGroups = Map.copyOf(consumerGroups);
     detailed = List.copyOf(detailed);
+    refusals = List.copyOf(refusals);
+  }
+
+  public Observation(
+      ClusterStatus status,
+      Map<String, AddressSeen> addresses,
+      Map<String, OpsPage> pages,
+      Map<String, ConsumerGroupDescription> consumerGroups,
+      List<Problem> detailed) {
+    this(status, addresses, pages, consumerGroups, detailed, List.of());
   }
 
   public Observation(

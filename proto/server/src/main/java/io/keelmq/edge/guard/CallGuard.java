@@ -19,6 +19,7 @@ import io.keelmq.edge.connections.OpenConnections.Use;
 import io.keelmq.edge.guard.AccessRules.Rule;
 import io.keelmq.edge.guard.Authentication.Claim;
 import io.keelmq.edge.memory.GatedCall;
+import io.keelmq.rocketmq.Caller;
 import io.keelmq.rocketmq.v2.MessagingServiceGrpc;
 import io.keelmq.server.tls.Identity;
 import io.keelmq.v1.AccessList;
@@ -76,10 +77,19 @@ public final class CallGuard implements ServerInterceptor {
   public <Q, R> ServerCall.Listener<Q> interceptCall(
       ServerCall<Q, R> call, Metadata headers, ServerCallHandler<Q, R> next) {
     Rule rule = AccessRules.of(call.getMethodDescriptor().getFullMethodName());
-    return rule.callers() == AccessRules.Callers.ANYBODY
-        ? next.startCall(call, headers)
-        : new Start<>(authentication.claim(call, headers), rule, call, headers, next)
-            .attempt(Authentication.EARLY_POLLS);
+    if (rule.callers() == AccessRules.Callers.ANYBODY) {
+      return next.startCall(call, headers);
+    }
+    Claim claim = authentication.claim(call, headers);
+    // The first server counts the errors of a forwarded call.
+    if (!AccessRules.isOfSdk(claim.method())
+        || Caller.isForwarded(headers)
+        || headers.containsKey(MemberCalls.HOP)) {
+      return new Start<>(claim, rule, call, headers, next).attempt(Authentication.EARLY_POLLS);
+    }
+    var counted = new CountedSdkCall<>(security, claim, call, headers);
+    return counted.before(
+        new Start<>(claim, rule, counted, headers, next).attempt(Authentication.EARLY_POLLS));
   }
 
   /** The start of one call. Owned by its event loop. */
