@@ -16,9 +16,6 @@ import io.keelmq.broker.state.model.Topic;
 import io.keelmq.route.TopicLayout;
 import io.keelmq.v1.AnnounceSubscriptionRequest;
 import io.keelmq.v1.AnnounceSubscriptionResponse;
-import io.keelmq.v1.ListSubscriptionsRequest;
-import io.keelmq.v1.ListSubscriptionsResponse;
-import io.keelmq.v1.TopicSubscription;
 import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
@@ -30,8 +27,7 @@ import java.util.function.Consumer;
 /**
  * Gives a consumer group of kind lease one start in all broker groups of a topic. A group that gets
  * a first poll stores its log time, and announces it to the others until all have confirmed it. For
- * "latest" it first asks all others for their times, and takes the earliest. A group stores before
- * it asks, so of two groups that start side by side at least one learns of the other.
+ * "latest" it first finds the {@link EarliestStart}.
  *
  * <p>Runs at the leader. Nothing survives a crash: the state lists what is not announced.
  *
@@ -44,17 +40,7 @@ final class SharedSubscriptions {
   /** How long a first poll waits for each call to the others. SDKs give a poll only 3 s extra. */
   private static final long FIRST_ATTEMPT_MILLIS = 200;
 
-  private record Start(Topic topic, ConsumerGroup group, long millis) {
-    Start orEarlier(Collection<ListSubscriptionsResponse> answers) {
-      long earliest =
-          answers.stream()
-              .flatMap(answer -> answer.getSubscriptionsList().stream())
-              .mapToLong(TopicSubscription::getStartMillis)
-              .filter(reported -> reported > 0)
-              .reduce(millis, Math::min);
-      return new Start(topic, group, earliest);
-    }
-  }
+  private record Start(Topic topic, ConsumerGroup group, long millis) {}
 
   private final ServerContext context;
   private final CatalogueFollower follower;
@@ -69,7 +55,8 @@ final class SharedSubscriptions {
   /** See {@link SharedConsumerGroups#subscribe}. */
   void subscribe(String name, String topicName, Consumer<ProposalOutcome> done) {
     StateView state = context.replica().state();
-    Optional<Topic> topic = state.topic(topicName).filter(this::isShared);
+    Optional<Topic> topic =
+        state.topic(topicName).filter(found -> isShared(found) || mayBeShared(name));
     if (topic.isEmpty() || !state.features().allows(Feature.SHARED_START)) {
       propose(new Command.SubscribeGroup(name, topicName), done);
       return;
@@ -82,6 +69,17 @@ final class SharedSubscriptions {
   /** Any broker group may get a part of a dead letter topic later. */
   private boolean isShared(Topic topic) {
     return topic.name().startsWith(Names.DEAD_LETTERS) || !others(topic).isEmpty();
+  }
+
+  /** A topic may have got another broker group without this one knowing it. */
+  private boolean mayBeShared(String consumerGroup) {
+    return !context.group().equals(context.groups().first())
+        && context
+            .replica()
+            .state()
+            .consumerGroup(consumerGroup)
+            .filter(group -> group.settings().fromLatest())
+            .isPresent();
   }
 
   private List<String> others(Topic topic) {
@@ -150,24 +148,13 @@ final class SharedSubscriptions {
    * Decides a tentative start if all others answer. One that does not may have an earlier start.
    */
   private void ask(Start own, long patienceMillis, Runnable done) {
-    List<String> others = others(own.topic());
-    var request =
-        ListSubscriptionsRequest.newBuilder()
-            .setTopic(own.topic().name())
-            .setConsumerGroup(own.group().name())
-            .build();
-    new BrokerGroupLeaders(context.groups())
-        .<ListSubscriptionsResponse>askAll(
-            others,
-            patienceMillis,
-            (leader, answer) ->
-                leader.listSubscriptions(
-                    request,
-                    Tolerant.ofEarlierVersions(
-                        answer, ListSubscriptionsResponse.getDefaultInstance())),
-            answers -> {
-              if (answers.size() == others.size()) {
-                Start earliest = own.orEarlier(answers.values());
+    new EarliestStart(context.groups(), own.group().name(), own.topic().name(), patienceMillis)
+        .knowing(context.group(), own.millis())
+        .find(
+            others(own.topic()),
+            millis -> {
+              if (millis.isPresent()) {
+                var earliest = new Start(own.topic(), own.group(), millis.getAsLong());
                 context.call(() -> decide(own, earliest, patienceMillis, done), full -> done.run());
               } else {
                 done.run();

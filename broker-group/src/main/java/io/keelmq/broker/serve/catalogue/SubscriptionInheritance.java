@@ -5,6 +5,8 @@ import io.keelmq.broker.serve.rpc.ServerContext;
 import io.keelmq.broker.state.machine.StateView;
 import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.ConsumerGroupSettings;
+import io.keelmq.broker.state.model.ConsumptionKind;
+import io.keelmq.broker.state.model.Feature;
 import io.keelmq.broker.state.model.Spread;
 import io.keelmq.broker.state.model.StateRecords.ConsumerGroup;
 import io.keelmq.broker.state.model.Topic;
@@ -54,7 +56,9 @@ final class SubscriptionInheritance {
   /** The answer to another broker group. Reads applied state; call it at a read point. */
   static ListSubscriptionsResponse list(StateView state, ListSubscriptionsRequest request) {
     var response = ListSubscriptionsResponse.newBuilder();
-    Optional<Long> topicId = state.topic(request.getTopic()).map(Topic::id);
+    Optional<Topic> topic = state.topic(request.getTopic());
+    topic.flatMap(Topic::spread).map(Spread::groups).ifPresent(response::addAllBrokerGroups);
+    Optional<Long> topicId = topic.map(Topic::id);
     if (topicId.isEmpty()) {
       return response.build();
     }
@@ -68,10 +72,20 @@ final class SubscriptionInheritance {
             .addSubscriptionsBuilder()
             .setConsumerGroup(ReplyMapper.group(group))
             .setStartQueues(state.startQueues(group.id(), topicId.get()).orElse(0))
-            .setStartMillis(state.startMillis(group.id(), topicId.get()));
+            .setStartMillis(startMillis(state, group, topicId.get()));
       }
     }
     return response.build();
+  }
+
+  /**
+   * A group of kind offset that began with a commit or a reset counts as older than all messages.
+   */
+  private static long startMillis(StateView state, ConsumerGroup group, long topicId) {
+    long stored = state.startMillis(group.id(), topicId);
+    return group.kind() == ConsumptionKind.OFFSET && state.features().allows(Feature.OFFSET_START)
+        ? Math.max(1, stored)
+        : stored;
   }
 
   /** Makes an attempt for the next topics, unless a round is running. Reads rows. */

@@ -75,11 +75,20 @@ public record OffsetCalls(BrokerGroups groups) {
 
   /** Includes all commits that were acknowledged before the call. */
   public CompletableFuture<Position> position(String consumerGroup, String topic, int queue) {
+    return position(consumerGroup, topic, queue, false);
+  }
+
+  /**
+   * @param starts whether a consumer asks; see {@link Command.StartOffsets}
+   */
+  public CompletableFuture<Position> position(
+      String consumerGroup, String topic, int queue, boolean starts) {
     var request =
         GetPositionRequest.newBuilder()
             .setConsumerGroup(consumerGroup)
             .setTopic(topic)
             .setQueue(queue)
+            .setStarts(starts)
             .build();
     return brokerGroupOf(topic, queue)
         .map(

@@ -39,7 +39,28 @@ record OffsetsAtLeader(ServerContext context) {
   private static final OffsetsChanged CHANGED = OffsetsChanged.getDefaultInstance();
 
   AtLeader<GetPositionResponse> position(GetPositionRequest request) {
-    return atReadPoint(done -> done.accept(position(state(), request)));
+    return atReadPoint(
+        done -> {
+          Answer<GetPositionResponse> found = position(state(), request);
+          if (found instanceof Answer.Final && isStart(state(), request)) {
+            var start = new Command.StartOffsets(request.getConsumerGroup(), request.getTopic());
+            asOffsetGroup(start.consumerGroup(), start.topic(), propose(start, reply -> found))
+                .run(done);
+          } else {
+            done.accept(found);
+          }
+        });
+  }
+
+  private static boolean isStart(StateView state, GetPositionRequest request) {
+    Optional<Topic> topic = state.topic(request.getTopic());
+    return request.getStarts()
+        && state.features().allows(Feature.OFFSET_START)
+        && topic.isPresent()
+        && state
+            .consumerGroup(request.getConsumerGroup())
+            .filter(group -> state.isSubscribed(group.id(), topic.get().id()))
+            .isEmpty();
   }
 
   private Answer<GetPositionResponse> position(StateView state, GetPositionRequest request) {
@@ -101,8 +122,16 @@ record OffsetsAtLeader(ServerContext context) {
   }
 
   AtLeader<OffsetsChanged> commit(SetOffsets request) {
+    Command.SetOffsets command = OffsetCodec.decode(request);
     return asOffsetGroup(
-        request.getConsumerGroup(), request.getTopic(), change(OffsetCodec.decode(request)));
+        request.getConsumerGroup(),
+        request.getTopic(),
+        done ->
+            change(
+                    state().features().allows(Feature.OFFSET_START)
+                        ? command
+                        : command.withoutTopicIds())
+                .run(done));
   }
 
   AtLeader<LockedQueues> lock(QueueLocks request) {

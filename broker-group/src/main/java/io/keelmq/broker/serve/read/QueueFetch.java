@@ -109,6 +109,7 @@ final class QueueFetch {
     var response =
         FetchResponse.newBuilder()
             .setExists(true)
+            .setTopicId(topic.get().id())
             .setSealed(topic.get().isSealed(queue))
             .setFirstOffset(bounds.firstOffset())
             .setEndOffset(bounds.endOffset())

@@ -122,6 +122,11 @@ public final class CommandEncoder {
     }
 
     @Override
+    public LogCommand.Builder visit(Command.StartOffsets start) {
+      return log.setStartOffsets(OffsetCodec.encode(start));
+    }
+
+    @Override
     public LogCommand.Builder visit(Command.StartSubscription start) {
       return log.setStartSubscription(CatalogueCodec.encode(start));
     }

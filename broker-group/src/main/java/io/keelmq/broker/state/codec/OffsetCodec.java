@@ -8,6 +8,7 @@ import io.keelmq.v1.log.OpenGroupTopic;
 import io.keelmq.v1.log.QueueLocks;
 import io.keelmq.v1.log.SendBack;
 import io.keelmq.v1.log.SetOffsets;
+import io.keelmq.v1.log.StartOffsets;
 import java.util.List;
 import java.util.OptionalLong;
 
@@ -26,7 +27,8 @@ public final class OffsetCodec {
           SetOffsets.Commit.newBuilder()
               .setQueue(commit.queue())
               .setOffset(commit.offset())
-              .setEpoch(commit.epoch()));
+              .setEpoch(commit.epoch())
+              .setTopicId(commit.topicId()));
     }
     return log.build();
   }
@@ -36,7 +38,10 @@ public final class OffsetCodec {
         log.getConsumerGroup(),
         log.getTopic(),
         log.getCommitsList().stream()
-            .map(one -> new Command.Commit(one.getQueue(), one.getOffset(), one.getEpoch()))
+            .map(
+                one ->
+                    new Command.Commit(
+                        one.getQueue(), one.getOffset(), one.getEpoch(), one.getTopicId()))
             .toList());
   }
 
@@ -44,6 +49,17 @@ public final class OffsetCodec {
     refuseUnknownFields(index, log);
     log.getCommitsList().forEach(commit -> refuseUnknownFields(index, commit));
     return decode(log);
+  }
+
+  static StartOffsets encode(Command.StartOffsets command) {
+    return StartOffsets.newBuilder()
+        .setConsumerGroup(command.consumerGroup())
+        .setTopic(command.topic())
+        .build();
+  }
+
+  static Command.StartOffsets decode(StartOffsets log) {
+    return new Command.StartOffsets(log.getConsumerGroup(), log.getTopic());
   }
 
   public static QueueLocks locks(

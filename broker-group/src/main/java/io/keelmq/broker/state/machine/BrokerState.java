@@ -351,6 +351,11 @@ public final class BrokerState {
     }
 
     @Override
+    public Outcome visit(Command.StartOffsets start) {
+      return groups.start(entry, start);
+    }
+
+    @Override
     public Outcome visit(Command.StartSubscription start) {
       return groups.start(entry, start);
     }

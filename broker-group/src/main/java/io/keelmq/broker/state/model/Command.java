@@ -74,6 +74,8 @@ public sealed interface Command {
 
     R visit(StartSubscription start);
 
+    R visit(StartOffsets start);
+
     R visit(SubscriptionAnnounced announced);
 
     R visit(EndSubscription end);
@@ -787,9 +789,32 @@ public sealed interface Command {
    * The offset of the next message that a consumer reads from a queue.
    *
    * @param epoch in which the consumer got its position, or {@link #ANY_EPOCH}
+   * @param topicId of the topic that the consumer has read, or {@link #ANY_TOPIC}
    */
-  record Commit(int queue, long offset, long epoch) {
+  record Commit(int queue, long offset, long epoch, long topicId) {
     public static final long ANY_EPOCH = -1;
+    public static final long ANY_TOPIC = 0;
+
+    public Commit(int queue, long offset, long epoch) {
+      this(queue, offset, epoch, ANY_TOPIC);
+    }
+  }
+
+  /**
+   * Subscribes a consumer group of kind offset to a topic, and records the entry's time as its
+   * start. Creates the group as {@link SetOffsets} does. A group that is subscribed keeps its
+   * start. Reply: {@link Reply.Done}.
+   */
+  record StartOffsets(String consumerGroup, String topic) implements Command {
+    @Override
+    public int neededLevel() {
+      return Feature.OFFSET_START.level();
+    }
+
+    @Override
+    public <R> R accept(Visitor<R> visitor) {
+      return visitor.visit(this);
+    }
   }
 
   /**
@@ -802,9 +827,19 @@ public sealed interface Command {
       commits = List.copyOf(commits);
     }
 
+    /** For a broker group below the level of {@link Feature#OFFSET_START}. */
+    public SetOffsets withoutTopicIds() {
+      return new SetOffsets(
+          consumerGroup,
+          topic,
+          commits.stream().map(it -> new Commit(it.queue(), it.offset(), it.epoch())).toList());
+    }
+
     @Override
     public int neededLevel() {
-      return Feature.LOCKS_AND_RETRIES.level();
+      return commits.stream().allMatch(commit -> commit.topicId() == Commit.ANY_TOPIC)
+          ? Feature.LOCKS_AND_RETRIES.level()
+          : Feature.OFFSET_START.level();
     }
 
     @Override

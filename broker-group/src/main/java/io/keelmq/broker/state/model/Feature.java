@@ -76,6 +76,12 @@ public enum Feature {
   CONTINUED_QUEUES(6),
 
   /**
+   * A consumer group of kind offset has one start time in a topic, and its commits can name the
+   * topic by id.
+   */
+  OFFSET_START(6),
+
+  /**
    * A topic can store equal Remoting sends once, and broker groups find the sends of each other.
    */
   DEDUPLICATED_TOPICS(6);

@@ -1,5 +1,6 @@
 package io.keelmq.broker.state.rows;
 
+import io.keelmq.broker.state.model.Feature;
 import io.keelmq.broker.state.model.Subscription;
 import io.keelmq.broker.state.rows.Deadlines.Deadline;
 import io.keelmq.broker.state.table.Keys;
@@ -69,6 +70,12 @@ public final class LeaseSweeps {
               || letter == LeaseKeys.FIRST_GENERATION)
           && epochsToo) {
         // A group without committed offsets has one of these rows wherever it has an epoch.
+        tables.delete(Table.CATALOG, Keys.epoch(at.groupId(), at.topicId()));
+        left--;
+      } else if (letter == LeaseKeys.START_TIME
+          && epochsToo
+          && FeatureLevels.read(tables).allows(Feature.OFFSET_START)) {
+        // A group of kind offset has only this row until its first commit.
         tables.delete(Table.CATALOG, Keys.epoch(at.groupId(), at.topicId()));
         left--;
       } else if (letter == LeaseKeys.BATCH || letter == LeaseKeys.WAITING) {

@@ -323,6 +323,9 @@ public final class ConsumerGroups {
     List<Command.Commit> valid =
         command.commits().stream()
             .filter(commit -> commit.epoch() == epoch || commit.epoch() == Command.Commit.ANY_EPOCH)
+            .filter(
+                commit ->
+                    commit.topicId() == topic.id() || commit.topicId() == Command.Commit.ANY_TOPIC)
             .filter(commit -> topic.has(commit.queue()) && commit.offset() >= 0)
             .filter(
                 commit ->
@@ -387,6 +390,20 @@ public final class ConsumerGroups {
           subscriptions.subscribe(topic, group);
           return List.of();
         });
+  }
+
+  public Outcome start(LogEntryInfo entry, Command.StartOffsets command) {
+    Optional<Topic> topic = Topics.find(tables, command.topic());
+    if (topic.isEmpty()) {
+      return Topics.notFound(command.topic());
+    }
+    Optional<Outcome> refusal = takeForOffsets(entry, command.consumerGroup());
+    if (refusal.isPresent()) {
+      return refusal.get();
+    }
+    ConsumerGroup group = findNamed(tables, command.consumerGroup()).orElseThrow();
+    subscriptions.subscribe(topic.get(), group, entry.timeMillis());
+    return Outcome.of(new Reply.Done());
   }
 
   public Outcome start(LogEntryInfo entry, Command.StartSubscription command) {

@@ -11,6 +11,7 @@ import io.keelmq.broker.state.model.StateRecords.Cursor;
 import io.keelmq.broker.state.model.StateRecords.Unannounced;
 import io.keelmq.broker.state.model.Subscription;
 import io.keelmq.broker.state.model.Topic;
+import io.keelmq.broker.state.rows.CatalogueRows;
 import io.keelmq.broker.state.rows.Deadlines;
 import io.keelmq.broker.state.rows.Deadlines.Deadline;
 import io.keelmq.broker.state.rows.FeatureLevels;
@@ -201,7 +202,7 @@ public final class Subscriptions {
     tables.delete(Table.CATALOG, Keys.unannounced(topicId, groupId));
   }
 
-  private void subscribe(Topic topic, ConsumerGroup group, long startMillis) {
+  void subscribe(Topic topic, ConsumerGroup group, long startMillis) {
     if (exists(tables, group.id(), topic.id())) {
       return;
     }
@@ -274,11 +275,12 @@ public final class Subscriptions {
         Table.CATALOG,
         Keys.epoch(group.id(), topic.id()),
         Rows.int64(epoch(tables, group.id(), topic.id())));
-    if (group.kind() != ConsumptionKind.LEASE) {
-      return;
-    }
-    if (startMillis > 0) {
+    boolean leases = group.kind() == ConsumptionKind.LEASE;
+    if (startMillis > 0 && (leases || FeatureLevels.read(tables).allows(Feature.OFFSET_START))) {
       putStartTime(topic, group, startMillis);
+    }
+    if (!leases) {
+      return;
     }
     List<Integer> queues = topic.ownQueues();
     if (queues.isEmpty()) {
@@ -373,12 +375,21 @@ public final class Subscriptions {
   /** Whether a reset omits a queue in which "latest" depends on other broker groups. */
   private boolean leavesSharedStart(Topic topic, ConsumerGroup group, List<QueueOffset> targets) {
     return group.settings().fromLatest()
-        && topic.spread().filter(spread -> spread.groups().size() > 1).isPresent()
+        && topic
+            .spread()
+            .filter(spread -> spread.groups().size() > 1 || mayBeOutdated())
+            .isPresent()
         && FeatureLevels.read(tables).allows(Feature.SHARED_START)
         && !targets.stream()
             .map(QueueOffset::queue)
             .collect(Collectors.toSet())
             .containsAll(topic.ownQueues());
+  }
+
+  /** Whether a topic may have got another broker group without this one knowing it. */
+  private boolean mayBeOutdated() {
+    return CatalogueRows.groups(tables).self() > 0
+        && FeatureLevels.read(tables).allows(Feature.OFFSET_START);
   }
 
   /** Schedules the deletion of the rows of a cursor's generation, and wakes its planner. */

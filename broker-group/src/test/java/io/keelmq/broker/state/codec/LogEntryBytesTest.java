@@ -102,6 +102,8 @@ class LogEntryBytesTest {
           new Command.InheritSubscription(3, "billing", ConsumptionKind.LEASE, 4),
           new Command.InheritSubscription(3, "billing", ConsumptionKind.LEASE, 4, 1_234),
           new Command.StartSubscription("g", "t", 1_234),
+          new Command.StartOffsets("g", "t"),
+          new Command.SetOffsets("g", "t", List.of(new Command.Commit(1, 2, 3, 4))),
           new Command.SubscriptionAnnounced(3, 4),
           new Command.EndSubscription("g", "t"),
           new Command.SetOffsets(
