@@ -324,15 +324,15 @@ class RemotingConsumersTest {
       int waiting = reader.client.send(PULL.number(), retries, NO_BODY);
       Stored original = messages(reader.ask(PULL, reader.pull(0))).get(0);
 
-      assertHas(reader.sendBack(original, "another").remark(), "is another one");
-      assertEquals(0, reader.sendBack(original, "id0").code());
+      assertEquals(
+          0, reader.sendBack(original, "originTopic", "changed", "originMsgId", "too").code());
       Received again = reader.finish(waiting, retries);
       Stored retry = messages(again).get(0);
       assertEquals(List.of("0a"), bodies(again));
       assertEquals(1, retry.reconsumeTimes());
       assertHas(again.text(), "RETRY_TOPIC\u0001" + reader.topic);
 
-      assertEquals(0, reader.sendBack(retry, "id0").code());
+      assertEquals(0, reader.sendBack(retry).code());
       Map<String, String> dead = reader.pull(0, "topic", "%DLQ%" + reader.group, "queueId", queue);
       await().atMost(DEADLINE).until(() -> bodies(reader.ask(PULL, dead)).equals(List.of("0a")));
 
@@ -347,6 +347,66 @@ class RemotingConsumersTest {
       assertEquals(List.of("0a"), bodies(repaired));
       assertEquals(0, messages(repaired).get(0).reconsumeTimes());
       assertHas(repaired.text(), "RETRY_TOPIC\u0001" + reader.topic);
+    }
+  }
+
+  @Test
+  void anotherBrokerFindsAFailedMessageOfAMovedQueueByItsAddress() throws IOException {
+    String topic = topic(false, "a");
+    move(topic, FAR);
+    try (var reader = new Reader(0, topic);
+        var other = new Reader(1, topic)) {
+      reader.produce("1b");
+
+      assertEquals(0, other.sendBack(reader.read(1), "delayLevel", "-1").code());
+
+      assertEquals("1b", reader.read(0, "topic", "%DLQ%" + reader.group, "queueId", "1").body());
+    }
+  }
+
+  @Test
+  void ofTwoTopicsWithOneAddressTheGroupGetsItsOwnMessageAgain() throws IOException {
+    for (String topic : List.of("Aa", "BB")) {
+      admin.createTopic(
+          Topic.newBuilder().setTopic(topic).setType(TopicType.NORMAL).setQueues(1).build(),
+          List.of(near));
+      send(topic, 0, topic);
+    }
+    try (var stranger = new Reader(0, "Aa");
+        var reader = new Reader(0, "BB").joined("CLUSTERING")) {
+      Stored failed = reader.read(0);
+      assertEquals(failed.address(), stranger.read(0).address());
+
+      assertEquals(0, reader.sendBack(failed, "delayLevel", "-1").code());
+
+      String letters = "%DLQ%" + reader.group;
+      assertEquals("0BB", reader.read(0, "topic", letters).body());
+      assertEquals(
+          "1", reader.ask(GET_END_OFFSET, reader.fields("topic", letters)).field("offset"));
+    }
+  }
+
+  @Test
+  void aClientThatIgnoresARefusedSendBackCannotCommitPastTheMessage() throws IOException {
+    try (var reader = new Reader(0, topic(false, "a"))) {
+      String retries = "%RETRY%" + reader.group;
+      admin.createTopic(
+          Topic.newBuilder().setTopic(retries).setType(TopicType.NORMAL).setQueues(1).build(),
+          List.of(near));
+      assertEquals(ResponseCode.SYSTEM_ERROR.number(), reader.sendBack(reader.read(0)).code());
+
+      reader.ask(SET_OFFSET, reader.fields("commitOffset", "1"));
+      assertEquals("0", reader.offset());
+
+      admin.deleteTopic(retries);
+      await()
+          .atMost(DEADLINE)
+          .until(
+              () -> {
+                reader.commitOneway(1);
+                return reader.offset().equals("1");
+              });
+      assertEquals("0a", reader.read(0, "topic", retries).body());
     }
   }
 
@@ -606,22 +666,23 @@ class RemotingConsumersTest {
       return answer.objects("lockOKMQSet").stream().map(MessageQueue::of).toList();
     }
 
-    Received sendBack(Stored message, String messageId) {
+    Received sendBack(Stored message, String... more) {
+      String address = Long.toString(message.address());
       return ask(
           SEND_BACK,
-          Map.of(
-              "group",
-              group,
-              "originTopic",
-              topic,
-              "originMsgId",
-              messageId,
-              "offset",
-              Long.toString(message.address()),
-              "delayLevel",
-              "1",
-              "maxReconsumeTimes",
-              "1"));
+          with(
+              Map.of(
+                  "group", group, "offset", address, "delayLevel", "1", "maxReconsumeTimes", "1"),
+              more));
+    }
+
+    /** Waits for the message at an offset. */
+    Stored read(long offset, String... more) {
+      return await()
+          .atMost(DEADLINE)
+          .pollInSameThread()
+          .until(() -> messages(ask(PULL, pull(offset, more))), found -> !found.isEmpty())
+          .get(0);
     }
 
     /** The answer to a long pull that is open. A client would pull again after nothing new. */

@@ -155,6 +155,11 @@ public final class RouteTable {
         : layouts.computeIfAbsent(name, same -> TopicLayout.of(routes));
   }
 
+  /** The topics of all groups. */
+  public Set<String> topicNames() {
+    return Collections.unmodifiableSet(topics.keySet());
+  }
+
   /** The routes of a topic by broker group; empty if no group has it. */
   public Map<String, TopicRoute> routesOf(String topic) {
     return Collections.unmodifiableMap(topics.getOrDefault(topic, Map.of()));

@@ -15,6 +15,7 @@ import java.util.concurrent.RejectedExecutionException;
 import java.util.function.Function;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * The IP addresses of the brokers' host names, looked up in the background. A name that stops
@@ -32,6 +33,7 @@ public final class HostNames {
   private final Executor lookups;
   private final Map<String, InetAddress> addresses = new ConcurrentHashMap<>();
   private final Set<String> pending = ConcurrentHashMap.newKeySet();
+  private final Set<HostPort> kept = ConcurrentHashMap.newKeySet();
 
   public HostNames() {
     this(HostNames::lookUp, LOOKUPS);
@@ -55,13 +57,21 @@ public final class HostNames {
     }
   }
 
+  /** Adds an address of the configuration to each {@link #refresh}. */
+  public void keep(HostPort address) {
+    kept.add(address);
+  }
+
   /**
    * Looks up the names of these brokers again, and forgets all others. Call it at least every
    * second.
    */
   public void refresh(Collection<HostPort> brokers) {
     Set<String> names =
-        brokers.stream().map(HostPort::host).filter(HostNames::isName).collect(Collectors.toSet());
+        Stream.concat(brokers.stream(), kept.stream())
+            .map(HostPort::host)
+            .filter(HostNames::isName)
+            .collect(Collectors.toSet());
     addresses.keySet().retainAll(names);
     names.stream().filter(pending::add).forEach(this::refresh);
   }

@@ -103,7 +103,12 @@ public final class NetworkWatch {
     }
     reaches = current;
     watched = all;
-    port.hostNames().refresh(addresses);
+    // A Remoting client may have any broker as the store host of its messages.
+    var named = new HashSet<>(addresses);
+    routes.table().clientAddresses().stream()
+        .filter(address -> !address.isEmpty())
+        .forEach(address -> named.add(HostPort.parse(address)));
+    port.hostNames().refresh(named);
     for (HostPort address : Set.copyOf(probes.keySet())) {
       if (!addresses.contains(address)) {
         probes.remove(address).close();

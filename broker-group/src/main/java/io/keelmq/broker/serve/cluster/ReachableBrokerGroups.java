@@ -22,8 +22,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.stream.Stream;
 
 /**
@@ -49,6 +51,9 @@ public final class ReachableBrokerGroups implements BrokerGroups {
    * earlier state ends up in the old map.
    */
   private volatile Map<String, TopicLayout> layouts = new ConcurrentHashMap<>();
+
+  /** Filled on first use, and replaced together with the layouts. */
+  private volatile AtomicReference<List<String>> names = new AtomicReference<>();
 
   /**
    * @param stats counts the calls for groups without a replica here
@@ -95,6 +100,7 @@ public final class ReachableBrokerGroups implements BrokerGroups {
   }
 
   private void forgetLayouts() {
+    names = new AtomicReference<>();
     layouts = new ConcurrentHashMap<>();
   }
 
@@ -174,6 +180,21 @@ public final class ReachableBrokerGroups implements BrokerGroups {
     Optional<TopicLayout> layout = TopicLayout.of(parts);
     layout.ifPresent(found -> now.put(name, found));
     return layout;
+  }
+
+  @Override
+  public Collection<String> topicNames() {
+    return names.updateAndGet(known -> known == null ? listTopics() : known);
+  }
+
+  private List<String> listTopics() {
+    var all = new TreeSet<>(routes.table().topicNames());
+    hosted.values().stream()
+        .map(Hosted::context)
+        .filter(ServerContext::initialized)
+        .flatMap(context -> context.replica().state().topics().stream())
+        .forEach(topic -> all.add(topic.name()));
+    return List.copyOf(all);
   }
 
   @Override

@@ -134,8 +134,8 @@ public record RemotingContext(
   }
 
   /**
-   * The broker that a caller's routes have as {@link BrokerNames#FIRST}, by its IP address if that
-   * is known. Cheap.
+   * The broker that a caller's routes have as {@link BrokerNames#FIRST}, by its IP address. If its
+   * name does not resolve here, this broker stands in for it. Cheap.
    */
   public HostPort firstBrokerOf(Connection caller) {
     HostPort first =
@@ -143,9 +143,11 @@ public record RemotingContext(
             .findFirst()
             .map(OfferedBrokers.Broker::target)
             .orElse(options.stableAddress().orElse(address));
-    return HostNames.isName(first.host())
-        ? ResolveNames.ALWAYS.apply(first, port.hostNames(), caller.remote().getAddress())
-        : first;
+    if (!HostNames.isName(first.host())) {
+      return first;
+    }
+    HostPort known = port.hostNames().address(first.host()).isPresent() ? first : address;
+    return ResolveNames.ALWAYS.apply(known, port.hostNames(), caller.remote().getAddress());
   }
 
   /**

@@ -29,6 +29,9 @@ public interface BrokerGroups {
    */
   Optional<TopicLayout> topic(String name);
 
+  /** The topics that this broker knows. Some may be deleted. Cheap while none changes. */
+  Collection<String> topicNames();
+
   /** The client addresses of a group's members, ordered by node, with those that are down. */
   List<HostPort> members(String group);
 

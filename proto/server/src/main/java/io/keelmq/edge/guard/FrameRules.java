@@ -220,10 +220,8 @@ final class FrameRules {
         GET_END_OFFSET,
         GET_FIRST_OFFSET,
         GET_FIRST_TIME);
-    // The group gets the body of the message, so Sub on the group alone is not enough.
-    plain(
-        (request, needs) -> needs.both(request.group("group"), request.topic("originTopic"), SUB),
-        SEND_BACK);
+    // The handler finds the topic by the address of the message, and asks for Sub on it.
+    plain((request, needs) -> needs.group(request.group("group"), SUB), SEND_BACK);
     plain(FrameRules::locks, LOCK_QUEUES, UNLOCK_QUEUES);
     plain(FrameRules::assignment, GET_ASSIGNMENT);
     // It only compiles an expression.

@@ -128,7 +128,7 @@ class FrameGuardTest {
       30 topic=t Topic:t=Sub
       31 topic=t Topic:t=Sub
       32 topic=t Topic:t=Get
-      36 group=g,originTopic=t Group:g=Sub Topic:t=Sub
+      36 group=g Group:g=Sub
       38 consumerGroup=g Group:g=Sub
       41 {"consumerGroup":"g","mqSet":[{"topic":"t"},{"topic":"%RETRY%g"}]} Group:g=Sub Topic:t=Sub
       42 {"consumerGroup":"g","mqSet":[{"topic":"t"}]} Group:g=Sub Topic:t=Sub

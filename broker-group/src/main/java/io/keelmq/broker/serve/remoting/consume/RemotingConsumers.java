@@ -34,11 +34,14 @@ public final class RemotingConsumers implements Function<GrpcServers.Shared, Grp
     this.members = members;
     this.queues = new QueueLookup(context, calls);
     var resets = new Resets(context, queues, members);
-    this.commits = new Commits(calls::commit, context.port()::callLater);
+    var owed = new OwedSendBacks(calls::commit);
+    this.commits = new Commits(owed, context.port()::callLater);
     this.offsets = new Offsets(context, calls, queues, commits, resets, members);
     this.pulls = new Pulls(context, queues, offsets, resets, members);
     this.locks = new Locks(calls, queues, offsets, members);
-    this.sendBacks = new SendBacks(context, calls, queues);
+    this.sendBacks = new SendBacks(context, calls, queues, members, owed);
+    // Some consumers send failed messages to the IP address that a pull gave them.
+    context.options().stableAddress().ifPresent(context.port().hostNames()::keep);
     context.routes().onChange(queues::layoutsChanged);
     members.onUnregister((connection, group, member) -> locks.left(connection, group));
   }

@@ -1,7 +1,13 @@
 package io.keelmq.broker.serve.remoting.consume;
 
+import static java.util.concurrent.CompletableFuture.completedFuture;
+
+import io.keelmq.access.Need;
 import io.keelmq.broker.serve.offsets.OffsetCalls;
 import io.keelmq.broker.serve.remoting.RemotingContext;
+import io.keelmq.broker.serve.remoting.RemotingErrors;
+import io.keelmq.broker.serve.remoting.members.ClientDirectory;
+import io.keelmq.broker.serve.remoting.members.Member;
 import io.keelmq.broker.serve.remoting.message.Delays;
 import io.keelmq.broker.serve.remoting.message.MessageAddress;
 import io.keelmq.broker.serve.remoting.message.Placement;
@@ -10,119 +16,234 @@ import io.keelmq.broker.serve.rpc.ServerContext;
 import io.keelmq.broker.serve.rpc.StoredRecord;
 import io.keelmq.common.ResourceNames;
 import io.keelmq.remoting.Answer;
+import io.keelmq.remoting.Connection;
+import io.keelmq.remoting.Permit;
 import io.keelmq.remoting.RemotingException;
 import io.keelmq.remoting.Request;
 import io.keelmq.remoting.ResponseCode;
+import io.keelmq.rocketmq.NameScope;
+import io.keelmq.v1.AccessRule.Action;
+import io.keelmq.v1.FetchProgress;
 import io.keelmq.v1.FetchRequest;
-import io.keelmq.v1.FetchResponse;
+import io.keelmq.v1.Message;
+import io.keelmq.v1.MessageSource;
 import io.keelmq.v1.ReadBatch;
-import java.util.HexFormat;
+import java.util.List;
+import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
 /**
- * Turns a message that a consumer has failed to handle into a retry or a dead letter. Thread-safe.
+ * Turns a message that a consumer has failed to handle into a retry or a dead letter. Its address
+ * finds it: some clients send no topic and no id, and applications can change both. Thread-safe.
  */
-record SendBacks(RemotingContext context, OffsetCalls calls, QueueLookup queues) {
+record SendBacks(
+    RemotingContext context,
+    OffsetCalls calls,
+    QueueLookup queues,
+    ClientDirectory members,
+    OwedSendBacks owed) {
 
   private static final int DEFAULT_MAX_RECONSUME_TIMES = 16;
 
   /** The delay level of a message's first retry, unless the consumer chooses one. */
   private static final int FIRST_LEVEL = 3;
 
-  /** A message that was found, with the number of its earlier retries. */
-  private record Found(long offset, int reconsumeTimes) {}
+  /** What a consumer wants for its failed message. It outlives the request, and has no body. */
+  private record Wish(
+      String group,
+      int level,
+      int maxTimes,
+      Optional<String> messageId,
+      NameScope scope,
+      Permit permit) {}
+
+  /**
+   * A message at the address.
+   *
+   * @param isConsumed whether the group has an offset in its queue
+   * @param source see {@link Sources#of}
+   */
+  private record Found(
+      String topic,
+      int queue,
+      long offset,
+      String messageId,
+      int reconsumeTimes,
+      boolean isConsumed,
+      Optional<String> source) {}
 
   CompletionStage<Answer> sendBack(Request request) {
-    String group = ConsumedQueue.checkGroup(request.group("group"));
-    int level = request.smallNumber("delayLevel", 0);
-    int named = request.smallNumber("maxReconsumeTimes", -1);
-    int maxTimes = named < 0 ? DEFAULT_MAX_RECONSUME_TIMES : named;
+    int maxTimes = request.smallNumber("maxReconsumeTimes", -1);
+    var wish =
+        new Wish(
+            ConsumedQueue.checkGroup(request.group("group")),
+            request.smallNumber("delayLevel", 0),
+            maxTimes < 0 ? DEFAULT_MAX_RECONSUME_TIMES : maxTimes,
+            request.find("originMsgId"),
+            request.scope(),
+            request.permit());
     MessageAddress address =
         MessageAddress.parse(request.number("offset")).orElseThrow(() -> notFound(request));
-    String topic =
-        address.retry()
-            ? ResourceNames.RETRIES + group
-            : ConsumedQueue.checkTopic(request.topic("originTopic"));
-    if (!address.isOf(topic)) {
-      throw notFound(request);
-    }
-    var at = new ConsumedQueue(group, topic, address.queue());
-    return queues
-        .known(topic)
-        .thenCompose(known -> find(request, at, address))
-        .thenCompose(
-            found -> {
-              int times = Math.min(found.reconsumeTimes(), Integer.MAX_VALUE - FIRST_LEVEL);
-              return level < 0 || times >= maxTimes
-                  ? calls.deadLetter(group, topic, at.queue(), found.offset(), times + 1)
-                  : calls.retry(
-                      group,
-                      topic,
-                      at.queue(),
-                      found.offset(),
-                      times + 1,
-                      Delays.millisOfLevel(level == 0 ? FIRST_LEVEL + times : level));
-            })
-        .thenApply(stored -> Answer.OK);
-  }
-
-  private CompletableFuture<Found> find(Request request, ConsumedQueue at, MessageAddress address) {
-    ServerContext home = queues.homeOf(at.topic(), at.queue()).orElseThrow(() -> notFound(request));
-    ReadPermits permits = queues.permitsOf(home);
-    // The address has only the low bits of the offset. The end of the queue supplies the others.
-    return QueueLookup.fetch(home, fetch(at).setOffset(address.lowOffset()).setConfirmEnd(true))
+    // Only the C++ clients that ignore the answer leave out both fields.
+    boolean ignoresErrors = request.find("originTopic").isEmpty() && wish.messageId().isEmpty();
+    return (ignoresErrors ? owe(wish, address, request.connection()) : store(wish, address))
         .thenApply(
-            bounds ->
-                address.offsetBelow(bounds.getEndOffset()).orElseThrow(() -> notFound(request)))
+            isStored -> {
+              if (!isStored) {
+                throw notFound(request);
+              }
+              return Answer.OK;
+            });
+  }
+
+  /** A caller without the right holds up the commits of its group only while it is connected. */
+  private CompletableFuture<Boolean> owe(Wish wish, MessageAddress address, Connection connection) {
+    return owed.attempt(
+        wish.group(),
+        address,
+        next ->
+            store(wish, next)
+                .exceptionallyCompose(
+                    failure ->
+                        !connection.isWritable()
+                                && RemotingErrors.of(failure).code() == ResponseCode.NO_PERMISSION
+                            ? completedFuture(false)
+                            : CompletableFuture.failedFuture(failure)));
+  }
+
+  /** Does not throw. The result is false if no message has the address. */
+  private CompletableFuture<Boolean> store(Wish wish, MessageAddress address) {
+    return completedFuture(address)
+        .thenCompose(same -> find(wish, address))
+        .thenCompose(found -> all(found.stream().map(one -> store(wish, one)).toList()))
+        .thenApply(stored -> !stored.isEmpty());
+  }
+
+  private CompletableFuture<Void> store(Wish wish, Found found) {
+    // The group gets the body of the message, so Sub on the group alone is not enough.
+    wish.permit().require(Need.topic(found.topic(), Action.SUB));
+    found.source().ifPresent(wish.permit()::requireBodyFrom);
+    int times = Math.min(found.reconsumeTimes(), Integer.MAX_VALUE - FIRST_LEVEL);
+    return wish.level() < 0 || times >= wish.maxTimes()
+        ? calls.deadLetter(wish.group(), found.topic(), found.queue(), found.offset(), times + 1)
+        : calls.retry(
+            wish.group(),
+            found.topic(),
+            found.queue(),
+            found.offset(),
+            times + 1,
+            Delays.millisOfLevel(wish.level() == 0 ? FIRST_LEVEL + times : wish.level()));
+  }
+
+  private CompletableFuture<List<Found>> find(Wish wish, MessageAddress address) {
+    List<String> topics =
+        (address.retry()
+                ? List.of(ResourceNames.RETRIES + wish.group())
+                : context.groups().topicNames())
+            .stream()
+                .filter(address::isOf)
+                .filter(topic -> calls.brokerGroupOf(topic, address.queue()).isPresent())
+                .toList();
+    if (topics.isEmpty()) {
+      throw unknown("this broker knows no queue with the address of the message");
+    }
+    return all(topics.stream().map(topic -> read(wish, topic, address)).toList())
+        .thenApply(each -> each.stream().flatMap(Optional::stream).toList())
         .thenCompose(
-            offset ->
-                permits
-                    .take()
-                    .thenCompose(
-                        permit ->
-                            QueueLookup.fetch(
-                                home,
-                                fetch(at).setOffset(offset).setMaxMessages(1).setConfirmEnd(true)))
-                    .thenApply(found -> check(request, at, found))
-                    .whenCompleteAsync(
-                        (found, failure) -> permits.release(), context.port().bodyReads()));
+            found ->
+                topics.size() == 1 || found.isEmpty()
+                    ? completedFuture(found)
+                    : members.consumers(wish.group()).thenApply(all -> choose(wish, found, all)));
   }
 
-  /** The address may be that of a message in a deleted topic of the same name. */
-  private static Found check(Request request, ConsumedQueue at, FetchResponse found) {
-    if (found.getBatchesCount() == 0) {
-      throw notFound(request);
+  /**
+   * Several topics have the hash in the address. If neither the topics of the group nor the id
+   * decide between their messages, the group gets each of them again.
+   */
+  private static List<Found> choose(Wish wish, List<Found> found, List<Member> members) {
+    List<Found> ofGroup =
+        found.stream()
+            .filter(
+                one ->
+                    one.isConsumed()
+                        || members.stream()
+                            .anyMatch(member -> member.subscriptions().containsKey(one.topic())))
+            .toList();
+    if (ofGroup.isEmpty()) {
+      throw unknown("the consumer group is not known to consume the topic of the message");
     }
-    ReadBatch batch = found.getBatches(0);
-    StoredRecord record = StoredRecord.split(batch.getRecords()).get(0);
-    String id = record.head().getMessageId();
-    // Clients name a message without an id by its address.
-    String addressId = HexFormat.of().withUpperCase().toHexDigits(request.number("offset"));
-    if (request
-        .find("originMsgId")
-        .filter(named -> id.isEmpty() ? !named.endsWith(addressId) : !named.equals(id))
-        .isPresent()) {
-      throw notFound(request);
-    }
-    new Sources(request.scope(), at.topic())
-        .of(Pulled.sourceOf(batch), record.head())
-        .ifPresent(request.permit()::requireBodyFrom);
+    List<Found> named =
+        ofGroup.stream()
+            .filter(one -> wish.messageId().equals(Optional.of(one.messageId())))
+            .toList();
+    return named.isEmpty() ? ofGroup : named;
+  }
+
+  /** An address has the number of its own queue, not the id that clients see. */
+  private CompletableFuture<Optional<Found>> read(Wish wish, String topic, MessageAddress address) {
+    ServerContext home =
+        queues.homeOf(topic, address.queue()).orElseThrow(() -> RemotingContext.noTopic(topic));
+    var fetch =
+        FetchRequest.newBuilder().setTopic(topic).setQueue(address.queue()).setConfirmEnd(true);
+    // The address has only the low bits of the offset. The end of the queue supplies the others.
+    return QueueLookup.fetch(
+            home, fetch.clone().setOffset(address.lowOffset()).setConsumerGroup(wish.group()))
+        .thenCompose(
+            bounds -> {
+              OptionalLong offset = address.offsetBelow(bounds.getEndOffset());
+              if (offset.isEmpty()) {
+                return completedFuture(Optional.empty());
+              }
+              // Without the group, because a paused one would get no message.
+              fetch.setOffset(offset.getAsLong()).setMaxMessages(1);
+              ReadPermits permits = queues.permitsOf(home);
+              return permits
+                  .take()
+                  .thenCompose(permit -> QueueLookup.fetch(home, fetch))
+                  .thenApply(
+                      read ->
+                          read.getBatchesList().stream()
+                              .findFirst()
+                              .map(batch -> found(wish, topic, batch, bounds.getProgress())))
+                  .whenCompleteAsync(
+                      (found, failure) -> permits.release(), context.port().bodyReads());
+            });
+  }
+
+  private static Found found(Wish wish, String topic, ReadBatch batch, FetchProgress progress) {
+    Message head = StoredRecord.split(batch.getRecords()).get(0).head();
+    var sources = new Sources(wish.scope(), topic);
+    Optional<MessageSource> stored = Pulled.sourceOf(batch);
+    Placement at =
+        sources.placement(
+            stored, batch.getQueue(), batch.getFirstOffset(), batch.getStoreTimeMillis());
     return new Found(
-        batch.getFirstOffset(),
-        Placement.reconsumeTimes(at.topic(), batch.getSource().getReconsumeTimes(), record.head()));
+        topic,
+        at.queue(),
+        at.offset(),
+        head.getMessageId(),
+        Placement.reconsumeTimes(topic, at.reconsumeTimes(), head),
+        progress.hasCommittedOffset(),
+        sources.of(stored, head));
   }
 
-  /** The client then sends a copy of the message to its retry topic. */
+  private static <T> CompletableFuture<List<T>> all(List<CompletableFuture<T>> steps) {
+    return CompletableFuture.allOf(steps.toArray(CompletableFuture<?>[]::new))
+        .thenApply(done -> steps.stream().map(CompletableFuture::join).toList());
+  }
+
+  /** This broker may be behind the one that delivered the message. */
+  private static RemotingException unknown(String why) {
+    return new RemotingException(ResponseCode.NOT_AVAILABLE, why + ": send it back again");
+  }
+
+  /** A Java client then sends a copy of the message to its retry topic. */
   private static RemotingException notFound(Request request) {
     return new RemotingException(
         ResponseCode.SYSTEM_ERROR,
-        "the message at offset=%d is not stored, or is another one"
+        "the message at offset=%d is not stored: retention or an operator has deleted it"
             .formatted(request.number("offset")));
-  }
-
-  /** An address has the number of its own queue, whichever chain that is a part of. */
-  private static FetchRequest.Builder fetch(ConsumedQueue at) {
-    return FetchRequest.newBuilder().setTopic(at.topic()).setQueue(at.queue());
   }
 }

@@ -55,6 +55,11 @@ public record MessageAddress(boolean retry, int topicHash, int queue, long lowOf
         | lowOffset;
   }
 
+  /** Another message of the same queue. */
+  public MessageAddress at(long offset) {
+    return new MessageAddress(retry, topicHash, queue, offset & OFFSET_MASK);
+  }
+
   /** Whether the message may be in this topic. */
   public boolean isOf(String topic) {
     return topicHash == hash(topic) && retry == topic.startsWith(ResourceNames.RETRIES);

@@ -7,16 +7,19 @@ import io.keelmq.v1.Message;
  * What a reader learns about a message besides its record. Immutable.
  *
  * @param offset negative for a pending message
- * @param reconsumeTimes 0 unless a consumer has sent the message back
+ * @param reconsumeTimes as the state machine has counted them, or {@link #NOT_COUNTED}
  * @param sourceTopic in a retry or dead letter topic: the client's name of the topic from which the
  *     message was consumed. Empty elsewhere, and for a copy that a client has sent there
  */
 public record Placement(
     int queue, long offset, long storeMillis, int reconsumeTimes, String sourceTopic) {
 
+  /** The message was sent to its topic, and is neither sent back nor redelivered. */
+  static final int NOT_COUNTED = -1;
+
   /** A message in the topic to which it was sent. */
   public Placement(int queue, long offset, long storeMillis) {
-    this(queue, offset, storeMillis, 0, "");
+    this(queue, offset, storeMillis, NOT_COUNTED, "");
   }
 
   public Placement at(int otherQueue, long otherOffset) {
@@ -30,10 +33,7 @@ public record Placement(
    * @param sentBack as in a placement
    */
   public static int reconsumeTimes(String topic, int sentBack, Message head) {
-    boolean isCopy =
-        sentBack == 0
-            && (topic.startsWith(ResourceNames.RETRIES)
-                || topic.startsWith(ResourceNames.DEAD_LETTERS));
-    return isCopy ? Math.max(0, head.getReconsumeTimes()) : sentBack;
+    boolean isCopy = sentBack == NOT_COUNTED && ResourceNames.hasCopies(topic);
+    return Math.max(0, isCopy ? head.getReconsumeTimes() : sentBack);
   }
 }

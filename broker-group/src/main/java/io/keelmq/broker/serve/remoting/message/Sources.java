@@ -42,7 +42,7 @@ public record Sources(NameScope scope, String topic) {
         queue,
         offset,
         storeMillis,
-        stored.map(MessageSource::getReconsumeTimes).orElse(0),
+        stored.map(MessageSource::getReconsumeTimes).orElse(Placement.NOT_COUNTED),
         original(stored).map(scope::clientTopic).orElse(""));
   }
 

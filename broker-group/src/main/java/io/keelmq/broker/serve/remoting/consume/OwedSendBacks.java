@@ -1,0 +1,146 @@
+package io.keelmq.broker.serve.remoting.consume;
+
+import io.keelmq.broker.serve.remoting.message.MessageAddress;
+import io.keelmq.broker.state.model.Command;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
+import java.util.stream.Stream;
+
+/**
+ * The send-backs that are not stored yet, of clients that commit past a message whatever becomes of
+ * its send-back. Such a commit repeats the send-back first, and is left out if that fails. The
+ * queue's next owner then gets the message again.
+ *
+ * <p>Thread-safe: the lock guards the map and the debts in it. No call is made under it.
+ */
+final class OwedSendBacks implements Commits.Store {
+
+  /** Beyond it, the queue that was used least recently is forgotten. */
+  private static final int MAX_QUEUES = 4_096;
+
+  /** Of one queue. Further ones are kept as a range, and all its messages are sent back. */
+  static final int MAX_OFFSETS = 128;
+
+  /** Stores a send-back. It does not throw, and fails only if a repeat may succeed. */
+  @FunctionalInterface
+  interface Attempt {
+    CompletableFuture<Boolean> store(MessageAddress address);
+  }
+
+  /**
+   * @param start the address of the queue's offset 0
+   */
+  private record Key(String group, MessageAddress start) {}
+
+  /** Has the low bits of offsets, as addresses do. */
+  private static final class Debt {
+    final TreeSet<Long> offsets = new TreeSet<>();
+    long restFrom;
+    long restTo;
+    Attempt attempt;
+
+    void add(long offset) {
+      if (offsets.size() < MAX_OFFSETS) {
+        offsets.add(offset);
+      } else {
+        boolean isFirst = restFrom == restTo;
+        restFrom = isFirst ? offset : Math.min(restFrom, offset);
+        restTo = isFirst ? offset + 1 : Math.max(restTo, offset + 1);
+      }
+    }
+
+    void remove(long offset) {
+      offsets.remove(offset);
+      while (restFrom < restTo && offsets.size() < MAX_OFFSETS) {
+        offsets.add(restFrom++);
+      }
+    }
+  }
+
+  private final Commits.Store store;
+  private final Map<Key, Debt> debts = new LinkedHashMap<>(16, 0.75f, true);
+
+  OwedSendBacks(Commits.Store store) {
+    this.store = store;
+  }
+
+  /** The send-back is owed from its arrival, because the client waits for only 3 s. */
+  CompletableFuture<Boolean> attempt(String group, MessageAddress address, Attempt attempt) {
+    var key = new Key(group, address.at(0));
+    synchronized (this) {
+      Debt debt = debts.computeIfAbsent(key, first -> new Debt());
+      debt.attempt = attempt;
+      debt.add(address.lowOffset());
+      if (debts.size() > MAX_QUEUES) {
+        debts.remove(debts.keySet().iterator().next());
+      }
+    }
+    return pay(key, address.lowOffset(), attempt);
+  }
+
+  @Override
+  public CompletableFuture<Void> commit(String group, String topic, List<Command.Commit> commits) {
+    Function<Command.Commit, Key> keys =
+        commit -> new Key(group, MessageAddress.of(topic, commit.queue(), 0));
+    return CompletableFuture.allOf(
+            commits.stream()
+                .filter(commit -> passesDebt(keys.apply(commit), commit))
+                .flatMap(commit -> repeat(keys.apply(commit)))
+                .toArray(CompletableFuture<?>[]::new))
+        // The debts show which of the repeats have failed.
+        .exceptionally(failure -> null)
+        .thenCompose(
+            repeated ->
+                store.commit(
+                    group,
+                    topic,
+                    commits.stream()
+                        .filter(commit -> !passesDebt(keys.apply(commit), commit))
+                        .toList()));
+  }
+
+  private synchronized boolean passesDebt(Key key, Command.Commit commit) {
+    Debt debt = debts.get(key);
+    if (debt == null) {
+      return false;
+    }
+    long lowest =
+        Math.min(
+            debt.offsets.first(), debt.restFrom < debt.restTo ? debt.restFrom : Long.MAX_VALUE);
+    return key.start().at(lowest).offsetBelow(commit.offset()).isPresent();
+  }
+
+  private Stream<CompletableFuture<Boolean>> repeat(Key key) {
+    List<Long> offsets;
+    Attempt attempt;
+    synchronized (this) {
+      Debt debt = debts.getOrDefault(key, new Debt());
+      offsets = List.copyOf(debt.offsets);
+      attempt = debt.attempt;
+    }
+    return offsets.stream().map(offset -> pay(key, offset, attempt));
+  }
+
+  private CompletableFuture<Boolean> pay(Key key, long offset, Attempt attempt) {
+    return attempt
+        .store(key.start().at(offset))
+        .thenApply(
+            isStored -> {
+              paid(key, offset);
+              return isStored;
+            });
+  }
+
+  private synchronized void paid(Key key, long offset) {
+    debts.computeIfPresent(
+        key,
+        (same, debt) -> {
+          debt.remove(offset);
+          return debt.offsets.isEmpty() ? null : debt;
+        });
+  }
+}
