@@ -5,6 +5,7 @@ import static io.keelmq.operate.Operator.eventually;
 import static io.keelmq.remoting.RequestCode.GET_ROUTE;
 import static io.keelmq.remoting.RequestCode.HEARTBEAT;
 import static io.keelmq.remoting.RequestCode.LIST_MEMBERS;
+import static io.keelmq.remoting.RequestCode.LOCK_QUEUES;
 import static io.keelmq.remoting.RequestCode.MEMBERS_CHANGED;
 import static io.keelmq.remoting.RequestCode.SET_OFFSET;
 import static io.keelmq.remoting.RequestCode.UNREGISTER;
@@ -12,6 +13,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
+import com.google.protobuf.ByteString;
 import io.keelmq.client.KeelClient;
 import io.keelmq.client.RequestRejected;
 import io.keelmq.client.doctor.Examination;
@@ -21,9 +23,11 @@ import io.keelmq.embedded.TestCluster;
 import io.keelmq.embedded.TestClusters;
 import io.keelmq.local.Node;
 import io.keelmq.remoting.RemotingJson;
+import io.keelmq.testing.FreePorts;
 import io.keelmq.testing.RemotingTestClient;
 import io.keelmq.testing.RemotingTestClient.Received;
 import io.keelmq.v1.Backlog;
+import io.keelmq.v1.ConsumerGroup;
 import io.keelmq.v1.ConsumerGroupKind;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -33,6 +37,7 @@ import java.time.InstantSource;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Supplier;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -52,6 +57,7 @@ class RemotingMembersTest {
   void membersAtDifferentBrokersAreOneGroup() throws IOException {
     var settings = new HashMap<>(TestClusters.STEADY_LEADER);
     settings.put("problem.age", "100ms");
+    settings.put("remoting.address", "127.0.0.1:" + FreePorts.next());
     TestCluster cluster = clusters.create(settings).start();
     List<Node> followers = cluster.followers();
     try (KeelClient client =
@@ -65,7 +71,14 @@ class RemotingMembersTest {
         var b = RemotingTestClient.connect(followers.get(1).client().port())) {
       socket.setSoTimeout(SILENCE_MILLIS);
       client.admin().createTopic("orders", 2);
-      client.admin().createConsumerGroup("billing", ConsumerGroupKind.OFFSET);
+      client
+          .admin()
+          .createConsumerGroup(
+              ConsumerGroup.newBuilder()
+                  .setConsumerGroup("billing")
+                  .setKind(ConsumerGroupKind.LEASE)
+                  .setMaxAttempts(2)
+                  .build());
       Runnable heartbeats =
           () -> {
             heartbeat(a, "a", "paid");
@@ -89,6 +102,7 @@ class RemotingMembersTest {
           });
 
       assertTheDoctorNamesRefusals(cluster, client, a);
+      assertALockFollowsItsClient(followers.get(0).client().port());
 
       client.admin().transferLeadership("", followers.get(0).id());
       eventually(
@@ -144,9 +158,42 @@ class RemotingMembersTest {
                 "keelmq topic create",
                 "COMMIT_IGNORED, subject=billing",
                 "client a at 127.0.0.1",
-                "commitOffset=-5"));
+                "commitOffset=-5",
+                "NOT_SUPPORTED, subject=billing",
+                "2 attempts"));
     client.admin().createTopic("typo", 1);
     eventually(() -> assertFalse(findings(client).contains("TOPIC_MISSING")));
+  }
+
+  /** A load balancer with two nodes connects from two addresses. */
+  private static void assertALockFollowsItsClient(int port) throws IOException {
+    InetAddress broker = InetAddress.getLoopbackAddress();
+    for (String from : List.of("127.0.0.1", "127.0.0.2")) {
+      try (var socket = new Socket(broker, port, InetAddress.getByName(from), 0);
+          var connection = new RemotingTestClient(socket)) {
+        socket.setSoTimeout(SILENCE_MILLIS);
+        assertEquals(1, lock(connection, "owner"), from);
+        assertEquals(0, lock(connection, "other"), from);
+      }
+    }
+  }
+
+  private static int lock(RemotingTestClient connection, String clientId) {
+    RemotingJson queue =
+        new RemotingJson().put("topic", "orders").put("brokerName", "keelmq").put("queueId", 0);
+    byte[] body =
+        new RemotingJson()
+            .put("consumerGroup", "orderly")
+            .put("clientId", clientId)
+            .put("mqSet", List.of(queue))
+            .bytes()
+            .toByteArray();
+    var answer = new AtomicReference<Received>();
+    eventually(
+        () -> answer.set(inTime(() -> connection.call(LOCK_QUEUES.number(), Map.of(), body))));
+    return RemotingJson.parse(ByteString.copyFromUtf8(answer.get().text()))
+        .objects("lockOKMQSet")
+        .size();
   }
 
   private static String findings(KeelClient client) {

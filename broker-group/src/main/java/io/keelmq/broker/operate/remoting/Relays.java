@@ -38,7 +38,8 @@ record Relays(ClientDirectory members) {
     return clients(request.group("consumerGroup"), request.find("clientId"))
         .thenCompose(
             ids ->
-                members.ask(
+                members.askMember(
+                    request.group("consumerGroup"),
                     ids.get(0),
                     RequestCode.GET_RUNNING_INFO,
                     fields,
@@ -51,7 +52,8 @@ record Relays(ClientDirectory members) {
     return clients(request.group("consumerGroup"), request.find("clientId"))
         .thenCompose(
             ids ->
-                members.ask(
+                members.askMember(
+                    request.group("consumerGroup"),
                     ids.get(0),
                     RequestCode.CONSUME_DIRECTLY,
                     Map.of(
@@ -68,10 +70,11 @@ record Relays(ClientDirectory members) {
     Map<String, String> fields =
         Map.of("topic", request.text("topic"), "group", request.text("group"));
     return clients(request.group("group"), request.find("clientAddr"))
-        .thenCompose(ids -> offsets(ids, fields));
+        .thenCompose(ids -> offsets(request.group("group"), ids, fields));
   }
 
-  private CompletableFuture<Answer> offsets(List<String> ids, Map<String, String> fields) {
+  private CompletableFuture<Answer> offsets(
+      String group, List<String> ids, Map<String, String> fields) {
     if (ids.size() > MAX_ASKED) {
       throw ToolCluster.refusal("the group has more than " + MAX_ASKED + " members: name one");
     }
@@ -80,7 +83,8 @@ record Relays(ClientDirectory members) {
       tables.put(
           id,
           members
-              .ask(id, RequestCode.REPORT_OFFSETS, fields, ByteString.EMPTY, QUERY_TIMEOUT)
+              .askMember(
+                  group, id, RequestCode.REPORT_OFFSETS, fields, ByteString.EMPTY, QUERY_TIMEOUT)
               .thenApply(answer -> offsetTable(id, answer)));
     }
     return CompletableFuture.allOf(tables.values().toArray(CompletableFuture<?>[]::new))

@@ -4,6 +4,7 @@ package io.keelmq.broker.state.model;
  * The member of a consumer group that locks a queue. Processes in containers often share a client
  * id, so the address is part of the identity.
  *
- * @param address the host from which the member connects, without a port
+ * @param address the host from which the member connects, without a port. Behind a stable address
+ *     it is the user instead, or empty
  */
 public record LockOwner(String clientId, String address) {}

@@ -27,7 +27,12 @@ import java.util.concurrent.TimeUnit;
  * The queue locks of orderly consumers. A lock outlives its connection, because its owner goes on
  * consuming. Runs on the loops of the connections.
  */
-record Locks(OffsetCalls calls, QueueLookup lookup, Offsets offsets, ClientDirectory members) {
+record Locks(
+    OffsetCalls calls,
+    QueueLookup lookup,
+    Offsets offsets,
+    ClientDirectory members,
+    boolean hasStableAddress) {
 
   /** A client waits this long for its locks. */
   private static final long CLIENT_WAITS_MILLIS = 1_000;
@@ -35,7 +40,7 @@ record Locks(OffsetCalls calls, QueueLookup lookup, Offsets offsets, ClientDirec
   /** The body of a lock or unlock, with the client's queues by the cluster's names of topics. */
   private record Asked(String group, LockOwner owner, Map<String, List<MessageQueue>> queues) {
 
-    static Asked of(Request request) {
+    static Asked of(Request request, String origin) {
       RemotingJson body = RemotingJson.parse(request.body());
       var queues = new TreeMap<String, List<MessageQueue>>();
       for (RemotingJson each : body.objects("mqSet")) {
@@ -49,8 +54,7 @@ record Locks(OffsetCalls calls, QueueLookup lookup, Offsets offsets, ClientDirec
       }
       return new Asked(
           ConsumedQueue.checkGroup(request.scope().group(body.text("consumerGroup"))),
-          new LockOwner(
-              body.text("clientId"), request.connection().remote().getAddress().getHostAddress()),
+          new LockOwner(body.text("clientId"), origin),
           queues);
     }
 
@@ -61,7 +65,7 @@ record Locks(OffsetCalls calls, QueueLookup lookup, Offsets offsets, ClientDirec
 
   /** A client takes a queue that is missing from the answer for lost, so it gets none in doubt. */
   CompletionStage<Answer> lock(Request request) {
-    Asked asked = Asked.of(request);
+    Asked asked = Asked.of(request, origin(request));
     Connection connection = request.connection();
     Sessions sessions = Sessions.of(connection);
     members.locked(connection, asked.group());
@@ -90,7 +94,7 @@ record Locks(OffsetCalls calls, QueueLookup lookup, Offsets offsets, ClientDirec
               }
               if (Failures.mayPass(failure)) {
 
-                return Answer.SILENCE;
+                return request.unanswered(RemotingErrors.of(failure));
               }
               return Failures.isConflict(failure)
                   ? Failures.conflict(asked.group()).answer()
@@ -99,7 +103,7 @@ record Locks(OffsetCalls calls, QueueLookup lookup, Offsets offsets, ClientDirec
   }
 
   CompletionStage<Answer> unlock(Request request) {
-    Asked asked = Asked.of(request);
+    Asked asked = Asked.of(request, origin(request));
     Sessions sessions = Sessions.of(request.connection());
     return CompletableFuture.allOf(
             asked.queues().keySet().stream()
@@ -126,6 +130,13 @@ record Locks(OffsetCalls calls, QueueLookup lookup, Offsets offsets, ClientDirec
         (by, queues) -> {
           var unused = free(sessions, group, by.getKey(), by.getValue(), queues);
         });
+  }
+
+  /** Behind a load balancer, each connection of a client can come from another address. */
+  private String origin(Request request) {
+    return hasStableAddress
+        ? request.permit().user()
+        : request.connection().remote().getAddress().getHostAddress();
   }
 
   private CompletableFuture<Boolean> isBroadcast(Connection connection, Asked asked) {

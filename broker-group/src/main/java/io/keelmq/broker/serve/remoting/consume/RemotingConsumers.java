@@ -38,7 +38,8 @@ public final class RemotingConsumers implements Function<GrpcServers.Shared, Grp
     this.commits = new Commits(owed, context.port()::callLater);
     this.offsets = new Offsets(context, calls, queues, commits, resets, members);
     this.pulls = new Pulls(context, queues, offsets, resets, members);
-    this.locks = new Locks(calls, queues, offsets, members);
+    this.locks =
+        new Locks(calls, queues, offsets, members, context.options().stableAddress().isPresent());
     this.sendBacks = new SendBacks(context, calls, queues, members, owed);
     // Some consumers send failed messages to the IP address that a pull gave them.
     context.options().stableAddress().ifPresent(context.port().hostNames()::keep);

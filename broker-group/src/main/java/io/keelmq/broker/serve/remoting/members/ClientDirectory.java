@@ -98,12 +98,22 @@ public interface ClientDirectory {
   CompletableFuture<Map<String, List<Client>>> producers(String producerGroup);
 
   /**
-   * Sends a request to a client at any broker, at most once.
+   * Sends a request to a client at any broker, at most once. If several users announce the id, it
+   * goes to the one who did so first.
    *
    * @return the client's answer. It fails with {@code CONSUMER_OFFLINE} if the client is not
    *     connected, and with another code if it does not answer in time
    */
   CompletableFuture<Answer> ask(
+      String clientId,
+      RequestCode code,
+      Map<String, String> fields,
+      ByteString body,
+      Duration timeout);
+
+  /** As {@link #ask}, for the client with that id that is a member of a consumer group. */
+  CompletableFuture<Answer> askMember(
+      String group,
       String clientId,
       RequestCode code,
       Map<String, String> fields,

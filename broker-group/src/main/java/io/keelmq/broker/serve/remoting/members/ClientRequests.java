@@ -52,8 +52,13 @@ final class ClientRequests {
     this.brokers = brokers;
   }
 
-  /** See {@link ClientDirectory#ask}. */
+  /**
+   * See {@link ClientDirectory#askMember}.
+   *
+   * @param group empty: as {@link ClientDirectory#ask}
+   */
   CompletableFuture<Answer> ask(
+      String group,
       String clientId,
       RequestCode code,
       Map<String, String> fields,
@@ -62,18 +67,25 @@ final class ClientRequests {
     ClientsCall call =
         call(code, fields, body)
             .addClientIds(clientId)
+            .setConsumerGroup(group)
             .setTimeoutMillis(Math.max(1, Math.min(timeout.toMillis(), LONGEST.toMillis())))
             .build();
-    return deliver(call)
+    // Only the leader knows which user has announced the id first.
+    boolean needsOwner =
+        group.isEmpty()
+            && local.ofClient(clientId).stream().noneMatch(session -> session.user().isEmpty());
+    return (needsOwner
+            ? CompletableFuture.completedFuture(ClientsAnswer.getDefaultInstance())
+            : deliver(call))
         .thenCompose(
             here ->
                 here.getReached() > 0
                     ? CompletableFuture.completedFuture(here)
-                    : bounded(() -> askElsewhere(call)))
+                    : bounded(() -> askByRoster(call)))
         .thenApply(answer -> answer(clientId, answer));
   }
 
-  private CompletableFuture<ClientsAnswer> askElsewhere(ClientsCall call) {
+  private CompletableFuture<ClientsAnswer> askByRoster(ClientsCall call) {
     return roster
         .apply(FindClientsRequest.newBuilder().setClientId(call.getClientIds(0)).build())
         .thenCompose(
@@ -83,7 +95,9 @@ final class ClientRequests {
                         .map(FoundClients.Found::getBroker)
                         .distinct()
                         .toList(),
-                    call));
+                    call.getConsumerGroup().isEmpty()
+                        ? call.toBuilder().setUser(found.getOwner()).build()
+                        : call));
   }
 
   /** Goes on only if the client was not reached: it must not get a request twice. */
@@ -119,7 +133,10 @@ final class ClientRequests {
         () ->
             roster
                 .apply(FindClientsRequest.newBuilder().setConsumerGroup(group).build())
-                .thenCompose(found -> sendToEach(found, call(code, fields, body).build())));
+                .thenCompose(
+                    found ->
+                        sendToEach(
+                            found, call(code, fields, body).setConsumerGroup(group).build())));
   }
 
   private CompletableFuture<Integer> sendToEach(FoundClients found, ClientsCall call) {
@@ -146,7 +163,10 @@ final class ClientRequests {
   /** Sends a request to clients of this broker. */
   CompletableFuture<ClientsAnswer> deliver(ClientsCall call) {
     List<Connection> connections =
-        call.getClientIdsList().stream().map(this::connection).flatMap(Optional::stream).toList();
+        call.getClientIdsList().stream()
+            .map(id -> connection(id, call))
+            .flatMap(Optional::stream)
+            .toList();
     Optional<RequestCode> code = RequestCode.of(call.getCode());
     if (connections.isEmpty() || code.isEmpty()) {
       return CompletableFuture.completedFuture(ClientsAnswer.getDefaultInstance());
@@ -162,8 +182,13 @@ final class ClientRequests {
         ClientsAnswer.newBuilder().setReached(reached).build());
   }
 
-  private Optional<Connection> connection(String clientId) {
-    return local.ofClient(clientId).stream().findFirst().map(session -> session.connection);
+  private Optional<Connection> connection(String clientId, ClientsCall call) {
+    String group = call.getConsumerGroup();
+    return local.ofClient(clientId).stream()
+        .filter(session -> call.getUser().isEmpty() || call.getUser().equals(session.user()))
+        .filter(session -> group.isEmpty() || session.member(group).isPresent())
+        .findFirst()
+        .map(session -> session.connection);
   }
 
   private static CompletableFuture<ClientsAnswer> await(

@@ -74,6 +74,7 @@ final class ClientRoster {
   }
 
   private final LongSupplier nanos;
+  private final ClientIdOwners owners;
   private final Map<Long, Run> runs = new HashMap<>();
   private final Map<String, Set<Entry>> byClientId = new HashMap<>();
   private final Map<String, Map<Entry, ReportedConsumer>> byGroup = new TreeMap<>();
@@ -90,6 +91,9 @@ final class ClientRoster {
 
   ClientRoster(LongSupplier nanos) {
     this.nanos = nanos;
+    this.owners =
+        new ClientIdOwners(
+            nanos, id -> ofClient(id).stream().map(entry -> entry.connection).toList());
   }
 
   synchronized Outcome apply(ClientReport report) {
@@ -147,7 +151,7 @@ final class ClientRoster {
       return;
     }
     for (Entry other : List.copyOf(ofClient(old.connection.getClientId()))) {
-      if (isSilent(other.run)) {
+      if (isSilent(other.run) && other.connection.getUser().equals(old.connection.getUser())) {
         remove(other).run.hasGaps = true;
       }
     }
@@ -275,7 +279,10 @@ final class ClientRoster {
                 }
               });
       case PRODUCER_GROUP -> addProducers(found, request.getProducerGroup());
-      case CLIENT_ID -> addSorted(found, ofClient(request.getClientId()), all -> bare(all).build());
+      case CLIENT_ID -> {
+        found.setOwner(owners.of(request.getClientId()));
+        addSorted(found, ofClient(request.getClientId()), all -> bare(all).build());
+      }
       case OF_NOT_SET -> {}
     }
     return found.build();
@@ -322,6 +329,7 @@ final class ClientRoster {
     entry.run.entries.put(entry.connection.getId(), entry);
     bytes += entry.connection.getSerializedSize();
     byClientId.computeIfAbsent(entry.connection.getClientId(), first -> new HashSet<>()).add(entry);
+    owners.added(entry.connection);
     for (ReportedConsumer consumer : entry.connection.getConsumersList()) {
       byGroup.computeIfAbsent(consumer.getGroup(), first -> new HashMap<>()).put(entry, consumer);
       touched.add(consumer.getGroup());
@@ -334,6 +342,7 @@ final class ClientRoster {
     byClientId.computeIfPresent(
         entry.connection.getClientId(),
         (id, entries) -> entries.remove(entry) && entries.isEmpty() ? null : entries);
+    owners.removed(entry.connection);
     for (String group : groups(entry)) {
       byGroup.computeIfPresent(
           group,

@@ -6,6 +6,7 @@ import io.keelmq.remoting.Connection;
 import io.keelmq.remoting.RemotingException;
 import io.keelmq.remoting.ResponseCode;
 import java.time.Duration;
+import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
@@ -59,6 +60,7 @@ final class LocalClients {
   }
 
   private final LongSupplier nanos;
+  private final InstantSource wall;
   private final Duration heldAfter;
   private final Reporter reporter;
   private final Listener listener;
@@ -73,8 +75,14 @@ final class LocalClients {
   /**
    * @param heldAfter how long an offset may stay the same
    */
-  LocalClients(LongSupplier nanos, Duration heldAfter, Reporter reporter, Listener listener) {
+  LocalClients(
+      LongSupplier nanos,
+      InstantSource wall,
+      Duration heldAfter,
+      Reporter reporter,
+      Listener listener) {
     this.nanos = nanos;
+    this.wall = wall;
     this.heldAfter = heldAfter;
     this.reporter = reporter;
     this.listener = listener;
@@ -111,6 +119,9 @@ final class LocalClients {
         session -> {
           if (!session.isClosed) {
             checkSize(session, announced);
+            if (session.announced.filter(announced::hasIdAndUserOf).isEmpty()) {
+              session.claimedMillis = wall.millis();
+            }
             session.heartbeatNanos = nanos.getAsLong();
             announce(session, Optional.of(announced));
           }

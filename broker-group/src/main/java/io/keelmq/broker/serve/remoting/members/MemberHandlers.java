@@ -1,5 +1,6 @@
 package io.keelmq.broker.serve.remoting.members;
 
+import io.keelmq.broker.serve.remoting.RemotingErrors;
 import io.keelmq.broker.serve.remoting.members.Session.Announced;
 import io.keelmq.broker.state.model.FilterText;
 import io.keelmq.broker.state.model.Limits;
@@ -7,10 +8,12 @@ import io.keelmq.common.ResourceNames;
 import io.keelmq.remoting.Answer;
 import io.keelmq.remoting.Connection;
 import io.keelmq.remoting.Heartbeat;
+import io.keelmq.remoting.Permit;
 import io.keelmq.remoting.RemotingException;
 import io.keelmq.remoting.RemotingJson;
 import io.keelmq.remoting.Request;
 import io.keelmq.remoting.ResponseCode;
+import io.keelmq.v1.ClientRefusal.Cause;
 import io.keelmq.v1.ListMemberIdsRequest;
 import io.keelmq.v1.MemberIds;
 import java.util.HashMap;
@@ -33,6 +36,7 @@ record MemberHandlers(
     LocalClients local,
     Reporter reporter,
     MissingTopics missing,
+    HeartbeatChecks checks,
     Function<ListMemberIdsRequest, CompletableFuture<MemberIds>> leader,
     ClientDirectory.LeaveListener leaving) {
 
@@ -44,13 +48,15 @@ record MemberHandlers(
   /** The answer follows the report, so that the client finds itself in the next list. */
   CompletionStage<Answer> heartbeat(Request request) {
     Announced announced = announced(request);
+    Optional<Announced> before = local.session(request.connection()).announced;
     local.heartbeat(request.connection(), announced);
     announced
         .consumers()
         .forEach(
             (group, member) ->
                 member.subscriptions().keySet().forEach(topic -> missing.subscribed(group, topic)));
-    return afterReport();
+    CompletableFuture<Void> reported = reporter.flush();
+    return after(CompletableFuture.allOf(reported, checks.check(before, announced, reported)));
   }
 
   private static Announced announced(Request request) {
@@ -71,9 +77,19 @@ record MemberHandlers(
             request.frame().version());
     var consumers = new HashMap<String, Member>();
     // An invalid name must not stop the other consumers of the process.
-    heartbeat.consumers().stream()
-        .filter(each -> ResourceNames.isConsumerGroup(each.group()))
-        .forEach(each -> consumers.put(each.group(), member(client, each)));
+    for (Heartbeat.Consumer each : heartbeat.consumers()) {
+      if (ResourceNames.isConsumerGroup(each.group())) {
+        consumers.put(each.group(), member(request.permit(), client, each));
+      } else {
+        request
+            .permit()
+            .ignored(
+                Cause.SUBSCRIPTION_REFUSED,
+                "",
+                each.group(),
+                "the name of the group: expected " + ResourceNames.CONSUMER_GROUP_RULE);
+      }
+    }
     return new Announced(
         client,
         request.scope(),
@@ -82,10 +98,15 @@ record MemberHandlers(
         Set.copyOf(heartbeat.producerGroups()));
   }
 
-  private static Member member(Client client, Heartbeat.Consumer consumer) {
+  private static Member member(Permit permit, Client client, Heartbeat.Consumer consumer) {
     var subscriptions = new HashMap<String, Member.Subscribed>();
     for (Heartbeat.Subscription each : consumer.subscriptions()) {
       if (!Presence.isRetryTopic(each.topic()) && !ResourceNames.isTopic(each.topic())) {
+        permit.ignored(
+            Cause.SUBSCRIPTION_REFUSED,
+            each.topic(),
+            consumer.group(),
+            "the name of the topic: expected " + ResourceNames.TOPIC_RULE);
         continue;
       }
       var kind = each.expressionType().equals("SQL92") ? FilterText.Kind.SQL : FilterText.Kind.TAG;
@@ -108,13 +129,12 @@ record MemberHandlers(
     Optional<Member> member = group.flatMap(local.session(connection)::member);
     local.unregister(connection, group, request.find("producerGroup"));
     member.ifPresent(gone -> leaving.left(connection, group.get(), gone));
-    return afterReport();
+    return after(reporter.flush());
   }
 
   /** Without a leader the report is repeated later. An error would tell the client nothing. */
-  private CompletionStage<Answer> afterReport() {
-    return reporter
-        .flush()
+  private static CompletionStage<Answer> after(CompletableFuture<Void> report) {
+    return report
         .thenApply(reported -> Answer.OK)
         .completeOnTimeout(Answer.OK, PATIENCE_MILLIS, TimeUnit.MILLISECONDS);
   }
@@ -146,7 +166,11 @@ record MemberHandlers(
         connection,
         leader
             .apply(question.build())
-            .handle((ids, failure) -> failure == null ? list(ids, asker) : Answer.SILENCE));
+            .handle(
+                (ids, failure) ->
+                    failure == null
+                        ? list(ids, asker)
+                        : request.unanswered(RemotingErrors.of(failure))));
   }
 
   /** A client that misses itself drops all its queues, so it is listed before its report is. */

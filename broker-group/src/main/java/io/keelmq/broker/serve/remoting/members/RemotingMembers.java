@@ -4,6 +4,9 @@ import com.google.protobuf.ByteString;
 import io.grpc.ServerServiceDefinition;
 import io.keelmq.broker.serve.api.GrpcServers;
 import io.keelmq.broker.serve.remoting.RemotingContext;
+import io.keelmq.broker.serve.rpc.ServerContext;
+import io.keelmq.broker.state.model.ConsumerGroupSettings;
+import io.keelmq.broker.state.model.ConsumptionKind;
 import io.keelmq.broker.state.model.Effect;
 import io.keelmq.broker.state.model.FilterText;
 import io.keelmq.remoting.Answer;
@@ -69,11 +72,12 @@ public final class RemotingMembers implements ClientDirectory {
     this.context = context;
     this.brokers = new Brokers(context);
     this.reporter = new Reporter(brokers.self(), new SecureRandom()::nextLong, this::send);
-    this.local = new LocalClients(context.port().nanoClock(), problemAge, reporter, events);
+    this.local =
+        new LocalClients(context.port().nanoClock(), context.wall(), problemAge, reporter, events);
     this.leader = new RosterLeader(context, problemAge, events);
     this.requests = new ClientRequests(local, this::find, this::deliver);
     this.filters = new PullFilters(this::consumers, context.port().nanoClock());
-    this.missing = new MissingTopics(topic -> context.groups().topic(topic).isPresent());
+    this.missing = new MissingTopics(this::exists);
   }
 
   public void addTo(Handlers handlers) {
@@ -82,6 +86,7 @@ public final class RemotingMembers implements ClientDirectory {
             local,
             reporter,
             missing,
+            new HeartbeatChecks(this::exists, this::unusedSettings, this::find),
             this::memberIds,
             (connection, group, member) ->
                 leaveListeners.forEach(listener -> listener.left(connection, group, member)));
@@ -235,7 +240,18 @@ public final class RemotingMembers implements ClientDirectory {
       Map<String, String> fields,
       ByteString body,
       Duration timeout) {
-    return requests.ask(clientId, code, fields, body, timeout);
+    return requests.ask("", clientId, code, fields, body, timeout);
+  }
+
+  @Override
+  public CompletableFuture<Answer> askMember(
+      String group,
+      String clientId,
+      RequestCode code,
+      Map<String, String> fields,
+      ByteString body,
+      Duration timeout) {
+    return requests.ask(group, clientId, code, fields, body, timeout);
   }
 
   @Override
@@ -248,6 +264,36 @@ public final class RemotingMembers implements ClientDirectory {
   public void rebalance(String group) {
     reporter.rebalance(group);
     reporter.report();
+  }
+
+  private boolean exists(String topic) {
+    return context.groups().topic(topic).isPresent();
+  }
+
+  /** Each broker group has a copy of all consumer groups, so any local replica knows them. */
+  private CompletableFuture<Optional<ConsumerGroupSettings>> unusedSettings(String group) {
+    var found = new CompletableFuture<Optional<ConsumerGroupSettings>>();
+    context
+        .port()
+        .call(
+            () -> found.completeAsync(() -> readUnusedSettings(group), Runnable::run),
+            full -> found.complete(Optional.empty()));
+    return found;
+  }
+
+  private Optional<ConsumerGroupSettings> readUnusedSettings(String group) {
+    var states =
+        context.groups().hosted().stream()
+            .flatMap(name -> context.groups().context(name).stream())
+            .filter(ServerContext::initialized)
+            .map(hosted -> hosted.replica().state())
+            .toList();
+    return states.stream()
+        .flatMap(state -> state.consumerGroup(group).stream())
+        .map(its -> its.settings())
+        .filter(settings -> settings.kind() == ConsumptionKind.LEASE)
+        .findFirst()
+        .filter(settings -> states.stream().allMatch(state -> state.progress(group).isEmpty()));
   }
 
   private CompletableFuture<ClientReportResponse> send(ClientReport report) {

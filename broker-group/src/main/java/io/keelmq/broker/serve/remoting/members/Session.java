@@ -45,6 +45,10 @@ final class Session {
       producerGroups = Collections.unmodifiableSet(new TreeSet<>(producerGroups));
     }
 
+    boolean hasIdAndUserOf(Announced other) {
+      return client.id().equals(other.client.id()) && permit.user().equals(other.permit.user());
+    }
+
     Announced without(Optional<String> consumerGroup, Optional<String> producerGroup) {
       var otherConsumers = new TreeMap<>(consumers);
       var otherProducers = new TreeSet<>(producerGroups);
@@ -75,6 +79,9 @@ final class Session {
   /** Its part of the broker's limit. */
   int bytes;
 
+  /** When its user first announced its client id. */
+  long claimedMillis;
+
   long heartbeatNanos;
   long closedNanos;
 
@@ -89,6 +96,11 @@ final class Session {
     this.connection = connection;
     this.id = id;
     this.queues = queues;
+  }
+
+  /** Empty without users, and before the first heartbeat. */
+  String user() {
+    return announced.map(heartbeat -> heartbeat.permit().user()).orElse("");
   }
 
   Optional<Member> member(String group) {
@@ -137,6 +149,8 @@ final class Session {
             .setLanguage(client.language())
             .setVersion(client.version())
             .setQuiet(quiet)
+            .setUser(heartbeat.permit().user())
+            .setClaimedMillis(claimedMillis)
             .addAllProducerGroups(heartbeat.producerGroups());
     heartbeat.consumers().forEach((group, member) -> report.addConsumers(describe(group, member)));
     return report.build();

@@ -315,6 +315,73 @@ class ClientRosterTest {
   }
 
   @Test
+  void aClientIdBelongsToItsFirstUserAtAllBrokersAndUnderANewLeader() {
+    Peer anna = announce(cluster.two, "anna", GROUP);
+    Peer beside = announce(cluster.two, "eve", "other");
+    Peer elsewhere = announce(cluster.one, "eve", "other");
+
+    assertFalse(ask("a").isDone());
+    cluster.roster = new ClientRoster(() -> cluster.nanos);
+    cluster.pass(1);
+    assertFalse(ask("a").isDone());
+
+    assertEquals(2, anna.connection.calls.size());
+    assertEquals(List.of(), anna.ignored);
+    for (Peer eve : List.of(beside, elsewhere)) {
+      assertEquals(List.of(), eve.connection.calls);
+      assertEquals(List.of("CLIENT_ID_TAKEN"), eve.ignored);
+    }
+  }
+
+  @Test
+  void anOwnerKeepsItsIdWhileItReconnectsButNotForEver() {
+    Peer anna = announce(cluster.two, "anna", GROUP);
+    Peer eve = announce(cluster.one, "eve", "other");
+
+    anna.connection.close();
+    assertTrue(ask("a").isCompletedExceptionally());
+    Peer again = announce(cluster.one, "anna", GROUP);
+    assertFalse(ask("a").isDone());
+    assertEquals(1, again.connection.calls.size());
+
+    again.connection.close();
+    cluster.pass((int) LocalClients.SILENCE.toSeconds(), eve::beat);
+    assertFalse(ask("a").isDone());
+    assertEquals(1, eve.connection.calls.size());
+  }
+
+  @Test
+  void requestsForAMemberReachNoOtherClientWithItsId() {
+    Peer eve = announce(cluster.one, "eve", "other");
+    Peer anna = announce(cluster.one, "anna", GROUP);
+    eve.beat().connection.notices.clear();
+    anna.connection.notices.clear();
+    ClientRequests requests = cluster.one.requests;
+
+    requests.sendToGroup(GROUP, RequestCode.OFFSETS_RESET, Map.of(), ByteString.EMPTY).join();
+    var unused =
+        requests.ask(
+            GROUP,
+            "a",
+            RequestCode.CONSUME_DIRECTLY,
+            Map.of(),
+            ByteString.EMPTY,
+            Duration.ofSeconds(1));
+
+    assertEquals(List.of("220 {}"), anna.connection.notices);
+    assertEquals(1, anna.connection.calls.size());
+    assertEquals(List.of(), eve.connection.notices);
+  }
+
+  @Test
+  void reportsSubscriptionsThatGetNothing() {
+    assertEquals(
+        List.of("SUBSCRIPTION_REFUSED", "TOPIC_MISSING"),
+        cluster.one.join("b", "orders", "missing", "not a name").ignored);
+    assertEquals(List.of("SUBSCRIPTION_REFUSED"), announce(cluster.one, "", "not a name").ignored);
+  }
+
+  @Test
   void limitsTheOpenRequestsToClients() {
     Peer a = cluster.one.join("a", "orders");
     for (int i = 0; i < ClientRequests.MAX_OPEN; i++) {
@@ -351,9 +418,24 @@ class ClientRosterTest {
     assertEquals("", new Client("a", "", 1, "GO", 317).release());
   }
 
+  /** Announces the client id a, and lets a second pass. */
+  private Peer announce(FakeBrokers.Broker at, String user, String group) {
+    var peer = new Peer(at, "a", "127.0.0.1");
+    peer.user = user;
+    peer.group = group;
+    peer.beat();
+    cluster.pass(1);
+    return peer;
+  }
+
   private CompletableFuture<Answer> ask(String clientId) {
     return cluster.one.requests.ask(
-        clientId, RequestCode.GET_RUNNING_INFO, Map.of(), ByteString.EMPTY, Duration.ofSeconds(1));
+        "",
+        clientId,
+        RequestCode.GET_RUNNING_INFO,
+        Map.of(),
+        ByteString.EMPTY,
+        Duration.ofSeconds(1));
   }
 
   private static ResponseCode refusal(CompletableFuture<Answer> answer) {

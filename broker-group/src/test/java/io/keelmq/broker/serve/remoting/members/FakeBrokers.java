@@ -17,7 +17,9 @@ import io.keelmq.v1.ClientReportResponse;
 import io.keelmq.v1.ListMemberIdsRequest;
 import io.keelmq.v1.MemberIds;
 import io.keelmq.v1.TopicType;
+import java.lang.reflect.Proxy;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -60,12 +62,17 @@ final class FakeBrokers {
 
     Broker(String name) {
       reporter = new Reporter(name, () -> ++runs, this::send);
-      local = new LocalClients(() -> nanos, AGE, reporter, this);
+      local =
+          new LocalClients(() -> nanos, () -> Instant.EPOCH.plusNanos(nanos), AGE, reporter, this);
       handlers =
           new MemberHandlers(
               local,
               reporter,
               new MissingTopics(topic -> true),
+              new HeartbeatChecks(
+                  topic -> !topic.equals("missing"),
+                  group -> completedFuture(Optional.empty()),
+                  request -> lead(() -> roster.find(request))),
               request -> lead(() -> memberIds(request)),
               (connection, group, member) -> events.add(member.client().id() + " left " + group));
       requests =
@@ -119,6 +126,9 @@ final class FakeBrokers {
     final FakeConnection connection;
     final Map<String, String> filters = new TreeMap<>();
     final List<String> producerGroups = new ArrayList<>();
+    final List<String> ignored = new ArrayList<>();
+    String user = "";
+    String group = GROUP;
     String model = "CLUSTERING";
     String type = Session.PUSH;
     long version = 1;
@@ -147,7 +157,7 @@ final class FakeBrokers {
                       .put("subVersion", version)));
       RemotingJson consumer =
           new RemotingJson()
-              .put("groupName", GROUP)
+              .put("groupName", group)
               .put("messageModel", model)
               .put("consumeType", type)
               .put("subscriptionDataSet", subscriptions);
@@ -203,7 +213,22 @@ final class FakeBrokers {
               "",
               fields,
               body);
-      return new Request(code, frame, connection, scope, Permit.ALL);
+      return new Request(code, frame, connection, scope, permit());
+    }
+
+    /** Allows everything, as this peer's user. */
+    private Permit permit() {
+      String name = user;
+      return (Permit)
+          Proxy.newProxyInstance(
+              Permit.class.getClassLoader(),
+              new Class<?>[] {Permit.class},
+              (proxy, method, arguments) ->
+                  switch (method.getName()) {
+                    case "user" -> name;
+                    case "ignored" -> ignored.add(arguments[0].toString());
+                    default -> method.invoke(Permit.ALL, arguments);
+                  });
     }
   }
 

@@ -1,0 +1,91 @@
+package io.keelmq.broker.serve.remoting.members;
+
+import io.keelmq.broker.serve.remoting.members.Session.Announced;
+import io.keelmq.broker.state.model.ConsumerGroupSettings;
+import io.keelmq.broker.state.model.ConsumptionKind;
+import io.keelmq.common.ResourceNames;
+import io.keelmq.remoting.Permit;
+import io.keelmq.v1.ClientRefusal.Cause;
+import io.keelmq.v1.FindClientsRequest;
+import io.keelmq.v1.FoundClients;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
+import java.util.function.Predicate;
+
+/**
+ * Reports to operators what will not work for a client whose heartbeat is accepted. Immutable.
+ *
+ * @param unusedSettings those of a lease group that no consumer has used yet
+ */
+record HeartbeatChecks(
+    Predicate<String> topicExists,
+    Function<String, CompletableFuture<Optional<ConsumerGroupSettings>>> unusedSettings,
+    Function<FindClientsRequest, CompletableFuture<FoundClients>> roster) {
+
+  /**
+   * @param before the connection's previous heartbeat
+   * @param reported completes when the leader has this one
+   * @return completes when the client may begin to consume, which can change its groups. Never
+   *     fails
+   */
+  CompletableFuture<Void> check(
+      Optional<Announced> before, Announced now, CompletableFuture<Void> reported) {
+    if (!now.permit().user().isEmpty() && before.filter(now::hasIdAndUserOf).isEmpty()) {
+      var unused = reported.thenCompose(done -> checkOwner(now));
+    }
+    now.consumers().forEach((group, member) -> checkTopics(now.permit(), group, member));
+    return CompletableFuture.allOf(
+            now.consumers().keySet().stream()
+                .filter(group -> !now.consumers().get(group).broadcast())
+                .filter(group -> before.filter(its -> its.consumers().containsKey(group)).isEmpty())
+                .map(group -> checkSettings(now.permit(), group))
+                .toArray(CompletableFuture<?>[]::new))
+        .exceptionally(failure -> null);
+  }
+
+  private CompletableFuture<Void> checkOwner(Announced now) {
+    return roster
+        .apply(FindClientsRequest.newBuilder().setClientId(now.client().id()).build())
+        .thenAccept(
+            found -> {
+              if (!found.getOwner().isEmpty() && !found.getOwner().equals(now.permit().user())) {
+                now.permit()
+                    .ignored(
+                        Cause.CLIENT_ID_TAKEN,
+                        "",
+                        "",
+                        "user %s has announced this id first, and gets the replies for it"
+                            .formatted(found.getOwner()));
+              }
+            });
+  }
+
+  private void checkTopics(Permit permit, String group, Member member) {
+    for (String topic : member.subscriptions().keySet()) {
+      if (!ResourceNames.hasCopies(topic) && !topicExists.test(topic)) {
+        permit.ignored(Cause.TOPIC_MISSING, topic, group, "the subscription waits for its topic");
+      }
+    }
+  }
+
+  private CompletableFuture<Void> checkSettings(Permit permit, String group) {
+    return unusedSettings
+        .apply(group)
+        .thenAccept(
+            found ->
+                found
+                    .filter(
+                        settings ->
+                            !settings.equals(ConsumerGroupSettings.of(ConsumptionKind.LEASE)))
+                    .ifPresent(
+                        settings ->
+                            permit.ignored(
+                                Cause.NOT_SUPPORTED,
+                                "",
+                                group,
+                                ("the group was %s. A Remoting consumer makes it one of kind offset, without these"
+                                        + " settings: set them in the consumer, as with setMaxReconsumeTimes")
+                                    .formatted(settings.describe()))));
+  }
+}
