@@ -10,6 +10,7 @@ import io.keelmq.sdk.SdkHistory.Call;
 import io.keelmq.sdk.SdkVerdict.Outage;
 import io.keelmq.v1.ConsumerGroup;
 import io.keelmq.v1.ConsumerGroupKind;
+import io.keelmq.v1.Deduplication;
 import io.keelmq.v1.QueueProgress;
 import io.keelmq.v1.Topic;
 import io.keelmq.v1.TopicType;
@@ -184,7 +185,6 @@ public final class SdkLoad implements AutoCloseable {
     if (isRemoting(name)) {
       // A new group raises its level after it has started, and offsets need the highest one.
       ReachedLevels.await(client, WITHIN);
-      // A repeated send is recognized only within one broker group.
       TOPICS
           .keySet()
           .forEach(topic -> createTopic(prefix(name) + "-" + topic, TopicType.MIXED, FIRST_GROUP));
@@ -368,7 +368,17 @@ public final class SdkLoad implements AutoCloseable {
     client
         .admin()
         .createTopic(
-            Topic.newBuilder().setTopic(topic).setType(type).setQueues(QUEUES).build(),
+            Topic.newBuilder()
+                .setTopic(topic)
+                .setType(type)
+                .setQueues(QUEUES)
+                .setDeduplication(
+                    // The topics of Remoting clients are mixed, and their retries must not count as
+                    // copies.
+                    type == TopicType.MIXED
+                        ? Deduplication.DEDUPLICATION_ON
+                        : Deduplication.DEDUPLICATION_DEFAULT)
+                .build(),
             List.of(groups));
     topics.add(topic);
   }

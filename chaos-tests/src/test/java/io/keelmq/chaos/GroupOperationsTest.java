@@ -14,6 +14,7 @@ import io.keelmq.embedded.TestClusters;
 import io.keelmq.local.LocalCluster;
 import io.keelmq.local.LocalReplacement;
 import io.keelmq.local.Node;
+import io.keelmq.local.ReachedLevels;
 import io.keelmq.local.Waiting;
 import io.keelmq.v1.BrokerGroupRoute;
 import io.keelmq.v1.QueueState;
@@ -124,6 +125,7 @@ class GroupOperationsTest {
   @Test
   void movingATopicFailsNoSend() {
     start(Map.of());
+    ReachedLevels.await(client, WITHIN);
     try (var consumer = load.consume();
         var reader = client.reader("orders").follow(true).open();
         var remoting = new RemotingLoad(client.admin(), cluster.brokers().get(0))) {

@@ -16,6 +16,7 @@ import io.keelmq.remoting.ResponseCode;
 import io.keelmq.route.TopicLayout;
 import io.keelmq.testing.RemotingTestClient;
 import io.keelmq.testing.RemotingTestClient.Received;
+import io.keelmq.v1.Deduplication;
 import io.keelmq.v1.Topic;
 import io.keelmq.v1.TopicType;
 import java.io.IOException;
@@ -59,12 +60,16 @@ final class RemotingLoad implements AutoCloseable {
   private final List<Integer> consumed = new ArrayList<>();
   private String nextOffset = "0";
   private int sent;
-  private int attempts;
 
   RemotingLoad(Admin admin, Node broker) {
     this.admin = admin;
     admin.createTopic(
-        Topic.newBuilder().setTopic(TOPIC).setType(TopicType.NORMAL).setQueues(1).build(),
+        Topic.newBuilder()
+            .setTopic(TOPIC)
+            .setType(TopicType.NORMAL)
+            .setQueues(1)
+            .setDeduplication(Deduplication.DEDUPLICATION_ON)
+            .build(),
         List.of("g0"));
     try {
       var socket = new Socket(InetAddress.getLoopbackAddress(), broker.clientPort());
@@ -98,13 +103,12 @@ final class RemotingLoad implements AutoCloseable {
             }));
   }
 
-  /** Consumes the rest. Only a send that was repeated may have come twice. */
+  /** Consumes the rest. A send that was repeated comes once. */
   void assertConsumedInOrder() {
     assertTrue(
         Waiting.until(WITHIN, () -> consume(32) && consumed.contains(sent - 1)),
         consumed::toString);
-    assertEquals(IntStream.range(0, sent).boxed().toList(), consumed.stream().distinct().toList());
-    assertTrue(consumed.size() <= attempts, consumed::toString);
+    assertEquals(IntStream.range(0, sent).boxed().toList(), consumed);
   }
 
   @Override
@@ -129,7 +133,6 @@ final class RemotingLoad implements AutoCloseable {
         Waiting.until(
             WITHIN,
             () -> {
-              attempts++;
               ask(RequestCode.SEND, fields, ByteString.copyFromUtf8(Integer.toString(sent)))
                   .ifPresent(receipts::add);
               return !receipts.isEmpty();

@@ -128,6 +128,7 @@ class ArchitectureTest {
           broker.serve.offsets          common v1 v1.log
           broker.serve.publish          broker broker.serve.rpc broker.state.machine
           broker.serve.publish          broker.state.model common edge.memory route v1
+          broker.serve.publish          broker.state.codec v1.log
           broker.serve.read             broker broker.serve.filter broker.serve.rpc
           broker.serve.read             broker.state.machine broker.state.model common edge.guard
           broker.serve.read             route v1

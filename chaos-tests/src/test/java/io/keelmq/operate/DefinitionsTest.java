@@ -64,7 +64,7 @@ class DefinitionsTest {
     String export = export();
     assertHas(
         export.replace('"', '\''),
-        "{'topic':'orders','type':'fifo','queues':8,'retention':'7 days','retention_bytes':'unlimited','queue_choice':'client'}",
+        "{'topic':'orders','type':'fifo','queues':8,'retention':'7 days','retention_bytes':'unlimited','queue_choice':'client','deduplicate':'default'}",
         "{'group':'billing','kind':'lease','fifo':true,'from':'earliest','max_attempts':5,'retry_delays':['5 s','60 s'],'filter_keep':'10 min'}",
         "{'quota':'Topic:orders','send_bytes':'10 MiB'}",
         "{'user':'shop','type':'normal','status':'enabled'}",
@@ -87,7 +87,7 @@ class DefinitionsTest {
     String changes =
         """
         # The second version.
-        {'topic':'logs','queues':3,'retention':'1m','queue_choice':'broker'}
+        {'topic':'logs','queues':3,'retention':'1m','queue_choice':'broker','deduplicate':'on'}
         {'group':'index','retry_delays':['1h']}
         {'quota':'User:logger','connections':'unlimited'}
         {'user':'logger','status':'disabled'}
@@ -96,7 +96,7 @@ class DefinitionsTest {
     assertLinesMatch(
         List.of(
             "ACTION.*",
-            "change +topic +logs +queues 2 -> 3, retention 90.001 s -> 60 s, queue_choice client -> broker",
+            "change +topic +logs +queues 2 -> 3, retention 90.001 s -> 60 s, queue_choice client -> broker, deduplicate default -> on",
             ".*index +retry_delays \\[] -> \\[60 min]",
             ".*connections 2 -> none",
             ".*enabled -> disabled",

@@ -88,7 +88,7 @@ class RemotingConsumersTest {
 
   @BeforeAll
   static void start() {
-    cluster = CLUSTERS.create().start();
+    cluster = CLUSTERS.create(Map.of("remoting.deduplicate", "on")).start();
     keel = KeelClient.builder().endpoints(cluster.endpoints()).callTimeout(DEADLINE).build();
     admin = keel.admin();
     near = admin.clusterStatus().groups().get(0).route().getBrokerGroup();

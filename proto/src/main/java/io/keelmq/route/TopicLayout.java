@@ -1,5 +1,6 @@
 package io.keelmq.route;
 
+import io.keelmq.v1.Deduplication;
 import io.keelmq.v1.Spread;
 import io.keelmq.v1.Topic;
 import io.keelmq.v1.TopicDescription;
@@ -8,6 +9,7 @@ import io.keelmq.v1.TopicType;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.BitSet;
+import java.util.Collection;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.LinkedHashSet;
@@ -56,12 +58,23 @@ public final class TopicLayout {
 
   private final boolean wasWhole;
   private final boolean brokerChoosesQueue;
+  private final Deduplication deduplication;
   private final BitSet open = new BitSet();
   private final Set<String> groups;
 
   private TopicLayout(
       String topic, TopicType type, long version, List<String> homes, List<Integer> heads) {
-    this(topic, type, version, homes, heads, List.of(), List.of(), false, false);
+    this(
+        topic,
+        type,
+        version,
+        homes,
+        heads,
+        List.of(),
+        List.of(),
+        false,
+        false,
+        Deduplication.DEDUPLICATION_DEFAULT);
   }
 
   private TopicLayout(
@@ -73,11 +86,13 @@ public final class TopicLayout {
       List<Integer> follows,
       List<Long> starts,
       boolean wasWhole,
-      boolean brokerChoosesQueue) {
+      boolean brokerChoosesQueue,
+      Deduplication deduplication) {
     this.follows = List.copyOf(follows);
     this.starts = List.copyOf(starts);
     this.wasWhole = wasWhole;
     this.brokerChoosesQueue = brokerChoosesQueue;
+    this.deduplication = deduplication;
     this.topic = topic;
     this.type = type;
     this.version = version;
@@ -111,12 +126,19 @@ public final class TopicLayout {
         newest.isPresent()
             ? newest.map(route -> ofSpread(route.getTopic(), route.getType(), route.getSpread()))
             : joined(byGroup);
-    return layout.map(
-        found ->
-            found.withBrokerChoice(
-                byGroup.values().stream()
-                    .filter(route -> route.getSpread().getVersion() == found.version)
-                    .anyMatch(TopicRoute::getBrokerChoosesQueue)));
+    return layout.map(found -> found.withSettingsOf(byGroup.values()));
+  }
+
+  /** The copy of a group at a lower feature level has the defaults. */
+  private TopicLayout withSettingsOf(Collection<TopicRoute> routes) {
+    List<TopicRoute> newest =
+        routes.stream().filter(route -> route.getSpread().getVersion() == version).toList();
+    return withSettings(
+        newest.stream().anyMatch(TopicRoute::getBrokerChoosesQueue),
+        newest.stream()
+            .map(TopicRoute::getDeduplication)
+            .max(Comparator.naturalOrder())
+            .orElse(deduplication));
   }
 
   /**
@@ -144,7 +166,7 @@ public final class TopicLayout {
                 topic.getType(),
                 topic.getQueues(),
                 named.isEmpty() ? group : named);
-    return layout.withBrokerChoice(topic.getBrokerChoosesQueue());
+    return layout.withSettings(topic.getBrokerChoosesQueue(), topic.getDeduplication());
   }
 
   /** A topic that is in one broker group. */
@@ -164,13 +186,15 @@ public final class TopicLayout {
         spread.getFollowsList(),
         spread.getStartsList(),
         spread.getWasWhole(),
-        false);
+        false,
+        Deduplication.DEDUPLICATION_DEFAULT);
   }
 
-  private TopicLayout withBrokerChoice(boolean chooses) {
-    return chooses == brokerChoosesQueue
+  private TopicLayout withSettings(boolean chooses, Deduplication wanted) {
+    return chooses == brokerChoosesQueue && wanted == deduplication
         ? this
-        : new TopicLayout(topic, type, version, homes, heads, follows, starts, wasWhole, chooses);
+        : new TopicLayout(
+            topic, type, version, homes, heads, follows, starts, wasWhole, chooses, wanted);
   }
 
   /**
@@ -315,6 +339,16 @@ public final class TopicLayout {
     return OptionalInt.empty();
   }
 
+  /** The position among the heads that a queue has, or had until it was replaced. */
+  public int positionOf(int queue) {
+    int oldest = queue;
+    for (int left = replaced(queue); left > 0; left--) {
+      oldest = follows.get(oldest);
+    }
+    // Each queue that replaced none added a position.
+    return (int) IntStream.range(0, oldest).filter(other -> replaced(other) == 0).count();
+  }
+
   /** How many queues came before this one at its position among the heads. */
   public int replaced(int queue) {
     int count = 0;
@@ -337,6 +371,11 @@ public final class TopicLayout {
   /** Whether brokers ignore the queue that a Remoting producer has chosen. */
   public boolean brokerChoosesQueue() {
     return brokerChoosesQueue;
+  }
+
+  /** Whether Remoting sends with the same id and content are one message. */
+  public Deduplication deduplication() {
+    return deduplication;
   }
 
   /** Whether any queue takes new messages. */
@@ -394,6 +433,7 @@ public final class TopicLayout {
         && type == layout.type
         && version == layout.version
         && brokerChoosesQueue == layout.brokerChoosesQueue
+        && deduplication == layout.deduplication
         && homes.equals(layout.homes)
         && starts.equals(layout.starts)
         && heads.equals(layout.heads);

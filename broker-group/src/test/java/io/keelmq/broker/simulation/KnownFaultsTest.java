@@ -6,9 +6,8 @@ import io.keelmq.broker.simulation.oracle.Promise;
 import org.junit.jupiter.api.Test;
 
 /**
- * Random play finds the faults that the product has: those that feature level 5 ends, in groups
- * that stay at level 4, and one that is open. Each test starts with a seed that has found its
- * fault.
+ * Random play finds the faults that the product has: those that a later feature level ends, in
+ * groups that stay below it. Each test starts with a seed that has found its fault.
  */
 class KnownFaultsTest {
 
@@ -55,15 +54,12 @@ class KnownFaultsTest {
     assertTrue(found.contains("fifo=true"), found);
   }
 
-  /**
-   * After the growth, the message selects another queue. Its broker group does not know the id.
-   * When that is fixed, this habit belongs in {@link Scenario#everything}.
-   */
+  /** After the growth, the message selects another queue. Its broker group does not know the id. */
   @Test
-  void aSendThatIsRepeatedWhileItsTopicGrowsIsStoredTwice() {
+  void level5StoresASendTwiceThatIsRepeatedWhileItsTopicGrows() {
     Scenario scenario = Scenario.everything().with(Scenario.Habit.ANY_QUEUE_WHILE_GROWING);
 
-    String found = find(scenario, Promise.STORED_ONCE, 30);
+    String found = find(scenario.atLevel(5), Promise.STORED_ONCE, 30);
 
     assertTrue(found.contains("message group \"\""), found);
   }

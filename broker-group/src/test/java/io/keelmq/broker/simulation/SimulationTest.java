@@ -56,6 +56,20 @@ class SimulationTest {
     Runs.pass(Scenario.slowConnects(), seed, "startsOnceInAllBrokerGroups");
   }
 
+  /** The first seed has found a second copy. */
+  static LongStream growthSeeds() {
+    return LongStream.of(Seeds.series(30, Seeds.rounds(FEW_SEEDS, 300)));
+  }
+
+  @ParameterizedTest(name = "seed {0}")
+  @MethodSource("growthSeeds")
+  void storesASendOnceWhileItsTopicGrows(long seed) {
+    Runs.pass(
+        Scenario.everything().with(Scenario.Habit.ANY_QUEUE_WHILE_GROWING),
+        seed,
+        "storesASendOnceWhileItsTopicGrows");
+  }
+
   /** The first two seeds have found skipped messages. */
   static LongStream cutOffSeeds() {
     return LongStream.of(Seeds.series(19, Seeds.rounds(2, 300)));

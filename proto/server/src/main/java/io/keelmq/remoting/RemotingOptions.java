@@ -14,6 +14,8 @@ import java.util.Optional;
  * @param cluster the name by which RocketMQ's tools know the cluster
  * @param stableAddress leads to any ready broker, and replaces the brokers' addresses in routes
  * @param createsTopics whether a send creates its topic
+ * @param deduplicates the default of topics: whether sends with the same id and content are one
+ *     message
  * @param hasVipPort whether the broker also listens on its client port minus 2
  * @param drain how long a stopping broker serves its clients after it has left the routes
  * @param youngQueue a group without an offset begins at offset 0 if that message is younger
@@ -24,6 +26,7 @@ public record RemotingOptions(
     String cluster,
     Optional<HostPort> stableAddress,
     boolean createsTopics,
+    boolean deduplicates,
     boolean hasVipPort,
     Duration drain,
     Duration youngQueue,
@@ -34,6 +37,7 @@ public record RemotingOptions(
   private static final String CLUSTER = "remoting.cluster";
   private static final String ADDRESS = "remoting.address";
   private static final String CREATE = "remoting.create.topics";
+  private static final String DEDUPLICATE = "remoting.deduplicate";
   private static final String VIP = "remoting.vip.port";
   private static final String DRAIN = "remoting.drain";
   private static final String YOUNG = "remoting.young.queue";
@@ -48,6 +52,8 @@ public record RemotingOptions(
           Settings.key(CLUSTER, "DefaultCluster", "name of the cluster in RocketMQ's tools"),
           Settings.key(ADDRESS, "", "one address for Remoting clients that leads to any broker"),
           Settings.key(CREATE, OFF, "on: a Remoting producer's first send creates a topic; or off"),
+          Settings.key(
+              DEDUPLICATE, OFF, "on: by default, a topic stores equal Remoting sends once; or off"),
           Settings.key(VIP, OFF, "on: also listen on the client port minus 2; or off"),
           Settings.key(DRAIN, "35s", "how long a stopping broker serves its Remoting clients"),
           Settings.key(YOUNG, "10m", "new Remoting groups read a younger queue from its beginning"),
@@ -73,6 +79,7 @@ public record RemotingOptions(
         cluster,
         address,
         isOn(settings, CREATE),
+        isOn(settings, DEDUPLICATE),
         isOn(settings, VIP),
         settings.duration(DRAIN, Duration.ZERO, Duration.ofMinutes(10)),
         settings.duration(YOUNG, Duration.ZERO, Duration.ofDays(3_650)),

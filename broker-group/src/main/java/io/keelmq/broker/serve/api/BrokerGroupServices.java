@@ -18,6 +18,7 @@ import io.keelmq.broker.serve.catalogue.SharedConsumerGroups;
 import io.keelmq.broker.serve.catalogue.TopicMoves;
 import io.keelmq.broker.serve.consume.DeliveryPlanners;
 import io.keelmq.broker.serve.offsets.OffsetsService;
+import io.keelmq.broker.serve.publish.BatchSendsService;
 import io.keelmq.broker.serve.publish.ChecksService;
 import io.keelmq.broker.serve.publish.HeardChecks;
 import io.keelmq.broker.serve.publish.OwnerSend;
@@ -118,6 +119,7 @@ final class BrokerGroupServices {
             .bindService());
     add(new OffsetsService(context).bindService());
     add(new StorageService(control).bindService());
+    add(new BatchSendsService(context).bindService());
     add(new ChecksService(context, heard).bindService());
     add(new CatalogueService(context, follower).bindService());
     var forwarded = new ArrayList<>(OwnerSend.forwarded(context));

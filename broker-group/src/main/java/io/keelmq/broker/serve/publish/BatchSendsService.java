@@ -6,8 +6,10 @@ import io.keelmq.broker.serve.rpc.ServerContext;
 import io.keelmq.v1.BatchSendsGrpc;
 import io.keelmq.v1.SendBatchRequest;
 import io.keelmq.v1.SendResponse;
+import io.keelmq.v1.SendRunsRequest;
+import io.keelmq.v1.log.LocateSend;
 
-/** {@code keelmq.v1.BatchSends}: takes the batches that other brokers forward. Thread-safe. */
+/** {@code keelmq.v1.BatchSends}: serves the sends of other brokers. Thread-safe. */
 public final class BatchSendsService extends BatchSendsGrpc.BatchSendsImplBase {
 
   private final ServerContext context;
@@ -18,8 +20,22 @@ public final class BatchSendsService extends BatchSendsGrpc.BatchSendsImplBase {
 
   @Override
   public void sendBatch(SendBatchRequest request, StreamObserver<SendResponse> caller) {
+    send(SendRun.of(request), caller);
+  }
+
+  @Override
+  public void sendRuns(SendRunsRequest request, StreamObserver<SendResponse> caller) {
+    send(SendRun.of(request), caller);
+  }
+
+  @Override
+  public void locate(LocateSend request, StreamObserver<SendResponse> caller) {
     ((ServerCallStreamObserver<SendResponse>) caller).setOnCancelHandler(() -> {});
-    SendRun run = SendRun.of(request.getFirst(), request.getRestList());
+    new LocateCall(context, request).start(caller);
+  }
+
+  private void send(SendRun run, StreamObserver<SendResponse> caller) {
+    ((ServerCallStreamObserver<SendResponse>) caller).setOnCancelHandler(() -> {});
     run.check()
         .ifPresentOrElse(
             why -> caller.onError(context.refuse(why)),

@@ -1,16 +1,38 @@
 package io.keelmq.broker.serve.publish;
 
+import static io.keelmq.broker.state.model.TopicType.PRIORITY;
+
+import io.keelmq.broker.state.model.Topic;
 import io.keelmq.route.TopicLayout;
 import io.keelmq.v1.Message;
+import io.keelmq.v1.TopicType;
 
 /**
  * Chooses the queue of a message that comes without one. It is the same one for a repeat, and for
  * all messages of a message group. On topics of type PRIORITY, the queue is the priority.
  * Stateless.
  */
-final class HeadChoice {
+public final class HeadChoice {
 
   private HeadChoice() {}
+
+  /** The position among the heads of a layout. */
+  public static int position(Message message, TopicLayout layout) {
+    return position(
+        message,
+        layout.type() == TopicType.PRIORITY,
+        Math.max(1, layout.heads()),
+        layout.wasWhole() || (layout.version() == 0 && !layout.isSpread()));
+  }
+
+  /** The position when a topic has, or had, a number of heads. */
+  static int position(Message message, Topic topic, int heads) {
+    return position(
+        message,
+        topic.type() == PRIORITY,
+        heads,
+        topic.spread().map(spread -> spread.moves().wasWhole()).orElse(true));
+  }
 
   /**
    * Returns a position among the queues that take new messages.
@@ -19,7 +41,7 @@ final class HeadChoice {
    * @param whole whether the topic is in one broker group, or was when it was created. Its message
    *     groups keep their queues when it is spread
    */
-  static int position(Message message, boolean byPriority, int heads, boolean whole) {
+  private static int position(Message message, boolean byPriority, int heads, boolean whole) {
     if (byPriority) {
       return Math.min(message.getPriority(), heads - 1);
     }

@@ -1,6 +1,7 @@
 package io.keelmq.broker.serve.publish;
 
 import io.grpc.Context;
+import io.grpc.MethodDescriptor;
 import io.grpc.stub.StreamObserver;
 import io.keelmq.broker.serve.rpc.ForwardedMethod;
 import io.keelmq.broker.serve.rpc.LeaderCall;
@@ -11,11 +12,9 @@ import io.keelmq.common.StatusDetails;
 import io.keelmq.route.TopicLayout;
 import io.keelmq.v1.BatchSendsGrpc;
 import io.keelmq.v1.Code;
-import io.keelmq.v1.SendBatchRequest;
 import io.keelmq.v1.SendRequest;
 import io.keelmq.v1.SendResponse;
 import io.keelmq.v1.StreamsGrpc;
-import io.keelmq.v1.TopicType;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -75,7 +74,7 @@ public final class OwnerSend implements StreamObserver<SendResponse> {
    * positions. A position keeps its messages in order when its queue is replaced.
    *
    * @param layout for the first attempt
-   * @param position among the queues that take new messages; negative: the broker chooses
+   * @param position among the queues that take new messages
    */
   public static void startAt(
       ServerContext here,
@@ -88,28 +87,27 @@ public final class OwnerSend implements StreamObserver<SendResponse> {
         () -> new OwnerSend(here, run, position, caller).attemptWith(Optional.of(layout)));
   }
 
-  private static void send(ServerContext owner, SendRun run, StreamObserver<SendResponse> caller) {
+  /** Calls the leader of one broker group. */
+  static void send(ServerContext owner, SendRun run, StreamObserver<SendResponse> caller) {
     var atLeader = new SendCall(owner, run);
-    // A leader of an earlier version lacks SendBatch, so it cannot store such a half message.
-    if (run.rest().isEmpty() && !run.namesProducerGroup()) {
-      LeaderCall.startFrequent(
-          owner,
-          StreamsGrpc.getSendMethod(),
-          run.request(),
-          atLeader,
-          caller,
-          UnaryOperator.identity(),
-          Map::of);
+    if (!run.later().isEmpty()) {
+      call(owner, BatchSendsGrpc.getSendRunsMethod(), run.toRuns(), atLeader, caller);
+    } else if (run.rest().isEmpty() && !run.namesProducerGroup()) {
+      call(owner, StreamsGrpc.getSendMethod(), run.request(), atLeader, caller);
     } else {
-      LeaderCall.startFrequent(
-          owner,
-          BatchSendsGrpc.getSendBatchMethod(),
-          SendBatchRequest.newBuilder().setFirst(run.request()).addAllRest(run.rest()).build(),
-          atLeader,
-          caller,
-          UnaryOperator.identity(),
-          Map::of);
+      // A leader of an earlier version lacks SendBatch, so it cannot store such a half message.
+      call(owner, BatchSendsGrpc.getSendBatchMethod(), run.toBatch(), atLeader, caller);
     }
+  }
+
+  static <Q> void call(
+      ServerContext owner,
+      MethodDescriptor<Q, SendResponse> method,
+      Q request,
+      LeaderCall.AtLeader<SendResponse> atLeader,
+      StreamObserver<SendResponse> caller) {
+    LeaderCall.startFrequent(
+        owner, method, request, atLeader, caller, UnaryOperator.identity(), Map::of);
   }
 
   /** The sends that other brokers forward to the leader of this group. */
@@ -119,8 +117,13 @@ public final class OwnerSend implements StreamObserver<SendResponse> {
             StreamsGrpc.getSendMethod(), (request, headers) -> checked(owner, SendRun.of(request))),
         new ForwardedMethod<>(
             BatchSendsGrpc.getSendBatchMethod(),
-            (request, headers) ->
-                checked(owner, SendRun.of(request.getFirst(), request.getRestList()))));
+            (request, headers) -> checked(owner, SendRun.of(request))),
+        new ForwardedMethod<>(
+            BatchSendsGrpc.getSendRunsMethod(),
+            (request, headers) -> checked(owner, SendRun.of(request))),
+        new ForwardedMethod<>(
+            BatchSendsGrpc.getLocateMethod(),
+            (request, headers) -> new LocateCall(owner, request)));
   }
 
   private static LeaderCall.AtLeader<SendResponse> checked(ServerContext owner, SendRun run) {
@@ -181,12 +184,7 @@ public final class OwnerSend implements StreamObserver<SendResponse> {
     OptionalInt queue =
         request.hasQueue()
             ? OptionalInt.of(request.getQueue())
-            : layout.head(
-                HeadChoice.position(
-                    request.getMessage(),
-                    layout.type() == TopicType.PRIORITY,
-                    layout.heads(),
-                    layout.wasWhole()));
+            : layout.head(HeadChoice.position(request.getMessage(), layout));
     return queue.isPresent() ? layout.groupOf(queue.getAsInt()) : Optional.empty();
   }
 

@@ -1,48 +1,54 @@
 package io.keelmq.broker.serve.publish;
 
 import com.google.protobuf.CodedOutputStream;
-import io.keelmq.broker.serve.rpc.HeldName;
+import io.keelmq.broker.ProposalOutcome;
 import io.keelmq.broker.serve.rpc.LeaderCall;
 import io.keelmq.broker.serve.rpc.ReplyMapper;
 import io.keelmq.broker.serve.rpc.RpcError;
 import io.keelmq.broker.serve.rpc.ServerContext;
-import io.keelmq.broker.state.machine.StateView;
 import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.Feature;
-import io.keelmq.broker.state.model.HeldId;
+import io.keelmq.broker.state.model.Rejection;
 import io.keelmq.broker.state.model.Reply;
 import io.keelmq.broker.state.model.Spread;
-import io.keelmq.broker.state.model.StateRecords;
 import io.keelmq.broker.state.model.Topic;
-import io.keelmq.broker.state.model.TopicType;
+import io.keelmq.common.StatusDetails;
 import io.keelmq.v1.Code;
-import io.keelmq.v1.Message;
+import io.keelmq.v1.ErrorDetail;
 import io.keelmq.v1.SendRequest;
 import io.keelmq.v1.SendResponse;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.stream.IntStream;
 
 /**
- * Stores one message, or one batch, on the leader. The state machine recognizes repeats by client
- * id, topic and message id, so retries are safe. Immutable.
+ * Stores the sends of one call on the leader. The state machine recognizes repeats by client id,
+ * topic and message id, so retries are safe. Immutable.
  */
 final class SendCall implements LeaderCall.AtLeader<SendResponse> {
 
+  static final RpcError MOVING =
+      new RpcError(
+          Code.QUEUE_MOVED,
+          "the queue of the message moves to another broker group: send it again");
+
   private final ServerContext context;
   private final SendRequest request;
-  private final List<byte[]> messages;
+  private final List<SendRun> sends;
   private final boolean namesProducerGroup;
 
   SendCall(ServerContext context, SendRun run) {
     this.context = context;
     this.request = run.request();
-    this.messages = run.serialized();
+    this.sends = run.each();
     this.namesProducerGroup = run.namesProducerGroup();
   }
 
@@ -60,13 +66,13 @@ final class SendCall implements LeaderCall.AtLeader<SendResponse> {
                       + ": upgrade all brokers")));
       return;
     }
-    if (request.hasQueue()) {
-      propose(request.getQueue(), done);
+    if (request.hasQueue() && sends.stream().noneMatch(SendRun::hasContentId)) {
+      propose(request.getQueue(), OptionalLong.empty(), noCopies(), done);
       return;
     }
     Optional<Topic> topic = context.replica().state().topic(request.getTopic());
     if (topic.isPresent()) {
-      propose(queue(topic.get()), done);
+      store(topic.get(), done);
     } else {
       // A leader that was just elected may not have applied the topic yet.
       context.atReadPoint(
@@ -80,7 +86,7 @@ final class SendCall implements LeaderCall.AtLeader<SendResponse> {
         .state()
         .topic(request.getTopic())
         .ifPresentOrElse(
-            topic -> propose(queue(topic), done),
+            topic -> store(topic, done),
             () ->
                 done.accept(
                     new LeaderCall.Answer.Refused<>(
@@ -93,52 +99,125 @@ final class SendCall implements LeaderCall.AtLeader<SendResponse> {
    * @return {@link Spread#MOVING} while the queue moves to another broker group
    */
   private int queue(Topic topic) {
-    boolean byPriority = topic.type() == TopicType.PRIORITY;
-    Message message = request.getMessage();
-    if (topic.spread().isEmpty()) {
-      return HeadChoice.position(message, byPriority, topic.queues(), true);
+    if (request.hasQueue()) {
+      return request.getQueue();
     }
-    Spread spread = topic.spread().get();
-    List<Integer> heads = spread.heads();
-    return heads.get(
-        HeadChoice.position(message, byPriority, heads.size(), spread.moves().wasWhole()));
+    if (topic.spread().isEmpty()) {
+      return HeadChoice.position(request.getMessage(), topic, topic.queues());
+    }
+    List<Integer> heads = topic.spread().get().heads();
+    return heads.get(HeadChoice.position(request.getMessage(), topic, heads.size()));
   }
 
-  private void propose(int queue, Consumer<LeaderCall.Answer<SendResponse>> done) {
+  /** For sends whose earlier attempts may have selected another queue. */
+  private void store(Topic topic, Consumer<LeaderCall.Answer<SendResponse>> done) {
+    int queue = queue(topic);
     if (queue == Spread.MOVING && !request.hasQueue()) {
-      done.accept(
-          new LeaderCall.Answer.NotDone<>(
-              new RpcError(
-                  Code.QUEUE_MOVED,
-                  "the queue of the message moves to another broker group: send it again")));
+      done.accept(new LeaderCall.Answer.NotDone<>(MOVING));
+    } else if (!context.replica().state().features().allows(Feature.DEDUPLICATED_TOPICS)) {
+      propose(queue, OptionalLong.empty(), noCopies(), done);
+    } else if (topic.takes(queue)
+        && topic.spread().filter(spread -> spread.groups().size() > 1).isPresent()) {
+      proposeUnlessElsewhere(topic, queue, done);
+    } else {
+      propose(queue, OptionalLong.of(topic.version()), noCopies(), done);
+    }
+  }
+
+  private List<Optional<SendResponse>> noCopies() {
+    return Collections.nCopies(sends.size(), Optional.empty());
+  }
+
+  private void proposeUnlessElsewhere(
+      Topic topic, int queue, Consumer<LeaderCall.Answer<SendResponse>> done) {
+    List<CompletableFuture<Optional<SendResponse>>> copies =
+        sends.stream().map(new CopiesElsewhere(context, topic, queue)::find).toList();
+    var unused =
+        CompletableFuture.allOf(copies.toArray(CompletableFuture<?>[]::new))
+            .thenRun(
+                () ->
+                    propose(
+                        queue,
+                        OptionalLong.of(topic.version()),
+                        copies.stream().map(CompletableFuture::join).toList(),
+                        done))
+            .exceptionally(
+                failure -> {
+                  done.accept(toRepeat(StatusDetails.fromThrowable(failure)));
+                  return null;
+                });
+  }
+
+  private static LeaderCall.Answer<SendResponse> toRepeat(ErrorDetail error) {
+    String why = "another broker group may have a copy: " + error.getMessage();
+    return StatusDetails.isUnknownOutcome(error.getCode())
+        ? new LeaderCall.Answer.Unclear<>(why)
+        : new LeaderCall.Answer.NotDone<>(new RpcError(error.getCode(), why));
+  }
+
+  /**
+   * @param copies for each send, its receipt if it is stored already
+   */
+  private void propose(
+      int queue,
+      OptionalLong topicVersion,
+      List<Optional<SendResponse>> copies,
+      Consumer<LeaderCall.Answer<SendResponse>> done) {
+    var records = new ArrayList<ByteBuffer>();
+    var runs = new ArrayList<Command.Run>();
+    var clients = new ArrayList<String>();
+    for (int i = 0; i < sends.size(); i++) {
+      SendRun send = sends.get(i);
+      if (copies.get(i).isEmpty()) {
+        for (byte[] message : send.serialized()) {
+          records.add(varint(message.length));
+          records.add(ByteBuffer.wrap(message));
+        }
+        runs.addAll(runs(send, queue));
+        clients.add(send.request().getClientId());
+      }
+    }
+    if (runs.isEmpty()) {
+      done.accept(answer(copies.stream().map(Optional::orElseThrow).toList()));
       return;
     }
-    var records = new ArrayList<ByteBuffer>(2 * messages.size());
-    for (byte[] message : messages) {
-      records.add(varint(message.length));
-      records.add(ByteBuffer.wrap(message));
-    }
-    List<Command.Run> runs = runs(queue);
+    var ids =
+        new Command.ClientMessageIds(
+            clients.get(0), clients.subList(1, clients.size()), topicVersion);
     CountedSend.propose(
         context,
-        new Command.SendMessages(new Command.ClientMessageIds(request.getClientId()), runs),
+        new Command.SendMessages(ids, runs),
         records,
-        outcome -> done.accept(LeaderCall.answer(outcome, reply -> answer(reply, runs.size()))));
+        outcome ->
+            done.accept(
+                hasTopicChanged(outcome)
+                    ? new LeaderCall.Answer.NotDone<>(MOVING)
+                    : LeaderCall.answer(outcome, reply -> answer(reply, runs, copies))));
   }
 
-  private List<Command.Run> runs(int queue) {
-    String id = request.getMessage().getMessageId();
+  private static boolean hasTopicChanged(ProposalOutcome outcome) {
+    return outcome instanceof ProposalOutcome.Applied applied
+        && applied.reply() instanceof Reply.Rejected rejected
+        && rejected.reason() == Rejection.TOPIC_CHANGED;
+  }
+
+  private List<Command.Run> runs(SendRun send, int queue) {
+    List<byte[]> messages = send.serialized();
+    String id = send.request().getMessage().getMessageId();
     if (messages.size() == 1 || context.replica().state().features().allows(Feature.BATCH_IDS)) {
-      return List.of(commandRun(queue, messages, id));
+      return List.of(commandRun(send.request(), queue, messages, id));
     }
     // Each message needs a run and an id of its own. Those of the application may be equal.
     String idOfRest = UUID.nameUUIDFromBytes(id.getBytes(StandardCharsets.UTF_8)) + "/";
     return IntStream.range(0, messages.size())
-        .mapToObj(i -> commandRun(queue, messages.subList(i, i + 1), i == 0 ? id : idOfRest + i))
+        .mapToObj(
+            i ->
+                commandRun(
+                    send.request(), queue, messages.subList(i, i + 1), i == 0 ? id : idOfRest + i))
         .toList();
   }
 
-  private Command.Run commandRun(int queue, List<byte[]> itsMessages, String id) {
+  private Command.Run commandRun(SendRequest send, int queue, List<byte[]> itsMessages, String id) {
     int bytes = 0;
     for (byte[] message : itsMessages) {
       bytes += CodedOutputStream.computeByteArraySizeNoTag(message);
@@ -150,8 +229,7 @@ final class SendCall implements LeaderCall.AtLeader<SendResponse> {
         0,
         bytes,
         List.of(id),
-        new Command.Placing(
-            request.getDeliverAtMillis(), request.getHalf(), request.getFirstCheckMillis()));
+        new Command.Placing(send.getDeliverAtMillis(), send.getHalf(), send.getFirstCheckMillis()));
   }
 
   /** In a run's records, each message follows its length. */
@@ -164,57 +242,25 @@ final class SendCall implements LeaderCall.AtLeader<SendResponse> {
     return bytes.put((byte) rest).flip();
   }
 
-  private LeaderCall.Answer<SendResponse> answer(Reply reply, int runs) {
-    if (reply instanceof Reply.Stored stored && stored.firstOffsets().size() == runs) {
-      if (!stored.duplicate()) {
-        context.stats().sends.increment();
-      }
-      return new LeaderCall.Answer.Final<>(
-          SendResponse.newBuilder()
-              .setQueue(stored.queues().get(0))
-              .setOffset(stored.firstOffsets().get(0))
-              .setDuplicate(stored.duplicate())
-              .setFirstCopyAgeMillis(stored.duplicate() ? ageMillis(stored) : 0)
-              .setHeldId(
-                  stored.held().stream()
-                      .findFirst()
-                      .flatMap(id -> id)
-                      .map(id -> context.heldName(id, holder(stored)))
-                      .orElse(""))
-              .build());
+  private LeaderCall.Answer<SendResponse> answer(
+      Reply reply, List<Command.Run> runs, List<Optional<SendResponse>> copies) {
+    if (!(reply instanceof Reply.Stored stored) || stored.firstOffsets().size() != runs.size()) {
+      return new LeaderCall.Answer.Refused<>(ReplyMapper.unexpected(reply));
     }
-    return new LeaderCall.Answer.Refused<>(ReplyMapper.unexpected(reply));
+    if (!stored.duplicate()) {
+      runs.forEach(run -> context.stats().sends.add(run.count()));
+    }
+    var receipts = new Receipts(context, request.getTopic(), stored);
+    var responses = new ArrayList<SendResponse>(copies.size());
+    int run = 0;
+    for (Optional<SendResponse> copy : copies) {
+      responses.add(copy.isPresent() ? copy.get() : receipts.of(run++));
+    }
+    return answer(responses);
   }
 
-  /** 0 if the first copy is in another broker group, or is not where it was stored any more. */
-  private long ageMillis(Reply.Stored stored) {
-    StateView state = context.replica().state();
-    Optional<HeldId> held = stored.held().stream().findFirst().flatMap(id -> id);
-    return state
-        .topic(request.getTopic())
-        .flatMap(
-            topic ->
-                held.isPresent()
-                    ? state.held(topic.id(), held.get()).map(StateRecords.HeldRun::run)
-                    : state
-                        .runs(topic.id(), stored.queues().get(0), stored.firstOffsets().get(0), 1)
-                        .stream()
-                        .filter(run -> run.firstOffset() <= stored.firstOffsets().get(0))
-                        .findFirst())
-        .map(run -> Math.max(1, state.applied().timeMillis() - run.timeMillis()))
-        .orElse(0L);
-  }
-
-  /** The broker group that stored the message: for a repeat, it may have had the queue before. */
-  private String holder(Reply.Stored stored) {
-    return stored.duplicate()
-        ? context
-            .replica()
-            .state()
-            .topic(request.getTopic())
-            .flatMap(Topic::spread)
-            .map(spread -> spread.groupOf(stored.queues().get(0)).orElse(HeldName.REMOVED_GROUP))
-            .orElse(context.group())
-        : context.group();
+  private static LeaderCall.Answer<SendResponse> answer(List<SendResponse> all) {
+    return new LeaderCall.Answer.Final<>(
+        all.get(0).toBuilder().addAllLater(all.subList(1, all.size())).build());
   }
 }

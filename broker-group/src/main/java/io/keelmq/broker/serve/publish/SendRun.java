@@ -3,10 +3,13 @@ package io.keelmq.broker.serve.publish;
 import io.keelmq.broker.serve.rpc.RequestChecks;
 import io.keelmq.broker.serve.rpc.RpcError;
 import io.keelmq.v1.Message;
+import io.keelmq.v1.SendBatchRequest;
 import io.keelmq.v1.SendRequest;
+import io.keelmq.v1.SendRunsRequest;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.Stream;
 
 /**
  * The messages of one send, which get consecutive offsets. Immutable.
@@ -14,8 +17,16 @@ import java.util.Optional;
  * @param request has the first message, whose ids identify the whole run
  * @param rest empty unless the send is a batch
  * @param serialized all messages; the arrays are never changed
+ * @param later further sends to the same queue, which share the call and have ids of their own
  */
-public record SendRun(SendRequest request, List<Message> rest, List<byte[]> serialized) {
+public record SendRun(
+    SendRequest request, List<Message> rest, List<byte[]> serialized, List<SendRun> later) {
+
+  /**
+   * Begins a client id that is a hash of the messages. A repeat of such a send may name another
+   * queue.
+   */
+  public static final String CONTENT_ID = "remoting=";
 
   public static SendRun of(SendRequest request) {
     return of(request, List.of());
@@ -25,12 +36,59 @@ public record SendRun(SendRequest request, List<Message> rest, List<byte[]> seri
     var serialized = new ArrayList<byte[]>(1 + rest.size());
     serialized.add(request.getMessage().toByteArray());
     rest.forEach(message -> serialized.add(message.toByteArray()));
-    return new SendRun(request, rest, serialized);
+    return new SendRun(request, rest, serialized, List.of());
+  }
+
+  static SendRun of(SendBatchRequest batch) {
+    return of(batch.getFirst(), batch.getRestList());
+  }
+
+  static SendRun of(SendRunsRequest runs) {
+    return of(runs.getFirst()).followedBy(runs.getLaterList().stream().map(SendRun::of).toList());
+  }
+
+  SendBatchRequest toBatch() {
+    return SendBatchRequest.newBuilder().setFirst(request).addAllRest(rest).build();
+  }
+
+  SendRunsRequest toRuns() {
+    return SendRunsRequest.newBuilder()
+        .setFirst(toBatch())
+        .addAllLater(later.stream().map(SendRun::toBatch).toList())
+        .build();
+  }
+
+  public SendRun followedBy(List<SendRun> others) {
+    return new SendRun(request, rest, serialized, others);
+  }
+
+  /** One batch with the messages of all. The ids of the other sends are not remembered. */
+  public SendRun joinedWith(List<SendRun> others) {
+    var messages = new ArrayList<>(rest);
+    var bytes = new ArrayList<>(serialized);
+    for (SendRun other : others) {
+      messages.add(other.request.getMessage());
+      messages.addAll(other.rest);
+      bytes.addAll(other.serialized);
+    }
+    return new SendRun(request, messages, bytes, List.of());
+  }
+
+  /** This send and the later ones, each by itself. */
+  List<SendRun> each() {
+    return later.isEmpty()
+        ? List.of(this)
+        : Stream.concat(Stream.of(followedBy(List.of())), later.stream()).toList();
+  }
+
+  public boolean hasContentId() {
+    return request.getClientId().startsWith(CONTENT_ID);
   }
 
   Optional<RpcError> check() {
     return RequestChecks.send(request, serialized.get(0))
-        .or(() -> rest.isEmpty() ? Optional.empty() : checkMessages());
+        .or(() -> rest.isEmpty() ? Optional.empty() : checkMessages())
+        .or(() -> later.stream().flatMap(run -> run.check().stream()).findFirst());
   }
 
   /** Checks the limits of the messages, and not those of the request. */
@@ -52,10 +110,10 @@ public record SendRun(SendRequest request, List<Message> rest, List<byte[]> seri
   }
 
   public SendRun from(String clientId) {
-    return new SendRun(request.toBuilder().setClientId(clientId).build(), rest, serialized);
+    return new SendRun(request.toBuilder().setClientId(clientId).build(), rest, serialized, later);
   }
 
   SendRun to(int queue) {
-    return new SendRun(request.toBuilder().setQueue(queue).build(), rest, serialized);
+    return new SendRun(request.toBuilder().setQueue(queue).build(), rest, serialized, later);
   }
 }

@@ -10,6 +10,7 @@ import io.keelmq.common.ResourceNames;
 import io.keelmq.common.Sizes;
 import io.keelmq.route.TopicLayout;
 import io.keelmq.v1.AlterTopicRequest;
+import io.keelmq.v1.Deduplication;
 import io.keelmq.v1.PreviewTopicChangeRequest;
 import io.keelmq.v1.Topic;
 import io.keelmq.v1.TopicLoss;
@@ -39,7 +40,11 @@ record Topics(Admin admin, Inspector inspector) implements Kind<Topic> {
         .filter(topic -> !ResourceNames.hasCopies(topic.getTopic()))
         .map(
             topic ->
-                topic.toBuilder().setQueues(TopicLayout.openQueues(topic)).clearSpread().build())
+                topic.toBuilder()
+                    .setQueues(TopicLayout.openQueues(topic))
+                    .clearSpread()
+                    .clearGrowths()
+                    .build())
         .toList();
   }
 
@@ -77,6 +82,11 @@ record Topics(Admin admin, Inspector inspector) implements Kind<Topic> {
     line.value("retention_bytes", Topics::retentionBytes).ifPresent(topic::setRetentionBytes);
     line.choice("queue_choice", "client", "broker")
         .ifPresent(who -> topic.setBrokerChoosesQueue(who.equals("broker")));
+    line.choice("deduplicate", "on", "off", "default")
+        .ifPresent(
+            when ->
+                topic.setDeduplication(
+                    Deduplication.valueOf("DEDUPLICATION_" + when.toUpperCase(Locale.ROOT))));
     return topic.build();
   }
 
@@ -94,6 +104,7 @@ record Topics(Admin admin, Inspector inspector) implements Kind<Topic> {
         "retention_bytes",
         topic.getRetentionBytes() == 0 ? "unlimited" : Sizes.exact(topic.getRetentionBytes()));
     fields.put("queue_choice", topic.getBrokerChoosesQueue() ? "broker" : "client");
+    fields.put("deduplicate", deduplication(topic));
     return fields;
   }
 
@@ -138,6 +149,9 @@ record Topics(Admin admin, Inspector inspector) implements Kind<Topic> {
     if (wanted.getBrokerChoosesQueue() != now.getBrokerChoosesQueue()) {
       change.setBrokerChoosesQueue(wanted.getBrokerChoosesQueue());
     }
+    if (wanted.getDeduplication() != now.getDeduplication()) {
+      change.setDeduplication(wanted.getDeduplication());
+    }
     admin.alterTopic(change.build());
   }
 
@@ -167,6 +181,10 @@ record Topics(Admin admin, Inspector inspector) implements Kind<Topic> {
   /** A limit of 0 is none. */
   private static boolean isLower(long limit, long current) {
     return limit != 0 && (current == 0 || limit < current);
+  }
+
+  private static String deduplication(Topic topic) {
+    return topic.getDeduplication().name().replace("DEDUPLICATION_", "").toLowerCase(Locale.ROOT);
   }
 
   private static String type(Topic topic) {

@@ -14,26 +14,19 @@ import java.util.function.Supplier;
 final class ConnectedProducersService extends ConnectedProducersGrpc.ConnectedProducersImplBase {
 
   private final RemotingContext context;
-  private final RecentSends recent;
   private final ProducerGroupChecks checks;
 
-  ConnectedProducersService(
-      RemotingContext context, RecentSends recent, ProducerGroupChecks checks) {
+  ConnectedProducersService(RemotingContext context, ProducerGroupChecks checks) {
     this.context = context;
-    this.recent = recent;
     this.checks = checks;
   }
 
   @Override
   public void findEarlierSend(
       FindEarlierSendRequest request, StreamObserver<FindEarlierSendResponse> caller) {
-    if (request.getReused()) {
-      recent.markReused(request.getFingerprint());
-    }
-    answer(
-        caller,
-        () -> found(recent.hasOther(request.getFingerprint(), -1, request.getFirstCopyAgeMillis())),
-        found(true));
+    // Any other answer would let a broker of an earlier version drop its send as a retry.
+    var found = FindEarlierSendResponse.newBuilder().setFound(true).build();
+    answer(caller, () -> found, found);
   }
 
   @Override
@@ -45,10 +38,6 @@ final class ConnectedProducersService extends ConnectedProducersGrpc.ConnectedPr
                 .setDelivered(checks.askHere(request.getCheck()))
                 .build(),
         RelayCheckResponse.getDefaultInstance());
-  }
-
-  private static FindEarlierSendResponse found(boolean found) {
-    return FindEarlierSendResponse.newBuilder().setFound(found).build();
   }
 
   /**

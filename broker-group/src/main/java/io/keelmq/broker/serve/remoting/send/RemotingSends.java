@@ -1,8 +1,6 @@
 package io.keelmq.broker.serve.remoting.send;
 
-import io.grpc.ServerServiceDefinition;
 import io.keelmq.broker.serve.api.GrpcServers;
-import io.keelmq.broker.serve.publish.BatchSendsService;
 import io.keelmq.broker.serve.remoting.RemotingContext;
 import io.keelmq.broker.serve.remoting.members.ClientDirectory;
 import io.keelmq.remoting.Handlers;
@@ -25,20 +23,12 @@ public final class RemotingSends {
   public RemotingSends(RemotingContext context, ClientDirectory members, long originId) {
     var brokers = new OtherBrokers(context);
     var origins = new Origins(originId);
-    var recent = new RecentSends(context.port().nanoClock(), RecentSends.CAPACITY);
     this.inflation = new Inflation(context.port().batches());
     this.checks = new ProducerGroupChecks(context, members, brokers);
-    this.sends =
-        new SendFrameHandler(
-            context,
-            members,
-            new SendTopics(context, origins),
-            inflation,
-            new Repeats(context, recent, brokers, origins),
-            checks);
+    this.sends = new SendFrameHandler(context, new SendTopics(context, origins), inflation, checks);
     this.pending = new PendingHandler(context, origins);
     this.replies = new ReplyHandler(context, members);
-    this.service = new ConnectedProducersService(context, recent, checks);
+    this.service = new ConnectedProducersService(context, checks);
   }
 
   public void addTo(Handlers handlers) {
@@ -58,9 +48,7 @@ public final class RemotingSends {
     servers.add(
         group -> {
           group.checks().setProducerGroups(checks);
-          List<ServerServiceDefinition> services =
-              List.of(new BatchSendsService(group.context()).bindService());
-          return () -> services;
+          return List::of;
         });
   }
 

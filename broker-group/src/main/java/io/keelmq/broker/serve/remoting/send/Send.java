@@ -1,6 +1,9 @@
 package io.keelmq.broker.serve.remoting.send;
 
+import com.google.common.hash.Hasher;
+import com.google.common.hash.Hashing;
 import com.google.protobuf.ByteString;
+import io.keelmq.broker.serve.publish.SendRun;
 import io.keelmq.broker.serve.remoting.message.Compression;
 import io.keelmq.broker.serve.remoting.message.Delays;
 import io.keelmq.broker.serve.remoting.message.MessageProperties;
@@ -8,21 +11,20 @@ import io.keelmq.broker.serve.remoting.message.SentMessage;
 import io.keelmq.broker.state.model.Limits;
 import io.keelmq.broker.state.model.Names;
 import io.keelmq.remoting.BrokerNames;
-import io.keelmq.remoting.Frame;
 import io.keelmq.remoting.RemotingException;
 import io.keelmq.remoting.Request;
 import io.keelmq.remoting.RequestCode;
 import io.keelmq.remoting.ResponseCode;
 import io.keelmq.v1.Message;
 import io.keelmq.v1.SendRequest;
-import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Base64;
 import java.util.List;
 import java.util.Optional;
+import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
-import java.util.zip.CRC32C;
 
 /**
  * A send or a batch, translated to {@code keelmq.v1}. Immutable.
@@ -31,20 +33,20 @@ import java.util.zip.CRC32C;
  * @param rest the further messages of a batch
  * @param position among the queues that take new messages; negative: the broker chooses
  * @param compression of the body of {@code first}
- * @param fingerprint equal for a client's retries, which differ in their queue and born time
- * @param mayBeRetry false if the client never retries it, or if retries cannot be recognized
+ * @param sent the messages as they came; empty for the copy of a failed message, which is always
+ *     new
  */
 record Send(
     SendRequest first,
     List<Message> rest,
     int position,
     Optional<Compression> compression,
-    long fingerprint,
-    boolean mayBeRetry) {
+    List<SentMessage> sent) {
 
   private static final int DEFAULT_MAX_RECONSUME_TIMES = 16;
   private static final String FIRST_CHECK_SECONDS = "CHECK_IMMUNITY_TIME_IN_SECONDS";
   private static final String PRIORITY = "__PRIORITY";
+  private static final String LIGHT_QUEUES = "INNER_MULTI_DISPATCH";
 
   /**
    * @param newIds for messages without an id
@@ -68,6 +70,12 @@ record Send(
     var records = new ArrayList<Message.Builder>(messages.size());
     long bornMillis = request.number("bornTimestamp", 0);
     for (SentMessage message : messages) {
+      if (message.property(LIGHT_QUEUES).filter(queues -> !queues.isBlank()).isPresent()) {
+        throw illegal(
+            "light queues are not supported: remove the property "
+                + LIGHT_QUEUES
+                + ", and send to a topic with a tag");
+      }
       if (isBatch && (isHalf(message) || Delays.dueMillis(message, nowMillis, maxDelay) != 0)) {
         throw illegal("a batch cannot have delayed or half messages: send them one by one");
       }
@@ -110,9 +118,7 @@ record Send(
         isBatch ? records.stream().skip(1).map(Message.Builder::build).toList() : List.of(),
         retryingGroup.isPresent() ? -1 : request.smallNumber("queueId", -1),
         compression,
-        fingerprint(request, properties, record.getReconsumeTimes()),
-        request.frame().kind() != Frame.Kind.ONEWAY
-            && messages.get(0).property(MessageProperties.ID).isPresent());
+        retryingGroup.isPresent() ? List.of() : messages);
   }
 
   String topic() {
@@ -129,8 +135,30 @@ record Send(
         rest,
         position,
         Optional.empty(),
-        fingerprint,
-        mayBeRetry);
+        sent);
+  }
+
+  /**
+   * A client id that is equal for sends with the same ids, properties, flags and plain bodies.
+   * Retries differ in their queue and born time, and those of Go in the order of their properties.
+   *
+   * @return empty if a message came without an id
+   */
+  Optional<String> contentId() {
+    if (sent.isEmpty()
+        || sent.stream().anyMatch(each -> each.property(MessageProperties.ID).isEmpty())) {
+      return Optional.empty();
+    }
+    Hasher hash = Hashing.sha256().newHasher();
+    for (int i = 0; i < sent.size(); i++) {
+      Message record = i == 0 ? message() : rest.get(i - 1);
+      String properties = MessageProperties.format(new TreeMap<>(sent.get(i).properties()));
+      hash.putInt(properties.length()).putUnencodedChars(properties);
+      hash.putInt(record.getFlag()).putInt(record.getBody().size());
+      record.getBody().asReadOnlyByteBufferList().forEach(hash::putBytes);
+    }
+    return Optional.of(
+        SendRun.CONTENT_ID + Base64.getEncoder().encodeToString(hash.hash().asBytes()));
   }
 
   private static boolean isHalf(SentMessage message) {
@@ -141,24 +169,6 @@ record Send(
   private static long firstCheckMillis(SentMessage message) {
     long millis = TimeUnit.SECONDS.toMillis(message.number(FIRST_CHECK_SECONDS).orElse(-1));
     return millis < 0 ? 0 : clamp(millis, 1, Limits.MAX_FIRST_CHECK_MILLIS);
-  }
-
-  /** The properties have the id. Those of a batch's messages are in its body. */
-  private static long fingerprint(Request request, String properties, int reconsumeTimes) {
-    var crc = new CRC32C();
-    for (ByteBuffer piece : request.body().asReadOnlyByteBufferList()) {
-      crc.update(piece);
-    }
-    long hash = crc.getValue();
-    hash = mix(hash, properties.hashCode());
-    hash = mix(hash, request.text("topic").hashCode());
-    hash = mix(hash, request.find("producerGroup").orElse("").hashCode());
-    hash = mix(hash, request.smallNumber("flag", 0));
-    return mix(hash, reconsumeTimes);
-  }
-
-  private static long mix(long hash, int value) {
-    return hash * 0x9E3779B97F4A7C15L + value;
   }
 
   private static int clamp(long value, long least, long most) {

@@ -3,16 +3,13 @@ package io.keelmq.broker.serve.remoting.send;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import com.google.protobuf.ByteString;
-import io.keelmq.broker.Leadership;
-import io.keelmq.broker.serve.publish.OwnerSend;
 import io.keelmq.broker.serve.publish.SendRun;
 import io.keelmq.broker.serve.remoting.RemotingContext;
 import io.keelmq.broker.serve.remoting.RemotingErrors;
-import io.keelmq.broker.serve.remoting.members.ClientDirectory;
 import io.keelmq.broker.serve.remoting.message.MessageAddress;
 import io.keelmq.broker.serve.remoting.message.StoreHost;
 import io.keelmq.broker.serve.rpc.HeldName;
-import io.keelmq.broker.serve.rpc.ServerContext;
+import io.keelmq.broker.state.model.Limits;
 import io.keelmq.common.HostPort;
 import io.keelmq.remoting.Answer;
 import io.keelmq.remoting.Connection;
@@ -25,49 +22,37 @@ import io.keelmq.route.TopicLayout;
 import io.keelmq.v1.SendResponse;
 import java.net.InetSocketAddress;
 import java.util.HashMap;
-import java.util.OptionalInt;
+import java.util.Optional;
 import java.util.StringJoiner;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
 
-/** Sends and batches: each becomes one call of {@link OwnerSend}. Thread-safe. */
+/** Sends and batches. Each frame is a new message, unless its topic deduplicates. Thread-safe. */
 final class SendFrameHandler implements Handler {
-
-  /** HTTP/2 interleaves larger requests with later ones on the way to the leader. */
-  private static final int MAX_UNSPLIT_BYTES = 16 << 10;
 
   /** The first broker of a client changes with the routes. */
   private static final long STORE_HOST_NANOS = TimeUnit.SECONDS.toNanos(1);
 
-  private static final CompletableFuture<?> PASSED = completedFuture(null);
-
   private final RemotingContext context;
-  private final ClientDirectory members;
   private final SendTopics topics;
   private final Inflation inflation;
-  private final Repeats repeats;
   private final ProducerGroupChecks checks;
 
   SendFrameHandler(
-      RemotingContext context,
-      ClientDirectory members,
-      SendTopics topics,
-      Inflation inflation,
-      Repeats repeats,
-      ProducerGroupChecks checks) {
+      RemotingContext context, SendTopics topics, Inflation inflation, ProducerGroupChecks checks) {
     this.context = context;
-    this.members = members;
     this.topics = topics;
     this.inflation = inflation;
-    this.repeats = repeats;
     this.checks = checks;
   }
 
   @Override
   public CompletionStage<Answer> handle(Request request) {
     Connection connection = request.connection();
-    Producer producer = connection.attachment(Producer.class, () -> newProducer(connection));
+    Producer producer =
+        connection.attachment(Producer.class, () -> new Producer(context, connection));
     Send send =
         Send.of(
             request,
@@ -78,24 +63,10 @@ final class SendFrameHandler implements Handler {
     if (send.first().getHalf()) {
       checks.register(request, send.message().getProducerGroup());
     }
-    var call = new Call(request, producer.sender, storeHost(producer, connection));
+    var call = new Call(request, producer.calls, storeHost(producer, connection));
     producer.order.startInOrder(
         new SendOrder.Lane(send.topic(), send.position()), () -> call.start(send));
     return call.answer;
-  }
-
-  private Producer newProducer(Connection connection) {
-    var producer = new Producer(connection);
-    var unused =
-        connection
-            .closed()
-            .thenRun(
-                () -> {
-                  if (!members.hasUnregistered(connection)) {
-                    repeats.broke(producer.sender);
-                  }
-                });
-    return producer;
   }
 
   private StoreHost storeHost(Producer producer, Connection connection) {
@@ -121,11 +92,12 @@ final class SendFrameHandler implements Handler {
   private static final class Producer {
     private final String host;
     private final SendOrder order;
-    private final RecentSends.Sender sender = new RecentSends.Sender();
+    private final QueueCalls calls;
     private StoreHost storeHost;
     private long storeHostNanos;
 
-    Producer(Connection connection) {
+    Producer(RemotingContext context, Connection connection) {
+      this.calls = new QueueCalls(context, connection.loop());
       this.host = connection.remote().getAddress().getHostAddress();
       this.order = new SendOrder(connection.loop());
     }
@@ -134,24 +106,22 @@ final class SendFrameHandler implements Handler {
   /** One request. Its steps run one after the other. */
   private final class Call {
     private final Request request;
-    private final RecentSends.Sender sender;
+    private final QueueCalls calls;
     private final StoreHost storeHost;
-    private final long arrivedNanos = context.port().now();
     private final CompletableFuture<Answer> answer = new CompletableFuture<>();
 
-    Call(Request request, RecentSends.Sender sender, StoreHost storeHost) {
+    Call(Request request, QueueCalls calls, StoreHost storeHost) {
       this.request = request;
-      this.sender = sender;
+      this.calls = calls;
       this.storeHost = storeHost;
     }
 
-    /** The result of this step and of the next ones completes when a later send may start. */
+    /** The result completes when a later send may start. */
     CompletableFuture<?> start(Send send) {
       return completedFuture(send.topic())
           .thenCompose(name -> topics.find(request, name))
-          .thenCompose(
-              layout ->
-                  inflate(send).thenCompose(plain -> store(plain, layout).thenApply(done -> true)))
+          .thenCompose(layout -> inflate(send).thenAccept(plain -> store(plain, layout)))
+          .thenApply(queued -> true)
           .exceptionally(this::fail);
     }
 
@@ -170,7 +140,7 @@ final class SendFrameHandler implements Handler {
               });
     }
 
-    private CompletableFuture<?> store(Send send, TopicLayout layout) {
+    private void store(Send send, TopicLayout layout) {
       int position = topics.position(send, layout);
       SendRun run = SendRun.of(send.first(), send.rest());
       run.checkMessages()
@@ -178,33 +148,34 @@ final class SendFrameHandler implements Handler {
               why -> {
                 throw new RemotingException(ResponseCode.ILLEGAL_MESSAGE, why.message());
               });
-      OptionalInt queue = layout.head(Math.max(0, position));
-      ServerContext owner =
-          queue.isEmpty()
-              ? context.first()
-              : context.groupOf(layout, queue.getAsInt()).orElseGet(context::first);
-      Leadership before = owner.replica().leadership();
-      boolean mustWait =
-          queue.isEmpty() || (!before.isLeader() && before.leaderAddress().isEmpty());
-      if (mustWait && context.port().now() - arrivedNanos >= ServerContext.HOLD.toNanos()) {
-        throw new RemotingException(
-            ResponseCode.NOT_AVAILABLE, "no leader took the earlier sends in time: send it again");
-      }
+      Supplier<CompletableFuture<SendResponse>> asNew =
+          () -> calls.store(run.from("remoting/" + topics.origins().nextText()), layout, position);
+      Optional<String> contentId =
+          topics.deduplicates(layout) ? send.contentId() : Optional.empty();
       var unused =
-          repeats
-              .store(
-                  send,
-                  sender,
-                  () -> !owner.replica().leadership().hasSameLeaderAs(before),
-                  clientId ->
-                      RemotingErrors.future(
-                          stored ->
-                              OwnerSend.startAt(
-                                  owner, run.from(clientId), layout, position, stored)))
+          contentId
+              .map(
+                  id ->
+                      calls
+                          .store(run.from(id), layout, position)
+                          .thenCompose(
+                              stored ->
+                                  isOutdatedCopy(send, stored)
+                                      ? asNew.get()
+                                      : completedFuture(stored)))
+              .orElseGet(asNew)
               .thenApply(stored -> answer.complete(answer(send, stored)))
               .exceptionally(this::fail);
-      boolean mayBeOvertaken = mustWait || (!before.isLeader() && run.bytes() > MAX_UNSPLIT_BYTES);
-      return mayBeOvertaken ? answer : PASSED;
+    }
+
+    /**
+     * A half message without an age does not wait any more: if it was rolled back, this send could
+     * never be committed. Below feature level 6, an idle broker group keeps an id for any time.
+     */
+    private static boolean isOutdatedCopy(Send send, SendResponse stored) {
+      long ageMillis = stored.getFirstCopyAgeMillis();
+      return stored.getDuplicate()
+          && (ageMillis == 0 ? send.first().getHalf() : ageMillis > Limits.MESSAGE_ID_MILLIS);
     }
 
     private Answer answer(Send send, SendResponse stored) {

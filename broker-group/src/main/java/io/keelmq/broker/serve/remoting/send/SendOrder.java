@@ -8,15 +8,15 @@ import java.util.concurrent.Executor;
 import java.util.function.Supplier;
 
 /**
- * Starts the sends of one connection to one queue in their order. Usually each starts at once. It
- * waits only for an earlier one that it could overtake.
+ * Prepares the sends of one connection to one queue in their order. Usually each starts at once. It
+ * waits only for an earlier one whose topic is being found, or whose body is being inflated.
  *
  * <p>Owned by the connection's loop. The port limits the number and the bytes of the requests that
  * wait here.
  */
 final class SendOrder {
 
-  /** A queue as the client names it. */
+  /** A queue by its position. */
   record Lane(String topic, int position) {}
 
   private final Executor loop;

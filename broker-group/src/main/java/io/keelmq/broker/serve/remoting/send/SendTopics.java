@@ -6,6 +6,7 @@ import static java.util.concurrent.CompletableFuture.failedFuture;
 import io.keelmq.access.Need;
 import io.keelmq.broker.serve.admin.AdminChanges;
 import io.keelmq.broker.serve.offsets.OffsetCalls;
+import io.keelmq.broker.serve.publish.HeadChoice;
 import io.keelmq.broker.serve.remoting.RemotingContext;
 import io.keelmq.broker.serve.remoting.RemotingErrors;
 import io.keelmq.broker.serve.rpc.LeaderCall;
@@ -72,23 +73,31 @@ record SendTopics(RemotingContext context, Origins origins) {
                     : failedFuture(failure));
   }
 
-  /**
-   * The position of a send among the queues that take new messages.
-   *
-   * @return negative if the broker chooses the queue
-   */
+  boolean deduplicates(TopicLayout layout) {
+    return switch (layout.deduplication()) {
+      case DEDUPLICATION_ON -> true;
+      case DEDUPLICATION_DEFAULT -> context.options().deduplicates();
+      case DEDUPLICATION_OFF, UNRECOGNIZED -> false;
+    };
+  }
+
+  /** The position of a send among the queues that take new messages. */
   int position(Send send, TopicLayout layout) {
     if (send.position() < 0 || layout.type() == TopicType.PRIORITY) {
-      return -1;
+      return HeadChoice.position(send.message(), layout);
     }
     if (layout.brokerChoosesQueue()) {
       // A message group keeps its queue, as with other clients.
       return send.message().getMessageGroup().isEmpty()
           ? TopicLayout.headFor(send.message().getMessageId(), layout.heads())
-          : -1;
+          : HeadChoice.position(send.message(), layout);
     }
     if (send.position() < layout.heads()) {
       return send.position();
+    }
+    if (layout.version() > 0 && send.position() < layout.chains().size()) {
+      // A receipt has named a queue that replaced another one below feature level 6.
+      return layout.positionOf(layout.chains().get(send.position()).at(0).queue());
     }
     if (context.options().createsTopics() && send.position() < MAX_CREATED_QUEUES) {
       // The client may still use the route of the default topic.

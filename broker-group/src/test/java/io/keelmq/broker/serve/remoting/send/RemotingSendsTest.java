@@ -12,9 +12,12 @@ import io.keelmq.broker.serve.remoting.message.MessageProperties;
 import io.keelmq.broker.serve.remoting.message.ReadMessage;
 import io.keelmq.broker.state.machine.StateView;
 import io.keelmq.broker.state.model.Command;
+import io.keelmq.broker.state.model.Deduplication;
 import io.keelmq.broker.state.model.Limits;
+import io.keelmq.broker.state.model.Spread;
 import io.keelmq.broker.state.model.StateRecords;
 import io.keelmq.broker.state.model.TopicType;
+import io.keelmq.broker.state.testing.Spreads;
 import io.keelmq.common.MessageLimits;
 import io.keelmq.rocketmq.v2.Code;
 import io.keelmq.rocketmq.v2.Encoding;
@@ -24,17 +27,16 @@ import io.keelmq.rocketmq.v2.ReceiveMessageResponse;
 import io.keelmq.rocketmq.v2.Resource;
 import io.keelmq.rocketmq.v2.SendMessageRequest;
 import io.keelmq.rocketmq.v2.SystemProperties;
-import io.keelmq.testing.FreePorts;
 import io.keelmq.testing.RemotingTestClient;
 import io.keelmq.testing.RemotingTestClient.Received;
+import io.keelmq.v1.FindEarlierSendRequest;
 import io.keelmq.v1.Message;
 import java.io.ByteArrayOutputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
-import java.net.InetAddress;
-import java.net.ServerSocket;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -49,6 +51,8 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInfo;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Producers on real sockets. Node 0 leads, and each test has a topic with its own name. */
 class RemotingSendsTest {
@@ -77,9 +81,9 @@ class RemotingSendsTest {
 
   @AfterEach
   void disconnect() {
+    CLUSTER.group.overloadPercent(0);
     CLUSTER.group.pauseApply(false);
     CLUSTER.disconnectAll();
-    CLUSTER.report(List.of());
   }
 
   @AfterAll
@@ -125,6 +129,7 @@ class RemotingSendsTest {
 
   @Test
   void aRetryAtAnotherBrokerAndQueueGetsTheFirstReceipt() throws IOException {
+    deduplicate();
     CLUSTER.group.pauseApply(true);
     atFollower.send(SEND, fields("UNIQ_KEY=A"), bytes("once"));
     await().atMost(PATIENCE).until(() -> CLUSTER.group.queuedSends() == 1);
@@ -140,20 +145,57 @@ class RemotingSendsTest {
     assertEquals(List.of(), CLUSTER.stored(topic, 1));
   }
 
-  @Test
-  void sendsInFlightAtAnElectionAreStoredOnce() throws IOException {
-    CLUSTER.group.pauseApply(true);
-    List<Integer> calls =
-        IntStream.range(0, 20)
-            .mapToObj(i -> atFollower.send(SEND, fields("UNIQ_KEY=A" + i), bytes("m")))
-            .toList();
-    await().atMost(PATIENCE).until(() -> CLUSTER.group.queuedSends() == calls.size());
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void sendsInFlightAtElectionsAreStoredOnceAndInOrder(boolean deduplicates) throws IOException {
+    if (deduplicates) {
+      deduplicate();
+    }
+    var calls = new ArrayList<Integer>();
+    for (int leader : new int[] {2, 1, 0}) {
+      CLUSTER.group.pauseApply(true);
+      calls.addAll(burst(calls.size(), 40));
+      await().atMost(PATIENCE).until(() -> CLUSTER.group.queuedSends() > 0);
+      CLUSTER.group.elect(leader);
+      CLUSTER.group.pauseApply(false);
+    }
 
-    CLUSTER.group.elect(0);
+    assertInOrder(calls);
+  }
+
+  @Test
+  void sendsKeepTheirOrderWhileTheLeaderRefusesSome() throws IOException {
+    CLUSTER.group.overloadPercent(30);
+
+    assertInOrder(burst(0, 250));
+  }
+
+  @Test
+  void sendsThatWaitShareOneEntry() throws IOException {
+    CLUSTER.group.pauseApply(true);
+    List<Integer> calls = burst(0, 50);
+    awaitEarlierFrames();
     CLUSTER.group.pauseApply(false);
 
-    calls.forEach(call -> place(atFollower.response(call)));
-    assertEquals(calls.size(), bodies().size());
+    assertInOrder(calls);
+    StateView state = CLUSTER.group.state();
+    assertEquals(2, state.runs(state.topic(topic).orElseThrow().id(), 0, 0, 99).size());
+  }
+
+  @Test
+  void aRefusedSendDoesNotFailThoseThatShareItsCall() {
+    topic += "-normal";
+    CLUSTER.group.apply(new Command.CreateTopic(topic, TopicType.NORMAL, 1, 0));
+    CLUSTER.group.pauseApply(true);
+    List<Integer> before = burst(0, 2);
+    int delayed = atFollower.send(SEND, fields("DELAY=1"), bytes("m"));
+    List<Integer> after = burst(2, 1);
+    awaitEarlierFrames();
+    CLUSTER.group.pauseApply(false);
+
+    assertEquals("0@1", place(atFollower.response(before.get(1))));
+    assertEquals(ILLEGAL_MESSAGE, atFollower.response(delayed).code());
+    assertEquals("0@2", place(atFollower.response(after.get(0))));
   }
 
   @Test
@@ -170,101 +212,86 @@ class RemotingSendsTest {
   }
 
   @Test
-  void aMessageIsNewAfterItsProducerHasUnregistered() {
-    place(atLeader.call(SEND, fields("UNIQ_KEY=A"), "same"));
-    atLeader.call(35, Map.of("clientID", "c", "producerGroup", topic));
+  void aMessageIsNewAfterItsConnectionHasClosed() throws IOException {
+    place(atLeader.call(SEND, fields("UNIQ_KEY=A"), "ON"));
+    place(atLeader.call(SEND, fields("UNIQ_KEY=B"), "OFF"));
     CLUSTER.disconnect(atLeader);
 
-    assertEquals("0@1", place(atFollower.call(SEND, fields("UNIQ_KEY=A"), "same")));
+    place(atFollower.call(SEND, fields("UNIQ_KEY=A"), "ON"));
+
+    assertEquals(List.of("ON", "OFF", "ON"), bodies());
   }
 
   @Test
-  void aRetryIsStoredOnceIfAnotherBrokerIsGone() {
+  void aMessageIsNewAfterALostAnswer() {
     sendAndLoseTheAnswer(fields("UNIQ_KEY=A"));
-    CLUSTER.report(FreePorts.take(1));
-
-    assertEquals("0@0", place(atFollower.call(SEND, fields("UNIQ_KEY=A"), "same")));
-  }
-
-  @Test
-  void aMessageIsNewIfABrokerThatMayHaveSentItIsCutOff() throws IOException {
-    sendAndLoseTheAnswer(fields("UNIQ_KEY=A"));
-
-    try (var firewall = new ServerSocket(0, 50, InetAddress.getLoopbackAddress())) {
-      new Thread(() -> closeEachConnection(firewall)).start();
-      CLUSTER.report(List.of(firewall.getLocalPort()));
-
-      assertEquals("0@1", place(atFollower.call(SEND, fields("UNIQ_KEY=A"), "same")));
-    }
-  }
-
-  private static void closeEachConnection(ServerSocket server) {
-    while (!server.isClosed()) {
-      try {
-        server.accept().close();
-      } catch (IOException e) {
-        // The test has closed the server.
-      }
-    }
-  }
-
-  @Test
-  void aMessageIsNewIfItComesTooLateForARetry() {
-    sendAndLoseTheAnswer(fields("UNIQ_KEY=A"));
-    passTime(Limits.DEDUP_MIN_MILLIS + 1);
 
     assertEquals("0@1", place(atFollower.call(SEND, fields("UNIQ_KEY=A"), "same")));
   }
 
   @Test
-  void aMessageIsNewIfTheAgeOfItsFirstCopyIsUnknown() throws IOException {
-    sendAndLoseTheAnswer(fields("UNIQ_KEY=A;DELAY=1"));
-    passTime(Duration.ofHours(1).toMillis());
+  void aBrokerOfAnEarlierVersionIsToldToStoreItsSend() {
+    var question = FindEarlierSendRequest.newBuilder().setFingerprint(7);
 
-    place(atFollower.call(SEND, fields("UNIQ_KEY=A;DELAY=1"), "same"));
-    passTime(1_000);
-
-    assertEquals(List.of("same", "same"), bodies());
+    assertTrue(CLUSTER.peer().findEarlierSend(question.build()).getFound());
   }
 
   @Test
-  void aHalfMessageIsNewIfItsFirstCopyIsCheckedSoon() {
+  void theSameIdAndContentAreOneMessageForTenMinutes() throws IOException {
+    deduplicate();
+    place(atLeader.call(SEND, fields("UNIQ_KEY=A;k=v"), "same"));
+
+    CLUSTER.group.passTime(Limits.MESSAGE_ID_MILLIS - 1_000);
+    assertEquals(
+        "0@0",
+        place(
+            atFollower.call(SEND, fields("k=v;UNIQ_KEY=A", "sysFlag", "1"), zlib(bytes("same")))));
+    CLUSTER.group.passTime(1_000);
+    assertEquals("0@1", place(atFollower.call(SEND, fields("UNIQ_KEY=A;k=v"), "same")));
+  }
+
+  @Test
+  void anyOtherIdOrContentIsAnotherMessage() throws IOException {
+    deduplicate();
+
+    // "Aa" and "BB" have the same hash code.
+    for (String properties :
+        List.of("UNIQ_KEY=A;k=Aa", "UNIQ_KEY=A;k=BB", "UNIQ_KEY=A", "UNIQ_KEY=B", "", "")) {
+      place(atLeader.call(SEND, fields(properties), "same"));
+    }
+    place(atLeader.call(SEND, fields("UNIQ_KEY=A", "flag", "1"), "same"));
+    place(atLeader.call(SEND, fields("UNIQ_KEY=A"), "changed"));
+    place(atLeader.call(SEND, fields("", "batch", "true"), batch("a", "b")));
+    place(atLeader.call(SEND, fields("", "batch", "true"), batch("a", "c")));
+
+    assertEquals(12, bodies().size());
+  }
+
+  @Test
+  void aHalfMessageIsStoredOnceUntilItsTransactionHasEnded() throws IOException {
+    deduplicate();
     Map<String, String> half = fields("UNIQ_KEY=A;TRAN_MSG=true");
     sendAndLoseTheAnswer(half);
-    passTime(Limits.FIRST_CHECK_MILLIS - 1_000);
 
-    place(atFollower.call(SEND, half, "same"));
+    end(atFollower.call(SEND, half, "same"), 12);
+    assertEquals(List.of(), pending(topic));
+    end(atFollower.call(SEND, half, "same"), 8);
 
-    assertEquals(2, pending(topic).size());
+    assertEquals(List.of("same"), bodies());
   }
 
   @Test
-  void aRetryOfAHalfMessageIsStoredOnce() {
-    Map<String, String> half = fields("UNIQ_KEY=A;TRAN_MSG=true");
-    sendAndLoseTheAnswer(half);
+  void theQueueOfAReceiptTakesSendsAfterAMoveOfLevelFive() {
+    topic += "-moved";
+    var moves = new Spread.Moves(List.of(-1, -1, 1, 0), List.of(), -1, false);
+    CLUSTER.group.apply(
+        Spreads.place(
+            topic,
+            new Spread(0, List.of("g0"), Collections.nCopies(4, 0), List.of(3, 2), 0, moves),
+            0));
 
-    place(atFollower.call(SEND, half, "same"));
-
-    assertEquals(1, pending(topic).size());
-  }
-
-  @Test
-  void aSendThatItsRetryOvertakesIsNotStoredAgain() throws IOException {
-    // A forwarded send of this size holds up the next one until it has ended.
-    String large = "x".repeat(20_000);
-    CLUSTER.group.pauseApply(true);
-    int retry = atLeader.send(SEND, fields("UNIQ_KEY=A"), bytes(large));
-    await().atMost(PATIENCE).until(() -> CLUSTER.group.queuedSends() == 1);
-    atFollower.send(SEND, fields("UNIQ_KEY=A"), bytes(large));
-    atFollower.oneway(SEND, fields(""), bytes("next"));
-    assertEquals(ILLEGAL_MESSAGE, atFollower.call(SEND, fields("DELAY=soon"), "m").code());
-    CLUSTER.disconnect(atFollower);
-
-    CLUSTER.group.pauseApply(false);
-
-    assertEquals("0@0", place(atLeader.response(retry)));
-    await().atMost(PATIENCE).until(() -> bodies().contains("next"));
-    assertEquals(2, bodies().size());
+    assertEquals("3@0", place(atFollower.call(SEND, fields(""), "m")));
+    assertEquals("3@1", place(atFollower.call(SEND, fields("", "queueId", "3"), "m")));
   }
 
   @Test
@@ -380,6 +407,7 @@ class RemotingSendsTest {
     assertRefused("inflates to more", fields("", "sysFlag", "1"), bomb);
     assertRefused("not valid ZSTD", fields("", "sysFlag", "513"), bytes("damaged"));
     assertRefused("of the batch", fields("", "batch", "true"), bytes("short"));
+    assertRefused("light queues", fields("INNER_MULTI_DISPATCH=%LMQ%z"), bytes("m"));
     assertRefused("whole number", fields("DELAY=soon"), bytes("m"));
     assertRefused("delivery in", fields("TIMER_DELAY_SEC=" + Long.MAX_VALUE), bytes("m"));
     assertRefused("properties take", fields("a=" + "x".repeat(32_767)), bytes("m"));
@@ -510,6 +538,36 @@ class RemotingSendsTest {
       fields.put(more[i], more[i + 1]);
     }
     return fields;
+  }
+
+  private void deduplicate() {
+    topic += "-once";
+    CLUSTER.group.apply(
+        new Command.CreateTopic(topic, TopicType.MIXED, 2, 0, 0, false, Deduplication.ON));
+  }
+
+  /** Sends small and large messages to a follower, without waiting for the answers. */
+  private List<Integer> burst(int firstId, int count) {
+    return IntStream.range(firstId, firstId + count)
+        .mapToObj(
+            id ->
+                atFollower.send(
+                    SEND, fields("UNIQ_KEY=" + id), new byte[id % 3 == 0 ? 12_000 : 50]))
+        .toList();
+  }
+
+  /** The follower refuses this frame by itself, after it has read the earlier ones. */
+  private void awaitEarlierFrames() {
+    assertEquals(ILLEGAL_MESSAGE, atFollower.call(SEND, fields("DELAY=soon"), "m").code());
+  }
+
+  private void assertInOrder(List<Integer> calls) throws IOException {
+    for (int id = 0; id < calls.size(); id++) {
+      assertEquals("0@" + id, place(atFollower.response(calls.get(id))));
+    }
+    assertEquals(
+        IntStream.range(0, calls.size()).mapToObj(Integer::toString).toList(),
+        CLUSTER.stored(topic, 0).stream().map(Message::getMessageId).toList());
   }
 
   /** The message is stored, and the client at the leader is closed. */

@@ -34,6 +34,7 @@ import io.keelmq.server.Settings;
 import io.keelmq.testing.FreePorts;
 import io.keelmq.testing.RemotingTestClient;
 import io.keelmq.v1.BrokerGroupRoute;
+import io.keelmq.v1.ConnectedProducersGrpc;
 import io.keelmq.v1.Message;
 import io.keelmq.v1.ReplicaRole;
 import io.keelmq.v1.ReplicaRoute;
@@ -46,7 +47,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
-import java.util.stream.Stream;
 
 /** Three brokers over a fake group. Their clocks stand still, so no call runs out of time. */
 final class SendCluster {
@@ -84,7 +84,7 @@ final class SendCluster {
   private volatile RouteTable routes;
 
   void start() throws IOException {
-    report(List.of());
+    report();
     for (int node = 0; node < NODES; node++) {
       start(node, new Routes());
     }
@@ -92,10 +92,10 @@ final class SendCluster {
     group.raised();
   }
 
-  /** The name servers know the three brokers, and others at these ports. */
-  void report(List<Integer> otherPorts) {
+  /** The name servers know the three brokers. */
+  private void report() {
     var route = BrokerGroupRoute.newBuilder().setBrokerGroup("g0").setClusterId("c");
-    for (int port : Stream.concat(ports.stream(), otherPorts.stream()).toList()) {
+    for (int port : ports) {
       route.addReplicas(
           ReplicaRoute.newBuilder()
               .setNode("n" + route.getReplicasCount())
@@ -162,6 +162,12 @@ final class SendCluster {
     headers.put(Caller.CLIENT_ID, "sdk");
     return MessagingServiceGrpc.newBlockingStub(sdkChannel)
         .withInterceptors(MetadataUtils.newAttachHeadersInterceptor(headers))
+        .withDeadlineAfter(2, TimeUnit.MINUTES);
+  }
+
+  /** Calls a follower as other brokers do. */
+  ConnectedProducersGrpc.ConnectedProducersBlockingStub peer() {
+    return ConnectedProducersGrpc.newBlockingStub(sdkChannel)
         .withDeadlineAfter(2, TimeUnit.MINUTES);
   }
 

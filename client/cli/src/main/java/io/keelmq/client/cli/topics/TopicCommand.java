@@ -12,6 +12,7 @@ import io.keelmq.common.Json;
 import io.keelmq.route.TopicLayout;
 import io.keelmq.v1.AlterTopicRequest;
 import io.keelmq.v1.Code;
+import io.keelmq.v1.Deduplication;
 import io.keelmq.v1.PreviewTopicChangeRequest;
 import io.keelmq.v1.QueueState;
 import io.keelmq.v1.Spread;
@@ -62,6 +63,22 @@ public final class TopicCommand extends ParentCommand {
     BROKER
   }
 
+  /** The values of {@code --deduplicate}. */
+  enum Deduplicate {
+    ON(Deduplication.DEDUPLICATION_ON),
+    OFF(Deduplication.DEDUPLICATION_OFF),
+    DEFAULT(Deduplication.DEDUPLICATION_DEFAULT);
+
+    static final String HELP =
+        "on: Remoting sends with the same id and content within 10 minutes are one message; off; or default: as the brokers' remoting.deduplicate";
+
+    final Deduplication value;
+
+    Deduplicate(Deduplication value) {
+      this.value = value;
+    }
+  }
+
   @Command(
       name = "create",
       description = "Creates a topic. Succeeds if it exists with the same settings.")
@@ -105,8 +122,15 @@ public final class TopicCommand extends ParentCommand {
         paramLabel = "WHO",
         defaultValue = "client",
         description =
-            "who chooses the queues of Remoting sends: client (default), or broker, which stores retries once but ignores selectors")
+            "who chooses the queues of Remoting sends: client (default), or broker, which ignores selectors")
     QueueChoice queueChoice;
+
+    @Option(
+        names = "--deduplicate",
+        paramLabel = "WHEN",
+        defaultValue = "default",
+        description = Deduplicate.HELP)
+    Deduplicate deduplicate;
 
     @Option(
         names = "--groups",
@@ -126,11 +150,12 @@ public final class TopicCommand extends ParentCommand {
               .setRetentionMillis(retention.toMillis())
               .setRetentionBytes(retentionBytes)
               .setBrokerChoosesQueue(queueChoice == QueueChoice.BROKER)
+              .setDeduplication(deduplicate.value)
               .build();
       return withCluster(
           cluster -> {
             Topic created = cluster.admin().createTopic(wanted, groups);
-            requireChoice(queueChoice, created);
+            requireApplied(queueChoice, deduplicate, created);
             print(this, List.of(created));
             if (created.getPendingGroupsCount() > 0) {
               console()
@@ -169,6 +194,13 @@ public final class TopicCommand extends ParentCommand {
             print(this, List.of(description.getTopic()));
             if (description.getTopic().getBrokerChoosesQueue()) {
               out().line("The broker chooses the queues of Remoting sends.");
+            }
+            if (description.getTopic().getDeduplication() != Deduplicate.DEFAULT.value) {
+              out()
+                  .line(
+                      "Deduplication of Remoting sends is "
+                          + deduplication(description.getTopic())
+                          + ".");
             }
             out().line("");
             var table = new Table("QUEUE", "GROUP", "FIRST", "END", "MESSAGES", "STATE");
@@ -233,6 +265,9 @@ public final class TopicCommand extends ParentCommand {
         description = "who chooses the queues of Remoting sends: client or broker")
     QueueChoice queueChoice;
 
+    @Option(names = "--deduplicate", paramLabel = "WHEN", description = Deduplicate.HELP)
+    Deduplicate deduplicate;
+
     @Option(
         names = "--groups",
         paramLabel = "GROUP",
@@ -249,9 +284,10 @@ public final class TopicCommand extends ParentCommand {
           && retention == null
           && retentionBytes == null
           && queueChoice == null
+          && deduplicate == null
           && groups.isEmpty()) {
         throw CliError.usage(
-            "nothing to change: give --queues, --retention, --retention-bytes, --queue-choice or --groups");
+            "nothing to change: give --queues, --retention, --retention-bytes, --queue-choice, --deduplicate or --groups");
       }
       var change =
           AlterTopicRequest.newBuilder()
@@ -271,6 +307,9 @@ public final class TopicCommand extends ParentCommand {
         change.setRetentionBytes(retentionBytes);
         preview.setRetentionBytes(retentionBytes);
       }
+      if (deduplicate != null) {
+        change.setDeduplication(deduplicate.value);
+      }
       if (queueChoice != null) {
         change.setBrokerChoosesQueue(queueChoice == QueueChoice.BROKER);
       }
@@ -280,7 +319,7 @@ public final class TopicCommand extends ParentCommand {
               new Previews(cluster).ofRetention(preview.build()).ifPresent(confirmation::ask);
             }
             Topic altered = cluster.admin().alterTopic(change.build());
-            requireChoice(queueChoice, altered);
+            requireApplied(queueChoice, deduplicate, altered);
             return print(this, List.of(altered));
           });
     }
@@ -314,15 +353,23 @@ public final class TopicCommand extends ParentCommand {
   }
 
   /** A broker of an earlier version ignores the setting, and applies the others. */
-  private static void requireChoice(QueueChoice wanted, Topic answer) {
-    if (wanted == QueueChoice.BROKER && !answer.getBrokerChoosesQueue()) {
-      throw new CliError(
-          ExitCodes.PRECONDITION,
-          Code.PRECONDITION_FAILED.name(),
-          "the brokers ignored --queue-choice for topic "
-              + answer.getTopic()
-              + ": upgrade them all, then set it with topic alter");
+  private static void requireApplied(QueueChoice choice, Deduplicate deduplicate, Topic answer) {
+    if (choice == QueueChoice.BROKER && !answer.getBrokerChoosesQueue()) {
+      throw ignored("--queue-choice", answer);
     }
+    if (deduplicate != null
+        && deduplicate != Deduplicate.DEFAULT
+        && deduplicate.value != answer.getDeduplication()) {
+      throw ignored("--deduplicate", answer);
+    }
+  }
+
+  private static CliError ignored(String option, Topic topic) {
+    return new CliError(
+        ExitCodes.PRECONDITION,
+        Code.PRECONDITION_FAILED.name(),
+        "the brokers ignored %s for topic %s: upgrade them all, then set it with topic alter"
+            .formatted(option, topic.getTopic()));
   }
 
   private static int print(CliCommand command, List<Topic> topics) {
@@ -351,7 +398,8 @@ public final class TopicCommand extends ParentCommand {
         .put("retention_ms", topic.getRetentionMillis())
         .put("retention_bytes", topic.getRetentionBytes())
         .put("open_queues", TopicLayout.openQueues(topic))
-        .put("broker_chooses_queue", topic.getBrokerChoosesQueue());
+        .put("broker_chooses_queue", topic.getBrokerChoosesQueue())
+        .put("deduplicate", deduplication(topic));
   }
 
   private static Json toJson(TopicDescription description) {
@@ -380,6 +428,10 @@ public final class TopicCommand extends ParentCommand {
   private static boolean takesMessages(Topic topic, int queue) {
     Spread spread = topic.getSpread();
     return spread.getVersion() == 0 || spread.getHeadsList().contains(queue);
+  }
+
+  private static String deduplication(Topic topic) {
+    return topic.getDeduplication().name().replace("DEDUPLICATION_", "").toLowerCase(Locale.ROOT);
   }
 
   private static String type(Topic topic) {

@@ -1,0 +1,42 @@
+package io.keelmq.broker.serve.publish;
+
+import io.grpc.stub.StreamObserver;
+import io.keelmq.broker.Proposal;
+import io.keelmq.broker.serve.rpc.LeaderCall;
+import io.keelmq.broker.serve.rpc.ServerContext;
+import io.keelmq.broker.state.codec.DeduplicationCodec;
+import io.keelmq.broker.state.model.Reply;
+import io.keelmq.v1.BatchSendsGrpc;
+import io.keelmq.v1.SendResponse;
+import io.keelmq.v1.log.LocateSend;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Consumer;
+
+/** Asks the leader of a broker group where a send is stored, or is to be stored. Immutable. */
+record LocateCall(ServerContext group, LocateSend request)
+    implements LeaderCall.AtLeader<SendResponse> {
+
+  void start(StreamObserver<SendResponse> caller) {
+    OwnerSend.call(group, BatchSendsGrpc.getLocateMethod(), request, this, caller);
+  }
+
+  @Override
+  public void run(Consumer<LeaderCall.Answer<SendResponse>> done) {
+    group
+        .replica()
+        .propose(
+            new Proposal(
+                Optional.empty(),
+                DeduplicationCodec.decode(request),
+                List.of(),
+                outcome -> done.accept(LeaderCall.answer(outcome, this::answer))));
+  }
+
+  private LeaderCall.Answer<SendResponse> answer(Reply reply) {
+    return new LeaderCall.Answer.Final<>(
+        reply instanceof Reply.Stored stored
+            ? new Receipts(group, request.getTopic(), stored).of(0)
+            : SendResponse.getDefaultInstance());
+  }
+}

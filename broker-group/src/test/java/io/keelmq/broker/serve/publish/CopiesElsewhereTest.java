@@ -1,0 +1,121 @@
+package io.keelmq.broker.serve.publish;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+
+import com.google.common.util.concurrent.Futures;
+import io.keelmq.broker.serve.catalogue.TwoGroups;
+import io.keelmq.v1.AlterTopicRequest;
+import io.keelmq.v1.BatchSendsGrpc;
+import io.keelmq.v1.Message;
+import io.keelmq.v1.SendRequest;
+import io.keelmq.v1.SendResponse;
+import io.keelmq.v1.StreamsGrpc;
+import java.io.IOException;
+import java.util.List;
+import java.util.function.IntFunction;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+
+/** A repeat that selects a queue in another broker group gets the first receipt. */
+class CopiesElsewhereTest {
+
+  private static final int MESSAGES = 12;
+
+  private static TwoGroups groups;
+
+  @BeforeAll
+  static void start() throws IOException {
+    groups = new TwoGroups();
+    groups.cluster.slowClocks(10);
+  }
+
+  @AfterAll
+  static void stop() {
+    groups.close();
+  }
+
+  @Test
+  void aSendWithoutAQueueIsFoundAfterEachGrowth() {
+    groups.createTopic("grows", "g0", "g1");
+    IntFunction<SendRequest.Builder> send = id -> request("grows", "sdk", id);
+    List<String> first = places(send);
+
+    for (int queues : new int[] {3, 5}) {
+      grow("grows", queues);
+      assertEquals(first, places(send));
+    }
+    assertFalse(groups.cluster.streams(2).send(send.apply(MESSAGES).build()).getDuplicate());
+  }
+
+  @Test
+  void aSendWithAContentIdIsFoundFromAnyQueueAlsoAfterAGrowth() {
+    groups.createTopic("once", "g0", "g1");
+    List<String> first = places(id -> byContent("once", id, id % 2));
+
+    assertEquals(List.of("0@0", "1@0", "0@1", "1@1"), first.subList(0, 4));
+    assertEquals(first, places(id -> byContent("once", id, 1 - id % 2)));
+    grow("once", 3);
+    assertEquals(first, places(id -> byContent("once", id, 1 - id % 2)));
+  }
+
+  @Test
+  void twoAttemptsAtTheSameTimeAreStoredOnce() {
+    groups.createTopic("race", "g0", "g1");
+    var stub = StreamsGrpc.newFutureStub(groups.cluster.channel(2));
+
+    for (int id = 0; id < MESSAGES; id++) {
+      var one = stub.send(byContent("race", id, 0).build());
+      var other = stub.send(byContent("race", id, 1).build());
+      assertEquals(place(Futures.getUnchecked(one)), place(Futures.getUnchecked(other)));
+    }
+  }
+
+  @Test
+  void oneCallCanHaveNewSendsAndRepeatsOfAnotherGroup() {
+    groups.createTopic("mixed", "g0", "g1");
+    groups.cluster.streams(2).send(byContent("mixed", 1, 1).build());
+    List<SendRun> runs =
+        IntStream.range(0, 3)
+            .mapToObj(id -> SendRun.of(byContent("mixed", id, 0).build()))
+            .toList();
+
+    SendResponse response =
+        BatchSendsGrpc.newBlockingStub(groups.cluster.channel(2))
+            .sendRuns(runs.get(0).followedBy(runs.subList(1, 3)).toRuns());
+
+    assertEquals(
+        List.of("0@0", "1@0", "0@1"),
+        List.of(place(response), place(response.getLater(0)), place(response.getLater(1))));
+  }
+
+  private static void grow(String topic, int queues) {
+    groups
+        .cluster
+        .admin(2)
+        .alterTopic(AlterTopicRequest.newBuilder().setTopic(topic).setQueues(queues).build());
+  }
+
+  private static List<String> places(IntFunction<SendRequest.Builder> send) {
+    return IntStream.range(0, MESSAGES)
+        .mapToObj(id -> place(groups.cluster.streams(2).send(send.apply(id).build())))
+        .toList();
+  }
+
+  private static String place(SendResponse receipt) {
+    return receipt.getQueue() + "@" + receipt.getOffset();
+  }
+
+  private static SendRequest.Builder byContent(String topic, int id, int queue) {
+    return request(topic, SendRun.CONTENT_ID + id, id).setQueue(queue);
+  }
+
+  private static SendRequest.Builder request(String topic, String client, int id) {
+    return SendRequest.newBuilder()
+        .setTopic(topic)
+        .setClientId(client)
+        .setMessage(Message.newBuilder().setMessageId("m" + id));
+  }
+}
