@@ -94,9 +94,12 @@ public final class JsonLine {
   }
 
   /** Refuses the fields that no other method has read, such as misspelled ones. */
-  public void refuseOthers() {
+  public void refuseOthers() { refuseOthers(Set.of()); }
+
+/** The same, for a line that may have some fields without a meaning. */
+public void refuseOthers(Set<String> ignored) {
     for (String name : object.names()) {
-      if (!asked.contains(name)) {
+      if (!asked.contains(name) && !ignored.contains(name)) {
         throw new IllegalArgumentException(
             "unknown field \"%.64s\": expected %s"
                 .formatted(name, asked.stream().sorted().collect(Collectors.joining(", "))));

@@ -1,5 +1,6 @@
 package io.keelmq.client.cli.messages;
 
+import java.util.Set;
 import io.keelmq.client.OutgoingMessage;
 import io.keelmq.client.cli.base.MessageWriter;
 import io.keelmq.client.json.JsonLine;
@@ -27,6 +28,9 @@ record JsonMessage(
   /** Fits the largest body with escapes, and beside it the unpacked one in Base64. */
   static final int MAX_LINE_BYTES = 32 << 20;
 
+/** What commands print about a stored message, and a copy does not have. */
+private static final Set<String> NOT_COPIED = Set.of("topic", "queue", "offset", "store_time", "born_time", "message_id", "unpacked_body", "unpacked_body_base64", "unpack_error", "consumer_group", "attempt", "source_topic", "source_queue", "source_offset", "attempts", "last_error", "held_id", "messages", "due_time", "checks", "heard_checks");
+
   /**
    * @return empty for the totals with which {@code message query} ends
    * @throws IllegalArgumentException with words for the user
@@ -42,11 +46,9 @@ record JsonMessage(
     if (line.has("body") == line.has("body_base64")) {
       throw new IllegalArgumentException("expected one of the fields body and body_base64");
     }
-    byte[] body =
-        line.has("body")
-            ? line.text("body").orElseThrow().getBytes(StandardCharsets.UTF_8)
-            : decoded(line.text("body_base64").orElseThrow());
-    return Optional.of(
+    Optional<String> base64 = line.text("body_base64");
+byte[] body = line.text("body").map(text -> text.getBytes(StandardCharsets.UTF_8)).orElseGet(() -> decoded(base64.orElseThrow()));
+var message =
         new JsonMessage(
             ByteBuffer.wrap(body),
             line.texts("keys").orElse(List.of()),
@@ -54,7 +56,9 @@ record JsonMessage(
             line.text("message_group").orElse(""),
             line.textsByName("properties").orElse(Map.of()),
             line.text("trace_context").orElse(""),
-            line.flag("gzip").orElse(false)));
+            line.flag("gzip").orElse(false));
+line.refuseOthers(NOT_COPIED);
+return Optional.of(message);
   }
 
   OutgoingMessage.Builder builder(String topic) {

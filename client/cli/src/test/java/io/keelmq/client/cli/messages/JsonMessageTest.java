@@ -1,5 +1,9 @@
 package io.keelmq.client.cli.messages;
 
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.nio.file.Files;
+import java.io.IOException;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -23,7 +27,7 @@ class JsonMessageTest {
   @Test
   void optionsAddKeysAndReplaceTheRest() {
     keelmq.stdin(
-        "\uFEFF{\"body\":\"a\",\"keys\":[\"k\"],\"tag\":\"x\",\"properties\":{\"p\":\"1\",\"q\":\"1\"},\"new\":1}\r\n\r\n{\"looked_at\":1}\r\n");
+        "\uFEFF{\"body\":\"a\",\"keys\":[\"k\"],\"tag\":\"x\",\"properties\":{\"p\":\"1\",\"q\":\"1\"},\"offset\":1}\r\n\r\n{\"looked_at\":1}\r\n");
 
     assertEquals(
         0,
@@ -50,7 +54,7 @@ class JsonMessageTest {
   @Test
   void aWrongLineEndsTheCommandWithItsNumber() {
     Map.of(
-            "plain text",
+            "{\"body\":\"x\",\"key\":\"A-17\"}", "unknown field \"key\": expected body, body_base64, gzip, keys", "{\"body\":\"x\",\"delay\":\"1h\"}", "unknown field \"delay\"", "plain text",
             "expected one JSON object",
             "{}",
             "expected one of the fields body",
@@ -75,6 +79,14 @@ class JsonMessageTest {
   }
 
   @Test
+void acceptsEveryMessageThatACommandPrints() throws IOException {
+List<String> printed = Files.readAllLines(Path.of("src/test/resources/golden/cli.json.txt")).stream().filter(line -> line.matches(".*\"body(_base64)?\":\".*")).toList();
+
+assertTrue(printed.size() > 2, printed::toString);
+printed.forEach(line -> assertTrue(JsonMessage.parse(line.getBytes(StandardCharsets.UTF_8)).isPresent(), line));
+}
+
+@Test
   void readsALineThatIsLongerThanAMessage() {
     keelmq.stdin(
         "{\"body_base64\":\"" + Base64.getEncoder().encodeToString(new byte[4 << 20]) + "\"}");
