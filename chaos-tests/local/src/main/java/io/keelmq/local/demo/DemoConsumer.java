@@ -1,5 +1,6 @@
 package io.keelmq.local.demo;
 
+import java.util.function.Supplier;
 import io.keelmq.client.ClientClosed;
 import io.keelmq.client.ConsumedMessage;
 import io.keelmq.client.KeelClient;
@@ -36,7 +37,10 @@ public final class DemoConsumer implements Callable<Integer> {
    */
   static final int DOUBTED = 3;
 
-  private static final int MAX_RECEIVE = 512;
+  /** Each one waits for the call timeout of the client. */
+static final int START_ATTEMPTS = 6;
+
+private static final int MAX_RECEIVE = 512;
   private static final Duration POLL = Duration.ofMillis(200);
 
   @Option(names = "--endpoints", required = true)
@@ -61,7 +65,7 @@ public final class DemoConsumer implements Callable<Integer> {
     var watch = Daemons.thread(this::awaitEndOfInput, "end-of-input");
     watch.start();
     try (var client = KeelClient.connect(endpoints);
-        var consumer = client.consumer().group(group).topic(topic).open()) {
+        var consumer = patiently(client.consumer().group(group).topic(topic)::open)) {
       while (!stopping) {
         try {
           List<ConsumedMessage> messages = consumer.receive(MAX_RECEIVE, POLL);
@@ -85,7 +89,13 @@ public final class DemoConsumer implements Callable<Integer> {
     return 0;
   }
 
-  private void settled(ConsumedMessage message, Throwable failure) {
+  /** On a busy machine, the first calls of a new process can time out. */
+<T> T patiently(Supplier<T> start) {
+for (int attempt = 1; ; attempt++) {
+try { return start.get(); } catch (Unavailable | OutcomeUnknown e) {
+if (stopping || attempt == START_ATTEMPTS) { throw e; } } } }
+
+private void settled(ConsumedMessage message, Throwable failure) {
     if (failure == null) {
       report(ACKED, message);
     } else if (failure instanceof OutcomeUnknown || failure.getCause() instanceof OutcomeUnknown) {

@@ -1,5 +1,7 @@
 package io.keelmq.local.demo;
 
+import io.keelmq.v1.QueueProgress;
+import java.nio.file.Path;
 import io.keelmq.client.KeelClient;
 import io.keelmq.client.KeelException;
 import io.keelmq.common.Daemons;
@@ -25,17 +27,24 @@ final class DemoConsumerGroup implements AutoCloseable {
   private static final long END_SECONDS = 30;
   private static final String MEMORY = "-Xmx128m";
 
-  private final LocalCluster cluster;
-  private final Distribution distribution;
+  private final List<String> command; private final Path folder;
   private final DemoTally tally = new DemoTally();
   private final List<Member> members = new ArrayList<>();
 
   private record Member(int number, Process process, Thread listener) {}
 
   DemoConsumerGroup(LocalCluster cluster, Distribution distribution) {
-    this.cluster = cluster;
-    this.distribution = distribution;
-  }
+    this(command(cluster, distribution), cluster.dir()); }
+
+DemoConsumerGroup(List<String> command, Path folder) { this.command = command; this.folder = folder; }
+
+private static List<String> command(LocalCluster cluster, Distribution distribution) {
+    List<String> command =
+        distribution.javaCommand(
+            DemoConsumer.class, List.of(MEMORY, "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1"));
+    command.addAll(
+        List.of("--endpoints", cluster.endpoints(), "--topic", DemoRun.TOPIC, "--group", NAME));
+return command; }
 
   DemoTally tally() {
     return tally;
@@ -43,17 +52,12 @@ final class DemoConsumerGroup implements AutoCloseable {
 
   /** Starts another consumer. */
   void start() {
-    List<String> command =
-        distribution.javaCommand(
-            DemoConsumer.class, List.of(MEMORY, "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1"));
-    command.addAll(
-        List.of("--endpoints", cluster.endpoints(), "--topic", DemoRun.TOPIC, "--group", NAME));
     int number = members.size();
     try {
       Process process =
           new ProcessBuilder(command)
               .redirectError(
-                  NodeLauncher.logFile(cluster.dir(), "consumer-" + (number + 1)).toFile())
+                  logFile(number).toFile())
               .start();
       var listener = Daemons.thread(() -> listen(number, process), "consumer-" + number);
       listener.start();
@@ -76,21 +80,28 @@ final class DemoConsumerGroup implements AutoCloseable {
   /**
    * Whether the group has settled every message of the topic, and the consumers have reported it.
    */
-  boolean isDone(KeelClient client) {
+  boolean isDone(KeelClient client) { requireAlive();
     try {
       return tally.open() == 0
-          && client.admin().describeConsumerGroup(NAME).getQueuesList().stream()
-              .allMatch(
-                  queue ->
-                      queue.getCursorOffset() == queue.getEndOffset()
-                          && queue.getLeased() + queue.getReady() + queue.getBlocked() == 0);
+          && isSettled(client.admin().describeConsumerGroup(NAME).getQueuesList());
     } catch (KeelException e) {
       // The caller polls again.
       return false;
     }
   }
 
-  /** Stops the consumers that are still running in an orderly way. */
+  /**
+ * What a dead consumer leaves is not lost, so the demo must not go on to a verdict.
+ *
+ * @throws ClusterFailure if a consumer has ended by itself
+ */
+void requireAlive() {
+for (Member member : members.subList(tally.hasKilled() ? 1 : 0, members.size())) {
+if (!member.process().isAlive()) {
+throw new ClusterFailure(ClusterFailure.Kind.UNAVAILABLE, "consumer %d has ended with exit code %d, so the group cannot be checked: see %s".formatted(member.number() + 1, member.process().exitValue(), logFile(member.number())));
+} } }
+
+/** Stops the consumers that are still running in an orderly way. */
   @Override
   public void close() {
     for (Member member : members) {
@@ -105,7 +116,13 @@ final class DemoConsumerGroup implements AutoCloseable {
     members.forEach(DemoConsumerGroup::awaitEnd);
   }
 
-  private void listen(int number, Process process) {
+  /** A group that has not begun has no queues. */
+static boolean isSettled(List<QueueProgress> queues) {
+return !queues.isEmpty() && queues.stream().allMatch(queue -> queue.getCursorOffset() == queue.getEndOffset() && queue.getLeased() + queue.getReady() + queue.getBlocked() == 0); }
+
+private Path logFile(int number) { return NodeLauncher.logFile(folder, "consumer-" + (number + 1)); }
+
+private void listen(int number, Process process) {
     try (var in = new DataInputStream(new BufferedInputStream(process.getInputStream()))) {
       while (true) {
         int type = in.readByte();
