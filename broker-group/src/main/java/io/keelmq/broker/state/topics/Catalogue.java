@@ -40,8 +40,11 @@ public final class Catalogue {
 
   private final Tables tables;
   private final OldestRows deletionsByAge;
+private final int maxDeletions;
 
-  public Catalogue(Tables tables) {
+  public Catalogue(Tables tables) { this(tables, Limits.MAX_CATALOGUE_DELETIONS); }
+
+Catalogue(Tables tables, int maxDeletions) { this.maxDeletions = maxDeletions;
     this.tables = tables;
     this.deletionsByAge = new OldestRows(tables, Table.CATALOG, Keys.prefix('D'));
   }
@@ -253,7 +256,7 @@ public final class Catalogue {
     byte[] age = Keys.deletion(entry.index(), kind.code(), id);
     tables.put(Table.CATALOG, age, new byte[0]);
     deletionsByAge.added(age);
-    boolean full = before.deletions() >= Limits.MAX_CATALOGUE_DELETIONS;
+    boolean full = before.deletions() >= maxDeletions;
     put(
         new Progress(
             before.begun(),

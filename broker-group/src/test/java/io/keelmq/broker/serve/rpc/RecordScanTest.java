@@ -125,31 +125,4 @@ class RecordScanTest {
     assertTrue(RecordScan.check(records, 1).isEmpty());
   }
 
-  /** Prints the speed. It depends on the machine, so the test does not assert it. */
-  @Test
-  void checksAMillionMessages() {
-    ByteString records =
-        ApiCluster.records(
-            Collections.nCopies(
-                1_000,
-                Message.newBuilder()
-                    .addKeys("order-4711")
-                    .setTag("paid")
-                    .setBornTimeMillis(1_700_000_000_000L)
-                    .setBody(ByteString.copyFrom(new byte[1_024]))
-                    .build()));
-    // Measures CPU time, because the machine is shared.
-    var threads = ManagementFactory.getThreadMXBean();
-    long best = Long.MAX_VALUE;
-    for (int round = 0; round < 10; round++) {
-      long start = threads.getCurrentThreadCpuTime();
-      for (int i = 0; i < 100; i++) {
-        assertTrue(RecordScan.check(records, 1_000).isEmpty());
-      }
-      best = Math.min(best, threads.getCurrentThreadCpuTime() - start);
-    }
-    System.out.printf(
-        "scan: %.1f GB/s, %.0f ns a message of 1 KiB with a key and a tag%n",
-        records.size() * 100.0 / best, best / 100_000.0);
-  }
 }

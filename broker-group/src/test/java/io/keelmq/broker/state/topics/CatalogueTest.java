@@ -1,5 +1,7 @@
 package io.keelmq.broker.state.topics;
 
+import io.keelmq.broker.state.rows.CatalogueRows;
+import io.keelmq.broker.state.model.LogEntryInfo;
 import static io.keelmq.broker.state.testing.Spreads.GROUPS;
 import static io.keelmq.broker.state.testing.Spreads.copy;
 import static io.keelmq.broker.state.testing.Spreads.even;
@@ -283,14 +285,15 @@ class CatalogueTest {
   void remembersALimitedNumberOfDeletions() {
     script.apply(new Command.PutBrokerGroups(GROUPS, 0));
     long begun = script.view.catalogueVersion();
-    int rows = 0;
-    for (int i = 0; i < Limits.MAX_CATALOGUE_DELETIONS + 5; i++) {
-      if (i == Limits.MAX_CATALOGUE_DELETIONS) {
+    int limit = 20;
+var catalogue = new Catalogue(script.tables, limit);
+int rows = 0; for (int i = 0; i < limit + 5; i++) {
+      if (i == limit) {
         rows = script.tables.rows(Table.CATALOG);
       }
-      script.apply(new Command.CreateConsumerGroup("g", ConsumptionKind.LEASE));
-      script.apply(new Command.DeleteConsumerGroup("g"));
-    }
+long index = begun + 2L * i;
+catalogue.changed(new LogEntryInfo(index + 1, 1, 0), CatalogueRows.Kind.CONSUMER_GROUP, i);
+catalogue.deleted(new LogEntryInfo(index + 2, 1, 0), CatalogueRows.Kind.CONSUMER_GROUP, i, "g"); }
 
     assertEquals(rows, script.tables.rows(Table.CATALOG));
     assertTrue(after(begun).missesDeletions());
