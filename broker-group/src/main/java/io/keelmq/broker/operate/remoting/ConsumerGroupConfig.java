@@ -1,5 +1,6 @@
 package io.keelmq.broker.operate.remoting;
 
+import java.util.Optional;
 import io.keelmq.broker.state.model.ConsumerGroupSettings;
 import io.keelmq.broker.state.model.Limits;
 import io.keelmq.remoting.RemotingException;
@@ -24,10 +25,7 @@ final class ConsumerGroupConfig {
    * @throws RemotingException for a setting that a group of KeelMQ cannot have
    */
   static ConsumerGroup settings(String name, RemotingJson config) {
-    if (config.has("consumeEnable") && !config.isTrue("consumeEnable")) {
-      throw ToolCluster.refusal(
-          "consumeEnable=false: a group cannot be paused. Deny its users Sub with keelmq acl");
-    }
+    
     long retries = config.number("retryMaxTimes", ConsumerGroupSettings.DEFAULT_MAX_ATTEMPTS - 1);
     if (retries < 0 || retries >= Limits.MAX_ATTEMPTS) {
       throw ToolCluster.refusal(
@@ -49,14 +47,18 @@ final class ConsumerGroupConfig {
         .build();
   }
 
-  static RemotingJson json(String name, ConsumerGroup group) {
+  /** Whether the group is to be paused; empty if the settings do not say. */
+static Optional<Boolean> paused(RemotingJson config) {
+return config.has("consumeEnable") ? Optional.of(!config.isTrue("consumeEnable")) : Optional.empty(); }
+
+static RemotingJson json(String name, ConsumerGroup group) {
     var policy = new RemotingJson().put("type", "CUSTOMIZED");
     if (group.getRetryDelaysMillisCount() > 0) {
       policy.put("customizedRetryPolicy", Map.of("next", group.getRetryDelaysMillisList()));
     }
     return new RemotingJson()
         .put("groupName", name)
-        .put("consumeEnable", true)
+        .put("consumeEnable", !group.getPaused())
         .put("consumeFromMinEnable", !group.getFromLatest())
         .put("consumeBroadcastEnable", group.getKind() != ConsumerGroupKind.LEASE)
         .put("consumeMessageOrderly", group.getFifo())

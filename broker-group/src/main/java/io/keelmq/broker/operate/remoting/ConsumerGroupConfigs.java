@@ -25,7 +25,10 @@ record ConsumerGroupConfigs(ToolCluster cluster) {
     String name = request.scope().group(body.text("groupName"));
     ConsumerGroup wanted = ConsumerGroupConfig.settings(name, body);
     Optional<ConsumerGroupDescription> present = cluster.group(name);
-    if (present.isEmpty()) {
+    boolean wasPaused = present.filter(its -> its.getConsumerGroup().getPaused()).isPresent();
+boolean paused = ConsumerGroupConfig.paused(body).orElse(wasPaused);
+if (paused != wasPaused) { request.permit().require(Need.group(name, Action.UPDATE)); }
+if (present.isEmpty()) {
       request.permit().require(Need.group(name, Action.CREATE));
       cluster.admin().createConsumerGroup(wanted);
     } else if (present.get().getConsumerGroup().getKind() == ConsumerGroupKind.LEASE) {
@@ -35,7 +38,8 @@ record ConsumerGroupConfigs(ToolCluster cluster) {
       request.permit().require(Need.group(name, Action.UPDATE));
       cluster.admin().createConsumerGroup(wanted);
     }
-    return Answer.OK;
+    if (paused != wasPaused) { cluster.admin().pauseConsumerGroup(name, paused); }
+return Answer.OK;
   }
 
   /** The tool cannot force a deletion, and a running member would create the group again. */

@@ -59,7 +59,7 @@ class ConsumerGroupConfigTest {
   void refusesWhatAGroupCannotDo() {
     for (String json :
         List.of(
-            "{'consumeEnable':false}", "{'retryMaxTimes':-1}", "{'retryMaxTimes':4294967296}")) {
+             "{'retryMaxTimes':-1}", "{'retryMaxTimes':4294967296}")) {
       assertThrows(RemotingException.class, () -> settings(json), json);
     }
   }
