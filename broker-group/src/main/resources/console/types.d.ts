@@ -246,7 +246,7 @@ interface Answers {
   access: { users: AccessUser[]; quotas: { subject: string }[] };
   quotas: QuotaUse[];
   definitions: { lines: string[]; warnings: string[] };
-  "preview-definitions": { changes: Fields[]; conflicts: Fields[]; unchanged: number; mark: string };
+  "preview-definitions": { changes: Fields[]; conflicts: Fields[]; skipped: Fields[]; unchanged: number; mark: string };
 }
 
 interface AccessUser {

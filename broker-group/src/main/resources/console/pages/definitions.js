@@ -102,14 +102,14 @@ export function definitions() {
 
   /** @param {Answers["preview-definitions"]} seen */
   function result(seen) {
-    const { changes, conflicts, unchanged } = seen;
+    const { changes, conflicts, skipped, unchanged } = seen;
     return spaced(
       "Preview",
       html`<p>
         ${`${amount(changes.length, "change")}, ${amount(conflicts.length, "conflict")}, ${unchanged} unchanged.`}
       </p>`,
       alert(only(conflicts.length, "Nothing can be applied until the conflicts are resolved.")),
-      table("definitions", [...conflicts, ...changes], "The cluster matches the file.", COLUMNS),
+      table("definitions", [...conflicts, ...skipped, ...changes], "The cluster matches the file.", COLUMNS),
       only(
         changes.length && !conflicts.length,
         html`<p>

@@ -146,6 +146,25 @@ class DefinitionsTest {
   }
 
   @Test
+  void aConsumerThatChangesTheKindOfItsGroupDoesNotBreakTheFile() throws IOException {
+    String file =
+        "{'topic':'used'}\n{'group':'reads','kind':'lease'}\n{'group':'leases','kind':'offset'}";
+    apply(file).succeeded();
+    anna("", "send", "--topic", "used", "one").succeeded();
+    anna("", "read", "--topic", "used", "--group", "reads").succeeded();
+    anna("", "receive", "--topic", "used", "--group", "leases", "--max", "1").succeeded();
+
+    assertLinesMatch(
+        List.of(
+            "ACTION.*",
+            "create +topic +added.*",
+            "skip +group +reads .*kind offset.*",
+            "skip +group +leases .*kind lease.*",
+            "changed 1, unchanged 1"),
+        apply(file + "\n{'topic':'added'}").succeeded());
+  }
+
+  @Test
   void namesAWrongLineAndChangesNothing() throws IOException {
     String before = export();
     for (Map.Entry<String, String> wrong :

@@ -40,6 +40,7 @@ import java.util.Map;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Supplier;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /**
@@ -71,18 +72,19 @@ class RemotingMembersTest {
         var b = RemotingTestClient.connect(followers.get(1).client().port())) {
       socket.setSoTimeout(SILENCE_MILLIS);
       client.admin().createTopic("orders", 2);
+      client.admin().createConsumerGroup("billing", ConsumerGroupKind.OFFSET);
       client
           .admin()
           .createConsumerGroup(
               ConsumerGroup.newBuilder()
-                  .setConsumerGroup("billing")
+                  .setConsumerGroup("declared")
                   .setKind(ConsumerGroupKind.LEASE)
                   .setMaxAttempts(2)
                   .build());
       Runnable heartbeats =
           () -> {
-            heartbeat(a, "a", "paid");
-            heartbeat(b, "b", "sent");
+            heartbeat(a, "billing", "a", "paid");
+            heartbeat(b, "billing", "b", "sent");
           };
 
       // A notice may be lost, so each round changes the members.
@@ -145,6 +147,9 @@ class RemotingMembersTest {
     try (var nameServer = RemotingTestClient.connect(port)) {
       assertEquals(17, nameServer.call(GET_ROUTE.number(), Map.of("topic", "typo")).code());
     }
+    try (var other = RemotingTestClient.connect(cluster.followers().get(0).client().port())) {
+      heartbeat(other, "declared", "c", "*");
+    }
     member.call(
         SET_OFFSET.number(),
         Map.of(
@@ -159,7 +164,7 @@ class RemotingMembersTest {
                 "COMMIT_IGNORED, subject=billing",
                 "client a at 127.0.0.1",
                 "commitOffset=-5",
-                "NOT_SUPPORTED, subject=billing",
+                "NOT_SUPPORTED, subject=declared",
                 "2 attempts"));
     client.admin().createTopic("typo", 1);
     eventually(() -> assertFalse(findings(client).contains("TOPIC_MISSING")));
@@ -168,7 +173,8 @@ class RemotingMembersTest {
   /** A load balancer with two nodes connects from two addresses. */
   private static void assertALockFollowsItsClient(int port) throws IOException {
     InetAddress broker = InetAddress.getLoopbackAddress();
-    for (String from : List.of("127.0.0.1", "127.0.0.2")) {
+    // Other systems have only one loopback address.
+    for (String from : List.of("127.0.0.1", OS.LINUX.isCurrentOs() ? "127.0.0.2" : "127.0.0.1")) {
       try (var socket = new Socket(broker, port, InetAddress.getByName(from), 0);
           var connection = new RemotingTestClient(socket)) {
         socket.setSoTimeout(SILENCE_MILLIS);
@@ -200,11 +206,12 @@ class RemotingMembersTest {
     return Examination.once(new NetworkProbe(client, InstantSource.system())).findings().toString();
   }
 
-  private static void heartbeat(RemotingTestClient connection, String clientId, String tags) {
+  private static void heartbeat(
+      RemotingTestClient connection, String group, String clientId, String tags) {
     RemotingJson subscription = new RemotingJson().put("topic", "orders").put("subString", tags);
     RemotingJson consumer =
         new RemotingJson()
-            .put("groupName", "billing")
+            .put("groupName", group)
             .put("subscriptionDataSet", List.of(subscription));
     RemotingJson body =
         new RemotingJson().put("clientID", clientId).put("consumerDataSet", List.of(consumer));

@@ -151,20 +151,24 @@ class RemotingToolsTest {
   }
 
   @Test
-void consumeEnableAndPauseAreOneSwitch() {
-ok(putGroup("{'groupName':'resting','consumeEnable':false}"));
-ok(putGroup("{'groupName':'resting'}"));
-assertTrue(admin.describeConsumerGroup("resting").getConsumerGroup().getPaused());
-ok(putGroup("{'groupName':'resting','consumeEnable':true}"));
-assertFalse(admin.describeConsumerGroup("resting").getConsumerGroup().getPaused());
+  void consumeEnableAndPauseAreOneSwitch() {
+    ok(putGroup("{'groupName':'resting','consumeEnable':false}"));
+    ok(putGroup("{'groupName':'resting'}"));
+    assertTrue(admin.describeConsumerGroup("resting").getConsumerGroup().getPaused());
+    ok(putGroup("{'groupName':'resting','consumeEnable':true}"));
+    assertFalse(admin.describeConsumerGroup("resting").getConsumerGroup().getPaused());
 
-admin.pauseConsumerGroup("resting", true);
+    admin.pauseConsumerGroup("resting", true);
 
-assertFalse(json(GET_GROUP_CONFIGS, Map.of()).object("subscriptionGroupTable").object("resting").isTrue("consumeEnable"));
-admin.deleteConsumerGroup("resting", false);
-}
+    assertFalse(
+        json(GET_GROUP_CONFIGS, Map.of())
+            .object("subscriptionGroupTable")
+            .object("resting")
+            .isTrue("consumeEnable"));
+    admin.deleteConsumerGroup("resting", false);
+  }
 
-@Test
+  @Test
   void keepsOrderAndRetriesOfAGroup() {
     ok(putGroup("{'groupName':'ordered'}"));
     ok(putGroup("{'groupName':'ordered','consumeMessageOrderly':true}"));

@@ -23,6 +23,8 @@ record DefinitionCalls(Supplier<KeelClient> client) {
         plan.changes(),
         "conflicts",
         plan.conflicts(),
+        "skipped",
+        plan.skipped(),
         "unchanged",
         plan.unchanged(),
         "mark",

@@ -1,6 +1,5 @@
 package io.keelmq.broker.operate.remoting;
 
-import java.util.Optional;
 import io.keelmq.broker.state.model.ConsumerGroupSettings;
 import io.keelmq.broker.state.model.Limits;
 import io.keelmq.remoting.RemotingException;
@@ -10,6 +9,7 @@ import io.keelmq.v1.ConsumerGroupKind;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 
 /** Translates the settings of a consumer group from and to RocketMQ's terms. Stateless. */
 final class ConsumerGroupConfig {
@@ -25,7 +25,7 @@ final class ConsumerGroupConfig {
    * @throws RemotingException for a setting that a group of KeelMQ cannot have
    */
   static ConsumerGroup settings(String name, RemotingJson config) {
-    
+
     long retries = config.number("retryMaxTimes", ConsumerGroupSettings.DEFAULT_MAX_ATTEMPTS - 1);
     if (retries < 0 || retries >= Limits.MAX_ATTEMPTS) {
       throw ToolCluster.refusal(
@@ -48,10 +48,13 @@ final class ConsumerGroupConfig {
   }
 
   /** Whether the group is to be paused; empty if the settings do not say. */
-static Optional<Boolean> paused(RemotingJson config) {
-return config.has("consumeEnable") ? Optional.of(!config.isTrue("consumeEnable")) : Optional.empty(); }
+  static Optional<Boolean> paused(RemotingJson config) {
+    return config.has("consumeEnable")
+        ? Optional.of(!config.isTrue("consumeEnable"))
+        : Optional.empty();
+  }
 
-static RemotingJson json(String name, ConsumerGroup group) {
+  static RemotingJson json(String name, ConsumerGroup group) {
     var policy = new RemotingJson().put("type", "CUSTOMIZED");
     if (group.getRetryDelaysMillisCount() > 0) {
       policy.put("customizedRetryPolicy", Map.of("next", group.getRetryDelaysMillisList()));

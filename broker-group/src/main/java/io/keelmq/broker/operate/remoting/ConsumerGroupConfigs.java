@@ -26,9 +26,11 @@ record ConsumerGroupConfigs(ToolCluster cluster) {
     ConsumerGroup wanted = ConsumerGroupConfig.settings(name, body);
     Optional<ConsumerGroupDescription> present = cluster.group(name);
     boolean wasPaused = present.filter(its -> its.getConsumerGroup().getPaused()).isPresent();
-boolean paused = ConsumerGroupConfig.paused(body).orElse(wasPaused);
-if (paused != wasPaused) { request.permit().require(Need.group(name, Action.UPDATE)); }
-if (present.isEmpty()) {
+    boolean paused = ConsumerGroupConfig.paused(body).orElse(wasPaused);
+    if (paused != wasPaused) {
+      request.permit().require(Need.group(name, Action.UPDATE));
+    }
+    if (present.isEmpty()) {
       request.permit().require(Need.group(name, Action.CREATE));
       cluster.admin().createConsumerGroup(wanted);
     } else if (present.get().getConsumerGroup().getKind() == ConsumerGroupKind.LEASE) {
@@ -38,8 +40,10 @@ if (present.isEmpty()) {
       request.permit().require(Need.group(name, Action.UPDATE));
       cluster.admin().createConsumerGroup(wanted);
     }
-    if (paused != wasPaused) { cluster.admin().pauseConsumerGroup(name, paused); }
-return Answer.OK;
+    if (paused != wasPaused) {
+      cluster.admin().pauseConsumerGroup(name, paused);
+    }
+    return Answer.OK;
   }
 
   /** The tool cannot force a deletion, and a running member would create the group again. */

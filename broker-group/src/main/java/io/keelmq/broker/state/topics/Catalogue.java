@@ -40,11 +40,14 @@ public final class Catalogue {
 
   private final Tables tables;
   private final OldestRows deletionsByAge;
-private final int maxDeletions;
+  private final int maxDeletions;
 
-  public Catalogue(Tables tables) { this(tables, Limits.MAX_CATALOGUE_DELETIONS); }
+  public Catalogue(Tables tables) {
+    this(tables, Limits.MAX_CATALOGUE_DELETIONS);
+  }
 
-Catalogue(Tables tables, int maxDeletions) { this.maxDeletions = maxDeletions;
+  Catalogue(Tables tables, int maxDeletions) {
+    this.maxDeletions = maxDeletions;
     this.tables = tables;
     this.deletionsByAge = new OldestRows(tables, Table.CATALOG, Keys.prefix('D'));
   }

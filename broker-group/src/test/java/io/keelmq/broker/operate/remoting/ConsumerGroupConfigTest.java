@@ -57,9 +57,7 @@ class ConsumerGroupConfigTest {
 
   @Test
   void refusesWhatAGroupCannotDo() {
-    for (String json :
-        List.of(
-             "{'retryMaxTimes':-1}", "{'retryMaxTimes':4294967296}")) {
+    for (String json : List.of("{'retryMaxTimes':-1}", "{'retryMaxTimes':4294967296}")) {
       assertThrows(RemotingException.class, () -> settings(json), json);
     }
   }

@@ -11,9 +11,7 @@ import io.keelmq.testing.Seeds;
 import io.keelmq.v1.Code;
 import io.keelmq.v1.Message;
 import java.io.IOException;
-import java.lang.management.ManagementFactory;
 import java.util.Arrays;
-import java.util.Collections;
 import java.util.List;
 import java.util.SplittableRandom;
 import org.junit.jupiter.api.Test;
@@ -124,5 +122,4 @@ class RecordScanTest {
 
     assertTrue(RecordScan.check(records, 1).isEmpty());
   }
-
 }

@@ -1,7 +1,5 @@
 package io.keelmq.broker.state.topics;
 
-import io.keelmq.broker.state.rows.CatalogueRows;
-import io.keelmq.broker.state.model.LogEntryInfo;
 import static io.keelmq.broker.state.testing.Spreads.GROUPS;
 import static io.keelmq.broker.state.testing.Spreads.copy;
 import static io.keelmq.broker.state.testing.Spreads.even;
@@ -15,7 +13,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.ConsumptionKind;
-import io.keelmq.broker.state.model.Limits;
+import io.keelmq.broker.state.model.LogEntryInfo;
 import io.keelmq.broker.state.model.Rejection;
 import io.keelmq.broker.state.model.Reply;
 import io.keelmq.broker.state.model.StateRecords.BrokerGroups;
@@ -23,6 +21,7 @@ import io.keelmq.broker.state.model.StateRecords.CatalogueChanges;
 import io.keelmq.broker.state.model.StateRecords.ConsumerGroup;
 import io.keelmq.broker.state.model.StateRecords.Deletion;
 import io.keelmq.broker.state.model.Topic;
+import io.keelmq.broker.state.rows.CatalogueRows;
 import io.keelmq.broker.state.table.Table;
 import io.keelmq.broker.state.testing.Spreads;
 import io.keelmq.broker.state.testing.StateScript;
@@ -286,14 +285,17 @@ class CatalogueTest {
     script.apply(new Command.PutBrokerGroups(GROUPS, 0));
     long begun = script.view.catalogueVersion();
     int limit = 20;
-var catalogue = new Catalogue(script.tables, limit);
-int rows = 0; for (int i = 0; i < limit + 5; i++) {
+    var catalogue = new Catalogue(script.tables, limit);
+    int rows = 0;
+    for (int i = 0; i < limit + 5; i++) {
       if (i == limit) {
         rows = script.tables.rows(Table.CATALOG);
       }
-long index = begun + 2L * i;
-catalogue.changed(new LogEntryInfo(index + 1, 1, 0), CatalogueRows.Kind.CONSUMER_GROUP, i);
-catalogue.deleted(new LogEntryInfo(index + 2, 1, 0), CatalogueRows.Kind.CONSUMER_GROUP, i, "g"); }
+      long index = begun + 2L * i;
+      catalogue.changed(new LogEntryInfo(index + 1, 1, 0), CatalogueRows.Kind.CONSUMER_GROUP, i);
+      catalogue.deleted(
+          new LogEntryInfo(index + 2, 1, 0), CatalogueRows.Kind.CONSUMER_GROUP, i, "g");
+    }
 
     assertEquals(rows, script.tables.rows(Table.CATALOG));
     assertTrue(after(begun).missesDeletions());

@@ -1,6 +1,5 @@
 package io.keelmq.local.demo;
 
-import java.util.function.Supplier;
 import io.keelmq.client.ClientClosed;
 import io.keelmq.client.ConsumedMessage;
 import io.keelmq.client.KeelClient;
@@ -15,6 +14,7 @@ import java.io.InputStream;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.Callable;
+import java.util.function.Supplier;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
@@ -38,9 +38,9 @@ public final class DemoConsumer implements Callable<Integer> {
   static final int DOUBTED = 3;
 
   /** Each one waits for the call timeout of the client. */
-static final int START_ATTEMPTS = 6;
+  static final int START_ATTEMPTS = 6;
 
-private static final int MAX_RECEIVE = 512;
+  private static final int MAX_RECEIVE = 512;
   private static final Duration POLL = Duration.ofMillis(200);
 
   @Option(names = "--endpoints", required = true)
@@ -90,12 +90,19 @@ private static final int MAX_RECEIVE = 512;
   }
 
   /** On a busy machine, the first calls of a new process can time out. */
-<T> T patiently(Supplier<T> start) {
-for (int attempt = 1; ; attempt++) {
-try { return start.get(); } catch (Unavailable | OutcomeUnknown e) {
-if (stopping || attempt == START_ATTEMPTS) { throw e; } } } }
+  <T> T patiently(Supplier<T> start) {
+    for (int attempt = 1; ; attempt++) {
+      try {
+        return start.get();
+      } catch (Unavailable | OutcomeUnknown e) {
+        if (stopping || attempt == START_ATTEMPTS) {
+          throw e;
+        }
+      }
+    }
+  }
 
-private void settled(ConsumedMessage message, Throwable failure) {
+  private void settled(ConsumedMessage message, Throwable failure) {
     if (failure == null) {
       report(ACKED, message);
     } else if (failure instanceof OutcomeUnknown || failure.getCause() instanceof OutcomeUnknown) {

@@ -1,7 +1,5 @@
 package io.keelmq.local.demo;
 
-import io.keelmq.v1.QueueProgress;
-import java.nio.file.Path;
 import io.keelmq.client.KeelClient;
 import io.keelmq.client.KeelException;
 import io.keelmq.common.Daemons;
@@ -9,10 +7,12 @@ import io.keelmq.local.ClusterFailure;
 import io.keelmq.local.Distribution;
 import io.keelmq.local.LocalCluster;
 import io.keelmq.local.NodeLauncher;
+import io.keelmq.v1.QueueProgress;
 import java.io.BufferedInputStream;
 import java.io.DataInputStream;
 import java.io.EOFException;
 import java.io.IOException;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
@@ -27,24 +27,30 @@ final class DemoConsumerGroup implements AutoCloseable {
   private static final long END_SECONDS = 30;
   private static final String MEMORY = "-Xmx128m";
 
-  private final List<String> command; private final Path folder;
+  private final List<String> command;
+  private final Path folder;
   private final DemoTally tally = new DemoTally();
   private final List<Member> members = new ArrayList<>();
 
   private record Member(int number, Process process, Thread listener) {}
 
   DemoConsumerGroup(LocalCluster cluster, Distribution distribution) {
-    this(command(cluster, distribution), cluster.dir()); }
+    this(command(cluster, distribution), cluster.dir());
+  }
 
-DemoConsumerGroup(List<String> command, Path folder) { this.command = command; this.folder = folder; }
+  DemoConsumerGroup(List<String> command, Path folder) {
+    this.command = command;
+    this.folder = folder;
+  }
 
-private static List<String> command(LocalCluster cluster, Distribution distribution) {
+  private static List<String> command(LocalCluster cluster, Distribution distribution) {
     List<String> command =
         distribution.javaCommand(
             DemoConsumer.class, List.of(MEMORY, "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1"));
     command.addAll(
         List.of("--endpoints", cluster.endpoints(), "--topic", DemoRun.TOPIC, "--group", NAME));
-return command; }
+    return command;
+  }
 
   DemoTally tally() {
     return tally;
@@ -54,11 +60,7 @@ return command; }
   void start() {
     int number = members.size();
     try {
-      Process process =
-          new ProcessBuilder(command)
-              .redirectError(
-                  logFile(number).toFile())
-              .start();
+      Process process = new ProcessBuilder(command).redirectError(logFile(number).toFile()).start();
       var listener = Daemons.thread(() -> listen(number, process), "consumer-" + number);
       listener.start();
       members.add(new Member(number, process, listener));
@@ -80,7 +82,8 @@ return command; }
   /**
    * Whether the group has settled every message of the topic, and the consumers have reported it.
    */
-  boolean isDone(KeelClient client) { requireAlive();
+  boolean isDone(KeelClient client) {
+    requireAlive();
     try {
       return tally.open() == 0
           && isSettled(client.admin().describeConsumerGroup(NAME).getQueuesList());
@@ -91,17 +94,23 @@ return command; }
   }
 
   /**
- * What a dead consumer leaves is not lost, so the demo must not go on to a verdict.
- *
- * @throws ClusterFailure if a consumer has ended by itself
- */
-void requireAlive() {
-for (Member member : members.subList(tally.hasKilled() ? 1 : 0, members.size())) {
-if (!member.process().isAlive()) {
-throw new ClusterFailure(ClusterFailure.Kind.UNAVAILABLE, "consumer %d has ended with exit code %d, so the group cannot be checked: see %s".formatted(member.number() + 1, member.process().exitValue(), logFile(member.number())));
-} } }
+   * What a dead consumer leaves is not lost, so the demo must not go on to a verdict.
+   *
+   * @throws ClusterFailure if a consumer has ended by itself
+   */
+  void requireAlive() {
+    for (Member member : members.subList(tally.hasKilled() ? 1 : 0, members.size())) {
+      if (!member.process().isAlive()) {
+        throw new ClusterFailure(
+            ClusterFailure.Kind.UNAVAILABLE,
+            "consumer %d has ended with exit code %d, so the group cannot be checked: see %s"
+                .formatted(
+                    member.number() + 1, member.process().exitValue(), logFile(member.number())));
+      }
+    }
+  }
 
-/** Stops the consumers that are still running in an orderly way. */
+  /** Stops the consumers that are still running in an orderly way. */
   @Override
   public void close() {
     for (Member member : members) {
@@ -117,12 +126,20 @@ throw new ClusterFailure(ClusterFailure.Kind.UNAVAILABLE, "consumer %d has ended
   }
 
   /** A group that has not begun has no queues. */
-static boolean isSettled(List<QueueProgress> queues) {
-return !queues.isEmpty() && queues.stream().allMatch(queue -> queue.getCursorOffset() == queue.getEndOffset() && queue.getLeased() + queue.getReady() + queue.getBlocked() == 0); }
+  static boolean isSettled(List<QueueProgress> queues) {
+    return !queues.isEmpty()
+        && queues.stream()
+            .allMatch(
+                queue ->
+                    queue.getCursorOffset() == queue.getEndOffset()
+                        && queue.getLeased() + queue.getReady() + queue.getBlocked() == 0);
+  }
 
-private Path logFile(int number) { return NodeLauncher.logFile(folder, "consumer-" + (number + 1)); }
+  private Path logFile(int number) {
+    return NodeLauncher.logFile(folder, "consumer-" + (number + 1));
+  }
 
-private void listen(int number, Process process) {
+  private void listen(int number, Process process) {
     try (var in = new DataInputStream(new BufferedInputStream(process.getInputStream()))) {
       while (true) {
         int type = in.readByte();

@@ -139,7 +139,8 @@ record DemoReport(
     table.row("restart of " + killedNode + " to ready", format("%.1f s", restartSeconds));
     table.row("start of the cluster to ready", format("%.1f s", startSeconds));
     table.row("group: acked", groupAcked());
-    table.row(group.consumed() ? "group: lost" : "group: not consumed in time", number(group.lost()));
+    table.row(
+        group.consumed() ? "group: lost" : "group: not consumed in time", number(group.lost()));
     table.row(
         "group: delivered again",
         number(group.againAfterKill())

@@ -175,7 +175,12 @@ final class DemoRun {
   /** Replaces a consumer once the group has received a fifth of the lines. */
   private void replaceConsumer() {
     boolean works =
-        Waiting.until(CONSUME_DEADLINE, () -> {group.requireAlive(); return group.tally().taken() >= text.lines() / 5;});
+        Waiting.until(
+            CONSUME_DEADLINE,
+            () -> {
+              group.requireAlive();
+              return group.tally().taken() >= text.lines() / 5;
+            });
     if (works) {
       group.killFirst();
       progress.accept(

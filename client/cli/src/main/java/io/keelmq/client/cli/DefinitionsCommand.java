@@ -87,7 +87,10 @@ final class DefinitionsCommand extends ParentCommand {
     }
 
     private int run(Plan plan) {
-      print(Stream.concat(plan.changes().stream(), plan.conflicts().stream()).toList());
+      print(
+          Stream.of(plan.changes(), plan.skipped(), plan.conflicts())
+              .flatMap(List::stream)
+              .toList());
       if (!plan.conflicts().isEmpty()) {
         throw new CliError(
             ExitCodes.PRECONDITION,

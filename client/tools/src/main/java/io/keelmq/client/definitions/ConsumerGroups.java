@@ -7,6 +7,7 @@ import io.keelmq.common.Quantities;
 import io.keelmq.common.ResourceNames;
 import io.keelmq.v1.AlterConsumerGroupRequest;
 import io.keelmq.v1.ConsumerGroup;
+import io.keelmq.v1.ConsumerGroupDescription;
 import io.keelmq.v1.ConsumerGroupKind;
 import java.time.Duration;
 import java.util.LinkedHashMap;
@@ -120,6 +121,21 @@ record ConsumerGroups(Admin admin) implements Kind<ConsumerGroup> {
             field -> isLease(now) && !settings(now).get(field).equals(settings(wanted).get(field)))
         .findFirst()
         .map(field -> "\"%s\" is %s, and cannot change".formatted(field, settings(now).get(field)));
+  }
+
+  /** The first consumer decides the kind of a group, whatever a file has declared. */
+  @Override
+  public Optional<String> skipped(ConsumerGroup now, ConsumerGroup wanted) {
+    if (now.getKind() == wanted.getKind()) {
+      return Optional.empty();
+    }
+    ConsumerGroupDescription use = admin.describeConsumerGroup(name(now));
+    return use.getQueuesCount() + use.getMembersCount() == 0
+        ? Optional.empty()
+        : Optional.of(
+            ("its consumers use it with kind %s, so this line is not in effect: correct the line,"
+                    + " or stop them and run `keelmq group convert`")
+                .formatted(kind(now)));
   }
 
   @Override

@@ -36,5 +36,10 @@ interface Kind<T> {
   /** Why a file cannot make this change, and what to do instead. */
   Optional<String> conflict(Optional<T> now, T wanted);
 
+  /** Why a difference is only reported: clients have caused it, so it must not stop the file. */
+  default Optional<String> skipped(T now, T wanted) {
+    return Optional.empty();
+  }
+
   void store(Optional<T> now, T wanted);
 }

@@ -10,15 +10,16 @@ import java.util.stream.Stream;
 /** The difference between a file and a cluster. For one thread. */
 public final class Plan {
   /**
-   * @param action {@code create}, {@code change} or {@code conflict}
+   * @param action {@code create}, {@code change}, {@code skip} or {@code conflict}
    * @param kind the field that begins the line, such as {@code topic}
-   * @param details the settings, their old and new values, or the reason of the conflict
+   * @param details the settings, their old and new values, or the reason of a skip or conflict
    */
   public record Row(String action, String kind, String name, String details) {}
 
   private final List<Row> changes = new ArrayList<>();
   private final List<Runnable> steps = new ArrayList<>();
   private final List<Row> conflicts = new ArrayList<>();
+  private final List<Row> skipped = new ArrayList<>();
   private int unchanged;
   private volatile int applied;
 
@@ -31,6 +32,11 @@ public final class Plan {
 
   public List<Row> conflicts() {
     return List.copyOf(conflicts);
+  }
+
+  /** The lines that are not in effect, and do not stop the others. */
+  public List<Row> skipped() {
+    return List.copyOf(skipped);
   }
 
   /** The number of lines that the cluster matches already. */
@@ -72,6 +78,11 @@ public final class Plan {
       return;
     }
     String name = kind.name(wanted);
+    Optional<String> skip = now.flatMap(present -> kind.skipped(present, wanted));
+    if (skip.isPresent()) {
+      skipped.add(new Row("skip", kind.word(), name, skip.get()));
+      return;
+    }
     Optional<String> conflict = kind.conflict(now, wanted);
     if (conflict.isPresent()) {
       addConflict(kind.word(), name, conflict.get());

@@ -94,10 +94,12 @@ public final class JsonLine {
   }
 
   /** Refuses the fields that no other method has read, such as misspelled ones. */
-  public void refuseOthers() { refuseOthers(Set.of()); }
+  public void refuseOthers() {
+    refuseOthers(Set.of());
+  }
 
-/** The same, for a line that may have some fields without a meaning. */
-public void refuseOthers(Set<String> ignored) {
+  /** The same, for a line that may have some fields without a meaning. */
+  public void refuseOthers(Set<String> ignored) {
     for (String name : object.names()) {
       if (!asked.contains(name) && !ignored.contains(name)) {
         throw new IllegalArgumentException(

@@ -1,6 +1,5 @@
 package io.keelmq.client.cli.messages;
 
-import java.util.Set;
 import io.keelmq.client.OutgoingMessage;
 import io.keelmq.client.cli.base.MessageWriter;
 import io.keelmq.client.json.JsonLine;
@@ -10,6 +9,7 @@ import java.util.Base64;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 
 /**
  * A message as {@code read -o json} writes it. Where and when it was stored, and its id, are not
@@ -28,8 +28,30 @@ record JsonMessage(
   /** Fits the largest body with escapes, and beside it the unpacked one in Base64. */
   static final int MAX_LINE_BYTES = 32 << 20;
 
-/** What commands print about a stored message, and a copy does not have. */
-private static final Set<String> NOT_COPIED = Set.of("topic", "queue", "offset", "store_time", "born_time", "message_id", "unpacked_body", "unpacked_body_base64", "unpack_error", "consumer_group", "attempt", "source_topic", "source_queue", "source_offset", "attempts", "last_error", "held_id", "messages", "due_time", "checks", "heard_checks");
+  /** What commands print about a stored message, and a copy does not have. */
+  private static final Set<String> NOT_COPIED =
+      Set.of(
+          "topic",
+          "queue",
+          "offset",
+          "store_time",
+          "born_time",
+          "message_id",
+          "unpacked_body",
+          "unpacked_body_base64",
+          "unpack_error",
+          "consumer_group",
+          "attempt",
+          "source_topic",
+          "source_queue",
+          "source_offset",
+          "attempts",
+          "last_error",
+          "held_id",
+          "messages",
+          "due_time",
+          "checks",
+          "heard_checks");
 
   /**
    * @return empty for the totals with which {@code message query} ends
@@ -47,8 +69,11 @@ private static final Set<String> NOT_COPIED = Set.of("topic", "queue", "offset",
       throw new IllegalArgumentException("expected one of the fields body and body_base64");
     }
     Optional<String> base64 = line.text("body_base64");
-byte[] body = line.text("body").map(text -> text.getBytes(StandardCharsets.UTF_8)).orElseGet(() -> decoded(base64.orElseThrow()));
-var message =
+    byte[] body =
+        line.text("body")
+            .map(text -> text.getBytes(StandardCharsets.UTF_8))
+            .orElseGet(() -> decoded(base64.orElseThrow()));
+    var message =
         new JsonMessage(
             ByteBuffer.wrap(body),
             line.texts("keys").orElse(List.of()),
@@ -57,8 +82,8 @@ var message =
             line.textsByName("properties").orElse(Map.of()),
             line.text("trace_context").orElse(""),
             line.flag("gzip").orElse(false));
-line.refuseOthers(NOT_COPIED);
-return Optional.of(message);
+    line.refuseOthers(NOT_COPIED);
+    return Optional.of(message);
   }
 
   OutgoingMessage.Builder builder(String topic) {

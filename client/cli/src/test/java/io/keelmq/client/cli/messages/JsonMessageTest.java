@@ -1,14 +1,14 @@
 package io.keelmq.client.cli.messages;
 
-import java.nio.charset.StandardCharsets;
-import java.nio.file.Path;
-import java.nio.file.Files;
-import java.io.IOException;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.keelmq.client.ReadMessage;
 import io.keelmq.client.cli.CommandLineRun;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.Base64;
 import java.util.List;
 import java.util.Map;
@@ -54,7 +54,11 @@ class JsonMessageTest {
   @Test
   void aWrongLineEndsTheCommandWithItsNumber() {
     Map.of(
-            "{\"body\":\"x\",\"key\":\"A-17\"}", "unknown field \"key\": expected body, body_base64, gzip, keys", "{\"body\":\"x\",\"delay\":\"1h\"}", "unknown field \"delay\"", "plain text",
+            "{\"body\":\"x\",\"key\":\"A-17\"}",
+            "unknown field \"key\": expected body, body_base64, gzip, keys",
+            "{\"body\":\"x\",\"delay\":\"1h\"}",
+            "unknown field \"delay\"",
+            "plain text",
             "expected one JSON object",
             "{}",
             "expected one of the fields body",
@@ -79,14 +83,19 @@ class JsonMessageTest {
   }
 
   @Test
-void acceptsEveryMessageThatACommandPrints() throws IOException {
-List<String> printed = Files.readAllLines(Path.of("src/test/resources/golden/cli.json.txt")).stream().filter(line -> line.matches(".*\"body(_base64)?\":\".*")).toList();
+  void acceptsEveryMessageThatACommandPrints() throws IOException {
+    List<String> printed =
+        Files.readAllLines(Path.of("src/test/resources/golden/cli.json.txt")).stream()
+            .filter(line -> line.matches(".*\"body(_base64)?\":\".*"))
+            .toList();
 
-assertTrue(printed.size() > 2, printed::toString);
-printed.forEach(line -> assertTrue(JsonMessage.parse(line.getBytes(StandardCharsets.UTF_8)).isPresent(), line));
-}
+    assertTrue(printed.size() > 2, printed::toString);
+    printed.forEach(
+        line ->
+            assertTrue(JsonMessage.parse(line.getBytes(StandardCharsets.UTF_8)).isPresent(), line));
+  }
 
-@Test
+  @Test
   void readsALineThatIsLongerThanAMessage() {
     keelmq.stdin(
         "{\"body_base64\":\"" + Base64.getEncoder().encodeToString(new byte[4 << 20]) + "\"}");
