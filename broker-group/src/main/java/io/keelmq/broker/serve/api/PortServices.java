@@ -8,6 +8,7 @@ import io.keelmq.broker.serve.cluster.CallsElsewhere;
 import io.keelmq.broker.serve.cluster.KnownRoutes;
 import io.keelmq.broker.serve.cluster.ReachableBrokerGroups;
 import io.keelmq.broker.serve.rpc.ApiStats;
+import io.keelmq.broker.serve.rpc.BrokerGroups;
 import io.keelmq.broker.serve.rpc.LeaderForwarder;
 import io.keelmq.broker.serve.rpc.LeadershipWatch;
 import io.keelmq.broker.serve.rpc.PortContext;
@@ -112,6 +113,10 @@ public final class PortServices {
    */
   public List<ServerServiceDefinition> definitions() {
     return dispatch.definitions();
+  }
+
+  public BrokerGroups brokerGroups() {
+    return groups;
   }
 
   ReachableBrokerGroups groups() {

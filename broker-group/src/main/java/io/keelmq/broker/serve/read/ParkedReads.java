@@ -1,7 +1,9 @@
 package io.keelmq.broker.serve.read;
 
 import io.keelmq.broker.state.model.Effect;
-import java.util.HashSet;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -23,7 +25,7 @@ public final class ParkedReads {
   }
 
   private final ConcurrentHashMap<Key, Set<Waiter>> waiters = new ConcurrentHashMap<>();
-  private final Set<Runnable> topicWatchers = ConcurrentHashMap.newKeySet();
+  private final Set<Runnable> topicWatchers = Collections.synchronizedSet(new LinkedHashSet<>());
 
   /**
    * Parks a reader. The queue may have grown just before: the caller must check again afterwards,
@@ -33,7 +35,7 @@ public final class ParkedReads {
     waiters.compute(
         key,
         (same, parked) -> {
-          Set<Waiter> all = parked == null ? new HashSet<>() : parked;
+          Set<Waiter> all = parked == null ? new LinkedHashSet<>() : parked;
           all.add(waiter);
           return all;
         });
@@ -69,7 +71,7 @@ public final class ParkedReads {
           parked.forEach(Waiter::wake);
         }
       } else if (effect instanceof Effect.TopicsChanged || effect instanceof Effect.OffsetsReset) {
-        topicWatchers.forEach(Runnable::run);
+        new ArrayList<>(topicWatchers).forEach(Runnable::run);
       } else if (effect instanceof Effect.StateReplaced) {
         wakeAll();
       }

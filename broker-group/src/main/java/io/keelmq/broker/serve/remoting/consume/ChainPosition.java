@@ -22,6 +22,11 @@ record ChainPosition(QueueChain chain, SortedMap<Integer, Position> links) {
         : OptionalLong.empty();
   }
 
+  long endOffset() {
+    Position last = links.get(chain.last().queue());
+    return chain.last().start() + (last == null ? 0 : last.endOffset());
+  }
+
   long firstOffset() {
     return joined(Position::firstOffset);
   }

@@ -1,5 +1,6 @@
 package io.keelmq.broker.serve.remoting.consume;
 
+import io.keelmq.access.Need;
 import io.keelmq.broker.serve.offsets.OffsetCalls;
 import io.keelmq.broker.serve.remoting.RemotingContext;
 import io.keelmq.broker.serve.remoting.RemotingErrors;
@@ -11,9 +12,12 @@ import io.keelmq.broker.state.model.Feature;
 import io.keelmq.remoting.Answer;
 import io.keelmq.remoting.Connection;
 import io.keelmq.remoting.Frame;
+import io.keelmq.remoting.RemotingException;
 import io.keelmq.remoting.Request;
 import io.keelmq.remoting.ResponseCode;
+import io.keelmq.route.QueueChain;
 import io.keelmq.route.QueueChain.Link;
+import io.keelmq.v1.AccessRule.Action;
 import io.keelmq.v1.FetchProgress;
 import java.util.Map;
 import java.util.Optional;
@@ -68,24 +72,42 @@ final class Offsets {
   CompletionStage<Answer> get(Request request) {
     ConsumedQueue at = ConsumedQueue.of(request);
     QueueSession session = Sessions.of(request.connection()).at(at);
+    session.source.asked();
     return flush(at)
         .thenCompose(flushed -> queues.known(at.topic()))
-        .thenCompose(known -> queues.position(at))
+        .thenCompose(known -> queues.position(at, isOfConsumer(request, at)))
         .handleAsync(
             (position, failure) -> {
               if (failure == null) {
-                session.begin(position.epochs());
-                return answer(request, position);
+                session.take(position);
+                Answer answer = answer(request, position);
+                if (answer.is(ResponseCode.SUCCESS)) {
+                  session.source.told();
+                }
+                return answer;
               }
               if (Failures.isConflict(failure)) {
                 // The client goes on to pull, and learns of the conflict there.
                 session.conflicted();
+                session.source.told();
                 return offset(0);
               }
               explainSilence(at, failure);
-              return Answer.SILENCE;
+              return request.unanswered(RemotingErrors.of(failure));
             },
             request.connection().loop());
+  }
+
+  /** Tools and monitors read offsets too, and start no group. */
+  private static boolean isOfConsumer(Request request, ConsumedQueue at) {
+    return takesZero(request)
+        && !ConsumedQueue.isOfTools(request)
+        && request.permit().may(Need.group(at.group(), Action.SUB))
+        && request.permit().may(Need.topic(at.topic(), Action.SUB));
+  }
+
+  private static boolean takesZero(Request request) {
+    return request.find("setZeroIfNotFound").isEmpty() || request.isTrue("setZeroIfNotFound");
   }
 
   /** The client logs only a timeout. */
@@ -117,8 +139,10 @@ final class Offsets {
       if (ConsumedQueue.isOfTools(request)) {
         return CompletableFuture.completedFuture(Answer.OK);
       }
-      return inEachLink(
-              at,
+      return commitInEachLink(
+              connection,
+              session,
+              offset,
               link -> {
                 commit(connection, session, link, offset, ONEWAY_COMMIT_MILLIS);
                 return compare(request, session, link, offset);
@@ -129,8 +153,7 @@ final class Offsets {
       throw Failures.conflict(at.group());
     }
     CompletableFuture<?> known = queues.known(at.topic());
-    Function<Object, CompletableFuture<Void>> store =
-        topic -> inEachLink(at, link -> store(session, link, offset));
+    Function<Object, CompletableFuture<Void>> store = topic -> store(connection, session, offset);
     // At once if possible, so that a later commit of this connection stays the later one.
     return (known.isDone()
             ? known.thenCompose(store)
@@ -139,7 +162,12 @@ final class Offsets {
   }
 
   void commitOfPull(Connection connection, QueueSession session, long offset) {
-    for (Link link : queues.stored(session.at.topic(), queues.chain(session.at))) {
+    QueueChain chain = queues.chain(session.at);
+    // If the end is not known yet, the next pull or the periodic commit brings the offset again.
+    if (!session.mayCommit(chain, offset) || queues.isReplaced(session)) {
+      return;
+    }
+    for (Link link : queues.stored(session.at.topic(), chain)) {
       commit(connection, session, link, offset, PULL_COMMIT_MILLIS);
     }
   }
@@ -152,6 +180,42 @@ final class Offsets {
             partOf(at, link).map(commits::flush).orElse(CompletableFuture.completedFuture(null)));
   }
 
+  /**
+   * Fails for an offset that stems from an earlier topic of this name, if that can be seen here.
+   */
+  private CompletableFuture<Void> commitInEachLink(
+      Connection connection,
+      QueueSession session,
+      long offset,
+      Function<Link, CompletableFuture<Void>> step) {
+    ConsumedQueue at = session.at;
+    if (queues.isReplaced(session)) {
+      return CompletableFuture.failedFuture(notInQueue(offset));
+    }
+    if (session.mayCommit(queues.chain(at), offset)) {
+      return inEachLink(at, step);
+    }
+    return queues
+        .position(at)
+        .thenComposeAsync(
+            position -> {
+              session.reaches(position.endOffset());
+              if (offset > position.endOffset()) {
+                throw notInQueue(offset);
+              }
+              return inEachLink(at, step);
+            },
+            connection.loop());
+  }
+
+  private static RemotingException notInQueue(long offset) {
+    return RemotingErrors.of(
+        RpcError.invalid(
+            "commitOffset="
+                + offset
+                + " is not an offset of this queue: the topic may have been created again"));
+  }
+
   /** An offset concerns all links: the earlier ones are consumed, and the later ones are not. */
   private CompletableFuture<Void> inEachLink(
       ConsumedQueue at, Function<Link, CompletableFuture<Void>> step) {
@@ -160,6 +224,11 @@ final class Offsets {
             .filter(link -> link.start() < link.end())
             .map(step)
             .toArray(CompletableFuture<?>[]::new));
+  }
+
+  /** Commits an offset at once. */
+  CompletableFuture<Void> store(Connection connection, QueueSession session, long offset) {
+    return commitInEachLink(connection, session, offset, link -> store(session, link, offset));
   }
 
   private CompletableFuture<Void> store(QueueSession session, Link link, long offset) {
@@ -236,10 +305,9 @@ final class Offsets {
     if (position.committed().isPresent()) {
       return offset(position.committed().getAsLong());
     }
-    boolean takesZero =
-        request.find("setZeroIfNotFound").isEmpty() || request.isTrue("setZeroIfNotFound");
+
     long oldestMillis = context.wall().millis() - context.options().youngQueue().toMillis();
-    return takesZero && position.isYoung(oldestMillis)
+    return takesZero(request) && position.isYoung(oldestMillis)
         ? offset(0)
         : Answer.of(ResponseCode.NOT_FOUND, "the consumer group has no offset in this queue");
   }

@@ -87,6 +87,26 @@ final class Pull {
     return attempt();
   }
 
+  /** For an offset that is a fallback. */
+  CompletableFuture<Answer> startChecked(FilterText itsFilter, Starts starts) {
+    filter = itsFilter;
+    return starts
+        .find(request.connection(), session, query)
+        .map(start -> start.thenComposeAsync(this::goOnAt, loop))
+        .orElseGet(() -> heldBack(() -> startChecked(itsFilter, starts)));
+  }
+
+  /** A broadcast consumer stores its start only when it gets an answer, so it gets one at once. */
+  private CompletableFuture<Answer> goOnAt(long start) {
+    session.source.checked();
+    if (start == query.offset() && query.tracked()) {
+      return attempt();
+    }
+    chain = queues.chain(at);
+    link = chain.at(start);
+    return answer(ResponseCode.NOTHING_MATCHED, "", FetchResponse.getDefaultInstance(), start);
+  }
+
   /** The connection has closed. */
   void abandon() {
     abandoned = true;
@@ -180,12 +200,16 @@ final class Pull {
   }
 
   private CompletableFuture<Answer> heldBack() {
+    return heldBack(this::attempt);
+  }
+
+  private CompletableFuture<Answer> heldBack(Supplier<CompletableFuture<Answer>> next) {
     return isOverdue()
         ? CompletableFuture.completedFuture(
             Answer.of(
                 ResponseCode.FLOW_CONTROL,
                 "the pull was held back by a quota, by unread responses or by the broker's load"))
-        : after(HELD_BACK_PAUSE_MILLIS, changed -> {}, this::attempt);
+        : after(HELD_BACK_PAUSE_MILLIS, changed -> {}, next);
   }
 
   private CompletableFuture<Answer> decide(ServerContext home, Pulled pulled) {
@@ -193,6 +217,12 @@ final class Pull {
     if (progress.getLeases()) {
       session.conflicted();
       throw Failures.conflict(at.group());
+    }
+    if (pulled.found().getExists() && readsAnotherTopic(home, pulled.found())) {
+      long first = firstOffset(pulled.found());
+      session.moved(Map.of(), first);
+      return answer(
+          ResponseCode.OFFSET_OUT_OF_RANGE, "the topic was created again", pulled.found(), first);
     }
     if (query.offset() < 0 && pulled.found().hasProgress()) {
       return resume(pulled.found());
@@ -212,6 +242,22 @@ final class Pull {
         .find(request.connection(), session)
         .thenComposeAsync(
             reset -> reset.map(found -> move(found, bounds)).orElseGet(this::heldBack), loop);
+  }
+
+  /** Whether the offset stems from an earlier topic of this name, and would skip messages. */
+  private boolean readsAnotherTopic(ServerContext home, FetchResponse found) {
+    long topicId = found.getTopicId();
+    // A sealed last link shows that the layout is outdated. Earlier versions report no id.
+    boolean isAnother =
+        (queues.isReplaced(session) && !(found.getSealed() && link.isLast()))
+            || session
+                .origin()
+                .filter(
+                    it -> it.queue() == link.queue() && it.topicId() != 0 && it.topicId() < topicId)
+                .isPresent();
+    session.read(new QueueSession.Origin(link.queue(), home.group(), topicId));
+    session.reaches(endOffset(found));
+    return isAnother && query.offset() > firstOffset(found);
   }
 
   /**

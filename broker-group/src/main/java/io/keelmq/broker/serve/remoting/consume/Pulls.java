@@ -11,6 +11,7 @@ import io.keelmq.remoting.Connection;
 import io.keelmq.remoting.RemotingException;
 import io.keelmq.remoting.Request;
 import io.keelmq.remoting.ResponseCode;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -32,23 +33,37 @@ final class Pulls {
   private static final int HAS_FILTER = 4;
   private static final int CLASS_FILTER = 8;
 
-  /**
-   * What a pull asks for.
-   *
-   * @param tracked whether the group keeps its offsets in the cluster
-   */
+  /** A clustering push consumer of any language sends this commit while it knows no offset. */
+  private static final long NO_OFFSET = -1;
+
+  /** Who pulls. The group of a member keeps its offsets in the cluster. */
+  enum Reader {
+    MEMBER,
+    MEMBER_WITHOUT_OFFSET,
+    /** A push consumer that reads all queues, and keeps its offsets itself. */
+    BROADCAST,
+    /** A tool, or a pull consumer in broadcast mode. */
+    OTHER
+  }
+
+  /** What a pull asks for. */
   record Query(
       ConsumedQueue at,
-      boolean tracked,
+      Reader reader,
       long offset,
       int maxMessages,
       int maxBytes,
-      long waitMillis) {}
+      long waitMillis) {
+    boolean tracked() {
+      return reader == Reader.MEMBER || reader == Reader.MEMBER_WITHOUT_OFFSET;
+    }
+  }
 
   private final RemotingContext context;
   private final QueueLookup queues;
   private final Offsets offsets;
   private final Resets resets;
+  private final Starts starts;
   private final ClientDirectory members;
   private final AtomicInteger open = new AtomicInteger();
 
@@ -62,6 +77,7 @@ final class Pulls {
     this.queues = queues;
     this.offsets = offsets;
     this.resets = resets;
+    this.starts = new Starts(context, queues, new QueueBounds(queues, context.wall()), offsets);
     this.members = members;
   }
 
@@ -74,6 +90,7 @@ final class Pulls {
     QueueSession session = sessions.at(at);
     members.pulled(connection, at.group(), at.topic(), at.queue(), query.offset());
     session.pulled(query.offset());
+    boolean isFallback = session.source.pulled(query, sessions.lastLookup(at));
     long commitOffset = (flags & HAS_COMMIT) == 0 ? -1 : request.number("commitOffset", -1);
     if (query.tracked() && commitOffset >= 0) {
       offsets.commitOfPull(connection, session, commitOffset);
@@ -89,7 +106,8 @@ final class Pulls {
     sessions.pulls.add(pull);
     return known
         .thenCompose(topic -> filter)
-        .thenComposeAsync(pull::start, connection.loop())
+        .thenComposeAsync(
+            its -> isFallback ? pull.startChecked(its, starts) : pull.start(its), connection.loop())
         .whenComplete(
             (answer, failure) -> {
               open.decrementAndGet();
@@ -106,15 +124,25 @@ final class Pulls {
     }
     long maxBytes = request.number("maxMsgBytes", 0);
     long waitMillis = (flags & MAY_WAIT) == 0 ? 0 : request.number("suspendTimeoutMillis", 0);
-    boolean broadcast =
-        members.member(request.connection(), at.group()).filter(Member::broadcast).isPresent();
+
     return new Query(
         at,
-        !broadcast && !ConsumedQueue.isOfTools(request),
+        reader(request, at),
         request.number("queueOffset"),
         Math.min(maxMessages, context.options().pullMessages()),
         maxBytes > 0 ? (int) Math.min(maxBytes, MAX_BYTES) : MAX_BYTES,
         Math.max(0, Math.min(waitMillis, MAX_WAIT_MILLIS)));
+  }
+
+  private Reader reader(Request request, ConsumedQueue at) {
+    Optional<Member> broadcast =
+        members.member(request.connection(), at.group()).filter(Member::broadcast);
+    if (broadcast.isPresent() || ConsumedQueue.isOfTools(request)) {
+      return broadcast.filter(Member::isPush).isPresent() ? Reader.BROADCAST : Reader.OTHER;
+    }
+    return request.number("commitOffset", 0) == NO_OFFSET
+        ? Reader.MEMBER_WITHOUT_OFFSET
+        : Reader.MEMBER;
   }
 
   private CompletableFuture<FilterText> filter(Request request, ConsumedQueue at, int flags) {

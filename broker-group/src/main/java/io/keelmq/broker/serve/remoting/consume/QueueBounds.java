@@ -5,12 +5,14 @@ import io.keelmq.remoting.Answer;
 import io.keelmq.remoting.Request;
 import io.keelmq.v1.LocateRequest;
 import io.keelmq.v1.LocateResponse;
+import java.time.InstantSource;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.function.Function;
 
 /** Answers where a queue begins and ends, and which offset a time has. Thread-safe. */
-record QueueBounds(QueueLookup queues) {
+record QueueBounds(QueueLookup queues, InstantSource wall) {
 
   CompletionStage<Answer> first(Request request) {
     return locate(request, LocateRequest.newBuilder())
@@ -18,8 +20,7 @@ record QueueBounds(QueueLookup queues) {
   }
 
   CompletionStage<Answer> end(Request request) {
-    return locate(request, LocateRequest.newBuilder())
-        .thenApply(found -> Offsets.offset(found.getEndOffset()));
+    return lookUp(request, LocateRequest.newBuilder(), LocateResponse::getEndOffset);
   }
 
   CompletionStage<Answer> firstTime(Request request) {
@@ -34,16 +35,41 @@ record QueueBounds(QueueLookup queues) {
   CompletionStage<Answer> byTime(Request request) {
     long millis = Math.min(request.number("timestamp"), Long.MAX_VALUE - 1);
     boolean upper = request.find("boundaryType").filter("upper"::equalsIgnoreCase).isPresent();
-    return locate(request, LocateRequest.newBuilder().setTimeMillis(upper ? millis + 1 : millis))
-        .thenApply(
-            found ->
-                Offsets.offset(
-                    Math.max(found.getFirstOffset(), found.getOffsetAtTime() - (upper ? 1 : 0))));
+    return lookUp(
+        request,
+        LocateRequest.newBuilder().setTimeMillis(upper ? millis + 1 : millis),
+        found -> Math.max(found.getFirstOffset(), found.getOffsetAtTime() - (upper ? 1 : 0)));
+  }
+
+  CompletableFuture<Long> offsetAt(ConsumedQueue at, long millis) {
+    return locate(at.topic(), at.queue(), LocateRequest.newBuilder().setTimeMillis(millis))
+        .thenApply(LocateResponse::getOffsetAtTime);
+  }
+
+  /** A consumer may fall back to the result, so its connection remembers it. */
+  private CompletionStage<Answer> lookUp(
+      Request request, LocateRequest.Builder locate, Function<LocateResponse, Long> result) {
+    long askedMillis = wall.millis();
+    return locate(request, locate)
+        .thenApply(result)
+        .thenApplyAsync(
+            offset -> {
+              Sessions.of(request.connection())
+                  .lookedUp(
+                      ConsumedQueue.topicOf(request),
+                      ConsumedQueue.queueOf(request),
+                      new OffsetSource.Lookup(offset, askedMillis));
+              return Offsets.offset(offset);
+            },
+            request.connection().loop());
   }
 
   private CompletableFuture<LocateResponse> locate(Request request, LocateRequest.Builder locate) {
-    String topic = ConsumedQueue.topicOf(request);
-    int id = ConsumedQueue.queueOf(request);
+    return locate(ConsumedQueue.topicOf(request), ConsumedQueue.queueOf(request), locate);
+  }
+
+  private CompletableFuture<LocateResponse> locate(
+      String topic, int id, LocateRequest.Builder locate) {
     LocateRequest whole = locate.setTopic(topic).build();
     return queues
         .known(topic)

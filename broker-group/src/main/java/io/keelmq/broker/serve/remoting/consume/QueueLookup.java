@@ -16,6 +16,9 @@ import io.keelmq.v1.AwaitChangeRequest;
 import io.keelmq.v1.Code;
 import io.keelmq.v1.FetchRequest;
 import io.keelmq.v1.FetchResponse;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -40,7 +43,8 @@ final class QueueLookup {
   private final Map<String, ReadPermits> permits = new ConcurrentHashMap<>();
 
   /** The waits for a change of a layout. */
-  private final Set<CompletableFuture<Void>> layoutWaits = ConcurrentHashMap.newKeySet();
+  private final Set<CompletableFuture<Void>> layoutWaits =
+      Collections.synchronizedSet(new LinkedHashSet<>());
 
   /** All waits. */
   private final Set<CompletableFuture<Void>> open = ConcurrentHashMap.newKeySet();
@@ -72,7 +76,7 @@ final class QueueLookup {
   }
 
   void layoutsChanged() {
-    layoutWaits.forEach(changed -> changed.complete(null));
+    new ArrayList<>(layoutWaits).forEach(changed -> changed.complete(null));
   }
 
   /** Fails unless the topic exists. A retry topic is there before its first message. */
@@ -140,12 +144,24 @@ final class QueueLookup {
 
   /** Asks the leaders, because a replica that is behind reports an earlier epoch. */
   CompletableFuture<ChainPosition> position(ConsumedQueue at) {
+    return position(at, false);
+  }
+
+  /**
+   * @param starts whether a consumer asks, so that its group starts in the topic
+   */
+  CompletableFuture<ChainPosition> position(ConsumedQueue at, boolean starts) {
     QueueChain chain = chain(at);
     var asked = new TreeMap<Integer, CompletableFuture<OffsetCalls.Position>>();
+    if (chain.last().queue() == NO_QUEUE) {
+      throw RemotingErrors.of(
+          new RpcError(
+              Code.QUEUE_NOT_FOUND, "topic %s has no queue %d".formatted(at.topic(), at.queue())));
+    }
     // Fails for a queue that does not exist.
     var unused = homeOf(at.topic(), chain.last().queue());
     for (QueueChain.Link link : stored(at.topic(), chain)) {
-      asked.put(link.queue(), calls.position(at.group(), at.topic(), link.queue()));
+      asked.put(link.queue(), calls.position(at.group(), at.topic(), link.queue(), starts));
     }
     return CompletableFuture.allOf(asked.values().toArray(CompletableFuture<?>[]::new))
         .thenApply(
@@ -154,6 +170,20 @@ final class QueueLookup {
               asked.forEach((queue, answer) -> found.put(queue, answer.join()));
               return new ChainPosition(chain, found);
             });
+  }
+
+  /** Whether the layout shows that a client has read another topic of this name. */
+  boolean isReplaced(QueueSession session) {
+    return session
+        .origin()
+        .filter(
+            origin ->
+                chain(session.at).links().stream().noneMatch(link -> link.queue() == origin.queue())
+                    || calls
+                        .brokerGroupOf(session.at.topic(), origin.queue())
+                        .filter(home -> !home.equals(origin.brokerGroup()))
+                        .isPresent())
+        .isPresent();
   }
 
   /** The ids of the queues that consumers divide among themselves, ascending. */

@@ -17,7 +17,16 @@ final class QueueSession {
 
   private static final long NONE = -1;
 
+  /** Where a pull has read. A topic that is created again has another id, or other queues. */
+  record Origin(int queue, String brokerGroup, long topicId) {}
+
   final ConsumedQueue at;
+  final OffsetSource source = new OffsetSource();
+
+  private Optional<Origin> origin = Optional.empty();
+
+  /** The queue is known to reach this offset. */
+  private long knownEnd;
 
   /** Present from the connection's lock until its unlock. */
   Optional<LockOwner> lockOwner = Optional.empty();
@@ -43,6 +52,33 @@ final class QueueSession {
 
   QueueSession(ConsumedQueue at) {
     this.at = at;
+  }
+
+  /** The client takes the queue, and keeps no offset from before. */
+  void take(ChainPosition position) {
+    begin(position.epochs());
+    origin = Optional.empty();
+    knownEnd = position.endOffset();
+  }
+
+  Optional<Origin> origin() {
+    return origin;
+  }
+
+  void read(Origin from) {
+    origin = Optional.of(from);
+  }
+
+  void reaches(long offset) {
+    knownEnd = Math.max(knownEnd, offset);
+  }
+
+  /**
+   * Whether a commit can go to all links. The last link skips an offset beyond its end, but the
+   * earlier ones would count as consumed.
+   */
+  boolean mayCommit(QueueChain chain, long offset) {
+    return chain.links().size() == 1 || offset <= Math.max(knownEnd, chain.last().start());
   }
 
   /** The client has read the group's offset, or goes on with its own in another epoch. */
@@ -108,6 +144,7 @@ final class QueueSession {
   void moved(Map<Integer, Long> newEpochs, long offset) {
     begin(newEpochs);
     movedFrom = offset;
+    knownEnd = offset;
     movedTo = offset;
   }
 
@@ -121,6 +158,7 @@ final class QueueSession {
 
   void answered(long nextOffset) {
     movedTo = Math.max(movedTo, nextOffset);
+    source.answered(nextOffset);
   }
 
   boolean pulls() {
@@ -142,7 +180,13 @@ final class QueueSession {
     lastCommits.put(link.queue(), inLink);
     return Optional.of(
         new Command.Commit(
-            link.queue(), inLink, epochs.getOrDefault(link.queue(), Command.Commit.ANY_EPOCH)));
+            link.queue(),
+            inLink,
+            epochs.getOrDefault(link.queue(), Command.Commit.ANY_EPOCH),
+            origin
+                .filter(it -> it.queue() == link.queue())
+                .map(Origin::topicId)
+                .orElse(Command.Commit.ANY_TOPIC)));
   }
 
   /** The next commit of this offset does not count as unchanged. Returns whether it would have. */

@@ -22,6 +22,7 @@ public final class RemotingConsumers implements Function<GrpcServers.Shared, Grp
 
   private final ClientDirectory members;
   private final QueueLookup queues;
+  private final QueueBounds bounds;
   private final Commits commits;
   private final Offsets offsets;
   private final Pulls pulls;
@@ -33,6 +34,7 @@ public final class RemotingConsumers implements Function<GrpcServers.Shared, Grp
 
     this.members = members;
     this.queues = new QueueLookup(context, calls);
+    this.bounds = new QueueBounds(queues, context.wall());
     var resets = new Resets(context, queues, members);
     var owed = new OwedSendBacks(calls::commit);
     this.commits = new Commits(owed, context.port()::callLater);
@@ -48,7 +50,7 @@ public final class RemotingConsumers implements Function<GrpcServers.Shared, Grp
   }
 
   public void addTo(Handlers handlers) {
-    var bounds = new QueueBounds(queues);
+
     add(handlers, RequestCode.PULL, pulls::pull);
     add(handlers, RequestCode.LITE_PULL, pulls::pull);
     add(handlers, RequestCode.GET_OFFSET, watched(offsets::get));

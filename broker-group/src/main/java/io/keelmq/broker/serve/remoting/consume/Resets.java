@@ -2,6 +2,7 @@ package io.keelmq.broker.serve.remoting.consume;
 
 import io.keelmq.broker.serve.remoting.RemotingContext;
 import io.keelmq.broker.serve.remoting.members.ClientDirectory;
+import io.keelmq.broker.serve.remoting.members.Member;
 import io.keelmq.remoting.BrokerNames;
 import io.keelmq.remoting.Connection;
 import io.keelmq.remoting.MessageQueue;
@@ -124,9 +125,6 @@ final class Resets {
   }
 
   private boolean isPush(Connection connection, ConsumedQueue at) {
-    return members
-        .member(connection, at.group())
-        .filter(member -> member.consumeType().equals("CONSUME_PASSIVELY"))
-        .isPresent();
+    return members.member(connection, at.group()).filter(Member::isPush).isPresent();
   }
 }

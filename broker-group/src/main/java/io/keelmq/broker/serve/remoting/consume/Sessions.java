@@ -3,8 +3,10 @@ package io.keelmq.broker.serve.remoting.consume;
 import io.keelmq.remoting.Connection;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 
@@ -14,7 +16,7 @@ final class Sessions {
   /** Beyond it, the queue that was used least recently is forgotten. */
   private static final int MAX_QUEUES = 8_192;
 
-  final Set<Pull> pulls = new HashSet<>();
+  final Set<Pull> pulls = new LinkedHashSet<>();
 
   /** Completes when the connection's unlocks so far have ended. Never fails. */
   CompletableFuture<?> unlocked = CompletableFuture.completedFuture(null);
@@ -23,6 +25,11 @@ final class Sessions {
   final Set<ConsumedQueue> resets = new HashSet<>();
 
   private final Map<ConsumedQueue, QueueSession> queues = new LinkedHashMap<>(16, 0.75f, true);
+
+  private record Queue(String topic, int id) {}
+
+  /** Requests for the end of a queue, or for an offset by time, name no consumer group. */
+  private final Map<Queue, OffsetSource.Lookup> lookups = new LinkedHashMap<>(16, 0.75f, true);
 
   static Sessions of(Connection connection) {
     return connection.attachment(
@@ -36,10 +43,23 @@ final class Sessions {
 
   QueueSession at(ConsumedQueue queue) {
     QueueSession session = queues.computeIfAbsent(queue, QueueSession::new);
-    if (queues.size() > MAX_QUEUES) {
-      queues.remove(queues.keySet().iterator().next());
-    }
+    trim(queues);
     return session;
+  }
+
+  void lookedUp(String topic, int id, OffsetSource.Lookup lookup) {
+    lookups.put(new Queue(topic, id), lookup);
+    trim(lookups);
+  }
+
+  Optional<OffsetSource.Lookup> lastLookup(ConsumedQueue at) {
+    return Optional.ofNullable(lookups.get(new Queue(at.topic(), at.queue())));
+  }
+
+  private static void trim(Map<?, ?> byUse) {
+    if (byUse.size() > MAX_QUEUES) {
+      byUse.remove(byUse.keySet().iterator().next());
+    }
   }
 
   List<QueueSession> ofGroup(String group) {

@@ -25,4 +25,8 @@ public record Member(
   public Member {
     subscriptions = Map.copyOf(subscriptions);
   }
+
+  public boolean isPush() {
+    return consumeType.equals("CONSUME_PASSIVELY");
+  }
 }

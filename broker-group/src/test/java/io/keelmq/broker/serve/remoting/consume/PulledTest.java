@@ -79,7 +79,8 @@ class PulledTest {
             ByteString.EMPTY);
     return Pulled.of(
         new Request(RequestCode.PULL, frame, null, NameScope.GLOBAL, BUT_PAYROLL),
-        new Pulls.Query(new ConsumedQueue("billing", RETRIES, 0), true, 0, 32, maxBytes, 0),
+        new Pulls.Query(
+            new ConsumedQueue("billing", RETRIES, 0), Pulls.Reader.MEMBER, 0, 32, maxBytes, 0),
         FetchResponse.newBuilder()
             .setExists(true)
             .addAllBatches(List.of(batches))

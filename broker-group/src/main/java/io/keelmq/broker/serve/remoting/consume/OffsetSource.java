@@ -1,0 +1,83 @@
+package io.keelmq.broker.serve.remoting.consume;
+
+import java.util.Optional;
+import java.util.OptionalLong;
+
+/**
+ * Tells whether the offset of a pull is a <i>fallback</i>: the client has no stored offset, or
+ * could not read it, and has chosen one by its {@code consumeFromWhere}. For one queue of one
+ * connection, and owned by its loop.
+ */
+final class OffsetSource {
+  /** The end of a queue, or an offset by time, that a connection has asked for at a wall time. */
+  record Lookup(long offset, long askedMillis) {}
+
+  private enum Stored {
+    NOT_ASKED,
+    MISSING,
+    KNOWN
+  }
+
+  private Stored stored = Stored.NOT_ASKED;
+  private Optional<Lookup> lastLookup = Optional.empty();
+  private OptionalLong startMillis = OptionalLong.empty();
+
+  /** Whether the pulls follow on from a fallback that {@link Starts} has checked. */
+  private boolean checked;
+
+  private long nextOffset = -1;
+
+  /** The client has asked for its group's offset. */
+  void asked() {
+    stored = Stored.MISSING;
+    checked = false;
+  }
+
+  /** The client has been given its group's offset. */
+  void told() {
+    stored = Stored.KNOWN;
+  }
+
+  /**
+   * Notes a pull, and returns whether its offset is a fallback.
+   *
+   * @param lookup the connection's last one in this queue
+   */
+  boolean pulled(Pulls.Query query, Optional<Lookup> lookup) {
+    if (startMillis.isEmpty()) {
+      startMillis = OptionalLong.of(lookup.map(Lookup::askedMillis).orElse(0L));
+    }
+    checked &= query.offset() == nextOffset && lookup.equals(lastLookup);
+    lastLookup = lookup;
+    boolean wasLookedUp = lookup.filter(it -> it.offset() == query.offset()).isPresent();
+    boolean isFallback =
+        !checked
+            && query.offset() >= 0
+            && switch (query.reader()) {
+              case MEMBER_WITHOUT_OFFSET -> true;
+              case MEMBER -> wasLookedUp && stored == Stored.MISSING;
+              case BROADCAST -> wasLookedUp && stored != Stored.KNOWN;
+              case OTHER -> false;
+            };
+    if (!isFallback) {
+      stored = Stored.KNOWN;
+    }
+    return isFallback;
+  }
+
+  void checked() {
+    checked = true;
+  }
+
+  void answered(long next) {
+    nextOffset = next;
+  }
+
+  /**
+   * When a broadcast consumer has started in this queue: 0 if it has brought its offset along.
+   * Empty before its first pull.
+   */
+  OptionalLong startMillis() {
+    return startMillis;
+  }
+}
