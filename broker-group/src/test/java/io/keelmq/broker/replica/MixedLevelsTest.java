@@ -154,6 +154,7 @@ class MixedLevelsTest {
       List<Command> commands =
           List.of(
               place,
+              new Command.MarkRetries("g", List.of(0L), true),
               new Command.CreateTopic("once", TopicType.NORMAL, 1, 0, 0, false, Deduplication.ON),
               new Command.LocateSend("once", 0, 1, "c", "m", OptionalInt.of(0)));
       for (Command command : commands) {

@@ -108,6 +108,7 @@ final class GoldenContent {
     namesAndDeadLetterSettings();
     removeGroup();
     locksAndRetries();
+    markedRetries();
     housekeeping();
     continuedQueue();
     deduplicatedTopic();
@@ -375,6 +376,17 @@ final class GoldenContent {
     apply(
         new Command.ConvertConsumerGroup(
             "golden-converted", ConsumerGroupSettings.of(ConsumptionKind.LEASE), List.of()));
+  }
+
+  /** Leaves a closed retry and a reserved one. */
+  private void markedRetries() {
+    String group = "golden-marked";
+    for (int offset = 0; offset < 2; offset++) {
+      apply(new Command.SendBack(group, topic(TopicType.NORMAL), 0, offset, 1, OptionalLong.of(0)));
+    }
+    apply(new Command.AdvanceTime());
+    apply(new Command.MarkRetries(group, List.of(0L), true));
+    apply(new Command.MarkRetries(group, List.of(1L), false));
   }
 
   /**

@@ -97,6 +97,7 @@ final class GoldenManifest {
               run.source().map(StateRecords.Source::offset),
               bytes(run));
           retry(run);
+          standing(topic, run);
           run.source()
               .map(StateRecords.Source::failure)
               .filter(failure -> !failure.equals(StateRecords.Failure.UNKNOWN))
@@ -115,12 +116,23 @@ final class GoldenManifest {
             held.checks(),
             bytes(held.run()));
         retry(held.run());
+        standing(topic, held.run());
       }
     }
     for (var settings : state.deadLetterSettings()) {
       line(
           "dead letters %s retention %d first queues %d",
           settings.topic(), settings.retentionMillis(), settings.firstQueues());
+    }
+  }
+
+  private void standing(Topic topic, StoredRun run) {
+    var retries = state.retries(topic.name().replaceFirst("%(RETRY|DLQ)%", ""));
+    run.source()
+        .flatMap(source -> retries.of(source.topicId(), source.queue(), source.offset()))
+        .ifPresent(standing -> line("      its original is %s", standing.stage()));
+    if (retries.hasMarksIn(topic) && retries.isClosed(run.firstOffset())) {
+      line("      a closed retry");
     }
   }
 

@@ -92,6 +92,11 @@ class GoldenFolderTest {
       strings = {
         "  starts [",
         "outbox of queue 0",
+        "its original is WAITING",
+        "its original is RESERVED",
+        "its original is DEAD_LETTER",
+        "a closed retry",
+        "MarkRetries of level 6",
         "  deduplication ON",
         "  grew from 1 heads",
         "LocateSend of level 6",

@@ -150,7 +150,7 @@ record Census(
       backlog
           .setLag(backlog.getLag() + lag.lag())
           .setReady(backlog.getReady() + counts.unread() + counts.ready())
-          .setInFlight(backlog.getInFlight() + counts.leased())
+          .setInFlight(backlog.getInFlight() + counts.leased() + lag.retrying())
           .setBlocked(backlog.getBlocked() + counts.blocked())
           .setWaiting(backlog.getWaiting() + counts.waiting())
           .setExpired(backlog.getExpired() + lag.expired());
@@ -169,6 +169,7 @@ record Census(
                 .mapToLong(batch -> batch.offsets().size())
                 .sum();
       }
+      oldestMillis = Math.min(oldestMillis, lag.oldestRetryMillis().orElse(Long.MAX_VALUE));
       if (lag.lag() > 0) {
         long oldest = Math.max(lag.bounds().firstOffset(), at.committedOffset());
         for (StoredRun run : state.runs(at.topicId(), at.queue(), oldest, 1)) {

@@ -90,7 +90,7 @@ final class ChangePreviews {
       first = Math.min(first, bounds.endOffset());
       loss.setRetained(loss.getRetained() + bounds.endOffset() - bounds.firstOffset())
           .setMessages(loss.getMessages() + first - bounds.firstOffset());
-      if (first > bounds.firstOffset()) {
+      if (first > bounds.firstOffset() || request.getDelete()) {
         newFirsts.put(queue, first);
       }
     }
@@ -99,10 +99,15 @@ final class ChangePreviews {
       loss.setPending(pending.getDelayed() + pending.getHalf())
           .setIncomplete(pending.getPendingIncomplete());
     }
+    boolean dropsRetries = request.getDelete() || request.hasPurgeTo();
     for (StateRecords.ConsumerGroup group : state.consumersOf(topic.id())) {
       long unconsumed =
           QueueLag.of(state, group, topic).stream()
-              .mapToLong(lag -> lag.lagBefore(newFirsts.getOrDefault(lag.progress().queue(), 0L)))
+              .mapToLong(
+                  lag -> {
+                    long first = newFirsts.getOrDefault(lag.progress().queue(), 0L);
+                    return lag.lagBefore(first) + (dropsRetries ? lag.retriesBefore(first) : 0);
+                  })
               .sum();
       if (unconsumed > 0) {
         loss.putUnconsumed(group.name(), unconsumed);
@@ -142,8 +147,9 @@ final class ChangePreviews {
       Long target = targets.get(lag.progress().queue());
       if (target != null) {
         long before = lag.lagBefore(target);
-        skipped += before;
-        repeated += Math.max(0, lag.bounds().endOffset() - target - (lag.lag() - before));
+        skipped += before + lag.retriesBefore(target);
+        repeated +=
+            Math.max(0, lag.bounds().endOffset() - target - (lag.counts().total() - before));
       }
     }
     return SeekEffect.newBuilder()

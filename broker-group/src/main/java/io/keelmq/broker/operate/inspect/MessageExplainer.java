@@ -6,6 +6,7 @@ import io.keelmq.broker.serve.read.MessageGroupHash;
 import io.keelmq.broker.serve.read.ReadStarts;
 import io.keelmq.broker.serve.read.RecordHead;
 import io.keelmq.broker.serve.read.RunRecords;
+import io.keelmq.broker.state.machine.RetryView;
 import io.keelmq.broker.state.machine.StateView;
 import io.keelmq.broker.state.model.ConsumptionKind;
 import io.keelmq.broker.state.model.OffsetSet;
@@ -205,6 +206,20 @@ final class MessageExplainer {
   }
 
   private MessageStanding.Builder inOffsetGroup(ConsumerGroup group) {
+    RetryView retries = state.retries(group.name());
+    boolean isRetry = retries.hasMarksIn(topic);
+    StateRecords.Source original =
+        run.source()
+            .filter(any -> isRetry)
+            .orElse(new StateRecords.Source(topic.id(), queue, offset));
+    Optional<RetryView.Standing> failed =
+        retries.of(original.topicId(), original.queue(), original.offset());
+    if (failed.isPresent()) {
+      return sentBack(group, failed.get());
+    }
+    if (isRetry && retries.isClosed(offset)) {
+      return standing(State.DONE, "This retry was consumed or dropped.");
+    }
     long committed =
         state.progress(group.name()).stream()
             .filter(at -> at.topicId() == topic.id() && at.queue() == queue)
@@ -218,6 +233,30 @@ final class MessageExplainer {
             "The group has committed offset "
                 + committed
                 + ". It is of kind offset: readers can use it, but consumers and RocketMQ's SDKs are refused.");
+  }
+
+  private static MessageStanding.Builder sentBack(ConsumerGroup group, RetryView.Standing retry) {
+    Instant time = Instant.ofEpochMilli(retry.millis());
+    return switch (retry.stage()) {
+      case WAITING ->
+          standing(
+              State.RETRY_DELAY,
+              "Attempt %d has failed. The next one is due at %s."
+                  .formatted(retry.attempts(), time));
+      case DUE ->
+          standing(
+              State.QUEUED,
+              "Attempt %d is due since %s, in the group's retry topic."
+                  .formatted(retry.attempts() + 1, time));
+      case RESERVED ->
+          standing(State.QUEUED, "Its retry waits for a member that subscribes to its topic.");
+      case DEAD_LETTER -> deadLettered(group);
+    };
+  }
+
+  private static MessageStanding.Builder deadLettered(ConsumerGroup group) {
+    return standing(
+        State.DEAD_LETTERED, "It is a dead letter: see `keelmq dlq list " + group.name() + "`.");
   }
 
   private MessageStanding.Builder inLeaseGroup(ConsumerGroup group, MessageEvent last) {
@@ -360,10 +399,7 @@ final class MessageExplainer {
           standing(
               State.FILTERED,
               "It was skipped, because no filter matched it (" + last.getFilters() + ").");
-      case DEAD_LETTERED ->
-          standing(
-              State.DEAD_LETTERED,
-              "It is a dead letter: see `keelmq dlq list " + group.name() + "`.");
+      case DEAD_LETTERED -> deadLettered(group);
       default ->
           standing(
               State.DONE,

@@ -45,7 +45,7 @@ record ChainProgress(String topic, QueueChain chain, long consumerOffset, long l
                         QueueProgress::getQueue,
                         link -> QueuePosition.of(link).consumerOffset(),
                         Math::min))),
-        links.stream().mapToLong(QueueProgress::getLag).sum(),
+        links.stream().mapToLong(QueuePosition::lagOf).sum(),
         links.stream().mapToLong(QueueProgress::getLeased).sum());
   }
 }

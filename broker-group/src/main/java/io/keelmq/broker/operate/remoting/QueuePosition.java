@@ -12,12 +12,18 @@ import io.keelmq.v1.QueueProgress;
 record QueuePosition(long consumerOffset, long brokerOffset) {
 
   static QueuePosition of(QueueProgress queue) {
-    long withoutGaps = Math.max(0, queue.getEndOffset() - queue.getLag());
-    boolean hasGaps = queue.getLag() > 0 && queue.getCursorOffset() > queue.getCommittedOffset();
+    long lag = lagOf(queue);
+    long withoutGaps = Math.max(0, queue.getEndOffset() - lag);
+    boolean hasGaps = lag > 0 && queue.getCursorOffset() > queue.getCommittedOffset();
     long next =
         hasGaps
             ? Math.min(withoutGaps, queue.getCommittedOffset() + queue.getExpired())
             : withoutGaps;
-    return new QueuePosition(next, next + queue.getLag());
+    return new QueuePosition(next, next + lag);
+  }
+
+  /** Without waiting retries, as in RocketMQ: the offset of the consumer is past them. */
+  static long lagOf(QueueProgress queue) {
+    return queue.getLag() - queue.getRetrying();
   }
 }

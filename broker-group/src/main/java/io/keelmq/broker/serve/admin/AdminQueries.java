@@ -125,6 +125,7 @@ final class AdminQueries {
             .setEndOffset(lag.bounds().endOffset())
             .setEpoch(lag.progress().epoch())
             .setLag(lag.lag())
+            .setRetrying(lag.retrying())
             .setExpired(lag.expired())
             .addAllEarlierQueues(lag.earlierQueues());
     if (group.kind() == ConsumptionKind.LEASE) {

@@ -109,6 +109,7 @@ final class CommandDecoder {
       case RECALL_MESSAGE -> recall(known(log.getRecallMessage()));
       case END_TRANSACTION -> end(known(log.getEndTransaction()));
       case HEARD_CHECKS -> heard(known(log.getHeardChecks()));
+      case MARK_RETRIES -> OffsetCodec.decode(known(log.getMarkRetries()));
       case HELD_FORWARDED -> forwarded(known(log.getHeldForwarded()));
       case RELOCATE_BODIES -> relocate(known(log.getRelocateBodies()));
       case TRIM_QUEUES -> RetentionCodec.decode(index, log.getTrimQueues());

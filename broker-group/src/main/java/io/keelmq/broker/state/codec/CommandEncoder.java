@@ -262,6 +262,11 @@ public final class CommandEncoder {
     }
 
     @Override
+    public LogCommand.Builder visit(Command.MarkRetries mark) {
+      return log.setMarkRetries(OffsetCodec.encode(mark));
+    }
+
+    @Override
     public LogCommand.Builder visit(Command.HeldForwarded forwarded) {
       var out = HeldForwarded.newBuilder().setTopicId(forwarded.topicId());
       forwarded.held().forEach(id -> out.addHeld(held(id)));

@@ -4,6 +4,7 @@ import static io.keelmq.broker.state.codec.CommandDecoder.refuseUnknownFields;
 
 import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.LockOwner;
+import io.keelmq.v1.log.MarkRetries;
 import io.keelmq.v1.log.OpenGroupTopic;
 import io.keelmq.v1.log.QueueLocks;
 import io.keelmq.v1.log.SendBack;
@@ -118,5 +119,17 @@ public final class OffsetCodec {
 
   public static Command.OpenGroupTopic decode(OpenGroupTopic log) {
     return new Command.OpenGroupTopic(log.getConsumerGroup(), log.getDeadLetters());
+  }
+
+  public static MarkRetries encode(Command.MarkRetries command) {
+    return MarkRetries.newBuilder()
+        .setConsumerGroup(command.consumerGroup())
+        .addAllOffsets(command.offsets())
+        .setConsumed(command.consumed())
+        .build();
+  }
+
+  public static Command.MarkRetries decode(MarkRetries log) {
+    return new Command.MarkRetries(log.getConsumerGroup(), log.getOffsetsList(), log.getConsumed());
   }
 }

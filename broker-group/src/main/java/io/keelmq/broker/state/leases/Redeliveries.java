@@ -16,8 +16,10 @@ import io.keelmq.broker.state.model.Topic;
 import io.keelmq.broker.state.rows.LeaseBatch;
 import io.keelmq.broker.state.table.Tables;
 import io.keelmq.broker.state.topics.Queues;
+import io.keelmq.broker.state.topics.RetryIndex;
 import io.keelmq.broker.state.topics.RetryTopics;
 import io.keelmq.broker.state.topics.Subscriptions;
+import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -94,12 +96,13 @@ public final class Redeliveries {
     }
     if (group.kind() == ConsumptionKind.OFFSET) {
       Topic retries = retryTopics.open(entry, group, effects);
-      queues.appendStored(
-          entry,
-          retries,
-          retries.ownQueues().get(0),
-          letters.stream().map(Redeliveries::asRetry).toList(),
-          effects);
+      int queue = retries.ownQueues().get(0);
+      long end = Queues.find(tables, retries.id(), queue).endOffset();
+      var runs = new ArrayList<StoredRun>();
+      for (Letter letter : letters) {
+        runs.add(asRetry(letter, new Source(retries.id(), queue, end + runs.size())));
+      }
+      queues.appendStored(entry, retries, queue, runs, effects);
       return offsets(letters);
     }
     LeaseStep step = leases.begin(entry);
@@ -167,7 +170,10 @@ public final class Redeliveries {
     }
   }
 
-  private static StoredRun asRetry(Letter letter) {
+  /**
+   * @param own the source for a client's copy, whose record would otherwise supply its attempts
+   */
+  private StoredRun asRetry(Letter letter, Source own) {
     StoredRun run = letter.run().from(letter.offset());
     return new StoredRun(
         run.firstOffset(),
@@ -177,7 +183,9 @@ public final class Redeliveries {
         run.bytes(),
         run.timeMillis(),
         run.skip(),
-        run.source().map(source -> source.withReconsumeTimes(0)));
+        run.source()
+            .map(source -> source.withReconsumeTimes(0))
+            .or(() -> Optional.of(own).filter(any -> RetryIndex.isKept(tables))));
   }
 
   private static OffsetSet offsets(List<Letter> ascending) {

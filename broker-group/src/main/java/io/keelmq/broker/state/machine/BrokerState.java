@@ -17,6 +17,7 @@ import io.keelmq.broker.state.model.LogEntryInfo;
 import io.keelmq.broker.state.model.Outcome;
 import io.keelmq.broker.state.model.Rejection;
 import io.keelmq.broker.state.model.Reply;
+import io.keelmq.broker.state.model.Topic;
 import io.keelmq.broker.state.offsets.Conversions;
 import io.keelmq.broker.state.offsets.QueueLocks;
 import io.keelmq.broker.state.offsets.Retries;
@@ -44,6 +45,8 @@ import io.keelmq.broker.state.topics.HeldStep;
 import io.keelmq.broker.state.topics.Placements;
 import io.keelmq.broker.state.topics.Queues;
 import io.keelmq.broker.state.topics.Relocations;
+import io.keelmq.broker.state.topics.RetryDrops;
+import io.keelmq.broker.state.topics.RetryMarks;
 import io.keelmq.broker.state.topics.RetryTopics;
 import io.keelmq.broker.state.topics.Topics;
 import io.keelmq.broker.state.topics.Trims;
@@ -89,6 +92,8 @@ public final class BrokerState {
   private final Trims trims;
   private final QueueLocks locks;
   private final Retries retries;
+  private final RetryMarks retryMarks;
+  private final RetryDrops retryDrops;
   private final Conversions conversions;
   private final FinishedLetters finishedLetters;
 
@@ -129,6 +134,8 @@ public final class BrokerState {
     this.retries =
         new Retries(
             this.tables, groups, retryTopics, deadLetterTopics, deadLetters, held, messageIds);
+    this.retryMarks = new RetryMarks(this.tables, queues, groups);
+    this.retryDrops = new RetryDrops(this.tables, deadlines, held);
     this.conversions = new Conversions(this.tables, deadlines, groups, retryTopics);
     this.replies = new StoredReplies(this.tables, counters);
     this.members = new Members(this.tables);
@@ -242,7 +249,8 @@ public final class BrokerState {
 
     @Override
     public Outcome visit(Command.DeleteTopic delete) {
-      return topics.delete(entry, delete);
+      Optional<Topic> before = Topics.find(tables, delete.topic());
+      return retryDrops.afterDeletion(entry, before, topics.delete(entry, delete));
     }
 
     @Override
@@ -312,7 +320,12 @@ public final class BrokerState {
 
     @Override
     public Outcome visit(Command.SetOffsets set) {
-      return groups.set(entry, set);
+      return retryMarks.commit(entry, set);
+    }
+
+    @Override
+    public Outcome visit(Command.MarkRetries mark) {
+      return retryMarks.mark(entry, mark);
     }
 
     @Override
@@ -342,7 +355,7 @@ public final class BrokerState {
 
     @Override
     public Outcome visit(Command.SeekOffsets seek) {
-      return groups.seek(entry, seek);
+      return retryDrops.afterReset(entry, seek, groups.seek(entry, seek));
     }
 
     @Override
@@ -367,7 +380,7 @@ public final class BrokerState {
 
     @Override
     public Outcome visit(Command.EndSubscription end) {
-      return groups.end(entry, end);
+      return retryDrops.afterEnd(entry, end, groups.end(entry, end));
     }
 
     @Override
@@ -437,7 +450,7 @@ public final class BrokerState {
 
     @Override
     public Outcome visit(Command.TrimQueues trim) {
-      return trims.apply(entry, trim);
+      return retryDrops.afterTrim(entry, trim, trims.apply(entry, trim));
     }
 
     @Override
@@ -493,6 +506,7 @@ public final class BrokerState {
           }
           case SWEEP_TOPIC -> topics.sweep(deadline.id(), Limits.SWEEP_ROWS);
           case SWEEP_CONSUMER_GROUP -> groups.sweep(deadline.id(), Limits.SWEEP_ROWS);
+          case DROP_RETRIES -> retryDrops.step(deadline.id());
           case HELD -> {
             heldStep.serve(deadline);
             yield true;

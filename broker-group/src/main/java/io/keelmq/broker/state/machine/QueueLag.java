@@ -15,6 +15,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
 
@@ -22,7 +23,8 @@ import java.util.stream.Collectors;
  * What a consumer group has left to do in one queue. Every tool and metric takes the lag from here.
  *
  * <p>The lag is the number of retained messages that the group has not consumed. A leased message
- * counts until its lease ends, also if retention has deleted it, because its consumer has it.
+ * counts until its lease ends, also if retention has deleted it, because its consumer has it. So
+ * does a message that waits for its retry. A retry that is due counts in the retry topic.
  *
  * <p>For one thread. Entries may be applied while it reads the rows, so no count goes below 0.
  */
@@ -51,6 +53,8 @@ public final class QueueLag {
   private final QueueBounds bounds;
   private final Counts retained;
   private final long expired;
+  private final RetryView retries;
+  private final long retrying;
 
   private QueueLag(
       StateView state, ConsumerGroup group, Topic topic, Progress progress, boolean hasStarted) {
@@ -66,14 +70,19 @@ public final class QueueLag {
     this.bounds = state.bounds(topic.id(), progress.queue());
     Counts all = before(bounds.endOffset());
     Counts deleted = before(bounds.firstOffset());
+    this.retries = state.retries(group.name());
+    long next = Math.max(bounds.firstOffset(), cursor.nextOffset());
+    long closed = Math.min(retries.closedFrom(topic, next), all.unread() - deleted.unread());
+    // A message that was sent back is unread until the commit passes it, and counts only once.
+    this.retrying = retries.waitingExcept(topic.id(), progress.queue(), next, bounds.endOffset());
     this.retained =
         new Counts(
-            all.unread() - deleted.unread(),
+            all.unread() - deleted.unread() - closed,
             Math.max(0, all.ready() - deleted.ready()),
             all.leased(),
             Math.max(0, all.blocked() - deleted.blocked()),
             Math.max(0, all.waiting() - deleted.waiting()));
-    this.expired = hasStarted ? all.total() - retained.total() : 0;
+    this.expired = hasStarted ? all.total() - retained.total() - closed : 0;
   }
 
   /** Of all queues of the topics that the group consumes, by topic id and queue. */
@@ -129,10 +138,30 @@ public final class QueueLag {
   }
 
   public long lag() {
-    return retained.total();
+    return retained.total() + retrying;
   }
 
-  /** The parts of the lag. */
+  /** The part of the lag that was sent back and committed, and waits for its next attempt. */
+  public long retrying() {
+    return retrying;
+  }
+
+  /** When the oldest of those messages was stored. */
+  public OptionalLong oldestRetryMillis() {
+    return retrying == 0
+        ? OptionalLong.empty()
+        : retries.oldestMillis(topic.id(), progress.queue());
+  }
+
+  /** The committed messages before an offset that have a retry, waiting or due. */
+  public long retriesBefore(long offset) {
+    long next = Math.max(bounds.firstOffset(), cursor.nextOffset());
+    long counted = retries.openBefore(topic.id(), progress.queue(), Math.min(offset, next));
+    // That count has a bound.
+    return offset >= next && !retries.hasMarksIn(topic) ? Math.max(counted, retrying) : counted;
+  }
+
+  /** The parts of the lag, without {@link #retrying}. */
   public Counts counts() {
     return retained;
   }
@@ -142,7 +171,7 @@ public final class QueueLag {
     return expired;
   }
 
-  /** The part of the lag whose offsets are below {@code offset}. */
+  /** The part of {@link #counts} whose offsets are below {@code offset}. */
   public long lagBefore(long offset) {
     Counts below = before(Math.min(offset, bounds.endOffset()));
     Counts deleted = before(bounds.firstOffset());

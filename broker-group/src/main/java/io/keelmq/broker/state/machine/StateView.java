@@ -164,6 +164,10 @@ public final class StateView {
     return FinishedLetters.find(tables, topic, queue);
   }
 
+  public RetryView retries(String consumerGroup) {
+    return new RetryView(tables, consumerGroup);
+  }
+
   /** The first offset whose log time is {@code timeMillis} or later; the end if there is none. */
   public long offsetAt(long topicId, int queue, long timeMillis) {
     return Queues.offsetAt(tables, topicId, queue, timeMillis);

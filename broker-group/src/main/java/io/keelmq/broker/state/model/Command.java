@@ -102,6 +102,8 @@ public sealed interface Command {
 
     R visit(HeldForwarded command);
 
+    R visit(MarkRetries mark);
+
     R visit(AdvanceTime advance);
 
     R visit(RelocateBodies relocate);
@@ -1349,6 +1351,33 @@ public sealed interface Command {
    * {@link Reply.Done} after a rollback.
    */
   record EndTransaction(String topic, HeldId held, boolean commit) implements Command {
+    @Override
+    public <R> R accept(Visitor<R> visitor) {
+      return visitor.visit(this);
+    }
+  }
+
+  /**
+   * Marks retries in this broker group's retry queue of a consumer group. Offsets without an open
+   * retry are skipped. Reply: {@link Reply.Done}.
+   *
+   * @param consumed true: no pull gets them again. False: they are reserved for another member, and
+   *     no commit passes them
+   */
+  record MarkRetries(String consumerGroup, List<Long> offsets, boolean consumed)
+      implements Command {
+
+    public static final int MAX_OFFSETS = 256;
+
+    public MarkRetries {
+      offsets = List.copyOf(offsets);
+    }
+
+    @Override
+    public int neededLevel() {
+      return Feature.OPEN_RETRIES.level();
+    }
+
     @Override
     public <R> R accept(Visitor<R> visitor) {
       return visitor.visit(this);

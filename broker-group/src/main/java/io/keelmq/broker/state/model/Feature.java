@@ -72,6 +72,9 @@ public enum Feature {
   /** A consumer group can be paused. */
   PAUSED_GROUPS(5),
 
+  /** Retries are found by their original messages, and can be dropped, closed and reserved. */
+  OPEN_RETRIES(6),
+
   /** A queue that replaces another continues its offsets for Remoting clients. */
   CONTINUED_QUEUES(6),
 

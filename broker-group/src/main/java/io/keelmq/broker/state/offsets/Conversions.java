@@ -24,6 +24,7 @@ import io.keelmq.broker.state.table.Tables;
 import io.keelmq.broker.state.topics.ConsumerGroups;
 import io.keelmq.broker.state.topics.HeldMessages;
 import io.keelmq.broker.state.topics.Queues;
+import io.keelmq.broker.state.topics.RetryMarks;
 import io.keelmq.broker.state.topics.RetryTopics;
 import io.keelmq.broker.state.topics.Subscriptions;
 import io.keelmq.broker.state.topics.Topics;
@@ -89,8 +90,9 @@ public final class Conversions {
 
   private static boolean isNeeded(TableReads tables, Topic part) {
     var queue = Queues.find(tables, part.id(), RetryTopics.ownQueue(tables));
+    long next = Math.max(queue.firstOffset(), RetryTopics.consumed(tables, part));
     return !HeldMessages.runs(tables, part.id(), Optional.empty(), 1).isEmpty()
-        || Math.max(queue.firstOffset(), RetryTopics.consumed(tables, part)) < queue.endOffset();
+        || next + RetryMarks.closedFrom(tables, part.id(), next) < queue.endOffset();
   }
 
   private static Optional<String> checkSize(ConsumerGroup group, List<Topic> topics) {

@@ -19,6 +19,8 @@ import io.keelmq.broker.state.topics.DeadLetterTopics;
 import io.keelmq.broker.state.topics.DeadLetters;
 import io.keelmq.broker.state.topics.HeldMessages;
 import io.keelmq.broker.state.topics.Queues;
+import io.keelmq.broker.state.topics.RetryIndex;
+import io.keelmq.broker.state.topics.RetryMarks;
 import io.keelmq.broker.state.topics.RetryTopics;
 import io.keelmq.broker.state.topics.Subscriptions;
 import io.keelmq.broker.state.topics.Topics;
@@ -99,6 +101,9 @@ public final class Retries {
       long dueMillis = entry.timeMillis() + command.delayMillis().getAsLong();
       held.holdRetry(
           entry, ordinal, retryTopics.open(entry, group, effects), message, dueMillis, effects);
+    }
+    if (RetryIndex.isKept(tables) && RetryTopics.part(tables, name).equals(found)) {
+      RetryMarks.close(tables, topic.id(), command.offset());
     }
     messageIds.remember(
         entry,

@@ -31,7 +31,8 @@ public final class Deadlines {
     HELD(4),
     LEASE(5),
     SWEEP_LEASES(6),
-    LOCK(7);
+    LOCK(7),
+    DROP_RETRIES(8);
 
     private final int code;
 
@@ -45,7 +46,7 @@ public final class Deadlines {
           return kind;
         }
       }
-      throw new IllegalStateException("stored deadline of kind " + code + ", expected 1 to 7");
+      throw new IllegalStateException("stored deadline of kind " + code + ", expected 1 to 8");
     }
   }
 

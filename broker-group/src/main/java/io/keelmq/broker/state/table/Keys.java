@@ -19,6 +19,13 @@ import java.util.Arrays;
  *            t topic id                       topic name
  *            Q topic id, queue                first offset, end offset, last run
  *            Q topic id, queue, F             the finished dead letters
+ *            Q topic id, -1, followed by, in a topic of retries or dead letters:
+ *              S source, held id or offset    one of them by its original message: log index
+ *              N source topic id, queue       number of retries that wait for their time
+ *              X offset                       a retry that is consumed or dropped
+ *              C                              number of those
+ *              V offset                       a retry that is reserved: since when
+ *              J log index, last key          retries to drop: first key
  *            G consumer group name            id, kind and whether it is paused
  *            g consumer group id              name
  *            E consumer group id, topic id    epoch; its complement after the subscription has ended
@@ -125,6 +132,11 @@ public final class Keys {
 
   public static byte[] finishedLetters(long topicId, int queue) {
     return new RowWriter(14).int8('Q').int64(topicId).int32(queue).int8('F').done();
+  }
+
+  /** The start of a key. These rows are among those of the queues, and are swept with them. */
+  public static RowWriter ofRetries(long topicId, char kind) {
+    return new RowWriter(56).int8('Q').int64(topicId).int32(-1).int8(kind);
   }
 
   public static byte[] queues(long topicId) {

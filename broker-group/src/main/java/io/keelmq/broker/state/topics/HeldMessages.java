@@ -145,6 +145,9 @@ public final class HeldMessages {
             Checks.NONE,
             Optional.empty()),
         effects);
+    if (!placing.half()) {
+      RetryIndex.held(tables, topic, id);
+    }
     counters.add(Counters.HELD, 1);
     return id;
   }
@@ -178,6 +181,7 @@ public final class HeldMessages {
             message.skip(),
             message.source()),
         effects);
+    RetryIndex.held(tables, topic, id);
     counters.add(Counters.HELD, 1);
   }
 
@@ -202,6 +206,7 @@ public final class HeldMessages {
           Rejection.INVALID,
           "message " + command.held() + " is half: roll its transaction back instead");
     }
+    RetryIndex.released(tables, topic.get(), command.held(), held.get());
     remove(topic.get().id(), command.held(), held.get());
     return Outcome.of(new Reply.Done());
   }

@@ -81,9 +81,12 @@ public final class HeldStep {
       effects.add(Outbox.add(tables, topicId, id, row));
     } else if (!row.half()) {
       delete(topicId, id);
-      deliveries
-          .computeIfAbsent(new Place(topic.get(), row.queue()), place -> new ArrayList<>())
-          .add(HeldMessages.stored(id, row));
+      RetryIndex.released(tables, topic.get(), id, row);
+      if (!RetryIndex.isDropped(tables, topicId, id, row)) {
+        deliveries
+            .computeIfAbsent(new Place(topic.get(), row.queue()), place -> new ArrayList<>())
+            .add(HeldMessages.stored(id, row));
+      }
     } else if (!row.checks().isOver()) {
       ask(topicId, id, row);
     } else {

@@ -155,6 +155,7 @@ public final class Queues {
                   entry.timeMillis(),
                   run.skip(),
                   run.source())));
+      RetryIndex.placed(tables, entry, topic, number, end, run);
       end += run.count();
     }
     // No log index: the bytes of the last run are in another entry, so the run is never extended.
@@ -199,6 +200,7 @@ public final class Queues {
         break;
       }
       tables.delete(Table.RUNS, candidate.key());
+      RetryIndex.trimmed(tables, topic.id(), queue, run);
       firstOffset = run.firstOffset() + run.count();
     }
     tables.put(Table.CATALOG, Keys.queue(topic.id(), queue), Rows.queue(row.from(firstOffset)));

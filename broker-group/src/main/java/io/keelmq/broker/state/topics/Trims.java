@@ -73,6 +73,7 @@ public final class Trims {
         break;
       }
       tables.delete(Table.RUNS, candidate.key());
+      RetryIndex.trimmed(tables, trim.topicId(), trim.queue(), run);
       firstOffset = isCut ? trim.toOffset() : behind;
       gone++;
       if (isCut) {

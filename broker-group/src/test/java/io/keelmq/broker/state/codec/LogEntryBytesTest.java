@@ -92,6 +92,7 @@ class LogEntryBytesTest {
               0,
               SPREAD.withMoves(SPREAD.moves().withStarts(List.of(-1L, 1L << 40, -2L))),
               OptionalLong.empty()),
+          new Command.MarkRetries("billing", List.of(3L, 1L << 40), true),
           new Command.HeldForwarded(3, List.of(new HeldId(4, 5))),
           new Command.CatalogueFollowed(Long.MAX_VALUE),
           new Command.DrainBrokerGroup("g1", true),

@@ -8,14 +8,18 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.keelmq.broker.state.machine.BodyAddresses;
 import io.keelmq.broker.state.machine.QueueLag;
+import io.keelmq.broker.state.machine.RetryView;
+import io.keelmq.broker.state.machine.RetryView.Stage;
 import io.keelmq.broker.state.model.BodyAddress;
 import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.Command.Commit;
+import io.keelmq.broker.state.model.OffsetSet;
 import io.keelmq.broker.state.model.Rejection;
 import io.keelmq.broker.state.model.Reply;
 import io.keelmq.broker.state.model.StateRecords;
 import io.keelmq.broker.state.model.StateRecords.Source;
 import io.keelmq.broker.state.model.StateRecords.StoredRun;
+import io.keelmq.broker.state.table.Keys;
 import io.keelmq.broker.state.table.Table;
 import io.keelmq.broker.state.testing.Spreads;
 import io.keelmq.broker.state.testing.StateScript;
@@ -24,8 +28,11 @@ import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.OptionalLong;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** The topic "t" has one run of five messages. */
 class RetriesTest {
@@ -57,6 +64,26 @@ class RetriesTest {
     done(new Command.SetOffsets("g", RETRIES, List.of(new Commit(0, offset, Commit.ANY_EPOCH))));
   }
 
+  private void commitOriginals(long offset) {
+    done(new Command.SetOffsets("g", "t", List.of(new Commit(0, offset, Commit.ANY_EPOCH))));
+  }
+
+  private QueueLag queue(String topic) {
+    return QueueLag.of(
+            script.view,
+            script.view.consumerGroup("g").orElseThrow(),
+            script.view.topic(topic).orElseThrow())
+        .get(0);
+  }
+
+  private long lag(String topic) {
+    return queue(topic).lag();
+  }
+
+  private Optional<Stage> stage(long offset) {
+    return script.view.retries("g").of(id("t"), 0, offset).map(RetryView.Standing::stage);
+  }
+
   private long id(String topic) {
     return script.view.topic(topic).orElseThrow().id();
   }
@@ -85,8 +112,7 @@ class RetriesTest {
     assertPointsTo(3, 1, runs(RETRIES).get(0));
     assertPointsTo(3, 2, runs(RETRIES).get(1));
     assertPointsTo(3, 3, runs("%DLQ%g").get(0));
-    assertEquals(
-        2, QueueLag.of(script.view, script.view.consumerGroup("g").orElseThrow()).get(0).lag());
+    assertEquals(0, lag(RETRIES));
   }
 
   @Test
@@ -101,7 +127,7 @@ class RetriesTest {
     done(retry("t", 1, 1));
 
     passTo(1_000);
-    assertEquals(List.of(1, 2, 1), runs(RETRIES).stream().map(StoredRun::skip).toList());
+    assertEquals(List.of(1), runs(RETRIES).stream().map(StoredRun::skip).toList());
   }
 
   @Test
@@ -136,7 +162,7 @@ class RetriesTest {
                 new Command.Body(
                     held.address(), 700, held.bytes(), List.of(), List.of(held.key())))));
     var copy = new BodyAddress(script.state().applied().index(), 700);
-    script.apply(new Command.DeleteTopic("t"));
+
     passTo(1_000);
 
     assertEquals(copy, runs(RETRIES).get(0).address());
@@ -213,5 +239,134 @@ class RetriesTest {
     expectRejected(Rejection.INVALID, script.apply(retry("t", 0, -1)));
 
     assertEquals(digest, script.state().applied().digest());
+  }
+
+  @Test
+  void aFailedMessageCountsOnceAtEachStageAndLeavesNoRow() {
+    commitOriginals(0);
+    done(new Command.OpenGroupTopic("g", false));
+    done(retry("t", 3, 1));
+    assertEquals(5, lag("t"));
+    commitOriginals(5);
+    assertEquals(List.of(1L, 0L), List.of(lag("t"), lag(RETRIES)));
+    assertEquals(OptionalLong.of(original.timeMillis()), queue("t").oldestRetryMillis());
+    assertEquals(
+        List.of(Optional.empty(), Optional.of(Stage.WAITING)), List.of(stage(2), stage(3)));
+
+    passTo(1_000);
+    assertEquals(List.of(0L, 1L), List.of(lag("t"), lag(RETRIES)));
+    assertEquals(Optional.of(Stage.DUE), stage(3));
+    assertEquals(
+        List.of(0L, 1L), List.of(queue("t").retriesBefore(3), queue("t").retriesBefore(4)));
+
+    done(new Command.SendBack("g", RETRIES, 0, 0, 2, OptionalLong.empty()));
+    assertEquals(Optional.of(Stage.DEAD_LETTER), stage(3));
+
+    done(
+        new Command.FinishDeadLetters(
+            "g", 0, List.of(new Command.Candidates(0, OffsetSet.of(0))), false));
+    commit(1);
+    passTo(20_000);
+    for (String topic : List.of(RETRIES, "%DLQ%g")) {
+      assertEquals(
+          List.of(),
+          script.tables.range(
+              Table.CATALOG,
+              Keys.ofRetries(id(topic), 'A').done(),
+              Keys.ofRetries(id(topic), 'Z').done(),
+              1));
+    }
+  }
+
+  @ParameterizedTest
+  @CsvSource({"purge,1", "reset,0", "unsubscribe,0", "delete,0", "retention,3"})
+  void anOperatorDropsWaitingAndDueRetriesOfOneTopic(String action, int left) {
+    script.topic("other", 1);
+    script.apply(batch("p", 2, run("other", 0, 1)));
+    commitOriginals(5);
+    done(retry("t", 0, 1));
+    passTo(1_000);
+    List.of(retry("t", 1, 1), retry("t", 2, 1), retry("other", 0, 1)).forEach(this::done);
+
+    script.apply(
+        switch (action) {
+          case "purge" ->
+              new Command.TrimQueues(
+                  List.of(new Command.Trim(id("t"), 0, 2, new Command.ByPurge())));
+          case "reset" -> new Command.SeekOffsets("g", "t", List.of(new Command.QueueOffset(0, 5)));
+          case "unsubscribe" -> new Command.EndSubscription("g", "t");
+          case "delete" -> new Command.DeleteTopic("t");
+          default ->
+              new Command.TrimQueues(
+                  List.of(new Command.Trim(id("t"), 0, 5, new Command.ByDisk(0))));
+        });
+    passTo(2_000);
+
+    assertEquals(left + 1, lag(RETRIES));
+    assertEquals(0, queue(RETRIES).expired());
+    assertEquals(0, script.view.heldCounts().waiting());
+  }
+
+  @Test
+  void manyRetriesAreDroppedInStepsThatSpareALaterOne() {
+    script.apply(batch("p", 2, run("t", 0, 300)));
+    IntStream.range(0, 300).forEach(offset -> done(retry("t", offset, 1)));
+    script.apply(new Command.SeekOffsets("g", "t", List.of(new Command.QueueOffset(0, 0))));
+    done(retry("t", 299, 1));
+
+    passTo(1);
+    assertEquals(201, script.view.heldCounts().waiting());
+    script.restart();
+    IntStream.range(0, 5).forEach(step -> passTo(1_000));
+
+    assertEquals(1, runs(RETRIES).size());
+    assertEquals(Optional.of(Stage.DUE), stage(299));
+    assertEquals(OptionalLong.empty(), script.view.nextDueMillis());
+  }
+
+  @Test
+  void noCommitPassesAReservedRetryUntilItIsConsumedOrMoved() {
+    IntStream.range(0, 3).forEach(offset -> done(retry("t", offset, 1)));
+    passTo(1_000);
+    done(new Command.MarkRetries("g", List.of(1L, 2L, 9L, -1L), false));
+
+    commit(3);
+    assertEquals(OptionalLong.of(1), script.view.committed("g", id(RETRIES), 0));
+    done(new Command.MarkRetries("g", List.of(1L), true));
+    commit(3);
+    assertEquals(OptionalLong.of(2), script.view.committed("g", id(RETRIES), 0));
+
+    passTo(16 * 60_000);
+    commit(3);
+    assertEquals(OptionalLong.of(3), script.view.committed("g", id(RETRIES), 0));
+    assertPointsTo(2, 1, script.view.runs(id(RETRIES), 0, 3, 1).get(0));
+  }
+
+  @Test
+  void aClientsDelayedCopyIsLagOfTheRetryTopic() {
+    done(new Command.OpenGroupTopic("g", false));
+    script.apply(
+        batch("p", 2, StateScript.held(RETRIES, 0, 100, Command.Placing.at(StateScript.time(5)))));
+
+    assertEquals(1, queue(RETRIES).retrying());
+    passTo(5);
+    assertEquals(List.of(0L, 1L), List.of(queue(RETRIES).retrying(), lag(RETRIES)));
+  }
+
+  @Test
+  void levelFiveKeepsNoIndexAndItsRetriesSurviveTheUpgrade() {
+    var old = new StateScript().raisedTo(5);
+    old.topic("t", 1);
+    old.apply(batch("p", 1, run("t", 0, 1)));
+    long topicId = old.view.topic("t").orElseThrow().id();
+    old.apply(retry("t", 0, 1));
+    old.apply(new Command.SeekOffsets("g", "t", List.of(new Command.QueueOffset(0, 1))));
+    expectRejected(
+        Rejection.FEATURE_LEVEL, old.apply(new Command.MarkRetries("g", List.of(0L), true)));
+    assertEquals(Optional.empty(), old.view.retries("g").of(topicId, 0, 0));
+
+    old.raised().at(1_000).apply(new Command.AdvanceTime());
+
+    assertEquals(Stage.DUE, old.view.retries("g").of(topicId, 0, 0).orElseThrow().stage());
   }
 }

@@ -1,0 +1,207 @@
+package io.keelmq.broker.state.topics;
+
+import io.keelmq.broker.state.model.Command;
+import io.keelmq.broker.state.model.Limits;
+import io.keelmq.broker.state.model.LogEntryInfo;
+import io.keelmq.broker.state.model.Outcome;
+import io.keelmq.broker.state.model.Reply;
+import io.keelmq.broker.state.model.Topic;
+import io.keelmq.broker.state.rows.Deadlines;
+import io.keelmq.broker.state.rows.Deadlines.Deadline;
+import io.keelmq.broker.state.table.Keys;
+import io.keelmq.broker.state.table.RowReader;
+import io.keelmq.broker.state.table.Table;
+import io.keelmq.broker.state.table.TableReads;
+import io.keelmq.broker.state.table.Tables;
+import io.keelmq.broker.state.topics.RetryIndex.Range;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.LongFunction;
+import java.util.stream.Stream;
+
+/**
+ * Drops the retries of messages that an operator has purged, deleted or reset a group past. The
+ * command only notes a range of the {@link RetryIndex}. Bounded steps then drop the retries in it
+ * that are older than the command.
+ *
+ * <p>Owned by the apply thread.
+ */
+public final class RetryDrops {
+
+  /** Each retry changes up to four rows. */
+  private static final int PER_STEP = Limits.SWEEP_ROWS / 4;
+
+  /** A row whose key ends with the log index and the end of the range. Its value is the start. */
+  private record Drop(long logIndex, Range rest) {}
+
+  private final Tables tables;
+  private final Deadlines deadlines;
+  private final HeldMessages held;
+
+  public RetryDrops(Tables tables, Deadlines deadlines, HeldMessages held) {
+    this.tables = tables;
+    this.deadlines = deadlines;
+    this.held = held;
+  }
+
+  /** The messages from the new offset on come again from their queue, unless they are retries. */
+  public Outcome afterReset(LogEntryInfo entry, Command.SeekOffsets seek, Outcome outcome) {
+    return begin(
+        entry,
+        outcome,
+        partOf(seek.consumerGroup()),
+        partId -> {
+          long topicId = Topics.find(tables, seek.topic()).orElseThrow().id();
+          return seek.offsets().stream()
+              .map(
+                  to ->
+                      Range.of(
+                          partId,
+                          topicId,
+                          to.queue(),
+                          0,
+                          topicId == partId ? to.offset() : Long.MAX_VALUE));
+        });
+  }
+
+  public Outcome afterEnd(LogEntryInfo entry, Command.EndSubscription end, Outcome outcome) {
+    return begin(
+        entry,
+        outcome,
+        partOf(end.consumerGroup()),
+        partId ->
+            Topics.find(tables, end.topic()).stream()
+                .map(topic -> Range.ofTopic(partId, topic.id())));
+  }
+
+  /** Retention leaves retries alone. */
+  public Outcome afterTrim(LogEntryInfo entry, Command.TrimQueues command, Outcome outcome) {
+    List<Command.Trim> purges =
+        command.trims().stream().filter(trim -> trim.reason() instanceof Command.ByPurge).toList();
+    return purges.isEmpty()
+        ? outcome
+        : begin(
+            entry,
+            outcome,
+            allParts(),
+            partId ->
+                purges.stream()
+                    .map(
+                        purge ->
+                            Range.of(
+                                partId,
+                                purge.topicId(),
+                                purge.queue(),
+                                0,
+                                Math.max(
+                                    0,
+                                    Math.min(
+                                        purge.toOffset(),
+                                        Queues.find(tables, purge.topicId(), purge.queue())
+                                            .firstOffset())))));
+  }
+
+  /**
+   * @param before the topic that the command named
+   */
+  public Outcome afterDeletion(LogEntryInfo entry, Optional<Topic> before, Outcome outcome) {
+    return before
+        .map(Topic::id)
+        .filter(id -> Topics.find(tables, id).isEmpty())
+        .map(
+            id -> begin(entry, outcome, allParts(), partId -> Stream.of(Range.ofTopic(partId, id))))
+        .orElse(outcome);
+  }
+
+  /** Returns true when a part has nothing more to drop. */
+  public boolean step(long partId) {
+    Optional<Topic> part = Topics.find(tables, partId);
+    if (part.isEmpty()) {
+      return true;
+    }
+    int left = PER_STEP;
+    for (Drop drop : drops(tables, partId, PER_STEP)) {
+      var rows = tables.range(Table.CATALOG, drop.rest().fromKey(), drop.rest().toKey(), left + 1);
+      rows.stream()
+          .limit(left)
+          .map(RetryIndex.Entry::of)
+          .filter(retry -> retry.logIndex() < drop.logIndex())
+          .forEach(retry -> drop(part.get(), retry));
+      if (rows.size() > left) {
+        tables.put(Table.CATALOG, key(partId, drop), rows.get(left).key());
+        return false;
+      }
+      tables.delete(Table.CATALOG, key(partId, drop));
+      left -= rows.size();
+    }
+    return drops(tables, partId, 1).isEmpty();
+  }
+
+  /** Whether one of the next steps would drop a row of the index. */
+  static boolean covers(TableReads tables, long partId, byte[] key, long logIndex) {
+    return drops(tables, partId, PER_STEP).stream()
+        .anyMatch(
+            drop ->
+                logIndex < drop.logIndex()
+                    && Arrays.compareUnsigned(key, drop.rest().fromKey()) >= 0
+                    && Arrays.compareUnsigned(key, drop.rest().toKey()) < 0);
+  }
+
+  /** Below the feature level the index is empty, so nothing is written. */
+  private Outcome begin(
+      LogEntryInfo entry, Outcome outcome, List<Long> partIds, LongFunction<Stream<Range>> ranges) {
+    if (outcome.reply() instanceof Reply.Rejected) {
+      return outcome;
+    }
+    var effects = new ArrayList<>(outcome.effects());
+    for (long partId : partIds) {
+      for (Range range : ranges.apply(partId).toList()) {
+        if (!RetryIndex.entries(tables, range, 1).isEmpty()) {
+          tables.put(Table.CATALOG, key(partId, new Drop(entry.index(), range)), range.fromKey());
+          effects.add(
+              deadlines.add(
+                  new Deadline(entry.timeMillis(), Deadlines.Kind.DROP_RETRIES, partId, 0)));
+        }
+      }
+    }
+    return new Outcome(outcome.reply(), effects);
+  }
+
+  private void drop(Topic part, RetryIndex.Entry retry) {
+    retry
+        .held()
+        .ifPresentOrElse(
+            id -> held.recall(new Command.RecallMessage(part.name(), id)),
+            () -> RetryMarks.close(tables, part.id(), retry.offset()));
+  }
+
+  private List<Long> partOf(String consumerGroup) {
+    return RetryTopics.part(tables, consumerGroup).map(Topic::id).stream().toList();
+  }
+
+  private List<Long> allParts() {
+    return tables
+        .range(Table.CATALOG, Keys.retryTopic(0), Keys.retryTopic(Long.MAX_VALUE), Topics.MOST)
+        .stream()
+        .map(row -> new RowReader(row.key()).skip(1).int64())
+        .toList();
+  }
+
+  private static List<Drop> drops(TableReads tables, long partId, int limit) {
+    byte[] prefix = Keys.ofRetries(partId, 'J').done();
+    var drops = new ArrayList<Drop>();
+    for (var row : tables.range(Table.CATALOG, prefix, Keys.after(prefix), limit)) {
+      byte[] toKey = Arrays.copyOfRange(row.key(), prefix.length + Long.BYTES, row.key().length);
+      drops.add(
+          new Drop(
+              new RowReader(row.key()).skip(prefix.length).int64(), new Range(row.value(), toKey)));
+    }
+    return drops;
+  }
+
+  private static byte[] key(long partId, Drop drop) {
+    return Keys.ofRetries(partId, 'J').int64(drop.logIndex()).raw(drop.rest().toKey()).done();
+  }
+}
