@@ -16,9 +16,9 @@ import org.slf4j.LoggerFactory;
  * Opens the files that an earlier process left, by the rules of FORMAT.md, "Recovery". Used once,
  * before the first read.
  *
- * <p>Recovery deletes and truncates only what a crash certainly left over. Anything doubtful ends
- * in a {@link CorruptLogException}. A crash during recovery has the same effect as a crash before
- * it.
+ * <p>Recovery deletes and truncates only what a crash can have left over; anything else ends in a
+ * {@link CorruptLogException}. If damage can look the same, it marks the tail as in doubt. A crash
+ * during recovery has the same effect as a crash before it.
  */
 final class LogRecovery {
 
@@ -62,6 +62,10 @@ final class LogRecovery {
     var recovered = openSegments(bounds);
     try {
       checkBounds(recovered);
+      if (recovered.active().isEmpty() && !recovered.segments().isEmpty()) {
+        // The next segment was not created yet, or it has been lost.
+        files.writeDoubtMark();
+      }
       return raiseFloor(recovered);
     } catch (IOException | RuntimeException e) {
       if (recovered.active().isPresent()) {
@@ -241,6 +245,8 @@ final class LogRecovery {
         file.size() - scan.index().bytes(),
         flaw.expected(),
         flaw.found());
+    // The mark comes first: after the truncation nothing else shows that entries may be missing.
+    files.writeDoubtMark();
     file.truncate(scan.index().bytes());
   }
 

@@ -29,6 +29,7 @@ final class SegmentFiles {
   private static final String UNPUBLISHED = ".tmp";
   private static final String BOUNDS = "first.meta";
   private static final String LOCK = "log.lock";
+  private static final String DOUBT = "tail.doubt";
   private static final int COPY_BYTES = 1 << 20;
 
   private static final Publication OF_BOUNDS =
@@ -92,6 +93,24 @@ final class SegmentFiles {
 
   Path bounds() {
     return folder.resolve(BOUNDS);
+  }
+
+  Path doubtMark() {
+    return folder.resolve(DOUBT);
+  }
+
+  boolean hasDoubtMark() throws IOException {
+    return disk.list(folder).contains(doubtMark());
+  }
+
+  /** Durable on return. The file is empty, so that it needs no block of a full disk. */
+  void writeDoubtMark() throws IOException {
+    if (!hasDoubtMark()) {
+      try (DiskFile mark = disk.create(doubtMark())) {
+        mark.force(true);
+      }
+      forceFolder();
+    }
   }
 
   Closeable lockFolder() throws IOException {

@@ -63,7 +63,8 @@ public final class SegmentedLog implements Closeable {
 
   /**
    * Opens the log in {@code options.folder()}, or creates an empty one there. Scans at most one
-   * segment, unless a sidecar is missing. All entries found are durable on return.
+   * segment, unless a sidecar is missing. All entries found are durable on return. A replica must
+   * check {@link #doubtMark} before it votes.
    *
    * @throws CorruptLogException if an acknowledged entry is damaged or missing; nothing has been
    *     repaired
@@ -106,6 +107,17 @@ public final class SegmentedLog implements Closeable {
    */
   public boolean awaitsAdoption() {
     return writer.awaitsAdoption();
+  }
+
+  /**
+   * The file that marks the tail as in doubt: this or an earlier recovery could not exclude that
+   * durable entries are missing at the end. The caller deletes it when its group has made up for
+   * them. Lists the folder.
+   *
+   * @return empty if the tail is not in doubt
+   */
+  public Optional<Path> doubtMark() throws IOException {
+    return files.hasDoubtMark() ? Optional.of(files.doubtMark()) : Optional.empty();
   }
 
   public LogReader reader() {

@@ -10,8 +10,12 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import java.io.IOException;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Random;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -33,6 +37,53 @@ class LogRecoveryTest {
 
     assertEquals(1, log.last());
     assertTrue(holds(log, 1, 1));
+  }
+
+  @Test
+  void keepsATruncatedTailInDoubtThroughACleanClose() throws IOException {
+    TestLogs.open(fs).append(records(1, 2, 1));
+    flip(segment(1), position(2) + 500);
+    var killed = fs.kill();
+
+    TestLogs.open(killed).close();
+
+    assertTrue(TestLogs.open(killed).doubtMark().isPresent());
+  }
+
+  @Test
+  void doubtsTheTailAfterAPowerLossAtAnyStepOfItsTruncation() throws IOException {
+    TestLogs.open(fs).append(records(1, 2, 1));
+    flip(segment(1), position(2) + 500);
+    var killed = fs.kill();
+    var random = new Random(1);
+    var images = new ArrayList<CrashFs>();
+
+    TestLogs.open(
+        killed.observedBy(
+            call -> Stream.generate(() -> killed.crash(random)).limit(20).forEach(images::add)));
+
+    assertTrue(images.size() > 20);
+    for (CrashFs image : images) {
+      assertTrue(TestLogs.open(image).doubtMark().isPresent());
+    }
+  }
+
+  @Test
+  void doubtsATailWhoseSegmentIsMissing() throws IOException {
+    appendEach(TestLogs.open(fs), 1, 5, 1);
+    fs.remove(segment(4));
+
+    var log = TestLogs.open(fs.kill());
+
+    assertEquals(3, log.last());
+    assertTrue(log.doubtMark().isPresent());
+  }
+
+  @Test
+  void doesNotDoubtAnIntactTail() throws IOException {
+    appendEach(TestLogs.open(fs), 1, 5, 1);
+
+    assertTrue(TestLogs.open(fs.kill()).doubtMark().isEmpty());
   }
 
   @Test

@@ -74,13 +74,12 @@ final class RaftMember {
   private final RaftServer server;
   private final PeerConnections connections;
   private final FollowerSpeeds speeds;
+  private final DoubtMark mark;
 
   private volatile boolean caughtUp;
 
   /** Null until JRaft begins to start; it may call back before its start has ended. */
   private volatile Node node;
-
-  /** Null until the node is initialized. */
 
   /** Null until the node is initialized. The proposer starts later. */
   private volatile DirectAppend directAppend;
@@ -100,6 +99,7 @@ final class RaftMember {
     this.identity = folder.identity().orElseThrow();
     this.parts = parts;
     this.listeners = listeners;
+    this.mark = new DoubtMark(folder, () -> Optional.ofNullable(node));
     this.view = new NodeView(identity.peerId(), this::node);
     this.group = new BrokerGroupView(options, folder, parts, this::node, this::leaderChanged);
     this.storage = new StorageWatch(options, folder, this::node, group, parts.onFatal());
@@ -140,6 +140,7 @@ final class RaftMember {
             snapshots.group::published,
             snapshots.storage::sends,
             raft.preVotes,
+            mark.doubt,
             election::disconnected,
             group.roster::nodeOf);
     this.server = RaftServer.join(options.raftListen(), options.certificates(), requests);
@@ -162,6 +163,7 @@ final class RaftMember {
     NodeManager.getInstance().addAddress(identity.peerId().getEndpoint());
     node = RaftServiceFactory.createRaftNode(name, identity.peerId());
     memory.limitReplicatorsOf(node);
+    raft.belongTo(node, mark.doubt);
     try {
       if (!node.init(raft)) {
         throw new IllegalStateException("JRaft's node was not initialized");
@@ -220,7 +222,11 @@ final class RaftMember {
             parts.onFatal()));
     raft.setServiceFactory(
         new RaftLogFactory(
-            folder.log(), commands.skipped, parts.clock(), snapshots.storage, storage::votes));
+            folder.log(),
+            commands.skipped,
+            parts.clock(),
+            snapshots.storage,
+            meta -> storage.votes(meta, mark.doubt)));
     raft.setSnapshotUri(folder.snapshotFolder().toString());
     // Not a path: the log is already open, and the factory returns it.
     raft.setLogUri("segmented-log");
@@ -264,6 +270,11 @@ final class RaftMember {
       caughtUp = true;
     }
     return caughtUp;
+  }
+
+  /** Why this replica cannot vote like the others; empty if it can. */
+  Optional<String> doubt() {
+    return mark.explanation();
   }
 
   long leaderSilentMillis() {
@@ -344,13 +355,14 @@ final class RaftMember {
     } else if (leadership().leaderNode().isPresent()) {
       election.silent(leaderSilentMillis());
     }
-    return commands.ticker.isDue() || transfers.isPending();
+    return commands.ticker.isDue() || transfers.isPending() || mark.exists();
   }
 
   /** Called by the timer. */
   void tick() {
     commands.ticker.tick();
     transfers.check();
+    mark.check();
   }
 
   /** Called about once a second by the timer. */

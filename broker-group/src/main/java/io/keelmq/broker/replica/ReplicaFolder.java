@@ -71,6 +71,7 @@ public final class ReplicaFolder {
   private SegmentedLog log;
   private StoredMembers members;
   private RowProof rowProof;
+  private long termAtOpen;
 
   private ReplicaFolder(Path folder, FolderLock lock) {
     this.folder = folder;
@@ -251,7 +252,9 @@ public final class ReplicaFolder {
               .formatted(identity.get().node(), MUST_NOT_VOTE));
     }
     if (hasMeta()) {
-      new VoteFile(metaFolder()).requireSound(log.term(log.last()).orElse(0));
+      var votes = new VoteFile(metaFolder());
+      votes.requireSound(log.term(log.last()).orElse(0));
+      termAtOpen = votes.read().orElse(VoteFile.Vote.NONE).term();
     }
     members = StoredMembers.read(log, snapshotFolder());
     requireIdentityOfMembers();
@@ -419,6 +422,11 @@ public final class ReplicaFolder {
         write(identity.orElseThrow().joined());
       }
     }
+  }
+
+  /** The stored term when the folder was opened. */
+  long termAtOpen() {
+    return termAtOpen;
   }
 
   Path metaFolder() {

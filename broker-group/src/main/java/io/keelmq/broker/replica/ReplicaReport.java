@@ -28,6 +28,7 @@ record ReplicaReport(
         departure
             .cause()
             .map(why -> "leaving: " + why.getMessage())
+            .or(() -> running.flatMap(RaftMember::doubt).map(why -> withPorts(why, unreachable)))
             .or(() -> running.flatMap(member -> cutOff(member.leadership(), unreachable)))
             // A removed learner still knows a leader, but that leader does not know the learner.
             .or(membership::note)
@@ -48,6 +49,12 @@ record ReplicaReport(
         reason.isEmpty() && !closed,
         reason.orElse(""),
         levels);
+  }
+
+  private String withPorts(String reason, List<Unreachable> unreachable) {
+    String ports =
+        unreachable.stream().map(Unreachable::toString).collect(Collectors.joining(", "));
+    return ports.isEmpty() ? reason : "%s; %s cannot reach %s".formatted(reason, node, ports);
   }
 
   /** The ports that keep this replica from electing a leader, or from forwarding calls to it. */

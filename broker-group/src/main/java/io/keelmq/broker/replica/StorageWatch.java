@@ -12,6 +12,7 @@ import io.keelmq.broker.replica.datadir.ReserveFile;
 import io.keelmq.broker.replica.datadir.StorageHealth;
 import io.keelmq.broker.replica.datadir.StorageLimits;
 import io.keelmq.broker.replica.datadir.VoteStorage;
+import io.keelmq.broker.replica.jraft.TailDoubt;
 import io.keelmq.broker.replica.membership.Roster;
 import io.keelmq.broker.replica.membership.TransferTargets;
 import io.keelmq.common.Daemons;
@@ -135,8 +136,9 @@ final class StorageWatch {
     scrub.stop();
   }
 
-  VoteStorage votes(Path metaFolder) {
-    return new VoteStorage(metaFolder, reserve, self, health::mayTakeOver);
+  VoteStorage votes(Path metaFolder, TailDoubt doubt) {
+    return new VoteStorage(
+        metaFolder, reserve, self, () -> health.mayTakeOver() && doubt.isSettled());
   }
 
   LogScrub scrub() {

@@ -89,7 +89,9 @@ public final class VoteStorage implements RaftMetaStorage {
     if (next.votedFor().equals(self) && !mayTakeOver.getAsBoolean()) {
       // JRaft then steps down without requesting votes. It keeps its own vote in memory, so it
       // votes for no other replica.
-      LOG.info("not standing for election in term {}: the disk stalls", next.term());
+      LOG.info(
+          "not standing for election in term {}: the disk stalls, or the log's tail is in doubt",
+          next.term());
       // JRaft stays in that term and accepts entries of it, so the term must be on disk for a
       // restart.
       store(new Vote(next.term(), PeerId.emptyPeer()));

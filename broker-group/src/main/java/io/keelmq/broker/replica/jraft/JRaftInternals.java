@@ -3,11 +3,13 @@ package io.keelmq.broker.replica.jraft;
 import com.alipay.remoting.TimerHolder;
 import com.alipay.sofa.jraft.Node;
 import com.alipay.sofa.jraft.ReplicatorGroup;
+import com.alipay.sofa.jraft.conf.ConfigurationEntry;
 import com.alipay.sofa.jraft.core.BallotBox;
 import com.alipay.sofa.jraft.core.NodeImpl;
 import com.alipay.sofa.jraft.core.Replicator;
 import com.alipay.sofa.jraft.core.ReplicatorGroupImpl;
 import com.alipay.sofa.jraft.entity.LogEntry;
+import com.alipay.sofa.jraft.entity.PeerId;
 import com.alipay.sofa.jraft.entity.Task;
 import com.alipay.sofa.jraft.option.ReplicatorOptions;
 import com.alipay.sofa.jraft.rpc.RaftClientService;
@@ -29,8 +31,10 @@ import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.Properties;
+import java.util.Set;
 import java.util.concurrent.locks.Lock;
 import java.util.concurrent.locks.ReentrantLock;
+import java.util.stream.Collectors;
 
 /**
  * Every use of a private member of JRaft and its transport. The version is checked, and all members
@@ -46,6 +50,7 @@ final class JRaftInternals {
 
   private static final Field LOG = field(NodeImpl.class, "logManager");
   private static final Field REPLICATORS = field(NodeImpl.class, "replicatorGroup");
+  private static final Field CONFIGURATION = field(NodeImpl.class, "conf");
   private static final Field BALLOTS = field(NodeImpl.class, "ballotBox");
   private static final Field NODE_LOCK = field(NodeImpl.class, "writeLock");
   private static final Field CLIENT = field(NodeImpl.class, "rpcService");
@@ -121,6 +126,19 @@ final class JRaftInternals {
       }
     }
     return OptionalInt.empty();
+  }
+
+  /** The voters of the node's last configuration, committed or not; empty while it starts. */
+  static Set<String> voters(Node node) {
+    Lock lock = writeLock(node);
+    lock.lock();
+    try {
+      return read(CONFIGURATION, node) instanceof ConfigurationEntry last
+          ? last.listPeers().stream().map(PeerId::toString).collect(Collectors.toSet())
+          : Set.of();
+    } finally {
+      lock.unlock();
+    }
   }
 
   static BallotBox ballots(Node node) {

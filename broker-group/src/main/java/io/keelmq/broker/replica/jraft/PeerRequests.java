@@ -59,6 +59,7 @@ public final class PeerRequests {
   private final AppendAnswers appends;
   private final RpcProcessor<GetFileRequest> pieces;
   private final PreVotes preVotes;
+  private final TailDoubt doubt;
   private final LeaderContact contact = new LeaderContact();
   private final Consumer<String> onDisconnected;
   private final Function<String, Optional<String>> nodes;
@@ -86,10 +87,12 @@ public final class PeerRequests {
       Supplier<Published> snapshot,
       LongPredicate sends,
       PreVotes preVotes,
+      TailDoubt doubt,
       Consumer<String> onDisconnected,
       Function<String, Optional<String>> nodes) {
     this.nodes = nodes;
     this.preVotes = preVotes;
+    this.doubt = doubt;
     this.onDisconnected = onDisconnected;
     this.group = group;
     this.sends = sends;
@@ -167,6 +170,7 @@ public final class PeerRequests {
     lastConnection = connection;
     lastSender = request.getServerId();
     contact.heard(request.getCommittedIndex());
+    doubt.heard(request);
     appends.handleRequest(caller, request);
   }
 
@@ -188,10 +192,14 @@ public final class PeerRequests {
 
   /** Handles a request for a vote or a pre-vote, on another thread. */
   void vote(RpcProcessor<RequestVoteRequest> raft, RpcContext caller, RequestVoteRequest request) {
-    handle(
-        raft,
-        request.getPreVote() ? new PreVoteCaller(caller, preVotes, request) : caller,
-        request);
+    RpcContext answered =
+        request.getPreVote() ? new PreVoteCaller(caller, preVotes, request) : caller;
+    answer(
+        () ->
+            doubt
+                .refusal(request)
+                .ifPresentOrElse(
+                    caller::sendResponse, () -> raft.handleRequest(answered, request)));
   }
 
   private record PreVoteCaller(RpcContext caller, PreVotes preVotes, RequestVoteRequest request)
@@ -229,10 +237,14 @@ public final class PeerRequests {
    * @param raft JRaft's own processor
    */
   <T> void handle(RpcProcessor<T> raft, RpcContext caller, T request) {
+    answer(() -> raft.handleRequest(caller, request));
+  }
+
+  private void answer(Runnable handler) {
     threads.execute(
         () -> {
           try {
-            raft.handleRequest(caller, request);
+            handler.run();
           } catch (RuntimeException e) {
             // JRaft catches its own failures; this one is of the connection.
             LOG.debug("a request was not answered", e);

@@ -3,6 +3,7 @@ package io.keelmq.broker.replica.jraft;
 import com.alipay.remoting.CustomSerializerManager;
 import com.alipay.remoting.ExtendedNettyChannelHandler;
 import com.alipay.remoting.config.BoltGenericOption;
+import com.alipay.sofa.jraft.Node;
 import com.alipay.sofa.jraft.ReplicatorGroup;
 import com.alipay.sofa.jraft.error.RemotingException;
 import com.alipay.sofa.jraft.option.NodeOptions;
@@ -58,9 +59,18 @@ public final class RaftTransport extends BoltRaftRpcFactory {
     private final Certificates certificates;
     private final Dialer dialer;
 
+    private volatile Optional<Node> sender = Optional.empty();
+    private volatile TailDoubt doubt = TailDoubt.none();
+
     OfNode(Certificates certificates, Dialer dialer) {
       this.certificates = certificates;
       this.dialer = dialer;
+    }
+
+    /** Call this before the node is initialized. */
+    public void belongTo(Node node, TailDoubt ofNode) {
+      sender = Optional.of(node);
+      doubt = ofNode;
     }
   }
 
@@ -190,7 +200,10 @@ public final class RaftTransport extends BoltRaftRpcFactory {
         long timeoutMillis) {
       node.connections
           .to(to)
-          .send(request, observed(request, done), Math.toIntExact(timeoutMillis));
+          .send(
+              node.sender.map(from -> withNote(request, from)).orElse(request),
+              observed(request, done),
+              Math.toIntExact(timeoutMillis));
     }
 
     @Override
@@ -199,11 +212,25 @@ public final class RaftTransport extends BoltRaftRpcFactory {
       super.shutdown();
     }
 
+    /**
+     * JRaft holds the replicator's lock for a heartbeat, and the node's lock when it asks for
+     * votes.
+     */
+    private static Object withNote(Object request, Node from) {
+      if (RequestNotes.isHeartbeat(request)) {
+        return RequestNotes.withLastIndex(
+            (AppendEntriesRequest) request, JRaftInternals.log(from).getLastLogIndex());
+      }
+      return request instanceof RequestVoteRequest vote
+          ? RequestNotes.withVoters(vote, JRaftInternals.voters(from))
+          : request;
+    }
+
     private InvokeCallback observed(Object request, InvokeCallback done) {
-      if (isHeartbeat(request)) {
+      if (RequestNotes.isHeartbeat(request)) {
         return new Paced(done, pace);
       } else if (request instanceof RequestVoteRequest vote && vote.getPreVote()) {
-        return new PreVoted(done, node.preVotes, vote);
+        return new PreVoted(done, node, vote);
       } else if (request instanceof AppendEntriesRequest entries) {
         pace.busy();
         long bytes = (long) RaftMemory.COPIES * entries.getData().size();
@@ -257,24 +284,17 @@ public final class RaftTransport extends BoltRaftRpcFactory {
         return Runnable::run;
       }
     }
-
-    /** A probe has empty data, and entries that change the members have none. */
-    private static boolean isHeartbeat(Object request) {
-      return request instanceof AppendEntriesRequest append
-          && !append.hasData()
-          && append.getEntriesCount() == 0;
-    }
   }
 
   /** The answer to a request for a pre-vote. */
-  private record PreVoted(InvokeCallback done, PreVotes preVotes, RequestVoteRequest request)
+  private record PreVoted(InvokeCallback done, OfNode node, RequestVoteRequest request)
       implements InvokeCallback {
 
     @Override
     public void complete(Object result, Throwable failure) {
       if (result instanceof RequestVoteResponse answer
           && answer.getGranted()
-          && !preVotes.mayCount(request)) {
+          && !(node.doubt.isSettled() && node.preVotes.mayCount(request))) {
         done.complete(answer.toBuilder().setGranted(false).build(), null);
       } else {
         done.complete(result, failure);

@@ -63,6 +63,7 @@ class RaftServerTest {
         () -> Published.NONE,
         reader -> false,
         new PreVotes(System::nanoTime),
+        TailDoubt.none(),
         peer -> {},
         peer -> Optional.empty());
   }

@@ -47,6 +47,7 @@ class RaftTlsTest {
           () -> Published.NONE,
           reader -> false,
           new PreVotes(System::nanoTime),
+          TailDoubt.none(),
           peer -> {},
           peer -> Optional.of("n2").filter(node -> peer.equals(N2)));
 

@@ -1,0 +1,65 @@
+package io.keelmq.broker.replica.jraft;
+
+import com.alipay.sofa.jraft.rpc.RpcRequests.AppendEntriesRequest;
+import com.alipay.sofa.jraft.rpc.RpcRequests.RequestVoteRequest;
+import com.google.protobuf.ByteString;
+import com.google.protobuf.UnknownFieldSet;
+import java.util.List;
+import java.util.OptionalLong;
+import java.util.Set;
+import java.util.stream.Collectors;
+
+/**
+ * What a replica adds to JRaft's requests for a receiver with a {@link TailDoubt}. A note is a
+ * protobuf field that JRaft does not know, so brokers of earlier versions ignore it. Stateless.
+ */
+final class RequestNotes {
+
+  private static final int FIELD = 1_000;
+
+  private RequestNotes() {}
+
+  /** A probe has empty data, and entries that change the members have none. */
+  static boolean isHeartbeat(Object request) {
+    return request instanceof AppendEntriesRequest append
+        && !append.hasData()
+        && append.getEntriesCount() == 0;
+  }
+
+  /** Adds the leader's last index, which includes entries that are not on its disk yet. */
+  static AppendEntriesRequest withLastIndex(AppendEntriesRequest heartbeat, long lastIndex) {
+    var field = UnknownFieldSet.Field.newBuilder().addVarint(lastIndex);
+    return heartbeat.toBuilder().setUnknownFields(note(field)).build();
+  }
+
+  /**
+   * The leader's last index; empty unless the request is a heartbeat. For a leader of an earlier
+   * version it is the highest index that the heartbeat names, once that leader has committed.
+   */
+  static OptionalLong lastIndex(AppendEntriesRequest request) {
+    List<Long> noted = request.getUnknownFields().getField(FIELD).getVarintList();
+    if (!noted.isEmpty()) {
+      return OptionalLong.of(noted.get(0));
+    }
+    return isHeartbeat(request) && request.getCommittedIndex() > 0
+        ? OptionalLong.of(Math.max(request.getCommittedIndex(), request.getPrevLogIndex()))
+        : OptionalLong.empty();
+  }
+
+  static RequestVoteRequest withVoters(RequestVoteRequest request, Set<String> voters) {
+    var field = UnknownFieldSet.Field.newBuilder();
+    voters.forEach(voter -> field.addLengthDelimited(ByteString.copyFromUtf8(voter)));
+    return request.toBuilder().setUnknownFields(note(field)).build();
+  }
+
+  /** The voters in the sender's log; empty if it has an earlier version. */
+  static Set<String> voters(RequestVoteRequest request) {
+    return request.getUnknownFields().getField(FIELD).getLengthDelimitedList().stream()
+        .map(ByteString::toStringUtf8)
+        .collect(Collectors.toSet());
+  }
+
+  private static UnknownFieldSet note(UnknownFieldSet.Field.Builder field) {
+    return UnknownFieldSet.newBuilder().addField(FIELD, field.build()).build();
+  }
+}
