@@ -501,6 +501,115 @@ class RemotingConsumersTest {
     }
   }
 
+  /** The request for the offset went to another connection, and got no answer. */
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aConsumerThatCouldNotReadItsOffsetIsLedBackToIt(boolean relayed) throws IOException {
+    String topic = topic(relayed, "a", "b", "c");
+    try (var earlier = new Reader(0, topic);
+        var reader = new Reader(1, topic)) {
+      earlier.ask(SET_OFFSET, earlier.fields("commitOffset", "1"));
+
+      assertNext(
+          ResponseCode.NOTHING_MATCHED, 1, reader.ask(PULL, reader.pull(3, "commitOffset", "-1")));
+      assertEquals(
+          List.of("1b", "2c"), bodies(reader.ask(PULL, reader.pull(1, "commitOffset", "-1"))));
+      assertNext(
+          ResponseCode.NOTHING_NEW, 3, reader.ask(PULL, reader.pull(3, "commitOffset", "-1")));
+
+      // It drops the queue with these messages, and falls back again on the same connection.
+      reader.ask(GET_END_OFFSET, reader.fields());
+      assertNext(
+          ResponseCode.NOTHING_MATCHED, 1, reader.ask(PULL, reader.pull(3, "commitOffset", "-1")));
+    }
+  }
+
+  /** Pull consumers always send the commit 0. */
+  @ParameterizedTest
+  @ValueSource(strings = {"-1", "0"})
+  void aGroupThatNeverCommittedKeepsItsStart(String commit) throws IOException {
+    String topic = topic(false, "a", "b");
+    // A queue without offset 0 is not young.
+    CommandRun.at(
+            cluster.endpoints(),
+            "topic",
+            "purge",
+            topic,
+            "--to",
+            "latest",
+            "--yes",
+            "--timeout",
+            "60s")
+        .succeeded();
+    try (var first = new Reader(0, topic)) {
+      assertEquals(ResponseCode.NOT_FOUND.number(), first.ask(GET_OFFSET, first.fields()).code());
+    }
+    send(topic, 2, "c");
+
+    try (var again = new Reader(1, topic)) {
+      again.ask(GET_OFFSET, again.fields());
+      assertEquals("3", again.ask(GET_END_OFFSET, again.fields()).field("offset"));
+      assertNext(
+          ResponseCode.NOTHING_MATCHED, 2, again.ask(PULL, again.pull(3, "commitOffset", commit)));
+      assertEquals("2", again.offset());
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aBroadcastConsumerGetsAllOfAnAddedQueue(boolean restarted) throws IOException {
+    String topic = topic(false, "a");
+    try (var reader = new Reader(0, topic).joined("BROADCASTING")) {
+      if (!restarted) {
+        reader.ask(GET_END_OFFSET, reader.fields());
+      }
+      assertNext(
+          restarted ? ResponseCode.NOTHING_NEW : ResponseCode.NOTHING_MATCHED,
+          1,
+          reader.ask(PULL, reader.pull(1)));
+      CommandRun.at(
+              cluster.endpoints(), "topic", "alter", topic, "--queues", "2", "--timeout", "60s")
+          .succeeded();
+      Map<String, String> added = reader.fields("queueId", "1");
+      await().atMost(DEADLINE).until(() -> reader.ask(GET_END_OFFSET, added).code() == 0);
+      reader.produce("new", "queueId", "1");
+
+      long end = Long.parseLong(reader.ask(GET_END_OFFSET, added).field("offset"));
+      assertNext(
+          ResponseCode.NOTHING_MATCHED, 0, reader.ask(PULL, reader.pull(end, "queueId", "1")));
+    }
+  }
+
+  @Test
+  void anOffsetOfAnEarlierTopicSkipsNothing() throws IOException {
+    String topic = topic(false, "a", "b");
+    try (var reader = new Reader(0, topic);
+        var next = new Reader(1, topic)) {
+      assertEquals(List.of("0a", "1b"), reader.readTo(2));
+      CommandRun.at(cluster.endpoints(), "topic", "delete", topic, "--yes", "--timeout", "60s")
+          .succeeded();
+      create(topic, false, "x", "y", "z");
+
+      reader.ask(SET_OFFSET, reader.fields("commitOffset", "2"));
+      assertEquals("0", next.offset());
+      assertNext(ResponseCode.OFFSET_OUT_OF_RANGE, 0, reader.ask(PULL, reader.pull(2)));
+    }
+  }
+
+  @Test
+  void aCommitBeyondTheEndOfAMovedQueueSkipsNothing() throws IOException {
+    try (var reader = new Reader(0, topic(false, "a", "b"))) {
+      move(reader.topic, FAR);
+      reader.produce("2c");
+
+      reader.ask(PULL, reader.pull(50, "sysFlag", "5", "commitOffset", "50"));
+      assertHas(
+          reader.ask(SET_OFFSET, reader.fields("commitOffset", "60")).remark(),
+          "not an offset of this queue");
+      assertEquals("0", reader.offset());
+    }
+  }
+
   private static void move(String topic, String group) {
     CommandRun.at(
             cluster.endpoints(), "topic", "alter", topic, "--groups", group, "--timeout", "60s")
@@ -513,7 +622,10 @@ class RemotingConsumersTest {
 
   /** Creates a topic of one queue with a message for each tag, which all brokers know. */
   private static String topic(boolean relayed, String... tags) throws IOException {
-    String name = "topic" + ++topics;
+    return create("topic" + ++topics, relayed, tags);
+  }
+
+  private static String create(String name, boolean relayed, String... tags) throws IOException {
     admin.createTopic(
         Topic.newBuilder().setTopic(name).setType(TopicType.NORMAL).setQueues(1).build(),
         List.of(relayed ? FAR : near));

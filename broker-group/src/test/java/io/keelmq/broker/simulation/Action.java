@@ -25,7 +25,10 @@ enum Action {
   STALL_REPLICA(2),
   BREAK_CALL(4),
   CUT_LINK(1),
-  CRASH_BROKER(1);
+  CRASH_BROKER(1),
+  PURGE(1),
+  PAUSE(1),
+  CONVERT(1);
 
   /** The parts of a run that actions use. */
   record Parts(Cluster cluster, Applications applications, Changes changes, Monitor monitor) {}
@@ -56,6 +59,9 @@ enum Action {
       case GROW_TOPIC -> run.changes().growTopic();
       case MOVE_TOPIC -> run.changes().moveTopic();
       case DRAIN_GROUP -> run.changes().drainGroup();
+      case PURGE -> run.changes().purge();
+      case PAUSE -> run.changes().pause();
+      case CONVERT -> run.applications().convert(run.changes().operator());
       case CHANGE_LEADER -> run.cluster().changeLeader();
       case STALL_REPLICA -> run.cluster().stallReplica();
       case BREAK_CALL -> run.cluster().network().breakAnyCall();

@@ -1,8 +1,10 @@
 package io.keelmq.broker.simulation;
 
 import io.keelmq.broker.simulation.clients.Client;
+import io.keelmq.broker.simulation.clients.ConvertedMember;
 import io.keelmq.broker.simulation.clients.Member;
 import io.keelmq.broker.simulation.clients.OffsetReader;
+import io.keelmq.broker.simulation.clients.Operator;
 import io.keelmq.broker.simulation.clients.Poller;
 import io.keelmq.broker.simulation.clients.Producer;
 import io.keelmq.broker.simulation.clients.Publisher;
@@ -71,6 +73,10 @@ final class Applications {
   }
 
   private void addConsumerGroup(ModelTopic topic) {
+    if (habits.contains(Scenario.Habit.REMOTING)) {
+      addRemotingGroup(topic);
+      return;
+    }
     boolean leases = world.chance(0.8);
     var settings =
         new Subscription.Settings(
@@ -101,6 +107,23 @@ final class Applications {
     }
     if (habits.contains(Scenario.Habit.POLLS) && world.chance(0.5)) {
       its.add(new Poller(world.pick(clients), name("poller"), group));
+    }
+  }
+
+  private void addRemotingGroup(ModelTopic topic) {
+    Subscription group =
+        model.subscribe(
+            name("c"),
+            topic,
+            new Subscription.Settings(ConsumerGroupKind.OFFSET, false, world.chance(0.8)));
+    subscriptions.add(group);
+    created.add(group);
+    members.add(new ConvertedMember(world.pick(clients), name("consumer"), group));
+  }
+
+  void convert(Operator operator) {
+    if (anyMember() instanceof ConvertedMember member) {
+      member.convert(operator);
     }
   }
 

@@ -54,6 +54,14 @@ record Changes(
     }
   }
 
+  void purge() {
+    operator.purge(world.pick(applications.topics()).model());
+  }
+
+  void pause() {
+    operator.pause(applications.anySubscription());
+  }
+
   /** At least one. */
   private List<String> someGroups() {
     String certain = world.pick(operator.addedGroups());

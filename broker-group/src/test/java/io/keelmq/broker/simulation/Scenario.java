@@ -29,6 +29,8 @@ record Scenario(
     RETURNS,
     /** Consumers of RocketMQ's SDKs take part. */
     POLLS,
+    /** All groups begin with consumers of the Remoting protocol. */
+    REMOTING,
     /**
      * Consumers reach the broker groups of a topic seconds apart, and their group counts as started
      * with the first answer.
@@ -43,7 +45,7 @@ record Scenario(
   static Scenario everything() {
     return new Scenario(
         LevelRange.NEWEST,
-        EnumSet.allOf(Action.class),
+        EnumSet.range(Action.SEND, Action.CRASH_BROKER),
         true,
         new FaultRates(0.01, 0.02, 0.05),
         EnumSet.of(Habit.RETURNS, Habit.POLLS),
@@ -70,7 +72,7 @@ record Scenario(
   static Scenario slowConnects() {
     return new Scenario(
         LevelRange.NEWEST,
-        EnumSet.complementOf(EnumSet.range(Action.CHANGE_LEADER, Action.CRASH_BROKER)),
+        EnumSet.range(Action.SEND, Action.DRAIN_GROUP),
         false,
         FaultRates.NONE,
         EnumSet.of(Habit.SLOW_CONNECTS, Habit.POLLS),
@@ -80,13 +82,33 @@ record Scenario(
 
   /**
    * Consumer groups start while the broker groups cannot reach each other, and under all other
-   * faults. Topics do not change. The lag is incomplete until the groups have shared a start.
+   * faults. The lag is incomplete until the groups have shared a start.
    */
   static Scenario cutOffStart() {
     return everything()
-        .without(Action.GROW_TOPIC, Action.MOVE_TOPIC, Action.DRAIN_GROUP, Action.QUERY_LAG)
+        .without(Action.QUERY_LAG)
         .with(Habit.SLOW_CONNECTS)
         .with(Habit.CUT_OFF_START);
+  }
+
+  /**
+   * Remoting consumers under all faults. They get no answer to commits, so copies and the lag are
+   * not judged.
+   */
+  static Scenario remoting() {
+    return new Scenario(
+        LevelRange.NEWEST,
+        EnumSet.allOf(Action.class),
+        true,
+        everything().rates(),
+        EnumSet.of(Habit.REMOTING),
+        EnumSet.of(
+            Promise.STORED_ONCE,
+            Promise.STORED_IN_ORDER,
+            Promise.SENDS_END,
+            Promise.MOVES_END,
+            Promise.NOTHING_LOST),
+        Tampering.NONE);
   }
 
   Scenario atLevel(int level) {

@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.keelmq.broker.serve.rpc.ApiStats;
 import io.keelmq.broker.simulation.cluster.Cluster;
+import io.keelmq.broker.simulation.oracle.Promise;
 import io.keelmq.testing.Seeds;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
@@ -79,6 +80,24 @@ class SimulationTest {
   @MethodSource("cutOffSeeds")
   void skipsNothingIfBrokerGroupsAreCutOffAtTheStart(long seed) {
     Runs.pass(Scenario.cutOffStart(), seed, "skipsNothingIfBrokerGroupsAreCutOffAtTheStart");
+  }
+
+  @ParameterizedTest(name = "seed {0}")
+  @MethodSource("manySeeds")
+  void remotingConsumersMissNothing(long seed) {
+    Runs.pass(Scenario.remoting(), seed, "remotingConsumersMissNothing");
+  }
+
+  /** Starting at the first message would miss nothing either. */
+  @ParameterizedTest(name = "seed {0}")
+  @MethodSource("fewSeeds")
+  void remotingConsumersStartOnce(long seed) {
+    Runs.pass(
+        Scenario.remoting()
+            .without(Action.GROW_TOPIC, Action.MOVE_TOPIC, Action.DRAIN_GROUP, Action.CONVERT)
+            .checking(Promise.NOTHING_BEFORE_START, Promise.NOTHING_LOST, Promise.TRUE_PLACES),
+        seed,
+        "remotingConsumersStartOnce");
   }
 
   /** Otherwise the faults have no effect, and the runs prove nothing. */

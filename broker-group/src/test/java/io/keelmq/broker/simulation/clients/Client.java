@@ -8,6 +8,7 @@ import io.grpc.MethodDescriptor;
 import io.grpc.stub.ClientCalls;
 import io.keelmq.broker.serve.cluster.KnownRoutes;
 import io.keelmq.broker.simulation.cluster.Cluster;
+import io.keelmq.broker.simulation.cluster.RemotingSocket;
 import io.keelmq.broker.simulation.oracle.Model;
 import io.keelmq.broker.simulation.oracle.ModelTopic;
 import io.keelmq.broker.simulation.world.Host;
@@ -69,6 +70,10 @@ public final class Client {
 
   List<String> allGroups() {
     return cluster.groupNames();
+  }
+
+  RemotingSocket connect() {
+    return cluster.connect(host);
   }
 
   Channel anyBroker() {

@@ -4,6 +4,7 @@ import io.grpc.Channel;
 import io.grpc.MethodDescriptor;
 import io.keelmq.broker.simulation.cluster.Cluster;
 import io.keelmq.broker.simulation.oracle.ModelTopic;
+import io.keelmq.broker.simulation.oracle.Place;
 import io.keelmq.broker.simulation.oracle.Subscription;
 import io.keelmq.broker.state.model.Limits;
 import io.keelmq.v1.AddBrokerGroupRequest;
@@ -12,10 +13,13 @@ import io.keelmq.v1.AlterTopicRequest;
 import io.keelmq.v1.Code;
 import io.keelmq.v1.ConsumerGroup;
 import io.keelmq.v1.ConsumerGroupKind;
+import io.keelmq.v1.ConvertConsumerGroupRequest;
 import io.keelmq.v1.CreateConsumerGroupRequest;
 import io.keelmq.v1.CreateTopicRequest;
 import io.keelmq.v1.DrainBrokerGroupRequest;
 import io.keelmq.v1.Origin;
+import io.keelmq.v1.PauseConsumerGroupRequest;
+import io.keelmq.v1.PurgeQueueRequest;
 import io.keelmq.v1.TopicType;
 import java.util.ArrayList;
 import java.util.List;
@@ -25,6 +29,7 @@ import java.util.function.Supplier;
 public final class Operator {
 
   private static final String NAME = "operator";
+  private static final long PAUSE_MILLIS = 4_000;
 
   private final Client client;
   private final List<String> addedGroups = new ArrayList<>(List.of(Cluster.FIRST_GROUP));
@@ -146,6 +151,57 @@ public final class Operator {
             .setConsumerGroup(wanted)
             .build(),
         () -> {});
+  }
+
+  /** Deletes the messages before one that is stored. */
+  public void purge(ModelTopic topic) {
+    List<Place> places = topic.acknowledgedPlaces();
+    if (places.isEmpty()) {
+      return;
+    }
+    Place to = client.world().pick(places);
+    client
+        .trueLayout(topic)
+        .groupOf(to.queue())
+        .ifPresent(
+            group -> {
+              topic.purging(to);
+              change(
+                  () -> client.anyBroker(group),
+                  AdminGrpc.getPurgeQueueMethod(),
+                  PurgeQueueRequest.newBuilder()
+                      .setTopic(topic.name())
+                      .setQueue(to.queue())
+                      .setToOffset(to.offset())
+                      .build(),
+                  () -> {});
+            });
+  }
+
+  /** Pauses a consumer group, and resumes it a few seconds later. */
+  public void pause(Subscription group) {
+    openChanges++;
+    setPaused(
+        group,
+        true,
+        () -> client.within(PAUSE_MILLIS, () -> setPaused(group, false, () -> openChanges--)));
+  }
+
+  private void setPaused(Subscription group, boolean paused, Runnable done) {
+    change(
+        AdminGrpc.getPauseConsumerGroupMethod(),
+        PauseConsumerGroupRequest.newBuilder()
+            .setOrigin(origin())
+            .setConsumerGroup(group.consumerGroup())
+            .setResume(!paused)
+            .build(),
+        done);
+  }
+
+  void convert(Subscription group, ConsumerGroupKind kind, Runnable done) {
+    var request = ConvertConsumerGroupRequest.newBuilder().setForce(true);
+    request.getConsumerGroupBuilder().setConsumerGroup(group.consumerGroup()).setKind(kind);
+    change(AdminGrpc.getConvertConsumerGroupMethod(), request.build(), done);
   }
 
   private Origin origin() {

@@ -2,6 +2,10 @@ package io.keelmq.broker.simulation.cluster;
 
 import io.keelmq.broker.memory.MemoryBudget;
 import io.keelmq.broker.serve.api.PortServices;
+import io.keelmq.broker.serve.cluster.KnownRoutes;
+import io.keelmq.broker.serve.remoting.RemotingContext;
+import io.keelmq.broker.serve.remoting.consume.RemotingConsumers;
+import io.keelmq.broker.serve.remoting.members.ClientDirectory;
 import io.keelmq.broker.serve.rocketmq.RocketmqOptions;
 import io.keelmq.broker.serve.rocketmq.RocketmqProtocols;
 import io.keelmq.broker.serve.rpc.ApiStats;
@@ -13,11 +17,22 @@ import io.keelmq.broker.simulation.world.Network;
 import io.keelmq.broker.simulation.world.World;
 import io.keelmq.edge.guard.EdgeSecurity;
 import io.keelmq.edge.guard.MemberCalls;
+import io.keelmq.remoting.Handlers;
+import io.keelmq.remoting.RemotingOptions;
+import io.keelmq.server.Settings;
+import java.lang.reflect.Proxy;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 
 /** The real services of a client port over simulated replicas. Only these survive a crash. */
 final class Broker {
+
+  /** No queue is young, so that a new group starts at the end. */
+  private static final RemotingOptions REMOTING =
+      RemotingOptions.of(
+          Settings.parse(
+              RemotingOptions.KEYS, "remoting.young.queue=0s", "remoting.address=127.0.0.1:8081"));
 
   private final World world;
   private final String name;
@@ -26,6 +41,7 @@ final class Broker {
   private final List<SimulatedReplica> replicas = new ArrayList<>();
   private final ApiStats stats = new ApiStats();
   private Host host;
+  private Handlers handlers;
 
   Broker(World world, String name, Network network, NameServers nameServers) {
     this.world = world;
@@ -55,15 +71,54 @@ final class Broker {
   }
 
   private PortServices services(Host life) {
-    return new PortServices(
-        Cluster.FIRST_GROUP,
+    var port =
         new PortContext(
-            life.timer(), life::inPool, world::nowNanos, world.ticker(), MemoryBudget.standard()),
-        life::inPool,
-        new LeaderForwarder(MemberCalls.PLAIN, address -> network.channel(life, address), () -> {}),
-        nameServers.watch(life),
-        EdgeSecurity.none().accounts(),
-        world.random());
+            life.timer(), life::inPool, world::nowNanos, world.ticker(), MemoryBudget.standard());
+    KnownRoutes routes = nameServers.watch(life);
+    var services =
+        new PortServices(
+            Cluster.FIRST_GROUP,
+            port,
+            life::inPool,
+            new LeaderForwarder(
+                MemberCalls.PLAIN, address -> network.channel(life, address), () -> {}),
+            routes,
+            EdgeSecurity.none().accounts(),
+            world.random());
+    var consumers =
+        new RemotingConsumers(
+            new RemotingContext(
+                REMOTING,
+                RocketmqOptions.DEFAULTS,
+                world::wallClock,
+                services.brokerGroups(),
+                port,
+                routes,
+                name,
+                REMOTING.stableAddress().orElseThrow()),
+            noMembers());
+    handlers = new Handlers();
+    consumers.addTo(handlers);
+    services.add(consumers);
+    return services;
+  }
+
+  /** As after each new connection, no heartbeat has described the consumers. */
+  private static ClientDirectory noMembers() {
+    return (ClientDirectory)
+        Proxy.newProxyInstance(
+            ClientDirectory.class.getClassLoader(),
+            new Class<?>[] {ClientDirectory.class},
+            (proxy, method, arguments) ->
+                switch (method.getName()) {
+                  case "member" -> Optional.empty();
+                  case "watch" -> arguments[1];
+                  default -> null;
+                });
+  }
+
+  RemotingSocket accept(Host client) {
+    return new RemotingSocket(client, host, handlers);
   }
 
   void crash() {

@@ -2,6 +2,7 @@ package io.keelmq.broker.simulation.cluster;
 
 import io.keelmq.broker.serve.rpc.ApiStats;
 import io.keelmq.broker.simulation.oracle.Model;
+import io.keelmq.broker.simulation.world.Host;
 import io.keelmq.broker.simulation.world.Network;
 import io.keelmq.broker.simulation.world.World;
 import java.time.Duration;
@@ -66,6 +67,11 @@ public final class Cluster {
 
   public List<String> addresses() {
     return brokers.stream().map(broker -> Network.addressOf(broker.name())).toList();
+  }
+
+  /** Connects a Remoting client to any broker. */
+  public RemotingSocket connect(Host client) {
+    return world.pick(brokers).accept(client);
   }
 
   /** Adds up a counter of all brokers. */

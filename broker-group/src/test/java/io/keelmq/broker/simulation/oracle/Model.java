@@ -70,6 +70,10 @@ public final class Model {
     return message;
   }
 
+  public Sent find(ByteString body) {
+    return find(body.toStringUtf8().substring(Sent.BODY_PREFIX.length()), body);
+  }
+
   /** Finds the message that has this id and this body. */
   public Sent find(String id, ByteString body) {
     return Optional.ofNullable(messages.get(id))

@@ -32,6 +32,23 @@ public final class ModelTopic {
     return queues;
   }
 
+  public List<Place> acknowledgedPlaces() {
+    return messages.stream()
+        .filter(it -> it.acknowledgedAt != Model.NEVER)
+        .flatMap(it -> it.place.stream())
+        .toList();
+  }
+
+  /** An operator deletes the messages of a queue before this one, so no group is owed them. */
+  public void purging(Place to) {
+    messages.forEach(
+        it ->
+            it.purged |=
+                it.place
+                    .filter(at -> at.queue() == to.queue() && at.offset() < to.offset())
+                    .isPresent());
+  }
+
   int queues() {
     return queues;
   }

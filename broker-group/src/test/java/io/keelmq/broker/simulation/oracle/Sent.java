@@ -8,6 +8,8 @@ import java.util.stream.Stream;
 /** A message that an application has given to a producer. Times are those of {@link Model#now}. */
 public final class Sent {
 
+  static final String BODY_PREFIX = "body of ";
+
   private final ModelTopic topic;
   private final int number;
   private final String messageGroup;
@@ -16,6 +18,7 @@ public final class Sent {
   final Optional<Sent> previous;
 
   final long sentAt;
+  boolean purged;
   long acknowledgedAt = Model.NEVER;
   Optional<Place> place = Optional.empty();
 
@@ -44,7 +47,7 @@ public final class Sent {
     return Message.newBuilder()
         .setMessageId(id())
         .setMessageGroup(messageGroup)
-        .setBody(ByteString.copyFromUtf8("body of " + id()))
+        .setBody(ByteString.copyFromUtf8(BODY_PREFIX + id()))
         .build();
   }
 

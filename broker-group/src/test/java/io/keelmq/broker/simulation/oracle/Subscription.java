@@ -68,6 +68,10 @@ public final class Subscription {
     holdsNext = true;
   }
 
+  public boolean hasStarted() {
+    return startedAt != Model.NEVER;
+  }
+
   public void release() {
     holdsNext = false;
     held.clear();
@@ -92,7 +96,7 @@ public final class Subscription {
 
   /** Whether the group must get the message, once it is stored. */
   boolean isOwed(Sent message) {
-    return !settings.fromLatest() || message.sentAt > startedAt;
+    return !message.purged && (!settings.fromLatest() || message.sentAt > startedAt);
   }
 
   /** Whether the group must not get the message. */

@@ -17,7 +17,7 @@ import java.util.TreeSet;
 import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
 
-/** Carries gRPC calls between hosts, in memory. The address of a server is its name and a port. */
+/** Carries gRPC calls between hosts, in memory. */
 public final class Network {
 
   private record Server(Host host, Map<String, ServerMethodDefinition<?, ?>> methods) {}
@@ -37,8 +37,9 @@ public final class Network {
     this.tampering = tampering;
   }
 
+  /** Has no name, so that no broker asks a real resolver. The host n2 has port 8082. */
   public static String addressOf(String hostName) {
-    return hostName + ":8081";
+    return "127.0.0.1:808" + hostName.substring(1);
   }
 
   /** Replaces the earlier server of this name. */

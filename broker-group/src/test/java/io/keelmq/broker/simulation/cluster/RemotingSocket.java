@@ -1,0 +1,170 @@
+package io.keelmq.broker.simulation.cluster;
+
+import com.google.protobuf.ByteString;
+import io.keelmq.broker.serve.remoting.RemotingErrors;
+import io.keelmq.broker.simulation.world.Host;
+import io.keelmq.broker.simulation.world.Lane;
+import io.keelmq.broker.simulation.world.World;
+import io.keelmq.remoting.Answer;
+import io.keelmq.remoting.Connection;
+import io.keelmq.remoting.Frame;
+import io.keelmq.remoting.Handlers;
+import io.keelmq.remoting.Permit;
+import io.keelmq.remoting.Request;
+import io.keelmq.remoting.RequestCode;
+import io.keelmq.rocketmq.NameScope;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+import javax.net.ssl.SSLSession;
+
+/**
+ * A Remoting connection in memory. Its requests go to the real handlers of one life of a broker.
+ */
+public final class RemotingSocket implements Connection {
+  private final Host client;
+  private final Host broker;
+  private final Handlers handlers;
+  private final World world;
+  private final Lane requests;
+  private final Lane responses;
+  private final Map<Class<?>, Object> attachments = new HashMap<>();
+  private final CompletableFuture<Void> closed = new CompletableFuture<>();
+  private boolean open = true;
+
+  RemotingSocket(Host client, Host broker, Handlers handlers) {
+    this.client = client;
+    this.broker = broker;
+    this.handlers = handlers;
+    this.world = client.world();
+    this.requests = new Lane(broker);
+    this.responses = new Lane(client);
+  }
+
+  public boolean isOpen() {
+    return open && broker.isAlive();
+  }
+
+  /**
+   * @param done called once; with {@link Answer#SILENCE} after the timeout
+   */
+  public void ask(
+      RequestCode code, Map<String, String> fields, Duration timeout, Consumer<Answer> done) {
+    var waiting = new AtomicBoolean(true);
+    Consumer<Answer> once =
+        answer -> {
+          if (waiting.getAndSet(false)) {
+            note(
+                code
+                    + " "
+                    + fields.get("consumerGroup")
+                    + "/"
+                    + fields.get("queueId")
+                    + " gets "
+                    + answer.code()
+                    + " "
+                    + answer.remark(),
+                answer.fields());
+            done.accept(answer);
+          }
+        };
+    client.after(timeout.toNanos(), () -> once.accept(Answer.SILENCE));
+    send(
+        Frame.Kind.REQUEST,
+        code,
+        fields,
+        answer ->
+            responses.add(
+                world.latency(),
+                () -> {
+                  if (open && !answer.equals(Answer.SILENCE)) {
+                    once.accept(answer);
+                  }
+                }));
+  }
+
+  public void tell(RequestCode code, Map<String, String> fields) {
+    send(Frame.Kind.ONEWAY, code, fields, answer -> {});
+  }
+
+  private void send(
+      Frame.Kind kind, RequestCode code, Map<String, String> fields, Consumer<Answer> answered) {
+    note(code.name(), fields);
+    // A guard that refuses the request for an offset is silent too.
+    if (world.chance(world.rates().loss() * (code == RequestCode.GET_OFFSET ? 30 : 1))) {
+      return;
+    }
+    var frame =
+        new Frame(
+            Frame.Encoding.JSON, kind, code.number(), "CPP", 0, 0, "", fields, ByteString.EMPTY);
+    var request = new Request(code, frame, this, NameScope.GLOBAL, Permit.ALL);
+    requests.add(
+        world.latency(),
+        () ->
+            CompletableFuture.completedFuture(request)
+                .thenCompose(handlers.of(code).orElseThrow()::handle)
+                .exceptionally(failure -> RemotingErrors.of(failure).answer())
+                .thenAccept(answered));
+  }
+
+  private void note(String what, Map<String, String> fields) {
+    world.note(client.name() + ">" + broker.name(), what + " " + new TreeMap<>(fields));
+  }
+
+  @Override
+  public void close() {
+    open = false;
+    requests.add(world.latency(), () -> closed.complete(null));
+  }
+
+  @Override
+  public InetSocketAddress remote() {
+    return new InetSocketAddress(InetAddress.getLoopbackAddress(), 1);
+  }
+
+  @Override
+  public Optional<SSLSession> tls() {
+    return Optional.empty();
+  }
+
+  @Override
+  public ScheduledExecutorService loop() {
+    return broker.timer();
+  }
+
+  @Override
+  public boolean isWritable() {
+    return !closed.isDone();
+  }
+
+  @Override
+  public CompletionStage<Void> closed() {
+    return closed;
+  }
+
+  @Override
+  public <T> T attachment(Class<T> type, Supplier<T> create) {
+    return type.cast(attachments.computeIfAbsent(type, first -> create.get()));
+  }
+
+  @Override
+  public CompletableFuture<Answer> call(
+      RequestCode code, Map<String, String> fields, ByteString body, Duration timeout) {
+    throw new UnsupportedOperationException("requests to clients");
+  }
+
+  @Override
+  public boolean sendOneway(RequestCode code, Map<String, String> fields, ByteString body) {
+    return false;
+  }
+}
