@@ -14,8 +14,8 @@
 
   <properties>
     <jmh.skip>false</jmh.skip>
-    <!-- Many of these tests wait for timeouts, which costs time and no work. -->
-    <test.forks>6</test.forks>
+    <!-- More would starve the clusters of these tests on two cores. -->
+    <test.forks>2</test.forks>
     <!-- The simulation is the longest class. It starts early, so that it does not run alone at the end. -->
     <surefire.runOrder>reversealphabetical</surefire.runOrder>
   </properties>

@@ -18,8 +18,8 @@
     <chaos.report>chaos</chaos.report>
     <!-- The archive makes nodes start faster. It pays only in the tiers that start many. -->
     <class.archive.phase>none</class.archive.phase>
-    <!-- A cluster in one JVM needs less CPU time than five processes, and mostly waits. -->
-    <test.forks>4</test.forks>
+    <!-- More would starve the clusters of these tests on two cores. -->
+    <test.forks>2</test.forks>
     <!-- The cluster of processes starts first. -->
     <surefire.runOrder>reversealphabetical</surefire.runOrder>
   </properties>
@@ -185,7 +185,6 @@
       <properties>
         <chaos.groups>system &amp; !long</chaos.groups>
         <chaos.report>system</chaos.report>
-        <test.forks>2</test.forks>
         <class.archive.phase>pre-integration-test</class.archive.phase>
       </properties>
     </profile>
@@ -193,7 +192,6 @@
       <id>long</id>
       <properties>
         <chaos.groups>long | !system</chaos.groups>
-        <test.forks>2</test.forks>
         <chaos.report>long</chaos.report>
         <class.archive.phase>pre-integration-test</class.archive.phase>
       </properties>

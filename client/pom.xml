@@ -18,7 +18,7 @@
     <!-- The oldest that is tested. The program in docs/java-client.md uses a recent one. -->
     <opentelemetry.version>1.44.1</opentelemetry.version>
     <!-- Most of these tests wait for timeouts. -->
-    <test.forks>3</test.forks>
+    <test.forks>2</test.forks>
   </properties>
 
   <dependencies>
