@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.keelmq.broker.simulation.oracle.Promise;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestInfo;
 
 /**
  * Random play finds the faults that the product has: those that a later feature level ends, in
@@ -14,17 +15,23 @@ class KnownFaultsTest {
   private static final int MAX_SEEDS = 200;
   private static final Scenario LEVEL_4 = Scenario.everything().atLevel(4);
 
+  private final String name;
+
+  KnownFaultsTest(TestInfo test) {
+    name = test.getTestMethod().orElseThrow().getName();
+  }
+
   /** Each broker group decides by itself that a consumer group is new to a topic. */
   @Test
   void level4SkipsMessagesOfATopicThatGrowsIntoAnotherGroup() {
-    String found = find(LEVEL_4, Promise.NOTHING_LOST, 19);
+    String found = find(LEVEL_4, Promise.NOTHING_LOST);
 
     assertTrue(found.contains("fromLatest=true] never gets"), found);
   }
 
   @Test
   void level4LeavesNewQueuesOutOfTheLag() {
-    String found = find(LEVEL_4, Promise.TRUE_LAG, 19);
+    String found = find(LEVEL_4, Promise.TRUE_LAG);
 
     assertTrue(found.contains("has lag"), found);
   }
@@ -34,14 +41,14 @@ class KnownFaultsTest {
     Scenario scenario =
         Scenario.slowConnects().without(Action.GROW_TOPIC, Action.MOVE_TOPIC, Action.DRAIN_GROUP);
 
-    String found = find(scenario.atLevel(4), Promise.NOTHING_LOST, 6);
+    String found = find(scenario.atLevel(4), Promise.NOTHING_LOST);
 
     assertTrue(found.contains("fromLatest=true] never gets"), found);
   }
 
   @Test
   void level4KeepsTheRetentionOfDeadLettersInOneGroup() {
-    String found = find(LEVEL_4, Promise.TRUE_RETENTION, 6);
+    String found = find(LEVEL_4, Promise.TRUE_RETENTION);
 
     assertTrue(found.contains("has retention"), found);
   }
@@ -49,7 +56,7 @@ class KnownFaultsTest {
   /** A queue waits until the queue that it has replaced is consumed to the end. */
   @Test
   void level4StopsAMovedQueueForOneHeldMessage() {
-    String found = find(LEVEL_4, Promise.OTHERS_PASS_HELD, 12);
+    String found = find(LEVEL_4, Promise.OTHERS_PASS_HELD);
 
     assertTrue(found.contains("fifo=true"), found);
   }
@@ -59,14 +66,26 @@ class KnownFaultsTest {
   void level5StoresASendTwiceThatIsRepeatedWhileItsTopicGrows() {
     Scenario scenario = Scenario.everything().with(Scenario.Habit.ANY_QUEUE_WHILE_GROWING);
 
-    String found = find(scenario.atLevel(5), Promise.STORED_ONCE, 30);
+    String found = find(scenario.atLevel(5), Promise.STORED_ONCE);
 
     assertTrue(found.contains("message group \"\""), found);
   }
 
-  /** A change of a broker's timing changes what a seed does, so later seeds are tried too. */
-  private static String find(Scenario scenario, Promise promise, long seed) {
-    return Runs.find(scenario, promise, seed, MAX_SEEDS)
+  /** Nothing records the start of a group that has not pulled a queue. */
+  @Test
+  void level5StartsARemotingGroupAgainInEachQueue() {
+    String found =
+        find(
+            Scenario.remoting()
+                .without(Action.GROW_TOPIC, Action.MOVE_TOPIC, Action.DRAIN_GROUP, Action.CONVERT)
+                .atLevel(5),
+            Promise.NOTHING_LOST);
+
+    assertTrue(found.contains("fromLatest=true] never gets"), found);
+  }
+
+  private String find(Scenario scenario, Promise promise) {
+    return Runs.find(name, scenario, promise, MAX_SEEDS)
         .orElseThrow(() -> new AssertionError("no seed breaks " + promise))
         .getMessage();
   }

@@ -37,8 +37,16 @@ class PlantedFaultsTest {
 
     Optional<Violation> found =
         promise == Promise.ONE_LEASE
-            ? Runs.find(Scenario.leaderChanges().with(fault), promise, 1, SimulationTest.FEW_SEEDS)
-            : Runs.find(Scenario.everything().with(fault), promise, 1, SimulationTest.MANY_SEEDS);
+            ? Runs.find(
+                promise.name(),
+                Scenario.leaderChanges().with(fault),
+                promise,
+                SimulationTest.FEW_SEEDS)
+            : Runs.find(
+                promise.name(),
+                Scenario.everything().with(fault),
+                promise,
+                SimulationTest.MANY_SEEDS);
 
     assertTrue(found.isPresent(), "no seed of the build breaks " + promise);
   }

@@ -11,6 +11,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -78,10 +79,11 @@ class ReplayTest {
   }
 
   private static List<String> trace() {
-    return Runs.pass(Scenario.everything(), SEED, "keepsPromisesUnderAllFaults")
-        .world()
-        .trace()
-        .all();
+    return Stream.of(
+            Runs.pass(Scenario.everything(), SEED, "keepsPromisesUnderAllFaults"),
+            Runs.pass(Scenario.remoting(), SEED, "remotingConsumersMissNothing"))
+        .flatMap(run -> run.world().trace().all().stream())
+        .toList();
   }
 
   /** Writes the trace to a file. */

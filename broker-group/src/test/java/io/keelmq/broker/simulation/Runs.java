@@ -54,16 +54,20 @@ final class Runs {
   }
 
   /**
-   * Plays one seed after the other until a promise is broken.
+   * Plays the seeds from 1 to {@code seeds} until a promise is broken. It begins with the one that
+   * {@link FaultSeeds} has for the fault.
    *
    * @return empty if all of them keep it
    */
-  static Optional<Violation> find(Scenario scenario, Promise promise, long firstSeed, int seeds) {
-    for (long seed = firstSeed; seed < firstSeed + seeds; seed++) {
+  static Optional<Violation> find(String fault, Scenario scenario, Promise promise, int seeds) {
+    long first = FaultSeeds.of(fault);
+    for (int i = 0; i < seeds; i++) {
+      long seed = (first - 1 + i) % seeds + 1;
       try {
         new Simulation(scenario.checking(promise), seed).run();
       } catch (Violation violation) {
         System.out.printf("seed %d finds %s%n", seed, violation.getMessage());
+        FaultSeeds.found(fault, seed);
         return Optional.of(violation);
       }
     }

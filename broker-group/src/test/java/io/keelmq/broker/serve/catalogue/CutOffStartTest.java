@@ -63,6 +63,19 @@ class CutOffStartTest {
         List.of("meanwhile"), TestConsumer.bodies(groups.consume("g0", "g", "t").delivery()));
   }
 
+  /** g1 takes the topic for its own alone, as it does until it has copied a growth. */
+  @Test
+  void skipsNothingIfTheStartIsInABrokerGroupThatTheTopicDoesNotList() throws Exception {
+    groups.createTopic("grown", "g1");
+    groups.first.apply(new Command.StartSubscription("g", "grown", groups.first.timeMillis()));
+    groups.passTime();
+    groups.send("g1", "grown", "between");
+    groups.passTime();
+
+    assertEquals(
+        List.of("between"), TestConsumer.bodies(groups.consume("g1", "g", "grown").delivery()));
+  }
+
   @Test
   void aConsumerGroupThatHasStartedDoesNotWait() throws Exception {
     groups.consume("g0", "g", "t").cancel();
