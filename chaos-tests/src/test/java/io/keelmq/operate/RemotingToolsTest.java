@@ -31,13 +31,22 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.ByteString;
+import io.grpc.Channel;
+import io.grpc.ClientInterceptors;
+import io.grpc.Grpc;
+import io.grpc.InsecureChannelCredentials;
+import io.grpc.ManagedChannel;
+import io.grpc.Metadata;
+import io.grpc.stub.MetadataUtils;
 import io.keelmq.bench.access.SecureSetup;
 import io.keelmq.broker.serve.remoting.message.MessageAddress;
 import io.keelmq.broker.serve.remoting.message.StoreHost;
 import io.keelmq.client.Admin;
 import io.keelmq.client.KeelClient;
 import io.keelmq.client.MessagePlace;
+import io.keelmq.common.Credentials;
 import io.keelmq.common.HostPort;
+import io.keelmq.common.Observers;
 import io.keelmq.embedded.TestCluster;
 import io.keelmq.embedded.TestClusters;
 import io.keelmq.remoting.BrokerNames;
@@ -45,8 +54,15 @@ import io.keelmq.remoting.MessageQueue;
 import io.keelmq.remoting.RemotingJson;
 import io.keelmq.remoting.RequestCode;
 import io.keelmq.remoting.ResponseCode;
+import io.keelmq.rocketmq.v2.ClientType;
+import io.keelmq.rocketmq.v2.Code;
+import io.keelmq.rocketmq.v2.MessageType;
+import io.keelmq.rocketmq.v2.MessagingServiceGrpc;
+import io.keelmq.rocketmq.v2.SendMessageRequest;
+import io.keelmq.rocketmq.v2.TelemetryCommand;
 import io.keelmq.testing.RemotingTestClient;
 import io.keelmq.testing.RemotingTestClient.Received;
+import io.keelmq.v1.AccessRule.Action;
 import io.keelmq.v1.ConsumerGroup;
 import io.keelmq.v1.ConsumerGroupKind;
 import io.keelmq.v1.Message;
@@ -57,10 +73,13 @@ import io.keelmq.v1.TopicType;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.nio.file.Path;
+import java.time.InstantSource;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalInt;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
@@ -70,7 +89,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The requests of RocketMQ's tools, at a cluster with users and two broker groups. */
+/**
+ * The requests of RocketMQ's tools, and the checks of half messages, at a cluster with users and
+ * two broker groups.
+ */
 class RemotingToolsTest {
 
   @RegisterExtension static final TestClusters CLUSTERS = new TestClusters();
@@ -260,6 +282,70 @@ class RemotingToolsTest {
   }
 
   @Test
+  void aUserWhoIsDeniedSubGetsOnlyItsOwnBodiesInChecks() {
+    String topic = topicWithoutSub("pay");
+    try (var pay = RemotingTestClient.connect(ports.get(0)).signedBy("pay", SHOP_SECRET)) {
+      String properties = "TRAN_MSG\1true\2CHECK_IMMUNITY_TIME_IN_SECONDS\0011\2UNIQ_KEY\1";
+      var half =
+          new HashMap<>(
+              Map.of("topic", topic, "producerGroup", "pay-p", "properties", properties + "own"));
+      ok(call(pay, RequestCode.SEND, half, "salary"));
+      half.put("properties", properties + "other");
+      ok(call(ports.get(1), RequestCode.SEND, half, "salary"));
+
+      var hasBody = new HashMap<String, Boolean>();
+      while (hasBody.size() < 2) {
+        Received check = pay.request(RequestCode.CHECK_TRANSACTION.number());
+        hasBody.put(check.field("msgId"), check.text().contains("salary"));
+        // The address alone finds the message in the second broker group.
+        var commit = new HashMap<>(check.fields());
+        commit.putAll(
+            Map.of("transactionId", "", "producerGroup", "pay-p", "commitOrRollback", "8"));
+        ok(call(pay, RequestCode.END_TRANSACTION, commit, ""));
+      }
+      assertEquals(Map.of("own", true, "other", false), hasBody);
+    }
+  }
+
+  @Test
+  void anSdkThatIsDeniedSubGetsOnlyItsOwnBodiesInChecks() {
+    String topic = topicWithoutSub("wages");
+    ManagedChannel channel =
+        Grpc.newChannelBuilder("127.0.0.1:" + ports.get(0), InsecureChannelCredentials.create())
+            .build();
+    try {
+      Channel wages = asSdk(channel, "wages", SHOP_SECRET);
+      var bodies = new ConcurrentHashMap<String, String>();
+      var settings = TelemetryCommand.newBuilder();
+      settings
+          .getSettingsBuilder()
+          .setClientType(ClientType.PRODUCER)
+          .getPublishingBuilder()
+          .addTopicsBuilder()
+          .setName(topic);
+      MessagingServiceGrpc.newStub(wages)
+          .telemetry(
+              Observers.of(
+                  command -> {
+                    if (command.hasRecoverOrphanedTransactionCommand()) {
+                      var half = command.getRecoverOrphanedTransactionCommand().getMessage();
+                      bodies.put(
+                          half.getSystemProperties().getMessageId(), half.getBody().toStringUtf8());
+                    }
+                  },
+                  failure -> bodies.put("failure", failure.toString())))
+          .onNext(settings.build());
+
+      sendHalf(wages, topic, "own");
+      sendHalf(asSdk(channel, SecureSetup.ROOT, setup.rootSecret()), topic, "other");
+
+      eventually(() -> assertEquals(Map.of("own", "salary", "other", ""), bodies));
+    } finally {
+      channel.shutdownNow();
+    }
+  }
+
+  @Test
   void reachesAConsumerAtAnotherBrokerAndKeepsItsGroup() {
     Map<String, String> member = Map.of("consumerGroup", "running", "clientId", "c1");
     try (RemotingTestClient consumer = connect(ports.get(2))) {
@@ -396,6 +482,46 @@ class RemotingToolsTest {
     Predicate<Received> isFinal = answer -> answer.code() != ResponseCode.NOT_AVAILABLE.number();
     Received first = call.get();
     return isFinal.test(first) ? first : await().atMost(DEADLINE).until(call::get, isFinal);
+  }
+
+  /** Creates a team, and a topic in the second broker group to which it may only send. */
+  private static String topicWithoutSub(String team) {
+    String topic = team + "-halves";
+    admin.createTopic(
+        Topic.newBuilder().setTopic(topic).setType(TopicType.TRANSACTION).setQueues(1).build(),
+        List.of("g1"));
+    SecureSetup.createTeam(cluster, root, team, SHOP_SECRET);
+    admin.changeAccess(SecureSetup.rules(team, true, Action.SUB, "Topic:" + topic));
+    SecureSetup.awaitChanges(cluster, root);
+    return topic;
+  }
+
+  private static Channel asSdk(Channel channel, String user, String secret) {
+    var headers = new Metadata();
+    headers.put(Metadata.Key.of("x-mq-client-id", Metadata.ASCII_STRING_MARSHALLER), user);
+    return ClientInterceptors.intercept(
+        channel,
+        MetadataUtils.newAttachHeadersInterceptor(headers),
+        new Credentials(user, secret).signer(InstantSource.system()));
+  }
+
+  private static void sendHalf(Channel sdk, String topic, String id) {
+    var request = SendMessageRequest.newBuilder();
+    var half = request.addMessagesBuilder().setBody(ByteString.copyFromUtf8("salary"));
+    half.getTopicBuilder().setName(topic);
+    half.getSystemPropertiesBuilder()
+        .setMessageId(id)
+        .setMessageType(MessageType.TRANSACTION)
+        .getOrphanedTransactionRecoveryDurationBuilder()
+        .setSeconds(1);
+    eventually(
+        () ->
+            assertEquals(
+                Code.OK,
+                MessagingServiceGrpc.newBlockingStub(sdk)
+                    .sendMessage(request.build())
+                    .getStatus()
+                    .getCode()));
   }
 
   private static RemotingTestClient connect(int port) {

@@ -1,6 +1,7 @@
 package io.keelmq.broker.serve.rocketmq;
 
 import io.grpc.stub.StreamObserver;
+import io.keelmq.access.SenderMark;
 import io.keelmq.broker.serve.publish.OwnerSend;
 import io.keelmq.broker.serve.publish.SendRun;
 import io.keelmq.broker.serve.rocketmq.wire.CallerChecks;
@@ -13,6 +14,7 @@ import io.keelmq.broker.serve.rpc.HeldName;
 import io.keelmq.broker.serve.rpc.ReplyMapper;
 import io.keelmq.broker.serve.rpc.ServerContext;
 import io.keelmq.common.Observers;
+import io.keelmq.edge.guard.CallGuard;
 import io.keelmq.rocketmq.Caller;
 import io.keelmq.rocketmq.v2.Code;
 import io.keelmq.rocketmq.v2.Encoding;
@@ -57,6 +59,7 @@ public final class SendHandler {
   void send(SendMessageRequest request, StreamObserver<SendMessageResponse> observer) {
     var caller = new UnaryCaller<>(observer, SendHandler::failed);
     Caller from = Caller.current();
+    String user = CallGuard.CALLER.get();
     Optional<Status> refusal =
         CallerChecks.clientId(from.clientId()).or(() -> check(request.getMessagesList()));
     if (refusal.isPresent()) {
@@ -66,7 +69,7 @@ public final class SendHandler {
     topics.find(
         request.getMessages(0).getTopic(),
         from,
-        found -> send(request, from, found.layout(), caller),
+        found -> send(request, from, user, found.layout(), caller),
         caller::refuse);
   }
 
@@ -102,6 +105,7 @@ public final class SendHandler {
   private void send(
       SendMessageRequest request,
       Caller from,
+      String user,
       TopicLayout layout,
       UnaryCaller<SendMessageResponse> caller) {
     for (Message message : request.getMessagesList()) {
@@ -124,8 +128,14 @@ public final class SendHandler {
     var batch = new Batch(request.getMessagesList(), caller);
     for (int i = 0; i < request.getMessagesCount(); i++) {
       SendRequest send = translate(from, layout.topic(), request.getMessages(i));
-      OwnerSend.start(context, SendRun.of(send), batch.of(i));
+      OwnerSend.start(context, SendRun.of(send.getHalf() ? marked(send, user) : send), batch.of(i));
     }
+  }
+
+  private static SendRequest marked(SendRequest half, String user) {
+    SendRequest.Builder marked = half.toBuilder();
+    marked.getMessageBuilder().setSenderMark(SenderMark.of(user, half.getMessage().getMessageId()));
+    return marked.build();
   }
 
   public static SendRequest translate(Caller from, String topic, Message message) {

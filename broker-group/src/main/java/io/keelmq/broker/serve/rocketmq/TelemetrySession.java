@@ -1,5 +1,6 @@
 package io.keelmq.broker.serve.rocketmq;
 
+import io.grpc.Context;
 import io.grpc.SynchronizationContext;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
@@ -10,6 +11,8 @@ import io.keelmq.broker.serve.rocketmq.wire.ResourceChecks;
 import io.keelmq.broker.serve.rocketmq.wire.Statuses;
 import io.keelmq.broker.serve.rocketmq.wire.StoredMessages;
 import io.keelmq.broker.serve.rpc.HeldName;
+import io.keelmq.broker.serve.rpc.StoredRecord;
+import io.keelmq.edge.guard.CallGuard;
 import io.keelmq.rocketmq.Caller;
 import io.keelmq.rocketmq.Sdk;
 import io.keelmq.rocketmq.v2.ClientType;
@@ -364,7 +367,7 @@ public final class TelemetrySession
             return;
           }
           Message message = messages.get(0).build();
-          send(
+          TelemetryCommand command =
               TelemetryCommand.newBuilder()
                   .setStatus(Statuses.OK)
                   .setRecoverOrphanedTransactionCommand(
@@ -374,7 +377,10 @@ public final class TelemetrySession
                               new HeldHandle(
                                       held.get(), message.getSystemProperties().getMessageId())
                                   .transactionId()))
-                  .build());
+                  .build();
+          Context.current()
+              .withValue(CallGuard.CHECKED, StoredRecord.split(check.getRecord()).get(0).head())
+              .run(() -> send(command));
           heard.run();
         });
   }

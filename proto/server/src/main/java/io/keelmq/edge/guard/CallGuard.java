@@ -44,6 +44,13 @@ public final class CallGuard implements ServerInterceptor {
   /** The access key of the current call's user. Empty without users. */
   public static final Context.Key<String> CALLER = Context.keyWithDefault("keelmq-caller", "");
 
+  /**
+   * The stored half message, while a server sends its check to an SDK. The SDK's form of it has no
+   * place for its sender.
+   */
+  public static final Context.Key<io.keelmq.v1.Message> CHECKED =
+      Context.keyWithDefault("keelmq-checked", io.keelmq.v1.Message.getDefaultInstance());
+
   /** The identity in the certificate of the current call's connection. */
   public static final Context.Key<Optional<Identity>> CERTIFICATE =
       Context.keyWithDefault("keelmq-certificate", Optional.empty());

@@ -1,6 +1,7 @@
 package io.keelmq.edge.guard;
 
 import com.google.protobuf.ByteString;
+import io.keelmq.access.SenderMark;
 import io.keelmq.rocketmq.NameScope;
 import io.keelmq.rocketmq.v2.Digest;
 import io.keelmq.rocketmq.v2.DigestType;
@@ -94,7 +95,10 @@ record VisibleBodies(
     return !caller.isDeniedBodiesOf(found.getDeadLetterQueue().getTopic());
   }
 
-  /** The producer still gets id, keys and properties, by which it finds its transaction. */
+  /**
+   * The producer still gets id, keys and properties, by which it finds its transaction. The user
+   * who sent the message gets all of it.
+   */
   private Object checks(Object response) {
     if (response instanceof PublishResponse publish
         && publish.hasCheck()
@@ -105,6 +109,7 @@ record VisibleBodies(
     }
     if (response instanceof TelemetryCommand command
         && command.hasRecoverOrphanedTransactionCommand()
+        && !SenderMark.isOf(caller.name(), CallGuard.CHECKED.get())
         && isDenied(command.getRecoverOrphanedTransactionCommand().getMessage().getTopic())) {
       TelemetryCommand.Builder without = command.toBuilder();
       without
@@ -124,13 +129,17 @@ record VisibleBodies(
         .anyMatch(scope -> caller.isDeniedBodiesOf(scope.topic(topic.getName())));
   }
 
-  private static ByteString withoutBodies(ByteString records) {
+  private ByteString withoutBodies(ByteString records) {
     try (InputStream in = records.newInput();
         ByteString.Output out = ByteString.newOutput()) {
       for (Message next = Message.parseDelimitedFrom(in);
           next != null;
           next = Message.parseDelimitedFrom(in)) {
-        next.toBuilder().clearBody().clearGzip().build().writeDelimitedTo(out);
+        Message visible =
+            SenderMark.isOf(caller.name(), next)
+                ? next
+                : next.toBuilder().clearBody().clearGzip().build();
+        visible.writeDelimitedTo(out);
       }
       return out.toByteString();
     } catch (IOException e) {

@@ -70,9 +70,6 @@ public interface ClientDirectory {
 
   void onUnregister(LeaveListener listener);
 
-  /** Whether a producer or consumer has unregistered on a connection, open or not. */
-  boolean hasUnregistered(Connection connection);
-
   /** The open connections of a producer group at this broker. */
   List<Connection> localProducers(String producerGroup);
 

@@ -149,7 +149,6 @@ final class LocalClients {
     change(
         session(connection),
         session -> {
-          session.hasUnregistered = true;
           producerGroup.ifPresent(session.senderGroups::remove);
           announce(
               session,

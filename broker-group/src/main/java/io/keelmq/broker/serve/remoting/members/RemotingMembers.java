@@ -164,11 +164,6 @@ public final class RemotingMembers implements ClientDirectory {
   }
 
   @Override
-  public boolean hasUnregistered(Connection connection) {
-    return local.session(connection).hasUnregistered;
-  }
-
-  @Override
   public List<Connection> localProducers(String producerGroup) {
     return local.ofProducerGroup(producerGroup).stream().map(each -> each.connection).toList();
   }

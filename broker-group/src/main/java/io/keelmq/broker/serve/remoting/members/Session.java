@@ -74,7 +74,6 @@ final class Session {
   volatile Optional<Announced> announced = Optional.empty();
   volatile boolean isRegistered;
   volatile boolean isClosed;
-  volatile boolean hasUnregistered;
 
   /** Its part of the broker's limit. */
   int bytes;

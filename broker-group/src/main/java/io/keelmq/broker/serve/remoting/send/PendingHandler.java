@@ -4,6 +4,7 @@ import io.keelmq.access.Need;
 import io.keelmq.broker.serve.admin.HeldChanges;
 import io.keelmq.broker.serve.remoting.RemotingContext;
 import io.keelmq.broker.serve.remoting.RemotingErrors;
+import io.keelmq.broker.serve.rpc.HeldName;
 import io.keelmq.broker.serve.rpc.ServerContext;
 import io.keelmq.remoting.Answer;
 import io.keelmq.remoting.RemotingException;
@@ -32,15 +33,39 @@ record PendingHandler(RemotingContext context, Origins origins) {
     if (decision != COMMIT && decision != ROLLBACK) {
       throw illegal("commitOrRollback=" + decision + ": expected 0, 8 or 12");
     }
-    PendingHandle handle =
-        PendingHandle.ofTransactionId(request.text("transactionId"))
-            .orElseThrow(() -> illegal("transactionId does not come from a half message"));
+    return request
+        .find("transactionId")
+        .flatMap(PendingHandle::ofTransactionId)
+        .map(CompletableFuture::completedFuture)
+        .orElseGet(() -> byAddress(request))
+        .thenCompose(handle -> end(request, handle, decision == COMMIT));
+  }
+
+  /** The C++ client, and so Python's, does not keep the transaction id of a receipt. */
+  private CompletableFuture<PendingHandle> byAddress(Request request) {
+    HalfAddress address =
+        HalfAddress.parse(
+                request.number("commitLogOffset", -1), request.number("tranStateTableOffset", -1))
+            .orElseThrow(PendingHandler::noHalfMessage);
+    return HalfTopics.of(request.connection())
+        .find(context, address.topicHash())
+        .thenCompose(topic -> context.topic(topic.orElseThrow(PendingHandler::noHalfMessage)))
+        .thenApply(
+            layout -> {
+              ServerContext holder =
+                  context
+                      .groupOf(layout, address.queue())
+                      .orElseThrow(PendingHandler::noHalfMessage);
+              return new PendingHandle(
+                  layout.topic(), new HeldName(address.id(), holder.nameForIds()), "");
+            });
+  }
+
+  private CompletableFuture<Answer> end(Request request, PendingHandle handle, boolean commit) {
     request.permit().require(Need.topic(handle.topic(), Action.PUB));
     ServerContext holder = holder(handle);
     return RemotingErrors.<EndTransactionResponse>future(
-            done ->
-                HeldChanges.endTransaction(
-                    holder, handle.topic(), handle.held(), decision == COMMIT, done))
+            done -> HeldChanges.endTransaction(holder, handle.topic(), handle.held(), commit, done))
         .thenApply(ended -> Answer.OK);
   }
 
@@ -62,6 +87,11 @@ record PendingHandler(RemotingContext context, Origins origins) {
         .first()
         .holder(handle.held())
         .orElseThrow(() -> illegal("the broker group of the message is not known"));
+  }
+
+  private static RemotingException noHalfMessage() {
+    return illegal(
+        "neither transactionId nor commitLogOffset and tranStateTableOffset name a half message: keep a producer running that answers its check");
   }
 
   private static RemotingException illegal(String why) {

@@ -4,6 +4,7 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import com.google.protobuf.ByteString;
 import io.keelmq.access.Need;
+import io.keelmq.access.SenderMark;
 import io.keelmq.broker.serve.publish.TransactionChecks;
 import io.keelmq.broker.serve.remoting.RemotingContext;
 import io.keelmq.broker.serve.remoting.members.ClientDirectory;
@@ -91,6 +92,7 @@ record ProducerGroupChecks(RemotingContext context, ClientDirectory members, Oth
               producer,
               check,
               permit.get().mayGetBodyFrom(check.getTopic())
+                      || SenderMark.isOf(permit.get().user(), record.head())
                   ? record
                   : new StoredRecord(record.head(), ByteString.EMPTY))) {
         return true;
@@ -153,15 +155,30 @@ record ProducerGroupChecks(RemotingContext context, ClientDirectory members, Oth
             "__transactionId__",
             handle.transactionId()));
 
+    HalfAddress address = addressOf(handle);
     return producer.sendOneway(
         RequestCode.CHECK_TRANSACTION,
         Map.of(
-            "commitLogOffset", Long.toString(MessageAddress.PENDING),
-            "tranStateTableOffset", "0",
+            "commitLogOffset", Long.toString(address.commitLogOffset()),
+            "tranStateTableOffset", Long.toString(address.queueOffset()),
             "msgId", record.head().getMessageId(),
-            "offsetMsgId", storeHost.messageId(MessageAddress.PENDING),
+            "offsetMsgId", storeHost.messageId(address.commitLogOffset()),
             "transactionId", handle.transactionId()),
         message.bytes());
+  }
+
+  /**
+   * Names no message if this broker does not know the queues yet. The transaction id still does.
+   */
+  private HalfAddress addressOf(PendingHandle handle) {
+    String group =
+        handle.held().group().isEmpty() ? context.groups().first() : handle.held().group();
+    return context
+        .groups()
+        .topic(handle.topic())
+        .flatMap(layout -> layout.queuesOf(group).stream().findFirst())
+        .map(queue -> HalfAddress.of(handle.topic(), queue, handle.held().id()))
+        .orElseGet(() -> new HalfAddress(MessageAddress.PENDING, 0));
   }
 
   /** Each check of a message begins with the next one, because a producer may never decide. */

@@ -3,6 +3,7 @@ package io.keelmq.broker.serve.remoting.send;
 import com.google.common.hash.Hasher;
 import com.google.common.hash.Hashing;
 import com.google.protobuf.ByteString;
+import io.keelmq.access.SenderMark;
 import io.keelmq.broker.serve.publish.SendRun;
 import io.keelmq.broker.serve.remoting.message.Compression;
 import io.keelmq.broker.serve.remoting.message.Delays;
@@ -99,6 +100,7 @@ record Send(
       record.removeProperties(MessageProperties.DELAY_LEVEL);
     } else if (retryingGroup.isEmpty() && isHalf(whole)) {
       first.setHalf(true).setFirstCheckMillis(firstCheckMillis(whole));
+      record.setSenderMark(SenderMark.of(request.permit().user(), record.getMessageId()));
       record.setProducerGroup(
           request
               .scope()

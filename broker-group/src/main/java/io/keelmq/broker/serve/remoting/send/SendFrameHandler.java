@@ -62,6 +62,7 @@ final class SendFrameHandler implements Handler {
             topics.origins()::nextText);
     if (send.first().getHalf()) {
       checks.register(request, send.message().getProducerGroup());
+      HalfTopics.of(connection).add(send.topic());
     }
     var call = new Call(request, producer.calls, storeHost(producer, connection));
     producer.order.startInOrder(
@@ -197,6 +198,9 @@ final class SendFrameHandler implements Handler {
                 send.message().getMessageId());
         if (send.first().getHalf()) {
           fields.put("transactionId", handle.transactionId());
+          var address = HalfAddress.of(send.topic(), stored.getQueue(), handle.held().id());
+          fields.put("msgId", storeHost.messageId(address.commitLogOffset()));
+          fields.put("queueOffset", Long.toString(address.queueOffset()));
         } else {
           fields.put("recallHandle", handle.recallHandle());
         }

@@ -42,6 +42,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import java.util.zip.DeflaterOutputStream;
 import java.util.zip.GZIPOutputStream;
 import net.jpountz.lz4.LZ4FrameOutputStream;
@@ -455,6 +456,37 @@ class RemotingSendsTest {
   }
 
   @Test
+  void aTransactionEndsByItsAddressAtAnyBroker() throws IOException {
+    List<Received> halves =
+        Stream.of("here", "rolled back", "elsewhere")
+            .map(body -> atFollower.call(SEND, fields("UNIQ_KEY=A;TRAN_MSG=true"), body))
+            .toList();
+
+    assertEquals(0, endByAddress(atFollower, halves.get(0), 8).code());
+    assertEquals(0, endByAddress(atFollower, halves.get(1), 12).code());
+    assertEquals(0, endByAddress(atLeader, halves.get(2), 8).code());
+
+    assertEquals(List.of("here", "elsewhere"), bodies());
+    assertTrue(endByAddress(atLeader, halves.get(1), 8).remark().contains("rolled back before"));
+    assertTrue(
+        endByAddress(atLeader, atLeader.call(SEND, fields(""), "plain"), 8)
+            .remark()
+            .contains("name a half message"));
+  }
+
+  @Test
+  void aCheckIsAnsweredByItsAddress() throws IOException {
+    place(atFollower.call(SEND, fields("UNIQ_KEY=A;TRAN_MSG=true"), "checked"));
+    passTime(Limits.FIRST_CHECK_MILLIS);
+    var answer = new HashMap<>(atFollower.request(39).fields());
+    answer.putAll(Map.of("transactionId", "A", "commitOrRollback", "8"));
+
+    assertEquals(0, atFollower.call(37, answer).code());
+
+    assertEquals(List.of("checked"), bodies());
+  }
+
+  @Test
   void aCheckStaysInItsNamespace() {
     String heartbeat =
         "{\"clientID\":\"c\",\"producerDataSet\":[{\"groupName\":\"" + topic + "\"}]}";
@@ -621,6 +653,22 @@ class RemotingSendsTest {
             Map.of(
                 "transactionId", half.field("transactionId"), "commitOrRollback", "" + decision));
     assertEquals(0, answer.code(), answer::toString);
+  }
+
+  /** As the C++ client does. */
+  private static Received endByAddress(RemotingTestClient client, Received half, int decision) {
+    long commitLogOffset = Long.parseLong(half.field("msgId").substring(16), 16);
+    return client.call(
+        37,
+        Map.of(
+            "transactionId",
+            "",
+            "commitLogOffset",
+            "" + commitLogOffset,
+            "tranStateTableOffset",
+            half.field("queueOffset"),
+            "commitOrRollback",
+            "" + decision));
   }
 
   private List<String> bodies() throws IOException {

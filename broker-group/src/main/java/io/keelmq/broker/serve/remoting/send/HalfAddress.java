@@ -1,0 +1,69 @@
+package io.keelmq.broker.serve.remoting.send;
+
+import com.google.common.hash.Hashing;
+import io.keelmq.broker.serve.remoting.message.MessageAddress;
+import io.keelmq.broker.state.model.HeldId;
+import java.util.Optional;
+
+/**
+ * The two numbers that every client repeats when it ends a transaction. Immutable.
+ *
+ * @param commitLogOffset a {@link MessageAddress} in a queue that no retry topic has. It has the
+ *     high half of the topic's hash, and in place of an offset a queue and the position in the log
+ *     entry
+ * @param queueOffset the log index, then the low half of the hash. It returns as {@code
+ *     tranStateTableOffset}
+ */
+record HalfAddress(long commitLogOffset, long queueOffset) {
+
+  private static final int NO_RETRY_QUEUE = 1_023;
+  private static final int POSITION_BITS = 26;
+  private static final int HALF_HASH_BITS = 16;
+  private static final int HALF_HASH_MASK = (1 << HALF_HASH_BITS) - 1;
+
+  /**
+   * @param queue any queue of the topic in the broker group that has the message
+   */
+  static HalfAddress of(String topic, int queue, HeldId id) {
+    int hash = hash(topic);
+    var address =
+        new MessageAddress(
+            true,
+            hash >>> HALF_HASH_BITS,
+            NO_RETRY_QUEUE,
+            ((long) queue << POSITION_BITS) | id.position());
+    return new HalfAddress(
+        address.commitLogOffset(), (id.logIndex() << HALF_HASH_BITS) | (hash & HALF_HASH_MASK));
+  }
+
+  /** Empty if the numbers are not those of a half message. */
+  static Optional<HalfAddress> parse(long commitLogOffset, long queueOffset) {
+    return MessageAddress.parse(commitLogOffset)
+        .filter(address -> address.retry() && address.queue() == NO_RETRY_QUEUE && queueOffset > 0)
+        .map(address -> new HalfAddress(commitLogOffset, queueOffset));
+  }
+
+  /**
+   * Brokers of all versions must compute the same. Similar names have equal hash codes too often.
+   */
+  static int hash(String topic) {
+    return Hashing.murmur3_32_fixed().hashUnencodedChars(topic).asInt();
+  }
+
+  int topicHash() {
+    return (address().topicHash() << HALF_HASH_BITS) | (int) (queueOffset & HALF_HASH_MASK);
+  }
+
+  int queue() {
+    return (int) (address().lowOffset() >>> POSITION_BITS);
+  }
+
+  HeldId id() {
+    return new HeldId(
+        queueOffset >>> HALF_HASH_BITS, (int) (address().lowOffset() & ((1 << POSITION_BITS) - 1)));
+  }
+
+  private MessageAddress address() {
+    return MessageAddress.parse(commitLogOffset).orElseThrow();
+  }
+}
