@@ -1,10 +1,8 @@
 package io.keelmq.broker.serve.remoting.consume;
 
 import io.keelmq.broker.serve.remoting.RemotingContext;
-import io.keelmq.broker.serve.remoting.RemotingErrors;
 import io.keelmq.broker.serve.remoting.members.ClientDirectory;
 import io.keelmq.broker.serve.remoting.members.Member;
-import io.keelmq.broker.serve.rpc.RpcError;
 import io.keelmq.broker.state.model.FilterText;
 import io.keelmq.remoting.Answer;
 import io.keelmq.remoting.Connection;
@@ -117,11 +115,8 @@ final class Pulls {
 
   private Query query(Request request, int flags) {
     ConsumedQueue at = ConsumedQueue.of(request);
-    int maxMessages = request.smallNumber("maxMsgNums");
-    if (maxMessages < 1) {
-      throw RemotingErrors.of(
-          RpcError.invalid("maxMsgNums=" + maxMessages + ": expected 1 or more"));
-    }
+    // Go's pull consumer asks for 0 by default, and RocketMQ always returns the first message.
+    int maxMessages = Math.max(1, request.smallNumber("maxMsgNums"));
     long maxBytes = request.number("maxMsgBytes", 0);
     long waitMillis = (flags & MAY_WAIT) == 0 ? 0 : request.number("suspendTimeoutMillis", 0);
 

@@ -30,6 +30,11 @@ public final class MessageProperties {
   public static final String SOURCE_TOPIC = "RETRY_TOPIC";
   public static final String SOURCE_ID = "ORIGIN_MESSAGE_ID";
 
+  /** Java clients of version 5 drop the trace of a message that lacks it. */
+  public static final String REGION = "MSG_REGION";
+
+  public static final String DEFAULT_REGION = "DefaultRegion";
+
   /** The number of properties that did not fit. */
   static final String OMITTED = "KEELMQ_OMITTED_PROPERTIES";
 

@@ -83,6 +83,7 @@ public final class MessageWriter {
     Map<String, String> properties = MessageProperties.of(head);
     properties.putAll(added);
     properties.put(MessageProperties.CLUSTER, cluster);
+    properties.put(MessageProperties.REGION, MessageProperties.DEFAULT_REGION);
     if (!placement.sourceTopic().isEmpty()) {
       properties.put(MessageProperties.SOURCE_TOPIC, placement.sourceTopic());
       properties.putIfAbsent(MessageProperties.SOURCE_ID, head.getMessageId());

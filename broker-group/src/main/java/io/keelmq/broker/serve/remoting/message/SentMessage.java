@@ -105,6 +105,7 @@ public record SentMessage(int flag, Map<String, String> properties, ByteString b
           MessageProperties.DELAY_MILLIS,
           MessageProperties.DELIVER_AT,
           MessageProperties.BORN_HOST,
+          MessageProperties.REGION,
           MessageProperties.CLUSTER -> {
         // They direct this one send, or are added again at delivery.
       }

@@ -7,6 +7,7 @@ import io.keelmq.broker.serve.publish.SendRun;
 import io.keelmq.broker.serve.remoting.RemotingContext;
 import io.keelmq.broker.serve.remoting.RemotingErrors;
 import io.keelmq.broker.serve.remoting.message.MessageAddress;
+import io.keelmq.broker.serve.remoting.message.MessageProperties;
 import io.keelmq.broker.serve.remoting.message.StoreHost;
 import io.keelmq.broker.serve.rpc.HeldName;
 import io.keelmq.broker.state.model.Limits;
@@ -188,7 +189,7 @@ final class SendFrameHandler implements Handler {
           Long.toString(Math.max(0, chains.offsetOf(stored.getQueue(), stored.getOffset()))));
       fields.put("msgId", offsetIds(send, stored));
       // Clients before 5.0 write traces only for sends whose answer has a region.
-      fields.put("MSG_REGION", "DefaultRegion");
+      fields.put(MessageProperties.REGION, MessageProperties.DEFAULT_REGION);
       fields.put("TRACE_ON", "true");
       if (!stored.getHeldId().isEmpty()) {
         var handle =

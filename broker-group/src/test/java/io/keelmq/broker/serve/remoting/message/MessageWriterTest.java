@@ -69,6 +69,7 @@ class MessageWriterTest {
                 "__SHARDINGKEY", "customer-7",
                 "region", "north",
                 "CLUSTER", "c",
+                "MSG_REGION", "DefaultRegion",
                 "RETRY_TOPIC", "orders",
                 "ORIGIN_MESSAGE_ID", "A1")),
         read);
@@ -83,7 +84,17 @@ class MessageWriterTest {
             .putProperties("b", "y");
 
     assertEquals(
-        Map.of("UNIQ_KEY", "A1", "b", "y", "CLUSTER", "c", MessageProperties.OMITTED, "1"),
+        Map.of(
+            "UNIQ_KEY",
+            "A1",
+            "b",
+            "y",
+            "CLUSTER",
+            "c",
+            "MSG_REGION",
+            "DefaultRegion",
+            MessageProperties.OMITTED,
+            "1"),
         written("orders", record, FIRST).properties());
   }
 

@@ -377,7 +377,8 @@ class RemotingSendsTest {
     assertEquals(
         MessageProperties.parse(
             wire(
-                "UNIQ_KEY=A;TAGS=paid;KEYS=k1 k2;__SHARDINGKEY=c7;region=north;CLUSTER=DefaultCluster")),
+                "UNIQ_KEY=A;TAGS=paid;KEYS=k1 k2;__SHARDINGKEY=c7;region=north;"
+                    + "CLUSTER=DefaultCluster;MSG_REGION=DefaultRegion")),
         read.properties());
   }
 
