@@ -39,13 +39,13 @@ final class Operator {
         .untilAsserted(check);
   }
 
-  /** A new broker group raises its feature level only after it has started. This waits for that. */
+  
   static void addGroup(Admin admin, String group, String node) {
     admin.addBrokerGroup(group, List.of(node), 1, DEADLINE);
-    awaitHighestLevel(admin, group);
+    
   }
 
-  /** A cluster of processes is ready before it has all features. */
+  
   static void awaitHighestLevel(Admin admin, String group) {
     await().atMost(DEADLINE).until(() -> hasHighestLevel(admin, group));
   }

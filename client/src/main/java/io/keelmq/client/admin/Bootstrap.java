@@ -1,5 +1,8 @@
 package io.keelmq.client.admin;
 
+import io.keelmq.client.GroupLevels;
+import java.util.concurrent.locks.LockSupport;
+import java.util.Collection;
 import io.grpc.MethodDescriptor;
 import io.keelmq.client.ClusterStatus;
 import io.keelmq.client.InitResult;
@@ -42,7 +45,8 @@ public final class Bootstrap {
   /** Leaves higher numbers, which the group assigns to replicas that join later. */
   static final int LAST_INCARNATION = 2_000_000_000;
 
-  private static final SecureRandom RANDOM = new SecureRandom();
+  private static final long POLL_NANOS = Duration.ofMillis(100).toNanos();
+private static final SecureRandom RANDOM = new SecureRandom();
 
   private final ClientCore core;
   private final String group;
@@ -89,13 +93,7 @@ public final class Bootstrap {
                   found == 0 ? core.routes().problem() : ""));
     }
     List<ReplicaRoute> members = members();
-    Map<ReplicaRoute, ReplicaStatus> statuses = new LinkedHashMap<>();
-    onAll(
-            members,
-            AdminGrpc.getGetReplicaStatusMethod(),
-            GetReplicaStatusRequest.getDefaultInstance(),
-            deadlineNanos)
-        .forEach(statuses::put);
+    Map<ReplicaRoute, ReplicaStatus> statuses = statuses(members, deadlineNanos);
     ReplicaPlan written = writtenPlan(statuses);
     List<ReplicaRoute> empty =
         members.stream().filter(member -> !statuses.get(member).hasPlan()).toList();
@@ -104,7 +102,11 @@ public final class Bootstrap {
             .filter(member -> statuses.get(member).getRole() == ReplicaRole.UNINITIALIZED)
             .toList();
     if (idle.isEmpty()) {
-      return new InitResult(written, true, false);
+      if (statuses.values().stream().allMatch(status -> GroupLevels.now(status) == 1)) {
+// An earlier run may have ended while it waited.
+awaitLevel(members, deadlineNanos);
+}
+return new InitResult(written, true, false);
     }
     boolean someStarted = idle.size() < members.size();
     if (someStarted && !empty.isEmpty()) {
@@ -121,8 +123,28 @@ public final class Bootstrap {
         AdminGrpc.getStartReplicaMethod(),
         StartReplicaRequest.newBuilder().setClusterId(plan.getClusterId()).build(),
         deadlineNanos);
-    return new InitResult(plan, false, written != null);
+    awaitLevel(members, deadlineNanos);
+return new InitResult(plan, false, written != null);
   }
+
+/** A group begins at level 1, and refuses most features until its leader has raised the level. */
+private void awaitLevel(List<ReplicaRoute> members, long deadlineNanos) {
+while (true) {
+Collection<ReplicaStatus> all = statuses(members, deadlineNanos).values();
+int reached = all.stream().mapToInt(GroupLevels::now).min().orElseThrow();
+int supported = all.stream().mapToInt(GroupLevels::most).min().orElseThrow();
+if (reached >= supported) { return; }
+// The last poll needs time for its answers too.
+if (deadlineNanos - core.loop().nanoTime() < 2 * POLL_NANOS) {
+throw new Unavailable(Code.NOT_INITIALIZED, "group %s has started, but has feature level %d, expected %d; check with `keelmq doctor` that its brokers reach each other, and run this again".formatted(group, reached, supported));
+}
+LockSupport.parkNanos(POLL_NANOS);
+}
+}
+
+private Map<ReplicaRoute, ReplicaStatus> statuses(List<ReplicaRoute> members, long deadlineNanos) {
+return onAll(members, AdminGrpc.getGetReplicaStatusMethod(), GetReplicaStatusRequest.getDefaultInstance(), deadlineNanos);
+}
 
   private boolean isWhole(RouteTable table) {
     return table.group(group).map(this::reported).orElse(0L) >= replicas;
