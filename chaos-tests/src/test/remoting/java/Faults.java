@@ -7,6 +7,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
+import org.apache.rocketmq.client.ClientConfig;
 import org.apache.rocketmq.client.consumer.DefaultMQPushConsumer;
 import org.apache.rocketmq.client.consumer.listener.ConsumeConcurrentlyContext;
 import org.apache.rocketmq.client.consumer.listener.ConsumeConcurrentlyStatus;
@@ -53,6 +54,11 @@ final class Faults implements TransactionListener {
     void send(int number) throws InterruptedException;
   }
 
+  /** Starts the consumers, before the first send. */
+  interface Consumers {
+    void start(Faults program) throws Exception;
+  }
+
   private Faults(String nameServers, String prefix) {
     this.nameServers = nameServers;
     this.prefix = prefix;
@@ -61,9 +67,18 @@ final class Faults implements TransactionListener {
   }
 
   public static void main(String[] args) {
+    run(
+        args,
+        program -> {
+          program.concurrentConsumer().start();
+          program.orderlyConsumer().start();
+        });
+  }
+
+  static void run(String[] args, Consumers consumers) {
     int exitCode = 0;
     try {
-      new Faults(args[0], args[1]).run();
+      new Faults(args[0], args[1]).run(consumers);
     } catch (Exception e) {
       e.printStackTrace();
       exitCode = 2;
@@ -72,14 +87,14 @@ final class Faults implements TransactionListener {
     Runtime.getRuntime().halt(exitCode);
   }
 
-  private void run() throws Exception {
+  private void run(Consumers consumers) throws Exception {
     transactions.setTransactionListener(this);
     for (DefaultMQProducer each : List.of(producer, transactions)) {
-      each.setNamesrvAddr(nameServers);
+
       each.setSendMsgTimeout(TIMEOUT_MILLIS);
-      Scenario.withTimeout(each, TIMEOUT_MILLIS).start();
+      configured(each).start();
     }
-    startConsumers();
+    consumers.start(this);
     List<Thread> lanes =
         List.of(
             every(50, this::normal),
@@ -102,10 +117,17 @@ final class Faults implements TransactionListener {
     }
   }
 
-  private void startConsumers() throws Exception {
+  boolean isStopping() {
+    return stopping;
+  }
+
+  DefaultMQPushConsumer concurrentConsumer() throws Exception {
     DefaultMQPushConsumer push = consumer("push", "normal", "delay", "transaction");
     push.registerMessageListener((MessageListenerConcurrently) this::consume);
-    push.start();
+    return push;
+  }
+
+  DefaultMQPushConsumer orderlyConsumer() throws Exception {
     DefaultMQPushConsumer orderly = consumer("fifo", "fifo");
     orderly.registerMessageListener(
         (MessageListenerOrderly)
@@ -113,16 +135,25 @@ final class Faults implements TransactionListener {
               messages.forEach(message -> got("orderly", message));
               return ConsumeOrderlyStatus.SUCCESS;
             });
-    orderly.start();
+    return orderly;
   }
 
-  private DefaultMQPushConsumer consumer(String group, String... topics) throws Exception {
-    var consumer = new DefaultMQPushConsumer(prefix + "-" + group);
-    consumer.setNamesrvAddr(nameServers);
+  DefaultMQPushConsumer consumer(String group, String... topics) throws Exception {
+    var consumer = new DefaultMQPushConsumer(name(group));
     for (String topic : topics) {
-      consumer.subscribe(prefix + "-" + topic, "*");
+      consumer.subscribe(name(topic), "*");
     }
-    return Scenario.withTimeout(consumer, TIMEOUT_MILLIS);
+    return configured(consumer);
+  }
+
+  <T extends ClientConfig> T configured(T client) throws ReflectiveOperationException {
+    client.setNamesrvAddr(nameServers);
+    return Scenario.withTimeout(client, TIMEOUT_MILLIS);
+  }
+
+  /** The whole name of a topic or a group. */
+  String name(String ending) {
+    return prefix + "-" + ending;
   }
 
   /** A message that must be retried is not reported before, so a lost retry is a lost message. */
@@ -232,7 +263,7 @@ final class Faults implements TransactionListener {
   }
 
   private Message message(String topic, String key) {
-    return new Message(prefix + "-" + topic, key.getBytes(StandardCharsets.UTF_8));
+    return new Message(name(topic), key.getBytes(StandardCharsets.UTF_8));
   }
 
   /** Prints the outcome, and returns whether the send succeeded. */

@@ -7,6 +7,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeMap;
 
 /**
  * The calls and messages that a program of {@code src/test/sdk/README.md} has reported, in its
@@ -73,6 +74,8 @@ public final class SdkHistory {
   private final Set<String> committed = new HashSet<>();
   private final Set<String> got = new HashSet<>();
   private final Map<String, Long> latest = new HashMap<>();
+  private final Readers readers = new Readers();
+  private final Map<String, Long> restarts = new TreeMap<>();
   private long sent;
   private long failed;
   private final List<String> rest = new ArrayList<>();
@@ -86,6 +89,12 @@ public final class SdkHistory {
               words[1], words[2], Long.parseLong(words[3]), Long.parseLong(words[4]), failure));
     } else if (words.length == GOT_WORDS && words[0].equals("got")) {
       add(new Got(words[1], words[2], Long.parseLong(words[3])));
+    } else if (words.length == 2 && words[0].equals("reader")) {
+      readers.add(words[1]);
+    } else if (words.length == 3 && words[0].equals("read")) {
+      readers.read(words[1], words[2]);
+    } else if (words.length == 2 && words[0].equals("restart")) {
+      restarts.merge(words[1], 1L, Long::sum);
     } else {
       rest.add(line);
     }
@@ -98,6 +107,7 @@ public final class SdkHistory {
     }
     if (call.isSend() && call.isOk()) {
       sent++;
+      readers.acknowledged(call.key());
     } else if (call.isSend()) {
       failed++;
     } else if (call.isOk() && call.kind().equals("commit")) {
@@ -170,7 +180,17 @@ public final class SdkHistory {
   }
 
   synchronized boolean isDrained() {
-    return owed.isEmpty();
+    return owed.isEmpty() && readers.haveAll();
+  }
+
+  /** See {@link Readers#misses}. */
+  synchronized List<String> misses() {
+    return readers.misses();
+  }
+
+  /** How often each consumer has restarted. */
+  synchronized Map<String, Long> restarts() {
+    return new TreeMap<>(restarts);
   }
 
   /** The number of successful sends of this kind that began after a time. */

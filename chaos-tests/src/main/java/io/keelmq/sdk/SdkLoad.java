@@ -4,7 +4,6 @@ import io.keelmq.client.HeldMessage;
 import io.keelmq.client.KeelClient;
 import io.keelmq.common.Json;
 import io.keelmq.local.LocalCluster;
-import io.keelmq.local.ReachedLevels;
 import io.keelmq.local.Waiting;
 import io.keelmq.sdk.SdkHistory.Call;
 import io.keelmq.sdk.SdkVerdict.Outage;
@@ -72,7 +71,6 @@ public final class SdkLoad implements AutoCloseable {
           "delay", TopicType.DELAY,
           "transaction", TopicType.TRANSACTION);
 
-  private static final String FIRST_GROUP = "g0";
   private static final int QUEUES = 4;
   private static final int SENDS_OF_A_KIND = 10;
   private static final int MAX_OPEN_TRANSACTIONS = 1_000;
@@ -105,10 +103,18 @@ public final class SdkLoad implements AutoCloseable {
       return new Client(version.clientName(), Optional.empty(), version.program("Faults"));
     }
 
-    /** The client with a name of {@code scripts/chaos}. */
-    public static Client named(String name) throws IOException, InterruptedException {
+    /**
+     * The client with a name of {@code scripts/chaos}.
+     *
+     * @param allConsumers whether a Remoting client runs four kinds of consumer that restart
+     */
+    public static Client named(String name, boolean allConsumers)
+        throws IOException, InterruptedException {
       if (isRemoting(name)) {
-        return of(RemotingJava.of(name).orElseThrow());
+        RemotingJava version = RemotingJava.of(name).orElseThrow();
+        return allConsumers
+            ? new Client(name, Optional.empty(), version.program("AllConsumers"))
+            : of(version);
       }
       return name.equals(OWN) ? own() : of(Toolchain.valueOf(name.toUpperCase(Locale.ROOT)));
     }
@@ -183,11 +189,8 @@ public final class SdkLoad implements AutoCloseable {
   /** Creates the topics and the FIFO group of a program. Its name ends with that of the client. */
   public void createTopics(String name, Client kind) {
     if (isRemoting(name)) {
-      // A new group raises its level after it has started, and offsets need the highest one.
-      ReachedLevels.await(client, WITHIN);
-      TOPICS
-          .keySet()
-          .forEach(topic -> createTopic(prefix(name) + "-" + topic, TopicType.MIXED, FIRST_GROUP));
+
+      TOPICS.keySet().forEach(topic -> createTopic(prefix(name) + "-" + topic, TopicType.MIXED));
       return;
     }
     TOPICS.forEach((topic, type) -> createTopic(name + "-" + topic, type));
@@ -357,14 +360,12 @@ public final class SdkLoad implements AutoCloseable {
   }
 
   /** Begins the names of a program's topics and groups. A hyphen ends it, and dots are invalid. */
-  private static String prefix(String program) {
+  public static String prefix(String program) {
     return program.replaceAll("[-.]", "");
   }
 
-  /**
-   * @param groups none: all
-   */
-  private void createTopic(String topic, TopicType type, String... groups) {
+  /** Spreads it over all broker groups. */
+  private void createTopic(String topic, TopicType type) {
     client
         .admin()
         .createTopic(
@@ -379,7 +380,7 @@ public final class SdkLoad implements AutoCloseable {
                         ? Deduplication.DEDUPLICATION_ON
                         : Deduplication.DEDUPLICATION_DEFAULT)
                 .build(),
-            List.of(groups));
+            List.of());
     topics.add(topic);
   }
 }

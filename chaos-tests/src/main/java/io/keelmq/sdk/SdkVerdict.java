@@ -50,6 +50,7 @@ public final class SdkVerdict {
   private final Map<String, Long> begun = new HashMap<>();
   private final long[] deliveries = new long[PAUSES.length];
   private final List<String> notFound;
+  private final Json restarts = new Json();
   private long slowestMillis;
   private long slowestDeliveryMillis;
   private long pushedAgain;
@@ -74,6 +75,8 @@ public final class SdkVerdict {
       }
     }
     history.owed().forEach(key -> broken.add("sent and never delivered: " + key));
+    broken.addAll(history.misses());
+    history.restarts().forEach(restarts::put);
     notFound = got.stream().filter(key -> !stored.containsKey(key)).sorted().toList();
     recalled.retainAll(got);
     recalled.forEach(key -> broken.add("recalled and delivered: " + key));
@@ -219,6 +222,7 @@ public final class SdkVerdict {
         .put("calls", called)
         .put("failed", failed)
         .put("pushed_again", pushedAgain)
+        .put("consumer_restarts", restarts)
         .put("slowest_send_ms", slowestMillis)
         .putNumbers(
             "sends_up_to_100_300_1000_2000_3000_5000_more_ms",

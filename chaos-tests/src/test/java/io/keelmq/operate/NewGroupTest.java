@@ -2,10 +2,10 @@ package io.keelmq.operate;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import io.keelmq.client.doctor.OpsPage;
 import io.keelmq.embedded.TestCluster;
 import io.keelmq.embedded.TestClusters;
 import io.keelmq.local.Node;
-import io.keelmq.client.doctor.OpsPage;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
@@ -28,7 +28,10 @@ class NewGroupTest {
   private static void assertHighestLevel(TestCluster cluster) {
     for (Node broker : cluster.brokers()) {
       var page = new OpsPage(cluster.metrics(broker).text().lines().toList(), 0, 0);
-      assertEquals(page.sum("keelmq_feature_level_supported").orElseThrow(), page.sum("keelmq_feature_level").orElseThrow(), broker.id());
+      assertEquals(
+          page.sum("keelmq_feature_level_supported").orElseThrow(),
+          page.sum("keelmq_feature_level").orElseThrow(),
+          broker.id());
     }
   }
 }

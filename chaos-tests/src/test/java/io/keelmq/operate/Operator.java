@@ -39,13 +39,10 @@ final class Operator {
         .untilAsserted(check);
   }
 
-  
   static void addGroup(Admin admin, String group, String node) {
     admin.addBrokerGroup(group, List.of(node), 1, DEADLINE);
-    
   }
 
-  
   static void awaitHighestLevel(Admin admin, String group) {
     await().atMost(DEADLINE).until(() -> hasHighestLevel(admin, group));
   }

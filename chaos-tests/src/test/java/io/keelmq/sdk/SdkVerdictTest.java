@@ -1,6 +1,7 @@
 package io.keelmq.sdk;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.keelmq.chaos.report.Episode;
@@ -195,6 +196,33 @@ class SdkVerdictTest {
                         .stream())
             .map(SdkHistory.Call::kind)
             .collect(Collectors.joining(" ")));
+  }
+
+  @Test
+  void reportsAMessageThatOnlyOneReaderMisses() {
+    history.line("reader\tbroadcast");
+    history.line("reader\tassigning");
+    history.line("read\tassigning\tnormal-0");
+    call("send-normal", "normal-0", "ok").got("push", "normal-0");
+    call("send-normal", "normal-1", "failed");
+
+    assertEquals(
+        List.of("the broadcast consumer missed 1 acknowledged messages, such as [normal-0]"),
+        broken(Map.of()));
+    assertFalse(history.isDrained());
+
+    history.line("read\tbroadcast\tnormal-0");
+    assertEquals(List.of(), broken(Map.of()));
+    assertTrue(history.isDrained());
+  }
+
+  @Test
+  void doesNotCountAReaderForTheConsumerGroup() {
+    history.line("reader\tbroadcast");
+    call("send-normal", "normal-0", "ok");
+    history.line("read\tbroadcast\tnormal-0");
+
+    assertEquals(List.of("sent and never delivered: normal-0"), broken(Map.of()));
   }
 
   @Test

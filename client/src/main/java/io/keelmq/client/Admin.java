@@ -636,11 +636,13 @@ public final class Admin {
    *
    * @param replicas 1, 3 or 5
    * @param timeout for the whole operation
-   * @return when every replica has the highest feature level that all support; {@code alreadyInitialized} if all had started before
+   * @return when every replica has the highest feature level that all support; {@code
+   *     alreadyInitialized} if all had started before
    * @throws RequestRejected PRECONDITION_FAILED: some replicas have started and another is empty,
    *     or their plans differ; IDENTITY_MISMATCH: a replica is not in the plan or belongs to
    *     another cluster
-   * @throws Unavailable too few replicas are reported, one does not answer, or the level does not rise; run it again
+   * @throws Unavailable too few replicas are reported, one does not answer, or the level does not
+   *     rise; run it again
    */
   public InitResult initGroup(String group, int replicas, Duration timeout) {
     return new Bootstrap(core, group, replicas, List.of(), Optional.empty()).run(timeout);

@@ -127,6 +127,7 @@ public final class Drills {
       case CONSUMERS -> ConsumeChaos.run(options, this, progress);
       case POWER_LOSS -> new PowerLoss(options, this, progress).run();
       case DAMAGE -> new DamageRounds(options, this, progress).run();
+      case BIT_FLIP -> new BitFlips(options, progress).run();
       case FULL_DISK, FAILING_DISK -> new DiskRounds(drill, options, progress).run();
       case FAILPOINTS -> new FailpointRounds(options, this, progress).run();
       case MEMBERS -> new MemberKills(options, progress).run();

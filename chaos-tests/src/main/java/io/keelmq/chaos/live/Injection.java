@@ -208,7 +208,7 @@ final class Injection {
     Collections.shuffle(groups, random);
     for (String topic : bed.load().topics()) {
       if (bed.clientNames().stream()
-          .anyMatch(client -> !SdkLoad.isRemoting(client) && topic.startsWith(client + "-"))) {
+          .anyMatch(client -> topic.startsWith(SdkLoad.prefix(client) + "-"))) {
         var spread = bed.operator().admin().describeTopic(topic).getTopic().getSpread();
         // Leaves out a group that has a queue, so that at least this queue moves.
         var targets = new ArrayList<>(groups);

@@ -55,9 +55,6 @@ public final class LiveRun {
   private static final List<String> BROKERS = List.of("n1", "n2", "n3");
   private static final List<String> NAME_SERVERS = List.of("ns1", "ns2");
 
-  /** Each client sends 25 messages a second. */
-  private static final int SLOWDOWN = 2;
-
   private static final long DISK_BYTES = 8L << 30;
   private static final Duration START_WITHIN = Duration.ofMinutes(3);
   private static final Duration SETTLED_WITHIN = Duration.ofSeconds(30);
@@ -128,7 +125,11 @@ public final class LiveRun {
         var watch = new ReplicaWatch(clock, cluster.brokers(), options.groups());
         var load =
             new SdkLoad(
-                cluster, operator, options.requestTimeout(), SLOWDOWN, folder.resolve("logs"))) {
+                cluster,
+                operator,
+                options.requestTimeout(),
+                options.slowdown(),
+                folder.resolve("logs"))) {
       List<Client> placed =
           clients.stream()
               .map(

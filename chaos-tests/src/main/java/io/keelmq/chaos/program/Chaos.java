@@ -186,7 +186,7 @@ public final class Chaos implements Callable<Integer> {
     var clients = new ArrayList<Client>();
     for (String name : options.clients()) {
       try {
-        clients.add(Client.named(name));
+        clients.add(Client.named(name, options.hasAllConsumers()));
       } catch (MissingTool e) {
         String reason = "the client %s. Missing: %s".formatted(name, e.getMessage());
         if (options.namesClients()) {

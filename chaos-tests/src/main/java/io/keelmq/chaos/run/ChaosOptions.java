@@ -71,6 +71,18 @@ public final class ChaosOptions {
   private List<String> clients = List.of();
 
   @Option(
+      names = "--all-consumers",
+      description =
+          "Remoting clients also have a broadcast and an assigning consumer, and all their consumers restart.")
+  private boolean allConsumers;
+
+  @Option(
+      names = "--slowdown",
+      paramLabel = "N",
+      description = "Each client sends about 50 / N messages a second (default: 2).")
+  private int slowdown = 2;
+
+  @Option(
       names = "--host-names",
       description = "Brokers advertise host names. Implied by rolling-update.")
   private boolean hostNames;
@@ -108,6 +120,16 @@ public final class ChaosOptions {
         !clients().isEmpty()
             || !(faults().contains(Fault.MOVE) || faults().contains(Fault.BROKEN_CONNECTIONS)),
         "move and broken-connections need clients");
+    require(slowdown > 0, "--slowdown: expected at least 1");
+    if (allConsumers) {
+      require(
+          clients.stream().anyMatch(REMOTING_CLIENTS::contains)
+              && !clients.contains("remoting-4.5"),
+          "--all-consumers needs remoting or remoting-5.5 in --clients, and not remoting-4.5");
+      require(
+          !stableAddress,
+          "--all-consumers: restarts pause for longer than --stable-address allows");
+    }
     if (stableAddress) {
       require(
           clients.stream().anyMatch(REMOTING_CLIENTS::contains),
@@ -190,6 +212,14 @@ public final class ChaosOptions {
   /** Whether the user has named the clients, so that none may be left out. */
   public boolean namesClients() {
     return !clients.isEmpty();
+  }
+
+  public boolean hasAllConsumers() {
+    return allConsumers;
+  }
+
+  public int slowdown() {
+    return slowdown;
   }
 
   public boolean hasStableAddress() {

@@ -27,6 +27,7 @@ public enum Fault {
   CONSUMERS(Needs.NOTHING, "brokers and consumers die under consumer groups"),
   POWER_LOSS(Needs.LOOP_DEVICES, "one, two or all replicas lose their power; their disks are read"),
   DAMAGE(Needs.NOTHING, "files of one replica are damaged"),
+  BIT_FLIP(Needs.NOTHING, "all brokers die, one bit flips, and they start in any order"),
   FULL_DISK(Needs.MOUNTS, "the disks of a follower, of the leader and of all are full"),
   FAILING_DISK(Needs.NOTHING, "one sync of the leader fails, and another one stalls"),
   FAILPOINTS(Needs.NOTHING, "a process dies at each named failpoint"),

@@ -56,6 +56,16 @@ class TornTailTest {
   }
 
   @Test
+  void aFlippedBitInTheLastRecordLooksLikeATornWrite() throws IOException {
+    assertEquals(LAST, LastRecord.flipBit(crashed, seed.random()).orElseThrow());
+
+    try (SegmentedLog opened = open(crashed)) {
+      assertEquals(LAST - 1, opened.last());
+      assertTrue(opened.doubtMark().isPresent());
+    }
+  }
+
+  @Test
   void keepsAllForcedEntries() throws IOException {
     for (int i = 0; i < TEARS; i++) {
       Path log = copy(crashed, "torn-" + i);

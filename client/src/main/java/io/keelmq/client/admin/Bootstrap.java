@@ -1,10 +1,8 @@
 package io.keelmq.client.admin;
 
-import io.keelmq.client.GroupLevels;
-import java.util.concurrent.locks.LockSupport;
-import java.util.Collection;
 import io.grpc.MethodDescriptor;
 import io.keelmq.client.ClusterStatus;
+import io.keelmq.client.GroupLevels;
 import io.keelmq.client.InitResult;
 import io.keelmq.client.KeelException;
 import io.keelmq.client.OutcomeUnknown;
@@ -26,12 +24,14 @@ import io.keelmq.v1.StartReplicaRequest;
 import java.security.SecureRandom;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.locks.LockSupport;
 
 /**
  * Implements {@code cluster init}: creates a group from empty replicas. It works in two steps, so
@@ -46,7 +46,7 @@ public final class Bootstrap {
   static final int LAST_INCARNATION = 2_000_000_000;
 
   private static final long POLL_NANOS = Duration.ofMillis(100).toNanos();
-private static final SecureRandom RANDOM = new SecureRandom();
+  private static final SecureRandom RANDOM = new SecureRandom();
 
   private final ClientCore core;
   private final String group;
@@ -103,10 +103,10 @@ private static final SecureRandom RANDOM = new SecureRandom();
             .toList();
     if (idle.isEmpty()) {
       if (statuses.values().stream().allMatch(status -> GroupLevels.now(status) == 1)) {
-// An earlier run may have ended while it waited.
-awaitLevel(members, deadlineNanos);
-}
-return new InitResult(written, true, false);
+        // An earlier run may have ended while it waited.
+        awaitLevel(members, deadlineNanos);
+      }
+      return new InitResult(written, true, false);
     }
     boolean someStarted = idle.size() < members.size();
     if (someStarted && !empty.isEmpty()) {
@@ -124,27 +124,37 @@ return new InitResult(written, true, false);
         StartReplicaRequest.newBuilder().setClusterId(plan.getClusterId()).build(),
         deadlineNanos);
     awaitLevel(members, deadlineNanos);
-return new InitResult(plan, false, written != null);
+    return new InitResult(plan, false, written != null);
   }
 
-/** A group begins at level 1, and refuses most features until its leader has raised the level. */
-private void awaitLevel(List<ReplicaRoute> members, long deadlineNanos) {
-while (true) {
-Collection<ReplicaStatus> all = statuses(members, deadlineNanos).values();
-int reached = all.stream().mapToInt(GroupLevels::now).min().orElseThrow();
-int supported = all.stream().mapToInt(GroupLevels::most).min().orElseThrow();
-if (reached >= supported) { return; }
-// The last poll needs time for its answers too.
-if (deadlineNanos - core.loop().nanoTime() < 2 * POLL_NANOS) {
-throw new Unavailable(Code.NOT_INITIALIZED, "group %s has started, but has feature level %d, expected %d; check with `keelmq doctor` that its brokers reach each other, and run this again".formatted(group, reached, supported));
-}
-LockSupport.parkNanos(POLL_NANOS);
-}
-}
+  /** A group begins at level 1, and refuses most features until its leader has raised the level. */
+  private void awaitLevel(List<ReplicaRoute> members, long deadlineNanos) {
+    while (true) {
+      Collection<ReplicaStatus> all = statuses(members, deadlineNanos).values();
+      int reached = all.stream().mapToInt(GroupLevels::now).min().orElseThrow();
+      int supported = all.stream().mapToInt(GroupLevels::most).min().orElseThrow();
+      if (reached >= supported) {
+        return;
+      }
+      // The last poll needs time for its answers too.
+      if (deadlineNanos - core.loop().nanoTime() < 2 * POLL_NANOS) {
+        throw new Unavailable(
+            Code.NOT_INITIALIZED,
+            "group %s has started, but has feature level %d, expected %d; check with `keelmq doctor` that its brokers reach each other, and run this again"
+                .formatted(group, reached, supported));
+      }
+      LockSupport.parkNanos(POLL_NANOS);
+    }
+  }
 
-private Map<ReplicaRoute, ReplicaStatus> statuses(List<ReplicaRoute> members, long deadlineNanos) {
-return onAll(members, AdminGrpc.getGetReplicaStatusMethod(), GetReplicaStatusRequest.getDefaultInstance(), deadlineNanos);
-}
+  private Map<ReplicaRoute, ReplicaStatus> statuses(
+      List<ReplicaRoute> members, long deadlineNanos) {
+    return onAll(
+        members,
+        AdminGrpc.getGetReplicaStatusMethod(),
+        GetReplicaStatusRequest.getDefaultInstance(),
+        deadlineNanos);
+  }
 
   private boolean isWhole(RouteTable table) {
     return table.group(group).map(this::reported).orElse(0L) >= replicas;
