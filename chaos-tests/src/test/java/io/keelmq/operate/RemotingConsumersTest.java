@@ -24,6 +24,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import com.google.protobuf.ByteString;
 import io.keelmq.client.Admin;
 import io.keelmq.client.KeelClient;
+import io.keelmq.client.RequestRejected;
 import io.keelmq.client.StartAt;
 import io.keelmq.client.cli.CommandRun;
 import io.keelmq.embedded.TestCluster;
@@ -38,6 +39,7 @@ import io.keelmq.testing.RemotingTestClient;
 import io.keelmq.testing.RemotingTestClient.Received;
 import io.keelmq.v1.ConsumerGroupKind;
 import io.keelmq.v1.Message;
+import io.keelmq.v1.QueueProgress;
 import io.keelmq.v1.Topic;
 import io.keelmq.v1.TopicType;
 import java.io.IOException;
@@ -55,6 +57,7 @@ import java.util.Map;
 import java.util.OptionalInt;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -411,6 +414,91 @@ class RemotingConsumersTest {
   }
 
   @Test
+  void aRetryWaitsForTheMemberThatSubscribesToItsTopic() throws IOException {
+    try (var first = new Reader(0, topic(false, "a"));
+        var second = new Reader(1, topic(false, "b"))) {
+      second.group = first.group;
+      String retries = "%RETRY%" + first.group;
+      for (Reader member : List.of(first, second)) {
+        assertEquals(0, member.joined("CLUSTERING").sendBack(member.read(0)).code());
+      }
+      Map<String, String> end = first.fields("topic", retries, "commitOffset", "2");
+
+      assertEquals("0b", second.read(0, "topic", retries).body());
+      second.ask(SET_OFFSET, end);
+      assertEquals("0", first.ask(GET_OFFSET, end).field("offset"));
+
+      assertEquals("0a", first.read(0, "topic", retries).body());
+      await()
+          .atMost(DEADLINE)
+          .until(
+              () -> {
+                first.ask(SET_OFFSET, end);
+                return first.ask(GET_OFFSET, end).field("offset").equals("2");
+              });
+    }
+  }
+
+  @Test
+  void aRetryIsLagOfItsTopicUntilAPurgeDropsIt() throws IOException {
+    try (var reader = new Reader(0, topic(false, "a", "b"))) {
+      String retries = "%RETRY%" + reader.group;
+      reader.sendBack(reader.read(0), "delayLevel", "18");
+      reader.sendBack(reader.read(1));
+      reader.ask(SET_OFFSET, reader.fields("commitOffset", "2"));
+      assertEquals("1b", reader.read(0, "topic", retries).body());
+      assertEquals(List.of(1L, 1L), lags(reader));
+      assertHas(
+          keelmq("message", "explain", "id0", "--topic", reader.topic).succeeded().toString(),
+          "Attempt 1 has failed");
+
+      admin.purgeQueue(reader.topic, 0, 2);
+
+      await().atMost(DEADLINE).until(() -> lags(reader).equals(List.of(0L, 0L)));
+      await()
+          .atMost(DEADLINE)
+          .untilAsserted(
+              () ->
+                  assertNext(
+                      ResponseCode.NOTHING_MATCHED,
+                      1,
+                      reader.ask(PULL, reader.pull(0, "topic", retries))));
+    }
+  }
+
+  @Test
+  void aClientsOwnCopyIsResentToItsTopicAndRedeliveredWithAllAttempts() throws IOException {
+    try (var reader = new Reader(0, topic(false))) {
+      String retries = "%RETRY%" + reader.group;
+      reader.ask(SET_OFFSET, reader.fields("commitOffset", "0"));
+      for (String named : List.of(reader.topic, topic(false))) {
+        reader.produce(
+            "copy",
+            "topic",
+            retries,
+            "reconsumeTimes",
+            "3",
+            "maxReconsumeTimes",
+            "2",
+            "properties",
+            "RETRY_TOPIC\u0001" + named);
+      }
+
+      assertEquals(List.of(0L), lags(reader));
+      String listed = keelmq("dlq", "list", reader.group, "-o", "json").succeeded().toString();
+      assertHas(listed, "\"source_topic\":\"" + reader.topic);
+      assertHas(listed, "\"attempts\":3");
+      // The group does not consume the topic that the second copy names.
+      assertHas(
+          keelmq("dlq", "resend", reader.group, "--all").errors().toString(),
+          "original topic is unknown");
+      assertEquals("copy", reader.read(0).body());
+      keelmq("dlq", "redeliver", reader.group, "--all").succeeded();
+      assertEquals(0, reader.read(0, "topic", retries).reconsumeTimes());
+    }
+  }
+
+  @Test
   void aGroupThatUsesLeasesLearnsHowToConvert() throws IOException {
     try (var reader = new Reader(0, topic(false, "a"))) {
       admin.createConsumerGroup(reader.group, ConsumerGroupKind.LEASE);
@@ -610,6 +698,24 @@ class RemotingConsumersTest {
     }
   }
 
+  private static List<Long> lags(Reader reader) {
+    // The far broker group learns of a new consumer group a moment later.
+    return await()
+        .atMost(DEADLINE)
+        .ignoreExceptionsInstanceOf(RequestRejected.class)
+        .until(() -> admin.describeConsumerGroup(reader.group), any -> true)
+        .getQueuesList()
+        .stream()
+        .map(QueueProgress::getLag)
+        .toList();
+  }
+
+  private static CommandRun keelmq(String... arguments) {
+    return CommandRun.at(
+        cluster.endpoints(),
+        Stream.concat(Stream.of(arguments), Stream.of("--timeout", "60s")).toArray(String[]::new));
+  }
+
   private static void move(String topic, String group) {
     CommandRun.at(
             cluster.endpoints(), "topic", "alter", topic, "--groups", group, "--timeout", "60s")
@@ -676,7 +782,7 @@ class RemotingConsumersTest {
 
     final RemotingTestClient client;
     final String topic;
-    final String group;
+    String group;
     final String id;
 
     Reader(int broker, String topic) throws IOException {

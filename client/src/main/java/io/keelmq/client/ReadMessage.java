@@ -5,6 +5,7 @@ import com.google.protobuf.CodedInputStream;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.WireFormat;
 import io.keelmq.common.Gzip;
+import io.keelmq.common.ResourceNames;
 import io.keelmq.common.SharedBytes;
 import io.keelmq.v1.FoundMessage;
 import io.keelmq.v1.Message;
@@ -24,6 +25,8 @@ public sealed class ReadMessage permits ConsumedMessage {
 
   private static final int BODY_TAG =
       Message.BODY_FIELD_NUMBER << 3 | WireFormat.WIRETYPE_LENGTH_DELIMITED;
+
+  private static final String TOPIC_OF_COPY = "RETRY_TOPIC";
 
   private final String topic;
   private final int queue;
@@ -134,14 +137,24 @@ public sealed class ReadMessage permits ConsumedMessage {
 
   /**
    * For a message read from a dead letter topic: the topic, queue and offset where it was consumed.
+   * A copy that a Remoting consumer has sent there names only its topic, and the broker has not
+   * checked that name.
    */
   public Optional<MessagePlace> source() {
-    return Optional.ofNullable(source);
+    boolean isCopy =
+        ResourceNames.hasCopies(topic)
+            && (source == null || source.topic().startsWith(ResourceNames.RETRIES));
+    String named = isCopy ? message().getPropertiesOrDefault(TOPIC_OF_COPY, "") : "";
+    return named.isEmpty()
+        ? Optional.ofNullable(source)
+        : Optional.of(new MessagePlace(named, -1, -1));
   }
 
   /** For a message read from a dead letter topic: its deliveries; 0 if they are not known. */
   public int failedAttempts() {
-    return failedAttempts;
+    return source == null && ResourceNames.hasCopies(topic)
+        ? Math.max(failedAttempts, message().getReconsumeTimes())
+        : failedAttempts;
   }
 
   /** For such a message: what its consumer reported about the last delivery; may be empty. */

@@ -1,7 +1,6 @@
 package io.keelmq.broker.operate.console;
 
 import io.keelmq.broker.state.model.Names;
-import io.keelmq.client.DeadLetterCopies;
 import io.keelmq.client.KeelClient;
 import io.keelmq.client.ReadMessage;
 import io.keelmq.client.bulk.BulkRun;
@@ -39,13 +38,7 @@ record DeadLetterCalls(Supplier<KeelClient> client) {
     Selection selection = selection(given);
     String group = selection.topic().substring(Names.DEAD_LETTERS.length());
     Optional<String> to = given.typed("to", "Topic", String::strip);
-    var resending =
-        new Resending(
-            group,
-            to,
-            (topic, queue, message) ->
-                ConsoleChanges.admin(client)
-                    .sendOnce(DeadLetterCopies.CLIENT_ID, topic, queue, message));
+    var resending = Resending.with(() -> ConsoleChanges.admin(client), group, to);
     return new BulkJobs.Work(
         "console/resend",
         "Resend dead letters of " + group + to.map(topic -> " to " + topic).orElse(""),

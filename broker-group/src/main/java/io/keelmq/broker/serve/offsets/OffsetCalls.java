@@ -205,6 +205,26 @@ public record OffsetCalls(BrokerGroups groups) {
         .thenAccept(changed -> {});
   }
 
+  /** See {@link Command.MarkRetries}. Without offsets it makes no call. */
+  public CompletableFuture<Void> markRetries(
+      String consumerGroup, int queue, List<Long> offsets, boolean consumed) {
+    String topic = Names.RETRIES + consumerGroup;
+    if (!offsets.isEmpty() && brokerGroupOf(topic, queue).isEmpty()) {
+      return noQueue(topic, queue);
+    }
+    return inEachGroup(
+            topic,
+            offsets,
+            offset -> queue,
+            (group, some) ->
+                call(
+                    group,
+                    OffsetsGrpc.getMarkMethod(),
+                    OffsetCodec.encode(new Command.MarkRetries(consumerGroup, some, consumed)),
+                    OffsetsAtLeader::mark))
+        .thenAccept(all -> {});
+  }
+
   /**
    * Creates the first broker group's part of a retry topic or dead letter topic, so that the topic
    * takes sends.

@@ -26,6 +26,7 @@ import io.keelmq.v1.GetPositionResponse;
 import io.keelmq.v1.LockedQueues;
 import io.keelmq.v1.OffsetsChanged;
 import io.keelmq.v1.TopicType;
+import io.keelmq.v1.log.MarkRetries;
 import io.keelmq.v1.log.OpenGroupTopic;
 import io.keelmq.v1.log.QueueLocks;
 import io.keelmq.v1.log.SendBack;
@@ -170,6 +171,14 @@ record OffsetsAtLeader(ServerContext context) {
     AtLeader<OffsetsChanged> change = change(OffsetCodec.decode(request));
     return asOffsetGroup(
         group, request.getTopic(), request.hasDelayMillis() ? ifNameIsFree(group, change) : change);
+  }
+
+  AtLeader<OffsetsChanged> mark(MarkRetries request) {
+    return done ->
+        RequestChecks.consumerGroup(request.getConsumerGroup())
+            .ifPresentOrElse(
+                why -> done.accept(new Answer.Refused<>(why)),
+                () -> change(OffsetCodec.decode(request)).run(done));
   }
 
   AtLeader<OffsetsChanged> open(OpenGroupTopic request) {

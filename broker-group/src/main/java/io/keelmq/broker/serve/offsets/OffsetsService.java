@@ -10,6 +10,7 @@ import io.keelmq.v1.GetPositionResponse;
 import io.keelmq.v1.LockedQueues;
 import io.keelmq.v1.OffsetsChanged;
 import io.keelmq.v1.OffsetsGrpc;
+import io.keelmq.v1.log.MarkRetries;
 import io.keelmq.v1.log.OpenGroupTopic;
 import io.keelmq.v1.log.QueueLocks;
 import io.keelmq.v1.log.SendBack;
@@ -55,6 +56,11 @@ public final class OffsetsService extends OffsetsGrpc.OffsetsImplBase {
   @Override
   public void open(OpenGroupTopic request, StreamObserver<OffsetsChanged> caller) {
     serve(OffsetsGrpc.getOpenMethod(), request, leader.open(request), caller);
+  }
+
+  @Override
+  public void mark(MarkRetries request, StreamObserver<OffsetsChanged> caller) {
+    serve(OffsetsGrpc.getMarkMethod(), request, leader.mark(request), caller);
   }
 
   private <Q, R> void serve(

@@ -5,14 +5,17 @@ import io.keelmq.broker.serve.rpc.LeaderCall.Answer;
 import io.keelmq.broker.serve.rpc.LeaderCall.AtLeader;
 import io.keelmq.broker.serve.rpc.RpcError;
 import io.keelmq.broker.serve.rpc.ServerContext;
+import io.keelmq.broker.state.machine.RetryView;
 import io.keelmq.broker.state.machine.StateView;
 import io.keelmq.broker.state.model.FilterText;
+import io.keelmq.broker.state.model.Names;
 import io.keelmq.broker.state.model.StateRecords;
 import io.keelmq.broker.state.model.StateRecords.QueueBounds;
 import io.keelmq.broker.state.model.Topic;
 import io.keelmq.v1.FetchProgress;
 import io.keelmq.v1.FetchRequest;
 import io.keelmq.v1.FetchResponse;
+import io.keelmq.v1.ReadBatch;
 import java.util.Optional;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.function.Consumer;
@@ -120,15 +123,28 @@ final class QueueFetch {
                 .consumerGroup(request.getConsumerGroup())
                 .filter(StateRecords.ConsumerGroup::paused)
                 .isPresent();
+    Optional<RetryView> retries =
+        request.getTopic().startsWith(Names.RETRIES)
+            ? Optional.of(state.retries(request.getConsumerGroup()))
+                .filter(its -> its.hasMarksIn(topic.get()))
+            : Optional.empty();
     if (offset >= bounds.firstOffset() && offset <= bounds.endOffset() && !isPaused) {
       var scan = new QueueScan(state, context.replica().log(), topic.get().id(), request, filter);
       if (!scan.readTo(bounds.endOffset())) {
         return tryAgain();
       }
-      response.addAllBatches(scan.batches()).setNextOffset(scan.nextOffset());
+      for (ReadBatch batch : scan.batches()) {
+        if (retries.isEmpty() || !retries.get().isClosed(batch.getFirstOffset())) {
+          response.addBatches(batch);
+        }
+      }
+      response.setNextOffset(scan.nextOffset());
     }
     if (!request.getConsumerGroup().isEmpty()) {
-      response.setProgress(progress(state, topic.get()).toBuilder().setPaused(isPaused));
+      response.setProgress(
+          progress(state, topic.get()).toBuilder()
+              .setPaused(isPaused)
+              .setMarksRetries(retries.isPresent()));
     }
     return Optional.of(new Answer.Final<>(response.build()));
   }

@@ -46,7 +46,9 @@ public final class RetryDrops {
     this.held = held;
   }
 
-  /** The messages from the new offset on come again from their queue, unless they are retries. */
+  /**
+   * The retries from the new offset on stay, because a consumer that reconnects can undo a reset.
+   */
   public Outcome afterReset(LogEntryInfo entry, Command.SeekOffsets seek, Outcome outcome) {
     return begin(
         entry,
@@ -55,14 +57,7 @@ public final class RetryDrops {
         partId -> {
           long topicId = Topics.find(tables, seek.topic()).orElseThrow().id();
           return seek.offsets().stream()
-              .map(
-                  to ->
-                      Range.of(
-                          partId,
-                          topicId,
-                          to.queue(),
-                          0,
-                          topicId == partId ? to.offset() : Long.MAX_VALUE));
+              .map(to -> Range.of(partId, topicId, to.queue(), 0, to.offset()));
         });
   }
 

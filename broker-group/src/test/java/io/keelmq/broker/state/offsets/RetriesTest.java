@@ -127,7 +127,7 @@ class RetriesTest {
     done(retry("t", 1, 1));
 
     passTo(1_000);
-    assertEquals(List.of(1), runs(RETRIES).stream().map(StoredRun::skip).toList());
+    assertEquals(List.of(1, 2, 1), runs(RETRIES).stream().map(StoredRun::skip).toList());
   }
 
   @Test
@@ -311,7 +311,7 @@ class RetriesTest {
   void manyRetriesAreDroppedInStepsThatSpareALaterOne() {
     script.apply(batch("p", 2, run("t", 0, 300)));
     IntStream.range(0, 300).forEach(offset -> done(retry("t", offset, 1)));
-    script.apply(new Command.SeekOffsets("g", "t", List.of(new Command.QueueOffset(0, 0))));
+    script.apply(new Command.SeekOffsets("g", "t", List.of(new Command.QueueOffset(0, 300))));
     done(retry("t", 299, 1));
 
     passTo(1);

@@ -1,5 +1,6 @@
 package io.keelmq.client.bulk;
 
+import io.keelmq.client.Admin;
 import io.keelmq.client.DeadLetterCopies;
 import io.keelmq.client.MessagePlace;
 import io.keelmq.client.ReadMessage;
@@ -7,17 +8,46 @@ import io.keelmq.client.Receipt;
 import io.keelmq.client.RequestRejected;
 import io.keelmq.v1.Code;
 import io.keelmq.v1.Message;
+import io.keelmq.v1.QueueProgress;
+import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
 
 /**
  * Sends a copy of a consumer group's dead letter to a topic. Immutable.
  *
  * @param to empty: the original topic of each dead letter
+ * @param groupTopics the topics that the group consumes; asked only about the copies of clients
  */
-public record Resending(String group, Optional<String> to, Sender sender)
+public record Resending(
+    String group, Optional<String> to, Sender sender, Supplier<List<String>> groupTopics)
     implements BulkRun.Action {
+
+  /** The copies of clients need {@code to}. */
+  public Resending(String group, Optional<String> to, Sender sender) {
+    this(group, to, sender, List::of);
+  }
+
+  /** Sends with a client, which it asks at most once for the topics of the group. */
+  public static Resending with(Supplier<Admin> admin, String group, Optional<String> to) {
+    var topics = new AtomicReference<List<String>>();
+    Supplier<List<String>> ask =
+        () ->
+            admin.get().describeConsumerGroup(group).getQueuesList().stream()
+                .map(QueueProgress::getTopic)
+                .distinct()
+                .toList();
+    return new Resending(
+        group,
+        to,
+        (topic, queue, message) ->
+            admin.get().sendOnce(DeadLetterCopies.CLIENT_ID, topic, queue, message),
+        () -> topics.updateAndGet(known -> known == null ? ask.get() : known));
+  }
 
   /** As {@link io.keelmq.client.Admin#sendOnce} with {@link DeadLetterCopies#CLIENT_ID}. */
   @FunctionalInterface
@@ -28,7 +58,7 @@ public record Resending(String group, Optional<String> to, Sender sender)
   @Override
   public CompletableFuture<BulkRun.Outcome> apply(ReadMessage dead) {
     Optional<MessagePlace> source = dead.source();
-    String topic = to.or(() -> source.map(MessagePlace::topic)).orElse("");
+    String topic = to.or(() -> source.flatMap(this::topicOf)).orElse("");
     if (topic.isEmpty()) {
       throw new RequestRejected(
           Code.PRECONDITION_FAILED,
@@ -37,10 +67,26 @@ public record Resending(String group, Optional<String> to, Sender sender)
     }
     // Uses the original queue, so that messages of one key stay together.
     OptionalInt queue =
-        to.isEmpty() ? OptionalInt.of(source.orElseThrow().queue()) : OptionalInt.empty();
+        to.isEmpty() && source.orElseThrow().queue() >= 0
+            ? OptionalInt.of(source.orElseThrow().queue())
+            : OptionalInt.empty();
     return sender
         .send(topic, queue, new DeadLetterCopies(group).of(dead))
         .thenApply(
             receipt -> receipt.duplicate() ? BulkRun.Outcome.DUPLICATE : BulkRun.Outcome.DONE);
+  }
+
+  /**
+   * A client may name any topic in its copy, and leaves out the namespace. So the name counts only
+   * if the group consumes that topic.
+   */
+  private Optional<String> topicOf(MessagePlace source) {
+    if (source.queue() >= 0) {
+      return Optional.of(source.topic());
+    }
+    String namespace = group.substring(0, group.indexOf('%') + 1);
+    return Stream.of(namespace + source.topic(), source.topic())
+        .filter(groupTopics.get()::contains)
+        .findFirst();
   }
 }

@@ -103,6 +103,10 @@ final class OwedSendBacks implements Commits.Store {
                         .toList()));
   }
 
+  synchronized boolean hasAny(String group, String topic, int queue) {
+    return debts.containsKey(new Key(group, MessageAddress.of(topic, queue, 0)));
+  }
+
   private synchronized boolean passesDebt(Key key, Command.Commit commit) {
     Debt debt = debts.get(key);
     if (debt == null) {

@@ -175,7 +175,8 @@ final class Pull {
             .setFilter(filter.expression())
             .setSql(filter.kind() == FilterText.Kind.SQL)
             .setConfirmEnd(replicaIsBehind);
-    return QueueLookup.fetch(home, fetch)
+    return queues
+        .fetchFor(request.connection(), at, home, fetch)
         .thenApplyAsync(
             found -> Optional.of(Pulled.of(request, query, found, this::writer)),
             context.port().bodyReads());

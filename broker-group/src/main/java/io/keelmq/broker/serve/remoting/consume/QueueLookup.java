@@ -9,6 +9,7 @@ import io.keelmq.broker.serve.rpc.RpcError;
 import io.keelmq.broker.serve.rpc.ServerContext;
 import io.keelmq.broker.state.model.Limits;
 import io.keelmq.remoting.BrokerNames;
+import io.keelmq.remoting.Connection;
 import io.keelmq.route.QueueChain;
 import io.keelmq.route.QueueChains;
 import io.keelmq.route.TopicLayout;
@@ -36,6 +37,7 @@ final class QueueLookup {
 
   private final RemotingContext context;
   private final OffsetCalls calls;
+  private final RetryReaders retries;
 
   /** Of the groups with a replica on this broker. */
   private final Map<String, QueueWaits> waits = new ConcurrentHashMap<>();
@@ -51,9 +53,10 @@ final class QueueLookup {
 
   private volatile boolean stopped;
 
-  QueueLookup(RemotingContext context, OffsetCalls calls) {
+  QueueLookup(RemotingContext context, OffsetCalls calls, RetryReaders retries) {
     this.context = context;
     this.calls = calls;
+    this.retries = retries;
   }
 
   void add(String brokerGroup, QueueWaits itsWaits) {
@@ -200,6 +203,12 @@ final class QueueLookup {
 
   static CompletableFuture<FetchResponse> fetch(ServerContext home, FetchRequest.Builder request) {
     return RemotingErrors.future(caller -> QueueReads.fetch(home, request.build(), caller));
+  }
+
+  /** Leaves out the retries of other members. */
+  CompletableFuture<FetchResponse> fetchFor(
+      Connection member, ConsumedQueue at, ServerContext home, FetchRequest.Builder request) {
+    return fetch(home, request).thenCompose(found -> retries.select(member, at, found));
   }
 
   /** Each read of bodies needs one. */

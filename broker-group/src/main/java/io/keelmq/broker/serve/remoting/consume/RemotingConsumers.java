@@ -10,11 +10,14 @@ import io.keelmq.broker.serve.remoting.RemotingErrors;
 import io.keelmq.broker.serve.remoting.members.ClientDirectory;
 import io.keelmq.broker.serve.rpc.ServerContext;
 import io.keelmq.broker.state.model.Effect;
+import io.keelmq.remoting.Answer;
 import io.keelmq.remoting.Handler;
 import io.keelmq.remoting.Handlers;
+import io.keelmq.remoting.Request;
 import io.keelmq.remoting.RequestCode;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 
 /** The handlers for consumers, and their part in each broker group on this broker. Thread-safe. */
@@ -26,6 +29,7 @@ public final class RemotingConsumers implements Function<GrpcServers.Shared, Grp
   private final Commits commits;
   private final Offsets offsets;
   private final Pulls pulls;
+  private final RetryReaders retries;
   private final Locks locks;
   private final SendBacks sendBacks;
 
@@ -33,10 +37,11 @@ public final class RemotingConsumers implements Function<GrpcServers.Shared, Grp
     var calls = new OffsetCalls(context.groups());
 
     this.members = members;
-    this.queues = new QueueLookup(context, calls);
+    var owed = new OwedSendBacks(calls::commit);
+    this.retries = new RetryReaders(calls, members, owed);
+    this.queues = new QueueLookup(context, calls, retries);
     this.bounds = new QueueBounds(queues, context.wall());
     var resets = new Resets(context, queues, members);
-    var owed = new OwedSendBacks(calls::commit);
     this.commits = new Commits(owed, context.port()::callLater);
     this.offsets = new Offsets(context, calls, queues, commits, resets, members);
     this.pulls = new Pulls(context, queues, offsets, resets, members);
@@ -54,7 +59,7 @@ public final class RemotingConsumers implements Function<GrpcServers.Shared, Grp
     add(handlers, RequestCode.PULL, pulls::pull);
     add(handlers, RequestCode.LITE_PULL, pulls::pull);
     add(handlers, RequestCode.GET_OFFSET, watched(offsets::get));
-    add(handlers, RequestCode.SET_OFFSET, offsets::set);
+    add(handlers, RequestCode.SET_OFFSET, this::commit);
     add(handlers, RequestCode.FIND_OFFSET, watched(bounds::byTime));
     add(handlers, RequestCode.GET_END_OFFSET, watched(bounds::end));
     add(handlers, RequestCode.GET_FIRST_OFFSET, bounds::first);
@@ -107,6 +112,12 @@ public final class RemotingConsumers implements Function<GrpcServers.Shared, Grp
         queues.remove(group.group(), waits);
       }
     };
+  }
+
+  private CompletionStage<Answer> commit(Request request) {
+    return retries
+        .committed(request.connection(), ConsumedQueue.of(request), request.number("commitOffset"))
+        .thenCombine(offsets.set(request), (closed, answer) -> answer);
   }
 
   /** For the requests that members wait for, and that can take as long as an election. */

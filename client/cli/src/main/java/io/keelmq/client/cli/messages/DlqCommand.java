@@ -1,6 +1,5 @@
 package io.keelmq.client.cli.messages;
 
-import io.keelmq.client.DeadLetterCopies;
 import io.keelmq.client.MessagePlace;
 import io.keelmq.client.MessagesTrimmed;
 import io.keelmq.client.ReadMessage;
@@ -380,11 +379,7 @@ public final class DlqCommand extends ParentCommand {
                       .maxPoll(MAX_POLL)
                       .open(),
                   each),
-          new Resending(
-              group,
-              Optional.ofNullable(to),
-              (topic, queue, message) ->
-                  cluster.admin().sendOnce(DeadLetterCopies.CLIENT_ID, topic, queue, message)));
+          Resending.with(cluster::admin, group, Optional.ofNullable(to)));
     }
 
     @Override
@@ -456,13 +451,23 @@ public final class DlqCommand extends ParentCommand {
   private static MessageWriter.Extra source(ReadMessage message) {
     Optional<MessagePlace> source = message.source();
     String cell =
-        source.map(place -> name(place) + "/" + place.queue() + "@" + place.offset()).orElse("-");
+        source
+            .map(
+                place ->
+                    place.queue() < 0
+                        ? name(place)
+                        : name(place) + "/" + place.queue() + "@" + place.offset())
+            .orElse("-");
     return new MessageWriter.Extra(
         "SOURCE",
         20,
         cell,
         json -> {
-          if (source.isPresent()) {
+          if (source.isPresent() && source.get().queue() < 0) {
+            json.put("source_topic", source.get().topic())
+                .putNull("source_queue")
+                .putNull("source_offset");
+          } else if (source.isPresent()) {
             json.put("source_topic", source.get().topic())
                 .put("source_queue", source.get().queue())
                 .put("source_offset", source.get().offset());
