@@ -56,7 +56,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.OptionalInt;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -509,6 +511,30 @@ class RemotingConsumersTest {
       assertHas(reader.ask(PULL, reader.pull(0)).remark(), "keelmq group convert");
       assertHas(reader.ask(LOCK_QUEUES, Map.of(), reader.body()).remark(), "keelmq group convert");
     }
+  }
+
+  @Test
+  void sendsThatDoNotWaitKeepTheirOrderThroughAMove() throws IOException {
+    String topic = topic(true);
+    var fields = Map.of("topic", topic, "producerGroup", "senders", "queueId", "0");
+    var offsets = new ArrayList<Long>();
+    try (var producer = RemotingTestClient.connect(cluster.brokers().get(0).clientPort())) {
+      var moved =
+          CompletableFuture.runAsync(() -> move(topic, near), task -> new Thread(task).start());
+      while (!moved.isDone() || offsets.isEmpty()) {
+        List<Integer> calls =
+            IntStream.range(0, 50)
+                .mapToObj(i -> producer.send(RequestCode.SEND.number(), fields, new byte[1]))
+                .toList();
+        calls.stream()
+            .map(producer::response)
+            .filter(answer -> !TRANSIENT.contains(answer.code()))
+            .forEach(answer -> offsets.add(Long.valueOf(answer.field("queueOffset"))));
+      }
+      moved.join();
+    }
+
+    assertEquals(offsets.stream().sorted().distinct().toList(), offsets);
   }
 
   @ParameterizedTest
