@@ -76,7 +76,7 @@ public final class TestNetwork implements AutoCloseable {
   }
 
   /** The port behind the node's advertised client port. */
-  synchronized int listenPort(Node node) {
+  public synchronized int listenPort(Node node) {
     return ports.get(node.clientPort()).listenPort();
   }
 

@@ -104,7 +104,8 @@ class RemotingMembersTest {
           });
 
       assertTheDoctorNamesRefusals(cluster, client, a);
-      assertALockFollowsItsClient(followers.get(0).client().port());
+      // The relay at the advertised port would hide the client's address.
+      assertALockFollowsItsClient(cluster.network().listenPort(followers.get(0)));
 
       client.admin().transferLeadership("", followers.get(0).id());
       eventually(
@@ -150,24 +151,32 @@ class RemotingMembersTest {
     try (var other = RemotingTestClient.connect(cluster.followers().get(0).client().port())) {
       heartbeat(other, "declared", "c", "*");
     }
-    member.call(
-        SET_OFFSET.number(),
-        Map.of(
-            "consumerGroup", "billing", "topic", "orders", "queueId", "0", "commitOffset", "-5"));
 
     eventually(
-        () ->
-            assertHas(
-                findings(client),
-                "TOPIC_MISSING, subject=typo",
-                "keelmq topic create",
-                "COMMIT_IGNORED, subject=billing",
-                "client a at 127.0.0.1",
-                "commitOffset=-5",
-                "NOT_SUPPORTED, subject=declared",
-                "2 attempts"));
+        () -> {
+          inTime(() -> member.call(SET_OFFSET.number(), commit("billing", "-5")));
+          // The state machine skips these two without an error.
+          inTime(() -> member.call(SET_OFFSET.number(), commit("waits", "77")));
+          member.oneway(SET_OFFSET.number(), commit("oneway", "88"), new byte[0]);
+          assertHas(
+              findings(client),
+              "TOPIC_MISSING, subject=typo",
+              "keelmq topic create",
+              "COMMIT_IGNORED, subject=billing",
+              "client a at 127.0.0.1",
+              "commitOffset=-5",
+              "commitOffset=77 is not",
+              "commitOffset=88 is not",
+              "NOT_SUPPORTED, subject=declared",
+              "2 attempts");
+        });
     client.admin().createTopic("typo", 1);
     eventually(() -> assertFalse(findings(client).contains("TOPIC_MISSING")));
+  }
+
+  private static Map<String, String> commit(String group, String offset) {
+    return Map.of(
+        "consumerGroup", group, "topic", "orders", "queueId", "0", "commitOffset", offset);
   }
 
   /** A load balancer with two nodes connects from two addresses. */

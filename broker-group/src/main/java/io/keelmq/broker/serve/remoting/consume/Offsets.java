@@ -18,13 +18,16 @@ import io.keelmq.remoting.ResponseCode;
 import io.keelmq.route.QueueChain;
 import io.keelmq.route.QueueChain.Link;
 import io.keelmq.v1.AccessRule.Action;
+import io.keelmq.v1.ClientRefusal.Cause;
 import io.keelmq.v1.FetchProgress;
+import io.keelmq.v1.FetchResponse;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -144,7 +147,7 @@ final class Offsets {
               session,
               offset,
               link -> {
-                commit(connection, session, link, offset, ONEWAY_COMMIT_MILLIS);
+                commitOneway(request, session, link, offset);
                 return compare(request, session, link, offset);
               })
           .thenApply(compared -> Answer.OK);
@@ -158,7 +161,11 @@ final class Offsets {
     return (known.isDone()
             ? known.thenCompose(store)
             : known.thenComposeAsync(store, connection.loop()))
-        .thenApply(stored -> Answer.OK);
+        .thenApply(
+            stored -> {
+              checkStored(request, session, offset);
+              return Answer.OK;
+            });
   }
 
   void commitOfPull(Connection connection, QueueSession session, long offset) {
@@ -168,7 +175,8 @@ final class Offsets {
       return;
     }
     for (Link link : queues.stored(session.at.topic(), chain)) {
-      commit(connection, session, link, offset, PULL_COMMIT_MILLIS);
+      // The periodic commit repeats one that fails, and reports it.
+      commit(connection, session, link, offset, PULL_COMMIT_MILLIS, failure -> {});
     }
   }
 
@@ -245,8 +253,26 @@ final class Offsets {
         .orElse(CompletableFuture.completedFuture(null));
   }
 
+  private void commitOneway(Request request, QueueSession session, Link link, long offset) {
+    commit(
+        request.connection(),
+        session,
+        link,
+        offset,
+        ONEWAY_COMMIT_MILLIS,
+        failure ->
+            request.ignored(
+                Failures.mayPass(failure) ? Cause.NOT_SERVED : Cause.COMMIT_IGNORED,
+                RemotingErrors.of(failure).getMessage()));
+  }
+
   private void commit(
-      Connection connection, QueueSession session, Link link, long offset, long delayMillis) {
+      Connection connection,
+      QueueSession session,
+      Link link,
+      long offset,
+      long delayMillis,
+      Consumer<Throwable> failed) {
     Optional<Commits.Part> part = partOf(session.at, link);
     if (part.isEmpty()) {
       return;
@@ -265,6 +291,7 @@ final class Offsets {
             .exceptionallyAsync(
                 failure -> {
                   session.forget(link, offset);
+                  failed.accept(failure);
                   return null;
                 },
                 connection.loop());
@@ -282,9 +309,10 @@ final class Offsets {
       return CompletableFuture.completedFuture(null);
     }
     boolean wasStored = !commits.has(part(at, home.get().group()));
-    return QueueLookup.fetch(home.get(), at.fetch(link).setConsumerGroup(at.group()))
+    return progress(home.get(), at, link, offset)
         .thenAcceptAsync(
             found -> {
+              reportSkip(request, session, link, offset, found);
               FetchProgress progress = found.getProgress();
               if (!found.getExists() || progress.getLeases()) {
                 return;
@@ -295,10 +323,51 @@ final class Offsets {
                   && (!progress.hasCommittedOffset()
                       || progress.getCommittedOffset() < link.nearest(offset))
                   && session.forget(link, offset)) {
-                commit(request.connection(), session, link, offset, ONEWAY_COMMIT_MILLIS);
+                commitOneway(request, session, link, offset);
               }
             },
             request.connection().loop());
+  }
+
+  /** The client does not wait for this. */
+  private void checkStored(Request request, QueueSession session, long offset) {
+    ConsumedQueue at = session.at;
+    Link last = queues.chain(at).last();
+    calls
+        .brokerGroupOf(at.topic(), last.queue())
+        .flatMap(context.groups()::context)
+        .ifPresent(
+            home -> {
+              var unused =
+                  progress(home, at, last, offset)
+                      .thenAcceptAsync(
+                          found -> reportSkip(request, session, last, offset, found),
+                          request.connection().loop());
+            });
+  }
+
+  /** The leader confirms an end that is below the offset. */
+  private static CompletableFuture<FetchResponse> progress(
+      ServerContext home, ConsumedQueue at, Link link, long offset) {
+    return QueueLookup.fetch(
+        home, at.fetch(link).setConsumerGroup(at.group()).setOffset(link.nearest(offset)));
+  }
+
+  /** The state machine skips such commits without an error, because they share a command. */
+  private static void reportSkip(
+      Request request, QueueSession session, Link link, long offset, FetchResponse found) {
+    if (!found.getExists()) {
+      return;
+    }
+    if (found.getProgress().getLeases()) {
+      request.ignored(Cause.COMMIT_IGNORED, Failures.conflict(session.at.group()).getMessage());
+    } else if (!found.getSealed() && link.nearest(offset) > found.getEndOffset()) {
+      request.ignored(Cause.COMMIT_IGNORED, notInQueue(offset).getMessage());
+    } else if (session.pulls()
+        && session.differsFrom(link.queue(), found.getProgress().getEpoch())) {
+      request.ignored(
+          Cause.COMMIT_IGNORED, "the group was reset after this consumer had read its offset");
+    }
   }
 
   private Answer answer(Request request, ChainPosition position) {
