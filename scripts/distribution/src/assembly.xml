@@ -26,6 +26,7 @@
         <exclude>check</exclude>
         <exclude>fuzz</exclude>
         <exclude>lint</exclude>
+        <exclude>record</exclude>
         <exclude>tools</exclude>
         <exclude>*.sh</exclude>
       </excludes>

@@ -49,6 +49,10 @@ public class Source {
   private static BrokerController b;
   private static DefaultMQProducer producer;
 
+  static {
+    System.setProperty(RemotingCommand.REMOTING_VERSION_KEY, "" + MQVersion.CURRENT_VERSION);
+  }
+
   public static void main(String[] args) {
     try {
       var input = new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8));
@@ -70,12 +74,7 @@ public class Source {
   }
 
   private static void start(Path folder) throws Exception {
-    System.setProperty(RemotingCommand.REMOTING_VERSION_KEY, "" + MQVersion.CURRENT_VERSION);
-    NettyServerConfig listener = listener();
-    var names = new NamesrvController(new NamesrvConfig(), listener, new NettyClientConfig());
-    check(names.initialize());
-    names.start();
-    nameServer = LOOPBACK + ":" + listener.getListenPort();
+    nameServer = startNameServer();
     a = broker("a", folder);
     b = broker("b", folder);
     producer = new DefaultMQProducer("source");
@@ -85,10 +84,19 @@ public class Source {
     producer.start();
   }
 
-  private static NettyServerConfig listener() {
+  /** Returns its address. */
+  static String startNameServer() throws Exception {
+    NettyServerConfig listener = listener(0);
+    var names = new NamesrvController(new NamesrvConfig(), listener, new NettyClientConfig());
+    check(names.initialize());
+    names.start();
+    return LOOPBACK + ":" + listener.getListenPort();
+  }
+
+  private static NettyServerConfig listener(int port) {
     var config = new NettyServerConfig();
     config.setBindAddress(LOOPBACK);
-    config.setListenPort(0);
+    config.setListenPort(port);
     return config;
   }
 
@@ -96,6 +104,12 @@ public class Source {
     var config = new BrokerConfig();
     config.setBrokerName(name);
     config.setNamesrvAddr(nameServer);
+    config.setTransactionCheckInterval(HOUR_MILLIS);
+    return startBroker(config, 0, folder.resolve(name));
+  }
+
+  /** A broker with a port other than 0 also listens on that port minus 2. */
+  static BrokerController startBroker(BrokerConfig config, int port, Path folder) throws Exception {
     config.setFetchNamesrvAddrByAddressServer(false);
     config.setBrokerIP1(LOOPBACK);
     config.setBrokerIP2(LOOPBACK);
@@ -105,18 +119,17 @@ public class Source {
     config.setBrokerFastFailureEnable(false);
     config.setRegisterBrokerTimeoutMills((int) TIMEOUT_MILLIS);
     config.setBrokerNotActiveTimeoutMillis(HOUR_MILLIS);
-    config.setTransactionCheckInterval(HOUR_MILLIS);
     var store = new MessageStoreConfig();
     store.setOsPageCacheBusyTimeOutMills(HOUR_MILLIS);
     store.setCleanResourceInterval((int) HOUR_MILLIS);
     store.setCleanFileForciblyEnable(false);
     store.setDiskSpaceWarningLevelRatio(100);
-    store.setStorePathRootDir(folder.resolve(name).toString());
+    store.setStorePathRootDir(folder.toString());
     store.setMappedFileSizeCommitLog(16 << 20);
     store.setMappedFileSizeTimerLog(1 << 20);
     store.setMaxHashSlotNum(1_000);
     store.setMaxIndexNum(10_000);
-    var broker = new BrokerController(config, listener(), new NettyClientConfig(), store);
+    var broker = new BrokerController(config, listener(port), new NettyClientConfig(), store);
     check(broker.initialize());
     withoutReplication((DefaultMessageStore) broker.getMessageStore());
     broker.start();
@@ -274,6 +287,7 @@ public class Source {
     until(() -> a.getConsumerOffsetManager().queryOffset(group, "jobs", 0) == messages);
   }
 
+  @SuppressWarnings("deprecation") // No other method leads to these calls.
   private static MQClientAPIImpl api() {
     return producer.getDefaultMQProducerImpl().getMqClientFactory().getMQClientAPIImpl();
   }

@@ -2,6 +2,7 @@
 package main
 
 import (
+	"bufio"
 	"context"
 	"fmt"
 	"os"
@@ -21,6 +22,8 @@ const (
 	within = 150 * time.Second
 	// An attempt has a fixed timeout of 3 s.
 	retries = 40
+	queues  = 4
+	poll    = 200 * time.Millisecond
 )
 
 var all = map[string]func(scenario){
@@ -29,20 +32,40 @@ var all = map[string]func(scenario){
 	"orderly":     orderly,
 	"delay":       delay,
 	"transaction": transaction,
-	"retry":       retry,
+	"retry":       func(s scenario) { failUntilDead(s, false) },
+	"forward":     func(s scenario) { failUntilDead(s, true) },
+	"tag":         tag,
+	"push":        push,
+	"broadcast":   broadcast,
+	"pull":        pull,
+	"outage":      outage,
 }
 
 // The name is that of the topic and of the groups. A step that fails panics.
 type scenario struct {
 	nameServers []string
+	title       string
 	name        string
+	answers     chan bool
 }
 
 type inbox chan *primitive.MessageExt
 
+// The client's default: it skips a queue for which it finds no offset.
+var atTheEnd = consumer.WithConsumeFromWhere(consumer.ConsumeFromLastOffset)
+
 func main() {
-	var running sync.WaitGroup
+	answers := map[string]chan bool{}
 	for _, title := range os.Args[3:] {
+		answers[title] = make(chan bool, 1)
+	}
+	go func() {
+		for lines := bufio.NewScanner(os.Stdin); lines.Scan(); {
+			answers[lines.Text()] <- true
+		}
+	}()
+	var running sync.WaitGroup
+	for title := range answers {
 		running.Go(func() {
 			began := time.Now()
 			defer func() {
@@ -52,7 +75,7 @@ func main() {
 					fmt.Println("PASS", title, time.Since(began).Milliseconds())
 				}
 			}()
-			all[title](scenario{strings.Split(os.Args[1], ";"), os.Args[2] + "-" + title})
+			all[title](scenario{strings.Split(os.Args[1], ";"), title, os.Args[2] + "-" + title, answers[title]})
 		})
 	}
 	running.Wait()
@@ -64,43 +87,117 @@ func syncSend(s scenario) {
 	message := s.message(body).WithTag("paid").WithKeys([]string{"order-1"})
 	message.WithProperty("région", "北")
 	sent := send(s.producer(), message)
+	s.ask("move")
 
-	got := s.listen().take()
-	check(string(got.Body) == body, "the body has changed")
-	expect(
-		[]string{"paid", "order-1", "北", sent.MsgID},
-		[]string{got.GetTags(), strings.TrimSpace(got.GetKeys()), got.GetProperty("région"), got.MsgId})
+	_, messages := s.listen()
+	got := messages.take()
+	s.saw("same body and id", string(got.Body) == body, got.MsgId == sent.MsgID)
+	s.saw("message", got.Topic, got.GetTags(), strings.Fields(got.GetKeys()), got.GetProperty("région"))
 }
 
 func batch(s scenario) {
-	send(s.producer(), s.message("a"), s.message("b"), s.message("c"))
-	s.listen().expectBodies("a", "b", "c")
+	sender := s.producer()
+	send(sender, s.message("a"), s.message("b"))
+	s.ask("move")
+	send(sender, s.message("c"), s.message("d"))
+	_, got := s.listen()
+	s.saw("messages", sorted(got.until("a", "b", "c", "d")))
+}
+
+func tag(s scenario) {
+	sender := s.orderedProducer()
+	for _, tag := range []string{"a", "b", "c"} {
+		send(sender, s.message(tag).WithTag(tag).WithShardingKey("0"))
+	}
+	s.ask("move")
+	got := make(inbox, 100)
+	s.consume(s.name, consumer.MessageSelector{Type: consumer.TAG, Expression: "a || c"}, got.put)
+	s.saw("messages", sorted(got.until("a", "c")))
+}
+
+func push(s scenario) {
+	restart(s, sorted, consumer.WithConsumerOrder(false))
 }
 
 func orderly(s scenario) {
-	const keys, each = 3, 5
-	sender := s.producer(producer.WithQueueSelector(producer.NewHashQueueSelector()))
-	for i := range keys * each {
-		send(sender, s.message(strconv.Itoa(i)).WithShardingKey(strconv.Itoa(i%keys)))
-	}
+	restart(s, byQueue, consumer.WithConsumerOrder(true))
+}
 
-	got := s.listen(consumer.WithConsumerOrder(true))
-	next := make([]int, keys)
-	for slices.Min(next) < each {
-		number := must(strconv.Atoi(string(got.take().Body)))
-		check(number/keys <= next[number%keys], fmt.Sprint(number, " came before its predecessor"))
-		next[number%keys] = max(next[number%keys], number/keys+1)
+func restart(s scenario, arrange func([]string) []string, kind consumer.Option) {
+	sender := s.orderedProducer()
+	first, got := s.listen(kind)
+	s.saw("running", arrange(got.until(s.aroundAMove(sender, "a", "b", "c")...)))
+	s.ask("committed")
+	succeed(first.Shutdown())
+
+	sent := s.aroundAMove(sender, "d", "e", "f")
+	_, got = s.listen(kind, atTheEnd)
+	s.saw("restarted", arrange(got.until(sent...)))
+}
+
+func broadcast(s scenario) {
+	sender := s.orderedProducer()
+	kind := consumer.WithConsumerModel(consumer.BroadCasting)
+	first, got := s.listen(kind, atTheEnd)
+	// Only a delivery shows that the consumer has found the end of a queue.
+	deadline := time.Now().Add(within)
+	for probed := map[string]bool{}; len(probed) < queues; {
+		check(time.Now().Before(deadline), fmt.Sprint("only these probes have arrived: ", probed))
+		select {
+		case message := <-got:
+			probed[string(message.Body)] = true
+		case <-time.After(poll):
+			s.round(sender, "probe")
+		}
 	}
+	earlier := s.aroundAMove(sender, "a", "b", "c")
+	s.saw("running", sorted(got.until(earlier...)))
+	succeed(first.Shutdown())
+
+	sent := s.aroundAMove(sender, "d", "e", "f")
+	_, got = s.listen(kind, atTheEnd)
+	// The client may stop before it has stored the offsets of its last messages.
+	isEarlier := func(body string) bool { return slices.Contains(earlier, body) }
+	s.saw("restarted", sorted(slices.DeleteFunc(got.until(sent...), isEarlier)))
+}
+
+func pull(s scenario) {
+	puller := must(rocketmq.NewPullConsumer(s.consumerOptions()...))
+	succeed(puller.Subscribe(s.name, consumer.MessageSelector{}))
+	succeed(puller.Start())
+	got := make(inbox, 1000)
+	go func() {
+		for ctx := context.Background(); ; {
+			// A poll without messages is an error.
+			if polled, err := puller.Poll(ctx, poll); err == nil {
+				puller.ACK(ctx, polled, must(got.put(ctx, polled.GetMsgList()...)))
+			}
+		}
+	}()
+	s.saw("running", byQueue(got.until(s.aroundAMove(s.orderedProducer(), "a", "b", "c")...)))
+}
+
+func outage(s scenario) {
+	sender := s.orderedProducer()
+	first, got := s.listen()
+	s.saw("before", sorted(got.until(s.round(sender, "a")...)))
+	s.ask("committed")
+	succeed(first.Shutdown())
+	sent := s.round(sender, "b")
+
+	s.ask("outage")
+	_, got = s.listen(atTheEnd)
+	s.saw("after", sorted(got.until(sent...)))
 }
 
 func delay(s scenario) {
-	got := s.listen()
+	_, got := s.listen()
 	began := time.Now()
 	send(s.producer(), s.message("later").WithDelayTimeLevel(2))
+	s.ask("move")
 
-	got.expectBodies("later")
-	waited := time.Since(began)
-	check(waited >= 4500*time.Millisecond, fmt.Sprint("level 2 is 5 s, and it came after ", waited))
+	s.saw("messages", got.until("later"))
+	s.saw("early", time.Since(began) < 4500*time.Millisecond)
 }
 
 type decisions struct{}
@@ -114,10 +211,11 @@ func (decisions) ExecuteLocalTransaction(message *primitive.Message) primitive.L
 }
 
 func (decisions) CheckLocalTransaction(message *primitive.MessageExt) primitive.LocalTransactionState {
-	if string(message.Body) == "rolled back" {
-		return primitive.RollbackMessageState
+	// A check must not make up for a commit that the broker has ignored.
+	if string(message.Body) == "checked" {
+		return primitive.CommitMessageState
 	}
-	return primitive.CommitMessageState
+	return primitive.UnknowState
 }
 
 func transaction(s scenario) {
@@ -126,26 +224,83 @@ func transaction(s scenario) {
 	for _, body := range []string{"rolled back", "committed", "checked"} {
 		must(sender.SendMessageInTransaction(context.Background(), s.message(body)))
 	}
-	s.listen().expectBodies("committed", "checked")
+	s.ask("move")
+	_, got := s.listen()
+	s.saw("messages", sorted(got.until("committed", "checked")))
 }
 
-func retry(s scenario) {
-	sent := send(s.producer(), s.message("poison"))
-	retried := make(inbox, 100)
-	s.consume(func(ctx context.Context, messages ...*primitive.MessageExt) (consumer.ConsumeResult, error) {
-		// Only a message that the broker has returned has this property.
-		if messages[0].GetProperty(primitive.PropertyRetryTopic) != "" {
-			retried <- messages[0]
-			return consumer.ConsumeSuccess, nil
+// A listener that forwards a message changes its topic before it fails.
+func failUntilDead(s scenario, forwards bool) {
+	sender := s.producer()
+	sent := send(sender, s.message("poison").WithTag("paid"))
+	s.ask("move")
+	describe := func(got *primitive.MessageExt) string {
+		return fmt.Sprintf("reconsumeTimes %d, topic %s, same id %t, %s %s",
+			got.ReconsumeTimes, got.Topic, got.MsgId == sent.MsgID, got.Body, got.GetTags())
+	}
+	attempts := make(chan string, 100)
+	var delivered sync.Map
+	fail := func(ctx context.Context, messages ...*primitive.MessageExt) (consumer.ConsumeResult, error) {
+		// If the broker answers late, the client repeats the same object and counts that itself.
+		if _, isRepeat := delivered.LoadOrStore(messages[0], true); !isRepeat {
+			attempts <- describe(messages[0])
+		}
+		if forwards {
+			messages[0].Topic = s.name + "-out"
+			send(sender, &messages[0].Message)
 		}
 		concurrently, _ := primitive.GetConcurrentlyCtx(ctx)
 		concurrently.DelayLevelWhenNextConsume = 1
 		return consumer.ConsumeRetryLater, nil
-	})
+	}
+	s.consume(s.name, consumer.MessageSelector{}, fail, consumer.WithMaxReconsumeTimes(2))
 
-	got := retried.take()
-	expect([]string{"poison", s.name, sent.MsgID}, []string{string(got.Body), got.Topic, got.MsgId})
-	check(got.ReconsumeTimes > 0, "the retry is not counted")
+	// A consumer does not start without its topic.
+	s.ask("dead")
+	dead := make(inbox, 100)
+	reader := scenario{nameServers: s.nameServers, name: s.name + "-dead"}
+	reader.consume("%DLQ%"+s.name, consumer.MessageSelector{}, dead.put)
+	letter := dead.take()
+	var seen []string
+	for len(attempts) > 0 {
+		seen = append(seen, <-attempts)
+	}
+	for _, attempt := range slices.Compact(sorted(seen)) {
+		s.saw("attempt", attempt)
+	}
+	s.saw("dead letter", describe(letter), letter.GetProperty(primitive.PropertyRetryTopic))
+}
+
+func (s scenario) saw(subject string, values ...any) {
+	fmt.Println(append([]any{"SAW", s.title, subject + ":"}, values...)...)
+}
+
+func (s scenario) ask(request string) {
+	fmt.Println("ASK", s.title, request)
+	<-s.answers
+}
+
+// Sends one message to each queue, and returns the bodies.
+func (s scenario) round(sender rocketmq.Producer, name string) (bodies []string) {
+	for queue := range queues {
+		key := strconv.Itoa(queue)
+		send(sender, s.message(name+key).WithShardingKey(key))
+		bodies = append(bodies, name+key)
+	}
+	return bodies
+}
+
+func (s scenario) aroundAMove(sender rocketmq.Producer, before, during, after string) []string {
+	sent := s.round(sender, before)
+	s.ask("begin-move")
+	sent = append(sent, s.round(sender, during)...)
+	s.ask("end-move")
+	return append(sent, s.round(sender, after)...)
+}
+
+// The hashes of the keys 0 to 3 choose four different queues.
+func (s scenario) orderedProducer() rocketmq.Producer {
+	return s.producer(producer.WithQueueSelector(producer.NewHashQueueSelector()))
 }
 
 func (s scenario) message(body string) *primitive.Message {
@@ -173,28 +328,37 @@ func send(sender rocketmq.Producer, messages ...*primitive.Message) *primitive.S
 	return sent
 }
 
-func (s scenario) consume(
-	listener func(context.Context, ...*primitive.MessageExt) (consumer.ConsumeResult, error),
-	options ...consumer.Option,
-) {
-	push := must(rocketmq.NewPushConsumer(append(options,
+func (s scenario) consumerOptions() []consumer.Option {
+	return []consumer.Option{
 		consumer.WithNameServer(s.nameServers),
 		consumer.WithGroupName(s.name),
-		consumer.WithInstance(s.name+"-consumer"),
-		consumer.WithConsumeFromWhere(consumer.ConsumeFromFirstOffset))...))
-	succeed(push.Subscribe(s.name, consumer.MessageSelector{}, listener))
-	succeed(push.Start())
+		consumer.WithInstance(s.name + "-consumer"),
+		consumer.WithConsumeFromWhere(consumer.ConsumeFromFirstOffset),
+	}
 }
 
-func (s scenario) listen(options ...consumer.Option) inbox {
-	got := make(inbox, 100)
-	s.consume(func(_ context.Context, messages ...*primitive.MessageExt) (consumer.ConsumeResult, error) {
-		for _, message := range messages {
-			got <- message
-		}
-		return consumer.ConsumeSuccess, nil
-	}, options...)
-	return got
+func (s scenario) consume(
+	topic string,
+	selector consumer.MessageSelector,
+	listener func(context.Context, ...*primitive.MessageExt) (consumer.ConsumeResult, error),
+	options ...consumer.Option,
+) rocketmq.PushConsumer {
+	receiver := must(rocketmq.NewPushConsumer(append(s.consumerOptions(), options...)...))
+	succeed(receiver.Subscribe(topic, selector, listener))
+	succeed(receiver.Start())
+	return receiver
+}
+
+func (s scenario) listen(options ...consumer.Option) (rocketmq.PushConsumer, inbox) {
+	got := make(inbox, 1000)
+	return s.consume(s.name, consumer.MessageSelector{}, got.put, options...), got
+}
+
+func (got inbox) put(_ context.Context, messages ...*primitive.MessageExt) (consumer.ConsumeResult, error) {
+	for _, message := range messages {
+		got <- message
+	}
+	return consumer.ConsumeSuccess, nil
 }
 
 func (got inbox) take() *primitive.MessageExt {
@@ -206,17 +370,28 @@ func (got inbox) take() *primitive.MessageExt {
 	}
 }
 
-// Takes messages until it has seen these bodies. Any other body is a failure.
-func (got inbox) expectBodies(bodies ...string) {
-	for seen := map[string]bool{}; len(seen) < len(bodies); {
-		body := string(got.take().Body)
-		check(slices.Contains(bodies, body), "must not be delivered: "+body)
-		seen[body] = true
+// Waits for these bodies. Returns all that came, except probes, in the order of their first arrival.
+func (got inbox) until(bodies ...string) (seen []string) {
+	for slices.ContainsFunc(bodies, func(body string) bool { return !slices.Contains(seen, body) }) {
+		select {
+		case message := <-got:
+			if body := string(message.Body); !slices.Contains(seen, body) && !strings.HasPrefix(body, "probe") {
+				seen = append(seen, body)
+			}
+		case <-time.After(within):
+			panic(fmt.Sprint("expected ", bodies, ", found ", seen))
+		}
 	}
+	return seen
 }
 
-func expect(expected, found []string) {
-	check(slices.Equal(expected, found), fmt.Sprintf("expected %q, found %q", expected, found))
+func sorted(bodies []string) []string {
+	return slices.Sorted(slices.Values(bodies))
+}
+
+// Keeps the order within each queue.
+func byQueue(bodies []string) []string {
+	return slices.SortedStableFunc(slices.Values(bodies), func(a, b string) int { return strings.Compare(a[1:], b[1:]) })
 }
 
 func check(holds bool, otherwise string) {

@@ -1,23 +1,19 @@
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
-import java.util.stream.IntStream;
+import java.util.concurrent.atomic.AtomicLong;
 import org.apache.rocketmq.client.consumer.DefaultMQPullConsumer;
 import org.apache.rocketmq.client.consumer.DefaultMQPushConsumer;
 import org.apache.rocketmq.client.consumer.MessageSelector;
 import org.apache.rocketmq.client.consumer.PullResult;
 import org.apache.rocketmq.client.consumer.PullStatus;
-import org.apache.rocketmq.client.consumer.listener.ConsumeConcurrentlyStatus;
 import org.apache.rocketmq.client.consumer.listener.ConsumeOrderlyStatus;
-import org.apache.rocketmq.client.consumer.listener.MessageListenerConcurrently;
 import org.apache.rocketmq.client.consumer.listener.MessageListenerOrderly;
 import org.apache.rocketmq.client.consumer.store.ReadOffsetType;
 import org.apache.rocketmq.client.producer.DefaultMQProducer;
-import org.apache.rocketmq.client.producer.SendResult;
+import org.apache.rocketmq.common.consumer.ConsumeFromWhere;
 import org.apache.rocketmq.common.message.Message;
 import org.apache.rocketmq.common.message.MessageExt;
 import org.apache.rocketmq.common.message.MessageQueue;
@@ -28,28 +24,39 @@ final class Consuming {
 
   static final Map<String, Scenario.Steps> ALL =
       Map.of(
-          "tag", Consuming::tag,
-          "sql", Consuming::sql,
-          "orderly", Consuming::orderly,
-          "broadcast", Consuming::broadcast,
-          "rebalance", Consuming::rebalance,
-          "retry", Consuming::retry,
-          "pull", Consuming::pull);
+          "tag",
+          Consuming::tag,
+          "sql",
+          Consuming::sql,
+          "orderly",
+          Consuming::orderly,
+          "broadcast",
+          Consuming::broadcast,
+          "rebalance",
+          Consuming::rebalance,
+          "push",
+          Consuming::push,
+          "start",
+          Consuming::start,
+          "outage",
+          Consuming::outage,
+          "pull",
+          Consuming::pull);
 
-  private static final int QUEUES = 4;
+  private static final int QUEUES = Traffic.QUEUES;
 
   private Consuming() {}
 
   private static void tag(Scenario scenario) throws Exception {
     sendTagged(scenario);
-    Scenario.expectBodies(List.of("a", "c"), scenario.listen("a || c"));
+    scenario.saw("messages", Scenario.bodiesUntil(List.of("a", "c"), scenario.listen("a || c")));
   }
 
   private static void sql(Scenario scenario) throws Exception {
     sendTagged(scenario);
     DefaultMQPushConsumer consumer = scenario.consumer(scenario.name());
     consumer.subscribe(scenario.name(), MessageSelector.bySql("letter > 0 AND TAGS <> 'b'"));
-    Scenario.expectBodies(List.of("c"), Scenario.listen(consumer));
+    scenario.saw("messages", Scenario.bodiesUntil(List.of("c"), Scenario.listen(consumer)));
   }
 
   /** To one queue, so that a message that must be skipped comes before the last one. */
@@ -60,27 +67,41 @@ final class Consuming {
       Message message = scenario.message(tag);
       message.setTags(tag);
       message.putUserProperty("letter", String.valueOf(tags.indexOf(tag)));
-      sendByKey(producer, message, 0);
+      Scenario.sendByKey(producer, message, 0);
+      if (tag.equals("b")) {
+        scenario.ask("move");
+      }
     }
   }
 
-  private static SendResult sendByKey(DefaultMQProducer producer, Message message, int key)
-      throws Exception {
-    return Scenario.ordered(
-        () ->
-            producer.send(message, (queues, same, none) -> queues.get(key % queues.size()), null));
+  private static void push(Scenario scenario) throws Exception {
+    var traffic = new Traffic(scenario);
+    DefaultMQPushConsumer consumer = member(scenario, "first");
+    BlockingQueue<MessageExt> got = Scenario.listen(consumer);
+    scenario.saw("running", Traffic.sorted(traffic.aroundAMove("a", "b", "c"), got));
+    scenario.ask("committed");
+    consumer.shutdown();
+
+    List<Traffic.Stored> sent = traffic.aroundAMove("d", "e", "f");
+    scenario.saw("restarted", Traffic.sorted(sent, Scenario.listen(atTheEnd(scenario, "second"))));
   }
 
   private static void orderly(Scenario scenario) throws Exception {
-    int keys = 6;
-    int each = 5;
-    DefaultMQProducer producer = scenario.producer();
-    for (int i = 0; i < keys * each; i++) {
-      sendByKey(producer, scenario.message(String.valueOf(i)), i % keys);
-    }
+    var traffic = new Traffic(scenario);
+    DefaultMQPushConsumer consumer = member(scenario, "only");
+    BlockingQueue<MessageExt> got = listenInOrder(consumer);
+    scenario.saw("running", Traffic.inOrder(traffic.aroundAMove("a", "b", "c"), () -> got));
+    scenario.ask("committed");
+    consumer.shutdown();
+
+    List<Traffic.Stored> sent = traffic.aroundAMove("d", "e", "f");
+    BlockingQueue<MessageExt> later = listenInOrder(atTheEnd(scenario, "only"));
+    scenario.saw("restarted", Traffic.inOrder(sent, () -> later));
+  }
+
+  private static BlockingQueue<MessageExt> listenInOrder(DefaultMQPushConsumer consumer)
+      throws Exception {
     var got = new LinkedBlockingQueue<MessageExt>();
-    DefaultMQPushConsumer consumer = scenario.consumer(scenario.name());
-    consumer.subscribe(scenario.name(), "*");
     consumer.registerMessageListener(
         (MessageListenerOrderly)
             (messages, context) -> {
@@ -88,25 +109,72 @@ final class Consuming {
               return ConsumeOrderlyStatus.SUCCESS;
             });
     consumer.start();
-
-    var next = new HashMap<Integer, Integer>();
-    while (next.values().stream().mapToInt(count -> count).sum() < keys * each) {
-      int number = Integer.parseInt(Scenario.body(Scenario.take(got)));
-      int expected = next.getOrDefault(number % keys, 0);
-      Scenario.check(number / keys <= expected, number + " came before its predecessor");
-      next.put(number % keys, Math.max(expected, number / keys + 1));
-    }
+    return got;
   }
 
   private static void broadcast(Scenario scenario) throws Exception {
-    List<String> bodies = sendToEachQueue(scenario, scenario.producer(), "all");
-    for (String member : List.of("first", "second")) {
-      DefaultMQPushConsumer consumer = member(scenario, member);
-      // The package of this type differs between versions.
-      consumer.setMessageModel(
-          Enum.valueOf(consumer.getMessageModel().getDeclaringClass(), "BROADCASTING"));
-      Scenario.expectBodies(bodies, Scenario.listen(consumer));
+    var traffic = new Traffic(scenario);
+    DefaultMQPushConsumer consumer = broadcasting(atTheEnd(scenario, "first"));
+    BlockingQueue<MessageExt> got = Scenario.listen(consumer);
+    BlockingQueue<MessageExt> other = Scenario.listen(broadcasting(member(scenario, "second")));
+    for (int queue = 0; queue < QUEUES; queue++) {
+      traffic.probe(queue, got);
     }
+    List<Traffic.Stored> sent = traffic.aroundAMove("a", "b", "c");
+    scenario.saw("running", Traffic.sorted(sent, got));
+    scenario.saw("other member", Traffic.sorted(sent, other));
+    for (MessageQueue queue : queuesOf(scenario, consumer)) {
+      long last =
+          sent.stream()
+              .filter(each -> each.queue() == queue.getQueueId())
+              .mapToLong(Traffic.Stored::offset)
+              .max()
+              .orElseThrow();
+      Scenario.await(
+          "the local offset of " + queue,
+          () ->
+              consumer.getOffsetStore().readOffset(queue, ReadOffsetType.READ_FROM_MEMORY) > last);
+    }
+    consumer.shutdown();
+
+    sent = traffic.aroundAMove("d", "e", "f");
+    got = Scenario.listen(broadcasting(atTheEnd(scenario, "first")));
+    scenario.saw("restarted", Traffic.sorted(sent, got));
+  }
+
+  private static DefaultMQPushConsumer broadcasting(DefaultMQPushConsumer consumer) {
+    // The package of this type differs between versions.
+    consumer.setMessageModel(
+        Enum.valueOf(consumer.getMessageModel().getDeclaringClass(), "BROADCASTING"));
+    return consumer;
+  }
+
+  /** A new group stops before it has consumed anything in three of its queues. */
+  private static void start(Scenario scenario) throws Exception {
+    var traffic = new Traffic(scenario);
+    for (int queue = 0; queue < QUEUES; queue++) {
+      traffic.send("probe", queue);
+    }
+    scenario.ask("age");
+    DefaultMQPushConsumer consumer = atTheEnd(scenario, "first");
+    traffic.probe(0, Scenario.listen(consumer));
+    consumer.shutdown();
+
+    List<Traffic.Stored> sent = traffic.aroundAMove("a", "b", "c");
+    scenario.saw("restarted", Traffic.sorted(sent, Scenario.listen(atTheEnd(scenario, "second"))));
+  }
+
+  /** A group with a backlog starts while its queues do not answer. */
+  private static void outage(Scenario scenario) throws Exception {
+    var traffic = new Traffic(scenario);
+    DefaultMQPushConsumer consumer = member(scenario, "first");
+    scenario.saw("before", Traffic.sorted(traffic.round("a"), Scenario.listen(consumer)));
+    scenario.ask("committed");
+    consumer.shutdown();
+    List<Traffic.Stored> sent = traffic.round("b");
+
+    scenario.ask("outage");
+    scenario.saw("after", Traffic.sorted(sent, Scenario.listen(atTheEnd(scenario, "second"))));
   }
 
   /** A consumer with a client id of its own. */
@@ -117,31 +185,34 @@ final class Consuming {
     return consumer;
   }
 
-  private static List<String> sendToEachQueue(
-      Scenario scenario, DefaultMQProducer producer, String prefix) throws Exception {
-    List<String> bodies = IntStream.range(0, QUEUES).mapToObj(i -> prefix + i).toList();
-    for (int i = 0; i < QUEUES; i++) {
-      sendByKey(producer, scenario.message(bodies.get(i)), i);
-    }
-    return bodies;
+  /** A member with the clients' default: it skips a queue for which it finds no offset. */
+  private static DefaultMQPushConsumer atTheEnd(Scenario scenario, String name) throws Exception {
+    DefaultMQPushConsumer consumer = member(scenario, name);
+    consumer.setConsumeFromWhere(ConsumeFromWhere.CONSUME_FROM_LAST_OFFSET);
+    return consumer;
   }
 
   private static void rebalance(Scenario scenario) throws Exception {
-    DefaultMQProducer producer = scenario.producer();
+    var traffic = new Traffic(scenario);
+    scenario.ask("move");
     DefaultMQPushConsumer first = member(scenario, "first");
     DefaultMQPushConsumer second = member(scenario, "second");
     BlockingQueue<MessageExt> got = Scenario.listen(first);
     Scenario.listen(second);
     Scenario.await(
         "two queues for each member",
-        () -> queuesOf(scenario, first) == QUEUES / 2 && queuesOf(scenario, second) == QUEUES / 2);
+        () ->
+            queuesOf(scenario, first).size() == QUEUES / 2
+                && queuesOf(scenario, second).size() == QUEUES / 2);
+    scenario.saw("queues of the second member", ids(queuesOf(scenario, second)));
 
     second.shutdown();
-    Scenario.await("all queues for the first member", () -> queuesOf(scenario, first) == QUEUES);
-    Scenario.expectBodies(sendToEachQueue(scenario, producer, "rest"), got);
+    Scenario.await(
+        "all queues for the first member", () -> queuesOf(scenario, first).size() == QUEUES);
+    scenario.saw("the first member alone", Traffic.sorted(traffic.round("a"), got));
   }
 
-  private static long queuesOf(Scenario scenario, DefaultMQPushConsumer consumer) {
+  private static List<MessageQueue> queuesOf(Scenario scenario, DefaultMQPushConsumer consumer) {
     return consumer
         .getDefaultMQPushConsumerImpl()
         .getRebalanceImpl()
@@ -149,65 +220,67 @@ final class Consuming {
         .keySet()
         .stream()
         .filter(queue -> queue.getTopic().equals(scenario.name()))
-        .count();
+        .toList();
   }
 
-  private static void retry(Scenario scenario) throws Exception {
-    SendResult sent = scenario.producer().send(scenario.message("poison"));
-    var attempts = new LinkedBlockingQueue<List<Object>>();
-    DefaultMQPushConsumer consumer = scenario.consumer(scenario.name());
-    consumer.subscribe(scenario.name(), "*");
-    consumer.setMaxReconsumeTimes(2);
-    consumer.registerMessageListener(
-        (MessageListenerConcurrently)
-            (messages, context) -> {
-              MessageExt got = messages.get(0);
-              attempts.add(List.of(got.getReconsumeTimes(), got.getTopic(), got.getMsgId()));
-              context.setDelayLevelWhenNextConsume(1);
-              return ConsumeConcurrentlyStatus.RECONSUME_LATER;
-            });
-    consumer.start();
-    for (int attempt = 0; attempt <= 2; attempt++) {
-      Scenario.expect(List.of(attempt, scenario.name(), sent.getMsgId()), Scenario.take(attempts));
-    }
-
-    DefaultMQPushConsumer ofDead = scenario.consumer(scenario.name() + "-dead");
-    ofDead.subscribe("%DLQ%" + scenario.name(), "*");
-    MessageExt dead = Scenario.take(Scenario.listen(ofDead));
-    Scenario.expect(
-        List.of("poison", sent.getMsgId()), List.of(Scenario.body(dead), dead.getMsgId()));
+  private static List<Integer> ids(List<MessageQueue> queues) {
+    return queues.stream().map(MessageQueue::getQueueId).sorted().toList();
   }
 
   private static void pull(Scenario scenario) throws Exception {
-    DefaultMQProducer producer = scenario.producer();
-    var sent = new ArrayList<SendResult>();
-    for (String body : List.of("0", "1", "2")) {
-      sent.add(sendByKey(producer, scenario.message(body), 1));
-    }
+    var traffic = new Traffic(scenario);
+    traffic.send("a", 1);
+    traffic.send("b", 1);
+    scenario.ask("move");
+    traffic.send("c", 1);
     var consumer =
         scenario.configured(new DefaultMQPullConsumer(scenario.name(), Scenario.signature()));
     consumer.setConsumerPullTimeoutMillis(Scenario.TIMEOUT_MILLIS);
     consumer.start();
-    Set<MessageQueue> queues = consumer.fetchSubscribeMessageQueues(scenario.name());
-    Scenario.expect(QUEUES, queues.size());
-    MessageQueue queue =
-        queues.stream()
-            .filter(each -> each.getQueueId() == sent.get(0).getMessageQueue().getQueueId())
-            .findFirst()
-            .orElseThrow();
+    List<MessageQueue> queues =
+        consumer.fetchSubscribeMessageQueues(scenario.name()).stream().sorted().toList();
+    scenario.saw("queues", ids(queues));
+    MessageQueue queue = queues.get(1);
 
-    Scenario.expect(List.of(0L, 3L), List.of(consumer.minOffset(queue), consumer.maxOffset(queue)));
-    Scenario.expect(0L, consumer.searchOffset(queue, 0));
-    PullResult found = consumer.pull(queue, "*", 1, 32);
-    Scenario.expect(
-        List.of("1", "2"), found.getMsgFoundList().stream().map(Scenario::body).toList());
-    Scenario.expect(PullStatus.NO_NEW_MSG, consumer.pull(queue, "*", 3, 32).getPullStatus());
+    var found = new ArrayList<String>();
+    // A response may have fewer messages than there are.
+    var next = new AtomicLong(1);
+    Scenario.await(
+        "offset 3",
+        () -> {
+          PullResult result = consumer.pull(queue, "*", next.get(), 32);
+          if (result.getPullStatus() == PullStatus.FOUND) {
+            result
+                .getMsgFoundList()
+                .forEach(got -> found.add(Scenario.body(got) + " at " + got.getQueueOffset()));
+          }
+          next.set(result.getNextBeginOffset());
+          return next.get() >= 3;
+        });
+    scenario.saw("from offset 1", found);
+    scenario.saw("bounds", List.of(consumer.minOffset(queue), consumer.maxOffset(queue)));
+    scenario.saw("offset at time 0", consumer.searchOffset(queue, 0));
+    scenario.saw(
+        "offset in an hour", consumer.searchOffset(queue, System.currentTimeMillis() + 3_600_000));
+    scenario.saw("another tag", describe(consumer.pull(queue, "other", 2, 32)));
+    scenario.saw("at the end", describe(consumer.pull(queue, "*", 3, 32)));
+    scenario.saw("beyond the end", describe(consumer.pull(queue, "*", 9, 32)));
     // An offset may go back.
     for (long offset : List.of(3L, 1L)) {
       consumer.updateConsumeOffset(queue, offset);
       consumer.getOffsetStore().updateConsumeOffsetToBroker(queue, offset, false);
-      Scenario.expect(
-          offset, consumer.getOffsetStore().readOffset(queue, ReadOffsetType.READ_FROM_STORE));
+      scenario.saw(
+          "after a commit of " + offset,
+          consumer.getOffsetStore().readOffset(queue, ReadOffsetType.READ_FROM_STORE));
     }
+  }
+
+  private static String describe(PullResult result) {
+    return "%s, next %d, bounds %d to %d"
+        .formatted(
+            result.getPullStatus(),
+            result.getNextBeginOffset(),
+            result.getMinOffset(),
+            result.getMaxOffset());
   }
 }

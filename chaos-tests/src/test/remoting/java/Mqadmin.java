@@ -85,11 +85,12 @@ final class Mqadmin {
     return !hasStackTrace(output) && pattern(expected).matcher(output).find();
   }
 
-  private static boolean hasStackTrace(String output) {
+  static boolean hasStackTrace(String output) {
     return output.contains("\n\tat ");
   }
 
-  private String inTime(String command) throws Exception {
+  /** The output of the first run that has no timeout. */
+  String inTime(String command) throws Exception {
     var output = new StringBuilder();
     Scenario.await(
         "an answer to " + command,

@@ -4,11 +4,13 @@ import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.Callable;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Predicate;
 import org.apache.rocketmq.acl.common.AclClientRPCHook;
 import org.apache.rocketmq.acl.common.SessionCredentials;
 import org.apache.rocketmq.client.ClientConfig;
@@ -30,7 +32,7 @@ import org.apache.rocketmq.remoting.RPCHook;
  *
  * @param name of its topic and its groups
  */
-record Scenario(String nameServers, String name) {
+record Scenario(String nameServers, String title, String name) {
 
   /** The steps of a scenario. They throw if it fails. */
   interface Steps {
@@ -50,6 +52,7 @@ record Scenario(String nameServers, String name) {
 
   /** Runs scenarios at the same time, prints a line for each, and ends the process. */
   static void runAll(String[] args, Map<String, Steps> all) throws InterruptedException {
+    Runner.start();
     List<String> wanted = List.of(args).subList(2, args.length);
     List<Thread> threads =
         all.keySet().stream()
@@ -57,26 +60,51 @@ record Scenario(String nameServers, String name) {
             .map(
                 name ->
                     new Thread(
-                        () -> new Scenario(args[0], args[1] + "-" + name).run(name, all.get(name))))
+                        () -> new Scenario(args[0], name, args[1] + "-" + name).run(all.get(name))))
             .toList();
     threads.forEach(Thread::start);
     for (Thread thread : threads) {
       thread.join();
     }
-    System.out.flush();
+    Runner.OUT.flush();
     // Clients leave non-daemon threads behind.
     Runtime.getRuntime().halt(0);
   }
 
-  private void run(String title, Steps steps) {
+  private void run(Steps steps) {
     long began = System.nanoTime();
     try {
       steps.run(this);
-      System.out.println("PASS " + title + " " + (System.nanoTime() - began) / 1_000_000);
+      Runner.OUT.println("PASS " + title + " " + (System.nanoTime() - began) / 1_000_000);
     } catch (Exception | AssertionError e) {
-      e.printStackTrace();
-      System.out.println("FAIL " + title + " " + e.toString().replaceAll("\\s+", " "));
+      e.printStackTrace(Runner.ERR);
+      Runner.OUT.println("FAIL " + title + " " + e.toString().replaceAll("\\s+", " "));
     }
+  }
+
+  /** Prints an observation. It must be the same in each run, so it has no times or ids. */
+  void saw(String subject, Object value) {
+    Runner.OUT.println("SAW " + title + " " + subject + ": " + value);
+  }
+
+  void sawProperties(Message message) {
+    saw("properties", String.join(" ", new TreeSet<>(message.getProperties().keySet())));
+  }
+
+  /** Prints how a call ends. The texts of errors are for people, and are not compared. */
+  void sawOutcome(String subject, Callable<?> call) throws Exception {
+    try {
+      call.call();
+      saw(subject, "succeeds");
+    } catch (MQBrokerException e) {
+      saw(subject, "MQBrokerException " + e.getResponseCode());
+    } catch (MQClientException e) {
+      saw(subject, "MQClientException " + e.getResponseCode());
+    }
+  }
+
+  void ask(String request) throws Exception {
+    Runner.ask(title, request).get();
   }
 
   /** Signs requests if the environment has credentials. The clients take null for "no hook". */
@@ -111,18 +139,22 @@ record Scenario(String nameServers, String name) {
 
   /** Returns when the producer can see the topic. */
   <T extends DefaultMQProducer> T started(T producer) throws Exception {
-    configured(producer).setSendMsgTimeout(TIMEOUT_MILLIS);
-    producer.setRetryTimesWhenSendFailed(RETRIES);
+    bePatient(configured(producer));
     producer.start();
     await("a route for " + name, () -> hasRoute(producer));
     return producer;
+  }
+
+  static void bePatient(DefaultMQProducer producer) {
+    producer.setSendMsgTimeout(TIMEOUT_MILLIS);
+    producer.setRetryTimesWhenSendFailed(RETRIES);
   }
 
   private boolean hasRoute(DefaultMQProducer producer) {
     try {
       return !producer.fetchPublishMessageQueues(name).isEmpty();
     } catch (MQClientException e) {
-      e.printStackTrace();
+      e.printStackTrace(Runner.ERR);
       return false;
     }
   }
@@ -163,6 +195,13 @@ record Scenario(String nameServers, String name) {
     return new String(message.getBody(), StandardCharsets.UTF_8);
   }
 
+  static SendResult sendByKey(DefaultMQProducer producer, Message message, int key)
+      throws Exception {
+    return ordered(
+        () ->
+            producer.send(message, (queues, same, none) -> queues.get(key % queues.size()), null));
+  }
+
   /** The client does not repeat an ordered send during an election, so the application does. */
   static SendResult ordered(Callable<SendResult> send) throws Exception {
     for (int retries = 0; ; retries++) {
@@ -181,19 +220,34 @@ record Scenario(String nameServers, String name) {
         queue.poll(WITHIN.toSeconds(), TimeUnit.SECONDS), "nothing arrived within " + WITHIN);
   }
 
-  /** Takes messages until it has seen these bodies. Any other body is a failure. */
-  static void expectBodies(Collection<String> bodies, BlockingQueue<MessageExt> got)
+  /** Takes messages until it has seen these bodies. Returns them, and any others that came. */
+  static Set<String> bodiesUntil(Collection<String> bodies, BlockingQueue<MessageExt> got)
       throws InterruptedException {
-    var missing = new TreeSet<>(bodies);
-    while (!missing.isEmpty()) {
+    var seen = new TreeSet<String>();
+    while (!seen.containsAll(bodies)) {
       MessageExt next = got.poll(WITHIN.toSeconds(), TimeUnit.SECONDS);
-      check(next != null, "never delivered: " + missing);
-      check(bodies.contains(body(next)), "must not be delivered: " + body(next));
-      missing.remove(body(next));
+      check(next != null, "expected " + bodies + ", found " + seen);
+      seen.add(body(next));
     }
+    return seen;
   }
 
-  static void await(String what, Callable<Boolean> condition) throws Exception {
+  static void expectBodies(Collection<String> bodies, BlockingQueue<MessageExt> got)
+      throws InterruptedException {
+    expect(new TreeSet<>(bodies), bodiesUntil(bodies, got));
+  }
+
+  /** Waits for the message of a receipt, or for a later one of its batch. */
+  static MessageExt at(SendResult sent, int position, Collection<MessageExt> got) throws Exception {
+    Predicate<MessageExt> isIt =
+        message ->
+            message.getQueueId() == sent.getMessageQueue().getQueueId()
+                && message.getQueueOffset() == sent.getQueueOffset() + position;
+    await(sent, () -> got.stream().anyMatch(isIt));
+    return got.stream().filter(isIt).findFirst().orElseThrow();
+  }
+
+  static void await(Object what, Callable<Boolean> condition) throws Exception {
     long deadline = System.nanoTime() + WITHIN.toNanos();
     while (!condition.call()) {
       check(System.nanoTime() - deadline < 0, "expected " + what + " within " + WITHIN);

@@ -13,6 +13,7 @@ final class Scenarios45 {
   static Map<String, Scenario.Steps> all() {
     var all = new HashMap<>(Sending.ALL);
     all.putAll(Consuming.ALL);
+    all.putAll(Failing.ALL);
     return all;
   }
 }

@@ -1,19 +1,30 @@
 import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.LinkedBlockingQueue;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
 import org.apache.rocketmq.client.consumer.DefaultLitePullConsumer;
 import org.apache.rocketmq.client.consumer.DefaultMQPushConsumer;
 import org.apache.rocketmq.client.consumer.listener.ConsumeConcurrentlyStatus;
 import org.apache.rocketmq.client.consumer.listener.MessageListenerConcurrently;
+import org.apache.rocketmq.client.exception.MQClientException;
 import org.apache.rocketmq.client.producer.DefaultMQProducer;
+import org.apache.rocketmq.client.producer.SendResult;
 import org.apache.rocketmq.client.utils.MessageUtil;
 import org.apache.rocketmq.common.consumer.ConsumeFromWhere;
 import org.apache.rocketmq.common.message.Message;
 import org.apache.rocketmq.common.message.MessageExt;
+import org.apache.rocketmq.common.message.MessageQueue;
+import org.apache.rocketmq.remoting.exception.RemotingException;
 
 /** The scenarios of README.md that client 4.9 can run. */
 final class Scenarios49 {
+
+  private static final long POLL_MILLIS = 100;
 
   private Scenarios49() {}
 
@@ -25,29 +36,96 @@ final class Scenarios49 {
     Map<String, Scenario.Steps> all = Scenarios45.all();
     all.put("lite-pull", Scenarios49::litePull);
     all.put("request", Scenarios49::request);
+    all.put("assign", Scenarios49::assign);
+    all.put("switch", Scenarios49::onOffOn);
+    all.put("mqadmin", Inspecting::run);
     return all;
   }
 
   private static void litePull(Scenario scenario) throws Exception {
-    DefaultMQProducer producer = scenario.producer();
-    List<String> bodies = List.of("0", "1", "2", "3", "4");
-    for (String body : bodies) {
-      producer.send(scenario.message(body));
-    }
-    var consumer =
-        scenario.configured(new DefaultLitePullConsumer(scenario.name(), Scenario.signature()));
-    consumer.setConsumeFromWhere(ConsumeFromWhere.CONSUME_FROM_FIRST_OFFSET);
-    consumer.subscribe(scenario.name(), "*");
-    consumer.start();
+    var traffic = new Traffic(scenario);
+    DefaultLitePullConsumer first = lite(scenario);
+    first.setConsumeFromWhere(ConsumeFromWhere.CONSUME_FROM_FIRST_OFFSET);
+    first.subscribe(scenario.name(), "*");
+    first.start();
+    scenario.saw("running", poll(first, traffic.aroundAMove("a", "b", "c")));
+    // This consumer commits while it polls.
+    var committed = Runner.ask(scenario.title(), "committed");
+    Scenario.await("the commits", () -> first.poll(POLL_MILLIS).isEmpty() && committed.isDone());
+    first.shutdown();
 
-    var got = new LinkedBlockingQueue<MessageExt>();
+    List<Traffic.Stored> sent = traffic.aroundAMove("d", "e", "f");
+    DefaultLitePullConsumer second = lite(scenario);
+    second.subscribe(scenario.name(), "*");
+    second.start();
+    scenario.saw("restarted", poll(second, sent));
+  }
+
+  /** The application lists the queues once, and keeps its offsets itself, as Flink does. */
+  private static void assign(Scenario scenario) throws Exception {
+    var traffic = new Traffic(scenario);
+    DefaultLitePullConsumer first = lite(scenario);
+    first.setConsumeFromWhere(ConsumeFromWhere.CONSUME_FROM_FIRST_OFFSET);
+    first.setAutoCommit(false);
+    first.start();
+    Collection<MessageQueue> queues = first.fetchMessageQueues(scenario.name());
+    first.assign(queues);
+    List<Traffic.Stored> sent = traffic.aroundAMove("a", "b", "c");
+    scenario.saw("running", poll(first, sent));
+    var checkpoint = new TreeMap<Integer, Long>();
+    sent.forEach(message -> checkpoint.put(message.queue(), message.offset() + 1));
+    scenario.saw("checkpoint", checkpoint);
+    first.shutdown();
+
+    sent = traffic.aroundAMove("d", "e", "f");
+    DefaultLitePullConsumer second = lite(scenario);
+    second.setAutoCommit(false);
+    second.assign(queues);
+    // A seek races with the pulls that are under way.
+    second.pause(queues);
+    second.start();
+    for (MessageQueue queue : queues) {
+      second.seek(queue, checkpoint.get(queue.getQueueId()));
+    }
+    second.resume(queues);
+    scenario.saw("restarted", poll(second, sent));
+  }
+
+  private static DefaultLitePullConsumer lite(Scenario scenario) throws Exception {
+    return scenario.configured(new DefaultLitePullConsumer(scenario.name(), Scenario.signature()));
+  }
+
+  private static Map<Integer, Set<String>> poll(
+      DefaultLitePullConsumer consumer, List<Traffic.Stored> sent) throws Exception {
+    return Traffic.inOrder(sent, () -> consumer.poll(POLL_MILLIS));
+  }
+
+  /** The application sends the object ON again, to a broker that has restarted meanwhile. */
+  private static void onOffOn(Scenario scenario) throws Exception {
+    DefaultMQProducer producer = scenario.producer();
+    Message on = scenario.message("ON");
+    var receipts = new TreeSet<>(Comparator.comparingLong(SendResult::getQueueOffset));
+    receipts.add(Scenario.sendByKey(producer, on, 0));
+    receipts.add(Scenario.sendByKey(producer, scenario.message("OFF"), 0));
+    scenario.ask("restart");
     Scenario.await(
-        "five messages",
+        "a send after the restart",
         () -> {
-          got.addAll(consumer.poll(1_000));
-          return got.stream().map(Scenario::body).distinct().count() >= bodies.size();
+          try {
+            receipts.add(Scenario.sendByKey(producer, on, 0));
+            return true;
+          } catch (RemotingException | MQClientException e) {
+            e.printStackTrace(Runner.ERR);
+            return false;
+          }
         });
-    Scenario.expectBodies(bodies, got);
+
+    Collection<MessageExt> got = scenario.listen("*");
+    var bodies = new ArrayList<String>();
+    for (SendResult receipt : receipts) {
+      bodies.add(Scenario.body(Scenario.at(receipt, 0, got)));
+    }
+    scenario.saw("queue", bodies);
   }
 
   private static void request(Scenario scenario) throws Exception {
@@ -66,13 +144,14 @@ final class Scenarios49 {
                 replies.send(MessageUtil.createReplyMessage(messages.get(0), body));
                 return ConsumeConcurrentlyStatus.CONSUME_SUCCESS;
               } catch (Exception e) {
-                e.printStackTrace();
+                e.printStackTrace(Runner.ERR);
                 return ConsumeConcurrentlyStatus.RECONSUME_LATER;
               }
             });
     consumer.start();
+    scenario.ask("move");
 
     Message reply = producer.request(scenario.message("ping"), Scenario.WITHIN.toMillis());
-    Scenario.expect("pong", Scenario.body(reply));
+    scenario.saw("reply", Scenario.body(reply));
   }
 }

@@ -2,8 +2,8 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.Callable;
 import org.apache.rocketmq.client.consumer.DefaultMQPushConsumer;
-import org.apache.rocketmq.client.exception.MQBrokerException;
 import org.apache.rocketmq.client.producer.DefaultMQProducer;
 import org.apache.rocketmq.client.producer.SendResult;
 import org.apache.rocketmq.common.compression.CompressionType;
@@ -29,29 +29,27 @@ final class Scenarios55 {
     Message recalled = scenario.message("recalled");
     recalled.setDelayTimeSec(3_600);
     SendResult sent = producer.send(recalled);
-    Scenario.expect(
-        sent.getMsgId(), producer.recallMessage(scenario.name(), sent.getRecallHandle()));
-    try {
-      producer.recallMessage(scenario.name(), sent.getRecallHandle());
-      throw new AssertionError("the message is still there after its recall");
-    } catch (MQBrokerException expected) {
-      expected.printStackTrace();
-    }
+    scenario.ask("move");
+    Callable<String> recall = () -> producer.recallMessage(scenario.name(), sent.getRecallHandle());
+    scenario.saw("a recall returns the id", sent.getMsgId().equals(recall.call()));
+    scenario.sawOutcome("second recall", recall);
 
     Message timed = scenario.message("timed");
-    long due = System.currentTimeMillis() + 2_000;
+    // RocketMQ rounds the time down to a whole second.
+    long due = (System.currentTimeMillis() / 1_000 + 3) * 1_000 + 1;
     timed.setDeliverTimeMs(due);
     producer.send(timed);
-    Scenario.expectBodies(List.of("timed"), got);
-    Scenario.check(System.currentTimeMillis() >= due - 500, "it came before its time");
+    scenario.saw("messages", Scenario.bodiesUntil(List.of("timed"), got));
+    scenario.saw("early", System.currentTimeMillis() < due - 500);
   }
 
   private static void assignmentByTheBroker(Scenario scenario) throws Exception {
-    scenario.producer().send(scenario.message("assigned"));
+    var traffic = new Traffic(scenario);
     DefaultMQPushConsumer consumer = scenario.consumer(scenario.name());
     consumer.setClientRebalance(false);
     consumer.subscribe(scenario.name(), "*");
-    Scenario.expectBodies(List.of("assigned"), Scenario.listen(consumer));
+    BlockingQueue<MessageExt> got = Scenario.listen(consumer);
+    scenario.saw("running", Traffic.sorted(traffic.aroundAMove("a", "b", "c"), got));
   }
 
   private static void methodsOfCompression(Scenario scenario) throws Exception {
@@ -63,6 +61,9 @@ final class Scenarios55 {
       producer.send(scenario.message(body));
       bodies.add(body);
     }
-    Scenario.expectBodies(bodies, scenario.listen("*"));
+    scenario.ask("move");
+    scenario.saw(
+        "lengths",
+        Scenario.bodiesUntil(bodies, scenario.listen("*")).stream().map(String::length).toList());
   }
 }

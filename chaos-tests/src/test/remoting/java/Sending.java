@@ -1,7 +1,7 @@
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
+import java.util.TreeSet;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -14,20 +14,33 @@ import org.apache.rocketmq.client.producer.TransactionListener;
 import org.apache.rocketmq.client.producer.TransactionMQProducer;
 import org.apache.rocketmq.common.message.Message;
 import org.apache.rocketmq.common.message.MessageExt;
+import org.apache.rocketmq.common.message.MessageQueue;
 
 /** The scenarios about producers that every version can run. */
 final class Sending {
 
   static final Map<String, Scenario.Steps> ALL =
       Map.of(
-          "sync", Sending::sync,
-          "async", Sending::asyncAndOneway,
-          "batch", Sending::batch,
-          "twice", Sending::oneObjectTwice,
-          "compressed", Sending::compressed,
-          "delay", Sending::delay,
-          "transaction", Sending::transaction,
-          "mixed", Sending::withAnotherProtocol);
+          "sync",
+          Sending::sync,
+          "async",
+          Sending::asyncAndOneway,
+          "batch",
+          Sending::batch,
+          "twice",
+          Sending::oneObjectTwice,
+          "compressed",
+          Sending::compressed,
+          "delay",
+          Sending::delay,
+          "transaction",
+          Sending::transaction,
+          "receipt",
+          Sending::toTheQueueOfAReceipt,
+          "errors",
+          Sending::errors,
+          "mixed",
+          Sending::withAnotherProtocol);
 
   private Sending() {}
 
@@ -38,20 +51,21 @@ final class Sending {
     message.setFlag(7);
     message.putUserProperty("région", "北");
     SendResult sent = scenario.producer().send(message);
-    Scenario.expect(SendStatus.SEND_OK, sent.getSendStatus());
+    scenario.saw("status", sent.getSendStatus());
+    scenario.ask("move");
 
-    MessageExt got = Scenario.take(scenario.listen("*"));
-    Scenario.expect(
-        List.of("zwei Anker ⚓", "paid", "order-1 customer-2", 7, "北", sent.getMsgId()),
+    MessageExt got = Scenario.at(sent, 0, scenario.listen("*"));
+    scenario.saw(
+        "message",
         List.of(
+            got.getTopic(),
             Scenario.body(got),
             got.getTags(),
             got.getKeys(),
             got.getFlag(),
-            got.getUserProperty("région"),
-            got.getMsgId()));
-    Scenario.expect(sent.getMessageQueue().getQueueId(), got.getQueueId());
-    Scenario.expect(sent.getQueueOffset(), got.getQueueOffset());
+            got.getUserProperty("région")));
+    scenario.saw("same id", sent.getMsgId().equals(got.getMsgId()));
+    scenario.sawProperties(got);
   }
 
   private static void asyncAndOneway(Scenario scenario) throws Exception {
@@ -76,27 +90,32 @@ final class Sending {
       results.add(result);
       bodies.add("async-" + i);
     }
+    var statuses = new TreeSet<SendStatus>();
     for (CompletableFuture<SendResult> result : results) {
-      Scenario.expect(
-          SendStatus.SEND_OK,
-          result.get(Scenario.WITHIN.toSeconds(), TimeUnit.SECONDS).getSendStatus());
+      statuses.add(result.get(Scenario.WITHIN.toSeconds(), TimeUnit.SECONDS).getSendStatus());
     }
+    scenario.saw("statuses", statuses);
+    scenario.ask("move");
     producer.sendOneway(scenario.message("oneway"));
     bodies.add("oneway");
-    Scenario.expectBodies(bodies, scenario.listen("*"));
+    scenario.saw("messages", Scenario.bodiesUntil(bodies, scenario.listen("*")).size());
   }
 
   private static void batch(Scenario scenario) throws Exception {
-    List<String> bodies = List.of("0", "1", "2");
-    SendResult sent = scenario.producer().send(bodies.stream().map(scenario::message).toList());
+    DefaultMQProducer producer = scenario.producer();
+    for (int queue = 0; queue < Traffic.QUEUES; queue++) {
+      Scenario.sendByKey(producer, scenario.message("earlier"), queue);
+    }
+    scenario.ask("move");
+    List<String> bodies = List.of("first", "second", "third");
+    SendResult sent = producer.send(bodies.stream().map(scenario::message).toList());
     List<String> ids = List.of(sent.getMsgId().split(",", -1));
 
     BlockingQueue<MessageExt> got = scenario.listen("*");
     for (int i = 0; i < bodies.size(); i++) {
-      MessageExt next = Scenario.take(got);
-      int position = Integer.parseInt(Scenario.body(next));
-      Scenario.expect(sent.getQueueOffset() + position, next.getQueueOffset());
-      Scenario.expect(ids.get(position), next.getMsgId());
+      MessageExt next = Scenario.at(sent, i, got);
+      scenario.saw(
+          "offset +" + i, Scenario.body(next) + " with id " + ids.indexOf(next.getMsgId()));
     }
   }
 
@@ -104,20 +123,59 @@ final class Sending {
   private static void oneObjectTwice(Scenario scenario) throws Exception {
     DefaultMQProducer producer = scenario.producer();
     Message message = scenario.message("again");
-    var places = new ArrayList<String>();
+    var places = new TreeSet<String>();
     // More sends than entries in the route, so that both broker names get some.
-    for (int i = 0; i < 12; i++) {
+    for (int i = 0; i < 20; i++) {
+      if (i == 12) {
+        scenario.ask("move");
+      }
       SendResult sent = producer.send(message);
       places.add(sent.getMessageQueue().getQueueId() + "/" + sent.getQueueOffset());
     }
-    Scenario.check(Set.copyOf(places).size() == places.size(), "stored at " + places);
+    scenario.saw("messages of 20 sends", places.size());
+  }
+
+  private static void toTheQueueOfAReceipt(Scenario scenario) throws Exception {
+    DefaultMQProducer producer = scenario.producer();
+    SendResult sent = Scenario.sendByKey(producer, scenario.message("first"), 2);
+    for (String body : List.of("second", "third")) {
+      scenario.ask("move");
+      MessageQueue queue = sent.getMessageQueue();
+      Message message = scenario.message(body);
+      sent = Scenario.ordered(() -> producer.send(message, queue));
+      scenario.saw(
+          body,
+          "queue " + sent.getMessageQueue().getQueueId() + ", offset " + sent.getQueueOffset());
+    }
+  }
+
+  private static void errors(Scenario scenario) throws Exception {
+    DefaultMQProducer producer = scenario.producer();
+    String broker = producer.fetchPublishMessageQueues(scenario.name()).get(0).getBrokerName();
+    scenario.ask("move");
+    var lost = new Message(scenario.name() + "-missing", new byte[1]);
+    scenario.sawOutcome("unknown topic", () -> producer.send(lost));
+    var beyond = new MessageQueue(scenario.name(), broker, Traffic.QUEUES);
+    scenario.sawOutcome(
+        "unknown queue",
+        () -> Scenario.ordered(() -> producer.send(scenario.message("m"), beyond)));
+
+    Message bell = scenario.message("m");
+    bell.setTags("a\7b");
+    scenario.sawOutcome("control character", () -> Scenario.sendByKey(producer, bell, 0));
+    Message wordy = scenario.message("m");
+    wordy.putUserProperty("note", "n".repeat(40_000));
+    scenario.sawOutcome("property of 40 kB", () -> Scenario.sendByKey(producer, wordy, 0));
+    producer.setMaxMessageSize(8 << 20);
+    var large = new Message(scenario.name(), new byte[5 << 20]);
+    scenario.sawOutcome("5 MiB of zeros", () -> Scenario.sendByKey(producer, large, 0));
   }
 
   private static void compressed(Scenario scenario) throws Exception {
     String body = "anchor ".repeat(100_000);
     scenario.producer().send(scenario.message(body));
-    Scenario.check(
-        body.equals(Scenario.body(Scenario.take(scenario.listen("*")))), "the body has changed");
+    scenario.ask("move");
+    scenario.saw("same body", body.equals(Scenario.body(Scenario.take(scenario.listen("*")))));
   }
 
   private static void delay(Scenario scenario) throws Exception {
@@ -126,11 +184,13 @@ final class Sending {
     Message message = scenario.message("later");
     message.setDelayTimeLevel(2);
     long began = System.currentTimeMillis();
-    producer.send(message);
+    Scenario.sendByKey(producer, message, 3);
+    scenario.ask("move");
 
-    Scenario.expect("later", Scenario.body(Scenario.take(got)));
-    long waited = System.currentTimeMillis() - began;
-    Scenario.check(waited >= 4_500, "level 2 is 5 s, and it came after " + waited + " ms");
+    MessageExt later = Scenario.take(got);
+    scenario.saw("early", System.currentTimeMillis() - began < 4_500);
+    scenario.saw("message", Scenario.body(later) + " in queue " + later.getQueueId());
+    scenario.sawProperties(later);
   }
 
   private static void transaction(Scenario scenario) throws Exception {
@@ -139,14 +199,18 @@ final class Sending {
         new TransactionListener() {
           @Override
           public LocalTransactionState executeLocalTransaction(Message message, Object decision) {
+            if (decision == LocalTransactionState.COMMIT_MESSAGE) {
+              Runner.ask(scenario.title(), "move").join();
+            }
             return (LocalTransactionState) decision;
           }
 
           @Override
           public LocalTransactionState checkLocalTransaction(MessageExt message) {
-            return Scenario.body(message).equals("rolled back")
-                ? LocalTransactionState.ROLLBACK_MESSAGE
-                : LocalTransactionState.COMMIT_MESSAGE;
+            // A check must not make up for a commit that the broker has ignored.
+            return Scenario.body(message).equals("checked")
+                ? LocalTransactionState.COMMIT_MESSAGE
+                : LocalTransactionState.UNKNOW;
           }
         });
     scenario.started(producer);
@@ -156,7 +220,8 @@ final class Sending {
         scenario.message("committed"), LocalTransactionState.COMMIT_MESSAGE);
     producer.sendMessageInTransaction(scenario.message("checked"), LocalTransactionState.UNKNOW);
 
-    Scenario.expectBodies(List.of("committed", "checked"), scenario.listen("*"));
+    scenario.saw(
+        "messages", Scenario.bodiesUntil(List.of("committed", "checked"), scenario.listen("*")));
   }
 
   /** The test has sent a message with KeelMQ's client, and reads the answer with it. */

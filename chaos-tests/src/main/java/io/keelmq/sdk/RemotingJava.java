@@ -65,7 +65,8 @@ public enum RemotingJava {
     Distribution.QUICK_START.forEach(option -> javac.add("-J" + option));
     javac.addAll(List.of("-Xlint:all,-path,-classfile", "-Werror", "-encoding", "UTF-8"));
     javac.addAll(List.of("-proc:none", "-d", folder.toString(), "-cp", jars));
-    javac.addAll(List.of("-sourcepath", SOURCES.toString(), source.toString()));
+    String sources = SOURCES + File.pathSeparator + source.getParent();
+    javac.addAll(List.of("-sourcepath", sources, source.toString()));
     Processes.run(folder, Map.of(), folder.resolve("javac.log"), COMPILE_WITHIN, javac);
     return java(folder, jars, mainClass);
   }

@@ -69,7 +69,7 @@ class JavaSdkTest {
   @TestFactory
   @Timeout(value = 15, unit = TimeUnit.MINUTES)
   Stream<DynamicTest> remotingScenarios() throws Exception {
-    return new RemotingRun("remoting", RemotingJava.V4_9, Map.of()).tests(cluster, client);
+    return new RemotingRun("remoting", ScenarioClient.JAVA_4_9, Map.of()).tests(cluster, client);
   }
 
   @Test

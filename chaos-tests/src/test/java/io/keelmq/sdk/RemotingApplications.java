@@ -18,8 +18,8 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Future;
 
 /**
- * The frameworks, tools and other languages that use the Remoting protocol, with the scenarios of
- * {@code src/test/remoting/README.md}, and the programs of the manual. Owned by one thread.
+ * The frameworks and tools that use the Remoting protocol, with the scenarios of {@code
+ * src/test/remoting/README.md}, and the programs of the manual. Owned by one thread.
  */
 final class RemotingApplications {
 
@@ -27,8 +27,6 @@ final class RemotingApplications {
   private static final int QUEUES = 4;
   private static final Duration RUN_WITHIN = Duration.ofMinutes(8);
 
-  private static final List<String> GO =
-      List.of("sync", "batch", "orderly", "delay", "transaction", "retry");
   private static final List<String> SPRING = List.of("sync", "orderly", "delay", "transaction");
 
   private final LocalCluster cluster;
@@ -43,7 +41,6 @@ final class RemotingApplications {
   /** Creates the topics, and starts the programs. The future of a program fails if it does. */
   static Map<String, Future<?>> start(LocalCluster cluster, Admin admin, ExecutorService threads) {
     var topics = new ArrayList<>(List.of(RemotingDoc.TOPIC, BrokerNames.TRACE_TOPIC));
-    GO.forEach(scenario -> topics.add("go2-" + scenario));
     SPRING.forEach(scenario -> topics.add("spring-" + scenario));
     topics.addAll(List.of("stream-function", "stream-function-results"));
     topics.forEach(topic -> admin.createTopic(topic, TopicType.MIXED, QUEUES, Duration.ZERO));
@@ -51,7 +48,6 @@ final class RemotingApplications {
     var all = new RemotingApplications(cluster, threads);
     all.submit("mqadmin4", List.of("commands"), () -> RemotingJava.V4_9.program("Administering"));
     all.submit("mqadmin5", List.of("commands"), () -> RemotingJava.V5_5.program("Administering"));
-    all.submit("go2", GO, () -> RemotingGo.program(RemotingGo.MODULE.resolve("scenarios.go")));
     all.submit("spring", SPRING, () -> framework("spring", "SpringScenarios"));
     all.submit("stream", List.of("function"), () -> framework("stream", "StreamScenarios"));
     RemotingDoc.TITLES.forEach(all::submitFromManual);

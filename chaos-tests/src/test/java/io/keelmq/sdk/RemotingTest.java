@@ -56,16 +56,16 @@ class RemotingTest {
 
   @TestFactory
   Stream<DynamicTest> theOldestClient() throws Exception {
-    return asTeam("oldest", RemotingJava.V4_5, "-Dtls.enable=false");
+    return asTeam("oldest", ScenarioClient.JAVA_4_5, "-Dtls.enable=false");
   }
 
   @TestFactory
   Stream<DynamicTest> theNewestClient() throws Exception {
     return asTeam(
-        "newest", RemotingJava.V5_5, "-Dtls.enable=true -Drocketmq.serialize.type=ROCKETMQ");
+        "newest", ScenarioClient.JAVA_5_5, "-Dtls.enable=true -Drocketmq.serialize.type=ROCKETMQ");
   }
 
-  private static Stream<DynamicTest> asTeam(String team, RemotingJava client, String options)
+  private static Stream<DynamicTest> asTeam(String team, ScenarioClient client, String options)
       throws Exception {
     SecureSetup.createTeam(scratch.cluster(), root, team, SECRET);
     root.admin()

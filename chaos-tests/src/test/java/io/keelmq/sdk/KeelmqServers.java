@@ -1,0 +1,139 @@
+package io.keelmq.sdk;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import io.keelmq.client.Admin;
+import io.keelmq.local.LocalCluster;
+import io.keelmq.local.Node;
+import io.keelmq.v1.Deduplication;
+import io.keelmq.v1.QueueProgress;
+import io.keelmq.v1.QueueState;
+import io.keelmq.v1.Spread;
+import io.keelmq.v1.Topic;
+import io.keelmq.v1.TopicType;
+import java.util.Collections;
+import java.util.List;
+import java.util.Optional;
+import java.util.OptionalInt;
+import java.util.OptionalLong;
+import java.util.regex.Pattern;
+
+/**
+ * A cluster of KeelMQ for scenarios.
+ *
+ * @param groups the broker groups of new topics; empty: all
+ * @param moves whether topics move between g0 and g1 when a scenario asks for it
+ */
+record KeelmqServers(LocalCluster cluster, Admin admin, List<String> groups, boolean moves)
+    implements ScenarioServers {
+
+  private static final int QUEUES = 4;
+
+  /** These print offsets or count messages, which a client's retry must not change. */
+  private static final Pattern COUNTING =
+      Pattern.compile(".*(?<!lite)-(pull|receipt|assign|mqadmin|suspend|mixed)");
+
+  static KeelmqServers atRest(LocalCluster cluster, Admin admin) {
+    return new KeelmqServers(cluster, admin, List.of(), false);
+  }
+
+  @Override
+  public String nameServers() {
+    return Toolchain.JAVA.accessPoint(cluster.nameServers());
+  }
+
+  @Override
+  public void createTopic(String topic) {
+    var wanted = Topic.newBuilder().setTopic(topic).setType(TopicType.MIXED).setQueues(QUEUES);
+    if (COUNTING.matcher(topic).matches()) {
+      wanted.setDeduplication(Deduplication.DEDUPLICATION_ON);
+    }
+    admin.createTopic(wanted.build(), groups);
+  }
+
+  @Override
+  public boolean isCommitted(String topic) {
+    long committed =
+        admin.describeConsumerGroup(topic).getQueuesList().stream()
+            .filter(queue -> queue.getTopic().equals(topic))
+            .mapToLong(QueueProgress::getCommittedOffset)
+            .sum();
+    return committed > 0 && committed == messages(topic);
+  }
+
+  @Override
+  public boolean hasMessages(String topic) {
+    return messages(topic) > 0;
+  }
+
+  private long messages(String topic) {
+    return admin.describeTopic(topic).getQueuesList().stream()
+        .mapToLong(QueueState::getEndOffset)
+        .sum();
+  }
+
+  @Override
+  public void beginMove(String topic) {
+    if (moves) {
+      List<String> before = homes(spread(topic));
+      String target = before.contains("g1") ? "g0" : "g1";
+      admin.alterTopic(
+          topic, OptionalInt.empty(), Optional.empty(), OptionalLong.empty(), List.of(target));
+      ScenarioServers.awaitThat("a move of " + topic, () -> homes(spread(topic)).contains(target));
+    }
+  }
+
+  @Override
+  public void endMove(String topic) {
+    if (moves) {
+      ScenarioServers.awaitThat(
+          "the end of the move of " + topic,
+          () -> {
+            Spread spread = spread(topic);
+            return homes(spread)
+                .equals(Collections.nCopies(QUEUES, spread.getGroups(spread.getTargets(0))));
+          });
+    }
+  }
+
+  private Spread spread(String topic) {
+    return admin.describeTopic(topic).getTopic().getSpread();
+  }
+
+  /** The broker groups of the queues that take messages. */
+  private static List<String> homes(Spread spread) {
+    return spread.getHeadsList().stream()
+        .filter(head -> head >= 0)
+        .map(head -> spread.getGroups(spread.getHomes(head)))
+        .toList();
+  }
+
+  /** A queue without its first message is not young. */
+  @Override
+  public void age(String topic) {
+    for (int queue = 0; queue < QUEUES; queue++) {
+      assertEquals(1, admin.purgeQueue(topic, queue, 1));
+    }
+  }
+
+  @Override
+  public void restart() {
+    cluster.brokers().forEach(broker -> cluster.stopNode(broker, WITHIN));
+    start(cluster.brokers());
+  }
+
+  @Override
+  public AutoCloseable outage() {
+    List<Node> hosts =
+        admin.replicas(groups.get(0)).stream()
+            .map(replica -> cluster.node(replica.getNode()))
+            .toList();
+    cluster.killAll(hosts);
+    return () -> start(hosts);
+  }
+
+  private void start(List<Node> brokers) {
+    brokers.forEach(cluster::startNode);
+    cluster.awaitReady(brokers, WITHIN);
+  }
+}

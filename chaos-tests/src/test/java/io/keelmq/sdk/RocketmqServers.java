@@ -1,0 +1,126 @@
+package io.keelmq.sdk;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.keelmq.testing.FreePorts;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
+
+/**
+ * A name server and a broker of RocketMQ, as processes of {@code src/test/rocketmq/Oracle.java}.
+ * The monitor guards the broker's process.
+ */
+final class RocketmqServers implements ScenarioServers, AutoCloseable {
+
+  private final Path folder;
+  private final List<String> program = new ArrayList<>();
+  private final List<Process> started = new ArrayList<>();
+  private String nameServer;
+  private int port;
+  private Process broker;
+
+  RocketmqServers(Path folder) {
+    this.folder = folder;
+  }
+
+  synchronized void start() throws IOException, InterruptedException {
+    Path source = Toolchain.MODULE.resolve("src/test/rocketmq/Oracle.java");
+    program.addAll(RemotingJava.program("rocketmq", source, "Oracle"));
+    program.add(1, "--add-opens=java.base/jdk.internal.ref=ALL-UNNAMED");
+    program.add(1, "--add-opens=java.base/sun.nio.ch=ALL-UNNAMED");
+    nameServer = answer(launch());
+    // The broker also listens on its port minus 2.
+    List<Integer> free = FreePorts.take(6);
+    port = free.stream().filter(each -> free.contains(each - 2)).findFirst().orElseThrow();
+    startBroker();
+  }
+
+  @Override
+  public synchronized String nameServers() {
+    return nameServer;
+  }
+
+  @Override
+  public void createTopic(String topic) throws IOException {
+    ask("create " + topic);
+  }
+
+  @Override
+  public boolean isCommitted(String topic) throws IOException {
+    return ask("lag " + topic) == 0;
+  }
+
+  @Override
+  public boolean hasMessages(String topic) throws IOException {
+    return ask("end " + topic) > 0;
+  }
+
+  @Override
+  public void beginMove(String topic) {
+    // RocketMQ cannot move a topic, and a move must not change what an application sees.
+  }
+
+  @Override
+  public void endMove(String topic) {
+    // No move has begun.
+  }
+
+  @Override
+  public void age(String topic) {
+    // In RocketMQ a queue is young while its first message is in memory, whatever its age.
+  }
+
+  @Override
+  public synchronized void restart() throws IOException, InterruptedException {
+    broker.getOutputStream().close();
+    assertTrue(broker.waitFor(WITHIN.toSeconds(), TimeUnit.SECONDS), "the broker does not stop");
+    startBroker();
+  }
+
+  /** A killed broker would leave the routes, and could lose its last offsets. */
+  @Override
+  public synchronized AutoCloseable outage() {
+    String pid = String.valueOf(broker.pid());
+    assertTrue(Processes.answers("kill", "-STOP", pid));
+    return () -> assertTrue(Processes.answers("kill", "-CONT", pid));
+  }
+
+  @Override
+  public synchronized void close() {
+    started.forEach(process -> process.destroyForcibly().onExit().join());
+  }
+
+  private void startBroker() throws IOException {
+    broker = launch(nameServer, String.valueOf(port), folder.resolve("store").toString());
+    answer(broker);
+  }
+
+  private Process launch(String... arguments) throws IOException {
+    List<String> command = Stream.concat(program.stream(), Stream.of(arguments)).toList();
+    Path log = Toolchain.BUILD.resolve("rocketmq-" + started.size() + ".log");
+    Process process = Processes.builder(folder, Map.of(), log, command).start();
+    started.add(process);
+    return process;
+  }
+
+  private synchronized long ask(String request) throws IOException {
+    broker.outputWriter(UTF_8).append(request).append('\n').flush();
+    return Long.parseLong(answer(broker));
+  }
+
+  private static String answer(Process server) throws IOException {
+    return server
+        .inputReader(UTF_8)
+        .lines()
+        .filter(line -> line.startsWith("= "))
+        .findFirst()
+        .orElseThrow(() -> new IOException("RocketMQ has ended; its log is in " + Toolchain.BUILD))
+        .substring(2);
+  }
+}

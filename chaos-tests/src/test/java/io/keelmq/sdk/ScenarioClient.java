@@ -1,0 +1,81 @@
+package io.keelmq.sdk;
+
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+
+/** A Remoting client with its scenarios of {@code src/test/remoting/README.md}. */
+enum ScenarioClient {
+  JAVA_4_5("java-4.5.2"),
+  JAVA_4_9("java-4.9.8"),
+  JAVA_5_5("java-5.5.0"),
+  GO("go"),
+  PYTHON("python");
+
+  static final Path SOURCES = Toolchain.MODULE.resolve("src/test/remoting");
+
+  private static final String ALL = "sync delay transaction tag push orderly broadcast retry";
+  private static final String SINCE_4_5 =
+      ALL + " async batch twice receipt errors compressed sql start rebalance pull forward suspend";
+  private static final String SINCE_4_9 = SINCE_4_5 + " lite-pull assign request";
+
+  private static final Map<ScenarioClient, List<String>> BUILT = new HashMap<>();
+
+  private final String title;
+
+  ScenarioClient(String title) {
+    this.title = title;
+  }
+
+  String title() {
+    return title;
+  }
+
+  /** Those that need neither an operator's rights nor a cluster for themselves. */
+  List<String> scenarios() {
+    String names =
+        switch (this) {
+          case JAVA_4_5 -> SINCE_4_5;
+          case JAVA_4_9 -> SINCE_4_9;
+          case JAVA_5_5 -> SINCE_4_9 + " methods timer assignment";
+          case GO -> ALL + " batch pull forward";
+          case PYTHON -> ALL;
+        };
+    return List.of(names.split(" ", -1));
+  }
+
+  /** The others. */
+  List<String> operatorScenarios() {
+    return switch (this) {
+      case JAVA_4_5 -> List.of();
+      case JAVA_4_9, JAVA_5_5 -> List.of("mqadmin", "switch", "outage");
+      case GO, PYTHON -> List.of("outage");
+    };
+  }
+
+  /** Builds the program once, and returns its command. */
+  List<String> program() throws IOException, InterruptedException {
+    synchronized (BUILT) {
+      if (!BUILT.containsKey(this)) {
+        BUILT.put(this, build());
+      }
+      return BUILT.get(this);
+    }
+  }
+
+  private List<String> build() throws IOException, InterruptedException {
+    return switch (this) {
+      case JAVA_4_5 -> RemotingJava.V4_5.program("Scenarios45");
+      case JAVA_4_9 -> RemotingJava.V4_9.program("Scenarios49");
+      case JAVA_5_5 -> RemotingJava.V5_5.program("Scenarios55");
+      case GO -> RemotingGo.program(RemotingGo.MODULE.resolve("scenarios.go"));
+      case PYTHON ->
+          List.of(
+              CachedTool.folder("remoting-python").resolve("bin/python").toString(),
+              "-Xutf8",
+              SOURCES.resolve("python/scenarios.py").toString());
+    };
+  }
+}

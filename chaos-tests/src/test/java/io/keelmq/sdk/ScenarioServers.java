@@ -1,0 +1,48 @@
+package io.keelmq.sdk;
+
+import static org.awaitility.Awaitility.await;
+
+import io.keelmq.client.KeelException;
+import java.time.Duration;
+import java.util.concurrent.Callable;
+
+/** The servers against which scenarios run: KeelMQ's or RocketMQ's. Thread-safe. */
+interface ScenarioServers {
+
+  /** A cluster moves one queue at a time, and all scenarios ask at once. */
+  Duration WITHIN = Duration.ofMinutes(5);
+
+  /** Separated by semicolons. */
+  String nameServers();
+
+  /** With four queues, for messages of all types. */
+  void createTopic(String topic) throws Exception;
+
+  /** Whether the group with the topic's name has committed the end of each queue. */
+  boolean isCommitted(String topic) throws Exception;
+
+  boolean hasMessages(String topic) throws Exception;
+
+  /** Returns when the first queue is in another broker group, if this run moves topics. */
+  void beginMove(String topic);
+
+  /** Returns when all queues have arrived. */
+  void endMove(String topic);
+
+  /** Makes the topic look old, so that a new group starts at its end. */
+  void age(String topic);
+
+  /** Stops all brokers in order, and starts them again. */
+  void restart() throws Exception;
+
+  /** Makes the queues unavailable until the result is closed. */
+  AutoCloseable outage() throws Exception;
+
+  static void awaitThat(String what, Callable<Boolean> condition) {
+    await(what)
+        .atMost(WITHIN)
+        .pollInterval(Duration.ofMillis(500))
+        .ignoreExceptionsInstanceOf(KeelException.class)
+        .until(condition);
+  }
+}
