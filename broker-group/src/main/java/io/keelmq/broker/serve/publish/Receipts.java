@@ -26,6 +26,8 @@ record Receipts(ServerContext context, String topic, Reply.Stored stored) {
         .setOffset(offset)
         .setDuplicate(stored.duplicate())
         .setFirstCopyAgeMillis(stored.duplicate() ? ageMillis(queue, offset, held) : 0)
+        // Read after the age: a commit in between must not hide the copy from both.
+        .setCommitted(stored.duplicate() && held.filter(id -> isCommitted(queue, id)).isPresent())
         .setHeldId(
             held.map(id -> context.heldName(id, mayBeKnown ? holder(queue) : context.group()))
                 .orElse(""))
@@ -47,6 +49,14 @@ record Receipts(ServerContext context, String topic, Reply.Stored stored) {
                         .findFirst())
         .map(run -> Math.max(1, state.applied().timeMillis() - run.timeMillis()))
         .orElse(0L);
+  }
+
+  private boolean isCommitted(int queue, HeldId half) {
+    StateView state = context.replica().state();
+    return state
+        .topic(topic)
+        .filter(found -> found.has(queue) && state.isCommitted(found.id(), half))
+        .isPresent();
   }
 
   /** The broker group that stored a message: for a repeat, it may have had the queue before. */

@@ -521,6 +521,11 @@ public final class StateView {
     return HeldMessages.run(tables, topicId, id);
   }
 
+  /** See {@link HeldMessages#isCommitted}. */
+  public boolean isCommitted(long topicId, HeldId id) {
+    return HeldMessages.isCommitted(tables, topicId, id);
+  }
+
   /** See {@link Outbox#after}. */
   public Optional<StateRecords.DueRuns> outboxAfter(long topicId, int queue) {
     return Outbox.after(tables, topicId, queue);

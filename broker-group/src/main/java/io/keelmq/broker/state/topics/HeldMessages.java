@@ -279,9 +279,19 @@ public final class HeldMessages {
     return Outcome.of(new Reply.Done());
   }
 
+  /** Whether a half message was committed, for as long as its decision is remembered. */
+  public static boolean isCommitted(TableReads tables, long topicId, HeldId id) {
+    return decision(tables, topicId, id)
+        .filter(row -> row.offset() != DecisionRow.ROLLED_BACK)
+        .isPresent();
+  }
+
+  private static Optional<DecisionRow> decision(TableReads tables, long topicId, HeldId id) {
+    return tables.get(Table.DEDUP, Keys.decision(topicId, id)).map(Rows::decision);
+  }
+
   private Outcome decidedBefore(Topic topic, Command.EndTransaction command) {
-    Optional<DecisionRow> decision =
-        tables.get(Table.DEDUP, Keys.decision(topic.id(), command.held())).map(Rows::decision);
+    Optional<DecisionRow> decision = decision(tables, topic.id(), command.held());
     if (decision.isEmpty()) {
       return Outcome.rejected(
           Rejection.HELD_NOT_FOUND,

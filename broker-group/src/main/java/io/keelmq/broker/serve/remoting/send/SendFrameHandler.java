@@ -171,12 +171,14 @@ final class SendFrameHandler implements Handler {
     }
 
     /**
-     * A half message without an age does not wait any more: if it was rolled back, this send could
-     * never be committed. Below feature level 6, an idle broker group keeps an id for any time.
+     * A half message without an age does not wait any more: unless it was committed, this send
+     * could never be delivered. Below feature level 6, an idle broker group keeps an id for any
+     * time.
      */
     private static boolean isOutdatedCopy(Send send, SendResponse stored) {
       long ageMillis = stored.getFirstCopyAgeMillis();
       return stored.getDuplicate()
+          && !stored.getCommitted()
           && (ageMillis == 0 ? send.first().getHalf() : ageMillis > Limits.MESSAGE_ID_MILLIS);
     }
 

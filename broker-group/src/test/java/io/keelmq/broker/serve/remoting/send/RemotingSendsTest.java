@@ -269,7 +269,7 @@ class RemotingSendsTest {
   }
 
   @Test
-  void aHalfMessageIsStoredOnceUntilItsTransactionHasEnded() throws IOException {
+  void aHalfMessageIsStoredAgainAfterItsRollback() throws IOException {
     deduplicate();
     Map<String, String> half = fields("UNIQ_KEY=A;TRAN_MSG=true");
     sendAndLoseTheAnswer(half);
@@ -277,6 +277,20 @@ class RemotingSendsTest {
     end(atFollower.call(SEND, half, "same"), 12);
     assertEquals(List.of(), pending(topic));
     end(atFollower.call(SEND, half, "same"), 8);
+
+    assertEquals(List.of("same"), bodies());
+  }
+
+  /** A broker that was cut off can pass the first attempt on after the retry is committed. */
+  @Test
+  void aHalfMessageThatComesAgainAfterItsCommitIsStoredOnce() throws IOException {
+    deduplicate();
+    Map<String, String> half = fields("UNIQ_KEY=A;TRAN_MSG=true");
+    end(atFollower.call(SEND, half, "same"), 8);
+
+    var late = atLeader.call(SEND, half, "same");
+    assertEquals(List.of(), pending(topic));
+    end(late, 8);
 
     assertEquals(List.of("same"), bodies());
   }
