@@ -53,8 +53,18 @@ export function duration(millis) {
 /** In the browser's time zone. @param {number} millis */
 export const time = (millis) => `${new Date(millis).toLocaleString("sv")}.${String(millis % 1000).padStart(3, "0")}`;
 
-/** How often a dead letter was delivered; 0 if that is not known. @param {Source} source */
-export const attempts = (source) => Math.max(source.attempts, source.reconsumeTimes);
+/** Whether a message is a dead letter or a retry. A client's own copy has no source. @param {Found} found */
+export const hasFailed = (found) => Boolean(found.source) || found.topic.startsWith(DEAD_LETTERS);
+
+/** How often a dead letter was delivered; 0 if that is not known. @param {Found} found */
+export const attempts = ({ source, message }) =>
+  source ? Math.max(source.attempts, source.reconsumeTimes) : message.reconsumeTimes;
+
+/** The topic of a dead letter's original; empty if it is deleted or unknown. @param {Found} found */
+export function originalTopic({ source, message }) {
+  if (source && !source.topic.startsWith(RETRIES)) return source.topic;
+  return message.properties.RETRY_TOPIC ?? "";
+}
 
 /** @param {string} constant */
 export const words = (constant) => constant.toLowerCase().replaceAll("_", " ");

@@ -119,6 +119,7 @@ interface Found extends Place {
     bornTimeMillis: number;
     bornHost: string;
     traceContext: string;
+    reconsumeTimes: number;
     gzip: boolean;
     body: string;
   };

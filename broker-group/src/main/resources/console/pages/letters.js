@@ -1,7 +1,7 @@
 // What can be done with dead letters.
 import { html } from "../lib/lit-html.js";
 import { ask, call, newMessageId, session } from "../api.js";
-import { DEAD_LETTERS, amount } from "../format.js";
+import { DEAD_LETTERS, amount, originalTopic } from "../format.js";
 import { action, dialog, field } from "../forms.js";
 
 /** @typedef {"Redeliver" | "Discard" | "Resend"} Verb */
@@ -17,7 +17,7 @@ export async function letterVerbs(topic) {
 /** @param {Verb} verb @param {Found[]} letters of one consumer group */
 export function onLetters(verb, letters, label = `${verb} ${letters.length} selected`) {
   const open = () => {
-    const topics = [...new Set(letters.map(({ source }) => source?.topic || "a deleted topic"))];
+    const topics = [...new Set(letters.map((letter) => originalTopic(letter) || "a deleted topic"))];
     confirm(verb, letters[0].topic, letters.length, `They came from ${topics.join(", ")}.`, {
       ranges: letters.map(({ queue, offset }) => ({ queue, fromOffset: offset, toOffset: offset + 1 })),
       newestMillis: Math.max(...letters.map((letter) => letter.storedMillis)),

@@ -2,7 +2,7 @@
 import { html } from "../lib/lit-html.js";
 import { ask, call, newMessageId, redraw } from "../api.js";
 import { download } from "../export.js";
-import { attempts, bytesOf, hex, indented, size, sum, textOf, time, words } from "../format.js";
+import { attempts, bytesOf, hasFailed, hex, indented, size, sum, textOf, time, words } from "../format.js";
 import { action, dialog } from "../forms.js";
 import {
   address,
@@ -40,7 +40,7 @@ export function message(params) {
     const decided = () => (location.hash = address("messages", { topic, pending: "yes" }));
     const actions = found.pending
       ? only(may.send, decisions(found, decided))
-      : found.source
+      : hasFailed(found)
         ? verbs.map((verb) => onLetters(verb, [found], verb))
         : only(
             may.send,
@@ -149,7 +149,7 @@ function facts(found) {
     Position: pending ? `queue ${queue}, no offset yet` : `queue ${queue}, offset ${offset}`,
     "Waits for": pending && waitsFor(found),
     "Dead letter of": source?.topic && messageLink(source, `${source.topic}, offset ${source.offset}`),
-    Attempts: source && (attempts(source) || "unknown"),
+    Attempts: hasFailed(found) ? attempts(found) || "unknown" : undefined,
     "Last error": source?.lastError,
     Stored: time(storedMillis),
     Created: message.bornTimeMillis && time(message.bornTimeMillis),

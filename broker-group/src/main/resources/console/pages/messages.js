@@ -2,7 +2,7 @@
 import { html } from "../lib/lit-html.js";
 import { ask, reason, redraw, refresh, session } from "../api.js";
 import { exportMessages } from "../export.js";
-import { DEAD_LETTERS, attempts, bytesOf, count, size, textOf, time } from "../format.js";
+import { DEAD_LETTERS, attempts, bytesOf, count, hasFailed, originalTopic, size, textOf, time } from "../format.js";
 import { choice, dialog, field, onSubmit } from "../forms.js";
 import { address, alert, button, card, heading, messageLink, only } from "../parts.js";
 import { table } from "../table.js";
@@ -186,7 +186,7 @@ function messageTable(rows, mayDecide, verbs, changed) {
     columns.push({ head: "Keys", value: (row) => row.message.keys.join(" "), narrow: true });
   if (rows.some((row) => row.message.tag)) columns.push({ head: "Tag", value: (row) => row.message.tag, narrow: true });
   columns.push({ head: "Body", value: preview, show: (row) => html`<code>${preview(row)}</code>` });
-  if (rows[0]?.source)
+  if (rows.some(hasFailed))
     columns.push(
       {
         head: "Last error",
@@ -196,10 +196,10 @@ function messageTable(rows, mayDecide, verbs, changed) {
       },
       {
         head: "Attempts",
-        value: (row) => (row.source ? attempts(row.source) : 0),
-        show: (row) => (row.source && attempts(row.source)) || "unknown",
+        value: attempts,
+        show: (row) => attempts(row) || "unknown",
       },
-      { head: "From topic", value: (row) => row.source?.topic ?? "", narrow: true },
+      { head: "From topic", value: originalTopic, narrow: true },
     );
   if (rows[0]?.pending) columns.push({ head: "Waits for", value: waitsFor });
   else {
