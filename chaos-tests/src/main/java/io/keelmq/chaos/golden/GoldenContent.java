@@ -111,6 +111,7 @@ final class GoldenContent {
     markedRetries();
     housekeeping();
     continuedQueue();
+    startedOffsets();
     deduplicatedTopic();
     send(TopicType.NORMAL, 0, 30);
     sendByMessageId(TopicType.FIFO, 1, 5);
@@ -447,6 +448,14 @@ final class GoldenContent {
     int opening = heads.contains(Spread.MOVING) ? NEW_QUEUE : -1;
     var moves = new Spread.Moves(follows, List.of(0, 1), opening, true);
     place(TopicType.MIXED, new Spread(0, groups, homes, heads, 0, moves));
+  }
+
+  private void startedOffsets() {
+    Topic topic = replica.replica().state().topic(topic(TopicType.NORMAL)).orElseThrow();
+    apply(new Command.StartOffsets("golden-started", topic.name()));
+    apply(
+        new Command.SetOffsets(
+            "golden-started", topic.name(), List.of(new Command.Commit(0, 1, 0, topic.id()))));
   }
 
   /** Seals a queue with two half messages. One stays in the outbox after its commit. */

@@ -100,6 +100,8 @@ class GoldenFolderTest {
         "  deduplication ON",
         "  grew from 1 heads",
         "LocateSend of level 6",
+        "StartOffsets of level 6",
+        "SetOffsets of level 6",
         "SendMessages of level 6",
         "PlaceTopic of level 6",
         "HeldForwarded of level 6"

@@ -2,6 +2,7 @@ package io.keelmq.broker.serve.offsets;
 
 import io.grpc.Context;
 import io.grpc.MethodDescriptor;
+import io.keelmq.broker.serve.catalogue.EarliestStart;
 import io.keelmq.broker.serve.rpc.BrokerGroups;
 import io.keelmq.broker.serve.rpc.LeaderCall;
 import io.keelmq.broker.serve.rpc.ServerContext;
@@ -37,6 +38,7 @@ import java.util.stream.Collectors;
  * <p>The caller has checked the rights of its client. Immutable; no call blocks.
  */
 public record OffsetCalls(BrokerGroups groups) {
+  private static final long START_CALL_MILLIS = 2_000;
 
   /**
    * Where a consumer group is in a queue.
@@ -109,6 +111,20 @@ public record OffsetCalls(BrokerGroups groups) {
         found.hasFirstStoreMillis()
             ? OptionalLong.of(found.getFirstStoreMillis())
             : OptionalLong.empty());
+  }
+
+  /** See {@link EarliestStart}. This call does not wait through an election. */
+  public CompletableFuture<Long> startMillis(String consumerGroup, String topic) {
+    var found = new CompletableFuture<OptionalLong>();
+    new EarliestStart(groups, consumerGroup, topic, START_CALL_MILLIS)
+        .find(groups.topic(topic).map(layout -> layout.groups()).orElse(Set.of()), found::complete);
+    return found.thenCompose(
+        millis ->
+            millis.isPresent()
+                ? CompletableFuture.completedFuture(millis.getAsLong())
+                : failed(
+                    Code.NO_LEADER,
+                    "a broker group that may know an earlier start of this consumer group does not answer: try again"));
   }
 
   /** See {@link Command.SetOffsets}. Queues without a broker group are skipped. */

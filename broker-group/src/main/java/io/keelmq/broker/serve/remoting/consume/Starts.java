@@ -1,13 +1,9 @@
 package io.keelmq.broker.serve.remoting.consume;
 
-import io.keelmq.broker.serve.catalogue.EarliestStart;
+import io.keelmq.broker.serve.offsets.OffsetCalls;
 import io.keelmq.broker.serve.remoting.RemotingContext;
-import io.keelmq.broker.serve.remoting.RemotingErrors;
-import io.keelmq.broker.serve.rpc.RpcError;
 import io.keelmq.remoting.Connection;
-import io.keelmq.route.TopicLayout;
 import java.util.Optional;
-import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 
 /**
@@ -16,7 +12,6 @@ import java.util.concurrent.CompletableFuture;
  * at an earlier time. Runs on the loops of the connections.
  */
 record Starts(RemotingContext context, QueueLookup queues, QueueBounds bounds, Offsets offsets) {
-  private static final long CALL_MILLIS = 2_000;
 
   /** Empty while a broadcast consumer has not pulled queue 0, which shows when it has started. */
   Optional<CompletableFuture<Long>> find(
@@ -59,7 +54,8 @@ record Starts(RemotingContext context, QueueLookup queues, QueueBounds bounds, O
       return CompletableFuture.completedFuture(chosen);
     }
     long youngMillis = context.options().youngQueue().toMillis();
-    return startMillis(at)
+    return new OffsetCalls(context.groups())
+        .startMillis(at.group(), at.topic())
         .thenCompose(
             millis ->
                 position.isYoung(millis - youngMillis)
@@ -69,21 +65,5 @@ record Starts(RemotingContext context, QueueLookup queues, QueueBounds bounds, O
 
   private CompletableFuture<Long> notAfter(ConsumedQueue at, long millis, long chosen) {
     return bounds.offsetAt(at, millis).thenApply(start -> Math.min(start, chosen));
-  }
-
-  private CompletableFuture<Long> startMillis(ConsumedQueue at) {
-    var found = new CompletableFuture<Long>();
-    new EarliestStart(context.groups(), at.group(), at.topic(), CALL_MILLIS)
-        .find(
-            context.groups().topic(at.topic()).map(TopicLayout::groups).orElse(Set.of()),
-            millis ->
-                millis.ifPresentOrElse(
-                    found::complete,
-                    () ->
-                        found.completeExceptionally(
-                            RemotingErrors.of(
-                                RpcError.noLeader(
-                                    "a broker group that may know an earlier start of this consumer group does not answer: try again")))));
-    return found;
   }
 }
