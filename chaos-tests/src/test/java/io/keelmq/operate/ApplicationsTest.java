@@ -130,7 +130,7 @@ class ApplicationsTest {
   /** The released client stands for the programs that are compiled with its message classes. */
   @Test
   void releasedProgramsLinkWithTheMessageClasses() throws Exception {
-    Path released = jar(CachedTool.folder("release"), "client");
+    Path released = jar(CachedTool.folder("older-release"), "client");
 
     try (var linkage = new Linkage(classPath("rocketmq-sdk"))) {
       assertEquals(Set.of(), linkage.missing(released, name -> name.startsWith("io/keelmq/v1/")));
@@ -139,7 +139,7 @@ class ApplicationsTest {
 
   @Test
   void linkageFindsThatReleasedMessageClassesNeedProtobuf4() throws Exception {
-    Path released = jar(CachedTool.folder("release"), "proto");
+    Path released = jar(CachedTool.folder("older-release"), "proto");
 
     try (var linkage = new Linkage(classPath("grpc"))) {
       assertHas(

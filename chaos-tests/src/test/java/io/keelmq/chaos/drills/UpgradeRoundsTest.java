@@ -48,6 +48,11 @@ class UpgradeRoundsTest {
     upgrade(Optional.empty(), RATE, true);
   }
 
+  @Test
+  void keepsItsPromisesDuringAnUpgradeFromAnOlderReleaseAndGrowth() throws Exception {
+    upgrade(Optional.of(CachedTool.folder("older-release")), RATE, true);
+  }
+
   private static void upgrade(Optional<Path> from, int rate, boolean grow) {
     var plan =
         new ConsumePlan(
