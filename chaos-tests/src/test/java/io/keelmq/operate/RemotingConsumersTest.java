@@ -638,6 +638,30 @@ class RemotingConsumersTest {
     }
   }
 
+  /** Its send-back of offset 1 may have been lost with the earlier connection. */
+  @Test
+  void anOldCppConsumerGoesOnAtTheStoredOffsetAfterAReconnect() throws IOException {
+    String topic = topic(false, "a", "b", "c");
+    try (var other = new Reader(0, topic);
+        var reader = new Reader(0, topic)) {
+      other.ask(SET_OFFSET, other.fields("commitOffset", "1"));
+      reader.client.asOldCpp();
+
+      reader.commitOneway(3);
+      assertNext(
+          ResponseCode.NOTHING_MATCHED,
+          1,
+          reader.ask(PULL, reader.pull(3, "sysFlag", "5", "commitOffset", "3")));
+      assertEquals(
+          List.of("1b", "2c"),
+          bodies(reader.ask(PULL, reader.pull(1, "sysFlag", "5", "commitOffset", "3"))));
+      assertEquals("1", other.offset());
+
+      reader.ask(PULL, reader.pull(3, "sysFlag", "5", "commitOffset", "3"));
+      assertEquals("3", other.offset());
+    }
+  }
+
   /** Pull consumers always send the commit 0. */
   @ParameterizedTest
   @ValueSource(strings = {"-1", "0"})

@@ -110,6 +110,8 @@ public final class RemotingTestClient implements AutoCloseable {
   private final List<Received> kept = new ArrayList<>();
   private String accessKey = "";
   private String secret = "";
+  private byte language;
+  private int version = VERSION;
   private int lastNumber;
 
   /** Takes over a connected socket, which may use TLS. */
@@ -134,6 +136,12 @@ public final class RemotingTestClient implements AutoCloseable {
     accessKey = newAccessKey;
     secret = newSecret;
     return this;
+  }
+
+  /** Sends the language and version of the C++ client 1.2.4. */
+  public void asOldCpp() {
+    language = 1;
+    version = 63;
   }
 
   public Received call(int code, Map<String, String> fields) {
@@ -232,8 +240,7 @@ public final class RemotingTestClient implements AutoCloseable {
     return all;
   }
 
-  private static byte[] frame(
-      int code, int number, int flag, Map<String, String> fields, byte[] body) {
+  private byte[] frame(int code, int number, int flag, Map<String, String> fields, byte[] body) {
     var pairs = new ByteArrayOutputStream();
     try (var out = new DataOutputStream(pairs)) {
       for (Map.Entry<String, String> field : fields.entrySet()) {
@@ -250,8 +257,8 @@ public final class RemotingTestClient implements AutoCloseable {
         .putInt(4 + headerBytes + body.length)
         .putInt(1 << 24 | headerBytes)
         .putShort((short) code)
-        .put((byte) 0)
-        .putShort((short) VERSION)
+        .put(language)
+        .putShort((short) version)
         .putInt(number)
         .putInt(flag)
         .putInt(0)

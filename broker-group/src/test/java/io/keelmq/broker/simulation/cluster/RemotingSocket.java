@@ -36,6 +36,7 @@ public final class RemotingSocket implements Connection {
   private final Host broker;
   private final Handlers handlers;
   private final World world;
+  private final int version;
   private final Lane requests;
   private final Lane responses;
   private final Map<Class<?>, Object> attachments = new HashMap<>();
@@ -47,6 +48,8 @@ public final class RemotingSocket implements Connection {
     this.broker = broker;
     this.handlers = handlers;
     this.world = client.world();
+    // Those of the C++ clients 1.2.4 and 2.2.
+    this.version = world.chance(0.3) ? 63 : 333;
     this.requests = new Lane(broker);
     this.responses = new Lane(client);
   }
@@ -106,7 +109,15 @@ public final class RemotingSocket implements Connection {
     }
     var frame =
         new Frame(
-            Frame.Encoding.JSON, kind, code.number(), "CPP", 0, 0, "", fields, ByteString.EMPTY);
+            Frame.Encoding.JSON,
+            kind,
+            code.number(),
+            "CPP",
+            version,
+            0,
+            "",
+            fields,
+            ByteString.EMPTY);
     var request = new Request(code, frame, this, NameScope.GLOBAL, Permit.ALL);
     requests.add(
         world.latency(),

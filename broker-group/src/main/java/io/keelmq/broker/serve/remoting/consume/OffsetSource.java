@@ -1,5 +1,6 @@
 package io.keelmq.broker.serve.remoting.consume;
 
+import io.keelmq.remoting.Frame;
 import java.util.Optional;
 import java.util.OptionalLong;
 
@@ -18,6 +19,12 @@ final class OffsetSource {
     KNOWN
   }
 
+  /** What the C++ client up to 1.2.4 sends as its version. */
+  private static final int OLD_CPP = 63;
+
+  /** Whether the client has got its group's offset on this connection. */
+  private boolean hasGroupOffset;
+
   private Stored stored = Stored.NOT_ASKED;
   private Optional<Lookup> lastLookup = Optional.empty();
   private OptionalLong startMillis = OptionalLong.empty();
@@ -27,6 +34,14 @@ final class OffsetSource {
 
   private long nextOffset = -1;
 
+  /**
+   * The old C++ client goes past a failed message even if its send-back is lost with a connection.
+   * So the offset that it brings to a new one must not be committed.
+   */
+  boolean isInDoubt(Frame frame) {
+    return !hasGroupOffset && frame.version() == OLD_CPP && frame.language().equals("CPP");
+  }
+
   /** The client has asked for its group's offset. */
   void asked() {
     stored = Stored.MISSING;
@@ -35,6 +50,7 @@ final class OffsetSource {
 
   /** The client has been given its group's offset. */
   void told() {
+    hasGroupOffset = true;
     stored = Stored.KNOWN;
   }
 
@@ -54,7 +70,7 @@ final class OffsetSource {
         !checked
             && query.offset() >= 0
             && switch (query.reader()) {
-              case MEMBER_WITHOUT_OFFSET -> true;
+              case MEMBER_WITHOUT_OFFSET, MEMBER_IN_DOUBT -> true;
               case MEMBER -> wasLookedUp && stored == Stored.MISSING;
               case BROADCAST -> wasLookedUp && stored != Stored.KNOWN;
               case OTHER -> false;
@@ -66,6 +82,7 @@ final class OffsetSource {
   }
 
   void checked() {
+    hasGroupOffset = true;
     checked = true;
   }
 

@@ -5,6 +5,7 @@ import io.keelmq.broker.serve.offsets.OffsetCalls;
 import io.keelmq.broker.serve.remoting.RemotingContext;
 import io.keelmq.broker.serve.remoting.RemotingErrors;
 import io.keelmq.broker.serve.remoting.members.ClientDirectory;
+import io.keelmq.broker.serve.remoting.members.Member;
 import io.keelmq.broker.serve.rpc.RpcError;
 import io.keelmq.broker.serve.rpc.ServerContext;
 import io.keelmq.broker.state.model.Command;
@@ -141,6 +142,13 @@ final class Offsets {
     if (request.frame().kind() == Frame.Kind.ONEWAY) {
       if (ConsumedQueue.isOfTools(request)) {
         return CompletableFuture.completedFuture(Answer.OK);
+      }
+      if (session.source.isInDoubt(request.frame())
+          && offset > 0
+          && members.member(connection, at.group()).map(Member::isPush).orElse(true)) {
+        throw new RemotingException(
+            ResponseCode.NOT_AVAILABLE,
+            "this C++ client has reconnected, and goes on at its group's offset");
       }
       return commitInEachLink(
               connection,

@@ -99,6 +99,9 @@ final class Pull {
   /** A broadcast consumer stores its start only when it gets an answer, so it gets one at once. */
   private CompletableFuture<Answer> goOnAt(long start) {
     session.source.checked();
+    if (query.reader() == Pulls.Reader.MEMBER_IN_DOUBT) {
+      session.movedBack(start);
+    }
     if (start == query.offset() && query.tracked()) {
       return attempt();
     }

@@ -38,6 +38,8 @@ final class Pulls {
   enum Reader {
     MEMBER,
     MEMBER_WITHOUT_OFFSET,
+    /** See {@link OffsetSource#isInDoubt}. */
+    MEMBER_IN_DOUBT,
     /** A push consumer that reads all queues, and keeps its offsets itself. */
     BROADCAST,
     /** A tool, or a pull consumer in broadcast mode. */
@@ -53,7 +55,7 @@ final class Pulls {
       int maxBytes,
       long waitMillis) {
     boolean tracked() {
-      return reader == Reader.MEMBER || reader == Reader.MEMBER_WITHOUT_OFFSET;
+      return reader != Reader.BROADCAST && reader != Reader.OTHER;
     }
   }
 
@@ -90,7 +92,7 @@ final class Pulls {
     session.pulled(query.offset());
     boolean isFallback = session.source.pulled(query, sessions.lastLookup(at));
     long commitOffset = (flags & HAS_COMMIT) == 0 ? -1 : request.number("commitOffset", -1);
-    if (query.tracked() && commitOffset >= 0) {
+    if (query.reader() == Reader.MEMBER && commitOffset >= 0) {
       offsets.commitOfPull(connection, session, commitOffset);
     }
     CompletableFuture<FilterText> filter = filter(request, at, flags);
@@ -135,9 +137,12 @@ final class Pulls {
     if (broadcast.isPresent() || ConsumedQueue.isOfTools(request)) {
       return broadcast.filter(Member::isPush).isPresent() ? Reader.BROADCAST : Reader.OTHER;
     }
-    return request.number("commitOffset", 0) == NO_OFFSET
-        ? Reader.MEMBER_WITHOUT_OFFSET
-        : Reader.MEMBER;
+    long commitOffset = request.number("commitOffset", 0);
+    if (commitOffset > 0
+        && Sessions.of(request.connection()).at(at).source.isInDoubt(request.frame())) {
+      return Reader.MEMBER_IN_DOUBT;
+    }
+    return commitOffset == NO_OFFSET ? Reader.MEMBER_WITHOUT_OFFSET : Reader.MEMBER;
   }
 
   private CompletableFuture<FilterText> filter(Request request, ConsumedQueue at, int flags) {

@@ -143,8 +143,13 @@ final class QueueSession {
   /** A pull is answered with the offset of a reset. */
   void moved(Map<Integer, Long> newEpochs, long offset) {
     begin(newEpochs);
-    movedFrom = offset;
     knownEnd = offset;
+    movedBack(offset);
+  }
+
+  /** Commits count again when they are among the offsets that the client gets from here on. */
+  void movedBack(long offset) {
+    movedFrom = offset;
     movedTo = offset;
   }
 
