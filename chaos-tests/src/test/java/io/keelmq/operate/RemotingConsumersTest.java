@@ -615,6 +615,27 @@ class RemotingConsumersTest {
     }
   }
 
+  @Test
+  void aHalfMessageThatIsRepeatedAfterAMoveIsStoredOnce() throws IOException {
+    String topic = "repeated-half";
+    admin.createTopic(
+        Topic.newBuilder().setTopic(topic).setType(TopicType.MIXED).setQueues(1).build(),
+        List.of(near));
+    String[] half = {
+      "sysFlag",
+      "4",
+      "properties",
+      "TRAN_MSG\u0001true\u0002PGROUP\u0001senders\u0002UNIQ_KEY\u0001half\u0002"
+    };
+    try (var reader = new Reader(0, topic)) {
+      String first = reader.produce("half", half).field("transactionId");
+      move(topic, FAR);
+      reader.produce("plain");
+
+      assertEquals(first, reader.produce("half", half).field("transactionId"));
+    }
+  }
+
   /** The request for the offset went to another connection, and got no answer. */
   @ParameterizedTest
   @ValueSource(booleans = {false, true})

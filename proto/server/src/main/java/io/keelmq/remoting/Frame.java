@@ -24,6 +24,8 @@ public record Frame(
     Map<String, String> fields,
     ByteString body) {
 
+  private static final int OLD_CPP_VERSION = 63;
+
   /** How the header is written. A response has the encoding of its request. */
   public enum Encoding {
     JSON,
@@ -40,5 +42,10 @@ public record Frame(
 
   public Frame {
     fields = Map.copyOf(fields);
+  }
+
+  /** The C++ client up to 1.2.4 commits past a failed message whatever becomes of its send-back. */
+  public boolean isOfOldCpp() {
+    return version == OLD_CPP_VERSION && language.equals("CPP");
   }
 }

@@ -15,6 +15,7 @@ import io.keelmq.v1.Code;
 import io.keelmq.v1.SendRequest;
 import io.keelmq.v1.SendResponse;
 import io.keelmq.v1.StreamsGrpc;
+import io.keelmq.v1.log.LocateSend;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -85,6 +86,21 @@ public final class OwnerSend implements StreamObserver<SendResponse> {
     // The thread may be in the context of an earlier call whose response it has handled.
     Context.ROOT.run(
         () -> new OwnerSend(here, run, position, caller).attemptWith(Optional.of(layout)));
+  }
+
+  /** Asks the broker group of a queue about the first copy of a send. */
+  public static void locate(
+      ServerContext holder, SendRun run, int queue, StreamObserver<SendResponse> caller) {
+    SendRequest send = run.request();
+    new LocateCall(
+            holder,
+            LocateSend.newBuilder()
+                .setTopic(send.getTopic())
+                .setQueue(queue)
+                .setClientId(send.getClientId())
+                .setMessageId(send.getMessage().getMessageId())
+                .build())
+        .start(caller);
   }
 
   /** Calls the leader of one broker group. */

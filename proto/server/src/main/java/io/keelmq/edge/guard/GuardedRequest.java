@@ -218,6 +218,12 @@ final class GuardedRequest {
   private void complete(Answer given, boolean isWellFormed) {
     audit.ifPresent(line -> line.answered(given));
     refusals().answered(code, frame, given);
+    if (code == RequestCode.SEND_BACK
+        && frame.isOfOldCpp()
+        && (given.is(ResponseCode.BUSY) || given.is(ResponseCode.NO_PERMISSION))) {
+      // On its next connection, the client goes on at the stored offset.
+      connection.close();
+    }
     answer.complete(misleads(given, isWellFormed) ? Answer.SILENCE : given);
   }
 

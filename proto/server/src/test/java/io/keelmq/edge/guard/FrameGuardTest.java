@@ -611,6 +611,27 @@ class FrameGuardTest {
   }
 
   @Test
+  void theOldCppClientLosesItsConnectionWithARefusedSendBack() {
+    start();
+    failLater(ResponseCode.BUSY);
+
+    now(frame(36, "-"));
+    assertTrue(connection.isWritable());
+    now(
+        new Frame(
+            Frame.Encoding.JSON,
+            Frame.Kind.REQUEST,
+            36,
+            "CPP",
+            63,
+            1,
+            "",
+            Map.of(),
+            ByteString.EMPTY));
+    assertFalse(connection.isWritable());
+  }
+
+  @Test
   void namesTheCommandForAnotherCodeAndCountsItUnderOneLabel() {
     start();
 

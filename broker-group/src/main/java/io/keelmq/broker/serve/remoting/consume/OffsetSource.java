@@ -19,9 +19,6 @@ final class OffsetSource {
     KNOWN
   }
 
-  /** What the C++ client up to 1.2.4 sends as its version. */
-  private static final int OLD_CPP = 63;
-
   /** Whether the client has got its group's offset on this connection. */
   private boolean hasGroupOffset;
 
@@ -39,7 +36,7 @@ final class OffsetSource {
    * So the offset that it brings to a new one must not be committed.
    */
   boolean isInDoubt(Frame frame) {
-    return !hasGroupOffset && frame.version() == OLD_CPP && frame.language().equals("CPP");
+    return !hasGroupOffset && frame.isOfOldCpp();
   }
 
   /** The client has asked for its group's offset. */

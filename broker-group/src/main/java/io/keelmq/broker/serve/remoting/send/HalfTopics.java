@@ -2,14 +2,12 @@ package io.keelmq.broker.serve.remoting.send;
 
 import io.keelmq.broker.serve.remoting.RemotingContext;
 import io.keelmq.broker.serve.remoting.RemotingErrors;
-import io.keelmq.broker.state.model.Topic;
 import io.keelmq.remoting.Connection;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.stream.Stream;
 
 /**
  * Finds the topic of a {@link HalfAddress}, first among those that a connection has used.
@@ -49,14 +47,10 @@ final class HalfTopics {
   }
 
   private Optional<String> search(RemotingContext context, int hash) {
-    Stream<String> hosted =
-        context.groups().hosted().stream()
-            .flatMap(group -> context.group(group).replica().state().topics().stream())
-            .map(Topic::name);
+
     List<String> matches =
-        Stream.concat(hosted, context.routes().table().topicNames().stream())
+        context.groups().topicNames().stream()
             .filter(topic -> HalfAddress.hash(topic) == hash)
-            .distinct()
             .toList();
     if (matches.size() != 1) {
       return Optional.empty();

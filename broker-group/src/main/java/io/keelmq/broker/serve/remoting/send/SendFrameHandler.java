@@ -3,6 +3,8 @@ package io.keelmq.broker.serve.remoting.send;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import com.google.protobuf.ByteString;
+import io.grpc.Context;
+import io.keelmq.broker.serve.publish.OwnerSend;
 import io.keelmq.broker.serve.publish.SendRun;
 import io.keelmq.broker.serve.remoting.RemotingContext;
 import io.keelmq.broker.serve.remoting.RemotingErrors;
@@ -10,6 +12,7 @@ import io.keelmq.broker.serve.remoting.message.MessageAddress;
 import io.keelmq.broker.serve.remoting.message.MessageProperties;
 import io.keelmq.broker.serve.remoting.message.StoreHost;
 import io.keelmq.broker.serve.rpc.HeldName;
+import io.keelmq.broker.serve.rpc.ServerContext;
 import io.keelmq.broker.state.model.Limits;
 import io.keelmq.common.HostPort;
 import io.keelmq.remoting.Answer;
@@ -20,6 +23,7 @@ import io.keelmq.remoting.Request;
 import io.keelmq.remoting.ResponseCode;
 import io.keelmq.route.QueueChains;
 import io.keelmq.route.TopicLayout;
+import io.keelmq.v1.Code;
 import io.keelmq.v1.SendResponse;
 import java.net.InetSocketAddress;
 import java.util.HashMap;
@@ -161,6 +165,8 @@ final class SendFrameHandler implements Handler {
                       calls
                           .store(run.from(id), layout, position)
                           .thenCompose(
+                              stored -> withStateOfCopy(send, run.from(id), layout, stored))
+                          .thenCompose(
                               stored ->
                                   isOutdatedCopy(send, stored)
                                       ? asNew.get()
@@ -168,6 +174,27 @@ final class SendFrameHandler implements Handler {
               .orElseGet(asNew)
               .thenApply(stored -> answer.complete(answer(send, stored)))
               .exceptionally(this::fail);
+    }
+
+    /** After a move, only the broker group of the first copy knows whether it was rolled back. */
+    private CompletableFuture<SendResponse> withStateOfCopy(
+        Send send, SendRun run, TopicLayout layout, SendResponse stored) {
+      Optional<ServerContext> holder = context.groupOf(layout, stored.getQueue());
+      if (!send.first().getHalf() || !isOutdatedCopy(send, stored) || holder.isEmpty()) {
+        return completedFuture(stored);
+      }
+      return RemotingErrors.<SendResponse>future(
+              found ->
+                  Context.ROOT.run(
+                      () -> OwnerSend.locate(holder.get(), run, stored.getQueue(), found)))
+          .thenApply(found -> found.getDuplicate() ? found : stored)
+          // That group may have forgotten the id, or be below feature level 6.
+          .exceptionallyCompose(
+              failure ->
+                  RemotingErrors.of(failure).code() == ResponseCode.NOT_AVAILABLE
+                          && RemotingErrors.codeOf(failure) != Code.QUEUE_MOVED
+                      ? CompletableFuture.failedFuture(failure)
+                      : completedFuture(stored));
     }
 
     /**
