@@ -265,6 +265,25 @@ class RemotingToolsTest {
         });
   }
 
+  /** The retry would give the group the body. */
+  @Test
+  void aTeamCannotSendBackAMessageOfAnotherTopic() {
+    try (var shop = RemotingTestClient.connect(ports.get(0)).signedBy("shop", SHOP_SECRET)) {
+      Map<String, String> fields =
+          Map.of(
+              "group",
+              "shop-retries",
+              "originTopic",
+              "shop-carts",
+              "offset",
+              Long.toString(address(0)));
+      Received refusal = call(shop, RequestCode.SEND_BACK, fields, "");
+
+      assertEquals(16, refusal.code(), refusal::toString);
+      assertHas(refusal.remark(), "Topic:orders");
+    }
+  }
+
   @Test
   void showsATeamOnlyItsOwn() {
     admin.createTopic("shop-carts", 1);
