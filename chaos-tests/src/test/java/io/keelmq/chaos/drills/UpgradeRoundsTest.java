@@ -49,6 +49,13 @@ class UpgradeRoundsTest {
   }
 
   @Test
+  @Tag("system")
+  void keepsItsPromisesDuringAnUpgradeFromAnOlderRelease() throws Exception {
+    upgrade(Optional.of(CachedTool.folder("older-release")), LIGHT_RATE, false);
+  }
+
+  @Test
+  @Tag("long")
   void keepsItsPromisesDuringAnUpgradeFromAnOlderReleaseAndGrowth() throws Exception {
     upgrade(Optional.of(CachedTool.folder("older-release")), RATE, true);
   }

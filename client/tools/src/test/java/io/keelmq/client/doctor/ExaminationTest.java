@@ -9,6 +9,7 @@ import io.keelmq.client.doctor.Finding.Kind;
 import io.keelmq.client.doctor.Finding.Severity;
 import io.keelmq.client.doctor.Observation.AddressSeen;
 import io.keelmq.client.doctor.Observation.Place;
+import io.keelmq.v1.ClientRefusal;
 import io.keelmq.v1.Code;
 import io.keelmq.v1.DuplicateNode;
 import io.keelmq.v1.MemberStage;
@@ -57,6 +58,21 @@ class ExaminationTest {
         BrokerGroupExamination.of(cluster.observationOfTwoGroups()).stream()
             .map(Finding::found)
             .toList());
+  }
+
+  @ParameterizedTest
+  @EnumSource(
+      mode = EnumSource.Mode.EXCLUDE,
+      names = {"CAUSE_UNSPECIFIED", "UNRECOGNIZED"})
+  void aRefusalIsANoteWhoseActionHasNoTextOfAClient(ClientRefusal.Cause cause) {
+    Examination examination =
+        RefusalExaminationTest.examine(List.of(RefusalExaminationTest.refusal(cause, 1).build()));
+    Finding finding = examination.findings().get(0);
+
+    assertTrue(examination.isSound());
+    assertEquals(cause.name(), finding.kind().name());
+    assertFalse(finding.action().contains("a|b"));
+    FOUND.add(finding.kind());
   }
 
   @Test

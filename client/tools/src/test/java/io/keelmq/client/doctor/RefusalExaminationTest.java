@@ -1,12 +1,9 @@
 package io.keelmq.client.doctor;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertFalse;
-import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.keelmq.v1.ClientRefusal;
 import io.keelmq.v1.ClientRefusal.Cause;
-import java.util.EnumSet;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.IntStream;
@@ -33,25 +30,13 @@ class RefusalExaminationTest {
   }
 
   @Test
-  void eachCauseIsANoteWhoseActionHasNoTextOfAClient() {
-    for (Cause cause :
-        EnumSet.complementOf(EnumSet.of(Cause.CAUSE_UNSPECIFIED, Cause.UNRECOGNIZED))) {
-      Examination examination = examine(List.of(refusal(cause, 1).build()));
-
-      assertTrue(examination.isSound());
-      assertEquals(cause.name(), examination.findings().get(0).kind().name());
-      assertFalse(examination.findings().get(0).action().contains("a|b"));
-    }
-  }
-
-  @Test
   void skipsACauseOfALaterVersion() {
     assertEquals(
         List.of(),
         examine(List.of(ClientRefusal.newBuilder().setCauseValue(999).build())).findings());
   }
 
-  private static ClientRefusal.Builder refusal(Cause cause, int seconds) {
+  static ClientRefusal.Builder refusal(Cause cause, int seconds) {
     return ClientRefusal.newBuilder()
         .setCause(cause)
         .setTopic("a|b")
@@ -62,7 +47,7 @@ class RefusalExaminationTest {
         .setReason("reason " + seconds);
   }
 
-  private static Examination examine(List<ClientRefusal> refusals) {
+  static Examination examine(List<ClientRefusal> refusals) {
     Observation sound = new SoundCluster().observation();
     return Examination.of(
         new Observation(
