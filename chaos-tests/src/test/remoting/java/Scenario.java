@@ -140,6 +140,11 @@ record Scenario(String nameServers, String title, String name) {
   /** Returns when the producer can see the topic. */
   <T extends DefaultMQProducer> T started(T producer) throws Exception {
     bePatient(configured(producer));
+    if (producer.getInstanceName().equals("DEFAULT")) {
+      // Later clients do this themselves. In 4.5.2 all producers would share one instance, and a
+      // send fails if it waits 3 s for that instance's route lock.
+      producer.setInstanceName(ProcessHandle.current().pid() + "#" + System.nanoTime());
+    }
     producer.start();
     await("a route for " + name, () -> hasRoute(producer));
     return producer;
