@@ -29,6 +29,9 @@ public interface Replica {
   /** The state that this replica has applied. */
   StateView state();
 
+  /** The current log time, which also runs between entries. A follower estimates it. */
+  long logTimeMillis();
+
   /** The log entries that the state's addresses refer to. */
   MessageLog log();
 

@@ -203,7 +203,12 @@ public final class RaftReplica implements Replica, ReplicaControl {
   }
 
   @Override
-  public MessageLog log() {
+  public long logTimeMillis() {
+return parts.clock().peek();
+}
+
+@Override
+public MessageLog log() {
     return parts.messages();
   }
 

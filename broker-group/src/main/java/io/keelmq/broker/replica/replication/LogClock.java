@@ -137,6 +137,11 @@ public final class LogClock {
     return Math.max(lastGivenMillis, at(nanos.getAsLong()) / NANOS_PER_MILLI);
   }
 
+  /** The timestamp that an entry would get now, also if it is the first after a restart. */
+  public synchronized long peek() {
+    return anchored ? now() : Math.max(now(), wall.millis());
+  }
+
   private long at(long now) {
     long elapsed = Math.max(0, now - baseNanos);
     long reached = base + elapsed;

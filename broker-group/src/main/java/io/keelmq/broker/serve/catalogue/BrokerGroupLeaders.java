@@ -1,5 +1,6 @@
 package io.keelmq.broker.serve.catalogue;
 
+import java.util.function.Function;
 import io.grpc.Context;
 import io.grpc.stub.StreamObserver;
 import io.keelmq.broker.serve.rpc.BrokerGroups;
@@ -53,11 +54,18 @@ public record BrokerGroupLeaders(BrokerGroups groups) {
       long patienceMillis,
       BiConsumer<CatalogueStub, StreamObserver<R>> call,
       Consumer<Map<String, R>> done) {
+askAll(names, patienceMillis, call, Function.<R>identity(), done);
+}
+
+/**
+ * @param atArrival converts each answer as soon as it arrives
+ */
+<R, T> void askAll(List<String> names, long patienceMillis, BiConsumer<CatalogueStub, StreamObserver<R>> call, Function<R, T> atArrival, Consumer<Map<String, T>> done) {
     if (names.isEmpty()) {
       done.accept(Map.of());
       return;
     }
-    var answers = new ConcurrentHashMap<String, R>();
+    var answers = new ConcurrentHashMap<String, T>();
     var open = new AtomicInteger(names.size());
     for (String group : names) {
       ask(
@@ -65,7 +73,7 @@ public record BrokerGroupLeaders(BrokerGroups groups) {
           patienceMillis,
           call,
           answer -> {
-            answer.ifPresent(found -> answers.put(group, found));
+            answer.ifPresent(found -> answers.put(group, atArrival.apply(found)));
             if (open.decrementAndGet() == 0) {
               done.accept(answers);
             }

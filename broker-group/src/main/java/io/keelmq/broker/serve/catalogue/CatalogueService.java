@@ -156,7 +156,7 @@ public final class CatalogueService extends CatalogueGrpc.CatalogueImplBase {
     readAt(
         request.getCatalogueVersion(),
         caller,
-        () -> SubscriptionInheritance.list(context.replica().state(), request));
+        () -> SubscriptionInheritance.list(context.replica().state(), request).toBuilder().setLogTimeMillis(context.replica().logTimeMillis()).build());
   }
 
   @Override

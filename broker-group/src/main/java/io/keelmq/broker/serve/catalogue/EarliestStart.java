@@ -1,5 +1,10 @@
 package io.keelmq.broker.serve.catalogue;
 
+import java.util.function.LongSupplier;
+import java.util.TreeMap;
+import java.util.Map;
+import io.keelmq.broker.serve.rpc.ServerContext;
+import io.keelmq.broker.serve.rpc.ClockOffset;
 import io.keelmq.broker.serve.rpc.BrokerGroups;
 import io.keelmq.v1.ListSubscriptionsRequest;
 import io.keelmq.v1.ListSubscriptionsResponse;
@@ -19,21 +24,36 @@ import java.util.function.Consumer;
  * <p>The first broker group is always asked, because only its catalogue is sure to know all groups
  * of the topic.
  *
+ * <p>Each of these times is by the clock of its own broker group, so the answers also give the
+ * {@link ClockOffset}s.
+ *
  * <p>For one search. Its steps run one after the other, on any thread.
  */
 public final class EarliestStart {
   /** No broker group knows a start. */
   public static final long NEVER = Long.MAX_VALUE;
 
-  private final BrokerGroups groups;
+  private record Report(ListSubscriptionsResponse answer, ClockOffset offset) {}
+
+private final BrokerGroups groups;
   private final ListSubscriptionsRequest request;
   private final long patienceMillis;
   private final Set<String> known = new TreeSet<>();
   private final Set<String> asked = new TreeSet<>();
-  private long earliestMillis = NEVER;
+  private final LongSupplier clockMillis;
+private final Collection<String> readers;
+private final Map<String, Long> startsMillis = new TreeMap<>();
 
-  public EarliestStart(
-      BrokerGroups groups, String consumerGroup, String topic, long patienceMillis) {
+/** Without the broker groups whose leaders have an earlier version. */
+private final Map<String, ClockOffset> offsets = new TreeMap<>();
+
+  /**
+ * @param readers the broker groups that will look up messages by the result
+ * @param clockMillis any local clock that does not jump
+ */
+public EarliestStart(BrokerGroups groups, String consumerGroup, String topic, Collection<String> readers, LongSupplier clockMillis, long patienceMillis) {
+this.readers = readers;
+this.clockMillis = clockMillis;
     this.groups = groups;
     this.request =
         ListSubscriptionsRequest.newBuilder()
@@ -44,11 +64,13 @@ public final class EarliestStart {
     known.add(groups.first());
   }
 
-  /** Saves the call to the caller's own broker group. */
-  EarliestStart knowing(String brokerGroup, long startMillis) {
-    asked.add(brokerGroup);
-    earliestMillis = startMillis;
-    return this;
+  /** A search for the leader of a broker group, which knows a start and needs no call to itself. */
+static EarliestStart at(ServerContext own, String consumerGroup, String topic, long startMillis, long patienceMillis) {
+var search = new EarliestStart(own.groups(), consumerGroup, topic, List.of(own.group()), own.replica()::logTimeMillis, patienceMillis);
+search.asked.add(own.group());
+search.startsMillis.put(own.group(), startMillis);
+search.offsets.put(own.group(), ClockOffset.NONE);
+return search;
   }
 
   /**
@@ -59,35 +81,39 @@ public final class EarliestStart {
     known.addAll(brokerGroups);
     List<String> next = known.stream().filter(group -> !asked.contains(group)).toList();
     if (next.isEmpty()) {
-      done.accept(OptionalLong.of(earliestMillis));
+      done.accept(OptionalLong.of(earliestMillis()));
       return;
     }
     asked.addAll(next);
-    new BrokerGroupLeaders(groups)
-        .<ListSubscriptionsResponse>askAll(
-            next,
-            patienceMillis,
-            (leader, answer) ->
-                leader.listSubscriptions(
-                    request,
-                    Tolerant.ofEarlierVersions(
-                        answer, ListSubscriptionsResponse.getDefaultInstance())),
-            answers -> {
-              if (answers.size() < next.size()) {
-                done.accept(OptionalLong.empty());
-              } else {
-                answers.values().forEach(this::add);
-                find(List.of(), done);
-              }
-            });
+long askedMillis = clockMillis.getAsLong();
+new BrokerGroupLeaders(groups).<ListSubscriptionsResponse, Report>askAll(next, patienceMillis,
+ (leader, answer) -> leader.listSubscriptions(request, Tolerant.ofEarlierVersions(answer, ListSubscriptionsResponse.getDefaultInstance())),
+ answer -> new Report(answer, ClockOffset.of(askedMillis, answer.getLogTimeMillis(), clockMillis.getAsLong())),
+ reports -> {
+  if (reports.size() < next.size()) {
+    done.accept(OptionalLong.empty());
+  } else {
+    reports.forEach(this::add);
+    find(List.of(), done);
   }
+ });
+}
 
-  private void add(ListSubscriptionsResponse answer) {
-    known.addAll(answer.getBrokerGroupsList());
-    earliestMillis =
-        answer.getSubscriptionsList().stream()
-            .mapToLong(TopicSubscription::getStartMillis)
-            .filter(reported -> reported > 0)
-            .reduce(earliestMillis, Math::min);
-  }
+private void add(String brokerGroup, Report report) {
+ known.addAll(report.answer().getBrokerGroupsList());
+ if (report.answer().getLogTimeMillis() > 0) {
+   offsets.put(brokerGroup, report.offset());
+ }
+ report.answer().getSubscriptionsList().stream().mapToLong(TopicSubscription::getStartMillis).filter(reported -> reported > 0).min().ifPresent(millis -> startsMillis.put(brokerGroup, millis));
+}
+
+private long earliestMillis() {
+ return startsMillis.keySet().stream().mapToLong(this::startForReaders).min().orElse(NEVER);
+}
+
+private long startForReaders(String source) {
+ long millis = startsMillis.get(source);
+ return readers.stream().filter(reader -> offsets.containsKey(source) && offsets.containsKey(reader))
+  .mapToLong(reader -> offsets.get(source).translate(millis, offsets.get(reader))).min().orElse(millis);
+}
 }

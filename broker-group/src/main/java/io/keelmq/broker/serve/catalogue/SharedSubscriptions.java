@@ -1,5 +1,6 @@
 package io.keelmq.broker.serve.catalogue;
 
+import io.keelmq.broker.serve.rpc.ClockOffset;
 import io.keelmq.broker.Proposal;
 import io.keelmq.broker.ProposalOutcome;
 import io.keelmq.broker.serve.rpc.RpcError;
@@ -148,8 +149,7 @@ final class SharedSubscriptions {
    * Decides a tentative start if all others answer. One that does not may have an earlier start.
    */
   private void ask(Start own, long patienceMillis, Runnable done) {
-    new EarliestStart(context.groups(), own.group().name(), own.topic().name(), patienceMillis)
-        .knowing(context.group(), own.millis())
+    EarliestStart.at(context, own.group().name(), own.topic().name(), own.millis(), patienceMillis)
         .find(
             others(own.topic()),
             millis -> {
@@ -203,7 +203,7 @@ final class SharedSubscriptions {
             .setTopic(start.topic().name())
             .setCatalogueVersion(start.topic().spread().map(Spread::version).orElse(0L))
             .setConsumerGroup(start.group().name())
-            .setStartMillis(start.millis())
+            .setStartMillis(start.millis()).setLogTimeMillis(context.replica().logTimeMillis())
             .build();
     new BrokerGroupLeaders(context.groups())
         .<AnnounceSubscriptionResponse>askAll(
@@ -230,7 +230,8 @@ final class SharedSubscriptions {
    * @param done called once, on any thread, with the reason if the announcement must be repeated
    */
   void adopt(AnnounceSubscriptionRequest request, Consumer<Optional<RpcError>> done) {
-    Runnable start = () -> start(request, done);
+    Runnable start = ClockOffset.isBehind(context.replica().logTimeMillis(), request.getLogTimeMillis())
+ ? () -> startByOwnClock(request, done) : () -> start(request, request.getStartMillis(), done);
     boolean isKnown =
         context
             .replica()
@@ -253,11 +254,25 @@ final class SharedSubscriptions {
         });
   }
 
-  /** A rejection is final: the topic or consumer group is deleted, or of the other kind. */
-  private void start(AnnounceSubscriptionRequest request, Consumer<Optional<RpcError>> done) {
+  /** An announcement may have been on its way for long, so only a question measures the clocks. */
+private void startByOwnClock(AnnounceSubscriptionRequest request, Consumer<Optional<RpcError>> done) {
+ StateView state = context.replica().state();
+ String name = request.getConsumerGroup();
+ Optional<Topic> topic = state.topic(request.getTopic());
+ if (topic.isEmpty() || state.consumerGroup(name).filter(group -> group.settings().fromLatest()).isEmpty()) {
+   start(request, request.getStartMillis(), done);
+   return;
+ }
+ RpcError silent = RpcError.noLeader("a broker group of the topic does not report its log time");
+ EarliestStart.at(context, name, request.getTopic(), request.getStartMillis(), CALL_MILLIS)
+  .find(others(topic.get()), found -> found.ifPresentOrElse(millis -> start(request, millis, done), () -> done.accept(Optional.of(silent))));
+}
+
+/** A rejection is final: the topic or consumer group is deleted, or of the other kind. */
+  private void start(AnnounceSubscriptionRequest request, long startMillis, Consumer<Optional<RpcError>> done) {
     propose(
         new Command.StartSubscription(
-            request.getConsumerGroup(), request.getTopic(), request.getStartMillis()),
+            request.getConsumerGroup(), request.getTopic(), startMillis),
         outcome -> done.accept(Proposals.unlessApplied(outcome)));
   }
 

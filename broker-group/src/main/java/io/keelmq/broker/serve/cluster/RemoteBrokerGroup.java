@@ -66,7 +66,12 @@ final class RemoteBrokerGroup implements Replica {
   }
 
   @Override
-  public MessageLog log() {
+  public long logTimeMillis() {
+throw new IllegalStateException(notHere());
+}
+
+@Override
+public MessageLog log() {
     throw new IllegalStateException(notHere());
   }
 

@@ -244,7 +244,12 @@ final class SimulatedReplica implements Replica {
   }
 
   @Override
-  public MessageLog log() {
+  public long logTimeMillis() {
+return world.wallClock().toEpochMilli();
+}
+
+@Override
+public MessageLog log() {
     return index ->
         index <= appliedIndex && group.entry(index) instanceof RaftGroup.Proposed entry
             ? Optional.of(entry.content().bytes().duplicate())

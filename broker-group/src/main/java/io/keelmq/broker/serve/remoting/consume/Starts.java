@@ -55,7 +55,7 @@ record Starts(RemotingContext context, QueueLookup queues, QueueBounds bounds, O
     }
     long youngMillis = context.options().youngQueue().toMillis();
     return new OffsetCalls(context.groups())
-        .startMillis(at.group(), at.topic())
+        .startMillis(at.group(), at.topic(), position.links().keySet(), context.port().nanoClock())
         .thenCompose(
             millis ->
                 position.isYoung(millis - youngMillis)

@@ -75,6 +75,7 @@ public final class FakeGroup implements AutoCloseable {
   private volatile boolean readPointsPaused;
   private volatile boolean entriesAreMissing;
   private volatile boolean diskIsFull;
+private volatile boolean showsTime;
 
   public FakeGroup(long seed, int nodes) {
     this.random = new SplittableRandom(seed);
@@ -169,6 +170,15 @@ public final class FakeGroup implements AutoCloseable {
   /** Log time of the last entry; the next one is later. */
   public long timeMillis() {
     return timeMillis.get();
+  }
+
+  /** Lets other groups compare their clocks with this one, which moves only in steps. */
+  public void showTime() {
+    showsTime = true;
+  }
+
+  long shownTimeMillis() {
+    return showsTime ? timeMillis() : 0;
   }
 
   public StateView state() {

@@ -51,7 +51,12 @@ public final class FakeReplica implements Replica, ReplicaControl {
   }
 
   @Override
-  public MessageLog log() {
+  public long logTimeMillis() {
+return group.shownTimeMillis();
+}
+
+@Override
+public MessageLog log() {
     return group::entry;
   }
 

@@ -1,0 +1,87 @@
+package io.keelmq.broker.serve.catalogue;
+
+import static io.keelmq.broker.serve.catalogue.TwoGroups.eventually;
+import static io.keelmq.broker.serve.catalogue.TwoGroups.isSubscribed;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import io.keelmq.broker.serve.api.testing.TestConsumer;
+import io.keelmq.broker.serve.offsets.OffsetCalls;
+import io.keelmq.broker.state.model.Command;
+import io.keelmq.broker.state.model.Topic;
+import java.util.List;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/** A consumer group starts in g0, whose clock is an hour ahead of that of g1. */
+class SkewedStartTest {
+  private TwoGroups groups;
+
+  @BeforeEach
+  void start() throws Exception {
+    groups = new TwoGroups();
+    groups.first.showTime();
+    groups.second.showTime();
+    groups.first.passTime(3_600_000);
+    groups.createTopic("t", "g0", "g1");
+    groups.createConsumerGroup("g", true);
+    groups.send("g1", "t", "before");
+    pass(60_000);
+  }
+
+  @AfterEach
+  void stop() {
+    groups.close();
+  }
+
+  @Test
+  void aLateAnnouncementSkipsNothing() throws Exception {
+    groups.second.elect(-1);
+    groups.consume("g0", "g", "t").cancel();
+    groups.first.elect(-1);
+    groups.second.elect(1);
+    sendBetween();
+    groups.first.elect(0);
+    eventually(() -> isSubscribed(groups.second, "g", "t"));
+
+    assertEquals("between", firstInSecondGroup());
+  }
+
+  @Test
+  void aLaterPollSkipsNothing() throws Exception {
+    groups.first.apply(new Command.StartSubscription("g", "t", groups.first.timeMillis()));
+    sendBetween();
+
+    assertEquals("between", firstInSecondGroup());
+  }
+
+  @Test
+  void aGroupOfKindOffsetSkipsNothing() {
+    var calls = new OffsetCalls(groups.cluster.context(2).groups());
+    Topic inSecond = groups.second.state().topic("t").orElseThrow();
+    int queue = inSecond.ownQueues().get(0);
+    calls.position("pulling", "t", 1 - queue, true).join();
+    sendBetween();
+
+    long millis = calls.startMillis("pulling", "t", List.of(queue), () -> 0).join();
+
+    assertEquals(1, groups.second.state().offsetAt(inSecond.id(), queue, millis));
+  }
+
+  private void sendBetween() {
+    pass(1_000);
+    groups.send("g1", "t", "between");
+    pass(1_000);
+  }
+
+  private void pass(long millis) {
+    groups.first.passTime(millis);
+    groups.second.passTime(millis);
+  }
+
+  private String firstInSecondGroup() throws InterruptedException {
+    TestConsumer consumer = groups.consume("g1", "g", "t");
+    groups.send("g1", "t", "after");
+    return TestConsumer.bodies(consumer.delivery()).get(0);
+  }
+}
