@@ -1,5 +1,6 @@
 package io.keelmq.broker.serve.catalogue;
 
+import io.keelmq.broker.serve.rpc.RpcError;
 import io.keelmq.broker.Leadership;
 import io.keelmq.broker.serve.catalogue.SpreadChanges.Move;
 import io.keelmq.broker.serve.rpc.ServerContext;
@@ -66,6 +67,7 @@ public final class TopicMoves {
   private final TopicPlacer placer;
   private final FollowingBrokerGroups others;
   private final BrokerGroupLeaders leaders;
+private final MoveObstacles obstacles;
   private final MovePauses pauses = new MovePauses();
   private final AtomicBoolean running = new AtomicBoolean();
   private volatile boolean stopped;
@@ -103,6 +105,7 @@ public final class TopicMoves {
   public TopicMoves(ServerContext context) {
     this.context = context;
     this.placer = new TopicPlacer(context);
+this.obstacles = new MoveObstacles(context);
     this.others = new FollowingBrokerGroups(context);
     this.leaders = new BrokerGroupLeaders(context.groups());
     this.reportedNanos = context.now() - REPORT_NANOS;
@@ -241,9 +244,7 @@ public final class TopicMoves {
       // An operator has forced the removal of a group that does not answer.
       change(topic, now -> SpreadChanges.replaced(now, continues ? move.continuing() : move));
     } else if (continues) {
-      moveIfUpgraded(topic, spread, move.continuing());
-    } else {
-      move(topic, spread, move);
+      moveIfUpgraded(topic, spread, move.continuing()); } else { obstacles.whenKnown(() -> context.call(() -> moveIfHarmless(topic, spread, move), full -> running.set(false)));
     }
   }
 
@@ -281,7 +282,15 @@ public final class TopicMoves {
         });
   }
 
-  private void move(String topic, Spread spread, Move move) {
+  /** A consumer may have connected since the operator asked for the move. */
+private void moveIfHarmless(String topic, Spread spread, Move move) {
+ Optional<RpcError> obstacle = obstacles.ofTopic(topic);
+ if (obstacle.isEmpty()) { move(topic, spread, move); return; }
+ if (isReportDue()) { LOG.warn("{}", obstacle.get().message()); }
+ proceed(false);
+}
+
+private void move(String topic, Spread spread, Move move) {
     triedToReopen.remove(topic);
     new HeadMove(
             new Groups(),
@@ -315,13 +324,18 @@ public final class TopicMoves {
     String text = "topic={} queue={} {} from={} to={}";
     if (moved) {
       LOG.info(text, topic, move.queue(), "moved", move.from(), move.to());
-    } else if (context.now() - reportedNanos >= REPORT_NANOS) {
-      reportedNanos = context.now();
+    } else if (isReportDue()) {
       LOG.warn(text, topic, move.queue(), "could not move, trying again", move.from(), move.to());
     }
   }
 
-  private void proceed(boolean moved) {
+  private boolean isReportDue() {
+boolean isDue = context.now() - reportedNanos >= REPORT_NANOS;
+if (isDue) { reportedNanos = context.now(); }
+return isDue;
+}
+
+private void proceed(boolean moved) {
     if (moved && !stopped) {
 
       context.call(this::next, full -> running.set(false));

@@ -132,10 +132,13 @@ public final class TopicPlacer {
    */
   public LeaderCall.AtLeader<io.keelmq.v1.Topic> alter(AlterTopicRequest request) {
     return done ->
-        decide(
+        {
+Runnable change = () -> decide(
             state -> change(state, request),
             1,
             placed -> follow(placed, request.hasQueues(), done));
+if (request.getGroupsCount() == 0) { change.run(); } else { new MoveObstacles(first).whenKnown(change); }
+};
   }
 
   private Step change(StateView state, AlterTopicRequest request) {
@@ -179,13 +182,18 @@ public final class TopicPlacer {
         request.getGroupsCount() == 0
             ? spread
             : SpreadChanges.aimedAt(spread, request.getGroupsList(), first.group());
+List<String> open = state.brokerGroups().open();
+Spread grown = SpreadChanges.grown(aimed, queues, open);
+boolean moves = request.getGroupsCount() > 0 && !open.isEmpty() && SpreadChanges.next(grown, open).isPresent();
+Optional<RpcError> obstacle = moves ? new MoveObstacles(first).ofTopic(topic.name()) : Optional.empty();
+if (obstacle.isPresent()) { return new Step.Refuse(obstacle.get()); }
     return new Step.Propose(
         new Command.PlaceTopic(
             topic.name(),
             topic.type(),
             request.hasRetentionMillis() ? request.getRetentionMillis() : topic.retentionMillis(),
             request.hasRetentionBytes() ? request.getRetentionBytes() : topic.retentionBytes(),
-            SpreadChanges.grown(aimed, queues, state.brokerGroups().open()),
+            grown,
             OptionalLong.of(version(topic)),
             request.hasBrokerChoosesQueue()
                 ? request.getBrokerChoosesQueue()

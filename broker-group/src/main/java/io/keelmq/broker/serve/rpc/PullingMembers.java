@@ -25,7 +25,12 @@ public interface PullingMembers {
         }
 
         @Override
-        public List<Backlog> counts() {
+        public List<String> withOwnOffsets(String topic) {
+return List.of();
+}
+
+@Override
+public List<Backlog> counts() {
           return List.of();
         }
 
@@ -41,7 +46,10 @@ public interface PullingMembers {
   /** By topic and client id. A member without a subscription has an empty topic. */
   List<GroupMember> of(String consumerGroup);
 
-  /** The members of each group at each topic, as backlogs without other figures. */
+  /** Describes the members that may read a topic, and broadcast or assign their queues. */
+List<String> withOwnOffsets(String topic);
+
+/** The members of each group at each topic, as backlogs without other figures. */
   List<Backlog> counts();
 
   List<Problem> problems();

@@ -253,7 +253,15 @@ final class ClientRoster {
         .toList();
   }
 
-  /** The consumer groups with members, sorted. */
+  /** A consumer that assigns its queues may name no topic, and then counts for all. */
+List<String> withOwnOffsets(String topic) {
+ return groups().stream().flatMap(group -> members(group).stream())
+  .filter(Presence::hasOwnOffsets)
+  .filter(member -> member.topics().isEmpty() || member.topics().contains(topic))
+  .map(member -> "%s of group %s".formatted(member.clientId(), member.consumer().getGroup())).toList();
+}
+
+/** The consumer groups with members, sorted. */
   synchronized List<String> groups() {
     return List.copyOf(byGroup.keySet());
   }

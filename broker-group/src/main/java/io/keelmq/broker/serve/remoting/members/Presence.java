@@ -33,7 +33,12 @@ record Presence(
     return subscriptions().stream().map(ReportedSubscription::getTopic).toList();
   }
 
-  /** A heartbeat may reach only one broker: the presence with the highest version is the latest. */
+  /** Whether it broadcasts, or is not known to take its share of its group's queues. */
+boolean hasOwnOffsets() {
+ return consumer.getBroadcast() || !consumer.getRebalances();
+}
+
+/** A heartbeat may reach only one broker: the presence with the highest version is the latest. */
   long version() {
     return consumer.getSubscriptionsList().stream()
         .mapToLong(ReportedSubscription::getVersion)

@@ -392,7 +392,11 @@ private volatile boolean showsTime;
 
   /** Raises the group to the newest feature level. */
   public FakeGroup raised() {
-    for (int level = LevelRange.FIRST + 1; level <= LevelRange.NEWEST; level++) {
+return raisedTo(LevelRange.NEWEST);
+}
+
+public FakeGroup raisedTo(int highest) {
+    for (int level = LevelRange.FIRST + 1; level <= highest; level++) {
       apply(new Command.RaiseLevel(level, "test"));
     }
     return this;
