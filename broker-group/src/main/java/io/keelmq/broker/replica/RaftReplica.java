@@ -204,11 +204,11 @@ public final class RaftReplica implements Replica, ReplicaControl {
 
   @Override
   public long logTimeMillis() {
-return parts.clock().peek();
-}
+    return parts.clock().peek();
+  }
 
-@Override
-public MessageLog log() {
+  @Override
+  public MessageLog log() {
     return parts.messages();
   }
 

@@ -1,6 +1,5 @@
 package io.keelmq.broker.serve.catalogue;
 
-import java.util.function.Function;
 import io.grpc.Context;
 import io.grpc.stub.StreamObserver;
 import io.keelmq.broker.serve.rpc.BrokerGroups;
@@ -14,6 +13,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
+import java.util.function.Function;
 
 /** Asks the leaders of broker groups. Immutable. */
 public record BrokerGroupLeaders(BrokerGroups groups) {
@@ -54,13 +54,18 @@ public record BrokerGroupLeaders(BrokerGroups groups) {
       long patienceMillis,
       BiConsumer<CatalogueStub, StreamObserver<R>> call,
       Consumer<Map<String, R>> done) {
-askAll(names, patienceMillis, call, Function.<R>identity(), done);
-}
+    askAll(names, patienceMillis, call, Function.<R>identity(), done);
+  }
 
-/**
- * @param atArrival converts each answer as soon as it arrives
- */
-<R, T> void askAll(List<String> names, long patienceMillis, BiConsumer<CatalogueStub, StreamObserver<R>> call, Function<R, T> atArrival, Consumer<Map<String, T>> done) {
+  /**
+   * @param atArrival converts each answer as soon as it arrives
+   */
+  <R, T> void askAll(
+      List<String> names,
+      long patienceMillis,
+      BiConsumer<CatalogueStub, StreamObserver<R>> call,
+      Function<R, T> atArrival,
+      Consumer<Map<String, T>> done) {
     if (names.isEmpty()) {
       done.accept(Map.of());
       return;

@@ -50,17 +50,22 @@ public final class BrokerGroupList {
   /** Sets whether a group is to take no new messages. The queues move in the background. */
   public LeaderCall.AtLeader<BrokerGroup> drain(DrainBrokerGroupRequest request) {
     String name = request.getBrokerGroup();
-    LeaderCall.AtLeader<BrokerGroup> change = done -> Proposals.change(first, new Command.DrainBrokerGroup(name, !request.getUndo()),
-            () -> done.accept(new Answer.Final<>(group(first, name))),
-            done);
-return request.getUndo() ? change : new MoveObstacles(first).guardDrain(name, change);
+    LeaderCall.AtLeader<BrokerGroup> change =
+        done ->
+            Proposals.change(
+                first,
+                new Command.DrainBrokerGroup(name, !request.getUndo()),
+                () -> done.accept(new Answer.Final<>(group(first, name))),
+                done);
+    return request.getUndo() ? change : new MoveObstacles(first).guardDrain(name, change);
   }
 
   /** See {@link BrokerGroupRemoval}. */
   public LeaderCall.AtLeader<BrokerGroup> remove(RemoveBrokerGroupRequest request) {
     String name = request.getBrokerGroup();
-LeaderCall.AtLeader<BrokerGroup> removal = done -> new BrokerGroupRemoval(first, name, request.getForce(), done).start();
-return request.getForce() ? removal : new MoveObstacles(first).guardDrain(name, removal);
+    LeaderCall.AtLeader<BrokerGroup> removal =
+        done -> new BrokerGroupRemoval(first, name, request.getForce(), done).start();
+    return request.getForce() ? removal : new MoveObstacles(first).guardDrain(name, removal);
   }
 
   /** A group of the list, as it is now. */

@@ -156,7 +156,10 @@ public final class CatalogueService extends CatalogueGrpc.CatalogueImplBase {
     readAt(
         request.getCatalogueVersion(),
         caller,
-        () -> SubscriptionInheritance.list(context.replica().state(), request).toBuilder().setLogTimeMillis(context.replica().logTimeMillis()).build());
+        () ->
+            SubscriptionInheritance.list(context.replica().state(), request).toBuilder()
+                .setLogTimeMillis(context.replica().logTimeMillis())
+                .build());
   }
 
   @Override

@@ -1,20 +1,20 @@
 package io.keelmq.broker.serve.catalogue;
 
-import java.util.function.LongSupplier;
-import java.util.TreeMap;
-import java.util.Map;
-import io.keelmq.broker.serve.rpc.ServerContext;
-import io.keelmq.broker.serve.rpc.ClockOffset;
 import io.keelmq.broker.serve.rpc.BrokerGroups;
+import io.keelmq.broker.serve.rpc.ClockOffset;
+import io.keelmq.broker.serve.rpc.ServerContext;
 import io.keelmq.v1.ListSubscriptionsRequest;
 import io.keelmq.v1.ListSubscriptionsResponse;
 import io.keelmq.v1.TopicSubscription;
 import java.util.Collection;
 import java.util.List;
+import java.util.Map;
 import java.util.OptionalLong;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.Consumer;
+import java.util.function.LongSupplier;
 
 /**
  * Finds the earliest time at which a consumer group has started in any broker group of a topic.
@@ -35,25 +35,31 @@ public final class EarliestStart {
 
   private record Report(ListSubscriptionsResponse answer, ClockOffset offset) {}
 
-private final BrokerGroups groups;
+  private final BrokerGroups groups;
   private final ListSubscriptionsRequest request;
   private final long patienceMillis;
   private final Set<String> known = new TreeSet<>();
   private final Set<String> asked = new TreeSet<>();
   private final LongSupplier clockMillis;
-private final Collection<String> readers;
-private final Map<String, Long> startsMillis = new TreeMap<>();
+  private final Collection<String> readers;
+  private final Map<String, Long> startsMillis = new TreeMap<>();
 
-/** Without the broker groups whose leaders have an earlier version. */
-private final Map<String, ClockOffset> offsets = new TreeMap<>();
+  /** Without the broker groups whose leaders have an earlier version. */
+  private final Map<String, ClockOffset> offsets = new TreeMap<>();
 
   /**
- * @param readers the broker groups that will look up messages by the result
- * @param clockMillis any local clock that does not jump
- */
-public EarliestStart(BrokerGroups groups, String consumerGroup, String topic, Collection<String> readers, LongSupplier clockMillis, long patienceMillis) {
-this.readers = readers;
-this.clockMillis = clockMillis;
+   * @param readers the broker groups that will look up messages by the result
+   * @param clockMillis any local clock that does not jump
+   */
+  public EarliestStart(
+      BrokerGroups groups,
+      String consumerGroup,
+      String topic,
+      Collection<String> readers,
+      LongSupplier clockMillis,
+      long patienceMillis) {
+    this.readers = readers;
+    this.clockMillis = clockMillis;
     this.groups = groups;
     this.request =
         ListSubscriptionsRequest.newBuilder()
@@ -65,12 +71,24 @@ this.clockMillis = clockMillis;
   }
 
   /** A search for the leader of a broker group, which knows a start and needs no call to itself. */
-static EarliestStart at(ServerContext own, String consumerGroup, String topic, long startMillis, long patienceMillis) {
-var search = new EarliestStart(own.groups(), consumerGroup, topic, List.of(own.group()), own.replica()::logTimeMillis, patienceMillis);
-search.asked.add(own.group());
-search.startsMillis.put(own.group(), startMillis);
-search.offsets.put(own.group(), ClockOffset.NONE);
-return search;
+  static EarliestStart at(
+      ServerContext own,
+      String consumerGroup,
+      String topic,
+      long startMillis,
+      long patienceMillis) {
+    var search =
+        new EarliestStart(
+            own.groups(),
+            consumerGroup,
+            topic,
+            List.of(own.group()),
+            own.replica()::logTimeMillis,
+            patienceMillis);
+    search.asked.add(own.group());
+    search.startsMillis.put(own.group(), startMillis);
+    search.offsets.put(own.group(), ClockOffset.NONE);
+    return search;
   }
 
   /**
@@ -85,35 +103,53 @@ return search;
       return;
     }
     asked.addAll(next);
-long askedMillis = clockMillis.getAsLong();
-new BrokerGroupLeaders(groups).<ListSubscriptionsResponse, Report>askAll(next, patienceMillis,
- (leader, answer) -> leader.listSubscriptions(request, Tolerant.ofEarlierVersions(answer, ListSubscriptionsResponse.getDefaultInstance())),
- answer -> new Report(answer, ClockOffset.of(askedMillis, answer.getLogTimeMillis(), clockMillis.getAsLong())),
- reports -> {
-  if (reports.size() < next.size()) {
-    done.accept(OptionalLong.empty());
-  } else {
-    reports.forEach(this::add);
-    find(List.of(), done);
+    long askedMillis = clockMillis.getAsLong();
+    new BrokerGroupLeaders(groups)
+        .<ListSubscriptionsResponse, Report>askAll(
+            next,
+            patienceMillis,
+            (leader, answer) ->
+                leader.listSubscriptions(
+                    request,
+                    Tolerant.ofEarlierVersions(
+                        answer, ListSubscriptionsResponse.getDefaultInstance())),
+            answer ->
+                new Report(
+                    answer,
+                    ClockOffset.of(
+                        askedMillis, answer.getLogTimeMillis(), clockMillis.getAsLong())),
+            reports -> {
+              if (reports.size() < next.size()) {
+                done.accept(OptionalLong.empty());
+              } else {
+                reports.forEach(this::add);
+                find(List.of(), done);
+              }
+            });
   }
- });
-}
 
-private void add(String brokerGroup, Report report) {
- known.addAll(report.answer().getBrokerGroupsList());
- if (report.answer().getLogTimeMillis() > 0) {
-   offsets.put(brokerGroup, report.offset());
- }
- report.answer().getSubscriptionsList().stream().mapToLong(TopicSubscription::getStartMillis).filter(reported -> reported > 0).min().ifPresent(millis -> startsMillis.put(brokerGroup, millis));
-}
+  private void add(String brokerGroup, Report report) {
+    known.addAll(report.answer().getBrokerGroupsList());
+    if (report.answer().getLogTimeMillis() > 0) {
+      offsets.put(brokerGroup, report.offset());
+    }
+    report.answer().getSubscriptionsList().stream()
+        .mapToLong(TopicSubscription::getStartMillis)
+        .filter(reported -> reported > 0)
+        .min()
+        .ifPresent(millis -> startsMillis.put(brokerGroup, millis));
+  }
 
-private long earliestMillis() {
- return startsMillis.keySet().stream().mapToLong(this::startForReaders).min().orElse(NEVER);
-}
+  private long earliestMillis() {
+    return startsMillis.keySet().stream().mapToLong(this::startForReaders).min().orElse(NEVER);
+  }
 
-private long startForReaders(String source) {
- long millis = startsMillis.get(source);
- return readers.stream().filter(reader -> offsets.containsKey(source) && offsets.containsKey(reader))
-  .mapToLong(reader -> offsets.get(source).translate(millis, offsets.get(reader))).min().orElse(millis);
-}
+  private long startForReaders(String source) {
+    long millis = startsMillis.get(source);
+    return readers.stream()
+        .filter(reader -> offsets.containsKey(source) && offsets.containsKey(reader))
+        .mapToLong(reader -> offsets.get(source).translate(millis, offsets.get(reader)))
+        .min()
+        .orElse(millis);
+  }
 }

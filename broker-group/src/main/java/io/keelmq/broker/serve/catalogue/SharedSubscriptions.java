@@ -1,8 +1,8 @@
 package io.keelmq.broker.serve.catalogue;
 
-import io.keelmq.broker.serve.rpc.ClockOffset;
 import io.keelmq.broker.Proposal;
 import io.keelmq.broker.ProposalOutcome;
+import io.keelmq.broker.serve.rpc.ClockOffset;
 import io.keelmq.broker.serve.rpc.RpcError;
 import io.keelmq.broker.serve.rpc.ServerContext;
 import io.keelmq.broker.state.machine.StateView;
@@ -203,7 +203,8 @@ final class SharedSubscriptions {
             .setTopic(start.topic().name())
             .setCatalogueVersion(start.topic().spread().map(Spread::version).orElse(0L))
             .setConsumerGroup(start.group().name())
-            .setStartMillis(start.millis()).setLogTimeMillis(context.replica().logTimeMillis())
+            .setStartMillis(start.millis())
+            .setLogTimeMillis(context.replica().logTimeMillis())
             .build();
     new BrokerGroupLeaders(context.groups())
         .<AnnounceSubscriptionResponse>askAll(
@@ -230,8 +231,10 @@ final class SharedSubscriptions {
    * @param done called once, on any thread, with the reason if the announcement must be repeated
    */
   void adopt(AnnounceSubscriptionRequest request, Consumer<Optional<RpcError>> done) {
-    Runnable start = ClockOffset.isBehind(context.replica().logTimeMillis(), request.getLogTimeMillis())
- ? () -> startByOwnClock(request, done) : () -> start(request, request.getStartMillis(), done);
+    Runnable start =
+        ClockOffset.isBehind(context.replica().logTimeMillis(), request.getLogTimeMillis())
+            ? () -> startByOwnClock(request, done)
+            : () -> start(request, request.getStartMillis(), done);
     boolean isKnown =
         context
             .replica()
@@ -255,24 +258,31 @@ final class SharedSubscriptions {
   }
 
   /** An announcement may have been on its way for long, so only a question measures the clocks. */
-private void startByOwnClock(AnnounceSubscriptionRequest request, Consumer<Optional<RpcError>> done) {
- StateView state = context.replica().state();
- String name = request.getConsumerGroup();
- Optional<Topic> topic = state.topic(request.getTopic());
- if (topic.isEmpty() || state.consumerGroup(name).filter(group -> group.settings().fromLatest()).isEmpty()) {
-   start(request, request.getStartMillis(), done);
-   return;
- }
- RpcError silent = RpcError.noLeader("a broker group of the topic does not report its log time");
- EarliestStart.at(context, name, request.getTopic(), request.getStartMillis(), CALL_MILLIS)
-  .find(others(topic.get()), found -> found.ifPresentOrElse(millis -> start(request, millis, done), () -> done.accept(Optional.of(silent))));
-}
+  private void startByOwnClock(
+      AnnounceSubscriptionRequest request, Consumer<Optional<RpcError>> done) {
+    StateView state = context.replica().state();
+    String name = request.getConsumerGroup();
+    Optional<Topic> topic = state.topic(request.getTopic());
+    if (topic.isEmpty()
+        || state.consumerGroup(name).filter(group -> group.settings().fromLatest()).isEmpty()) {
+      start(request, request.getStartMillis(), done);
+      return;
+    }
+    RpcError silent = RpcError.noLeader("a broker group of the topic does not report its log time");
+    EarliestStart.at(context, name, request.getTopic(), request.getStartMillis(), CALL_MILLIS)
+        .find(
+            others(topic.get()),
+            found ->
+                found.ifPresentOrElse(
+                    millis -> start(request, millis, done),
+                    () -> done.accept(Optional.of(silent))));
+  }
 
-/** A rejection is final: the topic or consumer group is deleted, or of the other kind. */
-  private void start(AnnounceSubscriptionRequest request, long startMillis, Consumer<Optional<RpcError>> done) {
+  /** A rejection is final: the topic or consumer group is deleted, or of the other kind. */
+  private void start(
+      AnnounceSubscriptionRequest request, long startMillis, Consumer<Optional<RpcError>> done) {
     propose(
-        new Command.StartSubscription(
-            request.getConsumerGroup(), request.getTopic(), startMillis),
+        new Command.StartSubscription(request.getConsumerGroup(), request.getTopic(), startMillis),
         outcome -> done.accept(Proposals.unlessApplied(outcome)));
   }
 

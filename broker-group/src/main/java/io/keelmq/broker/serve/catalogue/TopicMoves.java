@@ -1,8 +1,8 @@
 package io.keelmq.broker.serve.catalogue;
 
-import io.keelmq.broker.serve.rpc.RpcError;
 import io.keelmq.broker.Leadership;
 import io.keelmq.broker.serve.catalogue.SpreadChanges.Move;
+import io.keelmq.broker.serve.rpc.RpcError;
 import io.keelmq.broker.serve.rpc.ServerContext;
 import io.keelmq.broker.state.machine.StateView;
 import io.keelmq.broker.state.model.Command;
@@ -67,7 +67,7 @@ public final class TopicMoves {
   private final TopicPlacer placer;
   private final FollowingBrokerGroups others;
   private final BrokerGroupLeaders leaders;
-private final MoveObstacles obstacles;
+  private final MoveObstacles obstacles;
   private final MovePauses pauses = new MovePauses();
   private final AtomicBoolean running = new AtomicBoolean();
   private volatile boolean stopped;
@@ -105,7 +105,7 @@ private final MoveObstacles obstacles;
   public TopicMoves(ServerContext context) {
     this.context = context;
     this.placer = new TopicPlacer(context);
-this.obstacles = new MoveObstacles(context);
+    this.obstacles = new MoveObstacles(context);
     this.others = new FollowingBrokerGroups(context);
     this.leaders = new BrokerGroupLeaders(context.groups());
     this.reportedNanos = context.now() - REPORT_NANOS;
@@ -244,7 +244,11 @@ this.obstacles = new MoveObstacles(context);
       // An operator has forced the removal of a group that does not answer.
       change(topic, now -> SpreadChanges.replaced(now, continues ? move.continuing() : move));
     } else if (continues) {
-      moveIfUpgraded(topic, spread, move.continuing()); } else { obstacles.whenKnown(() -> context.call(() -> moveIfHarmless(topic, spread, move), full -> running.set(false)));
+      moveIfUpgraded(topic, spread, move.continuing());
+    } else {
+      obstacles.whenKnown(
+          () ->
+              context.call(() -> moveIfHarmless(topic, spread, move), full -> running.set(false)));
     }
   }
 
@@ -283,14 +287,19 @@ this.obstacles = new MoveObstacles(context);
   }
 
   /** A consumer may have connected since the operator asked for the move. */
-private void moveIfHarmless(String topic, Spread spread, Move move) {
- Optional<RpcError> obstacle = obstacles.ofTopic(topic);
- if (obstacle.isEmpty()) { move(topic, spread, move); return; }
- if (isReportDue()) { LOG.warn("{}", obstacle.get().message()); }
- proceed(false);
-}
+  private void moveIfHarmless(String topic, Spread spread, Move move) {
+    Optional<RpcError> obstacle = obstacles.ofTopic(topic);
+    if (obstacle.isEmpty()) {
+      move(topic, spread, move);
+      return;
+    }
+    if (isReportDue()) {
+      LOG.warn("{}", obstacle.get().message());
+    }
+    proceed(false);
+  }
 
-private void move(String topic, Spread spread, Move move) {
+  private void move(String topic, Spread spread, Move move) {
     triedToReopen.remove(topic);
     new HeadMove(
             new Groups(),
@@ -330,12 +339,14 @@ private void move(String topic, Spread spread, Move move) {
   }
 
   private boolean isReportDue() {
-boolean isDue = context.now() - reportedNanos >= REPORT_NANOS;
-if (isDue) { reportedNanos = context.now(); }
-return isDue;
-}
+    boolean isDue = context.now() - reportedNanos >= REPORT_NANOS;
+    if (isDue) {
+      reportedNanos = context.now();
+    }
+    return isDue;
+  }
 
-private void proceed(boolean moved) {
+  private void proceed(boolean moved) {
     if (moved && !stopped) {
 
       context.call(this::next, full -> running.set(false));

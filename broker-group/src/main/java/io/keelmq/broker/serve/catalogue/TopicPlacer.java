@@ -131,14 +131,19 @@ public final class TopicPlacer {
    * the background. A topic that is whole in the first group is spread by this.
    */
   public LeaderCall.AtLeader<io.keelmq.v1.Topic> alter(AlterTopicRequest request) {
-    return done ->
-        {
-Runnable change = () -> decide(
-            state -> change(state, request),
-            1,
-            placed -> follow(placed, request.hasQueues(), done));
-if (request.getGroupsCount() == 0) { change.run(); } else { new MoveObstacles(first).whenKnown(change); }
-};
+    return done -> {
+      Runnable change =
+          () ->
+              decide(
+                  state -> change(state, request),
+                  1,
+                  placed -> follow(placed, request.hasQueues(), done));
+      if (request.getGroupsCount() == 0) {
+        change.run();
+      } else {
+        new MoveObstacles(first).whenKnown(change);
+      }
+    };
   }
 
   private Step change(StateView state, AlterTopicRequest request) {
@@ -182,11 +187,17 @@ if (request.getGroupsCount() == 0) { change.run(); } else { new MoveObstacles(fi
         request.getGroupsCount() == 0
             ? spread
             : SpreadChanges.aimedAt(spread, request.getGroupsList(), first.group());
-List<String> open = state.brokerGroups().open();
-Spread grown = SpreadChanges.grown(aimed, queues, open);
-boolean moves = request.getGroupsCount() > 0 && !open.isEmpty() && SpreadChanges.next(grown, open).isPresent();
-Optional<RpcError> obstacle = moves ? new MoveObstacles(first).ofTopic(topic.name()) : Optional.empty();
-if (obstacle.isPresent()) { return new Step.Refuse(obstacle.get()); }
+    List<String> open = state.brokerGroups().open();
+    Spread grown = SpreadChanges.grown(aimed, queues, open);
+    boolean moves =
+        request.getGroupsCount() > 0
+            && !open.isEmpty()
+            && SpreadChanges.next(grown, open).isPresent();
+    Optional<RpcError> obstacle =
+        moves ? new MoveObstacles(first).ofTopic(topic.name()) : Optional.empty();
+    if (obstacle.isPresent()) {
+      return new Step.Refuse(obstacle.get());
+    }
     return new Step.Propose(
         new Command.PlaceTopic(
             topic.name(),

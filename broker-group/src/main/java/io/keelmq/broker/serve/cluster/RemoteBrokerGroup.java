@@ -67,11 +67,11 @@ final class RemoteBrokerGroup implements Replica {
 
   @Override
   public long logTimeMillis() {
-throw new IllegalStateException(notHere());
-}
+    throw new IllegalStateException(notHere());
+  }
 
-@Override
-public MessageLog log() {
+  @Override
+  public MessageLog log() {
     throw new IllegalStateException(notHere());
   }
 

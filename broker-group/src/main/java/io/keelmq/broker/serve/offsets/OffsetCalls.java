@@ -1,7 +1,5 @@
 package io.keelmq.broker.serve.offsets;
 
-import java.util.function.LongSupplier;
-import java.util.concurrent.TimeUnit;
 import io.grpc.Context;
 import io.grpc.MethodDescriptor;
 import io.keelmq.broker.serve.catalogue.EarliestStart;
@@ -28,7 +26,9 @@ import java.util.OptionalLong;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import java.util.function.BiFunction;
+import java.util.function.LongSupplier;
 import java.util.function.ToIntFunction;
 import java.util.stream.Collectors;
 
@@ -115,14 +115,17 @@ public record OffsetCalls(BrokerGroups groups) {
             : OptionalLong.empty());
   }
 
-  /** See {@link EarliestStart}. This call does not wait through an election.
- *
- * @param queues in which the caller will look up the time
- * @param nanoClock monotonic
- */
-  public CompletableFuture<Long> startMillis(String consumerGroup, String topic, Collection<Integer> queues, LongSupplier nanoClock) {
-List<String> readers = queues.stream().flatMap(queue -> brokerGroupOf(topic, queue).stream()).toList();
-LongSupplier clockMillis = () -> TimeUnit.NANOSECONDS.toMillis(nanoClock.getAsLong());
+  /**
+   * See {@link EarliestStart}. This call does not wait through an election.
+   *
+   * @param queues in which the caller will look up the time
+   * @param nanoClock monotonic
+   */
+  public CompletableFuture<Long> startMillis(
+      String consumerGroup, String topic, Collection<Integer> queues, LongSupplier nanoClock) {
+    List<String> readers =
+        queues.stream().flatMap(queue -> brokerGroupOf(topic, queue).stream()).toList();
+    LongSupplier clockMillis = () -> TimeUnit.NANOSECONDS.toMillis(nanoClock.getAsLong());
     var found = new CompletableFuture<OptionalLong>();
     new EarliestStart(groups, consumerGroup, topic, readers, clockMillis, START_CALL_MILLIS)
         .find(groups.topic(topic).map(layout -> layout.groups()).orElse(Set.of()), found::complete);

@@ -2,6 +2,7 @@ package io.keelmq.broker.serve.publish;
 
 import io.keelmq.broker.serve.rpc.RequestChecks;
 import io.keelmq.broker.serve.rpc.RpcError;
+import io.keelmq.broker.state.model.Names;
 import io.keelmq.v1.Message;
 import io.keelmq.v1.SendBatchRequest;
 import io.keelmq.v1.SendRequest;
@@ -26,7 +27,7 @@ public record SendRun(
    * Begins a client id that is a hash of the messages. A repeat of such a send may name another
    * queue.
    */
-  public static final String CONTENT_ID = "remoting=";
+  public static final String CONTENT_ID = Names.CONTENT_ID;
 
   public static SendRun of(SendRequest request) {
     return of(request, List.of());

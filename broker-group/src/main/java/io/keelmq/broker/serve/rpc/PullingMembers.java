@@ -26,11 +26,11 @@ public interface PullingMembers {
 
         @Override
         public List<String> withOwnOffsets(String topic) {
-return List.of();
-}
+          return List.of();
+        }
 
-@Override
-public List<Backlog> counts() {
+        @Override
+        public List<Backlog> counts() {
           return List.of();
         }
 
@@ -47,9 +47,9 @@ public List<Backlog> counts() {
   List<GroupMember> of(String consumerGroup);
 
   /** Describes the members that may read a topic, and broadcast or assign their queues. */
-List<String> withOwnOffsets(String topic);
+  List<String> withOwnOffsets(String topic);
 
-/** The members of each group at each topic, as backlogs without other figures. */
+  /** The members of each group at each topic, as backlogs without other figures. */
   List<Backlog> counts();
 
   List<Problem> problems();

@@ -14,6 +14,9 @@ public final class Names {
   /** Begins the name of the topic with the retries of a consumer group of kind offset. */
   public static final String RETRIES = "%RETRY%";
 
+  /** Begins a client id that stands for the content of a Remoting send. */
+  public static final String CONTENT_ID = "remoting=";
+
   private Names() {}
 
   public static boolean isTopic(String name) {

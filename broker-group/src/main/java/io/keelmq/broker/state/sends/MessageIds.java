@@ -5,6 +5,7 @@ import io.keelmq.broker.state.model.Feature;
 import io.keelmq.broker.state.model.HeldId;
 import io.keelmq.broker.state.model.Limits;
 import io.keelmq.broker.state.model.LogEntryInfo;
+import io.keelmq.broker.state.model.Names;
 import io.keelmq.broker.state.model.Outcome;
 import io.keelmq.broker.state.model.Rejection;
 import io.keelmq.broker.state.model.Reply;
@@ -80,9 +81,14 @@ public final class MessageIds {
   /** Like {@link #find}, but ignores an id that has expired at this time and is not yet removed. */
   Optional<Place> findAt(long timeMillis, long topicId, String clientId, String messageId) {
     Optional<Place> found = find(topicId, clientId, messageId);
-    return found.isPresent() && expiresOnTime()
-        ? findAfter(timeMillis - Limits.MESSAGE_ID_MILLIS, topicId, clientId, messageId)
-        : found;
+    if (found.isEmpty() || !expiresOnTime()) {
+      return found;
+    }
+    long oldMillis = timeMillis - Limits.MESSAGE_ID_MILLIS;
+    // An id with a row of its own has no time, and an application may send equal content again.
+    return clientId.startsWith(Names.CONTENT_ID)
+        ? blocks.find(topicId, clientId, messageId, oldMillis)
+        : findAfter(oldMillis, topicId, clientId, messageId);
   }
 
   private boolean expiresOnTime() {

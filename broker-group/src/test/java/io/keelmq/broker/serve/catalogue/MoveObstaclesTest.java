@@ -5,16 +5,16 @@ import static io.keelmq.broker.serve.catalogue.TwoGroups.refused;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.keelmq.v1.Backlog;
-import io.keelmq.v1.GroupMember;
-import io.keelmq.v1.Problem;
-import java.util.List;
 import io.keelmq.broker.serve.rpc.PullingMembers;
 import io.keelmq.broker.state.model.Command;
 import io.keelmq.v1.AlterTopicRequest;
+import io.keelmq.v1.Backlog;
 import io.keelmq.v1.Code;
 import io.keelmq.v1.DrainBrokerGroupRequest;
+import io.keelmq.v1.GroupMember;
+import io.keelmq.v1.Problem;
 import io.keelmq.v1.RemoveBrokerGroupRequest;
+import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -35,7 +35,9 @@ class MoveObstaclesTest {
   }
 
   @AfterEach
-  void stop() { groups.close(); }
+  void stop() {
+    groups.close();
+  }
 
   @Test
   void refusesAMoveADrainAndARemoval() {
@@ -45,8 +47,10 @@ class MoveObstaclesTest {
     String text = refused(Code.PRECONDITION_FAILED, () -> aim("t", "g0"));
 
     assertTrue(text.contains(READER) && text.contains("upgrade all brokers"), text);
-    assertEquals(text, refused(Code.PRECONDITION_FAILED, () -> groups.admin().drainBrokerGroup(drain)));
-    assertEquals(text, refused(Code.PRECONDITION_FAILED, () -> groups.admin().removeBrokerGroup(remove)));
+    assertEquals(
+        text, refused(Code.PRECONDITION_FAILED, () -> groups.admin().drainBrokerGroup(drain)));
+    assertEquals(
+        text, refused(Code.PRECONDITION_FAILED, () -> groups.admin().removeBrokerGroup(remove)));
   }
 
   @Test
@@ -73,7 +77,9 @@ class MoveObstaclesTest {
   }
 
   private void aim(String topic, String group) {
-    groups.admin().alterTopic(AlterTopicRequest.newBuilder().setTopic(topic).addGroups(group).build());
+    groups
+        .admin()
+        .alterTopic(AlterTopicRequest.newBuilder().setTopic(topic).addGroups(group).build());
   }
 
   private boolean isInSecondGroup(String topic) {
@@ -88,15 +94,23 @@ class MoveObstaclesTest {
     }
 
     @Override
-    public void whenKnown(Runnable task) { task.run(); }
+    public void whenKnown(Runnable task) {
+      task.run();
+    }
 
     @Override
-    public List<GroupMember> of(String consumerGroup) { return List.of(); }
+    public List<GroupMember> of(String consumerGroup) {
+      return List.of();
+    }
 
     @Override
-    public List<Backlog> counts() { return List.of(); }
+    public List<Backlog> counts() {
+      return List.of();
+    }
 
     @Override
-    public List<Problem> problems() { return List.of(); }
+    public List<Problem> problems() {
+      return List.of();
+    }
   }
 }

@@ -1,6 +1,5 @@
 package io.keelmq.broker.serve.catalogue;
 
-import io.keelmq.broker.state.model.LevelRange;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
@@ -10,6 +9,7 @@ import io.keelmq.broker.serve.api.testing.ApiCluster;
 import io.keelmq.broker.serve.api.testing.FakeGroup;
 import io.keelmq.broker.serve.api.testing.TestConsumer;
 import io.keelmq.broker.state.machine.StateView;
+import io.keelmq.broker.state.model.LevelRange;
 import io.keelmq.common.BrokerGroupHeader;
 import io.keelmq.common.StatusDetails;
 import io.keelmq.v1.AddBrokerGroupRequest;
@@ -28,7 +28,9 @@ import java.util.concurrent.Callable;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.function.Executable;
 
-/** Three brokers with the groups g0 and g1, by default at the newest feature level. Node 1 leads g1. */
+/**
+ * Three brokers with the groups g0 and g1, by default at the newest feature level. Node 1 leads g1.
+ */
 public final class TwoGroups implements AutoCloseable {
 
   public final ApiCluster cluster = new ApiCluster(7, 3);
@@ -36,13 +38,14 @@ public final class TwoGroups implements AutoCloseable {
   public final FakeGroup second = new FakeGroup(8, 3);
 
   public TwoGroups() throws IOException {
-this(LevelRange.NEWEST);
-}
+    this(LevelRange.NEWEST);
+  }
 
-TwoGroups(int level) throws IOException {
+  TwoGroups(int level) throws IOException {
     cluster.setDeadlineSlack(ApiCluster.SLACK);
     cluster.host("g1", second, 1, 2);
-    first.raisedTo(level); second.raisedTo(level);
+    first.raisedTo(level);
+    second.raisedTo(level);
     admin().addBrokerGroup(AddBrokerGroupRequest.newBuilder().setBrokerGroup("g1").build());
   }
 

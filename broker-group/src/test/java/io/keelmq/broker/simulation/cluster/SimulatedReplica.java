@@ -245,11 +245,11 @@ final class SimulatedReplica implements Replica {
 
   @Override
   public long logTimeMillis() {
-return world.wallClock().toEpochMilli();
-}
+    return world.wallClock().toEpochMilli();
+  }
 
-@Override
-public MessageLog log() {
+  @Override
+  public MessageLog log() {
     return index ->
         index <= appliedIndex && group.entry(index) instanceof RaftGroup.Proposed entry
             ? Optional.of(entry.content().bytes().duplicate())

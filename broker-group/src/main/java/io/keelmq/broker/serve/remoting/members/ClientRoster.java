@@ -254,14 +254,16 @@ final class ClientRoster {
   }
 
   /** A consumer that assigns its queues may name no topic, and then counts for all. */
-List<String> withOwnOffsets(String topic) {
- return groups().stream().flatMap(group -> members(group).stream())
-  .filter(Presence::hasOwnOffsets)
-  .filter(member -> member.topics().isEmpty() || member.topics().contains(topic))
-  .map(member -> "%s of group %s".formatted(member.clientId(), member.consumer().getGroup())).toList();
-}
+  List<String> withOwnOffsets(String topic) {
+    return groups().stream()
+        .flatMap(group -> members(group).stream())
+        .filter(Presence::hasOwnOffsets)
+        .filter(member -> member.topics().isEmpty() || member.topics().contains(topic))
+        .map(member -> "%s of group %s".formatted(member.clientId(), member.consumer().getGroup()))
+        .toList();
+  }
 
-/** The consumer groups with members, sorted. */
+  /** The consumer groups with members, sorted. */
   synchronized List<String> groups() {
     return List.copyOf(byGroup.keySet());
   }

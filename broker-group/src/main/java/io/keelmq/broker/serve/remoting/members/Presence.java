@@ -34,11 +34,11 @@ record Presence(
   }
 
   /** Whether it broadcasts, or is not known to take its share of its group's queues. */
-boolean hasOwnOffsets() {
- return consumer.getBroadcast() || !consumer.getRebalances();
-}
+  boolean hasOwnOffsets() {
+    return consumer.getBroadcast() || !consumer.getRebalances();
+  }
 
-/** A heartbeat may reach only one broker: the presence with the highest version is the latest. */
+  /** A heartbeat may reach only one broker: the presence with the highest version is the latest. */
   long version() {
     return consumer.getSubscriptionsList().stream()
         .mapToLong(ReportedSubscription::getVersion)

@@ -284,11 +284,11 @@ final class RosterLeader implements PullingMembers {
 
   @Override
   public List<String> withOwnOffsets(String topic) {
-return roster().map(all -> all.withOwnOffsets(topic)).orElse(List.of());
-}
+    return roster().map(all -> all.withOwnOffsets(topic)).orElse(List.of());
+  }
 
-@Override
-public List<Backlog> counts() {
+  @Override
+  public List<Backlog> counts() {
     var counts = new ArrayList<Backlog>();
     for (ClientRoster roster : roster().stream().toList()) {
       for (String group : roster.groups()) {

@@ -200,13 +200,14 @@ final class SendFrameHandler implements Handler {
     /**
      * A half message without an age does not wait any more: unless it was committed, this send
      * could never be delivered. Below feature level 6, an idle broker group keeps an id for any
-     * time.
+     * time, so a copy of unknown age does not count there.
      */
     private static boolean isOutdatedCopy(Send send, SendResponse stored) {
       long ageMillis = stored.getFirstCopyAgeMillis();
-      return stored.getDuplicate()
-          && !stored.getCommitted()
-          && (ageMillis == 0 ? send.first().getHalf() : ageMillis > Limits.MESSAGE_ID_MILLIS);
+      boolean mayBeOld =
+          ageMillis == 0 ? !stored.getIdsExpireOnTime() : ageMillis > Limits.MESSAGE_ID_MILLIS;
+      boolean isRolledBack = ageMillis == 0 && send.first().getHalf() && !stored.getCommitted();
+      return stored.getDuplicate() && (mayBeOld || isRolledBack);
     }
 
     private Answer answer(Send send, SendResponse stored) {

@@ -75,7 +75,7 @@ public final class FakeGroup implements AutoCloseable {
   private volatile boolean readPointsPaused;
   private volatile boolean entriesAreMissing;
   private volatile boolean diskIsFull;
-private volatile boolean showsTime;
+  private volatile boolean showsTime;
 
   public FakeGroup(long seed, int nodes) {
     this.random = new SplittableRandom(seed);
@@ -392,10 +392,10 @@ private volatile boolean showsTime;
 
   /** Raises the group to the newest feature level. */
   public FakeGroup raised() {
-return raisedTo(LevelRange.NEWEST);
-}
+    return raisedTo(LevelRange.NEWEST);
+  }
 
-public FakeGroup raisedTo(int highest) {
+  public FakeGroup raisedTo(int highest) {
     for (int level = LevelRange.FIRST + 1; level <= highest; level++) {
       apply(new Command.RaiseLevel(level, "test"));
     }

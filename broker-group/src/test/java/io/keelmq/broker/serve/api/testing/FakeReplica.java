@@ -52,11 +52,11 @@ public final class FakeReplica implements Replica, ReplicaControl {
 
   @Override
   public long logTimeMillis() {
-return group.shownTimeMillis();
-}
+    return group.shownTimeMillis();
+  }
 
-@Override
-public MessageLog log() {
+  @Override
+  public MessageLog log() {
     return group::entry;
   }
 

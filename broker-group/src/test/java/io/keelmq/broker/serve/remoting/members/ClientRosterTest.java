@@ -442,17 +442,19 @@ class ClientRosterTest {
     return answer.handle((said, failure) -> RemotingErrors.of(failure).code()).join();
   }
 
-@Test
-void namesTheReadersOfATopicThatBroadcastOrAssignTheirQueues() {
- cluster.one.join("sharing", "orders");
- Peer broadcasting = cluster.one.join("broadcasting", "orders");
- broadcasting.model = "BROADCASTING";
- broadcasting.beat();
- var assigning = new Peer(cluster.two, "assigning", "127.0.0.2");
- assigning.type = "CONSUME_ACTIVELY";
- assigning.beat();
+  @Test
+  void namesTheReadersOfATopicThatBroadcastOrAssignTheirQueues() {
+    cluster.one.join("sharing", "orders");
+    Peer broadcasting = cluster.one.join("broadcasting", "orders");
+    broadcasting.model = "BROADCASTING";
+    broadcasting.beat();
+    var assigning = new Peer(cluster.two, "assigning", "127.0.0.2");
+    assigning.type = "CONSUME_ACTIVELY";
+    assigning.beat();
 
- assertEquals(List.of("assigning of group billing", "broadcasting of group billing"), cluster.roster.withOwnOffsets("orders"));
- assertEquals(List.of("assigning of group billing"), cluster.roster.withOwnOffsets("mails"));
-}
+    assertEquals(
+        List.of("assigning of group billing", "broadcasting of group billing"),
+        cluster.roster.withOwnOffsets("orders"));
+    assertEquals(List.of("assigning of group billing"), cluster.roster.withOwnOffsets("mails"));
+  }
 }

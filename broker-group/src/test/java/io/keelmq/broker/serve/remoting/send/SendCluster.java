@@ -19,6 +19,7 @@ import io.keelmq.broker.serve.rocketmq.RocketmqOptions;
 import io.keelmq.broker.serve.rocketmq.RocketmqProtocols;
 import io.keelmq.broker.serve.rpc.ApiStats;
 import io.keelmq.broker.serve.rpc.ReportedIdentity;
+import io.keelmq.broker.state.model.LevelRange;
 import io.keelmq.broker.state.model.StateRecords;
 import io.keelmq.common.HostPort;
 import io.keelmq.edge.guard.EdgeSecurity;
@@ -84,12 +85,16 @@ final class SendCluster {
   private volatile RouteTable routes;
 
   void start() throws IOException {
+    start(LevelRange.NEWEST, "off");
+  }
+
+  void start(int level, String deduplicate) throws IOException {
     report();
     for (int node = 0; node < NODES; node++) {
-      start(node, new Routes());
+      start(node, new Routes(), deduplicate);
     }
     group.elect(0);
-    group.raised();
+    group.raisedTo(level);
   }
 
   /** The name servers know the three brokers. */
@@ -105,14 +110,18 @@ final class SendCluster {
     routes = RouteTable.EMPTY.with(List.of(route.build()));
   }
 
-  private void start(int node, KnownRoutes routes) throws IOException {
+  private void start(int node, KnownRoutes routes, String deduplicate) throws IOException {
     var address = new HostPort("127.0.0.1", ports.get(node));
     EdgeSecurity security = EdgeSecurity.none();
     var server = new GrpcServers("g0", address, security, memory, () -> 1);
     server.port().setDeadlineSlack(ApiCluster.SLACK);
     var context =
         new RemotingContext(
-            RemotingOptions.of(Settings.parse(RemotingOptions.KEYS, "remoting.create.topics=on")),
+            RemotingOptions.of(
+                Settings.parse(
+                    RemotingOptions.KEYS,
+                    "remoting.create.topics=on",
+                    "remoting.deduplicate=" + deduplicate)),
             RocketmqOptions.of(Settings.parse(RocketmqOptions.KEYS, "namespaces=prefix")),
             () -> Instant.ofEpochMilli(group.timeMillis()),
             server.groups(),

@@ -1,0 +1,78 @@
+package io.keelmq.broker.serve.remoting.send;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import io.keelmq.broker.serve.remoting.message.MessageProperties;
+import io.keelmq.broker.state.model.Command;
+import io.keelmq.broker.state.model.Limits;
+import io.keelmq.broker.state.model.TopicType;
+import io.keelmq.testing.RemotingTestClient;
+import io.keelmq.testing.RemotingTestClient.Received;
+import java.io.IOException;
+import java.util.Map;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+
+/**
+ * With {@code remoting.deduplicate}, an id from below feature level 6 drops no send after its time.
+ */
+class ExpiredIdsTest {
+  private final SendCluster cluster = new SendCluster();
+  private RemotingTestClient client;
+
+  @AfterEach
+  void stop() throws InterruptedException {
+    cluster.disconnectAll();
+    cluster.stop();
+  }
+
+  @Test
+  void storesADelayedMessageAgain() throws IOException {
+    start(5);
+    sendDelayed();
+    sendDelayed();
+    assertEquals(1, delivered());
+
+    cluster.group.passTime(Limits.MESSAGE_ID_MILLIS);
+    sendDelayed();
+
+    assertEquals(2, delivered());
+  }
+
+  @Test
+  void storesItAgainAfterAnUpgradeFromLevelFour() throws IOException {
+    start(4);
+    sendDelayed();
+    assertEquals(1, delivered());
+    cluster.group.raised();
+
+    cluster.group.passTime(Limits.MESSAGE_ID_MILLIS);
+    sendDelayed();
+    assertEquals(2, delivered());
+
+    sendDelayed();
+    assertEquals(2, delivered());
+  }
+
+  private void start(int level) throws IOException {
+    cluster.start(level, "on");
+    cluster.group.apply(new Command.CreateTopic("t", TopicType.MIXED, 1, 0));
+    client = cluster.connect(1);
+  }
+
+  private void sendDelayed() {
+    String properties = MessageProperties.format(Map.of("UNIQ_KEY", "A", "DELAY", "1"));
+    Received answer =
+        client.call(
+            10,
+            Map.of("producerGroup", "p", "topic", "t", "queueId", "0", "properties", properties),
+            "ON");
+    assertEquals(0, answer.code(), answer::toString);
+  }
+
+  private int delivered() throws IOException {
+    cluster.group.passTime(2_000);
+    cluster.group.apply(new Command.AdvanceTime());
+    return cluster.stored("t", 0).size();
+  }
+}
