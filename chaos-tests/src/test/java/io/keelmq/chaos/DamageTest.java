@@ -70,7 +70,14 @@ class DamageTest {
                 new PortPlan.Free(Seeds.random(1)))
             // The scrub and the key index read old segments. They would find the damage that is
             // meant for a client's read, and the replica would leave before it leads.
-            .withBrokerSettings(Map.of("log.segment.bytes", "1MiB", "scrub.bytes.per.second", "0", "index.cpu.percent", "0"));
+            .withBrokerSettings(
+                Map.of(
+                    "log.segment.bytes",
+                    "1MiB",
+                    "scrub.bytes.per.second",
+                    "0",
+                    "index.cpu.percent",
+                    "0"));
     // Large bodies fill segments quickly, so that some are sealed.
     var workload = new WorkloadOptions(2, 8, 4, 2_048, 8_192, 40, 512, Duration.ofSeconds(60));
     var plan = new ChaosPlan(name, new Seed(Seeds.one(1)), workload, 1_000, 0);

@@ -1,8 +1,11 @@
 package io.keelmq.broker.replica;
 
 import com.alipay.sofa.jraft.Node;
+import com.alipay.sofa.jraft.Status;
+import com.alipay.sofa.jraft.entity.PeerId;
 import io.keelmq.broker.Proposal;
 import io.keelmq.broker.replica.datadir.ReplicaIdentity;
+import io.keelmq.broker.replica.jraft.Followers;
 import io.keelmq.broker.replica.jraft.LeaderPoller;
 import io.keelmq.broker.replica.membership.LeadershipView;
 import io.keelmq.broker.replica.membership.LevelDriver;
@@ -11,6 +14,7 @@ import io.keelmq.broker.replica.membership.MembershipInbox;
 import io.keelmq.broker.replica.membership.Roster;
 import io.keelmq.broker.replica.membership.TransferTargets;
 import io.keelmq.broker.replica.membership.Transfers;
+import java.util.Optional;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
@@ -21,8 +25,6 @@ import java.util.function.Supplier;
  * next. Also connects the parts that change the members or the leader.
  */
 final class BrokerGroupView {
-
-  private static final long TRANSFER_SLACK_MILLIS = 2_000;
 
   private final RaftReplicaOptions options;
   private final ReplicaIdentity identity;
@@ -67,13 +69,26 @@ final class BrokerGroupView {
   }
 
   /** Transfers of the leadership that an operator or a shutdown requests. */
-  Transfers transfers() {
+  Transfers transfers(NodeView view) {
+    var raft =
+        new Transfers.Raft() {
+          @Override
+          public long committedIndex() {
+            return view.committedIndex();
+          }
+
+          @Override
+          public boolean hasStored(PeerId follower, long index) {
+            return Followers.hasStored(node.get(), follower, index);
+          }
+
+          @Override
+          public Status attempt(Optional<PeerId> target) {
+            return successors.transferLeadership(target);
+          }
+        };
     return new Transfers(
-        successors::transferLeadership,
-        leadership::current,
-        identity.node(),
-        options.nanos(),
-        2 * options.electionTimeout().toMillis() + TRANSFER_SLACK_MILLIS);
+        raft, leadership::current, identity.node(), options.nanos(), options.electionTimeout());
   }
 
   /**

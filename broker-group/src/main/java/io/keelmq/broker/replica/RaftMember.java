@@ -15,6 +15,7 @@ import io.keelmq.broker.replica.jraft.AppendAnswers;
 import io.keelmq.broker.replica.jraft.DirectAppend;
 import io.keelmq.broker.replica.jraft.EarlyElection;
 import io.keelmq.broker.replica.jraft.FollowerSpeeds;
+import io.keelmq.broker.replica.jraft.Followers;
 import io.keelmq.broker.replica.jraft.NodeShutdown;
 import io.keelmq.broker.replica.jraft.PeerConnections;
 import io.keelmq.broker.replica.jraft.PeerRequests;
@@ -126,7 +127,7 @@ final class RaftMember {
             parts.timer(),
             options.nanos());
     this.watchdog = new Watchdog(options.nanos(), new Remedies());
-    this.transfers = group.transfers();
+    this.transfers = group.transfers(view);
     this.members = group.changes(commands.proposer::propose, this::committedIndex, this::later);
     RaftOptionsFactory.registerThreadPool(options.brokerGroup(), options.name());
     this.election = new EarlyElection(() -> Optional.ofNullable(node), group.roster);
@@ -188,6 +189,9 @@ final class RaftMember {
 
   private void leaderChanged() {
     parts.replies().dispatch(() -> listeners.accept(List.of()));
+    if (leadership().isLeader()) {
+      later(() -> Followers.includeAll(node()));
+    }
     later(this::tick);
   }
 

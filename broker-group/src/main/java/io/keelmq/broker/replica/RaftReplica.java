@@ -333,10 +333,13 @@ public final class RaftReplica implements Replica, ReplicaControl {
     if (running == null || running.peers().isEmpty()) {
       return;
     }
+    CompletableFuture<Leadership> transfer = running.transfer(Optional.empty());
     try {
-      transferLeadership(Optional.empty()).get(limit.toMillis(), TimeUnit.MILLISECONDS);
+      transfer.get(limit.toMillis(), TimeUnit.MILLISECONDS);
     } catch (ExecutionException | TimeoutException e) {
       LOG.warn("leadership was not transferred: {}", e.getMessage());
+    } finally {
+      transfer.cancel(false);
     }
   }
 

@@ -68,7 +68,13 @@ public final class TransferTargets {
    * @param to the new leader; empty to choose a suitable replica
    */
   public Status transferLeadership(Optional<PeerId> to) {
-    Optional<PeerId> target = to.or(this::next);
+    Optional<PeerId> target;
+    try {
+      target = to.or(this::next);
+    } catch (IllegalStateException e) {
+      // JRaft lists its peers only while it leads, and not during a transfer.
+      return new Status(RaftError.EPERM, "this replica does not lead");
+    }
     return target.isPresent()
         ? node.get().transferLeadershipTo(target.get())
         : new Status(

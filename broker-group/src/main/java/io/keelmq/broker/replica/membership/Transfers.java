@@ -2,6 +2,7 @@ package io.keelmq.broker.replica.membership;
 
 import com.alipay.sofa.jraft.Status;
 import com.alipay.sofa.jraft.entity.PeerId;
+import com.alipay.sofa.jraft.error.RaftError;
 import io.keelmq.broker.Leadership;
 import io.keelmq.broker.ReplicaControl.Refused;
 import io.keelmq.common.Durations;
@@ -10,60 +11,78 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
-import java.util.concurrent.TimeUnit;
-import java.util.function.Function;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
-/** Leadership transfers whose callers wait for the result. Owned by the timer. */
+/**
+ * Leadership transfers whose callers wait for the result. Owned by the timer.
+ *
+ * <p>During an attempt, JRaft accepts no entries. It asks the target only once, and gives up after
+ * an election timeout. So a named target catches up first, while the leader continues to serve, and
+ * a failed attempt is repeated.
+ */
 public final class Transfers {
 
-  private record Waiting(long deadlineNanos, CompletableFuture<Leadership> done) {}
+  /** With the default election timeout, a refusal arrives within a client's default timeout. */
+  private static final Duration SLACK = Duration.ofSeconds(7);
 
-  private final Function<Optional<PeerId>, Status> raft;
+  static final int MAX_WAITING = 256;
+
+  /** The leader's side of a transfer. */
+  public interface Raft {
+    long committedIndex();
+
+    /** Whether a follower answers, and has stored the log up to this index. */
+    boolean hasStored(PeerId follower, long index);
+
+    /** Starts an attempt, with a suitable replica if none is named. */
+    Status attempt(Optional<PeerId> target);
+  }
+
+  private final Raft raft;
   private final Supplier<Leadership> leadership;
   private final String self;
   private final LongSupplier nanos;
-  private final long limitMillis;
+  private final long attemptNanos;
+  private final Duration limit;
 
   /** Changed by the timer; read by any thread. */
-  private final List<Waiting> waiting = new CopyOnWriteArrayList<>();
+  private final List<Transfer> waiting = new CopyOnWriteArrayList<>();
 
-  /**
-   * @param raft starts a transfer, to a suitable replica if none is named
-   * @param limitMillis after which a transfer has failed
-   */
+  private long nextAttemptNanos;
+
   public Transfers(
-      Function<Optional<PeerId>, Status> raft,
+      Raft raft,
       Supplier<Leadership> leadership,
       String self,
       LongSupplier nanos,
-      long limitMillis) {
+      Duration electionTimeout) {
     this.raft = raft;
     this.leadership = leadership;
     this.self = self;
     this.nanos = nanos;
-    this.limitMillis = limitMillis;
+    this.attemptNanos = electionTimeout.toNanos();
+    this.limit = electionTimeout.multipliedBy(2).plus(SLACK);
   }
 
+  /**
+   * @param done completes when another replica leads; cancel it to prevent further attempts
+   */
   public void begin(Optional<PeerId> target, CompletableFuture<Leadership> done) {
-    if (!leadership.get().isLeader()) {
-      done.completeExceptionally(
-          new Refused(
-              Refused.Reason.PRECONDITION,
-              "this replica does not lead; the leader is "
-                  + leadership.get().leaderNode().orElse("not known")));
-      return;
+    var transfer = new Transfer(target, done);
+    Leadership now = leadership.get();
+    if (!now.isLeader()) {
+      transfer.refuse(
+          "this replica does not lead; the leader is " + now.leaderNode().orElse("not known"));
+    } else if (waiting.size() >= MAX_WAITING) {
+      transfer.refuse(MAX_WAITING + " transfers are waiting already; try again");
+    } else {
+      if (waiting.isEmpty()) {
+        nextAttemptNanos = nanos.getAsLong();
+      }
+      waiting.add(transfer);
+      check();
     }
-    Status status = raft.apply(target);
-    if (!status.isOk()) {
-      done.completeExceptionally(
-          new Refused(
-              Refused.Reason.PRECONDITION,
-              "leadership was not transferred: " + status.getErrorMsg()));
-      return;
-    }
-    waiting.add(new Waiting(nanos.getAsLong() + TimeUnit.MILLISECONDS.toNanos(limitMillis), done));
   }
 
   /** Whether a caller waits, so that {@link #check} has something to do. Any thread. */
@@ -72,26 +91,71 @@ public final class Transfers {
   }
 
   public void check() {
-    Leadership now = leadership.get();
-    boolean another = now.leaderNode().isPresent() && !now.leaderNode().get().equals(self);
-    waiting.removeIf(
-        transfer -> {
-          if (another) {
-            transfer.done().complete(now);
-            return true;
-          }
-          if (nanos.getAsLong() - transfer.deadlineNanos() < 0) {
-            return false;
-          }
-          transfer
-              .done()
-              .completeExceptionally(
-                  new Refused(
-                      Refused.Reason.PRECONDITION,
-                      "no replica took over within "
-                          + Durations.text(Duration.ofMillis(limitMillis))
-                          + "; try again"));
-          return true;
-        });
+    waiting.stream().filter(transfer -> !transfer.done.isDone()).forEach(Transfer::advance);
+    waiting.removeIf(transfer -> transfer.done.isDone());
+  }
+
+  private final class Transfer {
+    private final Optional<PeerId> target;
+    private final CompletableFuture<Leadership> done;
+    private final long deadlineNanos = nanos.getAsLong() + limit.toNanos();
+    private long roundNanos = nanos.getAsLong();
+    private long roundIndex = raft.committedIndex();
+    private String obstacle = "another transfer came first";
+
+    Transfer(Optional<PeerId> target, CompletableFuture<Leadership> done) {
+      this.target = target;
+      this.done = done;
+    }
+
+    void advance() {
+      Leadership current = leadership.get();
+      long now = nanos.getAsLong();
+      if (current.leaderNode().filter(leader -> !leader.equals(self)).isPresent()) {
+        done.complete(current);
+      } else if (now - deadlineNanos >= 0) {
+        refuse(
+            "no replica took over within %s: %s; try again"
+                .formatted(Durations.text(limit), obstacle));
+      } else if (current.isLeader()
+          && now - nextAttemptNanos >= 0
+          && deadlineNanos - now >= attemptNanos
+          && (target.isEmpty() || hasCaughtUp(target.get(), now))) {
+        attempt(now);
+      }
+    }
+
+    /**
+     * Under load a follower always lacks something. In each round it has to store what was
+     * committed when the round began. After a short round, the rest fits into an attempt.
+     */
+    private boolean hasCaughtUp(PeerId follower, long now) {
+      obstacle = "the chosen replica is behind, or does not answer";
+      if (!raft.hasStored(follower, roundIndex)) {
+        return false;
+      }
+      boolean wasShort = now - roundNanos < attemptNanos;
+      roundNanos = now;
+      roundIndex = raft.committedIndex();
+      return wasShort;
+    }
+
+    private void attempt(long now) {
+      Status status = raft.attempt(target);
+      if (status.isOk()) {
+        obstacle = "the chosen replica was not elected";
+        // After a failed attempt, the leader serves for as long as it has paused.
+        nextAttemptNanos = now + 2 * attemptNanos;
+      } else if (status.getRaftError() == RaftError.EBUSY
+          || status.getRaftError() == RaftError.EPERM) {
+        obstacle = "the members or the leader are changing";
+      } else {
+        refuse("leadership was not transferred: " + status.getErrorMsg());
+      }
+    }
+
+    void refuse(String why) {
+      done.completeExceptionally(new Refused(Refused.Reason.PRECONDITION, why));
+    }
   }
 }

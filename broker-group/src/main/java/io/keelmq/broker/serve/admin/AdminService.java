@@ -423,7 +423,7 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
       Optional<String> node, Consumer<LeaderCall.Answer<TransferLeadershipResponse>> done) {
     control
         .transferLeadership(node)
-        .whenComplete((now, failure) -> done.accept(ReplicaCalls.transferred(now, failure)));
+        .whenComplete((now, failure) -> done.accept(ReplicaCalls.transferred(node, now, failure)));
   }
 
   @Override

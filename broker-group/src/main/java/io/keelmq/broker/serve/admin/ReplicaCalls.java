@@ -137,8 +137,13 @@ final class ReplicaCalls {
 
   /** Converts the result of a leadership transfer to an answer. */
   static LeaderCall.Answer<TransferLeadershipResponse> transferred(
-      Leadership now, Throwable failure) {
+      Optional<String> wanted, Leadership now, Throwable failure) {
     if (failure == null) {
+      if (wanted.isPresent() && !wanted.equals(now.leaderNode())) {
+        // The call continues at the new leader.
+        return new LeaderCall.Answer.NotDone<>(
+            RpcError.noLeader("another replica than %s was elected".formatted(wanted.get())));
+      }
       return new LeaderCall.Answer.Final<>(
           TransferLeadershipResponse.newBuilder()
               .setLeaderNode(now.leaderNode().orElse(""))

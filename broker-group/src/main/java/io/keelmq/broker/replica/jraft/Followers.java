@@ -1,0 +1,51 @@
+package io.keelmq.broker.replica.jraft;
+
+import com.alipay.sofa.jraft.Node;
+import com.alipay.sofa.jraft.ReplicatorGroup;
+import com.alipay.sofa.jraft.core.Replicator;
+import com.alipay.sofa.jraft.core.ReplicatorType;
+import com.alipay.sofa.jraft.entity.PeerId;
+import com.alipay.sofa.jraft.util.ThreadId;
+import java.util.concurrent.locks.Lock;
+
+/** The followers of a leading node. Stateless; each call may wait for JRaft's locks. */
+public final class Followers {
+
+  private Followers() {}
+
+  /** Whether a voter answers this leader, and has confirmed the log up to this index. */
+  public static boolean hasStored(Node leader, PeerId voter, long index) {
+    ThreadId replicator = JRaftInternals.replicators(leader).getReplicator(voter);
+    try {
+      return replicator != null
+          && Replicator.getNextIndex(replicator) > index
+          && leader.listAlivePeers().contains(voter);
+    } catch (IllegalStateException e) {
+      // The node lost leadership in between.
+      return false;
+    }
+  }
+
+  /**
+   * Makes a leader replicate to all members, each as soon as it can be reached. When a transfer
+   * begins, JRaft forgets the members that it has not reached since its election
+   * (NodeImpl.onLeaderStop, seen in 1.4.1). If the transfer fails, they would get nothing for the
+   * rest of the term.
+   */
+  public static void includeAll(Node node) {
+    Lock lock = JRaftInternals.writeLock(node);
+    lock.lock();
+    try {
+      if (node.isLeader()) {
+        ReplicatorGroup group = JRaftInternals.replicators(node);
+        node.listPeers().stream()
+            .filter(voter -> !voter.equals(node.getNodeId().getPeerId()))
+            .forEach(voter -> group.addReplicator(voter, ReplicatorType.Follower, false));
+        node.listLearners()
+            .forEach(learner -> group.addReplicator(learner, ReplicatorType.Learner, false));
+      }
+    } finally {
+      lock.unlock();
+    }
+  }
+}
