@@ -82,6 +82,8 @@ class RemotingConsumersTest {
   private static final Set<Integer> TRANSIENT =
       Set.of(ResponseCode.NOT_AVAILABLE.number(), ResponseCode.FLOW_CONTROL.number());
 
+  private static final String[] LITE = {"sysFlag", "20"};
+
   private static TestCluster cluster;
   private static KeelClient keel;
   private static Admin admin;
@@ -279,6 +281,7 @@ class RemotingConsumersTest {
         var second = new Reader(1, topic).joined("CLUSTERING")) {
       assertEquals(List.of(first.queue()), first.lock());
       assertEquals(List.of(), second.lock());
+      assertEquals("0", first.offset());
       RemotingJson share = first.body().put("topic", topic);
       await()
           .atMost(DEADLINE)
@@ -687,19 +690,7 @@ class RemotingConsumersTest {
   @ParameterizedTest
   @ValueSource(strings = {"-1", "0"})
   void aGroupThatNeverCommittedKeepsItsStart(String commit) throws IOException {
-    String topic = topic(false, "a", "b");
-    // A queue without offset 0 is not young.
-    CommandRun.at(
-            cluster.endpoints(),
-            "topic",
-            "purge",
-            topic,
-            "--to",
-            "latest",
-            "--yes",
-            "--timeout",
-            "60s")
-        .succeeded();
+    String topic = oldTopic(false);
     try (var first = new Reader(0, topic)) {
       assertEquals(ResponseCode.NOT_FOUND.number(), first.ask(GET_OFFSET, first.fields()).code());
     }
@@ -710,7 +701,98 @@ class RemotingConsumersTest {
       assertEquals("3", again.ask(GET_END_OFFSET, again.fields()).field("offset"));
       assertNext(
           ResponseCode.NOTHING_MATCHED, 2, again.ask(PULL, again.pull(3, "commitOffset", commit)));
-      assertEquals("2", again.offset());
+      // Only the start of a push consumer is committed.
+      if (commit.equals("-1")) {
+        assertEquals("2", again.offset());
+      } else {
+        again.fallBack();
+      }
+    }
+    try (var third = new Reader(0, topic)) {
+      assertNext(
+          ResponseCode.NOTHING_MATCHED, 2, third.ask(PULL, third.pull(3, "commitOffset", commit)));
+    }
+  }
+
+  /** The group keeps its offsets outside. Its pull after a seek is lost with a connection. */
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aLiteConsumerThatForgetsItsSeekSkipsNothing(boolean reconnectsAgain) throws IOException {
+    String topic = oldTopic(reconnectsAgain, "c", "d", "e");
+    try (var earlier = new Reader(0, topic);
+        var reader = new Reader(1, topic);
+        var last = new Reader(0, topic)) {
+      assertEquals("4e", earlier.read(4, LITE).body());
+      assertEquals("3d", earlier.read(3, LITE).body());
+
+      long end = reader.fallBack();
+
+      Reader puller = reconnectsAgain ? last : reader;
+      puller.ask(PULL, puller.pull(end, LITE));
+      assertNext(ResponseCode.NOTHING_MATCHED, 3, puller.ask(PULL, puller.pull(end, LITE)));
+    }
+  }
+
+  @Test
+  void aLiteConsumerGetsItsSeekBackWithoutAWait() throws IOException {
+    try (var reader = new Reader(0, topic(false, "a"))) {
+      assertNext(ResponseCode.NOTHING_MATCHED, 1, reader.ask(PULL, reader.pull(1, LITE)));
+      assertNext(ResponseCode.NOTHING_NEW, 1, reader.ask(PULL, reader.pull(1, LITE)));
+    }
+  }
+
+  @Test
+  void aSeekAndAReconnectAreNoFallbacks() throws IOException {
+    String topic = oldTopic(false, "c", "d");
+    try (var reader = new Reader(0, topic);
+        var reconnected = new Reader(1, topic)) {
+      reader.read(2, LITE);
+      long end = reader.fallBack();
+      reader.ask(GET_FIRST_OFFSET, reader.fields());
+      reader.ask(GET_END_OFFSET, reader.fields());
+
+      assertNext(ResponseCode.NOTHING_NEW, end, reader.ask(PULL, reader.pull(end)));
+      assertNext(ResponseCode.NOTHING_NEW, end, reconnected.ask(PULL, reconnected.pull(end)));
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aReconnectDoesNotUndoAReset(boolean commitsFirst) throws IOException {
+    String topic = topic(commitsFirst, "a", "b", "c");
+    try (var tool = new Reader(0, topic);
+        var reader = new Reader(0, topic);
+        var later = new Reader(1, topic)) {
+      tool.ask(SET_OFFSET, tool.fields("commitOffset", "2"));
+      admin.seek(tool.group, topic, StartAt.earliest());
+
+      if (commitsFirst) {
+        reader.commitOneway(3);
+      }
+
+      assertNext(
+          ResponseCode.OFFSET_OUT_OF_RANGE,
+          0,
+          reader.ask(PULL, reader.pull(3, "sysFlag", "5", "commitOffset", "3")));
+      assertEquals("0", tool.offset());
+      // The reset moves the consumer once, even if it never commits.
+      assertEquals("0a", reader.read(0).body());
+      assertNext(ResponseCode.NOTHING_NEW, 3, later.ask(PULL, later.pull(3)));
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aReconnectCarriesNoOffsetIntoANewTopic(boolean commitsFirst) throws IOException {
+    try (var reader = new Reader(0, topic(false, "x", "y", "z"))) {
+      if (commitsFirst) {
+        reader.commitOneway(2);
+      }
+
+      assertNext(
+          ResponseCode.OFFSET_OUT_OF_RANGE,
+          0,
+          reader.ask(PULL, reader.pull(2, "sysFlag", "5", "commitOffset", "2")));
     }
   }
 
@@ -800,6 +882,16 @@ class RemotingConsumersTest {
   /** Creates a topic of one queue with a message for each tag, which all brokers know. */
   private static String topic(boolean relayed, String... tags) throws IOException {
     return create("topic" + ++topics, relayed, tags);
+  }
+
+  /** The messages begin at offset 2, because a queue without offset 0 is not young. */
+  private static String oldTopic(boolean relayed, String... tags) throws IOException {
+    String topic = topic(relayed, "a", "b");
+    keelmq("topic", "purge", topic, "--to", "latest", "--yes").succeeded();
+    for (int i = 0; i < tags.length; i++) {
+      send(topic, 2 + i, tags[i]);
+    }
+    return topic;
   }
 
   private static String create(String name, boolean relayed, String... tags) throws IOException {
@@ -943,6 +1035,12 @@ class RemotingConsumersTest {
 
     String offset() {
       return ask(GET_OFFSET, fields()).field("offset");
+    }
+
+    /** Finds no offset of its group, and returns the end of the queue. */
+    long fallBack() {
+      assertEquals(ResponseCode.NOT_FOUND.number(), ask(GET_OFFSET, fields()).code());
+      return Long.parseLong(ask(GET_END_OFFSET, fields()).field("offset"));
     }
 
     void commitOneway(long offset) {

@@ -156,7 +156,8 @@ class MixedLevelsTest {
               place,
               new Command.MarkRetries("g", List.of(0L), true),
               new Command.CreateTopic("once", TopicType.NORMAL, 1, 0, 0, false, Deduplication.ON),
-              new Command.StartOffsets("started", "once"),
+              new Command.StartOffsets("started", "once", 0),
+              new Command.NotePull("started", "once", 0, 0, 0),
               new Command.SetOffsets("started", "once", List.of(new Command.Commit(0, 0, 0, 1))),
               new Command.LocateSend("once", 0, 1, "c", "m", OptionalInt.of(0)));
       for (Command command : commands) {

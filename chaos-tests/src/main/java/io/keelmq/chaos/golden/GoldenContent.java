@@ -452,7 +452,8 @@ final class GoldenContent {
 
   private void startedOffsets() {
     Topic topic = replica.replica().state().topic(topic(TopicType.NORMAL)).orElseThrow();
-    apply(new Command.StartOffsets("golden-started", topic.name()));
+    apply(new Command.StartOffsets("golden-started", topic.name(), 0));
+    apply(new Command.NotePull("golden-seeking", topic.name(), 0, 1, 0));
     apply(
         new Command.SetOffsets(
             "golden-started", topic.name(), List.of(new Command.Commit(0, 1, 0, topic.id()))));

@@ -101,6 +101,7 @@ class GoldenFolderTest {
         "  grew from 1 heads",
         "LocateSend of level 6",
         "StartOffsets of level 6",
+        "NotePull of level 6",
         "SetOffsets of level 6",
         "SendMessages of level 6",
         "PlaceTopic of level 6",

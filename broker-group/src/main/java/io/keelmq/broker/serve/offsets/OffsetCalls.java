@@ -8,9 +8,11 @@ import io.keelmq.broker.serve.rpc.LeaderCall;
 import io.keelmq.broker.serve.rpc.ServerContext;
 import io.keelmq.broker.state.codec.OffsetCodec;
 import io.keelmq.broker.state.model.Command;
+import io.keelmq.broker.state.model.Feature;
 import io.keelmq.broker.state.model.Limits;
 import io.keelmq.broker.state.model.LockOwner;
 import io.keelmq.broker.state.model.Names;
+import io.keelmq.broker.state.model.StateRecords;
 import io.keelmq.common.Observers;
 import io.keelmq.common.StatusDetails;
 import io.keelmq.v1.Code;
@@ -49,13 +51,17 @@ public record OffsetCalls(BrokerGroups groups) {
    *     until the group commits another offset
    * @param epoch raised by each reset; see {@link Command.Commit}
    * @param firstStoreMillis log time of the message at {@code firstOffset}
+   * @param lowestPull see {@link StateRecords.QueueStart}; empty with a commit, and below {@link
+   *     Feature#OFFSET_START}
    */
   public record Position(
       OptionalLong committed,
       long epoch,
       long firstOffset,
       long endOffset,
-      OptionalLong firstStoreMillis) {}
+      OptionalLong firstStoreMillis,
+      OptionalLong lowestPull,
+      boolean awaitsPull) {}
 
   /** The broker group of a queue. A retry queue has one even before its first message. */
   public Optional<String> brokerGroupOf(String topic, int queue) {
@@ -112,7 +118,9 @@ public record OffsetCalls(BrokerGroups groups) {
         found.getEndOffset(),
         found.hasFirstStoreMillis()
             ? OptionalLong.of(found.getFirstStoreMillis())
-            : OptionalLong.empty());
+            : OptionalLong.empty(),
+        found.hasLowestPull() ? OptionalLong.of(found.getLowestPull()) : OptionalLong.empty(),
+        found.getAwaitsPull());
   }
 
   /**
@@ -152,6 +160,19 @@ public record OffsetCalls(BrokerGroups groups) {
                     OffsetCodec.encode(new Command.SetOffsets(consumerGroup, topic, some)),
                     OffsetsAtLeader::commit))
         .thenAccept(all -> {});
+  }
+
+  public CompletableFuture<Void> notePull(Command.NotePull note) {
+    return brokerGroupOf(note.topic(), note.queue())
+        .map(
+            group ->
+                call(
+                    group,
+                    OffsetsGrpc.getNoteMethod(),
+                    OffsetCodec.encode(note),
+                    OffsetsAtLeader::note))
+        .orElseGet(() -> noQueue(note.topic(), note.queue()))
+        .thenAccept(changed -> {});
   }
 
   /**

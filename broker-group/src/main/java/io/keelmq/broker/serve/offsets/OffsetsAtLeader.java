@@ -27,6 +27,7 @@ import io.keelmq.v1.LockedQueues;
 import io.keelmq.v1.OffsetsChanged;
 import io.keelmq.v1.TopicType;
 import io.keelmq.v1.log.MarkRetries;
+import io.keelmq.v1.log.NotePull;
 import io.keelmq.v1.log.OpenGroupTopic;
 import io.keelmq.v1.log.QueueLocks;
 import io.keelmq.v1.log.SendBack;
@@ -44,7 +45,9 @@ record OffsetsAtLeader(ServerContext context) {
         done -> {
           Answer<GetPositionResponse> found = position(state(), request);
           if (found instanceof Answer.Final && isStart(state(), request)) {
-            var start = new Command.StartOffsets(request.getConsumerGroup(), request.getTopic());
+            var start =
+                new Command.StartOffsets(
+                    request.getConsumerGroup(), request.getTopic(), request.getQueue());
             asOffsetGroup(start.consumerGroup(), start.topic(), propose(start, reply -> found))
                 .run(done);
           } else {
@@ -54,14 +57,16 @@ record OffsetsAtLeader(ServerContext context) {
   }
 
   private static boolean isStart(StateView state, GetPositionRequest request) {
-    Optional<Topic> topic = state.topic(request.getTopic());
+    String group = request.getConsumerGroup();
+    int queue = request.getQueue();
     return request.getStarts()
         && state.features().allows(Feature.OFFSET_START)
-        && topic.isPresent()
         && state
-            .consumerGroup(request.getConsumerGroup())
-            .filter(group -> state.isSubscribed(group.id(), topic.get().id()))
-            .isEmpty();
+            .topic(request.getTopic())
+            .filter(topic -> topic.has(queue))
+            .filter(topic -> state.committed(group, topic.id(), queue).isEmpty())
+            .filter(topic -> !state.queueStart(group, topic.id(), queue).awaitsPull())
+            .isPresent();
   }
 
   private Answer<GetPositionResponse> position(StateView state, GetPositionRequest request) {
@@ -94,6 +99,11 @@ record OffsetsAtLeader(ServerContext context) {
     state.committed(group, topicId, queue).ifPresent(response::setCommittedOffset);
     if (mayInherit && !response.hasCommittedOffset()) {
       return notYet(request);
+    }
+    StateRecords.QueueStart start = state.queueStart(group, topicId, queue);
+    response.setAwaitsPull(start.awaitsPull() || isStart(state, request));
+    if (!response.hasCommittedOffset() && state.features().allows(Feature.OFFSET_START)) {
+      response.setLowestPull(start.lowestPull());
     }
     StateRecords.QueueBounds bounds = state.bounds(topicId, queue);
     state
@@ -133,6 +143,11 @@ record OffsetsAtLeader(ServerContext context) {
                         ? command
                         : command.withoutTopicIds())
                 .run(done));
+  }
+
+  AtLeader<OffsetsChanged> note(NotePull request) {
+    return asOffsetGroup(
+        request.getConsumerGroup(), request.getTopic(), change(OffsetCodec.decode(request)));
   }
 
   AtLeader<LockedQueues> lock(QueueLocks request) {

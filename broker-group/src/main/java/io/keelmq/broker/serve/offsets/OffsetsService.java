@@ -11,6 +11,7 @@ import io.keelmq.v1.LockedQueues;
 import io.keelmq.v1.OffsetsChanged;
 import io.keelmq.v1.OffsetsGrpc;
 import io.keelmq.v1.log.MarkRetries;
+import io.keelmq.v1.log.NotePull;
 import io.keelmq.v1.log.OpenGroupTopic;
 import io.keelmq.v1.log.QueueLocks;
 import io.keelmq.v1.log.SendBack;
@@ -36,6 +37,11 @@ public final class OffsetsService extends OffsetsGrpc.OffsetsImplBase {
   @Override
   public void commit(SetOffsets request, StreamObserver<OffsetsChanged> caller) {
     serve(OffsetsGrpc.getCommitMethod(), request, leader.commit(request), caller);
+  }
+
+  @Override
+  public void note(NotePull request, StreamObserver<OffsetsChanged> caller) {
+    serve(OffsetsGrpc.getNoteMethod(), request, leader.note(request), caller);
   }
 
   @Override

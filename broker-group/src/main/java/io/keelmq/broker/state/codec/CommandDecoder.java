@@ -120,6 +120,7 @@ final class CommandDecoder {
       case PUT_ACCESS -> CatalogueCodec.decode(index, log.getPutAccess());
       case REMOVE_BROKER_GROUP -> CatalogueCodec.decode(index, log.getRemoveBrokerGroup());
       case EARLIER_QUEUES_CONSUMED -> CatalogueCodec.decode(index, log.getEarlierQueuesConsumed());
+      case NOTE_PULL -> OffsetCodec.decode(known(log.getNotePull()));
       case START_OFFSETS -> OffsetCodec.decode(known(log.getStartOffsets()));
       case START_SUBSCRIPTION -> CatalogueCodec.decode(index, log.getStartSubscription());
       case SUBSCRIPTION_ANNOUNCED -> CatalogueCodec.decode(index, log.getSubscriptionAnnounced());

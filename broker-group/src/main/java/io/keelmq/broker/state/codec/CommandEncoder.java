@@ -127,6 +127,11 @@ public final class CommandEncoder {
     }
 
     @Override
+    public LogCommand.Builder visit(Command.NotePull note) {
+      return log.setNotePull(OffsetCodec.encode(note));
+    }
+
+    @Override
     public LogCommand.Builder visit(Command.StartSubscription start) {
       return log.setStartSubscription(CatalogueCodec.encode(start));
     }

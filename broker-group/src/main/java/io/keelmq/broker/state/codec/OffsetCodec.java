@@ -5,6 +5,7 @@ import static io.keelmq.broker.state.codec.CommandDecoder.refuseUnknownFields;
 import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.LockOwner;
 import io.keelmq.v1.log.MarkRetries;
+import io.keelmq.v1.log.NotePull;
 import io.keelmq.v1.log.OpenGroupTopic;
 import io.keelmq.v1.log.QueueLocks;
 import io.keelmq.v1.log.SendBack;
@@ -56,11 +57,27 @@ public final class OffsetCodec {
     return StartOffsets.newBuilder()
         .setConsumerGroup(command.consumerGroup())
         .setTopic(command.topic())
+        .setQueue(command.queue())
         .build();
   }
 
   static Command.StartOffsets decode(StartOffsets log) {
-    return new Command.StartOffsets(log.getConsumerGroup(), log.getTopic());
+    return new Command.StartOffsets(log.getConsumerGroup(), log.getTopic(), log.getQueue());
+  }
+
+  public static NotePull encode(Command.NotePull command) {
+    return NotePull.newBuilder()
+        .setConsumerGroup(command.consumerGroup())
+        .setTopic(command.topic())
+        .setQueue(command.queue())
+        .setOffset(command.offset())
+        .setEpoch(command.epoch())
+        .build();
+  }
+
+  public static Command.NotePull decode(NotePull log) {
+    return new Command.NotePull(
+        log.getConsumerGroup(), log.getTopic(), log.getQueue(), log.getOffset(), log.getEpoch());
   }
 
   public static QueueLocks locks(

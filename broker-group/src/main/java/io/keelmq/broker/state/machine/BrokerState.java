@@ -369,6 +369,11 @@ public final class BrokerState {
     }
 
     @Override
+    public Outcome visit(Command.NotePull note) {
+      return groups.notePull(entry, note);
+    }
+
+    @Override
     public Outcome visit(Command.StartSubscription start) {
       return groups.start(entry, start);
     }

@@ -32,6 +32,7 @@ import io.keelmq.broker.state.model.StateRecords.Producer;
 import io.keelmq.broker.state.model.StateRecords.Progress;
 import io.keelmq.broker.state.model.StateRecords.QueueBounds;
 import io.keelmq.broker.state.model.StateRecords.QueueLock;
+import io.keelmq.broker.state.model.StateRecords.QueueStart;
 import io.keelmq.broker.state.model.StateRecords.StoredRun;
 import io.keelmq.broker.state.model.StateRecords.Unannounced;
 import io.keelmq.broker.state.model.StateRecords.Waiting;
@@ -58,6 +59,7 @@ import io.keelmq.broker.state.topics.ConsumerGroups;
 import io.keelmq.broker.state.topics.DeadLetterTopics;
 import io.keelmq.broker.state.topics.HeldMessages;
 import io.keelmq.broker.state.topics.Outbox;
+import io.keelmq.broker.state.topics.QueueStarts;
 import io.keelmq.broker.state.topics.Queues;
 import io.keelmq.broker.state.topics.RetryTopics;
 import io.keelmq.broker.state.topics.Subscriptions;
@@ -232,6 +234,12 @@ public final class StateView {
           .forEach((queue, offset) -> progress.add(new Progress(topicId, queue, epoch, offset)));
     }
     return progress;
+  }
+
+  public QueueStart queueStart(String consumerGroup, long topicId, int queue) {
+    return consumerGroup(consumerGroup)
+        .map(group -> QueueStarts.find(tables, new Subscription(topicId, group.id(), queue)))
+        .orElse(QueueStart.NONE);
   }
 
   /** The offset of a consumer group of kind offset in one queue, as in {@link #progress}. */

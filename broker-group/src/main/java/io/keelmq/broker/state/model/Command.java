@@ -76,6 +76,8 @@ public sealed interface Command {
 
     R visit(StartOffsets start);
 
+    R visit(NotePull note);
+
     R visit(SubscriptionAnnounced announced);
 
     R visit(EndSubscription end);
@@ -805,9 +807,28 @@ public sealed interface Command {
   /**
    * Subscribes a consumer group of kind offset to a topic, and records the entry's time as its
    * start. Creates the group as {@link SetOffsets} does. A group that is subscribed keeps its
-   * start. Reply: {@link Reply.Done}.
+   * start. Without a commit, the queue then {@linkplain StateRecords.QueueStart awaits a pull}.
+   * Reply: {@link Reply.Done}.
    */
-  record StartOffsets(String consumerGroup, String topic) implements Command {
+  record StartOffsets(String consumerGroup, String topic, int queue) implements Command {
+    @Override
+    public int neededLevel() {
+      return Feature.OFFSET_START.level();
+    }
+
+    @Override
+    public <R> R accept(Visitor<R> visitor) {
+      return visitor.visit(this);
+    }
+  }
+
+  /**
+   * Records a pull in the queue's {@link StateRecords.QueueStart}, unless the epoch has changed.
+   * Creates the group as {@link SetOffsets} does, but does not subscribe it. Reply: {@link
+   * Reply.Done}.
+   */
+  record NotePull(String consumerGroup, String topic, int queue, long offset, long epoch)
+      implements Command {
     @Override
     public int neededLevel() {
       return Feature.OFFSET_START.level();

@@ -79,8 +79,8 @@ public enum Feature {
   CONTINUED_QUEUES(6),
 
   /**
-   * A consumer group of kind offset has one start time in a topic, and its commits can name the
-   * topic by id.
+   * A consumer group of kind offset has one start time in a topic and a {@link
+   * StateRecords.QueueStart} in each queue, and its commits can name the topic by id.
    */
   OFFSET_START(6),
 

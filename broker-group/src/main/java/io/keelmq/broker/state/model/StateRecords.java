@@ -317,4 +317,16 @@ public final class StateRecords {
 
   /** The oldest due runs of a sealed queue, which wait to be forwarded. */
   public record DueRuns(long topicId, int queue, List<HeldRun> runs) {}
+
+  /**
+   * What a consumer group of kind offset has done in a queue before its first commit, or since a
+   * reset.
+   *
+   * @param lowestPull the lowest offset from which it has pulled; {@link #NO_PULL} after a reset
+   * @param awaitsPull nobody has pulled since the reset, or since a consumer found no offset
+   */
+  public record QueueStart(long lowestPull, boolean awaitsPull) {
+    public static final long NO_PULL = Long.MAX_VALUE;
+    public static final QueueStart NONE = new QueueStart(NO_PULL, false);
+  }
 }

@@ -51,6 +51,9 @@ public final class LeaseKeys {
   /** The generation of the cursors after a subscription has ended. Stored at {@link #NO_QUEUE}. */
   public static final char FIRST_GENERATION = 'X';
 
+  /** The pulls of a group of kind offset until its next commit. */
+  public static final char QUEUE_START = 'P';
+
   /** Sorts after all queues. */
   static final int NO_QUEUE = -1;
 
@@ -86,6 +89,10 @@ public final class LeaseKeys {
 
   public static byte[] undecidedStart(Subscription at) {
     return of(at, UNDECIDED_START, 0).done();
+  }
+
+  public static byte[] queueStart(Subscription at) {
+    return of(at, QUEUE_START, 0).done();
   }
 
   public static byte[] startQueues(long topicId, long groupId) {

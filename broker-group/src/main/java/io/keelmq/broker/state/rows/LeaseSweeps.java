@@ -67,6 +67,7 @@ public final class LeaseSweeps {
       Subscription at = LeaseKeys.subscription(row.key());
       if ((letter == LeaseKeys.CURSOR
               || letter == LeaseKeys.START_QUEUES
+              || letter == LeaseKeys.QUEUE_START
               || letter == LeaseKeys.FIRST_GENERATION)
           && epochsToo) {
         // A group without committed offsets has one of these rows wherever it has an epoch.

@@ -62,6 +62,7 @@ import java.util.Arrays;
  *            C                                cursor: generation, next offset, counts
  *            E                                generation in which the earlier queues are consumed
  *            U                                start at the latest message that may still be undone
+ *            P                                kind offset: lowest pull, and whether one is awaited
  *            H generation                     message groups that wait for the earlier queues
  *            L generation, index, ordinal     batch that is leased or ready
  *            R generation, first offset, L    ready batches by offset

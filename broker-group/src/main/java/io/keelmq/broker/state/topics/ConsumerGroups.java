@@ -33,6 +33,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
+import java.util.function.BiConsumer;
 import java.util.function.BiFunction;
 
 /**
@@ -47,6 +48,7 @@ public final class ConsumerGroups {
   private final Counters counters;
   private final Deadlines deadlines;
   private final Subscriptions subscriptions;
+  private final QueueStarts starts;
   private final LeaseSweeps leases;
   private final Catalogue catalogue;
   private final RetryTopics retryTopics;
@@ -64,6 +66,7 @@ public final class ConsumerGroups {
     this.counters = counters;
     this.deadlines = deadlines;
     this.subscriptions = new Subscriptions(tables, deadlines);
+    this.starts = new QueueStarts(tables);
     this.leases = leases;
   }
 
@@ -346,6 +349,7 @@ public final class ConsumerGroups {
 
   public void putOffset(Topic topic, long groupId, int queue, long offset) {
     tables.put(Table.CATALOG, Keys.committed(topic.id(), groupId, queue), Rows.int64(offset));
+    starts.delete(new Subscription(topic.id(), groupId, queue));
   }
 
   /**
@@ -393,16 +397,53 @@ public final class ConsumerGroups {
   }
 
   public Outcome start(LogEntryInfo entry, Command.StartOffsets command) {
-    Optional<Topic> topic = Topics.find(tables, command.topic());
+    return inQueue(
+        entry,
+        command.consumerGroup(),
+        command.topic(),
+        command.queue(),
+        (topic, group) -> {
+          subscriptions.subscribe(topic, group, entry.timeMillis());
+          starts.asked(new Subscription(topic.id(), group.id(), command.queue()));
+        });
+  }
+
+  public Outcome notePull(LogEntryInfo entry, Command.NotePull command) {
+    return inQueue(
+        entry,
+        command.consumerGroup(),
+        command.topic(),
+        command.queue(),
+        (topic, group) -> {
+          long end = Queues.find(tables, topic.id(), command.queue()).endOffset();
+          if (command.epoch() == Subscriptions.epoch(tables, group.id(), topic.id())
+              && command.offset() >= 0) {
+            starts.pulled(
+                new Subscription(topic.id(), group.id(), command.queue()),
+                Math.min(command.offset(), end));
+          }
+        });
+  }
+
+  /** Makes a change for a group of kind offset, which it creates if need be. */
+  private Outcome inQueue(
+      LogEntryInfo entry,
+      String name,
+      String topicName,
+      int queue,
+      BiConsumer<Topic, ConsumerGroup> change) {
+    Optional<Topic> topic = Topics.find(tables, topicName);
     if (topic.isEmpty()) {
-      return Topics.notFound(command.topic());
+      return Topics.notFound(topicName);
     }
-    Optional<Outcome> refusal = takeForOffsets(entry, command.consumerGroup());
+    if (!topic.get().has(queue)) {
+      return queueNotFound(topic.get(), queue);
+    }
+    Optional<Outcome> refusal = takeForOffsets(entry, name);
     if (refusal.isPresent()) {
       return refusal.get();
     }
-    ConsumerGroup group = findNamed(tables, command.consumerGroup()).orElseThrow();
-    subscriptions.subscribe(topic.get(), group, entry.timeMillis());
+    change.accept(topic.get(), findNamed(tables, name).orElseThrow());
     return Outcome.of(new Reply.Done());
   }
 
@@ -554,6 +595,7 @@ public final class ConsumerGroups {
     if (group.get().kind() == ConsumptionKind.OFFSET) {
       for (var target : command.offsets()) {
         putOffset(topic.get(), groupId, target.queue(), target.offset());
+        starts.reset(new Subscription(topic.get().id(), groupId, target.queue()));
       }
       effects = new ArrayList<>(retryTopics.committed(entry, topic.get(), groupId));
       effects.add(new Effect.OffsetsReset(groupId, topic.get().id()));

@@ -328,6 +328,7 @@ public final class Subscriptions {
       }
       deleteIfPresent(Table.LEASES, LeaseKeys.cursor(at));
       deleteIfPresent(Table.LEASES, LeaseKeys.undecidedStart(at));
+      deleteIfPresent(Table.LEASES, LeaseKeys.queueStart(at));
       deleteIfPresent(Table.CATALOG, Keys.committed(topic.id(), group.id(), queue));
     }
     deleteIfPresent(Table.LEASES, LeaseKeys.startQueues(topic.id(), group.id()));

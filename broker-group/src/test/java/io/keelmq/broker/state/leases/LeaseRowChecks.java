@@ -88,6 +88,7 @@ public final class LeaseRowChecks {
     if (letter == LeaseKeys.CURSOR
         || letter == LeaseKeys.FILTER
         || letter == LeaseKeys.START_QUEUES
+        || letter == LeaseKeys.QUEUE_START
         || letter == LeaseKeys.FIRST_GENERATION) {
       return;
     }

@@ -7,10 +7,16 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.Reply;
+import io.keelmq.broker.state.model.StateRecords.QueueStart;
+import io.keelmq.broker.state.model.Subscription;
+import io.keelmq.broker.state.table.Keys;
+import io.keelmq.broker.state.table.Table;
 import io.keelmq.broker.state.testing.StateScript;
 import java.util.List;
 import java.util.OptionalLong;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class OffsetStartTest {
   private final StateScript script = new StateScript().raised();
@@ -18,8 +24,8 @@ class OffsetStartTest {
   @Test
   void theFirstStartStays() {
     long topic = topic();
-    script.at(1_000).apply(new Command.StartOffsets("g", "t"));
-    script.restart().at(2_000).apply(new Command.StartOffsets("g", "t"));
+    script.at(1_000).apply(new Command.StartOffsets("g", "t", 0));
+    script.restart().at(2_000).apply(new Command.StartOffsets("g", "t", 0));
 
     assertEquals(StateScript.time(1_000), script.view.startMillis(group(), topic));
   }
@@ -27,7 +33,7 @@ class OffsetStartTest {
   @Test
   void aDeletedTopicLeavesNoSubscription() {
     long topic = topic();
-    script.apply(new Command.StartOffsets("g", "t"));
+    script.apply(new Command.StartOffsets("g", "t", 0));
     assertTrue(script.view.isSubscribed(group(), topic));
 
     script.apply(new Command.DeleteTopic("t"));
@@ -44,6 +50,46 @@ class OffsetStartTest {
     assertEquals(OptionalLong.empty(), script.view.committed("g", topic, 0));
     commit(topic);
     assertEquals(OptionalLong.of(0), script.view.committed("g", topic, 0));
+  }
+
+  @Test
+  void theLowestPullStaysUntilACommit() {
+    long topic = topic();
+    script.apply(new Command.NotePull("g", "t", 0, 0, 0));
+    assertFalse(script.view.isSubscribed(group(), topic));
+
+    script.restart().apply(new Command.StartOffsets("g", "t", 0));
+    assertEquals(new QueueStart(0, true), script.view.queueStart("g", topic, 0));
+
+    commit(topic);
+    assertEquals(QueueStart.NONE, script.view.queueStart("g", topic, 0));
+  }
+
+  @Test
+  void aResetAwaitsAPullOfItsEpoch() {
+    long topic = topic();
+    commit(topic);
+    script.apply(new Command.SeekOffsets("g", "t", List.of(new Command.QueueOffset(0, 0))));
+
+    script.apply(new Command.NotePull("g", "t", 0, 0, 0));
+    assertTrue(script.view.queueStart("g", topic, 0).awaitsPull());
+
+    script.apply(new Command.NotePull("g", "t", 0, 0, 1));
+    assertEquals(QueueStart.NONE, script.view.queueStart("g", topic, 0));
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aDeletionLeavesNoNotedPull(boolean ofTopic) {
+    long topic = topic();
+    script.apply(new Command.NotePull("g", "t", 0, 0, 0));
+    var at = new Subscription(topic, group(), 0);
+
+    script.apply(ofTopic ? new Command.DeleteTopic("t") : new Command.DeleteConsumerGroup("g"));
+    script.at(60_000).apply(new Command.AdvanceTime());
+
+    assertEquals(QueueStart.NONE, QueueStarts.find(script.tables, at));
+    assertTrue(script.tables.get(Table.CATALOG, Keys.epoch(at.groupId(), topic)).isEmpty());
   }
 
   private void commit(long topicId) {

@@ -1,6 +1,7 @@
 package io.keelmq.broker.serve.remoting.consume;
 
 import io.keelmq.broker.serve.offsets.OffsetCalls.Position;
+import io.keelmq.broker.state.model.StateRecords.QueueStart;
 import io.keelmq.route.QueueChain;
 import java.util.Map;
 import java.util.OptionalLong;
@@ -20,6 +21,39 @@ record ChainPosition(QueueChain chain, SortedMap<Integer, Position> links) {
     return links.values().stream().anyMatch(link -> link.committed().isPresent())
         ? OptionalLong.of(joined(this::next))
         : OptionalLong.empty();
+  }
+
+  /** See {@link QueueStart}. */
+  boolean awaitsPull() {
+    return links.values().stream().anyMatch(Position::awaitsPull);
+  }
+
+  /**
+   * {@link QueueStart#NO_PULL} if none is noted. A link that came after the note counts from its
+   * start.
+   */
+  long lowestPull() {
+    return links.values().stream().anyMatch(link -> noted(link).isPresent())
+        ? joined(link -> noted(link).orElse(0))
+        : QueueStart.NO_PULL;
+  }
+
+  /** Whether the group has neither committed nor pulled here. False if that is not known. */
+  boolean isUntouched() {
+    return !links.isEmpty()
+        && links.values().stream()
+            .allMatch(link -> link.lowestPull().orElse(0) == QueueStart.NO_PULL);
+  }
+
+  private static OptionalLong noted(Position link) {
+    return link.lowestPull().stream().filter(offset -> offset != QueueStart.NO_PULL).findFirst();
+  }
+
+  /** Whether a consumer that brings this offset along has missed a reset to an earlier one. */
+  boolean isResetBefore(long offset) {
+    return links.values().stream()
+            .anyMatch(link -> link.awaitsPull() && link.committed().isPresent())
+        && committed().orElseThrow() < offset;
   }
 
   long endOffset() {

@@ -119,7 +119,7 @@ record Locks(
     Sessions sessions = Sessions.of(connection);
     var locked = new HashMap<Map.Entry<String, LockOwner>, List<Integer>>();
     for (QueueSession session : sessions.ofGroup(group)) {
-      var unused = offsets.flush(session.at);
+      var unused = offsets.flush(session);
       session.lockOwner.ifPresent(
           owner ->
               locked
@@ -203,7 +203,7 @@ record Locks(
     for (int queue : queues) {
       var at = new ConsumedQueue(group, topic, queue);
       sessions.at(at).lockOwner = Optional.empty();
-      stored.add(offsets.flush(at));
+      stored.add(offsets.flush(sessions.at(at)));
     }
     CompletableFuture<Void> freed =
         CompletableFuture.allOf(stored.toArray(CompletableFuture<?>[]::new))

@@ -10,8 +10,13 @@ import java.util.OptionalLong;
  * connection, and owned by its loop.
  */
 final class OffsetSource {
-  /** The end of a queue, or an offset by time, that a connection has asked for at a wall time. */
-  record Lookup(long offset, long askedMillis) {}
+  /**
+   * The end of a queue, or an offset by time, that a connection has asked for at a wall time.
+   *
+   * @param checksSeek the first offset was asked for just before, as Java does to check a {@code
+   *     seek}
+   */
+  record Lookup(long offset, long askedMillis, boolean checksSeek) {}
 
   private enum Stored {
     NOT_ASKED,
@@ -30,6 +35,10 @@ final class OffsetSource {
   private boolean checked;
 
   private long nextOffset = -1;
+  private long lastPulled = -1;
+
+  /** The offset that the client has chosen, if it did that on another connection. */
+  private OptionalLong chosenElsewhere = OptionalLong.empty();
 
   /**
    * The old C++ client goes past a failed message even if its send-back is lost with a connection.
@@ -43,6 +52,26 @@ final class OffsetSource {
   void asked() {
     stored = Stored.MISSING;
     checked = false;
+  }
+
+  /** Whether the next pull is the first, and nothing on this connection explains its offset. */
+  boolean isBroughtAlong(Optional<Lookup> lookup) {
+    return stored == Stored.NOT_ASKED && lookup.filter(Lookup::checksSeek).isEmpty();
+  }
+
+  void choseElsewhere(long offset) {
+    asked();
+    chosenElsewhere = OptionalLong.of(offset);
+  }
+
+  /**
+   * Java's lite pull consumer forgets a {@code seek} if the next pull fails, but keeps an offset
+   * that it gets in an answer. Returns true once for an offset that it has not got in this way.
+   */
+  boolean isUnconfirmed(long offset) {
+    boolean isNew = offset != nextOffset && offset != lastPulled;
+    lastPulled = offset;
+    return isNew;
   }
 
   /** The client has been given its group's offset. */
@@ -68,7 +97,10 @@ final class OffsetSource {
             && query.offset() >= 0
             && switch (query.reader()) {
               case MEMBER_WITHOUT_OFFSET, MEMBER_IN_DOUBT -> true;
-              case MEMBER -> wasLookedUp && stored == Stored.MISSING;
+              case MEMBER ->
+                  stored == Stored.MISSING
+                      && lookup.filter(Lookup::checksSeek).isEmpty()
+                      && (wasLookedUp || chosenElsewhere.equals(OptionalLong.of(query.offset())));
               case BROADCAST -> wasLookedUp && stored != Stored.KNOWN;
               case OTHER -> false;
             };

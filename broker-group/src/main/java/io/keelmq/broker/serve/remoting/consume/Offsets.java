@@ -48,6 +48,9 @@ final class Offsets {
    */
   private static final long ONEWAY_COMMIT_MILLIS = 20;
 
+  private static final String WAS_RESET =
+      "the group was reset after this consumer had read its offset";
+
   private final RemotingContext context;
   private final OffsetCalls calls;
   private final QueueLookup queues;
@@ -76,8 +79,8 @@ final class Offsets {
   CompletionStage<Answer> get(Request request) {
     ConsumedQueue at = ConsumedQueue.of(request);
     QueueSession session = Sessions.of(request.connection()).at(at);
-    session.source.asked();
-    return flush(at)
+    Sessions.of(request.connection()).askedOffset(at);
+    return flush(session)
         .thenCompose(flushed -> queues.known(at.topic()))
         .thenCompose(known -> queues.position(at, isOfConsumer(request, at)))
         .handleAsync(
@@ -150,15 +153,14 @@ final class Offsets {
             ResponseCode.NOT_AVAILABLE,
             "this C++ client has reconnected, and goes on at its group's offset");
       }
-      return commitInEachLink(
-              connection,
-              session,
-              offset,
-              link -> {
-                commitOneway(request, session, link, offset);
-                return compare(request, session, link, offset);
-              })
-          .thenApply(compared -> Answer.OK);
+      if (!session.isNew()) {
+        return setOneway(request, session, offset);
+      }
+      CompletableFuture<CompletableFuture<Answer>> collected =
+          CompletableFuture.allOf(session.waitingCommits, arrive(connection, session))
+              .thenApplyAsync(arrived -> setOneway(request, session, offset), connection.loop());
+      session.waitingCommits = collected.exceptionally(failure -> null);
+      return collected.thenCompose(answer -> answer);
     }
     if (session.isConflicted() && session.pulls()) {
       throw Failures.conflict(at.group());
@@ -176,6 +178,46 @@ final class Offsets {
             });
   }
 
+  /**
+   * Reads the group's position for a session that {@linkplain QueueSession#isNew is new}. A lasting
+   * refusal is left to the pull or commit, which meets it too.
+   */
+  CompletableFuture<Void> arrive(Connection connection, QueueSession session) {
+    return queues
+        .known(session.at.topic())
+        .thenCompose(known -> queues.position(session.at))
+        .handleAsync(
+            (position, failure) -> {
+              if (failure == null) {
+                session.arrive(position);
+              } else if (Failures.mayPass(failure)) {
+                throw RemotingErrors.of(failure);
+              }
+              return null;
+            },
+            connection.loop());
+  }
+
+  private CompletableFuture<Answer> setOneway(Request request, QueueSession session, long offset) {
+    Connection connection = request.connection();
+    if (session.source.isBroughtAlong(Sessions.of(connection).lastLookup(session.at))
+        && session.position().filter(position -> position.isResetBefore(offset)).isPresent()) {
+      // The next commit asks again, because a client that only commits is never moved by a pull.
+      session.forgetPosition();
+      request.ignored(Cause.COMMIT_IGNORED, WAS_RESET);
+      return CompletableFuture.completedFuture(Answer.OK);
+    }
+    return commitInEachLink(
+            connection,
+            session,
+            offset,
+            link -> {
+              commitOneway(request, session, link, offset);
+              return compare(request, session, link, offset);
+            })
+        .thenApply(compared -> Answer.OK);
+  }
+
   void commitOfPull(Connection connection, QueueSession session, long offset) {
     QueueChain chain = queues.chain(session.at);
     // If the end is not known yet, the next pull or the periodic commit brings the offset again.
@@ -189,7 +231,11 @@ final class Offsets {
   }
 
   /** Completes when the commits that this broker has for a queue are stored, or have failed. */
-  CompletableFuture<Void> flush(ConsumedQueue at) {
+  CompletableFuture<Void> flush(QueueSession session) {
+    return session.waitingCommits.thenCompose(collected -> flush(session.at));
+  }
+
+  private CompletableFuture<Void> flush(ConsumedQueue at) {
     return inEachLink(
         at,
         link ->
@@ -373,8 +419,7 @@ final class Offsets {
       request.ignored(Cause.COMMIT_IGNORED, notInQueue(offset).getMessage());
     } else if (session.pulls()
         && session.differsFrom(link.queue(), found.getProgress().getEpoch())) {
-      request.ignored(
-          Cause.COMMIT_IGNORED, "the group was reset after this consumer had read its offset");
+      request.ignored(Cause.COMMIT_IGNORED, WAS_RESET);
     }
   }
 

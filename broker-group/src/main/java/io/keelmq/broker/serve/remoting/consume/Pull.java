@@ -45,6 +45,7 @@ final class Pull {
   private final RemotingContext context;
   private final QueueLookup queues;
   private final Resets resets;
+  private final Starts starts;
   private final Request request;
   private final Pulls.Query query;
   private final ConsumedQueue at;
@@ -68,12 +69,14 @@ final class Pull {
       RemotingContext context,
       QueueLookup queues,
       Resets resets,
+      Starts starts,
       Request request,
       Pulls.Query query,
       QueueSession session) {
     this.context = context;
     this.queues = queues;
     this.resets = resets;
+    this.starts = starts;
     this.request = request;
     this.query = query;
     this.at = query.at();
@@ -84,16 +87,16 @@ final class Pull {
 
   CompletableFuture<Answer> start(FilterText itsFilter) {
     filter = itsFilter;
-    return attempt();
+    return starts.note(request.connection(), session, query).thenCompose(noted -> attempt());
   }
 
   /** For an offset that is a fallback. */
-  CompletableFuture<Answer> startChecked(FilterText itsFilter, Starts starts) {
+  CompletableFuture<Answer> startChecked(FilterText itsFilter) {
     filter = itsFilter;
     return starts
         .find(request.connection(), session, query)
         .map(start -> start.thenComposeAsync(this::goOnAt, loop))
-        .orElseGet(() -> heldBack(() -> startChecked(itsFilter, starts)));
+        .orElseGet(() -> heldBack(() -> startChecked(itsFilter)));
   }
 
   /** A broadcast consumer stores its start only when it gets an answer, so it gets one at once. */
@@ -103,7 +106,7 @@ final class Pull {
       session.movedBack(start);
     }
     if (start == query.offset() && query.tracked()) {
-      return attempt();
+      return start(filter);
     }
     chain = queues.chain(at);
     link = chain.at(start);
@@ -361,13 +364,17 @@ final class Pull {
       ResponseCode code, String remark, FetchResponse bounds, long nextOffset) {
     session.answered(nextOffset);
     return CompletableFuture.completedFuture(
-        Answer.of(code, remark)
-            .withFields(
-                Map.of(
-                    "nextBeginOffset", Long.toString(nextOffset),
-                    "minOffset", Long.toString(firstOffset(bounds)),
-                    "maxOffset", Long.toString(endOffset(bounds)),
-                    "suggestWhichBrokerId", "0")));
+        answer(code, remark, nextOffset, firstOffset(bounds), endOffset(bounds)));
+  }
+
+  static Answer answer(ResponseCode code, String remark, long next, long first, long end) {
+    return Answer.of(code, remark)
+        .withFields(
+            Map.of(
+                "nextBeginOffset", Long.toString(next),
+                "minOffset", Long.toString(first),
+                "maxOffset", Long.toString(end),
+                "suggestWhichBrokerId", "0"));
   }
 
   /**

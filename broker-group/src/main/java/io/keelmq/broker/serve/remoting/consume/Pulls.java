@@ -30,6 +30,7 @@ final class Pulls {
   private static final int MAY_WAIT = 2;
   private static final int HAS_FILTER = 4;
   private static final int CLASS_FILTER = 8;
+  private static final int LITE = 16;
 
   /** A clustering push consumer of any language sends this commit while it knows no offset. */
   private static final long NO_OFFSET = -1;
@@ -46,10 +47,15 @@ final class Pulls {
     OTHER
   }
 
-  /** What a pull asks for. */
+  /**
+   * What a pull asks for.
+   *
+   * @param isLite whether it is of Java's lite pull consumer
+   */
   record Query(
       ConsumedQueue at,
       Reader reader,
+      boolean isLite,
       long offset,
       int maxMessages,
       int maxBytes,
@@ -72,12 +78,13 @@ final class Pulls {
       QueueLookup queues,
       Offsets offsets,
       Resets resets,
+      Starts starts,
       ClientDirectory members) {
     this.context = context;
     this.queues = queues;
     this.offsets = offsets;
     this.resets = resets;
-    this.starts = new Starts(context, queues, new QueueBounds(queues, context.wall()), offsets);
+    this.starts = starts;
     this.members = members;
   }
 
@@ -89,14 +96,13 @@ final class Pulls {
     Sessions sessions = Sessions.of(connection);
     QueueSession session = sessions.at(at);
     members.pulled(connection, at.group(), at.topic(), at.queue(), query.offset());
-    session.pulled(query.offset());
-    boolean isFallback = session.source.pulled(query, sessions.lastLookup(at));
-    long commitOffset = (flags & HAS_COMMIT) == 0 ? -1 : request.number("commitOffset", -1);
-    if (query.reader() == Reader.MEMBER && commitOffset >= 0) {
-      offsets.commitOfPull(connection, session, commitOffset);
+    if (query.isLite() && session.source.isUnconfirmed(query.offset())) {
+      return CompletableFuture.completedFuture(
+          Pull.answer(ResponseCode.NOTHING_MATCHED, "", query.offset(), 0, query.offset()));
     }
+    long commitOffset = (flags & HAS_COMMIT) == 0 ? -1 : request.number("commitOffset", -1);
     CompletableFuture<FilterText> filter = filter(request, at, flags);
-    var pull = new Pull(context, queues, resets, request, query, session);
+    var pull = new Pull(context, queues, resets, starts, request, query, session);
     CompletableFuture<?> known = queues.known(at.topic());
     if (open.incrementAndGet() > MAX_OPEN) {
       open.decrementAndGet();
@@ -104,15 +110,41 @@ final class Pulls {
           ResponseCode.BUSY, MAX_OPEN + " pulls are open at this broker: try again");
     }
     sessions.pulls.add(pull);
-    return known
-        .thenCompose(topic -> filter)
+    // At once if possible, so that the commits of a connection keep their order.
+    CompletableFuture<Boolean> isFallback =
+        query.reader() == Reader.MEMBER && session.isNew()
+            ? offsets
+                .arrive(connection, session)
+                .thenApply(arrived -> begin(connection, session, query, commitOffset))
+            : CompletableFuture.completedFuture(begin(connection, session, query, commitOffset));
+    return CompletableFuture.allOf(known, filter, isFallback)
         .thenComposeAsync(
-            its -> isFallback ? pull.startChecked(its, starts) : pull.start(its), connection.loop())
+            all -> isFallback.join() ? pull.startChecked(filter.join()) : pull.start(filter.join()),
+            connection.loop())
         .whenComplete(
             (answer, failure) -> {
               open.decrementAndGet();
               connection.loop().execute(() -> sessions.pulls.remove(pull));
             });
+  }
+
+  /** Takes the pull's commit, and returns whether its offset is a fallback. */
+  private boolean begin(
+      Connection connection, QueueSession session, Query query, long commitOffset) {
+    Optional<OffsetSource.Lookup> lookup = Sessions.of(connection).lastLookup(query.at());
+    boolean isMember = query.reader() == Reader.MEMBER;
+    if (isMember && session.source.isBroughtAlong(lookup)) {
+      session
+          .position()
+          .ifPresent(
+              position -> Starts.checkArrival(session, position, query.offset(), commitOffset > 0));
+    }
+    session.pulled(query.offset());
+    boolean isFallback = session.source.pulled(query, lookup);
+    if (isMember && commitOffset >= 0 && !isFallback) {
+      offsets.commitOfPull(connection, session, commitOffset);
+    }
+    return isFallback;
   }
 
   private Query query(Request request, int flags) {
@@ -125,6 +157,7 @@ final class Pulls {
     return new Query(
         at,
         reader(request, at),
+        (flags & LITE) != 0,
         request.number("queueOffset"),
         Math.min(maxMessages, context.options().pullMessages()),
         maxBytes > 0 ? (int) Math.min(maxBytes, MAX_BYTES) : MAX_BYTES,

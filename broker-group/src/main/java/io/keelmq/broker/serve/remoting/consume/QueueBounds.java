@@ -15,6 +15,8 @@ import java.util.function.Function;
 record QueueBounds(QueueLookup queues, InstantSource wall) {
 
   CompletionStage<Answer> first(Request request) {
+    Sessions.of(request.connection())
+        .lookedUpFirst(ConsumedQueue.topicOf(request), ConsumedQueue.queueOf(request));
     return locate(request, LocateRequest.newBuilder())
         .thenApply(found -> Offsets.offset(found.getFirstOffset()));
   }
@@ -58,7 +60,8 @@ record QueueBounds(QueueLookup queues, InstantSource wall) {
                   .lookedUp(
                       ConsumedQueue.topicOf(request),
                       ConsumedQueue.queueOf(request),
-                      new OffsetSource.Lookup(offset, askedMillis));
+                      offset,
+                      askedMillis);
               return Offsets.offset(offset);
             },
             request.connection().loop());

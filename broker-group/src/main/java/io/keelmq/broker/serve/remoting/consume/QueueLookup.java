@@ -175,18 +175,20 @@ final class QueueLookup {
             });
   }
 
-  /** Whether the layout shows that a client has read another topic of this name. */
+  /** Whether a client is known to have read another topic of this name. */
   boolean isReplaced(QueueSession session) {
-    return session
-        .origin()
-        .filter(
-            origin ->
-                chain(session.at).links().stream().noneMatch(link -> link.queue() == origin.queue())
-                    || calls
-                        .brokerGroupOf(session.at.topic(), origin.queue())
-                        .filter(home -> !home.equals(origin.brokerGroup()))
-                        .isPresent())
-        .isPresent();
+    return session.isOfEarlierTopic()
+        || session
+            .origin()
+            .filter(
+                origin ->
+                    chain(session.at).links().stream()
+                            .noneMatch(link -> link.queue() == origin.queue())
+                        || calls
+                            .brokerGroupOf(session.at.topic(), origin.queue())
+                            .filter(home -> !home.equals(origin.brokerGroup()))
+                            .isPresent())
+            .isPresent();
   }
 
   /** The ids of the queues that consumers divide among themselves, ascending. */

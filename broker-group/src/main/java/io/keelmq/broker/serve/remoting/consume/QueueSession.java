@@ -2,11 +2,13 @@ package io.keelmq.broker.serve.remoting.consume;
 
 import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.LockOwner;
+import io.keelmq.broker.state.model.StateRecords.QueueStart;
 import io.keelmq.route.QueueChain;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.concurrent.CompletableFuture;
 
 /**
  * What one connection has done with a queue. Requests carry no epoch, so the session supplies it:
@@ -22,6 +24,15 @@ final class QueueSession {
 
   final ConsumedQueue at;
   final OffsetSource source = new OffsetSource();
+
+  /** The group's position when the client took the queue, or brought it to this connection. */
+  private Optional<ChainPosition> position = Optional.empty();
+
+  /** Completes when the commits that wait for that position are collected. Never fails. */
+  CompletableFuture<?> waitingCommits = CompletableFuture.completedFuture(null);
+
+  /** The lowest offset that this session has noted; see {@link Starts#note}. */
+  long noted = QueueStart.NO_PULL;
 
   private Optional<Origin> origin = Optional.empty();
 
@@ -39,6 +50,7 @@ final class QueueSession {
 
   private boolean conflicted;
   private boolean pulls;
+  private boolean isOfEarlierTopic;
   private Map<Integer, Long> notifiedEpochs = Map.of();
   private long notifiedNanos;
 
@@ -55,10 +67,47 @@ final class QueueSession {
   }
 
   /** The client takes the queue, and keeps no offset from before. */
-  void take(ChainPosition position) {
-    begin(position.epochs());
+  void take(ChainPosition found) {
+    begin(found.epochs());
     origin = Optional.empty();
-    knownEnd = position.endOffset();
+    isOfEarlierTopic = false;
+    knownEnd = found.endOffset();
+    position = Optional.of(found);
+    noted = QueueStart.NO_PULL;
+  }
+
+  /** The client uses the queue with an offset that it has not read on this connection. */
+  void arrive(ChainPosition found) {
+    if (position.isEmpty()) {
+      take(found);
+    }
+  }
+
+  Optional<ChainPosition> position() {
+    return position;
+  }
+
+  void forgetPosition() {
+    position = Optional.empty();
+  }
+
+  /** Whether the leaders must be asked what has happened before this connection. */
+  boolean isNew() {
+    return position.isEmpty() && !conflicted;
+  }
+
+  /**
+   * The client's offsets are from before the last reset, so the next pull or commit reveals that
+   * reset.
+   */
+  void missedReset() {
+    position.ifPresent(
+        found ->
+            found.epochs().forEach((queue, epoch) -> epochs.put(queue, Math.max(0, epoch - 1))));
+  }
+
+  long epoch(int queue) {
+    return epochs.getOrDefault(queue, 0L);
   }
 
   Optional<Origin> origin() {
@@ -67,6 +116,7 @@ final class QueueSession {
 
   void read(Origin from) {
     origin = Optional.of(from);
+    isOfEarlierTopic = false;
   }
 
   void reaches(long offset) {
@@ -123,6 +173,7 @@ final class QueueSession {
       begin(confirmed.epochs());
       return OptionalLong.empty();
     }
+    position = Optional.of(confirmed);
     return confirmed.committed();
   }
 
@@ -144,6 +195,7 @@ final class QueueSession {
   void moved(Map<Integer, Long> newEpochs, long offset) {
     begin(newEpochs);
     knownEnd = offset;
+    noted = QueueStart.NO_PULL;
     movedBack(offset);
   }
 
@@ -164,6 +216,15 @@ final class QueueSession {
   void answered(long nextOffset) {
     movedTo = Math.max(movedTo, nextOffset);
     source.answered(nextOffset);
+  }
+
+  /** The client has an offset of its group, although the group has never been in this topic. */
+  void readEarlierTopic() {
+    isOfEarlierTopic = true;
+  }
+
+  boolean isOfEarlierTopic() {
+    return isOfEarlierTopic;
   }
 
   boolean pulls() {

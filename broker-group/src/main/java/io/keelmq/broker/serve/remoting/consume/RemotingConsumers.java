@@ -44,7 +44,14 @@ public final class RemotingConsumers implements Function<GrpcServers.Shared, Grp
     var resets = new Resets(context, queues, members);
     this.commits = new Commits(owed, context.port()::callLater);
     this.offsets = new Offsets(context, calls, queues, commits, resets, members);
-    this.pulls = new Pulls(context, queues, offsets, resets, members);
+    this.pulls =
+        new Pulls(
+            context,
+            queues,
+            offsets,
+            resets,
+            new Starts(context, calls, queues, bounds, offsets),
+            members);
     this.locks =
         new Locks(calls, queues, offsets, members, context.options().stableAddress().isPresent());
     this.sendBacks = new SendBacks(context, calls, queues, members, owed);

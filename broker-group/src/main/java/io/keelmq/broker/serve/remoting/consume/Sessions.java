@@ -31,6 +31,9 @@ final class Sessions {
   /** Requests for the end of a queue, or for an offset by time, name no consumer group. */
   private final Map<Queue, OffsetSource.Lookup> lookups = new LinkedHashMap<>(16, 0.75f, true);
 
+  /** The queues whose first offset was the last thing that the connection asked about them. */
+  private final Map<Queue, Boolean> askedFirst = new LinkedHashMap<>();
+
   static Sessions of(Connection connection) {
     return connection.attachment(
         Sessions.class,
@@ -47,8 +50,21 @@ final class Sessions {
     return session;
   }
 
-  void lookedUp(String topic, int id, OffsetSource.Lookup lookup) {
-    lookups.put(new Queue(topic, id), lookup);
+  void lookedUpFirst(String topic, int id) {
+    askedFirst.put(new Queue(topic, id), true);
+    trim(askedFirst);
+  }
+
+  /** The client asks for its group's offset, so the next lookup checks no seek. */
+  void askedOffset(ConsumedQueue at) {
+    askedFirst.remove(new Queue(at.topic(), at.queue()));
+    at(at).source.asked();
+  }
+
+  void lookedUp(String topic, int id, long offset, long askedMillis) {
+    var queue = new Queue(topic, id);
+    lookups.put(
+        queue, new OffsetSource.Lookup(offset, askedMillis, askedFirst.remove(queue) != null));
     trim(lookups);
   }
 

@@ -2,7 +2,11 @@ package io.keelmq.broker.serve.remoting.consume;
 
 import io.keelmq.broker.serve.offsets.OffsetCalls;
 import io.keelmq.broker.serve.remoting.RemotingContext;
+import io.keelmq.broker.serve.remoting.RemotingErrors;
+import io.keelmq.broker.state.model.Command;
 import io.keelmq.remoting.Connection;
+import io.keelmq.route.QueueChain;
+import java.util.ArrayList;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
@@ -11,7 +15,12 @@ import java.util.concurrent.CompletableFuture;
  * result is never after the client's choice, so a consumer can still start at the first message or
  * at an earlier time. Runs on the loops of the connections.
  */
-record Starts(RemotingContext context, QueueLookup queues, QueueBounds bounds, Offsets offsets) {
+record Starts(
+    RemotingContext context,
+    OffsetCalls calls,
+    QueueLookup queues,
+    QueueBounds bounds,
+    Offsets offsets) {
 
   /** Empty while a broadcast consumer has not pulled queue 0, which shows when it has started. */
   Optional<CompletableFuture<Long>> find(
@@ -22,8 +31,7 @@ record Starts(RemotingContext context, QueueLookup queues, QueueBounds bounds, O
           queues
               .position(at, true)
               .thenComposeAsync(
-                  position -> ofMember(connection, session, position, query.offset()),
-                  connection.loop()));
+                  position -> ofMember(connection, session, position, query), connection.loop()));
     }
     QueueSession first = Sessions.of(connection).at(new ConsumedQueue(at.group(), at.topic(), 0));
     return first.source.startMillis().stream()
@@ -31,21 +39,86 @@ record Starts(RemotingContext context, QueueLookup queues, QueueBounds bounds, O
         .findFirst();
   }
 
-  /** The start in a queue without an offset becomes the group's offset there. */
+  /**
+   * Checks the first pull of a member that has brought its offset from another connection.
+   *
+   * @param commits whether the pull has a commit, as those of push consumers have
+   */
+  static void checkArrival(
+      QueueSession session, ChainPosition position, long offset, boolean commits) {
+    if (position.isResetBefore(offset)) {
+      session.missedReset();
+    } else if (commits && position.isUntouched()) {
+      session.readEarlierTopic();
+    } else if (position.committed().isEmpty() && position.awaitsPull()) {
+      session.source.choseElsewhere(offset);
+    }
+  }
+
+  /**
+   * Stores the offset of a pull in each link that awaits one, or that has no commit and no lower
+   * pull. Without a commit, a consumer that later loses its offset goes on there.
+   */
+  CompletableFuture<Void> note(Connection connection, QueueSession session, Pulls.Query query) {
+    long offset = query.offset();
+    if (!query.tracked() || offset < 0 || offset >= session.noted || session.position().isEmpty()) {
+      return CompletableFuture.completedFuture(null);
+    }
+    ChainPosition position = session.position().get();
+    var notes = new ArrayList<CompletableFuture<Void>>();
+    for (QueueChain.Link link : queues.stored(session.at.topic(), position.chain())) {
+      OffsetCalls.Position its = position.links().get(link.queue());
+      long inLink = link.nearest(offset);
+      if (its != null
+          && (its.awaitsPull() || (query.isLite() && inLink < its.lowestPull().orElse(0)))) {
+        notes.add(
+            calls.notePull(
+                new Command.NotePull(
+                    session.at.group(),
+                    session.at.topic(),
+                    link.queue(),
+                    inLink,
+                    session.epoch(link.queue()))));
+      }
+    }
+    return CompletableFuture.allOf(notes.toArray(CompletableFuture<?>[]::new))
+        .handleAsync(
+            (stored, failure) -> {
+              // A group that cannot be created gets no answer about its offset either, so it cannot
+              // fall back.
+              if (failure != null && Failures.mayPass(failure)) {
+                throw RemotingErrors.of(failure);
+              }
+              session.noted = offset;
+              return null;
+            },
+            connection.loop());
+  }
+
+  /**
+   * A push consumer's start in a queue without an offset becomes the group's offset there. That of
+   * a pull consumer is only {@linkplain #note noted}, because the application may still seek an
+   * earlier one.
+   */
   private CompletableFuture<Long> ofMember(
-      Connection connection, QueueSession session, ChainPosition position, long chosen) {
+      Connection connection, QueueSession session, ChainPosition position, Pulls.Query query) {
+    long chosen = query.offset();
     session.take(position);
     if (position.committed().isPresent() || position.links().isEmpty()) {
       return CompletableFuture.completedFuture(
           Math.min(chosen, position.committed().orElse(position.firstOffset())));
     }
-    return withoutOffset(session.at, position, chosen)
-        .thenComposeAsync(
-            start ->
-                offsets
-                    .store(connection, session, Math.max(start, position.firstOffset()))
-                    .thenApply(stored -> start),
-            connection.loop());
+    CompletableFuture<Long> found =
+        withoutOffset(session.at, position, Math.min(chosen, position.lowestPull()));
+    if (query.reader() == Pulls.Reader.MEMBER && position.awaitsPull()) {
+      return found;
+    }
+    return found.thenComposeAsync(
+        start ->
+            offsets
+                .store(connection, session, Math.max(start, position.firstOffset()))
+                .thenApply(stored -> start),
+        connection.loop());
   }
 
   private CompletableFuture<Long> withoutOffset(
@@ -54,7 +127,7 @@ record Starts(RemotingContext context, QueueLookup queues, QueueBounds bounds, O
       return CompletableFuture.completedFuture(chosen);
     }
     long youngMillis = context.options().youngQueue().toMillis();
-    return new OffsetCalls(context.groups())
+    return calls
         .startMillis(at.group(), at.topic(), position.links().keySet(), context.port().nanoClock())
         .thenCompose(
             millis ->

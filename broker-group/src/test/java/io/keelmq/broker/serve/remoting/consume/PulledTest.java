@@ -80,7 +80,13 @@ class PulledTest {
     return Pulled.of(
         new Request(RequestCode.PULL, frame, null, NameScope.GLOBAL, BUT_PAYROLL),
         new Pulls.Query(
-            new ConsumedQueue("billing", RETRIES, 0), Pulls.Reader.MEMBER, 0, 32, maxBytes, 0),
+            new ConsumedQueue("billing", RETRIES, 0),
+            Pulls.Reader.MEMBER,
+            false,
+            0,
+            32,
+            maxBytes,
+            0),
         FetchResponse.newBuilder()
             .setExists(true)
             .addAllBatches(List.of(batches))

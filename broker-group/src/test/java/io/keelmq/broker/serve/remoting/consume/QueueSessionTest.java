@@ -72,6 +72,12 @@ class QueueSessionTest {
             Map.of(
                 3,
                 new OffsetCalls.Position(
-                    OptionalLong.of(committed), epoch, 0, 200, OptionalLong.of(1)))));
+                    OptionalLong.of(committed),
+                    epoch,
+                    0,
+                    200,
+                    OptionalLong.of(1),
+                    OptionalLong.empty(),
+                    false))));
   }
 }
