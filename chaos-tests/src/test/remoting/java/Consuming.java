@@ -2,6 +2,8 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.atomic.AtomicLong;
 import org.apache.rocketmq.client.consumer.DefaultMQPullConsumer;
@@ -175,6 +177,63 @@ final class Consuming {
 
     scenario.ask("outage");
     scenario.saw("after", Traffic.sorted(sent, Scenario.listen(atTheEnd(scenario, "second"))));
+  }
+
+  /** A group with a backlog starts while its user may not consume the topic. */
+  static void denied(Scenario scenario) throws Exception {
+    var traffic = new Traffic(scenario);
+    DefaultMQPushConsumer first = member(scenario, "first");
+    Traffic.sorted(traffic.round("a"), Scenario.listen(first));
+    scenario.ask("committed");
+    first.shutdown();
+    List<Traffic.Stored> sent = traffic.round("b");
+
+    scenario.ask("deny");
+    var asked = new AtomicInteger();
+    var counting =
+        new Watching(
+            (code, fields) -> {
+              if (code == Watching.GET_OFFSET && scenario.name().equals(fields.get("topic"))) {
+                asked.incrementAndGet();
+              }
+            });
+    BlockingQueue<MessageExt> got = Scenario.listen(watched(scenario, counting));
+    // The client asks for one queue after the other, so the first request has ended then.
+    Scenario.await("a second request for an offset", () -> asked.get() > 1);
+    scenario.ask("allow");
+    Traffic.sorted(sent, got);
+  }
+
+  /** Messages arrive between the start of a broadcast consumer and its requests for the ends. */
+  static void late(Scenario scenario) throws Exception {
+    var traffic = new Traffic(scenario);
+    var stored = new CompletableFuture<Void>();
+    BlockingQueue<MessageExt> got =
+        Scenario.listen(broadcasting(watched(scenario, lateAndUnannounced(stored))));
+    List<Traffic.Stored> sent = traffic.round("a");
+    stored.complete(null);
+    Traffic.sorted(sent, got);
+  }
+
+  /** Delays the requests for the ends. The broker gets no heartbeat, as after a reconnect. */
+  static Watching lateAndUnannounced(CompletableFuture<Void> until) {
+    return new Watching(
+        (code, fields) -> {
+          if (code == Watching.HEARTBEAT) {
+            throw new IllegalStateException("the scenario drops this heartbeat");
+          }
+          if (code == Watching.GET_END_OFFSET) {
+            until.join();
+          }
+        });
+  }
+
+  private static DefaultMQPushConsumer watched(Scenario scenario, Watching hook) throws Exception {
+    DefaultMQPushConsumer consumer = scenario.consumer(scenario.name(), hook);
+    consumer.setInstanceName(scenario.name() + "-watched");
+    consumer.setConsumeFromWhere(ConsumeFromWhere.CONSUME_FROM_LAST_OFFSET);
+    consumer.subscribe(scenario.name(), "*");
+    return consumer;
   }
 
   /** A consumer with a client id of its own. */

@@ -166,8 +166,11 @@ record Scenario(String nameServers, String title, String name) {
 
   /** Not started, and without a subscription. */
   DefaultMQPushConsumer consumer(String group) throws ReflectiveOperationException {
-    var consumer =
-        new DefaultMQPushConsumer(group, signature(), new AllocateMessageQueueAveragely());
+    return consumer(group, signature());
+  }
+
+  DefaultMQPushConsumer consumer(String group, RPCHook hook) throws ReflectiveOperationException {
+    var consumer = new DefaultMQPushConsumer(group, hook, new AllocateMessageQueueAveragely());
     consumer.setConsumeThreadMin(2);
     consumer.setConsumeFromWhere(ConsumeFromWhere.CONSUME_FROM_FIRST_OFFSET);
     return configured(consumer);

@@ -14,6 +14,8 @@ final class Scenarios45 {
     var all = new HashMap<>(Sending.ALL);
     all.putAll(Consuming.ALL);
     all.putAll(Failing.ALL);
+    all.put("denied", Consuming::denied);
+    all.put("late", Consuming::late);
     return all;
   }
 }

@@ -7,6 +7,8 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.apache.rocketmq.client.consumer.DefaultLitePullConsumer;
 import org.apache.rocketmq.client.consumer.DefaultMQPushConsumer;
 import org.apache.rocketmq.client.consumer.listener.ConsumeConcurrentlyStatus;
@@ -19,6 +21,7 @@ import org.apache.rocketmq.common.consumer.ConsumeFromWhere;
 import org.apache.rocketmq.common.message.Message;
 import org.apache.rocketmq.common.message.MessageExt;
 import org.apache.rocketmq.common.message.MessageQueue;
+import org.apache.rocketmq.remoting.RPCHook;
 import org.apache.rocketmq.remoting.exception.RemotingException;
 
 /** The scenarios of README.md that client 4.9 can run. */
@@ -37,6 +40,8 @@ final class Scenarios49 {
     all.put("lite-pull", Scenarios49::litePull);
     all.put("request", Scenarios49::request);
     all.put("assign", Scenarios49::assign);
+    all.put("seek", Scenarios49::forgottenSeek);
+    all.put("late-lite", Scenarios49::lateLitePull);
     all.put("switch", Scenarios49::onOffOn);
     all.put("mqadmin", Inspecting::run);
     return all;
@@ -78,21 +83,79 @@ final class Scenarios49 {
     first.shutdown();
 
     sent = traffic.aroundAMove("d", "e", "f");
-    DefaultLitePullConsumer second = lite(scenario);
-    second.setAutoCommit(false);
-    second.assign(queues);
+    scenario.saw("restarted", poll(startedAt(checkpoint, queues, lite(scenario)), sent));
+  }
+
+  /** A group has only ever used seek. The client forgets a seek if the pull after it fails. */
+  private static void forgottenSeek(Scenario scenario) throws Exception {
+    var traffic = new Traffic(scenario);
+    List<MessageQueue> queues = List.of(traffic.queue(0));
+    traffic.round("old");
+    scenario.ask("age");
+    Traffic.Stored read = traffic.send("read", 0);
+    DefaultLitePullConsumer first = startedAt(Map.of(0, read.offset()), queues, lite(scenario));
+    scenario.saw("running", poll(first, List.of(read)));
+    first.shutdown();
+
+    Traffic.Stored next = traffic.send("next", 0);
+    var hasFailed = new AtomicBoolean();
+    var failingOnce =
+        new Watching(
+            (code, fields) -> {
+              if (fields.containsKey("queueOffset") && !hasFailed.getAndSet(true)) {
+                throw new IllegalStateException("the scenario drops this pull");
+              }
+            });
+    DefaultLitePullConsumer second =
+        startedAt(Map.of(0, next.offset()), queues, lite(scenario, failingOnce));
+    var bodies = new TreeSet<String>();
+    Scenario.await(
+        "a probe",
+        () -> {
+          traffic.send("probe", 0);
+          second.poll(POLL_MILLIS).forEach(message -> bodies.add(Scenario.body(message)));
+          return bodies.contains("probe");
+        });
+    scenario.saw("a pull has failed", hasFailed.get());
+    scenario.saw("the message of the seek", bodies.contains("next") ? "arrives" : "is skipped");
+  }
+
+  /** Messages arrive between the start of a broadcast consumer and its requests for the ends. */
+  private static void lateLitePull(Scenario scenario) throws Exception {
+    var traffic = new Traffic(scenario);
+    var stored = new CompletableFuture<Void>();
+    DefaultLitePullConsumer consumer = lite(scenario, Consuming.lateAndUnannounced(stored));
+    consumer.setInstanceName(scenario.name());
+    consumer.setMessageModel(
+        Enum.valueOf(consumer.getMessageModel().getDeclaringClass(), "BROADCASTING"));
+    consumer.start();
+    consumer.assign(consumer.fetchMessageQueues(scenario.name()));
+    List<Traffic.Stored> sent = traffic.round("a");
+    stored.complete(null);
+    poll(consumer, sent);
+  }
+
+  private static DefaultLitePullConsumer startedAt(
+      Map<Integer, Long> offsets, Collection<MessageQueue> queues, DefaultLitePullConsumer consumer)
+      throws MQClientException {
+    consumer.setAutoCommit(false);
+    consumer.assign(queues);
     // A seek races with the pulls that are under way.
-    second.pause(queues);
-    second.start();
+    consumer.pause(queues);
+    consumer.start();
     for (MessageQueue queue : queues) {
-      second.seek(queue, checkpoint.get(queue.getQueueId()));
+      consumer.seek(queue, offsets.get(queue.getQueueId()));
     }
-    second.resume(queues);
-    scenario.saw("restarted", poll(second, sent));
+    consumer.resume(queues);
+    return consumer;
   }
 
   private static DefaultLitePullConsumer lite(Scenario scenario) throws Exception {
-    return scenario.configured(new DefaultLitePullConsumer(scenario.name(), Scenario.signature()));
+    return lite(scenario, Scenario.signature());
+  }
+
+  private static DefaultLitePullConsumer lite(Scenario scenario, RPCHook hook) throws Exception {
+    return scenario.configured(new DefaultLitePullConsumer(scenario.name(), hook));
   }
 
   private static Map<Integer, Set<String>> poll(

@@ -11,6 +11,7 @@ import java.util.function.Supplier;
 import org.apache.rocketmq.client.producer.DefaultMQProducer;
 import org.apache.rocketmq.client.producer.SendResult;
 import org.apache.rocketmq.common.message.MessageExt;
+import org.apache.rocketmq.common.message.MessageQueue;
 
 /** Rounds of messages to all queues of a scenario's topic. Owned by the scenario's thread. */
 final class Traffic {
@@ -32,6 +33,11 @@ final class Traffic {
   Stored send(String body, int key) throws Exception {
     SendResult sent = Scenario.sendByKey(producer, scenario.message(body), key);
     return new Stored(body, sent.getMessageQueue().getQueueId(), sent.getQueueOffset());
+  }
+
+  /** As consumers name it. */
+  MessageQueue queue(int id) throws Exception {
+    return producer.fetchPublishMessageQueues(scenario.name()).stream().sorted().toList().get(id);
   }
 
   /** The bodies of round "a" are a0 to a7. */

@@ -2,6 +2,9 @@ package io.keelmq.sdk;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import io.keelmq.access.Need;
+import io.keelmq.bench.access.SecureSetup;
+import io.keelmq.v1.AccessRule.Action;
 import io.keelmq.client.Admin;
 import io.keelmq.local.LocalCluster;
 import io.keelmq.local.Node;
@@ -113,6 +116,18 @@ record KeelmqServers(LocalCluster cluster, Admin admin, List<String> groups, boo
   public void age(String topic) {
     for (int queue = 0; queue < QUEUES; queue++) {
       assertEquals(1, admin.purgeQueue(topic, queue, 1));
+    }
+  }
+
+  /** Returns when all brokers apply the rule. */
+  void denyConsuming(String user, String topic, boolean deny) {
+    admin.changeAccess(SecureSetup.rules(user, deny, Action.SUB, Need.TOPIC + topic));
+    long version = admin.access().getVersion();
+    for (Node broker : cluster.brokers()) {
+      String address = broker.client().toString();
+      ScenarioServers.awaitThat(
+          "the rule at " + address,
+          () -> admin.describeServer(address, false).getAccessVersion() >= version);
     }
   }
 

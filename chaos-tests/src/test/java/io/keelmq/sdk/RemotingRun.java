@@ -16,7 +16,7 @@ import org.junit.jupiter.api.DynamicTest;
 
 /**
  * Runs the scenarios of {@code src/test/remoting/README.md} with one version of the Java client,
- * and compares them with their records. The scenario "mixed" has none: it needs KeelMQ's client.
+ * and compares them with their records. Those without a record check their results themselves.
  *
  * @param name the prefix of topics and groups
  * @param environment of the program
@@ -31,15 +31,27 @@ record RemotingRun(String name, ScenarioClient client, Map<String, String> envir
     servers.createTopic(name + "-mixed");
     ask(keel);
     var scenarios = new ArrayList<>(client.scenarios());
-    scenarios.add("mixed");
+    scenarios.addAll(withoutRecords());
     Observations seen =
         ScenarioRunner.run(List.of(new ScenarioRun(name, client, scenarios, servers, environment)))
             .get(0);
-    return Stream.concat(
-        client.scenarios().stream().map(seen::test),
-        Stream.of(
-            DynamicTest.dynamicTest("mixed", () -> assertEquals(List.of(), seen.of("mixed"))),
-            DynamicTest.dynamicTest("mixed: the answer", () -> checkAnswer(keel))));
+    var tests = new ArrayList<>(client.scenarios().stream().map(seen::test).toList());
+    for (String each : withoutRecords()) {
+      tests.add(DynamicTest.dynamicTest(each, () -> assertEquals(List.of(), seen.of(each))));
+    }
+    tests.add(DynamicTest.dynamicTest("mixed: the answer", () -> checkAnswer(keel)));
+    return tests.stream();
+  }
+
+  private List<String> withoutRecords() {
+    var scenarios = new ArrayList<>(List.of("mixed", "late"));
+    if (client != ScenarioClient.JAVA_4_5) {
+      scenarios.add("late-lite");
+    }
+    if (environment.containsKey("ACCESS_KEY")) {
+      scenarios.add("denied");
+    }
+    return scenarios;
   }
 
   private void ask(KeelClient keel) {

@@ -19,7 +19,7 @@ enum ScenarioClient {
   private static final String ALL = "sync delay transaction tag push orderly broadcast retry";
   private static final String SINCE_4_5 =
       ALL + " async batch twice receipt errors compressed sql start rebalance pull forward suspend";
-  private static final String SINCE_4_9 = SINCE_4_5 + " lite-pull assign request";
+  private static final String SINCE_4_9 = SINCE_4_5 + " lite-pull assign seek request";
 
   private static final Map<ScenarioClient, List<String>> BUILT = new HashMap<>();
 

@@ -95,7 +95,7 @@ final class ScenarioRunner {
     var served = new CompletableFuture<Void>();
     served.thenRun(() -> answers.println(words[1]));
     try {
-      serve(run.servers(), words[2], run.topic(words[1]), () -> served.complete(null));
+      serve(run, words[2], run.topic(words[1]), () -> served.complete(null));
     } catch (Exception | AssertionError e) {
       output.add("FAIL " + words[1] + " " + words[2] + ": " + e);
     } finally {
@@ -103,8 +103,9 @@ final class ScenarioRunner {
     }
   }
 
-  private void serve(ScenarioServers servers, String request, String topic, Runnable answer)
+  private void serve(ScenarioRun run, String request, String topic, Runnable answer)
       throws Exception {
+    ScenarioServers servers = run.servers();
     switch (request) {
       case "begin-move" -> servers.beginMove(topic);
       case "end-move" -> servers.endMove(topic);
@@ -113,6 +114,9 @@ final class ScenarioRunner {
         servers.endMove(topic);
       }
       case "age" -> servers.age(topic);
+      case "deny", "allow" ->
+          ((KeelmqServers) servers)
+              .denyConsuming(run.environment().get("ACCESS_KEY"), topic, request.equals("deny"));
       case "committed" -> ScenarioServers.awaitThat("commits", () -> servers.isCommitted(topic));
       case "dead" ->
           ScenarioServers.awaitThat("a dead letter", () -> servers.hasMessages("%DLQ%" + topic));

@@ -18,6 +18,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.function.Consumer;
 import java.util.function.Predicate;
 import javax.crypto.Mac;
 import javax.crypto.spec.SecretKeySpec;
@@ -108,6 +109,7 @@ public final class RemotingTestClient implements AutoCloseable {
   private final Socket socket;
   private final DataInputStream in;
   private final List<Received> kept = new ArrayList<>();
+  private Consumer<Received> onRequest = request -> {};
   private String accessKey = "";
   private String secret = "";
   private byte language;
@@ -142,6 +144,11 @@ public final class RemotingTestClient implements AutoCloseable {
   public void asOldCpp() {
     language = 1;
     version = 63;
+  }
+
+  /** The listener gets each request of the server when it is read, and may answer it. */
+  public void onRequest(Consumer<Received> listener) {
+    onRequest = listener;
   }
 
   public Received call(int code, Map<String, String> fields) {
@@ -206,6 +213,9 @@ public final class RemotingTestClient implements AutoCloseable {
     for (int i = 0; ; i++) {
       if (i == kept.size()) {
         kept.add(read());
+        if ((kept.get(i).flag & RESPONSE) == 0) {
+          onRequest.accept(kept.get(i));
+        }
       }
       if (wanted.test(kept.get(i))) {
         return kept.remove(i);
