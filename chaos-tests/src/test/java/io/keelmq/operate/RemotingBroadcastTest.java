@@ -268,7 +268,8 @@ class RemotingBroadcastTest {
     return await()
         .atMost(DEADLINE)
         .pollInSameThread()
-        .until(() -> client.call(code.number(), fields, body), it -> !TRANSIENT.contains(it.code()));
+        .until(
+            () -> client.call(code.number(), fields, body), it -> !TRANSIENT.contains(it.code()));
   }
 
   private long questions(RequestCode code) {
@@ -300,7 +301,8 @@ class RemotingBroadcastTest {
     } else {
       for (int id = 0; id < 2; id++) {
         long offset = offsets.getOrDefault(id, -1L);
-        table.put(queue(id), Map.of("commitOffset", isCpp ? Long.toUnsignedString(offset) : offset));
+        table.put(
+            queue(id), Map.of("commitOffset", isCpp ? Long.toUnsignedString(offset) : offset));
       }
     }
     return new RemotingJson().put("properties", properties).put("mqTable", table);

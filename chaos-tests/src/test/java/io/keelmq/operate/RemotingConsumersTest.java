@@ -796,31 +796,6 @@ class RemotingConsumersTest {
     }
   }
 
-  @ParameterizedTest
-  @ValueSource(booleans = {false, true})
-  void aBroadcastConsumerGetsAllOfAnAddedQueue(boolean restarted) throws IOException {
-    String topic = topic(false, "a");
-    try (var reader = new Reader(0, topic).joined("BROADCASTING")) {
-      if (!restarted) {
-        reader.ask(GET_END_OFFSET, reader.fields());
-      }
-      assertNext(
-          restarted ? ResponseCode.NOTHING_NEW : ResponseCode.NOTHING_MATCHED,
-          1,
-          reader.ask(PULL, reader.pull(1)));
-      CommandRun.at(
-              cluster.endpoints(), "topic", "alter", topic, "--queues", "2", "--timeout", "60s")
-          .succeeded();
-      Map<String, String> added = reader.fields("queueId", "1");
-      await().atMost(DEADLINE).until(() -> reader.ask(GET_END_OFFSET, added).code() == 0);
-      reader.produce("new", "queueId", "1");
-
-      long end = Long.parseLong(reader.ask(GET_END_OFFSET, added).field("offset"));
-      assertNext(
-          ResponseCode.NOTHING_MATCHED, 0, reader.ask(PULL, reader.pull(end, "queueId", "1")));
-    }
-  }
-
   @Test
   void anOffsetOfAnEarlierTopicSkipsNothing() throws IOException {
     String topic = topic(false, "a", "b");

@@ -4,10 +4,10 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.keelmq.access.Need;
 import io.keelmq.bench.access.SecureSetup;
-import io.keelmq.v1.AccessRule.Action;
 import io.keelmq.client.Admin;
 import io.keelmq.local.LocalCluster;
 import io.keelmq.local.Node;
+import io.keelmq.v1.AccessRule.Action;
 import io.keelmq.v1.Deduplication;
 import io.keelmq.v1.QueueProgress;
 import io.keelmq.v1.QueueState;

@@ -66,7 +66,7 @@ public final class RemotingJson {
   }
 
   /** For a member that some clients write as a text, and others as a number. */
-  Optional<String> findScalar(String name) {
+  public Optional<String> findScalar(String name) {
     return members.get(name) instanceof Number number
         ? Optional.of(number.toString())
         : findText(name);

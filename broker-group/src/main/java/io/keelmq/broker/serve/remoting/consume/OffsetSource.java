@@ -29,7 +29,6 @@ final class OffsetSource {
 
   private Stored stored = Stored.NOT_ASKED;
   private Optional<Lookup> lastLookup = Optional.empty();
-  private OptionalLong startMillis = OptionalLong.empty();
 
   /** Whether the pulls follow on from a fallback that {@link Starts} has checked. */
   private boolean checked;
@@ -86,9 +85,6 @@ final class OffsetSource {
    * @param lookup the connection's last one in this queue
    */
   boolean pulled(Pulls.Query query, Optional<Lookup> lookup) {
-    if (startMillis.isEmpty()) {
-      startMillis = OptionalLong.of(lookup.map(Lookup::askedMillis).orElse(0L));
-    }
     checked &= query.offset() == nextOffset && lookup.equals(lastLookup);
     lastLookup = lookup;
     boolean wasLookedUp = lookup.filter(it -> it.offset() == query.offset()).isPresent();
@@ -101,7 +97,6 @@ final class OffsetSource {
                   stored == Stored.MISSING
                       && lookup.filter(Lookup::checksSeek).isEmpty()
                       && (wasLookedUp || chosenElsewhere.equals(OptionalLong.of(query.offset())));
-              case BROADCAST -> wasLookedUp && stored != Stored.KNOWN;
               case OTHER -> false;
             };
     if (!isFallback) {
@@ -117,13 +112,5 @@ final class OffsetSource {
 
   void answered(long next) {
     nextOffset = next;
-  }
-
-  /**
-   * When a broadcast consumer has started in this queue: 0 if it has brought its offset along.
-   * Empty before its first pull.
-   */
-  OptionalLong startMillis() {
-    return startMillis;
   }
 }

@@ -93,19 +93,15 @@ final class Pull {
   /** For an offset that is a fallback. */
   CompletableFuture<Answer> startChecked(FilterText itsFilter) {
     filter = itsFilter;
-    return starts
-        .find(request.connection(), session, query)
-        .map(start -> start.thenComposeAsync(this::goOnAt, loop))
-        .orElseGet(() -> heldBack(() -> startChecked(itsFilter)));
+    return starts.find(request.connection(), session, query).thenComposeAsync(this::goOnAt, loop);
   }
 
-  /** A broadcast consumer stores its start only when it gets an answer, so it gets one at once. */
   private CompletableFuture<Answer> goOnAt(long start) {
     session.source.checked();
     if (query.reader() == Pulls.Reader.MEMBER_IN_DOUBT) {
       session.movedBack(start);
     }
-    if (start == query.offset() && query.tracked()) {
+    if (start == query.offset()) {
       return start(filter);
     }
     chain = queues.chain(at);
@@ -207,16 +203,12 @@ final class Pull {
   }
 
   private CompletableFuture<Answer> heldBack() {
-    return heldBack(this::attempt);
-  }
-
-  private CompletableFuture<Answer> heldBack(Supplier<CompletableFuture<Answer>> next) {
     return isOverdue()
         ? CompletableFuture.completedFuture(
             Answer.of(
                 ResponseCode.FLOW_CONTROL,
                 "the pull was held back by a quota, by unread responses or by the broker's load"))
-        : after(HELD_BACK_PAUSE_MILLIS, changed -> {}, next);
+        : after(HELD_BACK_PAUSE_MILLIS, changed -> {}, this::attempt);
   }
 
   private CompletableFuture<Answer> decide(ServerContext home, Pulled pulled) {

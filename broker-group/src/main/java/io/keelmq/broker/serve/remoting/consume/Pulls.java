@@ -28,7 +28,7 @@ final class Pulls {
 
   private static final int HAS_COMMIT = 1;
   private static final int MAY_WAIT = 2;
-  private static final int HAS_FILTER = 4;
+  static final int HAS_FILTER = 4;
   private static final int CLASS_FILTER = 8;
   private static final int LITE = 16;
 
@@ -41,9 +41,7 @@ final class Pulls {
     MEMBER_WITHOUT_OFFSET,
     /** See {@link OffsetSource#isInDoubt}. */
     MEMBER_IN_DOUBT,
-    /** A push consumer that reads all queues, and keeps its offsets itself. */
-    BROADCAST,
-    /** A tool, or a pull consumer in broadcast mode. */
+    /** A tool, or a broadcast consumer. */
     OTHER
   }
 
@@ -61,7 +59,7 @@ final class Pulls {
       int maxBytes,
       long waitMillis) {
     boolean tracked() {
-      return reader != Reader.BROADCAST && reader != Reader.OTHER;
+      return reader != Reader.OTHER;
     }
   }
 
@@ -70,6 +68,7 @@ final class Pulls {
   private final Offsets offsets;
   private final Resets resets;
   private final Starts starts;
+  private final Broadcasts broadcasts;
   private final ClientDirectory members;
   private final AtomicInteger open = new AtomicInteger();
 
@@ -85,13 +84,18 @@ final class Pulls {
     this.offsets = offsets;
     this.resets = resets;
     this.starts = starts;
+    this.broadcasts = new Broadcasts(starts.bounds(), members);
     this.members = members;
   }
 
   CompletionStage<Answer> pull(Request request) {
-    Connection connection = request.connection();
     int flags = request.smallNumber("sysFlag", 0);
     Query query = query(request, flags);
+    return broadcasts.check(request, query, () -> serve(request, query, flags));
+  }
+
+  private CompletionStage<Answer> serve(Request request, Query query, int flags) {
+    Connection connection = request.connection();
     ConsumedQueue at = query.at();
     Sessions sessions = Sessions.of(connection);
     QueueSession session = sessions.at(at);
@@ -168,7 +172,7 @@ final class Pulls {
     Optional<Member> broadcast =
         members.member(request.connection(), at.group()).filter(Member::broadcast);
     if (broadcast.isPresent() || ConsumedQueue.isOfTools(request)) {
-      return broadcast.filter(Member::isPush).isPresent() ? Reader.BROADCAST : Reader.OTHER;
+      return Reader.OTHER;
     }
     long commitOffset = request.number("commitOffset", 0);
     if (commitOffset > 0

@@ -24,6 +24,10 @@ final class QueueSession {
 
   final ConsumedQueue at;
   final OffsetSource source = new OffsetSource();
+  BroadcastStart.Place broadcast = new BroadcastStart.Place();
+
+  /** Whether the client has asked for its group's offset, which no broadcast consumer does. */
+  boolean askedForOffset;
 
   /** The group's position when the client took the queue, or brought it to this connection. */
   private Optional<ChainPosition> position = Optional.empty();

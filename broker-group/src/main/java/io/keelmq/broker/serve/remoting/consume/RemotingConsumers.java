@@ -58,7 +58,11 @@ public final class RemotingConsumers implements Function<GrpcServers.Shared, Grp
     // Some consumers send failed messages to the IP address that a pull gave them.
     context.options().stableAddress().ifPresent(context.port().hostNames()::keep);
     context.routes().onChange(queues::layoutsChanged);
-    members.onUnregister((connection, group, member) -> locks.left(connection, group));
+    members.onUnregister(
+        (connection, group, member) -> {
+          locks.left(connection, group);
+          Sessions.of(connection).left(group);
+        });
   }
 
   public void addTo(Handlers handlers) {

@@ -1,5 +1,6 @@
 package io.keelmq.broker.serve.remoting.consume;
 
+import io.keelmq.broker.serve.remoting.members.Member;
 import io.keelmq.remoting.Connection;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
@@ -9,12 +10,20 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
 
 /** The queues and the open pulls of one connection. Owned by its loop. */
 final class Sessions {
 
   /** Beyond it, the queue that was used least recently is forgotten. */
   private static final int MAX_QUEUES = 8_192;
+
+  /** For each queue. Several consumers of a process can share a connection. */
+  private static final int MAX_LOOKUPS = 8;
+
+  /** Of the groups whose first subscriptions are kept. */
+  private static final int MAX_GROUPS = 16;
 
   final Set<Pull> pulls = new LinkedHashSet<>();
 
@@ -29,10 +38,17 @@ final class Sessions {
   private record Queue(String topic, int id) {}
 
   /** Requests for the end of a queue, or for an offset by time, name no consumer group. */
-  private final Map<Queue, OffsetSource.Lookup> lookups = new LinkedHashMap<>(16, 0.75f, true);
+  private final Map<Queue, List<OffsetSource.Lookup>> lookups =
+      new LinkedHashMap<>(16, 0.75f, true);
 
   /** The queues whose first offset was the last thing that the connection asked about them. */
   private final Map<Queue, Boolean> askedFirst = new LinkedHashMap<>();
+
+  /** By group and topic, each with queue 0. */
+  private final Map<ConsumedQueue, BroadcastStart> broadcasts =
+      new LinkedHashMap<>(16, 0.75f, true);
+
+  private final Map<String, Set<String>> firstTopics = new LinkedHashMap<>();
 
   static Sessions of(Connection connection) {
     return connection.attachment(
@@ -58,18 +74,56 @@ final class Sessions {
   /** The client asks for its group's offset, so the next lookup checks no seek. */
   void askedOffset(ConsumedQueue at) {
     askedFirst.remove(new Queue(at.topic(), at.queue()));
+    at(at).askedForOffset = true;
     at(at).source.asked();
   }
 
   void lookedUp(String topic, int id, long offset, long askedMillis) {
     var queue = new Queue(topic, id);
+    var lookup = new OffsetSource.Lookup(offset, askedMillis, askedFirst.remove(queue) != null);
     lookups.put(
-        queue, new OffsetSource.Lookup(offset, askedMillis, askedFirst.remove(queue) != null));
+        queue, Stream.concat(Stream.of(lookup), latestFirst(queue)).limit(MAX_LOOKUPS).toList());
     trim(lookups);
   }
 
   Optional<OffsetSource.Lookup> lastLookup(ConsumedQueue at) {
-    return Optional.ofNullable(lookups.get(new Queue(at.topic(), at.queue())));
+    return Optional.ofNullable(lookups.get(new Queue(at.topic(), at.queue())))
+        .map(all -> all.get(0));
+  }
+
+  /** The latest one that has found this offset. */
+  Optional<OffsetSource.Lookup> lookupOf(ConsumedQueue at, long offset) {
+    return latestFirst(new Queue(at.topic(), at.queue()))
+        .filter(lookup -> lookup.offset() == offset)
+        .findFirst();
+  }
+
+  private Stream<OffsetSource.Lookup> latestFirst(Queue queue) {
+    return lookups.getOrDefault(queue, List.of()).stream();
+  }
+
+  BroadcastStart broadcastStart(ConsumedQueue at, Supplier<BroadcastStart> create) {
+    BroadcastStart start =
+        broadcasts.computeIfAbsent(
+            new ConsumedQueue(at.group(), at.topic(), 0), first -> create.get());
+    trim(broadcasts);
+    return start;
+  }
+
+  /** The topics that a member had at the first call for its group. */
+  Set<String> firstTopics(String group, Member member) {
+    Set<String> topics = Set.copyOf(member.subscriptions().keySet());
+    if (firstTopics.size() < MAX_GROUPS) {
+      firstTopics.putIfAbsent(group, topics);
+    }
+    return firstTopics.getOrDefault(group, topics);
+  }
+
+  /** A later consumer of this group on the connection has its own start. */
+  void left(String group) {
+    firstTopics.remove(group);
+    broadcasts.keySet().removeIf(at -> at.group().equals(group));
+    ofGroup(group).forEach(session -> session.broadcast = new BroadcastStart.Place());
   }
 
   private static void trim(Map<?, ?> byUse) {

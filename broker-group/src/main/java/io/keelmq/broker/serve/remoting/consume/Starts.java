@@ -7,7 +7,6 @@ import io.keelmq.broker.state.model.Command;
 import io.keelmq.remoting.Connection;
 import io.keelmq.route.QueueChain;
 import java.util.ArrayList;
-import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
 /**
@@ -22,21 +21,11 @@ record Starts(
     QueueBounds bounds,
     Offsets offsets) {
 
-  /** Empty while a broadcast consumer has not pulled queue 0, which shows when it has started. */
-  Optional<CompletableFuture<Long>> find(
-      Connection connection, QueueSession session, Pulls.Query query) {
-    ConsumedQueue at = query.at();
-    if (query.tracked()) {
-      return Optional.of(
-          queues
-              .position(at, true)
-              .thenComposeAsync(
-                  position -> ofMember(connection, session, position, query), connection.loop()));
-    }
-    QueueSession first = Sessions.of(connection).at(new ConsumedQueue(at.group(), at.topic(), 0));
-    return first.source.startMillis().stream()
-        .mapToObj(millis -> notAfter(at, millis, query.offset()))
-        .findFirst();
+  CompletableFuture<Long> find(Connection connection, QueueSession session, Pulls.Query query) {
+    return queues
+        .position(query.at(), true)
+        .thenComposeAsync(
+            position -> ofMember(connection, session, position, query), connection.loop());
   }
 
   /**
