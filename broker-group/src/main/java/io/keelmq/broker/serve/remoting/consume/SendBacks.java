@@ -1,5 +1,7 @@
 package io.keelmq.broker.serve.remoting.consume;
 
+import io.keelmq.v1.ClientRefusal.Cause;
+import java.util.concurrent.atomic.AtomicBoolean;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.keelmq.access.Need;
@@ -49,6 +51,8 @@ record SendBacks(
 
   /** The delay level of a message's first retry, unless the consumer chooses one. */
   private static final int FIRST_LEVEL = 3;
+
+private static final String DELETED = " is not stored: retention or an operator has deleted it";
 
   /** What a consumer wants for its failed message. It outlives the request, and has no body. */
   private record Wish(
@@ -100,11 +104,8 @@ record SendBacks(
 
   /** A caller without the right holds up the commits of its group only while it is connected. */
   private CompletableFuture<Boolean> owe(Wish wish, MessageAddress address, Connection connection) {
-    return owed.attempt(
-        wish.group(),
-        address,
-        next ->
-            store(wish, next)
+    var isRepeat = new AtomicBoolean();
+return owed.attempt(wish.group(), address, next -> (isRepeat.getAndSet(true) ? repeat(wish, next) : store(wish, next))
                 .exceptionallyCompose(
                     failure ->
                         !connection.isWritable()
@@ -113,7 +114,17 @@ record SendBacks(
                             : CompletableFuture.failedFuture(failure)));
   }
 
-  /** Does not throw. The result is false if no message has the address. */
+  /** The broker's own repeat has no answer by which its refusal would be counted. */
+private CompletableFuture<Boolean> repeat(Wish wish, MessageAddress address) {
+ return store(wish, address).thenApply(isStored -> {
+  if (!isStored) {
+   wish.permit().ignored(Cause.RETRY_REFUSED, "", wish.group(), "a failed message of queue " + address.queue() + DELETED);
+  }
+  return isStored;
+ });
+}
+
+/** Does not throw. The result is false if no message has the address. */
   private CompletableFuture<Boolean> store(Wish wish, MessageAddress address) {
     return completedFuture(address)
         .thenCompose(same -> find(wish, address))
@@ -243,7 +254,6 @@ record SendBacks(
   private static RemotingException notFound(Request request) {
     return new RemotingException(
         ResponseCode.SYSTEM_ERROR,
-        "the message at offset=%d is not stored: retention or an operator has deleted it"
-            .formatted(request.number("offset")));
+        "the message at offset=" + request.number("offset") + DELETED);
   }
 }

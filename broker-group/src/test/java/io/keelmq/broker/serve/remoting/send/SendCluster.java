@@ -1,5 +1,6 @@
 package io.keelmq.broker.serve.remoting.send;
 
+import io.keelmq.v1.ClientRefusal;
 import com.google.protobuf.ByteString;
 import io.grpc.Grpc;
 import io.grpc.InsecureChannelCredentials;
@@ -76,7 +77,8 @@ final class SendCluster {
   private final MemoryBudget memory = MemoryBudget.standard();
   private final List<GrpcServers> servers = new ArrayList<>();
   private final List<RemotingSends> sends = new ArrayList<>();
-  private final List<Integer> ports = FreePorts.take(NODES);
+  private final List<EdgeSecurity> securities = new ArrayList<>();
+private final List<Integer> ports = FreePorts.take(NODES);
   private final List<RemotingTestClient> clients = new ArrayList<>();
   private final ManagedChannel sdkChannel =
       Grpc.newChannelBuilder("127.0.0.1:" + ports.get(1), InsecureChannelCredentials.create())
@@ -113,6 +115,7 @@ final class SendCluster {
   private void start(int node, KnownRoutes routes, String deduplicate) throws IOException {
     var address = new HostPort("127.0.0.1", ports.get(node));
     EdgeSecurity security = EdgeSecurity.none();
+securities.add(security);
     var server = new GrpcServers("g0", address, security, memory, () -> 1);
     server.port().setDeadlineSlack(ApiCluster.SLACK);
     var context =
@@ -188,7 +191,11 @@ final class SendCluster {
     CompletableFuture.runAsync(() -> {}, connection.loop()).join();
   }
 
-  long inflatedBytes() {
+  List<ClientRefusal> refusals(int node) {
+return securities.get(node).refusals().recent();
+}
+
+long inflatedBytes() {
     return memory.share(MemoryUse.BATCHES).usedBytes();
   }
 
