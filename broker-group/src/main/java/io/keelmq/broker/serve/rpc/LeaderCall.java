@@ -36,6 +36,9 @@ import org.slf4j.LoggerFactory;
  */
 public final class LeaderCall<Q, R> {
 
+  /** Part of the text of an unknown outcome. */
+  public static final String SAFE_TO_REPEAT = "repeating it with the same id is safe: ";
+
   /** The outcome of one attempt. */
   public sealed interface Answer<R> {
     /** The response for the caller. */
@@ -386,7 +389,7 @@ public final class LeaderCall<Q, R> {
         Code.OUTCOME_UNKNOWN,
         "it may have been applied; "
             + (repeatable
-                ? "repeating it with the same id is safe: "
+                ? SAFE_TO_REPEAT
                 : "check the result before repeating it: ")
             + lastWhy.message());
   }
