@@ -43,7 +43,7 @@ record ChainProgress(String topic, QueueChain chain, long consumerOffset, long l
                 .collect(
                     Collectors.toMap(
                         QueueProgress::getQueue,
-                        link -> QueuePosition.of(link).consumerOffset(),
+                        QueuePosition::consumerOffsetOf,
                         Math::min))),
         links.stream().mapToLong(QueuePosition::lagOf).sum(),
         links.stream().mapToLong(QueueProgress::getLeased).sum());

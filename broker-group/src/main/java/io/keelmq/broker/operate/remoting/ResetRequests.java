@@ -45,7 +45,7 @@ record ResetRequests(ToolCluster cluster) {
     }
     var result = new TreeMap<>(targets);
     for (QueueProgress at : cluster.existingGroup(group).getQueuesList()) {
-      long next = QueuePosition.of(at).consumerOffset();
+      long next = QueuePosition.consumerOffsetOf(at);
       // Without force, a group only moves back.
       if (!forced
           && at.getTopic().equals(topic)
@@ -67,7 +67,7 @@ record ResetRequests(ToolCluster cluster) {
     var offsets = new TreeMap<Integer, Long>();
     for (QueueProgress at : cluster.existingGroup(request.group("srcGroup")).getQueuesList()) {
       if (at.getTopic().equals(topic)) {
-        offsets.put(at.getQueue(), QueuePosition.of(at).consumerOffset());
+        offsets.put(at.getQueue(), QueuePosition.consumerOffsetOf(at));
       }
     }
     if (offsets.isEmpty()) {

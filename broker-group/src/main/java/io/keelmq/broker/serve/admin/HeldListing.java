@@ -151,7 +151,6 @@ public final class HeldListing {
     int end = run.position() + run.bytes();
     int from = RecordCut.skip(entry, run.position(), end, run.skip());
     int to = run.source().isPresent() ? RecordCut.skip(entry, from, end, run.count()) : end;
-    return TransactionChecks.records(held, entry)
-        .substring(from - run.position(), to - run.position());
+    return ByteString.copyFrom(entry.slice(from, to - from));
   }
 }

@@ -1,5 +1,6 @@
 package io.keelmq.broker.serve.publish;
 
+
 import com.google.protobuf.ByteString;
 import io.keelmq.broker.MessageLog;
 import io.keelmq.broker.Replica;
@@ -255,7 +256,7 @@ public final class TransactionChecks {
 
   private Optional<ByteString> records(long topicId, HeldRun held) {
     return entry(replica.state(), replica.log(), topicId, held)
-        .map(found -> records(found.held(), found.entry()));
+        .map(found -> ByteString.copyFrom(found.held().run().in(found.entry())));
   }
 
   /** A pending run with the log entry that contains it. */
@@ -277,8 +278,4 @@ public final class TransactionChecks {
                             log.entry(now.run().logIndex()).map(entry -> new Found(now, entry))));
   }
 
-  /** Returns the records of a pending run, as in {@code Run.records}. */
-  public static ByteString records(HeldRun held, ByteBuffer entry) {
-    return ByteString.copyFrom(entry.slice(held.run().position(), held.run().bytes()));
-  }
 }

@@ -45,7 +45,7 @@ public final class RecordSource {
   /** Returns all records of a run that a producer has sent. Empty as in {@link #entry}. */
   public Optional<ByteString> whole(StoredRun run) {
     return entry(run.logIndex())
-        .map(bytes -> ByteString.copyFrom(bytes.slice(run.position(), run.bytes())));
+        .map(bytes -> ByteString.copyFrom(run.in(bytes)));
   }
 
   /**

@@ -1,5 +1,6 @@
 package io.keelmq.broker.state.model;
 
+import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -39,7 +40,10 @@ public final class StateRecords {
       return new BodyAddress(logIndex, position);
     }
 
-    /** Some of the messages, for a row of another queue that points to their bytes. */
+    /** The bytes of the run in the entry that contains it. */
+public ByteBuffer in(ByteBuffer entry) { return entry.slice(position, bytes); }
+
+/** Some of the messages, for a row of another queue that points to their bytes. */
     public StoredRun part(long first, int messages, Source from) {
       return new StoredRun(
           first,

@@ -7,8 +7,8 @@ import org.junit.jupiter.api.Test;
 
 class QueuePositionTest {
 
-  private static QueuePosition of(long committed, long cursor, long lag, long expired) {
-    return QueuePosition.of(
+  private static long of(long committed, long cursor, long lag, long expired) {
+    return QueuePosition.consumerOffsetOf(
         QueueProgress.newBuilder()
             .setCommittedOffset(committed)
             .setCursorOffset(cursor)
@@ -20,17 +20,17 @@ class QueuePositionTest {
 
   @Test
   void showsAnOffsetGroupAtItsOffsetOrTheOldestMessage() {
-    assertEquals(new QueuePosition(40, 100), of(40, 0, 60, 0));
-    assertEquals(new QueuePosition(70, 100), of(40, 0, 30, 30));
+    assertEquals(40, of(40, 0, 60, 0));
+    assertEquals(70, of(40, 0, 30, 30));
   }
 
   @Test
   void neverPassesAnOpenMessageOfALeaseGroup() {
-    assertEquals(new QueuePosition(5, 16), of(5, 90, 11, 0));
+    assertEquals(5, of(5, 90, 11, 0));
   }
 
   @Test
   void showsALeaseGroupWithoutLagAtTheEnd() {
-    assertEquals(new QueuePosition(100, 100), of(5, 100, 0, 0));
+    assertEquals(100, of(5, 100, 0, 0));
   }
 }

@@ -1,5 +1,6 @@
 package io.keelmq.client.definitions;
 
+import io.keelmq.common.DeduplicationWord;
 import io.keelmq.client.Admin;
 import io.keelmq.client.Inspector;
 import io.keelmq.client.KeelException;
@@ -86,7 +87,7 @@ record Topics(Admin admin, Inspector inspector) implements Kind<Topic> {
         .ifPresent(
             when ->
                 topic.setDeduplication(
-                    Deduplication.valueOf("DEDUPLICATION_" + when.toUpperCase(Locale.ROOT))));
+                    DeduplicationWord.parse(when)));
     return topic.build();
   }
 
@@ -104,7 +105,7 @@ record Topics(Admin admin, Inspector inspector) implements Kind<Topic> {
         "retention_bytes",
         topic.getRetentionBytes() == 0 ? "unlimited" : Sizes.exact(topic.getRetentionBytes()));
     fields.put("queue_choice", topic.getBrokerChoosesQueue() ? "broker" : "client");
-    fields.put("deduplicate", deduplication(topic));
+    fields.put("deduplicate", DeduplicationWord.of(topic));
     return fields;
   }
 
@@ -183,9 +184,7 @@ record Topics(Admin admin, Inspector inspector) implements Kind<Topic> {
     return limit != 0 && (current == 0 || limit < current);
   }
 
-  private static String deduplication(Topic topic) {
-    return topic.getDeduplication().name().replace("DEDUPLICATION_", "").toLowerCase(Locale.ROOT);
-  }
+  
 
   private static String type(Topic topic) {
     return topic.getType().name().toLowerCase(Locale.ROOT);

@@ -1,5 +1,6 @@
 package io.keelmq.client.cli.topics;
 
+import io.keelmq.common.DeduplicationWord;
 import io.keelmq.client.cli.base.CliCommand;
 import io.keelmq.client.cli.base.CliError;
 import io.keelmq.client.cli.base.Confirmation;
@@ -199,7 +200,7 @@ public final class TopicCommand extends ParentCommand {
               out()
                   .line(
                       "Deduplication of Remoting sends is "
-                          + deduplication(description.getTopic())
+                          + DeduplicationWord.of(description.getTopic())
                           + ".");
             }
             out().line("");
@@ -399,7 +400,7 @@ public final class TopicCommand extends ParentCommand {
         .put("retention_bytes", topic.getRetentionBytes())
         .put("open_queues", TopicLayout.openQueues(topic))
         .put("broker_chooses_queue", topic.getBrokerChoosesQueue())
-        .put("deduplicate", deduplication(topic));
+        .put("deduplicate", DeduplicationWord.of(topic));
   }
 
   private static Json toJson(TopicDescription description) {
@@ -430,9 +431,7 @@ public final class TopicCommand extends ParentCommand {
     return spread.getVersion() == 0 || spread.getHeadsList().contains(queue);
   }
 
-  private static String deduplication(Topic topic) {
-    return topic.getDeduplication().name().replace("DEDUPLICATION_", "").toLowerCase(Locale.ROOT);
-  }
+  
 
   private static String type(Topic topic) {
     return topic.getType().name().toLowerCase(Locale.ROOT);
