@@ -1,5 +1,8 @@
 package io.keelmq.broker.serve.catalogue;
 
+import java.util.ArrayList;
+import io.keelmq.route.TopicLayout;
+import io.keelmq.route.QueueChains;
 import io.keelmq.broker.serve.rpc.LeaderCall.Answer;
 import io.keelmq.broker.serve.rpc.RpcError;
 import io.keelmq.broker.serve.rpc.ServerContext;
@@ -118,8 +121,16 @@ record BrokerGroupRemoval(
     if (!moving.isEmpty()) {
       return about(moving, "queues of topic %s move to other groups");
     }
-    return force ? List.of() : NeededMessages.in(name, uses);
-  }
+    return force ? List.of() : needs(uses); }
+
+private List<String> needs(Map<String, List<TopicUse>> uses) {
+ var reasons = new ArrayList<>(NeededMessages.in(name, uses));
+ for (TopicUse use : uses.get(name)) {
+  QueueChains chains = first.groups().topic(use.getTopic()).map(TopicLayout::chains).orElse(QueueChains.NONE);
+  reasons.addAll(NeededMessages.byReaders(use, chains, first.port().clients().pulling()));
+ }
+ return reasons;
+}
 
   private static List<String> about(List<Topic> topics, String sentence) {
     return topics.stream().map(topic -> sentence.formatted(topic.name())).toList();
@@ -138,7 +149,7 @@ record BrokerGroupRemoval(
             answers -> {
               var uses = new HashMap<String, List<TopicUse>>();
               answers.forEach((group, answer) -> uses.put(group, answer.getTopicsList()));
-              first.call(() -> then.accept(uses), this::notDone);
+              first.port().clients().pulling().whenKnown(() -> first.call(() -> then.accept(uses), this::notDone));
             });
   }
 

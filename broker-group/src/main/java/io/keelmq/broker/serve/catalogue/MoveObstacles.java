@@ -1,5 +1,6 @@
 package io.keelmq.broker.serve.catalogue;
 
+import io.keelmq.broker.serve.rpc.PullingMembers.Reader;
 import io.keelmq.broker.serve.rpc.LeaderCall.Answer;
 import io.keelmq.broker.serve.rpc.LeaderCall.AtLeader;
 import io.keelmq.broker.serve.rpc.RpcError;
@@ -30,13 +31,13 @@ record MoveObstacles(ServerContext first) {
 
   /** Why the queues of a topic must not move; empty if they may. */
   Optional<RpcError> ofTopic(String topic) {
-    List<String> readers =
+    List<Reader> readers =
         keepsQueueIds() ? List.of() : first.port().clients().pulling().withOwnOffsets(topic);
     if (readers.isEmpty()) {
       return Optional.empty();
     }
     String named =
-        String.join(", ", readers.stream().limit(MAX_NAMED).toList())
+        String.join(", ", readers.stream().limit(MAX_NAMED).map(Reader::name).toList())
             + (readers.size() > MAX_NAMED
                 ? " and %d more".formatted(readers.size() - MAX_NAMED)
                 : "");

@@ -1,5 +1,7 @@
 package io.keelmq.broker.serve.catalogue;
 
+import io.keelmq.route.QueueChains;
+import io.keelmq.broker.serve.rpc.PullingMembers;
 import io.keelmq.broker.state.machine.StateView;
 import io.keelmq.broker.state.model.ConsumptionKind;
 import io.keelmq.broker.state.model.StateRecords.ConsumerGroup;
@@ -18,7 +20,7 @@ import java.util.stream.Collectors;
 
 /**
  * Finds the messages that keep a broker group in the cluster. A message is needed until retention
- * deletes it, or until its topic has consumer groups and all of them have consumed it. Stateless.
+ * deletes it, or until its topic has consumer groups and all of them have consumed it. Connected Remoting consumers with their own offsets must have pulled it too. Stateless.
  */
 final class NeededMessages {
 
@@ -29,18 +31,18 @@ final class NeededMessages {
    * this reads in the order in which messages travel: pending, in a queue, dead letter.
    */
   static List<TopicUse> use(StateView state) {
-    var consumers = new HashMap<Long, List<Reading>>();
-    for (ConsumerGroup group : state.consumerGroups()) {
-      state.progress(group.name()).stream()
-          .collect(
-              Collectors.groupingBy(
-                  Progress::topicId, Collectors.toMap(Progress::queue, Progress::committedOffset)))
-          .forEach(
-              (topicId, offsets) ->
-                  consumers
-                      .computeIfAbsent(topicId, any -> new ArrayList<>())
-                      .add(new Reading(group, offsets)));
-    }
+var consumers = new HashMap<Long, List<Reading>>();
+for (ConsumerGroup group : state.consumerGroups()) {
+ Map<Long, Map<Integer, Long>> offsets = state.progress(group.name()).stream().collect(Collectors.groupingBy(Progress::topicId, Collectors.toMap(Progress::queue, Progress::committedOffset)));
+ var topicIds = new TreeSet<>(offsets.keySet());
+ if (group.kind() == ConsumptionKind.OFFSET) {
+  // A group that has started without a commit may keep its offsets elsewhere.
+  state.topicsOf(group.id()).forEach(topic -> topicIds.add(topic.id()));
+ }
+ for (long topicId : topicIds) {
+  consumers.computeIfAbsent(topicId, any -> new ArrayList<>()).add(new Reading(group, offsets.getOrDefault(topicId, Map.of())));
+ }
+}
     var all = new ArrayList<TopicUse>();
     for (boolean inCatalogue : List.of(true, false)) {
       for (Topic topic : state.topics()) {
@@ -61,6 +63,7 @@ final class NeededMessages {
     for (int queue : queues) {
       QueueBounds bounds = state.bounds(topic.id(), queue);
       use.setMessages(use.getMessages() + bounds.endOffset() - bounds.firstOffset());
+if (bounds.firstOffset() < bounds.endOffset()) { use.putEndOffsets(queue, bounds.endOffset()); }
     }
     for (Reading reading : consumers) {
       use.putConsumed(
@@ -107,7 +110,15 @@ final class NeededMessages {
     return reasons;
   }
 
-  /** A consumer group of a topic, with its committed offsets by queue. */
+  /** The same for the readers of one topic whose progress no commit shows. */
+static List<String> byReaders(TopicUse use, QueueChains chains, PullingMembers members) {
+ if (use.getMessages() == 0) { return List.of(); }
+ return members.withOwnOffsets(use.getTopic()).stream()
+  .filter(reader -> use.getEndOffsetsMap().entrySet().stream().anyMatch(end -> reader.isBefore(chains.idOf(end.getKey()), chains.offsetOf(end.getKey(), end.getValue()))))
+  .map(reader -> "consumer %s has not read topic %s".formatted(reader.name(), use.getTopic())).toList();
+}
+
+/** A consumer group of a topic, with its committed offsets by queue. */
   private record Reading(ConsumerGroup group, Map<Integer, Long> offsets) {
 
     boolean hasConsumed(StateView state, long topicId, int queue) {

@@ -1,5 +1,6 @@
 package io.keelmq.broker.serve.rpc;
 
+import java.util.Map;
 import io.keelmq.v1.Backlog;
 import io.keelmq.v1.GroupMember;
 import io.keelmq.v1.Problem;
@@ -11,7 +12,20 @@ import java.util.List;
  */
 public interface PullingMembers {
 
-  /** For a port without that protocol. */
+  /**
+ * A member that broadcasts or assigns its queues, in one topic.
+ *
+ * @param name its client id and group, for operators
+ * @param offsets of its recent pulls, by the id that clients see
+ */
+record Reader(String name, boolean readsAllQueues, Map<Integer, Long> offsets) {
+ /** A client does not pull while its buffer is full, so a missing pull shows no progress. */
+ public boolean isBefore(int queueId, long offset) {
+  return offsets.containsKey(queueId) ? offsets.get(queueId) < offset : readsAllQueues;
+ }
+}
+
+/** For a port without that protocol. */
   PullingMembers NONE =
       new PullingMembers() {
         @Override
@@ -25,7 +39,7 @@ public interface PullingMembers {
         }
 
         @Override
-        public List<String> withOwnOffsets(String topic) {
+        public List<Reader> withOwnOffsets(String topic) {
           return List.of();
         }
 
@@ -46,8 +60,8 @@ public interface PullingMembers {
   /** By topic and client id. A member without a subscription has an empty topic. */
   List<GroupMember> of(String consumerGroup);
 
-  /** Describes the members that may read a topic, and broadcast or assign their queues. */
-  List<String> withOwnOffsets(String topic);
+  /** The members that may read a topic, and broadcast or assign their queues. */
+  List<Reader> withOwnOffsets(String topic);
 
   /** The members of each group at each topic, as backlogs without other figures. */
   List<Backlog> counts();

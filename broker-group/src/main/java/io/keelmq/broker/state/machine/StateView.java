@@ -236,7 +236,10 @@ public final class StateView {
     return progress;
   }
 
-  public QueueStart queueStart(String consumerGroup, long topicId, int queue) {
+  /** The topics to which a consumer group is subscribed. */
+public List<Topic> topicsOf(long groupId) { return Subscriptions.topics(tables, groupId); }
+
+public QueueStart queueStart(String consumerGroup, long topicId, int queue) {
     return consumerGroup(consumerGroup)
         .map(group -> QueueStarts.find(tables, new Subscription(topicId, group.id(), queue)))
         .orElse(QueueStart.NONE);

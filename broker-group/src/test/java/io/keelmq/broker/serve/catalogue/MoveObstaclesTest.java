@@ -22,16 +22,14 @@ import org.junit.jupiter.api.Test;
 
 /** At feature level 5, a broadcast consumer reads the topic t of g1. */
 class MoveObstaclesTest {
-  private static final String READER = "app@1 of group caches";
-
-  private final AtomicInteger questions = new AtomicInteger();
+private final OneReader reader = new OneReader();
   private TwoGroups groups;
 
   @BeforeEach
   void start() throws Exception {
     groups = new TwoGroups(5);
     groups.createTopic("t", "g1");
-    groups.cluster.context(0).port().clients().setPulling(new OneReader());
+    groups.cluster.context(0).port().clients().setPulling(reader);
   }
 
   @AfterEach
@@ -46,7 +44,7 @@ class MoveObstaclesTest {
 
     String text = refused(Code.PRECONDITION_FAILED, () -> aim("t", "g0"));
 
-    assertTrue(text.contains(READER) && text.contains("upgrade all brokers"), text);
+    assertTrue(text.contains(OneReader.NAME) && text.contains("upgrade all brokers"), text);
     assertEquals(
         text, refused(Code.PRECONDITION_FAILED, () -> groups.admin().drainBrokerGroup(drain)));
     assertEquals(
@@ -68,7 +66,7 @@ class MoveObstaclesTest {
   void aMoveThatWasAcceptedWaitsForTheLevel() {
     groups.first.apply(new Command.DrainBrokerGroup("g1", true));
 
-    eventually(() -> questions.get() > 1 || !isInSecondGroup("t"));
+    eventually(() -> reader.questions.get() > 1 || !isInSecondGroup("t"));
     assertTrue(isInSecondGroup("t"));
 
     groups.second.raised();
@@ -86,31 +84,4 @@ class MoveObstaclesTest {
     return groups.first.state().topic(topic).orElseThrow().spread().orElseThrow().hasHeadIn("g1");
   }
 
-  private final class OneReader implements PullingMembers {
-    @Override
-    public List<String> withOwnOffsets(String topic) {
-      questions.incrementAndGet();
-      return topic.equals("t") ? List.of(READER) : List.of();
-    }
-
-    @Override
-    public void whenKnown(Runnable task) {
-      task.run();
-    }
-
-    @Override
-    public List<GroupMember> of(String consumerGroup) {
-      return List.of();
-    }
-
-    @Override
-    public List<Backlog> counts() {
-      return List.of();
-    }
-
-    @Override
-    public List<Problem> problems() {
-      return List.of();
-    }
-  }
 }

@@ -1,5 +1,6 @@
 package io.keelmq.broker.serve.remoting.members;
 
+import io.keelmq.v1.ReportedConsumerOrBuilder;
 import io.keelmq.broker.state.model.FilterText;
 import io.keelmq.common.ResourceNames;
 import io.keelmq.v1.ReportedConnection;
@@ -34,7 +35,7 @@ record Presence(
   }
 
   /** Whether it broadcasts, or is not known to take its share of its group's queues. */
-  boolean hasOwnOffsets() {
+  static boolean hasOwnOffsets(ReportedConsumerOrBuilder consumer) {
     return consumer.getBroadcast() || !consumer.getRebalances();
   }
 

@@ -283,7 +283,7 @@ final class RosterLeader implements PullingMembers {
   }
 
   @Override
-  public List<String> withOwnOffsets(String topic) {
+  public List<Reader> withOwnOffsets(String topic) {
     return roster().map(all -> all.withOwnOffsets(topic)).orElse(List.of());
   }
 

@@ -1,5 +1,6 @@
 package io.keelmq.broker.serve.remoting.members;
 
+import io.keelmq.broker.serve.rpc.PullingMembers.Reader;
 import static io.keelmq.broker.serve.remoting.members.FakeBrokers.GROUP;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -451,10 +452,12 @@ class ClientRosterTest {
     var assigning = new Peer(cluster.two, "assigning", "127.0.0.2");
     assigning.type = "CONSUME_ACTIVELY";
     assigning.beat();
+assigning.session().queues.pulled(GROUP, "orders", 1, 7, cluster.nanos);
+cluster.pass(2);
 
     assertEquals(
-        List.of("assigning of group billing", "broadcasting of group billing"),
+        List.of(new Reader("assigning of group billing", false, Map.of(1, 7L)), new Reader("broadcasting of group billing", true, Map.of())),
         cluster.roster.withOwnOffsets("orders"));
-    assertEquals(List.of("assigning of group billing"), cluster.roster.withOwnOffsets("mails"));
+    assertEquals(List.of(new Reader("assigning of group billing", false, Map.of())), cluster.roster.withOwnOffsets("mails"));
   }
 }
