@@ -42,9 +42,7 @@ record ChainProgress(String topic, QueueChain chain, long consumerOffset, long l
             links.stream()
                 .collect(
                     Collectors.toMap(
-                        QueueProgress::getQueue,
-                        QueuePosition::consumerOffsetOf,
-                        Math::min))),
+                        QueueProgress::getQueue, QueuePosition::consumerOffsetOf, Math::min))),
         links.stream().mapToLong(QueuePosition::lagOf).sum(),
         links.stream().mapToLong(QueueProgress::getLeased).sum());
   }

@@ -1,8 +1,5 @@
 package io.keelmq.broker.serve.catalogue;
 
-import java.util.ArrayList;
-import io.keelmq.route.TopicLayout;
-import io.keelmq.route.QueueChains;
 import io.keelmq.broker.serve.rpc.LeaderCall.Answer;
 import io.keelmq.broker.serve.rpc.RpcError;
 import io.keelmq.broker.serve.rpc.ServerContext;
@@ -13,10 +10,13 @@ import io.keelmq.broker.state.model.RemovalStage;
 import io.keelmq.broker.state.model.Spread;
 import io.keelmq.broker.state.model.StateRecords.BrokerGroups;
 import io.keelmq.broker.state.model.Topic;
+import io.keelmq.route.QueueChains;
+import io.keelmq.route.TopicLayout;
 import io.keelmq.v1.BrokerGroup;
 import io.keelmq.v1.ListTopicUseRequest;
 import io.keelmq.v1.ListTopicUseResponse;
 import io.keelmq.v1.TopicUse;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -121,16 +121,18 @@ record BrokerGroupRemoval(
     if (!moving.isEmpty()) {
       return about(moving, "queues of topic %s move to other groups");
     }
-    return force ? List.of() : needs(uses); }
+    return force ? List.of() : needs(uses);
+  }
 
-private List<String> needs(Map<String, List<TopicUse>> uses) {
- var reasons = new ArrayList<>(NeededMessages.in(name, uses));
- for (TopicUse use : uses.get(name)) {
-  QueueChains chains = first.groups().topic(use.getTopic()).map(TopicLayout::chains).orElse(QueueChains.NONE);
-  reasons.addAll(NeededMessages.byReaders(use, chains, first.port().clients().pulling()));
- }
- return reasons;
-}
+  private List<String> needs(Map<String, List<TopicUse>> uses) {
+    var reasons = new ArrayList<>(NeededMessages.in(name, uses));
+    for (TopicUse use : uses.get(name)) {
+      QueueChains chains =
+          first.groups().topic(use.getTopic()).map(TopicLayout::chains).orElse(QueueChains.NONE);
+      reasons.addAll(NeededMessages.byReaders(use, chains, first.port().clients().pulling()));
+    }
+    return reasons;
+  }
 
   private static List<String> about(List<Topic> topics, String sentence) {
     return topics.stream().map(topic -> sentence.formatted(topic.name())).toList();
@@ -149,7 +151,11 @@ private List<String> needs(Map<String, List<TopicUse>> uses) {
             answers -> {
               var uses = new HashMap<String, List<TopicUse>>();
               answers.forEach((group, answer) -> uses.put(group, answer.getTopicsList()));
-              first.port().clients().pulling().whenKnown(() -> first.call(() -> then.accept(uses), this::notDone));
+              first
+                  .port()
+                  .clients()
+                  .pulling()
+                  .whenKnown(() -> first.call(() -> then.accept(uses), this::notDone));
             });
   }
 

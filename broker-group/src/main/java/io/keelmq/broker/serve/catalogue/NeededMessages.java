@@ -1,6 +1,5 @@
 package io.keelmq.broker.serve.catalogue;
 
-import io.keelmq.route.QueueChains;
 import io.keelmq.broker.serve.rpc.PullingMembers;
 import io.keelmq.broker.state.machine.StateView;
 import io.keelmq.broker.state.model.ConsumptionKind;
@@ -8,6 +7,7 @@ import io.keelmq.broker.state.model.StateRecords.ConsumerGroup;
 import io.keelmq.broker.state.model.StateRecords.Progress;
 import io.keelmq.broker.state.model.StateRecords.QueueBounds;
 import io.keelmq.broker.state.model.Topic;
+import io.keelmq.route.QueueChains;
 import io.keelmq.v1.TopicUse;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -20,7 +20,8 @@ import java.util.stream.Collectors;
 
 /**
  * Finds the messages that keep a broker group in the cluster. A message is needed until retention
- * deletes it, or until its topic has consumer groups and all of them have consumed it. Connected Remoting consumers with their own offsets must have pulled it too. Stateless.
+ * deletes it, or until its topic has consumer groups and all of them have consumed it. Connected
+ * Remoting consumers with their own offsets must have pulled it too. Stateless.
  */
 final class NeededMessages {
 
@@ -31,18 +32,25 @@ final class NeededMessages {
    * this reads in the order in which messages travel: pending, in a queue, dead letter.
    */
   static List<TopicUse> use(StateView state) {
-var consumers = new HashMap<Long, List<Reading>>();
-for (ConsumerGroup group : state.consumerGroups()) {
- Map<Long, Map<Integer, Long>> offsets = state.progress(group.name()).stream().collect(Collectors.groupingBy(Progress::topicId, Collectors.toMap(Progress::queue, Progress::committedOffset)));
- var topicIds = new TreeSet<>(offsets.keySet());
- if (group.kind() == ConsumptionKind.OFFSET) {
-  // A group that has started without a commit may keep its offsets elsewhere.
-  state.topicsOf(group.id()).forEach(topic -> topicIds.add(topic.id()));
- }
- for (long topicId : topicIds) {
-  consumers.computeIfAbsent(topicId, any -> new ArrayList<>()).add(new Reading(group, offsets.getOrDefault(topicId, Map.of())));
- }
-}
+    var consumers = new HashMap<Long, List<Reading>>();
+    for (ConsumerGroup group : state.consumerGroups()) {
+      Map<Long, Map<Integer, Long>> offsets =
+          state.progress(group.name()).stream()
+              .collect(
+                  Collectors.groupingBy(
+                      Progress::topicId,
+                      Collectors.toMap(Progress::queue, Progress::committedOffset)));
+      var topicIds = new TreeSet<>(offsets.keySet());
+      if (group.kind() == ConsumptionKind.OFFSET) {
+        // A group that has started without a commit may keep its offsets elsewhere.
+        state.topicsOf(group.id()).forEach(topic -> topicIds.add(topic.id()));
+      }
+      for (long topicId : topicIds) {
+        consumers
+            .computeIfAbsent(topicId, any -> new ArrayList<>())
+            .add(new Reading(group, offsets.getOrDefault(topicId, Map.of())));
+      }
+    }
     var all = new ArrayList<TopicUse>();
     for (boolean inCatalogue : List.of(true, false)) {
       for (Topic topic : state.topics()) {
@@ -63,7 +71,9 @@ for (ConsumerGroup group : state.consumerGroups()) {
     for (int queue : queues) {
       QueueBounds bounds = state.bounds(topic.id(), queue);
       use.setMessages(use.getMessages() + bounds.endOffset() - bounds.firstOffset());
-if (bounds.firstOffset() < bounds.endOffset()) { use.putEndOffsets(queue, bounds.endOffset()); }
+      if (bounds.firstOffset() < bounds.endOffset()) {
+        use.putEndOffsets(queue, bounds.endOffset());
+      }
     }
     for (Reading reading : consumers) {
       use.putConsumed(
@@ -111,14 +121,24 @@ if (bounds.firstOffset() < bounds.endOffset()) { use.putEndOffsets(queue, bounds
   }
 
   /** The same for the readers of one topic whose progress no commit shows. */
-static List<String> byReaders(TopicUse use, QueueChains chains, PullingMembers members) {
- if (use.getMessages() == 0) { return List.of(); }
- return members.withOwnOffsets(use.getTopic()).stream()
-  .filter(reader -> use.getEndOffsetsMap().entrySet().stream().anyMatch(end -> reader.isBefore(chains.idOf(end.getKey()), chains.offsetOf(end.getKey(), end.getValue()))))
-  .map(reader -> "consumer %s has not read topic %s".formatted(reader.name(), use.getTopic())).toList();
-}
+  static List<String> byReaders(TopicUse use, QueueChains chains, PullingMembers members) {
+    if (use.getMessages() == 0) {
+      return List.of();
+    }
+    return members.withOwnOffsets(use.getTopic()).stream()
+        .filter(
+            reader ->
+                use.getEndOffsetsMap().entrySet().stream()
+                    .anyMatch(
+                        end ->
+                            reader.isBefore(
+                                chains.idOf(end.getKey()),
+                                chains.offsetOf(end.getKey(), end.getValue()))))
+        .map(reader -> "consumer %s has not read topic %s".formatted(reader.name(), use.getTopic()))
+        .toList();
+  }
 
-/** A consumer group of a topic, with its committed offsets by queue. */
+  /** A consumer group of a topic, with its committed offsets by queue. */
   private record Reading(ConsumerGroup group, Map<Integer, Long> offsets) {
 
     boolean hasConsumed(StateView state, long topicId, int queue) {

@@ -1,6 +1,5 @@
 package io.keelmq.broker.serve.publish;
 
-
 import com.google.protobuf.ByteString;
 import io.keelmq.broker.MessageLog;
 import io.keelmq.broker.Replica;
@@ -277,5 +276,4 @@ public final class TransactionChecks {
                         now ->
                             log.entry(now.run().logIndex()).map(entry -> new Found(now, entry))));
   }
-
 }

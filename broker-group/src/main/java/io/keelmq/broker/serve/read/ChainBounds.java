@@ -1,16 +1,19 @@
 package io.keelmq.broker.serve.read;
 
 import io.grpc.Context;
+import io.keelmq.broker.serve.rpc.ClockOffset;
 import io.keelmq.broker.serve.rpc.ServerContext;
 import io.keelmq.common.Observers;
 import io.keelmq.route.QueueChain;
 import io.keelmq.v1.LocateRequest;
 import io.keelmq.v1.LocateResponse;
+import java.time.InstantSource;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.BiFunction;
 import java.util.function.IntFunction;
 
 /** Finds the bounds of a queue, and an offset by time, as Remoting clients see them. Stateless. */
@@ -24,13 +27,45 @@ public final class ChainBounds {
    */
   public static CompletableFuture<LocateResponse> locate(
       QueueChain chain, LocateRequest request, IntFunction<Optional<ServerContext>> homes) {
+    return locate(chain, request, homes, ChainBounds::ask);
+  }
+
+  /** The same if the request's time is by a local clock, which may be ahead of log time. */
+  public static CompletableFuture<LocateResponse> locateByClock(
+      QueueChain chain,
+      LocateRequest request,
+      IntFunction<Optional<ServerContext>> homes,
+      InstantSource clock) {
+    return locate(chain, request, homes, (home, ofLink) -> askByClock(home, ofLink, clock));
+  }
+
+  private static CompletableFuture<LocateResponse> locate(
+      QueueChain chain,
+      LocateRequest request,
+      IntFunction<Optional<ServerContext>> homes,
+      BiFunction<ServerContext, LocateRequest, CompletableFuture<LocateResponse>> ask) {
     var found = new TreeMap<Integer, CompletableFuture<LocateResponse>>();
     for (QueueChain.Link link : chain.links()) {
       LocateRequest ofLink = request.toBuilder().setQueue(link.queue()).build();
-      homes.apply(link.queue()).ifPresent(home -> found.put(link.queue(), ask(home, ofLink)));
+      homes.apply(link.queue()).ifPresent(home -> found.put(link.queue(), ask.apply(home, ofLink)));
     }
     return CompletableFuture.allOf(found.values().toArray(CompletableFuture<?>[]::new))
         .thenApply(all -> joined(chain, found));
+  }
+
+  private static CompletableFuture<LocateResponse> askByClock(
+      ServerContext home, LocateRequest request, InstantSource clock) {
+    long askedMillis = clock.millis();
+    return ask(home, request)
+        .thenCompose(
+            found -> {
+              ClockOffset offset =
+                  ClockOffset.of(askedMillis, found.getLogTimeMillis(), clock.millis());
+              long millis = ClockOffset.NONE.translate(request.getTimeMillis(), offset);
+              return found.getLogTimeMillis() > 0 && millis < request.getTimeMillis()
+                  ? ask(home, request.toBuilder().setTimeMillis(millis).build())
+                  : CompletableFuture.completedFuture(found);
+            });
   }
 
   private static CompletableFuture<LocateResponse> ask(ServerContext home, LocateRequest request) {

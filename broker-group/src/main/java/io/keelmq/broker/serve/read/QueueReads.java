@@ -2,6 +2,7 @@ package io.keelmq.broker.serve.read;
 
 import io.grpc.MethodDescriptor;
 import io.grpc.stub.StreamObserver;
+import io.keelmq.broker.Replica;
 import io.keelmq.broker.serve.rpc.LeaderCall;
 import io.keelmq.broker.serve.rpc.LeaderCall.Answer;
 import io.keelmq.broker.serve.rpc.LeaderCall.AtLeader;
@@ -62,13 +63,14 @@ public final class QueueReads {
   static AtLeader<LocateResponse> locating(ServerContext group, LocateRequest request) {
     return done ->
         group.atReadPoint(
-            () -> done.accept(QueueFetch.guarded(() -> locate(group.replica().state(), request))),
+            () -> done.accept(QueueFetch.guarded(() -> locate(group.replica(), request))),
             why -> done.accept(new Answer.NotDone<>(why)));
   }
 
-  private static Answer<LocateResponse> locate(StateView state, LocateRequest request) {
+  private static Answer<LocateResponse> locate(Replica replica, LocateRequest request) {
+    StateView state = replica.state();
     int queue = request.getQueue();
-    var found = LocateResponse.newBuilder();
+    var found = LocateResponse.newBuilder().setLogTimeMillis(replica.logTimeMillis());
     state
         .topic(request.getTopic())
         .filter(topic -> topic.has(queue))

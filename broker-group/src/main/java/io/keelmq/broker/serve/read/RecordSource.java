@@ -44,8 +44,7 @@ public final class RecordSource {
 
   /** Returns all records of a run that a producer has sent. Empty as in {@link #entry}. */
   public Optional<ByteString> whole(StoredRun run) {
-    return entry(run.logIndex())
-        .map(bytes -> ByteString.copyFrom(run.in(bytes)));
+    return entry(run.logIndex()).map(bytes -> ByteString.copyFrom(run.in(bytes)));
   }
 
   /**

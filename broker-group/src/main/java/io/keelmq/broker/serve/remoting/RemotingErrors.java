@@ -1,8 +1,8 @@
 package io.keelmq.broker.serve.remoting;
 
-import io.keelmq.broker.serve.rpc.LeaderCall;
 import io.grpc.StatusRuntimeException;
 import io.grpc.stub.StreamObserver;
+import io.keelmq.broker.serve.rpc.LeaderCall;
 import io.keelmq.broker.serve.rpc.RpcError;
 import io.keelmq.common.StatusDetails;
 import io.keelmq.remoting.RemotingException;
@@ -49,8 +49,13 @@ public final class RemotingErrors {
 
   public static RemotingException of(RpcError error) {
     // That id is the broker's own: a client's repeat gets another one.
-String text = error.message().replace(LeaderCall.SAFE_TO_REPEAT, "a repeated send may be stored twice unless its topic deduplicates: ");
-return new RemotingException(code(error.code()), text);
+    String text =
+        error
+            .message()
+            .replace(
+                LeaderCall.SAFE_TO_REPEAT,
+                "a repeated send may be stored twice unless its topic deduplicates: ");
+    return new RemotingException(code(error.code()), text);
   }
 
   /** Any failure of a call or a future as a refusal. */

@@ -388,9 +388,7 @@ public final class LeaderCall<Q, R> {
     return new RpcError(
         Code.OUTCOME_UNKNOWN,
         "it may have been applied; "
-            + (repeatable
-                ? SAFE_TO_REPEAT
-                : "check the result before repeating it: ")
+            + (repeatable ? SAFE_TO_REPEAT : "check the result before repeating it: ")
             + lastWhy.message());
   }
 

@@ -1,10 +1,10 @@
 package io.keelmq.broker.serve.rpc;
 
-import java.util.Map;
 import io.keelmq.v1.Backlog;
 import io.keelmq.v1.GroupMember;
 import io.keelmq.v1.Problem;
 import java.util.List;
+import java.util.Map;
 
 /**
  * The members of consumer groups that pull by offset, over RocketMQ's Remoting protocol. Only the
@@ -13,19 +13,19 @@ import java.util.List;
 public interface PullingMembers {
 
   /**
- * A member that broadcasts or assigns its queues, in one topic.
- *
- * @param name its client id and group, for operators
- * @param offsets of its recent pulls, by the id that clients see
- */
-record Reader(String name, boolean readsAllQueues, Map<Integer, Long> offsets) {
- /** A client does not pull while its buffer is full, so a missing pull shows no progress. */
- public boolean isBefore(int queueId, long offset) {
-  return offsets.containsKey(queueId) ? offsets.get(queueId) < offset : readsAllQueues;
- }
-}
+   * A member that broadcasts or assigns its queues, in one topic.
+   *
+   * @param name its client id and group, for operators
+   * @param offsets of its recent pulls, by the id that clients see
+   */
+  record Reader(String name, boolean readsAllQueues, Map<Integer, Long> offsets) {
+    /** A client does not pull while its buffer is full, so a missing pull shows no progress. */
+    public boolean isBefore(int queueId, long offset) {
+      return offsets.containsKey(queueId) ? offsets.get(queueId) < offset : readsAllQueues;
+    }
+  }
 
-/** For a port without that protocol. */
+  /** For a port without that protocol. */
   PullingMembers NONE =
       new PullingMembers() {
         @Override

@@ -237,9 +237,11 @@ public final class StateView {
   }
 
   /** The topics to which a consumer group is subscribed. */
-public List<Topic> topicsOf(long groupId) { return Subscriptions.topics(tables, groupId); }
+  public List<Topic> topicsOf(long groupId) {
+    return Subscriptions.topics(tables, groupId);
+  }
 
-public QueueStart queueStart(String consumerGroup, long topicId, int queue) {
+  public QueueStart queueStart(String consumerGroup, long topicId, int queue) {
     return consumerGroup(consumerGroup)
         .map(group -> QueueStarts.find(tables, new Subscription(topicId, group.id(), queue)))
         .orElse(QueueStart.NONE);

@@ -41,9 +41,11 @@ public final class StateRecords {
     }
 
     /** The bytes of the run in the entry that contains it. */
-public ByteBuffer in(ByteBuffer entry) { return entry.slice(position, bytes); }
+    public ByteBuffer in(ByteBuffer entry) {
+      return entry.slice(position, bytes);
+    }
 
-/** Some of the messages, for a row of another queue that points to their bytes. */
+    /** Some of the messages, for a row of another queue that points to their bytes. */
     public StoredRun part(long first, int messages, Source from) {
       return new StoredRun(
           first,

@@ -80,28 +80,28 @@ class BrokerGroupRemovalTest {
   }
 
   @Test
-void waitsForAReaderThatCommitsNothing() {
- var reader = new OneReader();
- cluster.context(0).port().clients().setPulling(reader);
- send("m1");
- second.apply(commit("audit", 0, 1));
+  void waitsForAReaderThatCommitsNothing() {
+    var reader = new OneReader();
+    cluster.context(0).port().clients().setPulling(reader);
+    send("m1");
+    second.apply(commit("audit", 0, 1));
 
- awaitReasons("consumer " + OneReader.NAME + " has not read topic t");
+    awaitReasons("consumer " + OneReader.NAME + " has not read topic t");
 
- reader.offset = 1;
- awaitRemoval(false);
-}
+    reader.offset = 1;
+    awaitRemoval(false);
+  }
 
-@Test
-void waitsForAGroupThatHasStartedAndNeverCommitted() {
- send("m1");
- second.apply(commit("audit", 0, 1));
- second.apply(new Command.StartOffsets("flink", "t", 0));
+  @Test
+  void waitsForAGroupThatHasStartedAndNeverCommitted() {
+    send("m1");
+    second.apply(commit("audit", 0, 1));
+    second.apply(new Command.StartOffsets("flink", "t", 0));
 
- awaitReasons("consumer group flink has not consumed topic t");
-}
+    awaitReasons("consumer group flink has not consumed topic t");
+  }
 
-@Test
+  @Test
   void forceGivesUpAGroupWithoutALeader() {
     send("m1");
     second.elect(-1);

@@ -5,24 +5,18 @@ import static io.keelmq.broker.serve.catalogue.TwoGroups.refused;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.keelmq.broker.serve.rpc.PullingMembers;
 import io.keelmq.broker.state.model.Command;
 import io.keelmq.v1.AlterTopicRequest;
-import io.keelmq.v1.Backlog;
 import io.keelmq.v1.Code;
 import io.keelmq.v1.DrainBrokerGroupRequest;
-import io.keelmq.v1.GroupMember;
-import io.keelmq.v1.Problem;
 import io.keelmq.v1.RemoveBrokerGroupRequest;
-import java.util.List;
-import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /** At feature level 5, a broadcast consumer reads the topic t of g1. */
 class MoveObstaclesTest {
-private final OneReader reader = new OneReader();
+  private final OneReader reader = new OneReader();
   private TwoGroups groups;
 
   @BeforeEach
@@ -83,5 +77,4 @@ private final OneReader reader = new OneReader();
   private boolean isInSecondGroup(String topic) {
     return groups.first.state().topic(topic).orElseThrow().spread().orElseThrow().hasHeadIn("g1");
   }
-
 }

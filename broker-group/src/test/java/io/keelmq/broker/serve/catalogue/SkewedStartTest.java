@@ -6,8 +6,14 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.keelmq.broker.serve.api.testing.TestConsumer;
 import io.keelmq.broker.serve.offsets.OffsetCalls;
+import io.keelmq.broker.serve.read.ChainBounds;
 import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.Topic;
+import io.keelmq.route.QueueChain;
+import io.keelmq.v1.LocateRequest;
+import io.keelmq.v1.LocateResponse;
+import java.time.Instant;
+import java.time.InstantSource;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -66,6 +72,24 @@ class SkewedStartTest {
     long millis = calls.startMillis("pulling", "t", List.of(queue), () -> 0).join();
 
     assertEquals(1, groups.second.state().offsetAt(inSecond.id(), queue, millis));
+  }
+
+  @Test
+  void aBroadcastConsumerSkipsNothingAtABrokerWhoseClockIsAhead() {
+    InstantSource clock = () -> Instant.ofEpochMilli(groups.first.timeMillis());
+    var start = LocateRequest.newBuilder().setTopic("t").setTimeMillis(clock.millis()).build();
+    int queue = groups.second.state().topic("t").orElseThrow().ownQueues().get(0);
+    sendBetween();
+
+    LocateResponse found =
+        ChainBounds.locateByClock(
+                QueueChain.of(queue),
+                start,
+                any -> groups.cluster.context(2).groups().context("g1"),
+                clock)
+            .join();
+
+    assertEquals(1, found.getOffsetAtTime());
   }
 
   private void sendBetween() {

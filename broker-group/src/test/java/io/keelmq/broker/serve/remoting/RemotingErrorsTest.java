@@ -1,9 +1,8 @@
 package io.keelmq.broker.serve.remoting;
 
-import io.keelmq.broker.serve.rpc.LeaderCall;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import io.keelmq.broker.serve.rpc.RpcError;
+import io.keelmq.broker.serve.rpc.LeaderCall;
 import io.keelmq.common.StatusDetails;
 import io.keelmq.v1.Code;
 import org.junit.jupiter.api.Test;
@@ -11,8 +10,11 @@ import org.junit.jupiter.api.Test;
 class RemotingErrorsTest {
   @Test
   void doesNotPromiseThatARepeatIsStoredOnce() {
-    var failure = StatusDetails.toException(Code.OUTCOME_UNKNOWN, LeaderCall.SAFE_TO_REPEAT + "no leader");
+    var failure =
+        StatusDetails.toException(Code.OUTCOME_UNKNOWN, LeaderCall.SAFE_TO_REPEAT + "no leader");
 
-    assertEquals("a repeated send may be stored twice unless its topic deduplicates: no leader", RemotingErrors.of(failure).getMessage());
+    assertEquals(
+        "a repeated send may be stored twice unless its topic deduplicates: no leader",
+        RemotingErrors.of(failure).getMessage());
   }
 }

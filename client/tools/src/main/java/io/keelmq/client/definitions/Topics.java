@@ -1,17 +1,16 @@
 package io.keelmq.client.definitions;
 
-import io.keelmq.common.DeduplicationWord;
 import io.keelmq.client.Admin;
 import io.keelmq.client.Inspector;
 import io.keelmq.client.KeelException;
 import io.keelmq.client.json.JsonLine;
+import io.keelmq.common.DeduplicationWord;
 import io.keelmq.common.Durations;
 import io.keelmq.common.Quantities;
 import io.keelmq.common.ResourceNames;
 import io.keelmq.common.Sizes;
 import io.keelmq.route.TopicLayout;
 import io.keelmq.v1.AlterTopicRequest;
-import io.keelmq.v1.Deduplication;
 import io.keelmq.v1.PreviewTopicChangeRequest;
 import io.keelmq.v1.Topic;
 import io.keelmq.v1.TopicLoss;
@@ -84,10 +83,7 @@ record Topics(Admin admin, Inspector inspector) implements Kind<Topic> {
     line.choice("queue_choice", "client", "broker")
         .ifPresent(who -> topic.setBrokerChoosesQueue(who.equals("broker")));
     line.choice("deduplicate", "on", "off", "default")
-        .ifPresent(
-            when ->
-                topic.setDeduplication(
-                    DeduplicationWord.parse(when)));
+        .ifPresent(when -> topic.setDeduplication(DeduplicationWord.parse(when)));
     return topic.build();
   }
 
@@ -183,8 +179,6 @@ record Topics(Admin admin, Inspector inspector) implements Kind<Topic> {
   private static boolean isLower(long limit, long current) {
     return limit != 0 && (current == 0 || limit < current);
   }
-
-  
 
   private static String type(Topic topic) {
     return topic.getType().name().toLowerCase(Locale.ROOT);

@@ -246,7 +246,7 @@ final class BroadcastStart {
     long millis = startMillis;
     Place place = asker.place();
     return asker.after(
-        bounds.offsetAt(asker.session().at, millis),
+        bounds.offsetAtWallTime(asker.session().at, millis),
         start -> {
           place.wasLedByTime = millis != BEFORE_ALL_MESSAGES;
           return give(asker, Math.min(Math.min(start, asker.offset()), place.given.orElse(start)));

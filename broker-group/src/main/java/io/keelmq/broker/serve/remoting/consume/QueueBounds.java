@@ -48,6 +48,22 @@ record QueueBounds(QueueLookup queues, InstantSource wall) {
         .thenApply(LocateResponse::getOffsetAtTime);
   }
 
+  /** The same for a time by this broker's clock. */
+  CompletableFuture<Long> offsetAtWallTime(ConsumedQueue at, long millis) {
+    String topic = at.topic();
+    var request = LocateRequest.newBuilder().setTopic(topic).setTimeMillis(millis).build();
+    return queues
+        .known(topic)
+        .thenCompose(
+            known ->
+                ChainBounds.locateByClock(
+                    queues.chain(topic, at.queue()),
+                    request,
+                    queue -> queues.homeOf(topic, queue),
+                    wall))
+        .thenApply(LocateResponse::getOffsetAtTime);
+  }
+
   /** A consumer may fall back to the result, so its connection remembers it. */
   private CompletionStage<Answer> lookUp(
       Request request, LocateRequest.Builder locate, Function<LocateResponse, Long> result) {

@@ -1,7 +1,5 @@
 package io.keelmq.broker.serve.remoting.consume;
 
-import io.keelmq.v1.ClientRefusal.Cause;
-import java.util.concurrent.atomic.AtomicBoolean;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.keelmq.access.Need;
@@ -25,6 +23,7 @@ import io.keelmq.remoting.Request;
 import io.keelmq.remoting.ResponseCode;
 import io.keelmq.rocketmq.NameScope;
 import io.keelmq.v1.AccessRule.Action;
+import io.keelmq.v1.ClientRefusal.Cause;
 import io.keelmq.v1.FetchProgress;
 import io.keelmq.v1.FetchRequest;
 import io.keelmq.v1.Message;
@@ -35,6 +34,7 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.atomic.AtomicBoolean;
 
 /**
  * Turns a message that a consumer has failed to handle into a retry or a dead letter. Its address
@@ -52,7 +52,7 @@ record SendBacks(
   /** The delay level of a message's first retry, unless the consumer chooses one. */
   private static final int FIRST_LEVEL = 3;
 
-private static final String DELETED = " is not stored: retention or an operator has deleted it";
+  private static final String DELETED = " is not stored: retention or an operator has deleted it";
 
   /** What a consumer wants for its failed message. It outlives the request, and has no body. */
   private record Wish(
@@ -105,7 +105,11 @@ private static final String DELETED = " is not stored: retention or an operator 
   /** A caller without the right holds up the commits of its group only while it is connected. */
   private CompletableFuture<Boolean> owe(Wish wish, MessageAddress address, Connection connection) {
     var isRepeat = new AtomicBoolean();
-return owed.attempt(wish.group(), address, next -> (isRepeat.getAndSet(true) ? repeat(wish, next) : store(wish, next))
+    return owed.attempt(
+        wish.group(),
+        address,
+        next ->
+            (isRepeat.getAndSet(true) ? repeat(wish, next) : store(wish, next))
                 .exceptionallyCompose(
                     failure ->
                         !connection.isWritable()
@@ -115,16 +119,23 @@ return owed.attempt(wish.group(), address, next -> (isRepeat.getAndSet(true) ? r
   }
 
   /** The broker's own repeat has no answer by which its refusal would be counted. */
-private CompletableFuture<Boolean> repeat(Wish wish, MessageAddress address) {
- return store(wish, address).thenApply(isStored -> {
-  if (!isStored) {
-   wish.permit().ignored(Cause.RETRY_REFUSED, "", wish.group(), "a failed message of queue " + address.queue() + DELETED);
+  private CompletableFuture<Boolean> repeat(Wish wish, MessageAddress address) {
+    return store(wish, address)
+        .thenApply(
+            isStored -> {
+              if (!isStored) {
+                wish.permit()
+                    .ignored(
+                        Cause.RETRY_REFUSED,
+                        "",
+                        wish.group(),
+                        "a failed message of queue " + address.queue() + DELETED);
+              }
+              return isStored;
+            });
   }
-  return isStored;
- });
-}
 
-/** Does not throw. The result is false if no message has the address. */
+  /** Does not throw. The result is false if no message has the address. */
   private CompletableFuture<Boolean> store(Wish wish, MessageAddress address) {
     return completedFuture(address)
         .thenCompose(same -> find(wish, address))
@@ -253,7 +264,6 @@ private CompletableFuture<Boolean> repeat(Wish wish, MessageAddress address) {
   /** A Java client then sends a copy of the message to its retry topic. */
   private static RemotingException notFound(Request request) {
     return new RemotingException(
-        ResponseCode.SYSTEM_ERROR,
-        "the message at offset=" + request.number("offset") + DELETED);
+        ResponseCode.SYSTEM_ERROR, "the message at offset=" + request.number("offset") + DELETED);
   }
 }

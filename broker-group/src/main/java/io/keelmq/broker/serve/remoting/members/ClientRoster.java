@@ -1,12 +1,11 @@
 package io.keelmq.broker.serve.remoting.members;
 
-import java.util.Optional;
-import io.keelmq.v1.PulledOffsets;
 import io.keelmq.broker.serve.rpc.PullingMembers.Reader;
 import io.keelmq.v1.ClientReport;
 import io.keelmq.v1.FindClientsRequest;
 import io.keelmq.v1.FoundClients;
 import io.keelmq.v1.ListMemberIdsRequest;
+import io.keelmq.v1.PulledOffsets;
 import io.keelmq.v1.ReportedConnection;
 import io.keelmq.v1.ReportedConsumer;
 import java.time.Duration;
@@ -19,6 +18,7 @@ import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
@@ -258,27 +258,35 @@ final class ClientRoster {
 
   /** A consumer that assigns its queues may name no topic, and then counts for all. */
   List<Reader> withOwnOffsets(String topic) {
-var readers = new ArrayList<Reader>();
-for (String group : groups()) {
- presences(group).stream().collect(Collectors.groupingBy(Presence::clientId, TreeMap::new, Collectors.toList()))
-  .values().forEach(ofClient -> reader(ofClient, topic).ifPresent(readers::add));
-}
-return readers;
-}
+    var readers = new ArrayList<Reader>();
+    for (String group : groups()) {
+      presences(group).stream()
+          .collect(Collectors.groupingBy(Presence::clientId, TreeMap::new, Collectors.toList()))
+          .values()
+          .forEach(ofClient -> reader(ofClient, topic).ifPresent(readers::add));
+    }
+    return readers;
+  }
 
-private static Optional<Reader> reader(List<Presence> ofClient, String topic) {
- Presence best = ofClient.get(0);
- // A client asks for the members of its group on only one of its connections.
- if (!ofClient.stream().map(Presence::consumer).allMatch(Presence::hasOwnOffsets)) { return Optional.empty(); }
- var offsets = new HashMap<Integer, Long>();
- for (Presence each : ofClient) {
-  each.consumer().getPulledOrDefault(topic, PulledOffsets.getDefaultInstance()).getByQueueMap().forEach((queue, offset) -> offsets.merge(queue, offset, Math::min));
- }
- boolean subscribes = best.topics().contains(topic);
- String name = "%s of group %s".formatted(best.clientId(), best.consumer().getGroup());
- return subscribes || best.topics().isEmpty() || !offsets.isEmpty()
-  ? Optional.of(new Reader(name, subscribes && best.consumer().getBroadcast(), offsets)) : Optional.empty();
-}
+  private static Optional<Reader> reader(List<Presence> ofClient, String topic) {
+    Presence best = ofClient.get(0);
+    // A client asks for the members of its group on only one of its connections.
+    if (!ofClient.stream().map(Presence::consumer).allMatch(Presence::hasOwnOffsets)) {
+      return Optional.empty();
+    }
+    var offsets = new HashMap<Integer, Long>();
+    for (Presence each : ofClient) {
+      each.consumer()
+          .getPulledOrDefault(topic, PulledOffsets.getDefaultInstance())
+          .getByQueueMap()
+          .forEach((queue, offset) -> offsets.merge(queue, offset, Math::min));
+    }
+    boolean subscribes = best.topics().contains(topic);
+    String name = "%s of group %s".formatted(best.clientId(), best.consumer().getGroup());
+    return subscribes || best.topics().isEmpty() || !offsets.isEmpty()
+        ? Optional.of(new Reader(name, subscribes && best.consumer().getBroadcast(), offsets))
+        : Optional.empty();
+  }
 
   /** The consumer groups with members, sorted. */
   synchronized List<String> groups() {

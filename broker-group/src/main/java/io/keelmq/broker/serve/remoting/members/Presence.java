@@ -1,10 +1,10 @@
 package io.keelmq.broker.serve.remoting.members;
 
-import io.keelmq.v1.ReportedConsumerOrBuilder;
 import io.keelmq.broker.state.model.FilterText;
 import io.keelmq.common.ResourceNames;
 import io.keelmq.v1.ReportedConnection;
 import io.keelmq.v1.ReportedConsumer;
+import io.keelmq.v1.ReportedConsumerOrBuilder;
 import io.keelmq.v1.ReportedSubscription;
 import java.util.HashMap;
 import java.util.List;

@@ -1,7 +1,7 @@
 package io.keelmq.broker.serve.remoting.members;
 
-import io.keelmq.v1.ReportedConsumer;
 import io.keelmq.v1.PulledOffsets;
+import io.keelmq.v1.ReportedConsumer;
 import io.keelmq.v1.ReportedSubscription;
 import java.time.Duration;
 import java.util.HashMap;
@@ -11,8 +11,8 @@ import java.util.TreeMap;
 import java.util.concurrent.Semaphore;
 
 /**
- * The queues that one connection pulls and commits. The doctor and the removal of a broker group use them. Those beyond the
- * broker's limit are not noted. Thread-safe.
+ * The queues that one connection pulls and commits. The doctor and the removal of a broker group
+ * use them. Those beyond the broker's limit are not noted. Thread-safe.
  */
 final class QueueUse {
 
@@ -134,17 +134,23 @@ final class QueueUse {
   }
 
   /** Adds the offsets of a consumer's pulls, also in topics to which it does not subscribe. */
-synchronized void describePulls(ReportedConsumer.Builder to) {
- uses.forEach((source, queues) -> {
-  if (source.group().equals(to.getGroup())) {
-   var offsets = PulledOffsets.newBuilder();
-   queues.forEach((queue, use) -> { if (use.pulledOffset != NONE) { offsets.putByQueue(queue, use.pulledOffset); } });
-   to.putPulled(source.topic(), offsets.build());
+  synchronized void describePulls(ReportedConsumer.Builder to) {
+    uses.forEach(
+        (source, queues) -> {
+          if (source.group().equals(to.getGroup())) {
+            var offsets = PulledOffsets.newBuilder();
+            queues.forEach(
+                (queue, use) -> {
+                  if (use.pulledOffset != NONE) {
+                    offsets.putByQueue(queue, use.pulledOffset);
+                  }
+                });
+            to.putPulled(source.topic(), offsets.build());
+          }
+        });
   }
- });
-}
 
-synchronized void close() {
+  synchronized void close() {
     isClosed = true;
     uses.values().forEach(queues -> capacity.release(queues.size()));
     uses.clear();

@@ -133,7 +133,9 @@ final class Session {
               (consumer.getConsumeType().equals(PUSH) || rebalancingGroups.contains(group))
                   && !queues.hasGaps());
       consumer.getSubscriptionsBuilderList().forEach(topic -> queues.describe(group, topic));
-if (Presence.hasOwnOffsets(consumer)) { queues.describePulls(consumer); }
+      if (Presence.hasOwnOffsets(consumer)) {
+        queues.describePulls(consumer);
+      }
     }
     return report.build();
   }

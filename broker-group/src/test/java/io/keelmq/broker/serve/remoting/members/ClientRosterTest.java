@@ -1,6 +1,5 @@
 package io.keelmq.broker.serve.remoting.members;
 
-import io.keelmq.broker.serve.rpc.PullingMembers.Reader;
 import static io.keelmq.broker.serve.remoting.members.FakeBrokers.GROUP;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -10,6 +9,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import com.google.protobuf.ByteString;
 import io.keelmq.broker.serve.remoting.RemotingErrors;
 import io.keelmq.broker.serve.remoting.members.FakeBrokers.Peer;
+import io.keelmq.broker.serve.rpc.PullingMembers.Reader;
 import io.keelmq.remoting.Answer;
 import io.keelmq.remoting.RemotingException;
 import io.keelmq.remoting.RequestCode;
@@ -452,12 +452,16 @@ class ClientRosterTest {
     var assigning = new Peer(cluster.two, "assigning", "127.0.0.2");
     assigning.type = "CONSUME_ACTIVELY";
     assigning.beat();
-assigning.session().queues.pulled(GROUP, "orders", 1, 7, cluster.nanos);
-cluster.pass(2);
+    assigning.session().queues.pulled(GROUP, "orders", 1, 7, cluster.nanos);
+    cluster.pass(2);
 
     assertEquals(
-        List.of(new Reader("assigning of group billing", false, Map.of(1, 7L)), new Reader("broadcasting of group billing", true, Map.of())),
+        List.of(
+            new Reader("assigning of group billing", false, Map.of(1, 7L)),
+            new Reader("broadcasting of group billing", true, Map.of())),
         cluster.roster.withOwnOffsets("orders"));
-    assertEquals(List.of(new Reader("assigning of group billing", false, Map.of())), cluster.roster.withOwnOffsets("mails"));
+    assertEquals(
+        List.of(new Reader("assigning of group billing", false, Map.of())),
+        cluster.roster.withOwnOffsets("mails"));
   }
 }

@@ -1,8 +1,5 @@
 package io.keelmq.broker.serve.remoting.send;
 
-
-import io.keelmq.broker.serve.remoting.message.MessageAddress;
-import io.keelmq.v1.ClientRefusal;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -11,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import com.github.luben.zstd.Zstd;
 import com.google.common.collect.Streams;
 import com.google.protobuf.ByteString;
+import io.keelmq.broker.serve.remoting.message.MessageAddress;
 import io.keelmq.broker.serve.remoting.message.MessageProperties;
 import io.keelmq.broker.serve.remoting.message.ReadMessage;
 import io.keelmq.broker.state.machine.StateView;
@@ -32,6 +30,7 @@ import io.keelmq.rocketmq.v2.SendMessageRequest;
 import io.keelmq.rocketmq.v2.SystemProperties;
 import io.keelmq.testing.RemotingTestClient;
 import io.keelmq.testing.RemotingTestClient.Received;
+import io.keelmq.v1.ClientRefusal;
 import io.keelmq.v1.FindEarlierSendRequest;
 import io.keelmq.v1.Message;
 import java.io.ByteArrayOutputStream;
@@ -255,26 +254,29 @@ class RemotingSendsTest {
   }
 
   @Test
-void countsASendBackWhoseMessageIsDeleted() {
- topic += "-late";
- var asOldCpp = Map.of("group", topic, "offset", "" + MessageAddress.of(topic, 0, 0).commitLogOffset());
- // The broker does not know the topic yet, so it owes the send-back.
- atLeader.send(36, asOldCpp, new byte[0]);
- await().atMost(PATIENCE).until(() -> refusals(ClientRefusal.Cause.NOT_SERVED) == 1);
- CLUSTER.group.apply(new Command.CreateTopic(topic, TopicType.MIXED, 1, 0));
- RemotingTestClient consumer = CLUSTER.connect(0);
- place(consumer.call(SEND, fields(""), "failed"));
- long topicId = CLUSTER.group.state().topic(topic).orElseThrow().id();
- CLUSTER.group.apply(new Command.TrimQueues(List.of(new Command.Trim(topicId, 0, 1, new Command.ByPurge()))));
+  void countsASendBackWhoseMessageIsDeleted() {
+    topic += "-late";
+    var asOldCpp =
+        Map.of("group", topic, "offset", "" + MessageAddress.of(topic, 0, 0).commitLogOffset());
+    // The broker does not know the topic yet, so it owes the send-back.
+    atLeader.send(36, asOldCpp, new byte[0]);
+    await().atMost(PATIENCE).until(() -> refusals(ClientRefusal.Cause.NOT_SERVED) == 1);
+    CLUSTER.group.apply(new Command.CreateTopic(topic, TopicType.MIXED, 1, 0));
+    RemotingTestClient consumer = CLUSTER.connect(0);
+    place(consumer.call(SEND, fields(""), "failed"));
+    long topicId = CLUSTER.group.state().topic(topic).orElseThrow().id();
+    CLUSTER.group.apply(
+        new Command.TrimQueues(List.of(new Command.Trim(topicId, 0, 1, new Command.ByPurge()))));
 
- consumer.call(15, Map.of("consumerGroup", topic, "topic", topic, "queueId", "0", "commitOffset", "1"));
- assertEquals(1, refusals(ClientRefusal.Cause.RETRY_REFUSED));
+    consumer.call(
+        15, Map.of("consumerGroup", topic, "topic", topic, "queueId", "0", "commitOffset", "1"));
+    assertEquals(1, refusals(ClientRefusal.Cause.RETRY_REFUSED));
 
- consumer.send(36, asOldCpp, new byte[0]);
- await().atMost(PATIENCE).until(() -> refusals(ClientRefusal.Cause.RETRY_REFUSED) == 2);
-}
+    consumer.send(36, asOldCpp, new byte[0]);
+    await().atMost(PATIENCE).until(() -> refusals(ClientRefusal.Cause.RETRY_REFUSED) == 2);
+  }
 
-@Test
+  @Test
   void anyOtherIdOrContentIsAnotherMessage() throws IOException {
     deduplicate();
 
@@ -611,10 +613,13 @@ void countsASendBackWhoseMessageIsDeleted() {
   }
 
   private long refusals(ClientRefusal.Cause cause) {
- return CLUSTER.refusals(0).stream().filter(one -> one.getCause() == cause && one.getConsumerGroup().equals(topic)).mapToLong(ClientRefusal::getCount).sum();
-}
+    return CLUSTER.refusals(0).stream()
+        .filter(one -> one.getCause() == cause && one.getConsumerGroup().equals(topic))
+        .mapToLong(ClientRefusal::getCount)
+        .sum();
+  }
 
-private void deduplicate() {
+  private void deduplicate() {
     topic += "-once";
     CLUSTER.group.apply(
         new Command.CreateTopic(topic, TopicType.MIXED, 2, 0, 0, false, Deduplication.ON));

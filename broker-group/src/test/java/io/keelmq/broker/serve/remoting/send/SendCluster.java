@@ -1,6 +1,5 @@
 package io.keelmq.broker.serve.remoting.send;
 
-import io.keelmq.v1.ClientRefusal;
 import com.google.protobuf.ByteString;
 import io.grpc.Grpc;
 import io.grpc.InsecureChannelCredentials;
@@ -36,6 +35,7 @@ import io.keelmq.server.Settings;
 import io.keelmq.testing.FreePorts;
 import io.keelmq.testing.RemotingTestClient;
 import io.keelmq.v1.BrokerGroupRoute;
+import io.keelmq.v1.ClientRefusal;
 import io.keelmq.v1.ConnectedProducersGrpc;
 import io.keelmq.v1.Message;
 import io.keelmq.v1.ReplicaRole;
@@ -78,7 +78,7 @@ final class SendCluster {
   private final List<GrpcServers> servers = new ArrayList<>();
   private final List<RemotingSends> sends = new ArrayList<>();
   private final List<EdgeSecurity> securities = new ArrayList<>();
-private final List<Integer> ports = FreePorts.take(NODES);
+  private final List<Integer> ports = FreePorts.take(NODES);
   private final List<RemotingTestClient> clients = new ArrayList<>();
   private final ManagedChannel sdkChannel =
       Grpc.newChannelBuilder("127.0.0.1:" + ports.get(1), InsecureChannelCredentials.create())
@@ -115,7 +115,7 @@ private final List<Integer> ports = FreePorts.take(NODES);
   private void start(int node, KnownRoutes routes, String deduplicate) throws IOException {
     var address = new HostPort("127.0.0.1", ports.get(node));
     EdgeSecurity security = EdgeSecurity.none();
-securities.add(security);
+    securities.add(security);
     var server = new GrpcServers("g0", address, security, memory, () -> 1);
     server.port().setDeadlineSlack(ApiCluster.SLACK);
     var context =
@@ -192,10 +192,10 @@ securities.add(security);
   }
 
   List<ClientRefusal> refusals(int node) {
-return securities.get(node).refusals().recent();
-}
+    return securities.get(node).refusals().recent();
+  }
 
-long inflatedBytes() {
+  long inflatedBytes() {
     return memory.share(MemoryUse.BATCHES).usedBytes();
   }
 

@@ -1,6 +1,5 @@
 package io.keelmq.client.cli.topics;
 
-import io.keelmq.common.DeduplicationWord;
 import io.keelmq.client.cli.base.CliCommand;
 import io.keelmq.client.cli.base.CliError;
 import io.keelmq.client.cli.base.Confirmation;
@@ -9,6 +8,7 @@ import io.keelmq.client.cli.base.ExitCodes;
 import io.keelmq.client.cli.base.ParentCommand;
 import io.keelmq.client.cli.base.Previews;
 import io.keelmq.client.cli.base.Table;
+import io.keelmq.common.DeduplicationWord;
 import io.keelmq.common.Json;
 import io.keelmq.route.TopicLayout;
 import io.keelmq.v1.AlterTopicRequest;
@@ -430,8 +430,6 @@ public final class TopicCommand extends ParentCommand {
     Spread spread = topic.getSpread();
     return spread.getVersion() == 0 || spread.getHeadsList().contains(queue);
   }
-
-  
 
   private static String type(Topic topic) {
     return topic.getType().name().toLowerCase(Locale.ROOT);
