@@ -662,6 +662,20 @@ class RemotingConsumersTest {
     }
   }
 
+  @Test
+  void aConsumerThatReadsItsOffsetAfterItsFallbackIsLedBack() throws IOException {
+    try (var reader = new Reader(0, topic(false, "a", "b", "c"))) {
+      reader.ask(SET_OFFSET, reader.fields("commitOffset", "1"));
+      reader.ask(GET_END_OFFSET, reader.fields());
+      assertEquals("1", reader.offset());
+
+      assertNext(
+          ResponseCode.NOTHING_MATCHED,
+          1,
+          reader.ask(PULL, reader.pull(3, "sysFlag", "5", "commitOffset", "1")));
+    }
+  }
+
   /** Its send-back of offset 1 may have been lost with the earlier connection. */
   @Test
   void anOldCppConsumerGoesOnAtTheStoredOffsetAfterAReconnect() throws IOException {

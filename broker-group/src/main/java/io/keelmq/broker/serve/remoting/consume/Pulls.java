@@ -175,11 +175,19 @@ final class Pulls {
       return Reader.OTHER;
     }
     long commitOffset = request.number("commitOffset", 0);
-    if (commitOffset > 0
-        && Sessions.of(request.connection()).at(at).source.isInDoubt(request.frame())) {
+    Sessions sessions = Sessions.of(request.connection());
+    QueueSession session = sessions.at(at);
+    if (commitOffset > 0 && session.source.isInDoubt(request.frame())) {
       return Reader.MEMBER_IN_DOUBT;
     }
-    return commitOffset == NO_OFFSET ? Reader.MEMBER_WITHOUT_OFFSET : Reader.MEMBER;
+    // A tool's question makes a client read the offset that it lacks, but it keeps its fallback.
+    long offset = request.number("queueOffset");
+    boolean readTooLate =
+        commitOffset > 0
+            && commitOffset < offset
+            && !session.pulls()
+            && sessions.lookupOf(at, offset).isPresent();
+    return commitOffset == NO_OFFSET || readTooLate ? Reader.MEMBER_WITHOUT_OFFSET : Reader.MEMBER;
   }
 
   private CompletableFuture<FilterText> filter(Request request, ConsumedQueue at, int flags) {
