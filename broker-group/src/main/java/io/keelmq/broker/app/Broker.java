@@ -30,7 +30,9 @@ import io.keelmq.remoting.OfferedBrokers;
 import io.keelmq.server.Dialer;
 import io.keelmq.server.Metrics;
 import io.keelmq.server.OpsServer;
+import io.keelmq.server.Scheduler;
 import io.keelmq.server.Shutdown;
+import io.keelmq.server.Timing;
 import io.keelmq.server.tls.Certificates;
 import io.keelmq.server.tls.Identity;
 import io.keelmq.v1.ServerDescription;
@@ -87,6 +89,8 @@ final class Broker {
 
   private final BrokerOptions options;
   private final Shutdown shutdown;
+  private final Scheduler scheduler;
+  private final Timing timing;
   private final InstantSource wall;
   private final LongSupplier nanos;
   private final Dialer dialer;
@@ -107,15 +111,17 @@ final class Broker {
   Broker(
       BrokerOptions options,
       Shutdown shutdown,
-      InstantSource wall,
-      LongSupplier nanos,
+      Scheduler scheduler,
+      Timing timing,
       String version,
       Disk disk,
       Dialer dialer) {
     this.options = options;
     this.shutdown = shutdown;
-    this.wall = wall;
-    this.nanos = nanos;
+    this.scheduler = scheduler;
+    this.timing = timing;
+    this.wall = scheduler.wall();
+    this.nanos = scheduler::nanoTime;
     this.dialer = dialer;
     this.version = version;
     this.certificates =
@@ -127,8 +133,8 @@ final class Broker {
                 shutdown,
                 metrics,
                 memory,
-                wall,
-                nanos,
+                scheduler,
+                timing,
                 version,
                 disk,
                 dialer,
@@ -229,7 +235,13 @@ final class Broker {
             security.memberCalls());
     var servers =
         new GrpcServers(
-            options.brokerGroup(), options.clientListen(), security, memory, nanos, routes);
+            options.brokerGroup(),
+            options.clientListen(),
+            security,
+            memory,
+            scheduler,
+            timing,
+            routes);
     if (!options.sharesFairly()) {
       servers.port().quietSenders().ignore();
     }

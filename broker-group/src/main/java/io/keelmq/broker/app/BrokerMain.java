@@ -10,6 +10,8 @@ import io.keelmq.server.DnsCaches;
 import io.keelmq.server.GrpcLog;
 import io.keelmq.server.Settings;
 import io.keelmq.server.Shutdown;
+import io.keelmq.server.SystemScheduler;
+import io.keelmq.server.Timing;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -59,7 +61,14 @@ public final class BrokerMain {
         .ifPresent(
             name -> log.warn("this process exits at a failpoint, as a test requested, {}", name));
     var broker =
-        new Broker(options, shutdown, clock, System::nanoTime, version(), disk, Dialer.DIRECT);
+        new Broker(
+            options,
+            shutdown,
+            new SystemScheduler(clock),
+            Timing.DEFAULT,
+            version(),
+            disk,
+            Dialer.DIRECT);
     try {
       broker.start();
     } catch (IOException | UnusableFolderException | RuntimeException e) {

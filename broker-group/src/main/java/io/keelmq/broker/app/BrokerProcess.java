@@ -4,18 +4,16 @@ import io.keelmq.broker.memory.MemoryBudget;
 import io.keelmq.raftlog.disk.Disk;
 import io.keelmq.server.Dialer;
 import io.keelmq.server.Metrics;
+import io.keelmq.server.Scheduler;
 import io.keelmq.server.Shutdown;
+import io.keelmq.server.Timing;
 import io.keelmq.server.tls.Certificates;
-import java.time.InstantSource;
-import java.util.function.LongSupplier;
 
 /**
  * What all broker groups use of their process. Immutable.
  *
  * @param shutdown ends the process
  * @param metrics each group adds its own
- * @param wall the wall clock
- * @param nanos a monotonic clock
  * @param version of the software
  * @param disk for the logs
  * @param dialer for the connections to other brokers and to name servers
@@ -26,8 +24,8 @@ record BrokerProcess(
     Shutdown shutdown,
     Metrics metrics,
     MemoryBudget memory,
-    InstantSource wall,
-    LongSupplier nanos,
+    Scheduler scheduler,
+    Timing timing,
     String version,
     Disk disk,
     Dialer dialer,

@@ -7,6 +7,8 @@ import io.keelmq.server.Dialer;
 import io.keelmq.server.Metrics;
 import io.keelmq.server.Settings;
 import io.keelmq.server.Shutdown;
+import io.keelmq.server.SystemScheduler;
+import io.keelmq.server.Timing;
 import java.io.IOException;
 import java.time.InstantSource;
 import java.util.List;
@@ -36,7 +38,14 @@ public final class EmbeddedBroker {
         BrokerOptions.of(Settings.parse(BrokerOptions.KEYS, settings), BrokerMain::diskBytes);
     this.shutdown = new Shutdown().ofPart("broker", reason -> ended = true);
     this.broker =
-        new Broker(options, shutdown, wall, System::nanoTime, BrokerMain.version(), disk, dialer);
+        new Broker(
+            options,
+            shutdown,
+            new SystemScheduler(wall),
+            Timing.DEFAULT,
+            BrokerMain.version(),
+            disk,
+            dialer);
   }
 
   /**

@@ -154,13 +154,13 @@ final class HostedReplica {
             this::lackWithout,
             display,
             messageState,
-            process.nanos());
+            process.scheduler()::nanoTime);
     this.repair =
         new DiskRepair(
             folder,
             process.options().storage(),
             messageState,
-            process.nanos(),
+            process.scheduler()::nanoTime,
             this::start,
             damage,
             this::transferLeadership);
@@ -272,7 +272,7 @@ final class HostedReplica {
             options.raftAdvertised().toString(),
             options.opsAdvertised().toString(),
             process.version(),
-            process.wall().millis());
+            process.scheduler().wall().millis());
     var registry =
         new RegistryAgent(
             options.nameServers(),
@@ -530,8 +530,8 @@ final class HostedReplica {
         options.retention(),
         process.certificates(),
         process.dialer(),
-        process.wall(),
-        process.nanos(),
+        process.scheduler().wall(),
+        process.scheduler()::nanoTime,
         this::failed);
   }
 }

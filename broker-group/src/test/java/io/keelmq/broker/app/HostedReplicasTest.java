@@ -16,7 +16,9 @@ import io.keelmq.broker.replica.RaftReplicaOptions;
 import io.keelmq.common.StatusDetails;
 import io.keelmq.raftlog.disk.RealDisk;
 import io.keelmq.server.Dialer;
+import io.keelmq.server.Scheduler;
 import io.keelmq.server.Shutdown;
+import io.keelmq.server.Timing;
 import io.keelmq.v1.Code;
 import io.keelmq.v1.ErrorDetail;
 import io.keelmq.v1.GetReplicaStatusRequest;
@@ -120,8 +122,8 @@ class HostedReplicasTest {
           new Broker(
               TestBroker.options(folder.resolve("early"), nameServers, client),
               shutdown,
-              InstantSource.system(),
-              System::nanoTime,
+              Scheduler.SYSTEM,
+              Timing.DEFAULT,
               "test",
               new RealDisk(),
               Dialer.DIRECT);

@@ -5,8 +5,10 @@ import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
 import io.keelmq.common.BrokerGroupHeader;
 import io.keelmq.raftlog.disk.Disk;
 import io.keelmq.server.Dialer;
+import io.keelmq.server.Scheduler;
 import io.keelmq.server.Settings;
 import io.keelmq.server.Shutdown;
+import io.keelmq.server.Timing;
 import io.keelmq.testing.FreePorts;
 import io.keelmq.v1.AdminGrpc;
 import io.keelmq.v1.ReplicaPlan;
@@ -17,7 +19,6 @@ import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.nio.file.Path;
-import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
@@ -59,8 +60,8 @@ final class TestBroker implements AutoCloseable {
         new Broker(
             options,
             started.shutdown,
-            InstantSource.system(),
-            System::nanoTime,
+            Scheduler.SYSTEM,
+            Timing.DEFAULT,
             "test",
             disk,
             Dialer.DIRECT);

@@ -40,21 +40,21 @@ import io.keelmq.edge.memory.RequestGate;
 import io.keelmq.remoting.FrameCodec;
 import io.keelmq.remoting.FrameService;
 import io.keelmq.remoting.transport.RemotingPort;
-import io.keelmq.server.Pools;
+import io.keelmq.server.Scheduler;
+import io.keelmq.server.SystemScheduler;
+import io.keelmq.server.Timing;
 import io.keelmq.server.tls.TlsOrPlaintext;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.security.SecureRandom;
 import java.time.Duration;
+import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutorService;
-import java.util.concurrent.LinkedBlockingQueue;
-import java.util.concurrent.ScheduledThreadPoolExecutor;
-import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BiPredicate;
@@ -113,10 +113,8 @@ public final class GrpcServers {
 
   private static final Duration KEEP_ALIVE_TIMEOUT = Duration.ofSeconds(5);
   private static final int CHANNELZ_PAGE = 100;
-  private static final int CALL_THREADS = 4;
-  private static final int CALLS_WAITING = 4_096;
   private static final int READ_THREADS = 3;
-  private static final long CUT_OFF_CHECK_MILLIS = 2_000;
+  private static final Duration CUT_OFF_CHECK_EVERY = Duration.ofSeconds(2);
 
   /** How far below the advertised port RocketMQ's clients expect its VIP channel. */
   private static final int VIP_DISTANCE = 2;
@@ -124,9 +122,7 @@ public final class GrpcServers {
   private final HostPort listen;
   private final EdgeSecurity security;
   private final HealthStatusManager health = new HealthStatusManager();
-  private final ThreadPoolExecutor calls;
-  private final ThreadPoolExecutor readers;
-  private final ScheduledThreadPoolExecutor timer;
+  private final ExecutorService readers;
   private final PortContext port;
   private final ReplicaChannels channels;
   private final LeaderForwarder forwarder;
@@ -149,13 +145,19 @@ public final class GrpcServers {
       EdgeSecurity security,
       MemoryBudget memory,
       LongSupplier nanoClock) {
-    this(firstGroup, listen, security, memory, nanoClock, KnownRoutes.NONE);
+    this(
+        firstGroup,
+        listen,
+        security,
+        memory,
+        new SystemScheduler(InstantSource.system(), nanoClock),
+        Timing.DEFAULT,
+        KnownRoutes.NONE);
   }
 
   /**
    * @param firstGroup the group of calls that name none
    * @param listen port 0 selects any free one; see {@link #start}
-   * @param nanoClock monotonic
    * @param routes to the groups without a replica on this broker
    */
   public GrpcServers(
@@ -163,27 +165,15 @@ public final class GrpcServers {
       HostPort listen,
       EdgeSecurity security,
       MemoryBudget memory,
-      LongSupplier nanoClock,
+      Scheduler scheduler,
+      Timing timing,
       KnownRoutes routes) {
     this.listen = listen;
     this.security = security;
-    // Executors start their threads with their first task.
-    this.calls = Pools.bounded("keelmq-call", CALL_THREADS, CALLS_WAITING);
     // Unbounded, but each read stream, planner and opening consumer is in the queue at most once,
     // and their number is limited.
-    this.readers =
-        new ThreadPoolExecutor(
-            READ_THREADS,
-            READ_THREADS,
-            10,
-            TimeUnit.SECONDS,
-            new LinkedBlockingQueue<>(),
-            Pools.named("keelmq-read"));
-    this.timer = new ScheduledThreadPoolExecutor(1, Pools.named("keelmq-timer"));
-
-    readers.allowCoreThreadTimeOut(true);
-    timer.setRemoveOnCancelPolicy(true);
-    this.port = new PortContext(timer, calls, nanoClock, memory);
+    this.readers = scheduler.pool("keelmq-read", READ_THREADS, Integer.MAX_VALUE);
+    this.port = new PortContext(scheduler, timing, memory);
     this.gate = requestGate(streamingMethods::contains);
     this.channels = LeaderForwarder.channels(security.memberCalls());
     this.forwarder = new LeaderForwarder(security.memberCalls(), channels);
@@ -299,8 +289,7 @@ public final class GrpcServers {
       vipServer = Optional.of(startVipServer(server.getPort() - VIP_DISTANCE));
     }
     if (remoting.isPresent()) {
-      timer.scheduleWithFixedDelay(
-          this::evictIfCutOff, CUT_OFF_CHECK_MILLIS, CUT_OFF_CHECK_MILLIS, TimeUnit.MILLISECONDS);
+      port.scheduler().repeat(port.timer(), CUT_OFF_CHECK_EVERY, this::evictIfCutOff);
     }
     return server.getPort();
   }
@@ -466,8 +455,7 @@ public final class GrpcServers {
       }
     }
     forwarder.close();
-    for (ExecutorService executor : List.of(timer, calls, readers)) {
-      executor.shutdownNow();
-    }
+    port.close();
+    readers.shutdownNow();
   }
 }

@@ -4,12 +4,18 @@ import io.grpc.Deadline;
 import io.keelmq.broker.memory.MemoryBudget;
 import io.keelmq.broker.memory.MemoryUse;
 import io.keelmq.server.HostNames;
+import io.keelmq.server.Scheduler;
+import io.keelmq.server.Timing;
 import io.keelmq.v1.Code;
 import java.time.Duration;
 import java.util.Map;
 import java.util.OptionalLong;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Future;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
@@ -25,10 +31,14 @@ import java.util.function.LongSupplier;
  */
 public final class PortContext {
 
+  private static final int CALL_THREADS = 4;
+  private static final int CALLS_WAITING = 4_096;
+
+  private final Scheduler scheduler;
+  private final Timing timing;
   private final ScheduledExecutorService timer;
-  private final Executor calls;
+  private final ExecutorService calls;
   private final LongSupplier nanoClock;
-  private final Deadline.Ticker callClock;
   private final MemoryBudget memory;
   private final InFlightBytes batches;
   private final InFlightBytes deliveries;
@@ -42,33 +52,18 @@ public final class PortContext {
   private final AtomicInteger readers = new AtomicInteger();
   private final AtomicInteger consumers = new AtomicInteger();
   private final Map<String, OptionalLong> deadBrokersSince = new ConcurrentHashMap<>();
+  private final Set<Runnable> expiries = ConcurrentHashMap.newKeySet();
   private volatile Duration slack = Duration.ZERO;
   private volatile Executor bodyReads;
 
-  /**
-   * @param timer one thread; its tasks must not block
-   * @param calls bounded; may block on disk, never on another call
-   * @param nanoClock monotonic
-   */
-  public PortContext(
-      ScheduledExecutorService timer, Executor calls, LongSupplier nanoClock, MemoryBudget memory) {
-    this(timer, calls, nanoClock, Deadline.getSystemTicker(), memory);
-  }
-
-  /**
-   * @param callClock the clock by which the transport measures the deadlines of calls
-   */
-  public PortContext(
-      ScheduledExecutorService timer,
-      Executor calls,
-      LongSupplier nanoClock,
-      Deadline.Ticker callClock,
-      MemoryBudget memory) {
-    this.timer = timer;
-    this.callClock = callClock;
-    this.calls = calls;
+  public PortContext(Scheduler scheduler, Timing timing, MemoryBudget memory) {
+    this.scheduler = scheduler;
+    this.timing = timing;
+    // Executors start their threads with their first task.
+    this.timer = scheduler.timer("keelmq-timer");
+    this.calls = scheduler.pool("keelmq-call", CALL_THREADS, CALLS_WAITING);
     this.bodyReads = calls;
-    this.nanoClock = nanoClock;
+    this.nanoClock = scheduler::nanoTime;
     this.memory = memory;
     this.incidents = new Incidents(nanoClock);
     this.quietSenders = new QuietSenders(nanoClock);
@@ -78,10 +73,20 @@ public final class PortContext {
         new UnreadBytes(this, new InFlightBytes(memory.share(MemoryUse.READS), new LongAdder()));
   }
 
+  public Scheduler scheduler() {
+    return scheduler;
+  }
+
+  public Timing timing() {
+    return timing;
+  }
+
+  /** One thread. Its tasks must not block. */
   public ScheduledExecutorService timer() {
     return timer;
   }
 
+  /** Bounded. Its tasks may block on disk, never on another call. */
   public Executor calls() {
     return calls;
   }
@@ -100,13 +105,13 @@ public final class PortContext {
   }
 
   public long now() {
-    return nanoClock.getAsLong();
+    return scheduler.nanoTime();
   }
 
   /** The deadline of a call to another broker, from now. */
-  Deadline deadline(long duration, TimeUnit unit) {
-    return Deadline.after(
-        unit.toNanos(duration) + slack.toNanos(), TimeUnit.NANOSECONDS, callClock);
+  public Deadline deadline(long duration, TimeUnit unit) {
+    Duration limit = timing.callLimit(Duration.ofNanos(unit.toNanos(duration)));
+    return Deadline.after(limit.plus(slack).toNanos(), TimeUnit.NANOSECONDS, scheduler.ticker());
   }
 
   long deadlineSlackNanos() {
@@ -208,5 +213,32 @@ public final class PortContext {
     } catch (RejectedExecutionException e) {
       return;
     }
+  }
+
+  /**
+   * Completes a future with this value, on the timer, unless it completes within the time. After
+   * {@link #close} it does so at once.
+   *
+   * @return the same future
+   */
+  public <T> CompletableFuture<T> completeAfter(CompletableFuture<T> future, T value, long millis) {
+    Runnable expire = () -> future.complete(value);
+    expiries.add(expire);
+    future.whenComplete((result, failure) -> expiries.remove(expire));
+    try {
+      Future<?> timeout = timer.schedule(expire, millis, TimeUnit.MILLISECONDS);
+      future.whenComplete((result, failure) -> timeout.cancel(false));
+    } catch (RejectedExecutionException e) {
+      expire.run();
+    }
+    return future;
+  }
+
+  /** Ends the timer and the call executor. Tasks that have not begun are dropped. */
+  public void close() {
+    timer.shutdownNow();
+    calls.shutdownNow();
+    // A thread may wait for one of these futures.
+    expiries.forEach(Runnable::run);
   }
 }

@@ -18,6 +18,7 @@ import io.grpc.stub.ClientCalls;
 import io.keelmq.broker.memory.MemoryBudget;
 import io.keelmq.broker.serve.api.testing.ApiCluster;
 import io.keelmq.broker.serve.api.testing.FakeGroup;
+import io.keelmq.broker.serve.cluster.KnownRoutes;
 import io.keelmq.broker.serve.rpc.ApiStats;
 import io.keelmq.broker.serve.rpc.ReportedIdentity;
 import io.keelmq.broker.serve.rpc.ServerContext;
@@ -25,6 +26,8 @@ import io.keelmq.broker.state.model.Effect;
 import io.keelmq.common.HostPort;
 import io.keelmq.common.StatusDetails;
 import io.keelmq.edge.guard.EdgeSecurity;
+import io.keelmq.server.Scheduler;
+import io.keelmq.server.Timing;
 import io.keelmq.testing.Seeds;
 import io.keelmq.v1.AdminGrpc;
 import io.keelmq.v1.ChecksGrpc;
@@ -95,7 +98,9 @@ class GrpcServersTest {
               new HostPort("127.0.0.1", cluster.port(0)),
               EdgeSecurity.none(),
               MemoryBudget.standard(),
-              System::nanoTime);
+              Scheduler.SYSTEM,
+              Timing.DEFAULT,
+              KnownRoutes.NONE);
       second.serve(identity(), replica, replica, new ApiStats());
 
       String message = assertThrows(IOException.class, second::start).getMessage();
@@ -120,7 +125,9 @@ class GrpcServersTest {
               new HostPort("127.0.0.1", 0),
               EdgeSecurity.none(),
               MemoryBudget.standard(),
-              System::nanoTime);
+              Scheduler.SYSTEM,
+              Timing.DEFAULT,
+              KnownRoutes.NONE);
       var reported = new CompletableFuture<Boolean>();
       servers.add(shared -> new Watching(shared.context(), reported));
       servers.serve(identity(), group.replica(0), group.replica(0), new ApiStats());

@@ -9,6 +9,7 @@ import io.keelmq.broker.memory.MemoryBudget;
 import io.keelmq.broker.memory.MemoryShare;
 import io.keelmq.broker.memory.MemoryUse;
 import io.keelmq.broker.serve.api.testing.FakeGroup;
+import io.keelmq.broker.serve.cluster.KnownRoutes;
 import io.keelmq.broker.serve.rpc.ApiStats;
 import io.keelmq.broker.serve.rpc.ReportedIdentity;
 import io.keelmq.common.HostPort;
@@ -16,6 +17,8 @@ import io.keelmq.edge.guard.EdgeSecurity;
 import io.keelmq.remoting.Answer;
 import io.keelmq.remoting.FrameService;
 import io.keelmq.remoting.transport.RemotingPort;
+import io.keelmq.server.Scheduler;
+import io.keelmq.server.Timing;
 import io.keelmq.testing.FreePorts;
 import io.keelmq.testing.RemotingTestClient;
 import java.io.IOException;
@@ -40,7 +43,13 @@ class RemotingListenersTest {
   private final int port = portWithFreeVipPort();
   private final GrpcServers servers =
       new GrpcServers(
-          "g0", new HostPort("127.0.0.1", port), EdgeSecurity.none(), memory, System::nanoTime);
+          "g0",
+          new HostPort("127.0.0.1", port),
+          EdgeSecurity.none(),
+          memory,
+          Scheduler.SYSTEM,
+          Timing.DEFAULT,
+          KnownRoutes.NONE);
 
   @BeforeEach
   void serveAGroup() {

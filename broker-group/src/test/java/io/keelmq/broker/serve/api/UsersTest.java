@@ -14,6 +14,7 @@ import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
 import io.keelmq.broker.memory.MemoryBudget;
 import io.keelmq.broker.serve.api.testing.ApiCluster;
 import io.keelmq.broker.serve.api.testing.FakeGroup;
+import io.keelmq.broker.serve.cluster.KnownRoutes;
 import io.keelmq.broker.serve.rocketmq.RocketmqOptions;
 import io.keelmq.broker.serve.rocketmq.RocketmqProtocols;
 import io.keelmq.broker.serve.rpc.ApiStats;
@@ -25,6 +26,8 @@ import io.keelmq.common.CallSignature;
 import io.keelmq.common.Credentials;
 import io.keelmq.common.HostPort;
 import io.keelmq.edge.guard.EdgeSecurity;
+import io.keelmq.server.Scheduler;
+import io.keelmq.server.Timing;
 import io.keelmq.v1.AdminGrpc;
 import io.keelmq.v1.CreateTopicRequest;
 import io.keelmq.v1.ListTopicsRequest;
@@ -71,7 +74,9 @@ class UsersTest {
             new HostPort("127.0.0.1", 0),
             security,
             MemoryBudget.standard(),
-            System::nanoTime);
+            Scheduler.SYSTEM,
+            Timing.DEFAULT,
+            KnownRoutes.NONE);
     server.add(
         new RocketmqProtocols(
             RocketmqOptions.DEFAULTS, () -> Instant.ofEpochMilli(group.timeMillis())));

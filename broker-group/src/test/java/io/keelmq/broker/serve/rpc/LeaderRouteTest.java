@@ -12,6 +12,8 @@ import io.keelmq.broker.serve.cluster.KnownRoutes;
 import io.keelmq.broker.serve.cluster.ReachableBrokerGroups;
 import io.keelmq.broker.serve.rpc.LeaderRoute.Step;
 import io.keelmq.edge.guard.MemberCalls;
+import io.keelmq.server.Scheduler;
+import io.keelmq.server.Timing;
 import io.keelmq.v1.Code;
 import java.util.ArrayList;
 import java.util.List;
@@ -25,7 +27,7 @@ class LeaderRouteTest {
   private final ScheduledThreadPoolExecutor timer = new ScheduledThreadPoolExecutor(1);
   private final LeadershipWatch watch = new LeadershipWatch(group.replica(0), Runnable::run, timer);
   private final PortContext port =
-      new PortContext(timer, Runnable::run, System::nanoTime, MemoryBudget.standard());
+      new PortContext(Scheduler.SYSTEM, Timing.DEFAULT, MemoryBudget.standard());
   private final LeaderForwarder forwarder = new LeaderForwarder(MemberCalls.PLAIN);
   private final ApiStats stats = new ApiStats();
   private final ServerContext context =
@@ -52,6 +54,7 @@ class LeaderRouteTest {
   void stop() {
     context.forwarder().close();
     timer.shutdownNow();
+    port.close();
     group.close();
   }
 

@@ -20,6 +20,7 @@ import io.keelmq.edge.guard.MemberCalls;
 import io.keelmq.remoting.Handlers;
 import io.keelmq.remoting.RemotingOptions;
 import io.keelmq.server.Settings;
+import io.keelmq.server.Timing;
 import java.lang.reflect.Proxy;
 import java.util.ArrayList;
 import java.util.List;
@@ -71,9 +72,7 @@ final class Broker {
   }
 
   private PortServices services(Host life) {
-    var port =
-        new PortContext(
-            life.timer(), life::inPool, world::nowNanos, world.ticker(), MemoryBudget.standard());
+    var port = new PortContext(life, Timing.DEFAULT, MemoryBudget.standard());
     KnownRoutes routes = nameServers.watch(life);
     var services =
         new PortServices(

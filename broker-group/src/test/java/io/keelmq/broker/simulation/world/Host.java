@@ -1,9 +1,14 @@
 package io.keelmq.broker.simulation.world;
 
+import io.grpc.Deadline;
+import io.keelmq.server.Scheduler;
+import java.time.Duration;
+import java.time.InstantSource;
+import java.util.concurrent.ExecutorService;
 import java.util.concurrent.ScheduledExecutorService;
 
 /** One life of a process. After its crash, none of its tasks runs. */
-public final class Host {
+public final class Host implements Scheduler {
 
   private final World world;
   private final String name;
@@ -51,6 +56,53 @@ public final class Host {
   }
 
   public ScheduledExecutorService timer() {
-    return new HostTimer(this);
+    return timer("timer");
+  }
+
+  @Override
+  public long nanoTime() {
+    return world.nowNanos();
+  }
+
+  @Override
+  public InstantSource wall() {
+    return world::wallClock;
+  }
+
+  @Override
+  public Deadline.Ticker ticker() {
+    return world.ticker();
+  }
+
+  @Override
+  public ScheduledExecutorService timer(String thread) {
+    return new HostTimer(this, this::next);
+  }
+
+  @Override
+  public ExecutorService pool(String pool, int threads, int queued) {
+    return new HostTimer(this, threads == 1 ? this::next : this::inPool);
+  }
+
+  @Override
+  public Thread thread(String thread, Runnable task) {
+    throw new UnsupportedOperationException("a simulation has one thread");
+  }
+
+  @Override
+  public void sleep(Duration time) {
+    throw new UnsupportedOperationException("the only thread cannot wait");
+  }
+
+  @Override
+  public void repeat(ScheduledExecutorService timer, Duration period, Runnable task) {
+    after(
+        period.toNanos(),
+        () -> {
+          if (!timer.isShutdown()) {
+            task.run();
+            repeat(timer, period, task);
+          }
+        });
   }
 }

@@ -4,6 +4,7 @@ import java.util.List;
 import java.util.concurrent.AbstractExecutorService;
 import java.util.concurrent.Callable;
 import java.util.concurrent.Delayed;
+import java.util.concurrent.Executor;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.ScheduledFuture;
@@ -13,14 +14,16 @@ import java.util.concurrent.TimeUnit;
 final class HostTimer extends AbstractExecutorService implements ScheduledExecutorService {
 
   private final Host host;
+  private final Executor soon;
 
-  HostTimer(Host host) {
+  HostTimer(Host host, Executor soon) {
+    this.soon = soon;
     this.host = host;
   }
 
   @Override
   public void execute(Runnable task) {
-    host.next(task);
+    soon.execute(task);
   }
 
   @Override

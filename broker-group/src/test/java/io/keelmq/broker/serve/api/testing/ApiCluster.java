@@ -14,6 +14,8 @@ import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.TopicType;
 import io.keelmq.common.HostPort;
 import io.keelmq.edge.guard.EdgeSecurity;
+import io.keelmq.server.SystemScheduler;
+import io.keelmq.server.Timing;
 import io.keelmq.v1.AdminGrpc;
 import io.keelmq.v1.Message;
 import io.keelmq.v1.Run;
@@ -22,6 +24,7 @@ import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
+import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -106,7 +109,14 @@ public final class ApiCluster implements AutoCloseable {
       var clock = new StoppableClock(nanoClock);
       clocks.add(clock);
       var server =
-          new GrpcServers(FIRST, new HostPort("127.0.0.1", 0), security, memory, clock, routes);
+          new GrpcServers(
+              FIRST,
+              new HostPort("127.0.0.1", 0),
+              security,
+              memory,
+              new SystemScheduler(InstantSource.system(), clock),
+              Timing.DEFAULT,
+              routes);
       server.add(
           new RocketmqProtocols(
               RocketmqOptions.DEFAULTS, () -> Instant.ofEpochMilli(group.timeMillis())));
