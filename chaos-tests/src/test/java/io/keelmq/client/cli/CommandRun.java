@@ -39,6 +39,7 @@ public record CommandRun(int exitCode, List<String> output, List<String> errors)
             false,
             false,
             InstantSource.system(),
+            System::nanoTime,
             new Stop());
     // Options such as --tls-ca become system properties, which later clients would inherit.
     var properties = (Properties) System.getProperties().clone();

@@ -45,6 +45,7 @@ public final class KeelmqMain {
             Boolean.getBoolean("keelmq.terminal.out"),
             Boolean.getBoolean("keelmq.terminal.err"),
             InstantSource.system(),
+            System::nanoTime,
             stop);
     Runtime.getRuntime()
         .addShutdownHook(new Thread(() -> stop.request(STOP_PATIENCE), "keelmq-stop"));

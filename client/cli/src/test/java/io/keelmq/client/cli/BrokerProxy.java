@@ -2,6 +2,8 @@ package io.keelmq.client.cli;
 
 import io.grpc.CallOptions;
 import io.grpc.ClientCall;
+import io.grpc.Context;
+import io.grpc.Contexts;
 import io.grpc.HandlerRegistry;
 import io.grpc.ManagedChannel;
 import io.grpc.Metadata;
@@ -13,6 +15,7 @@ import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
 import io.grpc.netty.shaded.io.grpc.netty.NettyServerBuilder;
+import io.keelmq.common.BrokerGroupHeader;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -33,6 +36,8 @@ import java.util.function.UnaryOperator;
 public final class BrokerProxy extends HandlerRegistry implements AutoCloseable {
 
   private static final int MAX_MESSAGE_BYTES = 16 << 20;
+
+  private static final Context.Key<String> BROKER_GROUP = Context.key("broker group");
 
   private final ManagedChannel broker;
   private final Server server;
@@ -100,6 +105,11 @@ public final class BrokerProxy extends HandlerRegistry implements AutoCloseable 
                     answer.apply(method.parseRequest(new ByteArrayInputStream(bytes))))));
   }
 
+  /** Within an {@link #answer}: whether the call is for this broker group. */
+  static boolean isFor(String brokerGroup) {
+    return brokerGroup.equals(BROKER_GROUP.get());
+  }
+
   /** Refuses a method as a broker of an earlier version does. */
   public void omit(MethodDescriptor<?, ?> method) {
     answer(
@@ -133,7 +143,13 @@ public final class BrokerProxy extends HandlerRegistry implements AutoCloseable 
         (call, headers) -> {
           call.request(Integer.MAX_VALUE);
           UnaryOperator<byte[]> answer = answers.get(name);
-          return answer == null ? forward(name, call, headers) : reply(call, answer);
+          return answer == null
+              ? forward(name, call, headers)
+              : Contexts.interceptCall(
+                  Context.current().withValue(BROKER_GROUP, headers.get(BrokerGroupHeader.KEY)),
+                  call,
+                  headers,
+                  (same, itsHeaders) -> reply(same, answer));
         });
   }
 

@@ -16,6 +16,7 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.function.LongSupplier;
 import org.junit.jupiter.api.extension.AfterEachCallback;
 import org.junit.jupiter.api.extension.BeforeEachCallback;
 import org.junit.jupiter.api.extension.ExtensionContext;
@@ -39,6 +40,7 @@ public final class CommandLineRun implements BeforeEachCallback, AfterEachCallba
   public final Map<String, String> variables = new TreeMap<>();
   public InputStream in = new ByteArrayInputStream(new byte[0]);
   public OutputStream outStream;
+  public LongSupplier nanos = System::nanoTime;
   public boolean outIsCaptured;
   boolean inIsRedirected;
   private boolean terminal;
@@ -81,6 +83,7 @@ public final class CommandLineRun implements BeforeEachCallback, AfterEachCallba
             terminal && !outIsCaptured,
             terminal,
             () -> NOW,
+            nanos,
             new Stop());
     return KeelmqCommand.run(console, this::connect, args);
   }

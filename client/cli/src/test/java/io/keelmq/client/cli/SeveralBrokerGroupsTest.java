@@ -11,7 +11,6 @@ import io.keelmq.v1.Topic;
 import io.keelmq.v1.TopicLoss;
 import io.keelmq.v1.TopicType;
 import java.util.List;
-import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -59,11 +58,11 @@ class SeveralBrokerGroupsTest {
   @Test
   void doesNotTakeASilentBrokerGroupForEmpty() {
     createTopic("orders", List.of("g1", "g2"));
-    var calls = new AtomicInteger();
+
     keelmq.broker.proxy.answer(
         InspectGrpc.getPreviewTopicChangeMethod(),
         change -> {
-          if (calls.incrementAndGet() > 1) {
+          if (BrokerProxy.isFor("g1")) {
             throw Status.UNIMPLEMENTED.asRuntimeException();
           }
           return TopicLoss.getDefaultInstance();
@@ -73,7 +72,7 @@ class SeveralBrokerGroupsTest {
     assertEquals(1, run("topic delete orders"));
 
     assertSaid("at least 0 messages");
-    assertSaid("broker groups g");
+    assertSaid("broker groups g1)");
   }
 
   /** One dead letter in each of these broker groups, from a topic of its own. */

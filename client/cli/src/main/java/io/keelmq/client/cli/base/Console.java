@@ -4,6 +4,7 @@ import java.io.InputStream;
 import java.io.PrintStream;
 import java.time.InstantSource;
 import java.util.Map;
+import java.util.function.LongSupplier;
 
 /**
  * The environment of a command: streams, variables and clock. Immutable.
@@ -21,4 +22,5 @@ public record Console(
     boolean outIsTerminal,
     boolean errIsTerminal,
     InstantSource clock,
+    LongSupplier nanos,
     Stop stop) {}

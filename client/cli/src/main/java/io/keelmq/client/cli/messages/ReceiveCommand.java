@@ -122,12 +122,12 @@ public final class ReceiveCommand extends CliCommand {
   }
 
   private void receive(Consumer receiver, MessageWriter writer) {
-    long deadline = System.nanoTime() + wait.toNanos();
+    long deadline = console().nanos().getAsLong() + wait.toNanos();
     var acks = new ArrayList<CompletableFuture<Void>>();
     int left = max;
     boolean timeLeft = true;
     while (left > 0 && timeLeft && !console().stop().requested()) {
-      Duration rest = Duration.ofNanos(Math.max(0, deadline - System.nanoTime()));
+      Duration rest = Duration.ofNanos(Math.max(0, deadline - console().nanos().getAsLong()));
       timeLeft = !rest.isZero();
       List<ConsumedMessage> batch = receiver.receive(left, rest.compareTo(POLL) < 0 ? rest : POLL);
       for (ConsumedMessage each : batch) {

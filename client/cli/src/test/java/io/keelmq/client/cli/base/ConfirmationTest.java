@@ -75,6 +75,7 @@ class ConfirmationTest {
             terminal,
             terminal,
             () -> Instant.EPOCH,
+            System::nanoTime,
             new Stop());
     var command = new Delete(console);
     new CommandLine(command).setCaseInsensitiveEnumValuesAllowed(true).parseArgs(arguments);

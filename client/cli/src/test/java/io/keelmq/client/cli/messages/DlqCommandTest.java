@@ -53,6 +53,7 @@ class DlqCommandTest {
 
     assertEquals(3, keelmq.outLines().size());
     assertTrue(keelmq.outLines().get(1).contains("orders/0@0"), keelmq::out);
+    assertTrue(keelmq.outLines().get(2).contains("orders/0@1"), keelmq::out);
   }
 
   @Test

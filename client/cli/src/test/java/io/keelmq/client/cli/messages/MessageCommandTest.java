@@ -38,11 +38,19 @@ class MessageCommandTest {
 
   @Test
   void getsOneMessage() {
+    List<ReadRequest> reads = keelmq.broker.proxy.record(StreamsGrpc.getReadMethod());
+    assertEquals(0, keelmq.run("topic alter orders --queues 2".split(" ")));
+
     assertEquals(0, keelmq.run("message get orders 0 4 -o json".split(" ")));
 
     assertEquals(1, keelmq.outLines().size());
     assertTrue(keelmq.out().contains("\"body\":\"body 4\""), keelmq::out);
     assertTrue(keelmq.out().contains("\"queue\":0,\"offset\":4,"), keelmq::out);
+    assertEquals(
+        List.of("0@4"),
+        reads.get(0).getQueuesList().stream()
+            .map(start -> start.getQueue() + "@" + start.getFrom().getOffset())
+            .toList());
   }
 
   @Test

@@ -1,6 +1,5 @@
 package io.keelmq.client.cli.messages;
 
-import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -15,7 +14,9 @@ import io.keelmq.v1.StreamsGrpc;
 import io.keelmq.v1.Trimmed;
 import java.io.IOException;
 import java.io.OutputStream;
+import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -50,12 +51,22 @@ class ReceiveCommandTest {
   @Test
   void printsThenAcknowledgesThatAndNoMore() {
     store("a", "b", "c");
+    List<ConsumeRequest> requests = keelmq.broker.proxy.record(StreamsGrpc.getConsumeMethod());
 
     assertEquals(
         0, keelmq.run("receive --wait 60s --topic orders --group g --max 2 --raw".split(" ")));
 
     assertEquals("a\nb\n", keelmq.out());
     assertEquals(2, acknowledged());
+    assertEquals(
+        2,
+        requests.stream()
+            .filter(ConsumeRequest::hasCredit)
+            .findFirst()
+            .orElseThrow()
+            .getCredit()
+            .getMessages(),
+        "messages in flight");
     assertNext("c", 1);
   }
 
@@ -91,17 +102,11 @@ class ReceiveCommandTest {
   void endsWithWhatThereWasWhenTheTimeIsOver() {
     store("a");
 
-    // The first delivery can take longer than the command waits.
-    await()
-        .atMost(SharedBroker.DEADLINE)
-        .until(
-            () -> {
-              assertEquals(
-                  0,
-                  keelmq.run(
-                      "receive --topic orders --group g --max 5 --wait 500ms -o json".split(" ")));
-              return !keelmq.out().isEmpty();
-            });
+    // The command's time stands still until it has printed the message.
+    keelmq.nanos = () -> keelmq.out().isEmpty() ? 0 : Duration.ofMillis(500).toNanos();
+
+    assertEquals(
+        0, keelmq.run("receive --topic orders --group g --max 5 --wait 500ms -o json".split(" ")));
 
     assertEquals(1, keelmq.outLines().size());
     assertTrue(keelmq.out().contains("\"consumer_group\":\"g\",\"attempt\":1}"), keelmq::out);
@@ -111,20 +116,24 @@ class ReceiveCommandTest {
   @Test
   void saysWhichMessagesMayComeAgain() {
     store("a");
+    // The second message follows the first ack, so that it has a lease of its own.
+    var second = new AtomicBoolean();
     keelmq.broker.proxy.editRequests(
         StreamsGrpc.getConsumeMethod(),
         real -> {
           ConsumeRequest.Builder stale = real.toBuilder();
-          if (real.hasSettle()) {
+          if (real.hasSettle() && second.getAndSet(true)) {
             stale.getSettleBuilder().getSettlementsBuilder(0).getLeaseBuilder().setLogIndex(1);
+          } else if (real.hasSettle()) {
+            store("b");
           }
           return stale.build();
         });
 
-    int exitCode = keelmq.run("receive --wait 60s --topic orders --group g --max 1".split(" "));
+    int exitCode = keelmq.run("receive --wait 60s --topic orders --group g --max 2".split(" "));
 
     assertEquals(5, exitCode);
-    assertEquals(0, acknowledged());
+    assertEquals(1, acknowledged());
     assertTrue(
         keelmq.errLines().get(0).contains("1 printed messages were not acknowledged"),
         () -> keelmq.errLines().toString());

@@ -1,18 +1,27 @@
 package io.keelmq.client.cli.messages;
 
+import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import com.google.common.collect.Iterators;
+import io.keelmq.client.ReadMessage;
 import io.keelmq.client.cli.CommandLineRun;
+import io.keelmq.v1.PublishRequest;
+import io.keelmq.v1.StreamsGrpc;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
+import java.io.SequenceInputStream;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -202,5 +211,38 @@ class SendCommandTest {
 
     assertTrue(keelmq.errLines().get(0).contains("line 1 has a key that is not UTF-8"));
     assertEquals(List.of(), keelmq.broker.stored("orders"));
+  }
+
+  @Test
+  void goesOnAfterALineThatTheBrokerRefuses() {
+    var batches = new AtomicInteger();
+    keelmq.broker.proxy.editRequests(
+        StreamsGrpc.getPublishMethod(),
+        real -> {
+          PublishRequest.Builder request = real.toBuilder();
+          if (real.hasBatch() && batches.incrementAndGet() == 2) {
+            request.getBatchBuilder().getRunsBuilder(0).setCount(2);
+          }
+          return request.build();
+        });
+    // Each line waits for the one before it, so that it is a batch of its own.
+    Iterator<ByteArrayInputStream> lines =
+        IntStream.range(0, 3)
+            .mapToObj(
+                line -> {
+                  await().until(() -> batches.get() >= line);
+                  return new ByteArrayInputStream((line + "\n").getBytes(StandardCharsets.UTF_8));
+                })
+            .iterator();
+    keelmq.in = new SequenceInputStream(Iterators.asEnumeration(lines));
+
+    assertEquals(2, keelmq.run("send", "--topic", "orders"), () -> keelmq.errLines().toString());
+
+    assertEquals(
+        List.of("0", "2"),
+        keelmq.broker.stored("orders").stream().map(ReadMessage::bodyText).toList());
+    assertTrue(
+        keelmq.errLines().get(0).startsWith("keelmq: 2 sent, 1 failed, first line 2: "),
+        keelmq.errLines()::toString);
   }
 }
