@@ -16,6 +16,7 @@ import io.keelmq.local.LocalReplacement;
 import io.keelmq.local.Node;
 import io.keelmq.local.ReachedLevels;
 import io.keelmq.local.Waiting;
+import io.keelmq.testing.Progress;
 import io.keelmq.v1.BrokerGroupRoute;
 import io.keelmq.v1.QueueState;
 import io.keelmq.v1.Spread;
@@ -107,8 +108,7 @@ class GroupOperationsTest {
       client.admin().transferLeadership("g" + i, "n1");
     }
     // The command needs groups in which every replica has found the new leader.
-    assertTrue(
-        Waiting.until(WITHIN, () -> keelmq("cluster", "balance", "--dry-run").exitCode() == 0));
+    Progress.until(() -> keelmq("cluster", "balance", "--dry-run"), run -> run.exitCode() == 0);
 
     CommandRun balance = keelmq("cluster", "balance", "-o", "json");
     assertEquals(2, balance.succeeded().size(), balance::toString);
@@ -137,7 +137,7 @@ class GroupOperationsTest {
             .admin()
             .alterTopic(
                 "orders", OptionalInt.empty(), Optional.empty(), OptionalLong.empty(), groups);
-        assertTrue(Waiting.until(WITHIN, () -> openGroups().equals(Set.copyOf(groups))));
+        Progress.until(this::openGroups, Set.copyOf(groups)::equals);
       }
 
       client.admin().drainBrokerGroup("g1", true);
@@ -173,7 +173,7 @@ class GroupOperationsTest {
   @Test
   void deadLettersOfAllGroupsAreResentAndDeleted() {
     start(Map.of());
-    assertTrue(Waiting.until(WITHIN, () -> stored("orders") > MESSAGE_GROUPS));
+    Progress.until(() -> stored("orders"), messages -> messages > MESSAGE_GROUPS);
     int sent = load.sent();
     try (var consumer =
         client
@@ -203,7 +203,7 @@ class GroupOperationsTest {
 
   /** Returns the number of messages that the group had. */
   private long removeGroup(String group) {
-    assertTrue(Waiting.until(WITHIN, () -> openGroups().size() == GROUPS - 1));
+    Progress.until(this::openGroups, open -> open.size() == GROUPS - 1);
     long messages =
         client.admin().describeTopic("orders").getQueuesList().stream()
             .filter(queue -> queue.getBrokerGroup().equals(group))
@@ -217,7 +217,7 @@ class GroupOperationsTest {
 
     keelmq("cluster", "groups", "remove", group).succeeded();
 
-    assertTrue(Waiting.until(WITHIN, () -> folders.stream().noneMatch(Files::exists)));
+    Progress.until(() -> folders.stream().filter(Files::exists).toList(), List::isEmpty);
     assertEquals(GROUPS - 1, client.admin().clusterStatus().groups().size());
     return messages;
   }

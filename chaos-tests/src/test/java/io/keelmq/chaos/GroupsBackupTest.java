@@ -12,6 +12,7 @@ import io.keelmq.embedded.TestClusters;
 import io.keelmq.local.LocalCluster;
 import io.keelmq.local.Node;
 import io.keelmq.local.Waiting;
+import io.keelmq.testing.Progress;
 import io.keelmq.v1.ConsumerGroup;
 import io.keelmq.v1.ConsumerGroupKind;
 import java.nio.file.Path;
@@ -76,9 +77,8 @@ class GroupsBackupTest {
     restore(
         List.of(set, "--without=g1"),
         client -> {
-          assertTrue(
-              Waiting.until(
-                  WITHIN, () -> client.admin().removeBrokerGroup("g1", true).getRemoved()));
+          Progress.until(
+              () -> client.admin().removeBrokerGroup("g1", true), group -> group.getRemoved());
           send(client, 200, 300);
         });
   }

@@ -2,9 +2,7 @@ package io.keelmq.chaos;
 
 import static io.keelmq.chaos.OrderedLoad.TOPIC;
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.keelmq.chaos.workload.Growth;
 import io.keelmq.client.KeelClient;
 import io.keelmq.client.Reader;
 import io.keelmq.client.cli.CommandRun;
@@ -12,7 +10,7 @@ import io.keelmq.embedded.Cut;
 import io.keelmq.embedded.TestCluster;
 import io.keelmq.embedded.TestClusters;
 import io.keelmq.local.Node;
-import io.keelmq.local.Waiting;
+import io.keelmq.testing.Progress;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -44,7 +42,7 @@ class MovePartitionTest {
       for (String group : List.of("g1", "g2")) {
         Node broker = cluster.addNode();
         cluster.startNode(broker);
-        assertTrue(Waiting.until(WITHIN, () -> isListed(client, broker)));
+        Progress.until(() -> cluster.status(broker), status -> isListed(client, broker));
         client.admin().addBrokerGroup(group, List.of(broker.id()), 1, WITHIN);
       }
       CommandRun.at(
@@ -53,19 +51,25 @@ class MovePartitionTest {
 
       try (var load = OrderedLoad.start(client, client.producer().deliveryTimeout(WITHIN).open());
           var consumer = load.consume()) {
-        assertTrue(Waiting.until(WITHIN, () -> consumer.stats().acknowledgedMessages() > 0));
+        Progress.until(consumer::stats, stats -> stats.acknowledgedMessages() > 0);
         client
             .admin()
             .alterTopic(
                 TOPIC, OptionalInt.empty(), Optional.empty(), OptionalLong.empty(), List.of("g2"));
-        assertTrue(Waiting.until(WITHIN, () -> queues(client) > QUEUES));
+        Progress.until(() -> queues(client), queues -> queues > QUEUES);
         first.forEach(broker -> cluster.network().cut(Cut.around(broker)));
-        assertTrue(
-            Waiting.until(
-                WITHIN, () -> first.stream().noneMatch(node -> cluster.status(node).isLeader())));
+        Progress.until(
+            () -> first.stream().filter(node -> cluster.status(node).isLeader()).toList(),
+            List::isEmpty);
         cluster.network().heal();
 
-        assertTrue(Growth.spread(client, TOPIC, List.of("g2"), WITHIN));
+        Progress.until(
+            () -> client.admin().describeTopic(TOPIC).getTopic().getSpread(),
+            spread ->
+                spread.getHeadsList().stream()
+                    .allMatch(
+                        queue ->
+                            queue >= 0 && spread.getGroups(spread.getHomes(queue)).equals("g2")));
         int sent = load.sent();
         assertEquals(IntStream.range(0, sent).boxed().toList(), stored(client));
         load.assertConsumedInOrder(sent);

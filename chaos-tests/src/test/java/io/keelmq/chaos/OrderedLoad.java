@@ -10,6 +10,7 @@ import io.keelmq.client.Producer;
 import io.keelmq.client.Receipt;
 import io.keelmq.client.Verdict;
 import io.keelmq.local.Waiting;
+import io.keelmq.testing.Progress;
 import io.keelmq.v1.ConsumerGroup;
 import io.keelmq.v1.ConsumerGroupKind;
 import java.time.Duration;
@@ -107,10 +108,8 @@ final class OrderedLoad implements AutoCloseable {
 
   /** Waits for exactly this many messages since the last call, each message group in order. */
   void assertConsumedInOrder(long messages) {
-    assertTrue(
-        Waiting.until(
-            WITHIN, () -> consumed.values().stream().mapToInt(Set::size).sum() == messages),
-        consumed::toString);
+    Progress.until(
+        () -> consumed, all -> all.values().stream().mapToInt(Set::size).sum() == messages);
     consumed.forEach(
         (key, bodies) -> assertEquals(bodies.stream().sorted().toList(), List.copyOf(bodies), key));
     consumed.clear();

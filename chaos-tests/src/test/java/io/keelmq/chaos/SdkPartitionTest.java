@@ -15,6 +15,7 @@ import io.keelmq.local.LocalCluster;
 import io.keelmq.local.Node;
 import io.keelmq.local.OpsProbe;
 import io.keelmq.local.Waiting;
+import io.keelmq.testing.Progress;
 import io.keelmq.v1.QueueProgress;
 import io.keelmq.v1.QueueState;
 import java.time.Duration;
@@ -237,9 +238,7 @@ class SdkPartitionTest {
   }
 
   private static void awaitReason(Node broker, String text) {
-    assertTrue(
-        Waiting.until(PROGRESS, () -> cluster.status(broker).reason().contains(text)),
-        () -> cluster.status(broker).toString());
+    Progress.until(() -> cluster.status(broker), status -> status.reason().contains(text));
   }
 
   private static List<Node> others(Node broker) {

@@ -13,12 +13,15 @@ import java.util.stream.Stream;
  * file of its own. Immutable.
  *
  * @param test a class, or a class and a method
- * @param value the milliseconds of a {@code DURATION}, the reason of a {@code SKIP}
+ * @param value the milliseconds of a {@code DURATION} or of {@code CPU} time, the reason of a
+ *     {@code SKIP}
  */
 record TestRecord(Kind kind, String test, String value) {
 
   enum Kind {
     DURATION,
+    /** Of the JVM of the tests, without the processes that they start. */
+    CPU,
     SKIP
   }
 

@@ -4,6 +4,7 @@ import io.keelmq.testing.TestRecord.Kind;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
@@ -17,15 +18,17 @@ import org.junit.platform.launcher.TestIdentifier;
 import org.junit.platform.launcher.TestPlan;
 
 /**
- * Records the duration of each test class, and each skipped or aborted test with its reason, in the
- * folder that the property {@code test.records} names. JUnit registers it for all tests.
- * Thread-safe.
+ * Records the duration and CPU time of each test class, and each skipped or aborted test with its
+ * reason, in the folder that the property {@code test.records} names. JUnit registers it for all
+ * tests. Thread-safe.
  */
 public final class TestRecorder implements TestExecutionListener {
 
   static final String FOLDER_PROPERTY = "test.records";
 
-  private final Map<TestIdentifier, Long> startNanos = new HashMap<>();
+  private record Start(long nanos, long cpuMillis) {}
+
+  private final Map<TestIdentifier, Start> starts = new HashMap<>();
   private Optional<Path> folder = Optional.empty();
 
   /** Called by JUnit. */
@@ -41,7 +44,7 @@ public final class TestRecorder implements TestExecutionListener {
     // The time of a nested class is part of the time of the class around it.
     boolean outermost = test.getUniqueIdObject().getSegments().size() == 2;
     if (outermost) {
-      startNanos.put(test, System.nanoTime());
+      starts.put(test, new Start(System.nanoTime(), cpuMillis()));
     }
   }
 
@@ -55,10 +58,11 @@ public final class TestRecorder implements TestExecutionListener {
     if (result.getStatus() == TestExecutionResult.Status.ABORTED) {
       write(Kind.SKIP, test, result.getThrowable().map(Throwable::getMessage).orElse("no reason"));
     }
-    Long start = startNanos.remove(test);
+    Start start = starts.remove(test);
     if (start != null) {
-      long millis = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - start);
+      long millis = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - start.nanos());
       write(Kind.DURATION, test, Long.toString(millis));
+      write(Kind.CPU, test, Long.toString(cpuMillis() - start.cpuMillis()));
     }
   }
 
@@ -70,6 +74,10 @@ public final class TestRecorder implements TestExecutionListener {
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
+  }
+
+  private static long cpuMillis() {
+    return ProcessHandle.current().info().totalCpuDuration().orElse(Duration.ZERO).toMillis();
   }
 
   private static String name(TestIdentifier test) {

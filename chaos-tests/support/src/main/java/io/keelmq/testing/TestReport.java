@@ -29,20 +29,32 @@ public final class TestReport {
 
   /** A class that ran in several executions appears once, with the sum of its times. */
   static List<String> slowest(List<TestRecord> records) {
-    var millis = new TreeMap<String, Long>();
-    for (TestRecord record : records) {
-      if (record.kind() == Kind.DURATION) {
-        millis.merge(record.test(), Long.parseLong(record.value()), Long::sum);
-      }
-    }
+    Map<String, Long> millis = sums(records, Kind.DURATION);
+    Map<String, Long> cpuMillis = sums(records, Kind.CPU);
     var lines = new ArrayList<>(List.of("The slowest of " + millis.size() + " test classes:"));
     millis.entrySet().stream()
         .sorted(Map.Entry.<String, Long>comparingByValue().reversed())
         .limit(SLOWEST_SHOWN)
         .map(
-            each -> String.format(Locale.ROOT, "%7.1f s  %s", each.getValue() / 1e3, each.getKey()))
+            each ->
+                String.format(
+                    Locale.ROOT,
+                    "%7.1f s %6.1f CPU s  %s",
+                    each.getValue() / 1e3,
+                    cpuMillis.getOrDefault(each.getKey(), 0L) / 1e3,
+                    each.getKey()))
         .forEach(lines::add);
     return lines;
+  }
+
+  private static Map<String, Long> sums(List<TestRecord> records, Kind kind) {
+    var millis = new TreeMap<String, Long>();
+    for (TestRecord record : records) {
+      if (record.kind() == kind) {
+        millis.merge(record.test(), Long.parseLong(record.value()), Long::sum);
+      }
+    }
+    return millis;
   }
 
   static List<String> skipped(List<TestRecord> records) {

@@ -53,13 +53,17 @@ class TestReportTest {
       new TestRecord(Kind.DURATION, "T" + i, i + "000").appendTo(folder);
     }
     new TestRecord(Kind.DURATION, "T1", "99500").appendTo(folder);
+    new TestRecord(Kind.CPU, "T1", "1500").appendTo(folder);
 
     List<String> lines = TestReport.slowest(TestRecord.readAll(folder));
 
     assertEquals(
-        List.of("The slowest of 25 test classes:", "  100.5 s  T1", "   25.0 s  T25"),
+        List.of(
+            "The slowest of 25 test classes:",
+            "  100.5 s    1.5 CPU s  T1",
+            "   25.0 s    0.0 CPU s  T25"),
         lines.subList(0, 3));
-    assertEquals(List.of("    7.0 s  T7"), lines.subList(20, lines.size()));
+    assertEquals(List.of("    7.0 s    0.0 CPU s  T7"), lines.subList(20, lines.size()));
   }
 
   @Test
