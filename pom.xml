@@ -59,6 +59,10 @@
     <jmh.version>1.37</jmh.version>
     <prometheus.version>1.8.0</prometheus.version>
 
+    <!-- The tags of the tier. The profiles select other tiers. -->
+    <test.tags>!cluster &amp; !system &amp; !long</test.tags>
+    <!-- What tests print goes to target/surefire-reports. -->
+    <maven.test.redirectTestOutputToFile>true</maven.test.redirectTestOutputToFile>
     <!-- How many JVMs run the tests of a module. -->
     <test.forks>1</test.forks>
     <!-- The order of a folder differs between machines, and can leave the longest class to run alone. -->
@@ -189,7 +193,6 @@
             <compilerArgs>
               <!-- processing: no annotation processor runs; classfile: warnings in jars that are not ours. -->
               <arg>-Xlint:all,-processing,-classfile</arg>
-              <arg>-Werror</arg>
             </compilerArgs>
           </configuration>
         </plugin>
@@ -200,7 +203,7 @@
             <argLine>${test.jvm.args} ${test.compiler}</argLine>
             <forkCount>${test.forks}</forkCount>
             <trimStackTrace>false</trimStackTrace>
-            <redirectTestOutputToFile>false</redirectTestOutputToFile>
+            <groups>${test.tags}</groups>
             <systemPropertyVariables>
               <org.slf4j.simpleLogger.defaultLogLevel>warn</org.slf4j.simpleLogger.defaultLogLevel>
               <!-- Bolt prints a stack trace for each attempt to reach a peer that is down. -->
@@ -262,6 +265,8 @@
             <artifactId>maven-compiler-plugin</artifactId>
             <configuration>
               <compilerArgs combine.children="append">
+                <!-- Only here, so that the new warnings of a later JDK do not stop a build. -->
+                <arg>-Werror</arg>
                 <arg>-XDcompilePolicy=simple</arg>
                 <arg>--should-stop=ifError=FLOW</arg>
                 <!-- Off: MissingSummary asks for a sentence where a tag says all;
@@ -346,10 +351,25 @@
         </plugins>
       </build>
     </profile>
+    <!-- A test that -Dtest names runs in whichever tier it is, unless one of the next profiles selects a tier. -->
+    <profile>
+      <id>named-tests</id>
+      <activation><property><name>test</name></property></activation>
+      <properties>
+        <test.tags>any() | none()</test.tags>
+        <maven.test.redirectTestOutputToFile>false</maven.test.redirectTestOutputToFile>
+      </properties>
+    </profile>
+    <!-- mvn verify -Pcluster: runs only the tests with the tag "cluster". -->
+    <profile>
+      <id>cluster</id>
+      <properties><test.tags>cluster &amp; !system &amp; !long</test.tags></properties>
+    </profile>
     <!-- mvn verify -Psystem: runs only the tests of chaos-tests with the tag "system". -->
     <profile>
       <id>system</id>
       <properties>
+        <test.tags>system &amp; !long</test.tags>
         <test.timeout>15m</test.timeout>
       </properties>
       <build>
@@ -372,6 +392,7 @@
     <profile>
       <id>long</id>
       <properties>
+        <test.tags>long | !system</test.tags>
         <seed>random</seed>
         <test.timeout>24h</test.timeout>
       </properties>

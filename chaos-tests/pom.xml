@@ -13,8 +13,6 @@
   <description>Faults, workloads and checkers, and the tests of whole clusters.</description>
 
   <properties>
-    <!-- The tags of the tier. The profiles select other tiers. -->
-    <chaos.groups>!system &amp; !long</chaos.groups>
     <chaos.report>chaos</chaos.report>
     <!-- The archive makes nodes start faster. It pays only in the tiers that start many. -->
     <class.archive.phase>none</class.archive.phase>
@@ -63,7 +61,6 @@
             <phase>integration-test</phase>
             <goals><goal>test</goal></goals>
             <configuration>
-              <groups>${chaos.groups}</groups>
               <systemPropertyVariables>
                 <keelmq.brokers.jvm>-XX:TieredStopAtLevel=1 -XX:CompileThresholdScaling=3</keelmq.brokers.jvm>
               </systemPropertyVariables>
@@ -174,16 +171,13 @@
   </build>
 
   <profiles>
-    <!-- A test that -Dtest names runs in whichever tier it is, unless one of the next profiles selects a tier. -->
     <profile>
-      <id>named-tests</id>
-      <activation><property><name>test</name></property></activation>
-      <properties><chaos.groups>any() | none()</chaos.groups></properties>
+      <id>cluster</id>
+      <properties><chaos.report>cluster</chaos.report></properties>
     </profile>
     <profile>
       <id>system</id>
       <properties>
-        <chaos.groups>system &amp; !long</chaos.groups>
         <chaos.report>system</chaos.report>
         <class.archive.phase>pre-integration-test</class.archive.phase>
       </properties>
@@ -191,7 +185,6 @@
     <profile>
       <id>long</id>
       <properties>
-        <chaos.groups>long | !system</chaos.groups>
         <chaos.report>long</chaos.report>
         <class.archive.phase>pre-integration-test</class.archive.phase>
       </properties>
