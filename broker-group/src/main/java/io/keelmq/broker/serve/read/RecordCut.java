@@ -24,8 +24,9 @@ public record RecordCut(int from, int to, int count) {
     int start = skip(entry, from, to, skip);
     int end = start;
     int count = 0;
+    var head = new RecordHead();
     while (end < to && count < maxCount) {
-      int behind = behindRecord(entry, end, to);
+      int behind = head.locate(entry, end, to);
       if (count > 0 && behind - start > maxBytes) {
         break;
       }
@@ -41,32 +42,11 @@ public record RecordCut(int from, int to, int count) {
 
   /** Returns the position after this many records. */
   public static int skip(ByteBuffer entry, int from, int to, long records) {
+    var head = new RecordHead();
     int at = from;
     for (long i = 0; i < records; i++) {
-      at = behindRecord(entry, at, to);
+      at = head.locate(entry, at, to);
     }
     return at;
-  }
-
-  private static int behindRecord(ByteBuffer entry, int at, int to) {
-    long length = 0;
-    int i = at;
-    // Protobuf allows any number to be padded to 10 bytes, and records are stored as they were
-    // sent.
-    for (int shift = 0; shift < 70; shift += 7) {
-      if (i >= to) {
-        break;
-      }
-      byte b = entry.get(i++);
-      length |= (long) (b & 0x7f) << shift;
-      if (b >= 0) {
-        if (length < 0 || length > to - i) {
-          break;
-        }
-        return i + (int) length;
-      }
-    }
-    throw new IllegalStateException(
-        "expected a record at byte " + at + " of the entry that ends before " + to);
   }
 }

@@ -38,14 +38,9 @@ public final class RecordHead {
    * @throws IllegalStateException if there is no valid record
    */
   public int read(ByteBuffer inEntry, int lengthAt, int to) {
-    entry = inEntry;
-    at = lengthAt;
-    end = to;
+    locate(inEntry, lengthAt, to);
     tagLength = 0;
     groupLength = 0;
-    int length = length();
-    this.from = at;
-    end = at + length;
     while (at < end) {
       int key = (int) varint();
       switch (key) {
@@ -62,6 +57,17 @@ public final class RecordHead {
         default -> skip(key & 7);
       }
     }
+    return end;
+  }
+
+  /** Like {@link #read}, but reads only the length. */
+  int locate(ByteBuffer inEntry, int lengthAt, int to) {
+    entry = inEntry;
+    at = lengthAt;
+    end = to;
+    int length = length();
+    from = at;
+    end = at + length;
     return end;
   }
 
@@ -161,6 +167,7 @@ public final class RecordHead {
 
   private long varint() {
     long value = 0;
+    // Protobuf allows padding to 10 bytes, and records are stored as they were sent.
     for (int shift = 0; shift < 70; shift += 7) {
       if (at >= end) {
         break;

@@ -1,8 +1,9 @@
 package io.keelmq.broker.serve.rpc;
 
 import com.google.protobuf.ByteString;
-import com.google.protobuf.InvalidProtocolBufferException;
+import com.google.protobuf.CodedInputStream;
 import io.keelmq.v1.Message;
+import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -21,9 +22,13 @@ public record StoredRecord(Message head, ByteString body) {
    */
   public static List<StoredRecord> split(ByteString records) {
     var all = new ArrayList<StoredRecord>();
-    var cursor = new Cursor(records);
-    while (cursor.hasMore()) {
-      all.add(of(cursor.next((int) cursor.varint())));
+    CodedInputStream in = records.newCodedInput();
+    try {
+      while (!in.isAtEnd()) {
+        all.add(of(nextSlice(in, records)));
+      }
+    } catch (IOException e) {
+      throw noMessage(e);
     }
     return all;
   }
@@ -35,24 +40,23 @@ public record StoredRecord(Message head, ByteString body) {
     // Serializers that write fields in order put the body last, so the head is one piece.
     ByteString head = ByteString.EMPTY;
     ByteString body = ByteString.EMPTY;
-    var cursor = new Cursor(record);
+    CodedInputStream in = record.newCodedInput();
     int headFrom = 0;
-    while (cursor.hasMore()) {
-      int tagAt = cursor.at;
-      int tag = (int) cursor.varint();
-      if (tag == BODY_TAG) {
-        head = head.concat(record.substring(headFrom, tagAt));
-        body = cursor.next((int) cursor.varint());
-        headFrom = cursor.at;
-      } else {
-        cursor.skip(tag);
-      }
-    }
-    head = head.concat(record.substring(headFrom, record.size()));
     try {
-      return new StoredRecord(Message.parseFrom(head), body);
-    } catch (InvalidProtocolBufferException e) {
-      throw new IllegalStateException("a stored record is no message: " + e.getMessage(), e);
+      while (!in.isAtEnd()) {
+        int tagAt = in.getTotalBytesRead();
+        int tag = (int) in.readRawVarint64();
+        if (tag == BODY_TAG) {
+          head = head.concat(record.substring(headFrom, tagAt));
+          body = nextSlice(in, record);
+          headFrom = in.getTotalBytesRead();
+        } else {
+          in.skipField(tag);
+        }
+      }
+      return new StoredRecord(Message.parseFrom(head.concat(record.substring(headFrom))), body);
+    } catch (IOException e) {
+      throw noMessage(e);
     }
   }
 
@@ -60,45 +64,15 @@ public record StoredRecord(Message head, ByteString body) {
     return new StoredRecord(message.toBuilder().clearBody().build(), message.getBody());
   }
 
-  /** The read position. */
-  private static final class Cursor {
-    private final ByteString bytes;
-    private int at;
+  /** Reads a length, and returns that many bytes of the stream's source without a copy. */
+  private static ByteString nextSlice(CodedInputStream in, ByteString source) throws IOException {
+    int length = (int) in.readRawVarint64();
+    int from = in.getTotalBytesRead();
+    in.skipRawBytes(length);
+    return source.substring(from, from + length);
+  }
 
-    Cursor(ByteString bytes) {
-      this.bytes = bytes;
-    }
-
-    boolean hasMore() {
-      return at < bytes.size();
-    }
-
-    long varint() {
-      long value = 0;
-      for (int shift = 0; shift < 70; shift += 7) {
-        byte b = bytes.byteAt(at++);
-        value |= (long) (b & 0x7f) << shift;
-        if (b >= 0) {
-          return value;
-        }
-      }
-      throw new IllegalStateException("byte " + at + " of the records: not a number");
-    }
-
-    ByteString next(int length) {
-      ByteString part = bytes.substring(at, at + length);
-      at += length;
-      return part;
-    }
-
-    void skip(int tag) {
-      switch (tag & 7) {
-        case 0 -> varint();
-        case 1 -> next(8);
-        case 2 -> next((int) varint());
-        case 5 -> next(4);
-        default -> throw new IllegalStateException("a stored record has wire type " + (tag & 7));
-      }
-    }
+  private static IllegalStateException noMessage(IOException cause) {
+    return new IllegalStateException("a stored record is no message: " + cause.getMessage(), cause);
   }
 }
