@@ -103,6 +103,10 @@ public interface ReplicaControl {
       IDENTITY_MISMATCH,
       INVALID,
       PRECONDITION,
+      /** Another snapshot is being taken. */
+      SNAPSHOT_RUNNING,
+      /** The last snapshot has all that was applied. */
+      SNAPSHOT_CURRENT,
       /** Ask the leader. */
       NOT_LEADER
     }

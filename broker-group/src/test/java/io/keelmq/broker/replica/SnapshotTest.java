@@ -117,7 +117,7 @@ class SnapshotTest {
       // followers whole snapshots.
       for (int i = 0; i < 3; i++) {
         var refused = refusal(leader);
-        assertEquals(Refused.Reason.PRECONDITION, refused.reason());
+        assertEquals(Refused.Reason.SNAPSHOT_CURRENT, refused.reason());
         assertTrue(refused.getMessage().contains("nothing was applied"), refused.getMessage());
       }
 

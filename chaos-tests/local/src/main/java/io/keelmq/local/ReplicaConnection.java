@@ -4,7 +4,9 @@ import io.grpc.Grpc;
 import io.grpc.InsecureChannelCredentials;
 import io.grpc.ManagedChannel;
 import io.grpc.StatusRuntimeException;
+import io.keelmq.common.StatusDetails;
 import io.keelmq.v1.AdminGrpc;
+import io.keelmq.v1.ErrorDetail.Reason;
 import io.keelmq.v1.GetReplicaStatusRequest;
 import io.keelmq.v1.ReplicaStatus;
 import io.keelmq.v1.TakeSnapshotRequest;
@@ -51,10 +53,13 @@ public class ReplicaConnection implements AutoCloseable {
               .takeSnapshot(TakeSnapshotRequest.getDefaultInstance());
       return true;
     } catch (StatusRuntimeException e) {
-      if (e.getMessage().contains("is being taken already")) {
+      Reason reason = StatusDetails.fromThrowable(e).getReason();
+      // Brokers of earlier versions say it only in the text.
+      if (reason == Reason.SNAPSHOT_RUNNING || e.getMessage().contains("is being taken already")) {
         return false;
       }
-      if (e.getMessage().contains("nothing was applied since")) {
+      if (reason == Reason.SNAPSHOT_CURRENT
+          || e.getMessage().contains("nothing was applied since")) {
         return true;
       }
       throw e;

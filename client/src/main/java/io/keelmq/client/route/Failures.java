@@ -29,12 +29,15 @@ public final class Failures {
   }
 
   /**
-   * True if a quota refused this copy of a batch, before it could be stored. Only the text
-   * distinguishes that from an overloaded leader, which may have an earlier copy from the broker.
+   * True if a quota refused this copy of a batch, before it could be stored. An overloaded leader
+   * has the same code, but may have an earlier copy from the broker. Brokers of earlier versions
+   * say it only in the text.
    */
   public static boolean isOverQuota(BatchReceipt receipt) {
     return receipt.getCode() == Code.TOO_MANY_REQUESTS
-        && receipt.getMessage().contains(" has reached its quota ");
+        && (receipt.hasOverQuota()
+            ? receipt.getOverQuota()
+            : receipt.getMessage().contains(" has reached its quota "));
   }
 
   public static ErrorDetail detail(Throwable failure) {

@@ -181,6 +181,17 @@ class SequenceLineTest {
     assertEquals(List.of(batch), List.copyOf(line.numbered()));
   }
 
+  @Test
+  void theFieldOfAReceiptCountsWhateverItsTextSays() {
+    Batch batch = written(message("a", 1_000));
+    BatchReceipt overloaded = overQuota(batch).toBuilder().setOverQuota(false).build();
+    BatchReceipt reworded = overloaded.toBuilder().setOverQuota(true).setMessage("full").build();
+
+    assertEquals(SequenceLine.Next.REOPEN, line.onReceipt(batch, overloaded));
+    assertEquals(SequenceLine.Next.PAUSE, line.onReceipt(batch, reworded));
+  }
+
+  /** As a broker of an earlier version says it. */
   private static BatchReceipt overQuota(Batch batch) {
     return receipt(batch, Code.TOO_MANY_REQUESTS).toBuilder()
         .setMessage("User:shop has reached its quota storage_bytes=10 at this broker")

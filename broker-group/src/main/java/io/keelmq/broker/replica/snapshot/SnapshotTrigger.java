@@ -184,7 +184,8 @@ public final class SnapshotTrigger {
   public CompletableFuture<Snapshot> now() {
     var done = new CompletableFuture<Snapshot>();
     if (!busy.compareAndSet(false, true)) {
-      done.completeExceptionally(refused("a snapshot is being taken already"));
+      done.completeExceptionally(
+          refused(Refused.Reason.SNAPSHOT_RUNNING, "a snapshot is being taken already"));
       return done;
     }
     long began = nanos.getAsLong();
@@ -199,8 +200,7 @@ public final class SnapshotTrigger {
                 failure -> {
                   busy.set(false);
                   failure.ifPresentOrElse(
-                      why -> done.completeExceptionally(refused(why)),
-                      () -> done.complete(taken(began, unlinked)));
+                      done::completeExceptionally, () -> done.complete(taken(began, unlinked)));
                 });
           });
     } catch (RejectedExecutionException e) {
@@ -210,9 +210,9 @@ public final class SnapshotTrigger {
     return done;
   }
 
-  private void ask(Consumer<Optional<String>> done) {
+  private void ask(Consumer<Optional<Refused>> done) {
     awaitRaftsCount();
-    Optional<String> refusal = refusal();
+    Optional<Refused> refusal = refusal();
     if (refusal.isPresent()) {
       done.accept(refusal);
       return;
@@ -220,9 +220,10 @@ public final class SnapshotTrigger {
     try {
       raft.snapshot(
           status ->
-              done.accept(status.isOk() ? Optional.empty() : Optional.of(status.getErrorMsg())));
+              done.accept(
+                  status.isOk() ? Optional.empty() : Optional.of(refused(status.getErrorMsg()))));
     } catch (RuntimeException e) {
-      done.accept(Optional.of(String.valueOf(e.getMessage())));
+      done.accept(Optional.of(refused(e.getMessage())));
     }
   }
 
@@ -253,20 +254,27 @@ public final class SnapshotTrigger {
   }
 
   private static Refused refused(String why) {
-    return new Refused(Refused.Reason.PRECONDITION, "no snapshot was taken: " + why);
+    return refused(Refused.Reason.PRECONDITION, why);
   }
 
-  private Optional<String> refusal() {
+  private static Refused refused(Refused.Reason reason, String why) {
+    return new Refused(reason, "no snapshot was taken: " + why);
+  }
+
+  private Optional<Refused> refusal() {
     Snapshots.Published last = snapshots.published();
     // Check both: the rows are written before Raft is notified.
     if (applyLoop.committedIndex() <= last.applied() || raft.appliedIndex() <= last.index()) {
-      return Optional.of("nothing was applied since the one at entry " + last.index());
+      return Optional.of(
+          refused(
+              Refused.Reason.SNAPSHOT_CURRENT,
+              "nothing was applied since the one at entry " + last.index()));
     }
     if (snapshots.isInstalling()) {
-      return Optional.of("this replica is installing one from the leader");
+      return Optional.of(refused("this replica is installing one from the leader"));
     }
     if (storage.isSending()) {
-      return Optional.of("another replica is receiving the one at entry " + last.index());
+      return Optional.of(refused("another replica is receiving the one at entry " + last.index()));
     }
     return Optional.empty();
   }

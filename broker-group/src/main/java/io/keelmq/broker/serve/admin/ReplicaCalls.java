@@ -9,6 +9,7 @@ import io.keelmq.broker.serve.rpc.LeaderCall;
 import io.keelmq.broker.serve.rpc.RpcError;
 import io.keelmq.broker.serve.rpc.ServerContext;
 import io.keelmq.v1.Code;
+import io.keelmq.v1.ErrorDetail;
 import io.keelmq.v1.ReplicaPlan;
 import io.keelmq.v1.TakeSnapshotResponse;
 import io.keelmq.v1.TransferLeadershipResponse;
@@ -160,9 +161,15 @@ final class ReplicaCalls {
           case NOT_INITIALIZED -> Code.NOT_INITIALIZED;
           case IDENTITY_MISMATCH -> Code.IDENTITY_MISMATCH;
           case INVALID -> Code.INVALID_ARGUMENT;
-          case PRECONDITION -> Code.PRECONDITION_FAILED;
+          case PRECONDITION, SNAPSHOT_RUNNING, SNAPSHOT_CURRENT -> Code.PRECONDITION_FAILED;
           case NOT_LEADER -> Code.NO_LEADER;
         };
-    return new RpcError(code, String.valueOf(refused.getMessage()));
+    ErrorDetail.Reason reason =
+        switch (refused.reason()) {
+          case SNAPSHOT_RUNNING -> ErrorDetail.Reason.SNAPSHOT_RUNNING;
+          case SNAPSHOT_CURRENT -> ErrorDetail.Reason.SNAPSHOT_CURRENT;
+          default -> ErrorDetail.Reason.REASON_UNSPECIFIED;
+        };
+    return new RpcError(code, String.valueOf(refused.getMessage()), reason);
   }
 }

@@ -68,7 +68,12 @@ final class PendingBatch {
   }
 
   void refuse(RpcError why) {
-    decide(BatchReceipt.newBuilder().setCode(why.code()).setMessage(why.message()));
+    var refusal = BatchReceipt.newBuilder().setCode(why.code()).setMessage(why.message());
+    if (why.code() == Code.TOO_MANY_REQUESTS) {
+      // The guard checks the quotas, and marks the batches that it refuses.
+      refusal.setOverQuota(batch().hasRefusal());
+    }
+    decide(refusal);
   }
 
   /** Fails the batch. The error says so if a copy of it may have been stored. */

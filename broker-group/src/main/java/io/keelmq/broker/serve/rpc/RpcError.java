@@ -11,7 +11,11 @@ import io.keelmq.v1.ErrorDetail;
  *
  * @param message what was expected, what was found and what to do
  */
-public record RpcError(Code code, String message) {
+public record RpcError(Code code, String message, ErrorDetail.Reason reason) {
+
+  public RpcError(Code code, String message) {
+    this(code, message, ErrorDetail.Reason.REASON_UNSPECIFIED);
+  }
 
   public static RpcError invalid(String message) {
     return new RpcError(Code.INVALID_ARGUMENT, message);
@@ -43,6 +47,7 @@ public record RpcError(Code code, String message) {
         ErrorDetail.newBuilder()
             .setCode(code)
             .setMessage(message)
+            .setReason(reason)
             .setLeaderNode(leadership.leaderNode().orElse(""))
             .build());
   }

@@ -9,12 +9,14 @@ import io.keelmq.client.OutgoingMessage;
 import io.keelmq.client.Producer;
 import io.keelmq.common.Credentials;
 import io.keelmq.common.Json;
+import io.keelmq.common.StatusDetails;
 import io.keelmq.local.LocalCluster;
 import io.keelmq.local.Node;
 import io.keelmq.local.ScratchCluster;
 import io.keelmq.tls.ClientTls;
 import io.keelmq.v1.AccessRule.Action;
 import io.keelmq.v1.ChangeAccessRequest;
+import io.keelmq.v1.Code;
 import io.keelmq.v1.ReadRequest;
 import io.keelmq.v1.ReadResponse;
 import io.keelmq.v1.StreamsGrpc;
@@ -196,7 +198,7 @@ public final class ManyClientsBench implements Callable<Integer> {
     @Override
     public void onError(Throwable failure) {
       opened.completeExceptionally(failure);
-      if (String.valueOf(failure.getMessage()).contains("needs Sub")) {
+      if (StatusDetails.fromThrowable(failure).getCode() == Code.FORBIDDEN) {
         ended.complete(System.nanoTime());
       } else {
         ended.completeExceptionally(failure);
