@@ -35,6 +35,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.stream.LongStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
@@ -46,6 +47,7 @@ import org.junit.jupiter.api.io.TempDir;
  * from the restored folders, reads every replica, and compares it with the history of the first
  * cluster.
  */
+@Tag("cluster")
 class BackupTest {
 
   @RegisterExtension static final TestClusters CLUSTERS = new TestClusters();

@@ -27,6 +27,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
  * checks of {@link io.keelmq.chaos.checks.Verdict}. The tests of crash recovery kill real
  * processes.
  */
+@Tag("cluster")
 class ChaosTest {
 
   @RegisterExtension static final TestClusters CLUSTERS = new TestClusters();

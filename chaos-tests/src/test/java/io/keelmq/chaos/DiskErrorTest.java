@@ -13,6 +13,7 @@ import io.keelmq.embedded.TestClusters;
 import io.keelmq.local.Node;
 import io.keelmq.local.Seed;
 import io.keelmq.testing.Seeds;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
@@ -21,6 +22,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
  * is lost, and the replica recovers without an operator. Method: one round of {@link FailingDisks},
  * checked against the history of the run.
  */
+@Tag("cluster")
 class DiskErrorTest {
 
   @RegisterExtension static final TestClusters CLUSTERS = new TestClusters();

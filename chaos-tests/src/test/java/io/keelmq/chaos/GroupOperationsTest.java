@@ -43,6 +43,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
  * send all the time to all groups, with message groups, so that no message can avoid a group. No
  * send may fail.
  */
+@Tag("cluster")
 class GroupOperationsTest {
 
   @RegisterExtension static final TestClusters CLUSTERS = new TestClusters();

@@ -18,6 +18,7 @@ import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.OptionalLong;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
@@ -26,6 +27,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
  * has three brokers, and two more groups have a broker each. While a topic moves between these two,
  * the first group is cut off until it has lost its leader.
  */
+@Tag("cluster")
 class MovePartitionTest {
 
   private static final Duration WITHIN = Duration.ofMinutes(2);

@@ -26,6 +26,7 @@ import java.util.OptionalLong;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
@@ -56,6 +57,7 @@ class PartitionTest {
   }
 
   @Test
+  @Tag("cluster")
   void aLeaderWithOneWayLossIsReplaced() {
     keepsItsPromises(
         deaf -> {
@@ -67,6 +69,7 @@ class PartitionTest {
 
   /** The follower that is left out stands for election, and the other one hears both. */
   @Test
+  @Tag("cluster")
   void aLeaderThatReachesOneFollowerContinues() {
     keepsItsPromises(
         leader -> {
@@ -80,6 +83,7 @@ class PartitionTest {
   }
 
   @Test
+  @Tag("cluster")
   void linksThatAreResetAgainAndAgainLoseNothing() {
     keepsItsPromises(
         first -> {
@@ -96,6 +100,7 @@ class PartitionTest {
 
   /** The leader stores what it receives, so the producer's repeats must be recognized. */
   @Test
+  @Tag("cluster")
   void sendsWhoseAnswersAreLostAreStoredOnce() {
     keepsItsPromises(
         leader -> {
@@ -107,6 +112,7 @@ class PartitionTest {
 
   /** The last routes that the clients get have only the old leader. */
   @Test
+  @Tag("cluster")
   void runningClientsNeedNoNameServerForAnElection() {
     keepsItsPromises(
         leader -> {
@@ -124,6 +130,7 @@ class PartitionTest {
 
   /** The planted fault: a broker that cannot confirm a read repeats its last answer. */
   @Test
+  @Tag("cluster")
   void detectsAStaleRead() {
     cluster = CLUSTERS.create().start();
     Map<String, OptionalLong> last = new ConcurrentHashMap<>();
@@ -154,6 +161,7 @@ class PartitionTest {
    * until it steps down, and then it loses its disk.
    */
   @Test
+  @Tag("cluster")
   void detectsTheLossOfBrokersThatAcknowledgeWithoutAQuorum() {
     cluster = CLUSTERS.create(TestClusters.STEADY_LEADER).start();
     // A message of this size fills an entry, so it does not wait for entries that never commit.

@@ -33,6 +33,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.locks.LockSupport;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
@@ -42,6 +43,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
  * keelmq doctor} with all nodes running and with two stopped. Then read and check every replica as
  * in {@link ChaosTest}. No send may have failed or have an unknown outcome.
  */
+@Tag("cluster")
 class RollingRestartTest {
 
   @RegisterExtension static final TestClusters CLUSTERS = new TestClusters();

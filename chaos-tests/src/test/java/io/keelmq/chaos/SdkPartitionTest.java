@@ -28,6 +28,7 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInfo;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -36,6 +37,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
  * Goal: clients that keep their connection, as RocketMQ's SDKs do, make progress while links are
  * cut. Method: connect a {@link StickyClient} to the broker that the cut affects.
  */
+@Tag("cluster")
 class SdkPartitionTest {
 
   private static final Duration PROGRESS = Duration.ofSeconds(90);

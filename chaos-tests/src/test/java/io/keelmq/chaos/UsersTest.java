@@ -13,6 +13,7 @@ import java.nio.file.Path;
 import java.util.Map;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
@@ -21,6 +22,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Goal: if all brokers and name servers have users, the cluster works only for clients with a
  * secret. Method: a cluster whose leader dies.
  */
+@Tag("cluster")
 class UsersTest {
 
   @RegisterExtension static final TestClusters CLUSTERS = new TestClusters();

@@ -19,6 +19,7 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
@@ -31,6 +32,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
  *
  * <p>Half a second more is allowed, because the test cannot measure exactly when log time counts.
  */
+@Tag("cluster")
 class WrongClocksTest {
 
   @RegisterExtension static final TestClusters CLUSTERS = new TestClusters();

@@ -22,6 +22,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  * invalid value and must repeat it in its error.
  */
 @Tag("chaos")
+@Tag("cluster")
 class LauncherTest {
 
   private static final long END_SECONDS = 60;

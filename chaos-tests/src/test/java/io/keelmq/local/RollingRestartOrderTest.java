@@ -14,10 +14,12 @@ import java.util.List;
 import java.util.Random;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Uses the fake programs. The leader is n1. */
+@Tag("cluster")
 class RollingRestartOrderTest {
 
   private static final Duration DEADLINE = Duration.ofSeconds(60);

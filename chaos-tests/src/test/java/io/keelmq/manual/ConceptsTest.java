@@ -13,10 +13,12 @@ import java.util.List;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** Types the examples of docs/concepts.md, in order, and compares what they print. */
+@Tag("cluster")
 class ConceptsTest {
 
   private static final Pattern EXAMPLE = Pattern.compile("(?m)^\\$ keelmq (.+)\\R((?:[^$].*\\R)*)");

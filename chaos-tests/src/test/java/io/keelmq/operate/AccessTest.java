@@ -49,6 +49,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.function.Executable;
@@ -58,6 +59,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Goal: teams share a cluster, and each can use only its own part. Method: a cluster with two
  * broker groups, users and TLS everywhere. Each test has a team of its own.
  */
+@Tag("cluster")
 class AccessTest {
 
   @RegisterExtension static final TestClusters CLUSTERS = new TestClusters();

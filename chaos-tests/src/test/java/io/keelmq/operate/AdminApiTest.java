@@ -51,6 +51,7 @@ import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -59,6 +60,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
  * Calls every RPC of RocketMQ's admin service at a follower. The SDK is connected to another one.
  */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
+@Tag("cluster")
 class AdminApiTest {
 
   @RegisterExtension static final TestClusters CLUSTERS = new TestClusters();

@@ -43,6 +43,7 @@ import org.junit.jupiter.api.io.TempDir;
  * second broker group. JSON is written with single quotes.
  */
 @Tag("chaos")
+@Tag("cluster")
 class ConsoleActionsTest {
   private static final Path USERS = Path.of("src/test/console").toAbsolutePath();
 

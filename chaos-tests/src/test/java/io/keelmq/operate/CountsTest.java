@@ -41,6 +41,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** Goal: the command line, the metrics and the library show the same numbers, over two groups. */
 @Tag("chaos")
+@Tag("cluster")
 class CountsTest {
 
   @RegisterExtension

@@ -29,6 +29,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** An operator's chores on the command line, over two broker groups. */
 @Tag("chaos")
+@Tag("cluster")
 class HousekeepingTest {
   @RegisterExtension static final KeelExtension KEEL = new KeelExtension();
 

@@ -21,6 +21,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Uses the archive that the build makes, outside the checkout. */
+@Tag("cluster")
 class InstallTest {
   @TempDir Path folder;
 

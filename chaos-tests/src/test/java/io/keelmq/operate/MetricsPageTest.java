@@ -21,6 +21,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** The tables of docs/metrics.md are what the servers register. -Dregenerate=true writes them. */
 @Tag("chaos")
+@Tag("cluster")
 class MetricsPageTest {
 
   @RegisterExtension static final TestClusters CLUSTERS = new TestClusters();

@@ -16,6 +16,7 @@ import java.util.Map;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
@@ -24,6 +25,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
  * links of one cluster, and repeat the commands until they do. No output on the way may give advice
  * that harms a cluster whose data is intact.
  */
+@Tag("cluster")
 class NetworkDiagnosisTest {
   private static final Pattern HARMFUL = Pattern.compile("cluster init|restore|cluster remove");
 

@@ -6,10 +6,12 @@ import io.keelmq.client.doctor.OpsPage;
 import io.keelmq.embedded.TestCluster;
 import io.keelmq.embedded.TestClusters;
 import io.keelmq.local.Node;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** A script can use every feature as soon as the command that creates a broker group returns. */
+@Tag("cluster")
 class NewGroupTest {
 
   @RegisterExtension static final TestClusters CLUSTERS = new TestClusters();

@@ -19,6 +19,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** Goal: while a broker group has no majority, tools answer for the others and name it. */
 @Tag("chaos")
+@Tag("cluster")
 class PartialAnswersTest {
 
   @RegisterExtension static final TestClusters CLUSTERS = new TestClusters();

@@ -52,6 +52,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Calls of {@code keelmq.v1} that name no broker group, in a cluster with two groups and users. */
 @Tag("chaos")
+@Tag("cluster")
 class PlainGrpcTest {
   private static final Path USERS = Path.of("src/test/console").toAbsolutePath();
 

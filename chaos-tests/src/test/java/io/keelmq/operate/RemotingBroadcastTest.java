@@ -34,6 +34,7 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -44,6 +45,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  * Where broadcast consumers start. Each test plays one consumer on a new connection. The topic got
  * its second queue later. Each queue has a message from before the consumer's start, and one after.
  */
+@Tag("cluster")
 class RemotingBroadcastTest {
 
   @RegisterExtension static final TestClusters CLUSTERS = new TestClusters();

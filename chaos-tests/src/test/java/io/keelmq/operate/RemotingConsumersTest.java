@@ -62,6 +62,7 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -71,6 +72,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  * The requests of Remoting consumers. The broker group {@code far} has one replica, at a broker to
  * which no client connects, so its reads are relayed.
  */
+@Tag("cluster")
 class RemotingConsumersTest {
 
   @RegisterExtension static final TestClusters CLUSTERS = new TestClusters();

@@ -39,6 +39,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Supplier;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -47,6 +48,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
  * Goal: consumers at different brokers find each other, also after a change of leader, and
  * operators see them. Method: two members with different tags connect to the two followers.
  */
+@Tag("cluster")
 class RemotingMembersTest {
 
   private static final int SILENCE_MILLIS = 10_000;

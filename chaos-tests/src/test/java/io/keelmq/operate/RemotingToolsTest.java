@@ -85,6 +85,7 @@ import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
@@ -93,6 +94,7 @@ import org.junit.jupiter.api.io.TempDir;
  * The requests of RocketMQ's tools, and the checks of half messages, at a cluster with users and
  * two broker groups.
  */
+@Tag("cluster")
 class RemotingToolsTest {
 
   @RegisterExtension static final TestClusters CLUSTERS = new TestClusters();

@@ -39,6 +39,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** Searches in two broker groups, also after the files of the index were damaged. */
 @Tag("chaos")
+@Tag("cluster")
 class SearchTest {
   private static final int MESSAGES = 20_000;
   private static final Path DATA =

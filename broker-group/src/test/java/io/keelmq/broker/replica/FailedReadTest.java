@@ -10,10 +10,12 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A leader that cannot read the entries that a follower needs. */
+@Tag("cluster")
 class FailedReadTest {
 
   private static final int MESSAGES = 60;

@@ -24,6 +24,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Callable;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -31,6 +32,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Goal: a replica that has cut an acknowledged entry helps to elect no leader without it. Method:
  * only n1 and n3 store a message. Then n3 gets the files of an unclean stop, with one flipped bit.
  */
+@Tag("cluster")
 class LostTailTest {
 
   private static final String BODY = "stored on two disks";

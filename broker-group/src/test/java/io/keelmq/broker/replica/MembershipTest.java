@@ -30,10 +30,12 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.ExecutionException;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Replicas that lose their folders, are added or are removed. */
+@Tag("cluster")
 class MembershipTest {
 
   private static final ReplicaVersion VERSION =

@@ -37,6 +37,7 @@ import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.OptionalLong;
 import java.util.concurrent.Callable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.rocksdb.RocksDB;
@@ -48,6 +49,7 @@ import org.rocksdb.RocksDBException;
  * this version with a smaller range of feature levels, so that it refuses everything that a real
  * older version would not know.
  */
+@Tag("cluster")
 class MixedLevelsTest {
 
   private static final ReplicaVersion OLD = new ReplicaVersion("0.1.0", new LevelRange(1, 1));

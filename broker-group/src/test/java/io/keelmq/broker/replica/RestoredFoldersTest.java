@@ -27,10 +27,12 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Snapshots copied for a backup, and the new groups restored from them. */
+@Tag("cluster")
 class RestoredFoldersTest {
 
   private static final String NEW_CLUSTER = "restored";

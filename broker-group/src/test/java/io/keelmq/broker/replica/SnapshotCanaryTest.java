@@ -18,6 +18,7 @@ import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -27,6 +28,7 @@ import org.junit.jupiter.api.io.TempDir;
  * send from before the snapshot. Both the comparison of digests and the search for duplicate
  * messages must detect it. With an intact snapshot neither may report anything.
  */
+@Tag("cluster")
 class SnapshotCanaryTest {
 
   private static final byte[] END = {(byte) 0xff};

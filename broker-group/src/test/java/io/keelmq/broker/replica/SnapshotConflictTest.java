@@ -12,6 +12,7 @@ import io.keelmq.broker.ReplicaControl.Member;
 import io.keelmq.broker.replica.datadir.ReplicaIdentity;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -21,6 +22,7 @@ import org.junit.jupiter.api.io.TempDir;
  * follower. It returns when the others' logs begin after the fork, but end before the end of its
  * own.
  */
+@Tag("cluster")
 class SnapshotConflictTest {
 
   private static final int ORPHANS = 60;

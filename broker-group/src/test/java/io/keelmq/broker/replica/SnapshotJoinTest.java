@@ -14,6 +14,7 @@ import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -21,6 +22,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Replicas that have lost all data and rejoin a group whose log no longer begins at 1. The leader's
  * snapshot provides what the log cannot.
  */
+@Tag("cluster")
 class SnapshotJoinTest {
 
   @TempDir Path folder;

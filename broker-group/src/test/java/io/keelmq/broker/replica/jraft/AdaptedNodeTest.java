@@ -39,10 +39,12 @@ import org.apache.commons.lang3.reflect.FieldUtils;
 import org.awaitility.core.ConditionFactory;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Shows on real nodes that JRaft uses the adapters whose own tests need no node. */
+@Tag("cluster")
 class AdaptedNodeTest {
 
   private static final long TERM = 1_000;

@@ -16,6 +16,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -23,6 +24,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Goal: a single command passes no more threads than it has to. Method: count how often the threads
  * that it should not need go to sleep. A stall only adds work for them, so the best round counts.
  */
+@Tag("cluster")
 class DirectAppendTest {
 
   private static final int COMMANDS = 20;

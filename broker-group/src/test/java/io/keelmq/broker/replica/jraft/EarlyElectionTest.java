@@ -12,10 +12,12 @@ import java.util.List;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The election timeout of the followers is longer than the test waits. */
+@Tag("cluster")
 class EarlyElectionTest {
 
   @TempDir Path folder;

@@ -7,10 +7,12 @@ import io.keelmq.broker.replica.RaftReplica;
 import io.keelmq.broker.replica.ReplicaCluster;
 import java.nio.file.Path;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A leader dies while it sends requests, and another leader takes over. */
+@Tag("cluster")
 class LeaderDeathTest {
 
   private static final int ROUNDS = 3;

@@ -9,9 +9,11 @@ import io.keelmq.broker.replica.ReplicaCluster;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
+@Tag("cluster")
 class NodeShutdownTest {
 
   @TempDir private Path folder;

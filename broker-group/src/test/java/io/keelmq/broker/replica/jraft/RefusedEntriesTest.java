@@ -13,10 +13,12 @@ import io.keelmq.broker.replica.ReplicaCluster;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A follower receives entries twice while its disk stalls; then the disk refuses them. */
+@Tag("cluster")
 class RefusedEntriesTest {
 
   private static final long TERM = 1_000;

@@ -13,10 +13,12 @@ import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.Map;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Three replicas with separate memory budgets. One of them cannot write its entries to disk. */
+@Tag("cluster")
 class ReplicationMemoryTest {
 
   private static final int BODY_BYTES = 6 << 20;

@@ -34,12 +34,14 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
  * A group frees disk space: it relocates bodies and trims queues, and loses no retained message.
  */
+@Tag("cluster")
 class LeaderRetentionTest {
 
   private static final String KEPT = "kept";

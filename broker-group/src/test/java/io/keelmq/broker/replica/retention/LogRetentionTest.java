@@ -19,10 +19,12 @@ import java.util.List;
 import java.util.OptionalInt;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Which segments the log deletes, and which it must retain. */
+@Tag("cluster")
 class LogRetentionTest {
 
   private static final String KEPT = "kept";

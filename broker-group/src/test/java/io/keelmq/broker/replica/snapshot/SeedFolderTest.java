@@ -11,10 +11,12 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** New replicas into whose folder an operator copied segments of another replica. */
+@Tag("cluster")
 class SeedFolderTest {
 
   @TempDir Path folder;

@@ -34,6 +34,7 @@ import java.util.Random;
 import java.util.Set;
 import java.util.function.BiPredicate;
 import java.util.function.Predicate;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -43,6 +44,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Method: {@link PowerCutFolder} records what may remain before and after each disk call. Each of
  * these images is opened as at a start. Repeat a run with {@code -Dseed=}.
  */
+@Tag("cluster")
 class SnapshotCrashTest {
 
   private static final Set<String> WATCHED =
