@@ -1,8 +1,10 @@
 package io.keelmq.broker;
 
 import io.keelmq.broker.state.machine.StateView;
+import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.Effect;
 import java.util.List;
+import java.util.Optional;
 import java.util.function.Consumer;
 
 /** One replica of a broker group, as the serving code uses it. Thread-safe; no call blocks. */
@@ -14,6 +16,11 @@ public interface Replica {
    * short callbacks.
    */
   void propose(Proposal proposal);
+
+  /** The same for a command without an origin and without records. */
+  default void propose(Command command, Consumer<ProposalOutcome> done) {
+    propose(new Proposal(Optional.empty(), command, List.of(), done));
+  }
 
   /**
    * Calls {@code done} when this replica has applied everything that was committed in the group

@@ -2,9 +2,9 @@ package io.keelmq.broker.app;
 
 import io.grpc.ServerServiceDefinition;
 import io.keelmq.broker.memory.MemoryBudget;
-import io.keelmq.broker.operate.peers.DiskReports;
 import io.keelmq.broker.operate.peers.LeaderBalancer;
 import io.keelmq.broker.operate.peers.LostReplicas;
+import io.keelmq.broker.operate.peers.Poll;
 import io.keelmq.broker.operate.peers.RemovedReplicas;
 import io.keelmq.broker.operate.remoting.RemotingTools;
 import io.keelmq.broker.replica.datadir.BrokerFolder;
@@ -16,11 +16,12 @@ import io.keelmq.broker.serve.cluster.RouteWatch;
 import io.keelmq.broker.serve.remoting.RemotingContext;
 import io.keelmq.broker.serve.remoting.RemotingDrain;
 import io.keelmq.broker.serve.rocketmq.RocketmqProtocols;
+import io.keelmq.broker.serve.rpc.Peers;
+import io.keelmq.broker.serve.rpc.PortContext;
 import io.keelmq.broker.state.model.Effect;
 import io.keelmq.common.Daemons;
 import io.keelmq.edge.guard.AccessRules;
 import io.keelmq.edge.guard.EdgeSecurity;
-import io.keelmq.edge.guard.MemberCalls;
 import io.keelmq.edge.guard.ProductionGaps;
 import io.keelmq.edge.guard.SecurityService;
 import io.keelmq.raftlog.disk.Disk;
@@ -82,9 +83,9 @@ final class Broker {
   /** The parts that work without a call. */
   private record Background(
       MemoryGuard memoryGuard,
-      LostReplicas lost,
-      RemovedReplicas removed,
-      LeaderBalancer balancer,
+      Poll lost,
+      Poll removed,
+      Poll balancer,
       ScheduledExecutorService timer) {}
 
   private final BrokerOptions options;
@@ -232,7 +233,9 @@ final class Broker {
         new RouteWatch(
             options.nameServers(),
             () -> ThreadLocalRandom.current().nextDouble(),
-            security.memberCalls());
+            security.memberCalls(),
+            scheduler,
+            timing);
     var servers =
         new GrpcServers(
             options.brokerGroup(),
@@ -298,7 +301,8 @@ final class Broker {
 
   private Background createBackground(Serving serving) {
     RouteWatch routes = serving.routes();
-    MemberCalls calls = serving.security().memberCalls();
+    Peers peers = serving.servers().groups().peers();
+    PortContext port = serving.servers().port();
     var memoryGuard = new MemoryGuard(memory, options.dataFolder(), nanos);
     guard = Optional.of(memoryGuard);
     var lost =
@@ -306,17 +310,22 @@ final class Broker {
             options.node(),
             options.clientAdvertised().toString(),
             routes,
-            calls,
+            peers,
             groups::has,
             groups::hostAgain);
     var removed =
-        new RemovedReplicas(serving.servers().groups(), routes, calls, groups::has, groups::delete);
-    var balancer = new LeaderBalancer(routes, () -> groups.first().isLed(), calls, nanos);
+        new RemovedReplicas(serving.servers().groups(), routes, groups::has, groups::delete);
+    var balancer = new LeaderBalancer(routes, () -> groups.first().isLed(), peers, scheduler);
     BrokerMetrics.memory(metrics, memory, groups::indexBytes, memoryGuard);
     BrokerMetrics.process(metrics, wall);
     ScheduledExecutorService timer =
         Executors.newSingleThreadScheduledExecutor(Daemons.named("readiness"));
-    return new Background(memoryGuard, lost, removed, balancer, timer);
+    return new Background(
+        memoryGuard,
+        new Poll("lost-replicas", port, 1, lost::poll),
+        new Poll("removed-replicas", port, 1, removed::poll),
+        new Poll("leader-balance", port, LeaderBalancer.ROUNDS, balancer::poll),
+        timer);
   }
 
   private void planShutdown(Serving serving, Background background) {
@@ -358,7 +367,11 @@ final class Broker {
     var opened = new CompletableFuture<Void>();
     var port =
         new HostedReplica.Port(
-            serving.servers(), serving.security().memberCalls(), opened, drain::hasBegun);
+            serving.servers(),
+            serving.routes(),
+            serving.security().memberCalls(),
+            opened,
+            drain::hasBegun);
     // Before the first group: its empty replica is not reported if there are others.
     groups.startOthers(port);
     groups.first().serve(port);
@@ -388,9 +401,9 @@ final class Broker {
         READINESS_MILLIS,
         TimeUnit.MILLISECONDS);
     timer.scheduleWithFixedDelay(
-        () -> groups.all().forEach(HostedReplica::reportDisk),
+        () -> groups.all().forEach(HostedReplica::pollPeers),
         0,
-        DiskReports.INTERVAL_MILLIS,
+        timing.round().toMillis(),
         TimeUnit.MILLISECONDS);
   }
 

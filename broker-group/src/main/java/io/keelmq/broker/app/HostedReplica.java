@@ -7,6 +7,7 @@ import io.keelmq.broker.operate.peers.DigestWatch;
 import io.keelmq.broker.operate.peers.DiskReports;
 import io.keelmq.broker.operate.peers.JoinAgent;
 import io.keelmq.broker.operate.peers.LevelWatch;
+import io.keelmq.broker.operate.peers.Poll;
 import io.keelmq.broker.operate.peers.QuorumProbe;
 import io.keelmq.broker.operate.peers.RegistryAgent;
 import io.keelmq.broker.operate.peers.ReplicaJoiner;
@@ -18,7 +19,10 @@ import io.keelmq.broker.replica.datadir.Damage;
 import io.keelmq.broker.replica.datadir.UnusableFolderException;
 import io.keelmq.broker.serve.admin.OwnStatus;
 import io.keelmq.broker.serve.api.GrpcServers;
+import io.keelmq.broker.serve.cluster.KnownRoutes;
 import io.keelmq.broker.serve.rpc.ApiStats;
+import io.keelmq.broker.serve.rpc.LeaderForwarder;
+import io.keelmq.broker.serve.rpc.Peers;
 import io.keelmq.broker.serve.rpc.ReportedIdentity;
 import io.keelmq.broker.state.model.Effect;
 import io.keelmq.edge.guard.MemberCalls;
@@ -63,6 +67,7 @@ final class HostedReplica {
    */
   record Port(
       GrpcServers servers,
+      KnownRoutes routes,
       MemberCalls memberCalls,
       CompletionStage<Void> opened,
       BooleanSupplier isStopping) {}
@@ -72,8 +77,9 @@ final class HostedReplica {
       RaftReplica replica,
       AtomicBoolean left,
       RegistryAgent registry,
-      JoinAgent joining,
-      DiskReports diskReports) {
+      Poll joining,
+      DiskReports diskReports,
+      LevelWatch levels) {
 
     /** Transfers leadership once, because nothing changes if no other replica can take it. */
     void leave() throws InterruptedException {
@@ -84,7 +90,7 @@ final class HostedReplica {
 
     /** Ends the reports, so that the name servers remove this replica at once. */
     void deregister() {
-      joining.close();
+      joining.finish();
       registry.close();
     }
   }
@@ -263,7 +269,7 @@ final class HostedReplica {
   private void startParts(RaftReplica open) {
     BrokerOptions options = process.options();
     GrpcServers servers = port.servers();
-    MemberCalls calls = naming(port.memberCalls());
+    Peers peers = servers.groups().peers();
     var identity =
         new ReportedIdentity(
             name,
@@ -279,22 +285,23 @@ final class HostedReplica {
             new ReplicaReports(
                 identity, open, open, isReported, options.remoting(), this::isWithdrawn),
             () -> ThreadLocalRandom.current().nextDouble(),
-            calls);
+            naming(port.memberCalls()),
+            process.scheduler(),
+            process.timing());
+    var joiner = new ReplicaJoiner(open.membership(), identity.clientAddress());
     var joining =
-        new JoinAgent(
-            options.nameServers(),
-            new ReplicaJoiner(open.membership(), identity.clientAddress()),
-            calls);
-    var diskReports = new DiskReports(options.node(), open, open, calls);
+        new Poll("join", servers.port(), 1, new JoinAgent(port.routes(), joiner, peers)::poll);
+    var diskReports = new DiskReports(options.node(), name, open, open, peers);
     var digests =
-        new DigestWatch(options.node(), open, open, new OwnStatus(identity, open, open), calls);
-    var levels = new LevelWatch(options.node(), open, open, calls);
+        new DigestWatch(options.node(), open, open, new OwnStatus(identity, open, open), peers);
+    var comparing = new Poll("digests", servers.port(), DigestWatch.ROUNDS, digests::poll);
+    var levels = new LevelWatch(options.node(), open, open, peers);
     Metrics metrics = metrics();
     open.register(metrics);
     ConsumerGroupLag.register(metrics, open);
     BrokerMetrics.digests(metrics, digests);
 
-    var running = new Parts(open, new AtomicBoolean(), registry, joining, diskReports);
+    var running = new Parts(open, new AtomicBoolean(), registry, joining, diskReports, levels);
     // Transfer leadership first, while this replica can still answer. Then deregister it.
     step("transfer leadership", LEAVE_WITHIN, running::leave);
     step("deregister from the name servers", LEAVE_WITHIN.multipliedBy(2), running::deregister);
@@ -304,10 +311,8 @@ final class HostedReplica {
         () -> servers.remove(name, STOP_CALLS_WITHIN));
     // Before the replica: the digest watch must not write into the folder after its next owner
     // opens it.
-    step("stop comparing digests", LEAVE_WITHIN, digests::close);
+    step("stop comparing digests", LEAVE_WITHIN, comparing::close);
     step("close the replica", CLOSE_WITHIN, () -> close(open));
-    step("stop disk reports", LEAVE_WITHIN, diskReports::close);
-    step("stop feature level polls", LEAVE_WITHIN, levels::close);
     step("remove the metrics", LEAVE_WITHIN, () -> process.metrics().remove(metrics));
 
     open.onApplied(effects -> notifyRegistry(registry, effects));
@@ -316,8 +321,7 @@ final class HostedReplica {
     // Clients call an address as soon as a name server knows it.
     port.opened().thenRun(registry::start);
     joining.start();
-    digests.start();
-    levels.start();
+    comparing.start();
     LOG.info(
         "group started group={} node={} role={}", name, options.node(), open.leadership().role());
   }
@@ -384,21 +388,28 @@ final class HostedReplica {
 
   private Optional<String> lackWithout(DamagedFolder.Owner owner, Optional<String> leader) {
     BrokerOptions options = process.options();
-    try (var probe =
-        new QuorumProbe(
-            options.nameServers(),
-            naming(
-                options
-                    .security()
-                    .memberCalls(process.certificates())
-                    .through(process.dialer())))) {
-      return probe.lackWithout(owner.node(), owner.brokerGroup(), owner.clusterId(), leader);
+    MemberCalls calls =
+        options.security().memberCalls(process.certificates()).through(process.dialer());
+    try (var connections = new LeaderForwarder(calls)) {
+      var peers =
+          new Peers(options.brokerGroup(), connections, process.scheduler(), process.timing());
+      return new QuorumProbe(options.nameServers(), owner.brokerGroup(), peers)
+          .lackWithout(owner.node(), owner.clusterId(), leader);
     }
   }
 
-  /** Reports problems of the disk to the leader; usually there are none. Called every second. */
-  void reportDisk() {
-    parts.ifPresent(running -> running.diskReports().report());
+  /** Exchanges disk problems and feature levels. Called in each round; does not block. */
+  void pollPeers() {
+    try {
+      parts.ifPresent(
+          running -> {
+            running.diskReports().report();
+            running.levels().poll();
+          });
+    } catch (RuntimeException e) {
+      // A timer does not repeat a task that throws. The replica may be closing.
+      LOG.debug("group={} did not poll its peers", name, e);
+    }
   }
 
   /** Transfers leadership, if this replica leads and another one can take it. */

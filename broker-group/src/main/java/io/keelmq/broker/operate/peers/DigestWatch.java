@@ -5,9 +5,9 @@ import io.keelmq.broker.Replica;
 import io.keelmq.broker.ReplicaControl;
 import io.keelmq.broker.ReplicaControl.Member;
 import io.keelmq.broker.ReplicaControl.Plan;
+import io.keelmq.broker.serve.rpc.Peers;
 import io.keelmq.common.ChecksumReport;
 import io.keelmq.common.ChecksumReport.Difference;
-import io.keelmq.edge.guard.MemberCalls;
 import io.keelmq.v1.ReplicaRole;
 import io.keelmq.v1.ReplicaStatus;
 import java.util.ArrayList;
@@ -21,14 +21,12 @@ import org.slf4j.LoggerFactory;
 /**
  * Compares this replica's checksums of the applied state with those of the other voters. If a
  * majority of all voters has another checksum, this replica is wrong, whatever its own status. Any
- * other difference decides nothing. Owned by its thread, which its calls block; each call has a
- * deadline.
+ * other difference decides nothing. Owned by its {@link Poll}.
  */
-public final class DigestWatch implements AutoCloseable {
+public final class DigestWatch {
 
-  static final long INTERVAL_MILLIS = 10_000;
-
-  private static final long CALL_MILLIS = 2_000;
+  /** The interval of the polls. */
+  public static final int ROUNDS = 10;
 
   private static final Logger LOG = LoggerFactory.getLogger(DigestWatch.class);
 
@@ -36,7 +34,7 @@ public final class DigestWatch implements AutoCloseable {
   private final Replica replica;
   private final ReplicaControl control;
   private final Supplier<ReplicaStatus> ownStatus;
-  private final PeerPolls others;
+  private final Peers peers;
   private final ChecksumDisputes disputes = new ChecksumDisputes();
   private final SettledAnswers<ChecksumReport> answers = new SettledAnswers<>();
   private final LongAdder polls = new LongAdder();
@@ -47,23 +45,18 @@ public final class DigestWatch implements AutoCloseable {
 
   /**
    * @param ownStatus the status that this replica reports to others
-   * @param memberCalls authenticates calls to the others as those of a member
    */
   public DigestWatch(
       String node,
       Replica replica,
       ReplicaControl control,
       Supplier<ReplicaStatus> ownStatus,
-      MemberCalls memberCalls) {
-    this.others = new PeerPolls("digests", CALL_MILLIS, memberCalls);
+      Peers peers) {
+    this.peers = peers;
     this.node = node;
     this.replica = replica;
     this.control = control;
     this.ownStatus = ownStatus;
-  }
-
-  public void start() {
-    others.start(INTERVAL_MILLIS, this::poll);
   }
 
   /** How often this replica compared its rows with those of the others. */
@@ -76,7 +69,7 @@ public final class DigestWatch implements AutoCloseable {
     return contradicted;
   }
 
-  private void poll() {
+  public void poll() {
     Optional<Plan> plan = control.status().plan();
     if (diverged || !control.status().started() || plan.isEmpty()) {
       contradicted = false;
@@ -112,7 +105,7 @@ public final class DigestWatch implements AutoCloseable {
     var reported = new ArrayList<ChecksumReport>();
     for (Member voter : voters) {
       if (!voter.node().equals(node)) {
-        others
+        new ReplicaQueries(peers, status.getBrokerGroup())
             .status(voter.clientAddress(), clusterId)
             .filter(answer -> isOf(answer, voter, status))
             .map(ChecksumReport::of)
@@ -148,10 +141,5 @@ public final class DigestWatch implements AutoCloseable {
 
   private static boolean votes(ReplicaStatus status) {
     return status.getRole() == ReplicaRole.LEADER || status.getRole() == ReplicaRole.FOLLOWER;
-  }
-
-  @Override
-  public void close() {
-    others.close();
   }
 }

@@ -1,87 +1,43 @@
 package io.keelmq.broker.operate.peers;
 
-import io.keelmq.broker.Leadership;
 import io.keelmq.broker.Replica;
 import io.keelmq.broker.ReplicaControl;
 import io.keelmq.broker.ReplicaControl.DiskTrouble;
-import io.keelmq.common.Observers;
-import io.keelmq.edge.connections.ReplicaChannels;
-import io.keelmq.edge.guard.MemberCalls;
+import io.keelmq.broker.serve.rpc.Peers;
 import io.keelmq.v1.ReportLowDiskRequest;
 import io.keelmq.v1.ReportNotStandingRequest;
 import io.keelmq.v1.StorageGrpc;
 import java.util.Set;
-import java.util.concurrent.TimeUnit;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Reports problems of this replica's disk to the leader; usually there are none. A lost report is
- * repeated a second later. Called by one thread.
+ * repeated in the next round. Immutable; no call blocks.
  */
-public final class DiskReports implements AutoCloseable {
+public record DiskReports(
+    String node, String group, Replica replica, ReplicaControl control, Peers peers) {
 
-  public static final long INTERVAL_MILLIS = 1_000;
-
-  private static final Logger LOG = LoggerFactory.getLogger(DiskReports.class);
-
-  private final String node;
-  private final Replica replica;
-  private final ReplicaControl control;
-  private final MemberCalls memberCalls;
-  private final ReplicaChannels channels;
-
-  /**
-   * @param memberCalls authenticates calls to the leader as those of a member
-   */
-  public DiskReports(
-      String node, Replica replica, ReplicaControl control, MemberCalls memberCalls) {
-    this.node = node;
-    this.replica = replica;
-    this.control = control;
-    this.memberCalls = memberCalls;
-    this.channels =
-        new ReplicaChannels(2, "this replica is shutting down", memberCalls.credentials());
-  }
+  private static final long CALL_MILLIS = 1_000;
 
   public void report() {
-    Leadership now = replica.leadership();
     Set<DiskTrouble> troubles = control.diskTroubles();
-    if (troubles.isEmpty() || now.isLeader() || now.leaderAddress().isEmpty()) {
+    if (replica.leadership().isLeader()) {
       return;
     }
-    try {
-      var leader =
-          StorageGrpc.newStub(channels.to(now.leaderAddress().get()))
-              .withInterceptors(memberCalls)
-              .withDeadlineAfter(INTERVAL_MILLIS, TimeUnit.MILLISECONDS);
-      if (troubles.contains(DiskTrouble.LOW)) {
-        leader.reportLowDisk(
-            ReportLowDiskRequest.newBuilder().setNode(node).build(),
-            Observers.of(
-                empty -> {},
-                failure ->
-                    LOG.debug("the disk report to the leader failed: {}", failure.toString())));
-      }
-      boolean onProbation = troubles.contains(DiskTrouble.ON_PROBATION);
-      if (onProbation || troubles.contains(DiskTrouble.NOT_STANDING)) {
-        // Leaders of earlier versions do not know this call. They transfer leadership without the
-        // report.
-        leader.reportNotStanding(
-            ReportNotStandingRequest.newBuilder().setNode(node).setOnProbation(onProbation).build(),
-            Observers.of(
-                empty -> {},
-                failure ->
-                    LOG.debug("the disk report to the leader failed: {}", failure.toString())));
-      }
-    } catch (RuntimeException e) {
-      // The task of a timer, which never calls a task again that throws.
-      LOG.debug("the leader did not get the disk report", e);
+    if (troubles.contains(DiskTrouble.LOW)) {
+      peers.callLeader(
+          group,
+          StorageGrpc.getReportLowDiskMethod(),
+          ReportLowDiskRequest.newBuilder().setNode(node).build(),
+          CALL_MILLIS);
     }
-  }
-
-  @Override
-  public void close() {
-    channels.close();
+    boolean onProbation = troubles.contains(DiskTrouble.ON_PROBATION);
+    if (onProbation || troubles.contains(DiskTrouble.NOT_STANDING)) {
+      // Leaders of earlier versions lack this method, and transfer leadership without the report.
+      peers.callLeader(
+          group,
+          StorageGrpc.getReportNotStandingMethod(),
+          ReportNotStandingRequest.newBuilder().setNode(node).setOnProbation(onProbation).build(),
+          CALL_MILLIS);
+    }
   }
 }

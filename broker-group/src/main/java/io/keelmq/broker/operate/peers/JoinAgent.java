@@ -1,11 +1,9 @@
 package io.keelmq.broker.operate.peers;
 
 import io.grpc.StatusRuntimeException;
-import io.keelmq.common.Daemons;
-import io.keelmq.common.HostPort;
+import io.keelmq.broker.serve.cluster.KnownRoutes;
+import io.keelmq.broker.serve.rpc.Peers;
 import io.keelmq.common.StatusDetails;
-import io.keelmq.edge.guard.MemberCalls;
-import io.keelmq.server.Ticks;
 import io.keelmq.v1.AdminGrpc;
 import io.keelmq.v1.BrokerGroupRoute;
 import io.keelmq.v1.JoinReplicaRequest;
@@ -15,8 +13,6 @@ import io.keelmq.v1.ReplicaRoute;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.ScheduledThreadPoolExecutor;
-import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -26,53 +22,36 @@ import org.slf4j.LoggerFactory;
  * as the {@link Joiner} has a request. The name servers report the leader; any other member
  * forwards the request. It never creates a group: without a leader it waits, and reports that.
  *
- * <p>Owned by its thread, which its calls block; each call has a deadline.
+ * <p>Owned by its {@link Poll}.
  */
-public final class JoinAgent implements AutoCloseable {
-
-  static final long INTERVAL_MILLIS = 1_000;
+public final class JoinAgent {
 
   private static final Logger log = LoggerFactory.getLogger(JoinAgent.class);
 
   /** A member keeps the call waiting during an election; see the broker's edge. */
   private static final long JOIN_MILLIS = 5_000;
 
-  private final PeerRoutes routes;
+  private final KnownRoutes routes;
   private final Joiner joiner;
-  private final ScheduledThreadPoolExecutor thread;
+  private final Peers peers;
   private String lastRefusal = "";
 
-  /**
-   * @param memberCalls authenticates calls to name servers and replicas as those of a member
-   */
-  public JoinAgent(List<HostPort> nameServers, Joiner joiner, MemberCalls memberCalls) {
-    this.routes = new PeerRoutes(nameServers, memberCalls);
+  public JoinAgent(KnownRoutes routes, Joiner joiner, Peers peers) {
+    this.routes = routes;
     this.joiner = joiner;
-    this.thread = new ScheduledThreadPoolExecutor(1, Daemons.named("join"));
-    thread.setExecuteExistingDelayedTasksAfterShutdownPolicy(false);
+    this.peers = peers;
   }
 
-  public void start() {
-    Ticks.repeat(thread, INTERVAL_MILLIS, this::guarded);
-  }
-
-  private void guarded() {
-    try {
-      ask();
-    } catch (RuntimeException e) {
-      // A thread's root: the next attempt may succeed.
-      log.error("the request to join the group failed, trying again", e);
-    }
-  }
-
-  private void ask() {
+  public void poll() {
     Optional<JoinReplicaRequest> request = joiner.request();
     if (request.isEmpty()) {
-      routes.close();
+
       lastRefusal = "";
       return;
     }
-    Optional<BrokerGroupRoute> group = routes.of(request.get().getBrokerGroup());
+    String name = request.get().getBrokerGroup();
+    Optional<BrokerGroupRoute> group =
+        routes.table().group(name).filter(route -> !route.getClusterId().isEmpty());
     if (group.isEmpty()) {
       // A new group, or the name servers do not know it yet: there is no member to call.
       return;
@@ -81,9 +60,9 @@ public final class JoinAgent implements AutoCloseable {
     for (String address : addresses) {
       try {
         JoinReplicaResponse answer =
-            AdminGrpc.newBlockingStub(routes.channel(address))
-                .withDeadlineAfter(JOIN_MILLIS, TimeUnit.MILLISECONDS)
-                .joinReplica(request.get());
+            Peers.await(
+                peers.call(
+                    name, address, AdminGrpc.getJoinReplicaMethod(), request.get(), JOIN_MILLIS));
         joiner.answered(answer);
         lastRefusal = "";
         return;
@@ -137,24 +116,5 @@ public final class JoinAgent implements AutoCloseable {
         .sorted(Comparator.comparing(replica -> !replica.getNode().equals(group.getLeaderNode())))
         .map(ReplicaRoute::getClientAddress)
         .toList();
-  }
-
-  /** Cancels a running call and waits for its end, about a second at most. */
-  @Override
-  public void close() {
-    if (thread.isShutdown()) {
-      return;
-    }
-    thread.execute(routes::close);
-    thread.shutdown();
-    try {
-      if (!thread.awaitTermination(INTERVAL_MILLIS, TimeUnit.MILLISECONDS)) {
-        thread.shutdownNow();
-        thread.awaitTermination(INTERVAL_MILLIS, TimeUnit.MILLISECONDS);
-      }
-    } catch (InterruptedException e) {
-      thread.shutdownNow();
-      Thread.currentThread().interrupt();
-    }
   }
 }

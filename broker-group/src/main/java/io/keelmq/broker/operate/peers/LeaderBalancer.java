@@ -2,15 +2,19 @@ package io.keelmq.broker.operate.peers;
 
 import io.grpc.StatusRuntimeException;
 import io.keelmq.broker.serve.cluster.KnownRoutes;
+import io.keelmq.broker.serve.rpc.Peers;
 import io.keelmq.common.StatusDetails;
-import io.keelmq.edge.guard.MemberCalls;
 import io.keelmq.route.BrokerGroupLeadership;
 import io.keelmq.route.LeaderBalance.Transfer;
 import io.keelmq.route.LeaderTransfers;
 import io.keelmq.route.RouteTable;
+import io.keelmq.server.Scheduler;
+import io.keelmq.v1.AdminGrpc;
 import io.keelmq.v1.BrokerGroupRoute;
 import io.keelmq.v1.GroupReplica;
 import io.keelmq.v1.ReplicaRoute;
+import io.keelmq.v1.TransferLeadershipRequest;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -18,9 +22,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
-import java.util.function.LongSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -30,16 +32,17 @@ import org.slf4j.LoggerFactory;
  * cluster is quiet: for a minute, no group has changed its leader and no replica has come or gone,
  * and all voters answer.
  *
- * <p>Owned by its thread, which its calls block; each call has a deadline.
+ * <p>Owned by its {@link Poll}.
  */
-public final class LeaderBalancer implements AutoCloseable {
+public final class LeaderBalancer {
 
-  static final long INTERVAL_MILLIS = 30_000;
+  /** The interval of the polls. */
+  public static final int ROUNDS = 30;
+
   static final long QUIET_NANOS = TimeUnit.SECONDS.toNanos(60);
 
-  private static final long CALL_MILLIS = 2_000;
   private static final long TRANSFER_MILLIS = 10_000;
-  private static final long PAUSE_NANOS = TimeUnit.SECONDS.toNanos(1);
+  private static final Duration PAUSE = Duration.ofSeconds(1);
 
   private static final Logger LOG = LoggerFactory.getLogger(LeaderBalancer.class);
 
@@ -52,38 +55,27 @@ public final class LeaderBalancer implements AutoCloseable {
 
   private final KnownRoutes routes;
   private final BooleanSupplier leadsFirstGroup;
-  private final LongSupplier nanos;
-  private final PeerPolls polls;
+  private final Scheduler scheduler;
+  private final Peers peers;
 
   private Map<String, Seen> seen = Map.of();
   private long quietSinceNanos;
 
-  /**
-   * @param memberCalls authenticates calls to the replicas as those of a member
-   * @param nanos a monotonic clock
-   */
   public LeaderBalancer(
-      KnownRoutes routes,
-      BooleanSupplier leadsFirstGroup,
-      MemberCalls memberCalls,
-      LongSupplier nanos) {
+      KnownRoutes routes, BooleanSupplier leadsFirstGroup, Peers peers, Scheduler scheduler) {
     this.routes = routes;
     this.leadsFirstGroup = leadsFirstGroup;
-    this.nanos = nanos;
-    this.polls = new PeerPolls("leader-balance", CALL_MILLIS, memberCalls);
-    this.quietSinceNanos = nanos.getAsLong();
+    this.scheduler = scheduler;
+    this.peers = peers;
+    this.quietSinceNanos = scheduler.nanoTime();
   }
 
-  public void start() {
-    polls.start(INTERVAL_MILLIS, this::poll);
-  }
-
-  void poll() {
+  public void poll() {
     RouteTable table = routes.table();
     Map<String, Seen> now = seen(table);
     if (!now.equals(seen)) {
       seen = now;
-      quietSinceNanos = nanos.getAsLong();
+      quietSinceNanos = scheduler.nanoTime();
     }
     if (now.size() < 2 || !leadsFirstGroup.getAsBoolean()) {
       return;
@@ -94,16 +86,16 @@ public final class LeaderBalancer implements AutoCloseable {
         reported.stream().filter(group -> !group.problem().isEmpty()).findFirst();
     if (troubled.isPresent()) {
       LOG.debug("leaders stay: group={} {}", troubled.get().group(), troubled.get().problem());
-      quietSinceNanos = nanos.getAsLong();
+      quietSinceNanos = scheduler.nanoTime();
     }
-    if (nanos.getAsLong() - quietSinceNanos < QUIET_NANOS) {
+    if (scheduler.nanoTime() - quietSinceNanos < QUIET_NANOS) {
       return;
     }
     try {
       new LeaderTransfers(groups).run(reported, LeaderBalancer::log);
     } catch (StatusRuntimeException e) {
       LOG.warn("leaders are not balanced yet: {}", StatusDetails.fromThrowable(e).getMessage());
-      quietSinceNanos = nanos.getAsLong();
+      quietSinceNanos = scheduler.nanoTime();
     }
   }
 
@@ -150,13 +142,13 @@ public final class LeaderBalancer implements AutoCloseable {
 
     private BrokerGroupLeadership poll(BrokerGroupRoute route) {
       String name = route.getBrokerGroup();
-      List<GroupReplica> members =
-          address(route).flatMap(member -> polls.members(member, name)).orElse(List.of());
+      var replicas = new ReplicaQueries(peers, name);
+      List<GroupReplica> members = address(route).flatMap(replicas::members).orElse(List.of());
       BrokerGroupLeadership now =
           BrokerGroupLeadership.of(
               name,
               members,
-              member -> polls.statusIn(name, member.getClientAddress(), route.getClusterId()));
+              member -> replicas.status(member.getClientAddress(), route.getClusterId()));
       // A broker that shuts down transfers leadership too, and must not get it back.
       return now.problem().isEmpty() && !now.leader().equals(leaders.get(name))
           ? new BrokerGroupLeadership(
@@ -173,20 +165,21 @@ public final class LeaderBalancer implements AutoCloseable {
     public String transfer(Transfer transfer) {
       BrokerGroupRoute route = table.group(transfer.group()).orElseThrow();
       String leader =
-          polls.transfer(
-              address(route).orElseThrow(), transfer.group(), transfer.to(), TRANSFER_MILLIS);
+          Peers.await(
+                  peers.call(
+                      transfer.group(),
+                      address(route).orElseThrow(),
+                      AdminGrpc.getTransferLeadershipMethod(),
+                      TransferLeadershipRequest.newBuilder().setNode(transfer.to()).build(),
+                      TRANSFER_MILLIS))
+              .getLeaderNode();
       leaders.put(transfer.group(), leader);
       return leader;
     }
 
     @Override
     public void pause() {
-      LockSupport.parkNanos(PAUSE_NANOS);
+      scheduler.sleep(PAUSE);
     }
-  }
-
-  @Override
-  public void close() {
-    polls.close();
   }
 }

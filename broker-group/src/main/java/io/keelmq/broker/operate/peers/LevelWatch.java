@@ -3,44 +3,34 @@ package io.keelmq.broker.operate.peers;
 import io.keelmq.broker.Membership.Standing;
 import io.keelmq.broker.Replica;
 import io.keelmq.broker.ReplicaControl;
+import io.keelmq.broker.ReplicaControl.Plan;
+import io.keelmq.broker.serve.rpc.Peers;
 import io.keelmq.broker.state.model.LevelRange;
-import io.keelmq.edge.guard.MemberCalls;
-import java.util.List;
-import java.util.concurrent.ExecutionException;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.TimeoutException;
+import io.keelmq.v1.AdminGrpc;
+import io.keelmq.v1.GetReplicaStatusRequest;
 
 /**
  * Polls the other replicas for the feature levels that they support, while this replica leads and
  * the group is below the highest level that this replica supports. A version without feature levels
- * reports none, which is also an answer. Owned by the polling thread.
+ * reports none, which is also an answer. Immutable; no call blocks.
  */
-public final class LevelWatch implements AutoCloseable {
-
-  static final long INTERVAL_MILLIS = 1_000;
+public final class LevelWatch {
 
   private static final long CALL_MILLIS = 1_000;
 
   private final String node;
   private final Replica replica;
   private final ReplicaControl control;
-  private final PeerPolls others;
+  private final Peers peers;
 
-  /**
-   * @param memberCalls authenticates calls to the others as those of a member
-   */
-  public LevelWatch(String node, Replica replica, ReplicaControl control, MemberCalls memberCalls) {
-    this.others = new PeerPolls("feature-levels", CALL_MILLIS, memberCalls);
+  public LevelWatch(String node, Replica replica, ReplicaControl control, Peers peers) {
+    this.peers = peers;
     this.node = node;
     this.replica = replica;
     this.control = control;
   }
 
-  public void start() {
-    others.startAtTicks(INTERVAL_MILLIS, this::poll);
-  }
-
-  private void poll() throws InterruptedException, ExecutionException, TimeoutException {
+  public void poll() {
     if (!replica.leadership().isLeader()) {
       return;
     }
@@ -49,29 +39,35 @@ public final class LevelWatch implements AutoCloseable {
     if (!canRise || status.plan().isEmpty()) {
       return;
     }
-    List<Standing> standings =
-        control.membership().standings().get(CALL_MILLIS, TimeUnit.MILLISECONDS);
-    for (Standing other : standings) {
-      if (!other.member().node().equals(node)) {
-        ask(other.member().clientAddress(), status.plan().get().clusterId());
-      }
-    }
+    Plan plan = status.plan().get();
+    control
+        .membership()
+        .standings()
+        .thenAccept(
+            all ->
+                all.stream()
+                    .map(Standing::member)
+                    .filter(member -> !member.node().equals(node))
+                    .forEach(member -> ask(member.clientAddress(), plan)));
   }
 
-  private void ask(String address, String clusterId) {
-    others
-        .status(address, clusterId)
-        .filter(reported -> !reported.getPeerId().isEmpty())
-        .ifPresent(
-            reported ->
+  private void ask(String address, Plan plan) {
+    peers
+        .call(
+            plan.brokerGroup(),
+            address,
+            AdminGrpc.getGetReplicaStatusMethod(),
+            GetReplicaStatusRequest.getDefaultInstance(),
+            CALL_MILLIS)
+        .thenAccept(
+            reported -> {
+              if (reported.getClusterId().equals(plan.clusterId())
+                  && !reported.getPeerId().isEmpty()) {
                 control.heardLevels(
                     reported.getPeerId(),
                     LevelRange.reported(
-                        reported.getFeatureLevelLeast(), reported.getFeatureLevelMost())));
-  }
-
-  @Override
-  public void close() {
-    others.close();
+                        reported.getFeatureLevelLeast(), reported.getFeatureLevelMost()));
+              }
+            });
   }
 }

@@ -8,11 +8,14 @@ import io.grpc.stub.ClientResponseObserver;
 import io.keelmq.common.HostPort;
 import io.keelmq.common.StatusDetails;
 import io.keelmq.edge.guard.MemberCalls;
+import io.keelmq.server.Scheduler;
+import io.keelmq.server.Timing;
 import io.keelmq.v1.ErrorDetail;
 import io.keelmq.v1.NameServerGrpc;
 import io.keelmq.v1.ReplicaReport;
 import io.keelmq.v1.ReplicaRole;
 import io.keelmq.v1.ReportReply;
+import java.time.Duration;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
@@ -34,8 +37,8 @@ final class NameServerLink {
   static final long FIRST_BACKOFF_MILLIS = 100;
   static final long MAX_BACKOFF_MILLIS = 1_000;
 
-  /** Number of report intervals without a reply after which a new connection is tried. */
-  private static final int MAX_SILENT_TICKS = 5;
+  /** After reports without a reply for this long, a new connection is tried. */
+  private static final Duration MAX_SILENCE = Duration.ofSeconds(5);
 
   private static final int CONNECT_MILLIS = 2_000;
   private static final int MAX_REPLY_BYTES = 64 << 10;
@@ -52,6 +55,8 @@ final class NameServerLink {
   private final ScheduledExecutorService registryThread;
   private final DoubleSupplier jitter;
   private final MemberCalls memberCalls;
+  private final Scheduler scheduler;
+  private final long maxSilentTicks;
   private final CountDownLatch closed = new CountDownLatch(1);
   private ManagedChannel channel;
   private Stream stream;
@@ -69,12 +74,16 @@ final class NameServerLink {
       ReplicaFacts facts,
       ScheduledExecutorService registryThread,
       DoubleSupplier jitter,
-      MemberCalls memberCalls) {
+      MemberCalls memberCalls,
+      Scheduler scheduler,
+      Timing timing) {
     this.address = address;
     this.facts = facts;
     this.registryThread = registryThread;
     this.jitter = jitter;
     this.memberCalls = memberCalls;
+    this.scheduler = scheduler;
+    this.maxSilentTicks = Math.max(1, MAX_SILENCE.dividedBy(timing.round()));
   }
 
   void open() {
@@ -125,10 +134,10 @@ final class NameServerLink {
       reached = false;
       return;
     }
-    if (stream != null && ++stream.silentTicks > MAX_SILENT_TICKS) {
+    if (stream != null && ++stream.silentTicks > maxSilentTicks) {
       // A network that drops packets breaks no connection. After it recovers, TCP may wait long.
       Stream silent = stream;
-      failed("reason=\"no reply to the reports of " + MAX_SILENT_TICKS + " s\"");
+      failed("reason=\"no reply to the reports of " + MAX_SILENCE.toSeconds() + " s\"");
       silent.requests.cancel("silent", null);
       channel.enterIdle();
       return;
@@ -198,7 +207,7 @@ final class NameServerLink {
     private boolean sentTopics;
     private boolean behind = true;
     private int silentTicks;
-    private final TopicListPace pace = new TopicListPace(System.nanoTime());
+    private final TopicListPace pace = new TopicListPace(scheduler.nanoTime());
     private boolean pausing;
 
     /**
@@ -242,7 +251,7 @@ final class NameServerLink {
         report = facts.report(true);
         sentTopicsVersion = report.getTopicsVersion();
         wantTopics = false;
-        pace.sent(report.getTopicsCount(), System.nanoTime());
+        pace.sent(report.getTopicsCount(), scheduler.nanoTime());
         sentTopics = true;
       } else if (news(report).equals(lastNews)) {
         return;
@@ -265,7 +274,7 @@ final class NameServerLink {
 
     /** Whether the topics have to wait. If so, they are sent at the end of the pause. */
     private boolean pausesTopics() {
-      long nanos = pace.pauseNanos(System.nanoTime());
+      long nanos = pace.pauseNanos(scheduler.nanoTime());
       if (nanos > 0 && !pausing) {
         pausing = true;
         registryThread.schedule(

@@ -1,47 +1,49 @@
 package io.keelmq.broker.operate.peers;
 
+import io.grpc.MethodDescriptor;
 import io.grpc.StatusRuntimeException;
+import io.keelmq.broker.serve.rpc.Peers;
 import io.keelmq.common.HostPort;
 import io.keelmq.common.StatusDetails;
-import io.keelmq.edge.guard.MemberCalls;
 import io.keelmq.v1.AdminGrpc;
 import io.keelmq.v1.BrokerGroupRoute;
 import io.keelmq.v1.GetReplicaStatusRequest;
+import io.keelmq.v1.GetRoutesRequest;
 import io.keelmq.v1.GroupReplica;
 import io.keelmq.v1.ListReplicasRequest;
+import io.keelmq.v1.NameServerGrpc;
 import io.keelmq.v1.ReplicaRole;
 import io.keelmq.v1.ReplicaRoute;
 import io.keelmq.v1.ReplicaStatus;
+import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
  * Checks whether a group can continue without one of its replicas: another replica leads, and a
- * majority of the voters responds and has all committed entries, not counting this replica. Used by
- * one thread, which its calls block; each call has a deadline.
+ * majority of the voters responds and has all committed entries, not counting this replica. It asks
+ * the name servers itself, because it may run before the broker watches routes. Immutable; its
+ * calls block.
  */
-public final class QuorumProbe implements AutoCloseable {
+public final class QuorumProbe {
 
   private static final Logger LOG = LoggerFactory.getLogger(QuorumProbe.class);
 
   private static final long CALL_MILLIS = 3_000;
+  private static final long ROUTES_MILLIS = 1_500;
 
-  private final PeerRoutes routes;
+  private final List<HostPort> nameServers;
+  private final String brokerGroup;
+  private final Peers peers;
 
-  /** For a cluster without users. */
-  public QuorumProbe(List<HostPort> nameServers) {
-    this(nameServers, MemberCalls.PLAIN);
-  }
-
-  /**
-   * @param memberCalls authenticates calls to name servers and replicas as those of a member
-   */
-  public QuorumProbe(List<HostPort> nameServers, MemberCalls memberCalls) {
-    this.routes = new PeerRoutes(nameServers, memberCalls);
+  public QuorumProbe(List<HostPort> nameServers, String brokerGroup, Peers peers) {
+    this.nameServers = nameServers;
+    this.brokerGroup = brokerGroup;
+    this.peers = peers;
   }
 
   /**
@@ -50,8 +52,8 @@ public final class QuorumProbe implements AutoCloseable {
    *     it can
    */
   public Optional<String> lackWithout(
-      String node, String brokerGroup, String clusterId, Optional<String> wantedLeader) {
-    Optional<BrokerGroupRoute> group = routes.of(brokerGroup);
+      String node, String clusterId, Optional<String> wantedLeader) {
+    Optional<BrokerGroupRoute> group = route();
     if (group.isEmpty()) {
       return Optional.of("no name server that answers knows group " + brokerGroup);
     }
@@ -90,6 +92,29 @@ public final class QuorumProbe implements AutoCloseable {
     }
   }
 
+  /** The route from the name server that knows the highest term; empty unless the group runs. */
+  private Optional<BrokerGroupRoute> route() {
+    var found = new ArrayList<BrokerGroupRoute>();
+    for (HostPort server : nameServers) {
+      try {
+        found.addAll(
+            Peers.await(
+                    peers.call(
+                        server.toString(),
+                        NameServerGrpc.getGetRoutesMethod(),
+                        GetRoutesRequest.getDefaultInstance(),
+                        ROUTES_MILLIS))
+                .getGroupsList());
+      } catch (StatusRuntimeException e) {
+        LOG.debug("no routes from {}", server, e);
+      }
+    }
+    return found.stream()
+        .filter(group -> group.getBrokerGroup().equals(brokerGroup))
+        .filter(group -> !group.getClusterId().isEmpty())
+        .max(Comparator.comparingLong(BrokerGroupRoute::getTerm));
+  }
+
   private Optional<String> lackAtLeader(
       String address, String leader, String node, String clusterId) {
     ReplicaStatus status = status(address);
@@ -99,18 +124,21 @@ public final class QuorumProbe implements AutoCloseable {
               .formatted(leader, address, status.getRole(), status.getClusterId(), clusterId));
     }
     List<GroupReplica> replicas =
-        calls(address).listReplicas(ListReplicasRequest.getDefaultInstance()).getReplicasList();
+        ask(address, AdminGrpc.getListReplicasMethod(), ListReplicasRequest.getDefaultInstance())
+            .getReplicasList();
     return lack(
         replicas, leader, node, replica -> holds(replica, clusterId, status.getCommittedIndex()));
   }
 
   private ReplicaStatus status(String address) {
-    return calls(address).getReplicaStatus(GetReplicaStatusRequest.getDefaultInstance());
+    return ask(
+        address,
+        AdminGrpc.getGetReplicaStatusMethod(),
+        GetReplicaStatusRequest.getDefaultInstance());
   }
 
-  private AdminGrpc.AdminBlockingStub calls(String address) {
-    return AdminGrpc.newBlockingStub(routes.channel(address))
-        .withDeadlineAfter(CALL_MILLIS, TimeUnit.MILLISECONDS);
+  private <Q, R> R ask(String address, MethodDescriptor<Q, R> method, Q request) {
+    return Peers.await(peers.call(brokerGroup, address, method, request, CALL_MILLIS));
   }
 
   /** A voter that responds to the leader may still be far behind, or wait for its own repair. */
@@ -158,10 +186,5 @@ public final class QuorumProbe implements AutoCloseable {
         : Optional.of(
             "without this replica %d of %d voters answer and have all entries that the leader %s has committed, which is not a majority"
                 .formatted(others, voters, leader));
-  }
-
-  @Override
-  public void close() {
-    routes.close();
   }
 }

@@ -1,12 +1,12 @@
 package io.keelmq.broker.operate.peers;
 
-import io.keelmq.common.Daemons;
 import io.keelmq.common.HostPort;
 import io.keelmq.edge.guard.MemberCalls;
-import io.keelmq.server.Ticks;
+import io.keelmq.server.Scheduler;
+import io.keelmq.server.Timing;
 import java.util.List;
 import java.util.concurrent.RejectedExecutionException;
-import java.util.concurrent.ScheduledThreadPoolExecutor;
+import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.DoubleSupplier;
@@ -22,21 +22,16 @@ import org.slf4j.LoggerFactory;
  */
 public final class RegistryAgent implements AutoCloseable {
 
-  static final long REPORT_INTERVAL_MILLIS = 1_000;
-
   private static final Logger log = LoggerFactory.getLogger(RegistryAgent.class);
 
   private static final long CLOSE_MILLIS = 1_000;
 
-  private final ScheduledThreadPoolExecutor registryThread;
+  private final Scheduler scheduler;
+  private final Timing timing;
+  private final ScheduledExecutorService registryThread;
   private final List<NameServerLink> links;
   private final AtomicBoolean changeNoted = new AtomicBoolean();
   private final AtomicBoolean closed = new AtomicBoolean();
-
-  /** For name servers without users. */
-  public RegistryAgent(List<HostPort> nameServers, ReplicaFacts facts, DoubleSupplier jitter) {
-    this(nameServers, facts, jitter, MemberCalls.PLAIN);
-  }
 
   /**
    * @param nameServers may be empty: then nothing is reported
@@ -47,13 +42,18 @@ public final class RegistryAgent implements AutoCloseable {
       List<HostPort> nameServers,
       ReplicaFacts facts,
       DoubleSupplier jitter,
-      MemberCalls memberCalls) {
-    registryThread = new ScheduledThreadPoolExecutor(1, Daemons.named("registry"));
-    registryThread.setExecuteExistingDelayedTasksAfterShutdownPolicy(false);
-    registryThread.setRemoveOnCancelPolicy(true);
+      MemberCalls memberCalls,
+      Scheduler scheduler,
+      Timing timing) {
+    this.scheduler = scheduler;
+    this.timing = timing;
+    registryThread = scheduler.timer("registry");
     links =
         nameServers.stream()
-            .map(address -> new NameServerLink(address, facts, registryThread, jitter, memberCalls))
+            .map(
+                address ->
+                    new NameServerLink(
+                        address, facts, registryThread, jitter, memberCalls, scheduler, timing))
             .toList();
   }
 
@@ -62,8 +62,8 @@ public final class RegistryAgent implements AutoCloseable {
    */
   public void start() {
     registryThread.execute(() -> links.forEach(link -> guarded(link::open)));
-    Ticks.repeat(
-        registryThread, REPORT_INTERVAL_MILLIS, () -> links.forEach(link -> guarded(link::tick)));
+    scheduler.repeat(
+        registryThread, timing.round(), () -> links.forEach(link -> guarded(link::tick)));
   }
 
   /**
@@ -101,10 +101,10 @@ public final class RegistryAgent implements AutoCloseable {
       return;
     }
     registryThread.execute(() -> links.forEach(link -> guarded(link::close)));
-    long deadlineNanos = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(CLOSE_MILLIS);
+    long deadlineNanos = scheduler.nanoTime() + TimeUnit.MILLISECONDS.toNanos(CLOSE_MILLIS);
     try {
       for (NameServerLink link : links) {
-        link.awaitClosed(deadlineNanos - System.nanoTime());
+        link.awaitClosed(deadlineNanos - scheduler.nanoTime());
       }
       registryThread.shutdown();
       registryThread.awaitTermination(CLOSE_MILLIS, TimeUnit.MILLISECONDS);

@@ -13,8 +13,8 @@ import io.keelmq.broker.state.model.Topic;
 import io.keelmq.route.QueueChains;
 import io.keelmq.route.TopicLayout;
 import io.keelmq.v1.BrokerGroup;
+import io.keelmq.v1.CatalogueGrpc;
 import io.keelmq.v1.ListTopicUseRequest;
-import io.keelmq.v1.ListTopicUseResponse;
 import io.keelmq.v1.TopicUse;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -143,11 +143,11 @@ record BrokerGroupRemoval(
    */
   private void ask(List<String> groups, long version, Consumer<Map<String, List<TopicUse>>> then) {
     var request = ListTopicUseRequest.newBuilder().setCatalogueVersion(version).build();
-    new BrokerGroupLeaders(first.groups())
-        .<ListTopicUseResponse>askAll(
-            groups,
-            CALL_MILLIS,
-            (leader, answer) -> leader.listTopicUse(request, answer),
+    first
+        .groups()
+        .peers()
+        .callAll(groups, CatalogueGrpc.getListTopicUseMethod(), request, CALL_MILLIS)
+        .thenAccept(
             answers -> {
               var uses = new HashMap<String, List<TopicUse>>();
               answers.forEach((group, answer) -> uses.put(group, answer.getTopicsList()));

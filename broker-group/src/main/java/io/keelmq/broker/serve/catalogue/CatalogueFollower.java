@@ -1,8 +1,5 @@
 package io.keelmq.broker.serve.catalogue;
 
-import io.grpc.Context;
-import io.grpc.stub.StreamObserver;
-import io.keelmq.broker.Leadership;
 import io.keelmq.broker.ProposalOutcome;
 import io.keelmq.broker.serve.rpc.BrokerGroups;
 import io.keelmq.broker.serve.rpc.RpcError;
@@ -11,12 +8,15 @@ import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.Reply;
 import io.keelmq.common.StatusDetails;
 import io.keelmq.v1.CatalogueGrpc;
+import io.keelmq.v1.Code;
 import io.keelmq.v1.GetChangesRequest;
 import io.keelmq.v1.GetChangesResponse;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Semaphore;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -27,12 +27,10 @@ import org.slf4j.LoggerFactory;
  * group, the first one too, then inherits the subscriptions of the topics that it got queues of,
  * and announces its own new subscriptions.
  *
- * <p>Thread-safe. The lock guards the callers that wait and whether a round runs; there is one at a
- * time.
+ * <p>Thread-safe.
  */
 public final class CatalogueFollower {
 
-  private static final long POLL_MILLIS = 1_000;
   private static final long CALL_MILLIS = 3_000;
 
   /** The local replica of the first group may lag, so its leader is asked at least this often. */
@@ -40,20 +38,18 @@ public final class CatalogueFollower {
 
   static final int MAX_WAITING = 10_000;
 
-  private static final Logger LOG = LoggerFactory.getLogger(CatalogueFollower.class);
+  private static final CompletableFuture<Void> DONE = CompletableFuture.completedFuture(null);
 
-  /**
-   * @param rounds how many rounds had begun when the call came; the next one covers it
-   */
-  private record Waiting(long version, long rounds, Consumer<Optional<RpcError>> done) {}
+  private static final Logger LOG = LoggerFactory.getLogger(CatalogueFollower.class);
 
   private final ServerContext context;
   private final SubscriptionInheritance inheritance;
   private final SharedSubscriptions subscriptions;
-  private final List<Waiting> waiting = new ArrayList<>();
-  private boolean running;
-  private long rounds;
-  private volatile boolean stopped;
+  private final LeaderTask polling;
+  private final LeaderTask copying;
+  private final LeaderTask inheriting;
+  private final LeaderTask announcing;
+  private final Semaphore waiting = new Semaphore(MAX_WAITING);
 
   /** The version at the end of the last complete round. */
   private volatile long followedVersion;
@@ -61,11 +57,8 @@ public final class CatalogueFollower {
   /** The highest version of which this replica has proposed a change. */
   private volatile long copiedVersion;
 
-  /** Owned by the timer's task. */
+  /** Owned by the polls. */
   private long polls;
-
-  /** Owned by the round. */
-  private FullCopy full = new FullCopy();
 
   public CatalogueFollower(ServerContext context) {
     this.context = context;
@@ -73,6 +66,10 @@ public final class CatalogueFollower {
     this.inheritance =
         new SubscriptionInheritance(
             context, () -> Math.max(copiedVersion, context.replica().state().catalogueVersion()));
+    this.polling = new LeaderTask(context, this::poll);
+    this.copying = new LeaderTask(context, this::copy);
+    this.inheriting = new LeaderTask(context, inheritance::round);
+    this.announcing = new LeaderTask(context, subscriptions::round);
   }
 
   /** Whether this group has the catalogue, so that there is nothing to follow. */
@@ -82,29 +79,23 @@ public final class CatalogueFollower {
 
   public void start() {
     if (!isFirst()) {
-      context.watch().add(this::beginIfLeader);
+      copying.startWithLeadership();
     }
-    context.callLater(this::poll, POLL_MILLIS);
+    polling.repeat();
   }
 
   public void stop() {
-    stopped = true;
+    List.of(polling, copying, inheriting, announcing).forEach(LeaderTask::stop);
   }
 
-  private void poll() {
-    if (stopped) {
-      return;
-    }
-    context.callLater(this::poll, POLL_MILLIS);
-    if (!context.replica().leadership().isLeader()) {
-      return;
-    }
-    // This needs no leader in the first group.
-    inheritance.beginRound();
-    subscriptions.beginRound();
+  /** The tasks do not wait for each other, because only copying needs the first group. */
+  private CompletableFuture<Void> poll() {
+    inheriting.run();
+    announcing.run();
     if (!isFirst() && (++polls % ASK_EVERY_POLLS == 0 || !hasLocalVersion())) {
-      begin();
+      copying.run();
     }
+    return DONE;
   }
 
   /** Whether this broker has a replica of the first group, whose version this group has copied. */
@@ -118,12 +109,6 @@ public final class CatalogueFollower {
                     first.replica().state().catalogueVersion()
                         == context.replica().state().catalogueVersion())
             .isPresent();
-  }
-
-  private void beginIfLeader() {
-    if (!stopped && context.replica().leadership().isLeader()) {
-      begin();
-    }
   }
 
   /**
@@ -141,19 +126,37 @@ public final class CatalogueFollower {
       done.accept(Optional.of(RpcError.noLeader("this replica does not lead")));
       return;
     }
-    if (version > 0 && version <= followedVersion) {
+    if (hasFollowed(version)) {
       done.accept(Optional.empty());
       return;
     }
-    synchronized (this) {
-      if (waiting.size() >= MAX_WAITING) {
-        done.accept(
-            Optional.of(RpcError.noLeader(MAX_WAITING + " calls wait for the catalogue here")));
-        return;
-      }
-      waiting.add(new Waiting(version, rounds, done));
+    if (!waiting.tryAcquire()) {
+      done.accept(
+          Optional.of(RpcError.noLeader(MAX_WAITING + " calls wait for the catalogue here")));
+      return;
     }
-    begin();
+    // The running round may have read the catalogue before this call.
+    copying
+        .current()
+        .thenCompose(ended -> hasFollowed(version) ? DONE : copying.run())
+        .thenApply(ended -> lack(version))
+        .exceptionally(failure -> Optional.of(StatusDetails.fromThrowable(failure).getMessage()))
+        .thenAccept(
+            why -> {
+              waiting.release();
+              done.accept(why.map(RpcError::noLeader));
+            });
+  }
+
+  private boolean hasFollowed(long version) {
+    return version > 0 && version <= followedVersion;
+  }
+
+  private Optional<String> lack(long version) {
+    return version <= followedVersion
+        ? Optional.empty()
+        : Optional.of(
+            "the catalogue has version %d, expected %d".formatted(followedVersion, version));
   }
 
   /** See {@link SubscriptionInheritance#attempt(String, Runnable)}. */
@@ -165,100 +168,50 @@ public final class CatalogueFollower {
     return subscriptions;
   }
 
-  private void begin() {
-    synchronized (this) {
-      if (running) {
-        return;
-      }
-      running = true;
-      rounds++;
-    }
-    context.call(this::ask, this::failed);
+  private CompletableFuture<Void> copy() {
+    return copyRest(new FullCopy()).thenRun(inheriting::run);
   }
 
-  private void ask() {
-    Leadership first =
-        context
-            .groups()
-            .context(context.groups().first())
-            .map(found -> found.replica().leadership())
-            .orElse(Leadership.UNINITIALIZED);
-    if (first.leaderAddress().isEmpty()) {
-      failed(RpcError.noLeader("the first broker group, which has the catalogue, has no leader"));
-      return;
-    }
-    long version =
+  private CompletableFuture<Void> copyRest(FullCopy full) {
+    long after =
         full.after(Math.max(followedVersion, context.replica().state().catalogueVersion()));
-    var request = GetChangesRequest.newBuilder().setAfterVersion(version).build();
-    ServerContext catalogue = context.groups().context(context.groups().first()).orElseThrow();
-    // In the root context: the end of a caller's call must not end the round.
-    Context.ROOT.run(
-        () ->
-            CatalogueGrpc.newStub(catalogue.forwarder().to(first.leaderAddress().get()))
-                .withDeadline(context.deadline(CALL_MILLIS))
-                .getChanges(request, new Changes(version)));
-  }
-
-  private final class Changes implements StreamObserver<GetChangesResponse> {
-    private final long after;
-    private GetChangesResponse found = GetChangesResponse.getDefaultInstance();
-
-    Changes(long after) {
-      this.after = after;
-    }
-
-    @Override
-    public void onNext(GetChangesResponse response) {
-      found = response;
-    }
-
-    @Override
-    public void onError(Throwable failure) {
-      failed(RpcError.noLeader(StatusDetails.fromThrowable(failure).getMessage()));
-    }
-
-    @Override
-    public void onCompleted() {
-      context.call(
-          () -> copySettings(found, () -> apply(after, found)), CatalogueFollower.this::failed);
-    }
+    var request = GetChangesRequest.newBuilder().setAfterVersion(after).build();
+    return context
+        .groups()
+        .peers()
+        .callLeader(
+            context.groups().first(), CatalogueGrpc.getGetChangesMethod(), request, CALL_MILLIS)
+        .thenComposeAsync(
+            changes -> propose(settings(changes), () -> apply(full, after, changes)),
+            context.port().calls());
   }
 
   /** The settings of dead letter topics have no version: each answer has all of them. */
-  private void copySettings(GetChangesResponse changes, Runnable then) {
-    List<Command> commands =
-        changes.hasDeadLetterTopics()
-            ? SharedDeadLetterTopics.copy(context.replica().state(), changes.getDeadLetterTopics())
-            : List.of();
-    if (commands.isEmpty()) {
-      then.run();
-    } else {
-      propose(commands, then);
-    }
+  private List<Command> settings(GetChangesResponse changes) {
+    return changes.hasDeadLetterTopics()
+        ? SharedDeadLetterTopics.copy(context.replica().state(), changes.getDeadLetterTopics())
+        : List.of();
   }
 
-  private void apply(long after, GetChangesResponse changes) {
+  private CompletableFuture<Void> apply(FullCopy full, long after, GetChangesResponse changes) {
     if (changes.getMissesDeletions() && after > 0 && !full.isRunning()) {
       full.begin();
-      ask();
-      return;
+      return copyRest(full);
     }
     full.note(changes);
     if (changes.getVersion() == after) {
-      storeVersion(after, () -> applyLast(after));
-      return;
+      return storeVersion(after, () -> applyLast(full, after));
     }
     var copy = new CatalogueCopy(context.group(), context.replica().state());
     List<Command> commands = copy.commands(changes);
     if (!copy.isMember(changes)) {
-      failed(
-          RpcError.noLeader(
-              "broker group %s is not in the catalogue yet".formatted(context.group())));
-      return;
+      throw StatusDetails.toException(
+          Code.NO_LEADER, "broker group %s is not in the catalogue yet".formatted(context.group()));
     }
     long version = changes.getVersion();
     copiedVersion = Math.max(copiedVersion, version);
-    Runnable next = changes.getComplete() ? () -> applyLast(version) : this::ask;
+    Supplier<CompletableFuture<Void>> next =
+        () -> changes.getComplete() ? applyLast(full, version) : copyRest(full);
     // A topic has a version of its own, so copying it again does no harm. The next look stores the
     // version, which saves an entry for each of many new topics.
     boolean onlyTopics =
@@ -269,25 +222,20 @@ public final class CatalogueFollower {
                     + changes.getDeletedTopicsCount()
                     + changes.getDeletedConsumerGroupsCount()
                 == 0;
-    propose(commands, onlyTopics ? next : () -> storeVersion(version, next));
+    return propose(commands, onlyTopics ? next : () -> storeVersion(version, next));
   }
 
-  private void storeVersion(long version, Runnable then) {
-    if (version > context.replica().state().catalogueVersion()) {
-      propose(List.of(new Command.CatalogueFollowed(version)), then);
-    } else {
-      then.run();
-    }
+  private CompletableFuture<Void> storeVersion(
+      long version, Supplier<CompletableFuture<Void>> then) {
+    return version > context.replica().state().catalogueVersion()
+        ? propose(List.of(new Command.CatalogueFollowed(version)), then)
+        : then.get();
   }
 
   /** There are no further changes. */
-  private void applyLast(long version) {
-    List<Command> leftovers = full.end(context.replica().state(), version);
-    if (leftovers.isEmpty()) {
-      ended(version);
-    } else {
-      propose(leftovers, () -> ended(version));
-    }
+  private CompletableFuture<Void> applyLast(FullCopy full, long version) {
+    return propose(full.end(context.replica().state(), version), () -> DONE)
+        .thenRun(() -> followedVersion = version);
   }
 
   /**
@@ -295,12 +243,21 @@ public final class CatalogueFollower {
    *
    * @param then runs when all are applied; a rejected one is logged and counts as applied
    */
-  private void propose(List<Command> commands, Runnable then) {
-    Proposals.propose(
-        context.replica(),
-        commands,
-        this::check,
-        failure -> failure.ifPresentOrElse(this::failed, () -> context.call(then, this::failed)));
+  private CompletableFuture<Void> propose(
+      List<Command> commands, Supplier<CompletableFuture<Void>> then) {
+    if (commands.isEmpty()) {
+      return then.get();
+    }
+    var outcome = new CompletableFuture<Optional<RpcError>>();
+    Proposals.propose(context.replica(), commands, this::check, outcome::complete);
+    return outcome.thenComposeAsync(
+        failure -> {
+          if (failure.isPresent()) {
+            throw StatusDetails.toException(Code.NO_LEADER, failure.get().message());
+          }
+          return then.get();
+        },
+        context.port().calls());
   }
 
   private Optional<RpcError> check(Command command, ProposalOutcome outcome) {
@@ -315,46 +272,5 @@ public final class CatalogueFollower {
       return Optional.empty();
     }
     return Optional.of(RpcError.noLeader("the copy of the catalogue was not stored: " + outcome));
-  }
-
-  private void ended(long version) {
-    followedVersion = version;
-    List<Waiting> covered = new ArrayList<>();
-    boolean again;
-    synchronized (this) {
-      running = false;
-      waiting.removeIf(
-          each ->
-              ((each.version() > 0 && each.version() <= version) || each.rounds() < rounds)
-                  && covered.add(each));
-      // These calls came during this round.
-      again = !waiting.isEmpty();
-    }
-    for (Waiting each : covered) {
-      each.done()
-          .accept(
-              each.version() <= version
-                  ? Optional.empty()
-                  : Optional.of(
-                      RpcError.noLeader(
-                          "the catalogue has version %d, expected %d"
-                              .formatted(version, each.version()))));
-    }
-    inheritance.beginRound();
-    if (again) {
-      begin();
-    }
-  }
-
-  private void failed(RpcError why) {
-    List<Waiting> all;
-    synchronized (this) {
-      running = false;
-      all = List.copyOf(waiting);
-      waiting.clear();
-    }
-    full = new FullCopy();
-    LOG.debug("group={} could not follow the catalogue: {}", context.group(), why.message());
-    all.forEach(each -> each.done().accept(Optional.of(why)));
   }
 }

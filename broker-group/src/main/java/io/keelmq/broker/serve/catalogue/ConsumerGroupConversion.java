@@ -2,6 +2,7 @@ package io.keelmq.broker.serve.catalogue;
 
 import io.keelmq.broker.serve.rpc.LeaderCall.Answer;
 import io.keelmq.broker.serve.rpc.LeaderCall.AtLeader;
+import io.keelmq.broker.serve.rpc.Peers;
 import io.keelmq.broker.serve.rpc.ReplyMapper;
 import io.keelmq.broker.serve.rpc.RpcError;
 import io.keelmq.broker.serve.rpc.ServerContext;
@@ -9,12 +10,12 @@ import io.keelmq.broker.state.machine.StateView;
 import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.Feature;
 import io.keelmq.broker.state.model.Topic;
+import io.keelmq.v1.CatalogueGrpc;
 import io.keelmq.v1.CheckConversionResponse;
 import io.keelmq.v1.Code;
 import io.keelmq.v1.ConsumerGroup;
 import io.keelmq.v1.ConvertConsumerGroupRequest;
 import io.keelmq.v1.ConvertRequest;
-import io.keelmq.v1.ConvertResponse;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -59,13 +60,16 @@ public record ConsumerGroupConversion(ServerContext first) {
 
   private void askAll(ConsumerGroup wanted, Consumer<Answer<ConsumerGroup>> done) {
     List<String> groups = FollowingBrokerGroups.all(first);
-    new BrokerGroupLeaders(first.groups())
-        .<CheckConversionResponse>askAll(
+    first
+        .groups()
+        .peers()
+        .callAll(
             groups,
+            CatalogueGrpc.getCheckConversionMethod(),
+            wanted,
             CALL_MILLIS,
-            (leader, answer) ->
-                leader.checkConversion(wanted, Tolerant.ofEarlierVersions(answer, TOO_OLD)),
-            answers -> decide(wanted, groups, answers, done));
+            answer -> Peers.orIfTooOld(answer, TOO_OLD))
+        .thenAccept(answers -> decide(wanted, groups, answers, done));
   }
 
   private void decide(
@@ -105,11 +109,11 @@ public record ConsumerGroupConversion(ServerContext first) {
       ConvertRequest request,
       Runnable then,
       Consumer<Answer<ConsumerGroup>> failed) {
-    new BrokerGroupLeaders(first.groups())
-        .<ConvertResponse>askAll(
-            groups,
-            CALL_MILLIS,
-            (leader, answer) -> leader.convert(request, answer),
+    first
+        .groups()
+        .peers()
+        .callAll(groups, CatalogueGrpc.getConvertMethod(), request, CALL_MILLIS)
+        .thenAccept(
             answers -> {
               if (answers.size() == groups.size()) {
                 then.run();

@@ -1,6 +1,5 @@
 package io.keelmq.broker.serve.catalogue;
 
-import io.grpc.stub.StreamObserver;
 import io.keelmq.broker.serve.rpc.ReplyMapper;
 import io.keelmq.broker.serve.rpc.ServerContext;
 import io.keelmq.broker.state.machine.StateView;
@@ -8,8 +7,6 @@ import io.keelmq.broker.state.model.ConsumptionKind;
 import io.keelmq.broker.state.model.Rejection;
 import io.keelmq.broker.state.model.Reply;
 import io.keelmq.v1.AdminGrpc;
-import io.keelmq.v1.CatalogueGrpc.CatalogueStub;
-import io.keelmq.v1.ConsumerGroupDescription;
 import io.keelmq.v1.DescribeConsumerGroupRequest;
 import java.util.List;
 import java.util.Locale;
@@ -42,11 +39,12 @@ public record ConsumerGroupKinds(ServerContext context) {
       done.accept(Optional.empty());
       return;
     }
-    new BrokerGroupLeaders(context.groups())
-        .<ConsumerGroupDescription>askAll(
-            others,
-            CALL_MILLIS,
-            (leader, answer) -> describe(leader, name, answer),
+    var request = DescribeConsumerGroupRequest.newBuilder().setConsumerGroup(name).build();
+    context
+        .groups()
+        .peers()
+        .callAll(others, AdminGrpc.getDescribeConsumerGroupMethod(), request, CALL_MILLIS)
+        .thenAccept(
             answers ->
                 done.accept(
                     answers.values().stream()
@@ -73,14 +71,6 @@ public record ConsumerGroupKinds(ServerContext context) {
                             .isPresent())
             .isPresent()
         && state.progress(name).isEmpty();
-  }
-
-  private static void describe(
-      CatalogueStub leader, String name, StreamObserver<ConsumerGroupDescription> answer) {
-    AdminGrpc.newStub(leader.getChannel())
-        .withDeadline(leader.getCallOptions().getDeadline())
-        .describeConsumerGroup(
-            DescribeConsumerGroupRequest.newBuilder().setConsumerGroup(name).build(), answer);
   }
 
   private static Reply.Rejected conflict(String name, ConsumptionKind kind) {

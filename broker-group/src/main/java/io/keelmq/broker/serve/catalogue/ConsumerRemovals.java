@@ -8,6 +8,7 @@ import io.keelmq.broker.state.machine.StateView;
 import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.Feature;
 import io.keelmq.common.StatusDetails;
+import io.keelmq.v1.CatalogueGrpc;
 import io.keelmq.v1.Code;
 import io.keelmq.v1.GroupMember;
 import io.keelmq.v1.ListConsumersRequest;
@@ -19,6 +20,7 @@ import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 
@@ -43,19 +45,16 @@ public record ConsumerRemovals(ServerContext first) {
     var request = ListConsumersRequest.newBuilder().setConsumerGroup(consumerGroup).build();
     return done -> {
       List<String> groups = groups();
-      new BrokerGroupLeaders(first.groups())
-          .<ListConsumersResponse>askAll(
+      first
+          .groups()
+          .peers()
+          .callAll(
               groups,
+              StreamsGrpc.getListConsumersMethod(),
+              request,
               CALL_MILLIS,
-              (leader, answer) ->
-                  StreamsGrpc.newStub(leader.getChannel())
-                      .withDeadline(leader.getCallOptions().getDeadline())
-                      .listConsumers(
-                          request,
-                          new Tolerant<>(
-                              answer,
-                              ConsumerRemovals::isUnknownGroup,
-                              ListConsumersResponse.getDefaultInstance())),
+              ConsumerRemovals::orNoneIfUnknown)
+          .thenAccept(
               answers -> {
                 Optional<RpcError> refusal = checkMembers(consumerGroup, answers.values(), counts);
                 if (refusal.isPresent()) {
@@ -74,8 +73,13 @@ public record ConsumerRemovals(ServerContext first) {
     };
   }
 
-  private static boolean isUnknownGroup(Throwable failure) {
-    return StatusDetails.fromThrowable(failure).getCode() == Code.CONSUMER_GROUP_NOT_FOUND;
+  private static CompletableFuture<ListConsumersResponse> orNoneIfUnknown(
+      CompletableFuture<ListConsumersResponse> answer) {
+    return answer.exceptionallyCompose(
+        failure ->
+            StatusDetails.fromThrowable(failure).getCode() == Code.CONSUMER_GROUP_NOT_FOUND
+                ? CompletableFuture.completedFuture(ListConsumersResponse.getDefaultInstance())
+                : answer);
   }
 
   private static Optional<RpcError> checkMembers(
@@ -148,11 +152,11 @@ public record ConsumerRemovals(ServerContext first) {
 
   private void drop(UnsubscribeRequest request, Consumer<Answer<UnsubscribeResponse>> done) {
     List<String> groups = groups();
-    new BrokerGroupLeaders(first.groups())
-        .<UnsubscribeResponse>askAll(
-            groups,
-            CALL_MILLIS,
-            (leader, answer) -> leader.dropSubscription(request, answer),
+    first
+        .groups()
+        .peers()
+        .callAll(groups, CatalogueGrpc.getDropSubscriptionMethod(), request, CALL_MILLIS)
+        .thenAccept(
             answers ->
                 done.accept(
                     answers.size() == groups.size()

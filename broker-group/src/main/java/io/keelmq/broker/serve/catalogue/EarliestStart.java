@@ -2,7 +2,9 @@ package io.keelmq.broker.serve.catalogue;
 
 import io.keelmq.broker.serve.rpc.BrokerGroups;
 import io.keelmq.broker.serve.rpc.ClockOffset;
+import io.keelmq.broker.serve.rpc.Peers;
 import io.keelmq.broker.serve.rpc.ServerContext;
+import io.keelmq.v1.CatalogueGrpc;
 import io.keelmq.v1.ListSubscriptionsRequest;
 import io.keelmq.v1.ListSubscriptionsResponse;
 import io.keelmq.v1.TopicSubscription;
@@ -104,20 +106,17 @@ public final class EarliestStart {
     }
     asked.addAll(next);
     long askedMillis = clockMillis.getAsLong();
-    new BrokerGroupLeaders(groups)
-        .<ListSubscriptionsResponse, Report>askAll(
+    groups
+        .peers()
+        .callAll(
             next,
+            CatalogueGrpc.getListSubscriptionsMethod(),
+            request,
             patienceMillis,
-            (leader, answer) ->
-                leader.listSubscriptions(
-                    request,
-                    Tolerant.ofEarlierVersions(
-                        answer, ListSubscriptionsResponse.getDefaultInstance())),
             answer ->
-                new Report(
-                    answer,
-                    ClockOffset.of(
-                        askedMillis, answer.getLogTimeMillis(), clockMillis.getAsLong())),
+                Peers.orIfTooOld(answer, ListSubscriptionsResponse.getDefaultInstance())
+                    .thenApply(arrived -> report(arrived, askedMillis)))
+        .thenAccept(
             reports -> {
               if (reports.size() < next.size()) {
                 done.accept(OptionalLong.empty());
@@ -126,6 +125,11 @@ public final class EarliestStart {
                 find(List.of(), done);
               }
             });
+  }
+
+  private Report report(ListSubscriptionsResponse answer, long askedMillis) {
+    return new Report(
+        answer, ClockOffset.of(askedMillis, answer.getLogTimeMillis(), clockMillis.getAsLong()));
   }
 
   private void add(String brokerGroup, Report report) {

@@ -2,8 +2,8 @@ package io.keelmq.broker.serve.catalogue;
 
 import io.keelmq.broker.serve.rpc.ServerContext;
 import io.keelmq.broker.state.model.Spread;
+import io.keelmq.v1.CatalogueGrpc;
 import io.keelmq.v1.FollowRequest;
-import io.keelmq.v1.FollowResponse;
 import java.util.Collection;
 import java.util.List;
 import java.util.function.Consumer;
@@ -61,15 +61,11 @@ record FollowingBrokerGroups(ServerContext first) {
       List<String> others,
       long patienceMillis,
       Consumer<List<String>> pending) {
-    if (others.isEmpty()) {
-      pending.accept(List.of());
-      return;
-    }
-    new BrokerGroupLeaders(first.groups())
-        .<FollowResponse>askAll(
-            others,
-            patienceMillis,
-            (leader, answer) -> leader.follow(request, answer),
+    first
+        .groups()
+        .peers()
+        .callAll(others, CatalogueGrpc.getFollowMethod(), request, patienceMillis)
+        .thenAccept(
             confirmed ->
                 pending.accept(
                     others.stream()

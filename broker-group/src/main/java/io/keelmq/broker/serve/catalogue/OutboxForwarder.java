@@ -9,18 +9,18 @@ import io.keelmq.broker.state.model.Limits;
 import io.keelmq.broker.state.model.StateRecords.DueRuns;
 import io.keelmq.broker.state.model.StateRecords.HeldRun;
 import io.keelmq.route.TopicLayout;
+import io.keelmq.v1.CatalogueGrpc;
 import io.keelmq.v1.DueRun;
 import io.keelmq.v1.StoreDueRequest;
-import io.keelmq.v1.StoreDueResponse;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
-import java.util.concurrent.atomic.AtomicBoolean;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -37,17 +37,12 @@ public final class OutboxForwarder {
   private static final int MAX_BYTES = 1 << 20;
 
   private static final long CALL_MILLIS = 3_000;
-  private static final long RETRY_MILLIS = 200;
+
   private static final Logger LOG = LoggerFactory.getLogger(OutboxForwarder.class);
 
   private final ServerContext context;
   private final Executor readers;
-  private final AtomicBoolean running = new AtomicBoolean();
-
-  /** The outbox may have changed since the last round began. */
-  private volatile boolean changed;
-
-  private volatile boolean stopped;
+  private final LeaderTask task;
 
   /**
    * @param readers may read from disk
@@ -55,37 +50,25 @@ public final class OutboxForwarder {
   public OutboxForwarder(ServerContext context, Executor readers) {
     this.context = context;
     this.readers = readers;
+    this.task = new LeaderTask(context, () -> new Round().begin());
   }
 
   public void start() {
-    context.watch().add(this::wake);
-    wake();
+    task.startWithLeadership();
   }
 
   public void stop() {
-    stopped = true;
+    task.stop();
   }
 
   /** Called on the replica's listener thread. */
   public void applied(List<Effect> effects) {
     for (Effect effect : effects) {
       if (effect instanceof Effect.OutboxGrew) {
-        wake();
+        task.wake();
         return;
       }
     }
-  }
-
-  private void wake() {
-    changed = true;
-    if (mayForward() && running.compareAndSet(false, true)) {
-      changed = false;
-      new Round().continueAfter(0, 0);
-    }
-  }
-
-  private boolean mayForward() {
-    return !stopped && context.replica().leadership().isLeader();
   }
 
   /** Sends one batch of each queue. One step runs at a time. */
@@ -94,21 +77,29 @@ public final class OutboxForwarder {
     /** A broker group that does not answer delays the queues of the others only once. */
     private final Set<String> silent = new HashSet<>();
 
+    private final CompletableFuture<Void> ended = new CompletableFuture<>();
     private boolean hasWork;
     private boolean hasProgress;
 
-    void continueAfter(long topicId, int queue) {
+    CompletableFuture<Void> begin() {
+      continueAfter(0, 0);
+      return ended;
+    }
+
+    private void continueAfter(long topicId, int queue) {
       try {
         readers.execute(() -> step(topicId, queue));
       } catch (RejectedExecutionException shuttingDown) {
-        running.set(false);
+        ended.complete(null);
       }
     }
 
     private void step(long topicId, int queue) {
       try {
         Optional<DueRuns> due =
-            mayForward() ? context.replica().state().outboxAfter(topicId, queue) : Optional.empty();
+            task.isActive()
+                ? context.replica().state().outboxAfter(topicId, queue)
+                : Optional.empty();
         due.ifPresentOrElse(this::forward, this::end);
       } catch (RuntimeException e) {
         LOG.warn("group={} cannot read the due messages of a moved queue", context.group(), e);
@@ -139,13 +130,13 @@ public final class OutboxForwarder {
         return;
       }
       request.setTopic(layout.orElseThrow().topic()).setQueue(head.orElseThrow());
-      new BrokerGroupLeaders(context.groups())
-          .<StoreDueResponse>ask(
-              home.get(),
-              CALL_MILLIS,
-              (leader, answer) -> leader.storeDue(request.build(), answer),
-              stored -> {
-                if (stored.isPresent()) {
+      context
+          .groups()
+          .peers()
+          .callLeader(home.get(), CatalogueGrpc.getStoreDueMethod(), request.build(), CALL_MILLIS)
+          .whenComplete(
+              (stored, failure) -> {
+                if (failure == null) {
                   delete(new Command.HeldForwarded(due.topicId(), ids), next);
                 } else {
                   silent.add(home.get());
@@ -188,14 +179,12 @@ public final class OutboxForwarder {
     }
 
     private void end() {
-      if (hasWork) {
-        context.callLater(() -> new Round().continueAfter(0, 0), hasProgress ? 0 : RETRY_MILLIS);
-        return;
+      if (hasProgress) {
+        task.wake();
+      } else if (hasWork) {
+        task.retry();
       }
-      running.set(false);
-      if (changed) {
-        wake();
-      }
+      ended.complete(null);
     }
   }
 }

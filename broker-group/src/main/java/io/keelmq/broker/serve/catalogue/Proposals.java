@@ -1,6 +1,5 @@
 package io.keelmq.broker.serve.catalogue;
 
-import io.keelmq.broker.Proposal;
 import io.keelmq.broker.ProposalOutcome;
 import io.keelmq.broker.Replica;
 import io.keelmq.broker.serve.rpc.LeaderCall;
@@ -54,16 +53,13 @@ final class Proposals {
     var failed = new AtomicReference<RpcError>();
     for (Command command : commands) {
       replica.propose(
-          new Proposal(
-              Optional.empty(),
-              command,
-              List.of(),
-              outcome -> {
-                failure.apply(command, outcome).ifPresent(failed::set);
-                if (open.decrementAndGet() == 0) {
-                  done.accept(Optional.ofNullable(failed.get()));
-                }
-              }));
+          command,
+          outcome -> {
+            failure.apply(command, outcome).ifPresent(failed::set);
+            if (open.decrementAndGet() == 0) {
+              done.accept(Optional.ofNullable(failed.get()));
+            }
+          });
     }
   }
 
@@ -85,18 +81,15 @@ final class Proposals {
     context
         .replica()
         .propose(
-            new Proposal(
-                Optional.empty(),
-                command,
-                List.of(),
-                outcome -> {
-                  Answer<Reply> answer = LeaderCall.answer(outcome, Proposals::expectDone);
-                  if (answer instanceof Answer.Final) {
-                    context.call(then, full -> failed.accept(new Answer.NotDone<>(full)));
-                  } else {
-                    failed.accept(answer.error());
-                  }
-                }));
+            command,
+            outcome -> {
+              Answer<Reply> answer = LeaderCall.answer(outcome, Proposals::expectDone);
+              if (answer instanceof Answer.Final) {
+                context.call(then, full -> failed.accept(new Answer.NotDone<>(full)));
+              } else {
+                failed.accept(answer.error());
+              }
+            });
   }
 
   private static Answer<Reply> expectDone(Reply reply) {

@@ -1,16 +1,13 @@
 package io.keelmq.broker.serve.catalogue;
 
-import io.grpc.Context;
 import io.keelmq.broker.ProposalOutcome;
 import io.keelmq.broker.serve.rpc.ReplyMapper;
 import io.keelmq.broker.serve.rpc.ServerContext;
 import io.keelmq.broker.state.machine.StateView;
 import io.keelmq.broker.state.model.ConsumerGroupSettings;
 import io.keelmq.broker.state.model.ConsumptionKind;
-import io.keelmq.common.Observers;
 import io.keelmq.v1.AdminGrpc;
 import io.keelmq.v1.CreateConsumerGroupRequest;
-import java.util.Optional;
 import java.util.function.Consumer;
 
 /**
@@ -96,21 +93,19 @@ public record SharedConsumerGroups(ServerContext context, CatalogueFollower foll
    */
   public static void create(
       ServerContext context, String name, ConsumerGroupSettings settings, Runnable then) {
-    Optional<ServerContext> first = context.groups().context(context.groups().first());
-    Optional<String> leader = first.flatMap(found -> found.replica().leadership().leaderAddress());
-    if (leader.isEmpty()) {
-      then.run();
-      return;
-    }
+
     var request =
         CreateConsumerGroupRequest.newBuilder()
             .setConsumerGroup(ReplyMapper.group(name, settings))
             .build();
-    Context.ROOT.run(
-        () ->
-            AdminGrpc.newStub(first.get().forwarder().to(leader.get()))
-                .withDeadline(context.deadline(CALL_MILLIS))
-                .createConsumerGroup(
-                    request, Observers.of(created -> {}, failure -> then.run(), then)));
+    context
+        .groups()
+        .peers()
+        .callLeader(
+            context.groups().first(),
+            AdminGrpc.getCreateConsumerGroupMethod(),
+            request,
+            CALL_MILLIS)
+        .whenComplete((created, failure) -> then.run());
   }
 }

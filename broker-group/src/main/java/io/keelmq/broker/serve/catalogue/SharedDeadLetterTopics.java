@@ -4,6 +4,7 @@ import io.keelmq.broker.Proposal;
 import io.keelmq.broker.ProposalOutcome;
 import io.keelmq.broker.serve.rpc.LeaderCall.Answer;
 import io.keelmq.broker.serve.rpc.LeaderCall.AtLeader;
+import io.keelmq.broker.serve.rpc.Peers;
 import io.keelmq.broker.serve.rpc.RpcError;
 import io.keelmq.broker.serve.rpc.ServerContext;
 import io.keelmq.broker.state.codec.CatalogueCodec;
@@ -14,9 +15,9 @@ import io.keelmq.broker.state.model.DeadLetterSettings;
 import io.keelmq.broker.state.model.Feature;
 import io.keelmq.broker.state.model.Reply;
 import io.keelmq.broker.state.model.Topic;
+import io.keelmq.v1.CatalogueGrpc;
 import io.keelmq.v1.DeadLetterTopics;
 import io.keelmq.v1.GetChangesRequest;
-import io.keelmq.v1.GetChangesResponse;
 import io.keelmq.v1.Origin;
 import io.keelmq.v1.ShareDeadLetterSettingsRequest;
 import io.keelmq.v1.ShareDeadLetterSettingsResponse;
@@ -65,13 +66,14 @@ public record SharedDeadLetterTopics(ServerContext context) {
       }
       var probe = GetChangesRequest.newBuilder().setAfterVersion(state.catalogueVersion()).build();
       Consumer<RpcError> notDone = why -> done.accept(new Answer.NotDone<>(why));
-      new BrokerGroupLeaders(context.groups())
-          .<GetChangesResponse>ask(
-              context.groups().first(),
-              PROBE_MILLIS,
-              (leader, reply) -> leader.getChanges(probe, reply),
-              reply -> {
-                if (reply.isPresent()) {
+      context
+          .groups()
+          .peers()
+          .callLeader(
+              context.groups().first(), CatalogueGrpc.getGetChangesMethod(), probe, PROBE_MILLIS)
+          .whenComplete(
+              (reply, failure) -> {
+                if (failure == null) {
                   context.call(() -> change.run(done), notDone);
                 } else {
                   notDone.accept(
@@ -121,16 +123,17 @@ public record SharedDeadLetterTopics(ServerContext context) {
       store(request, failure -> shared.accept(failure.isEmpty()));
       return;
     }
-    new BrokerGroupLeaders(context.groups())
-        .<ShareDeadLetterSettingsResponse>ask(
-            context.groups().first(),
-            CALL_MILLIS,
-            (leader, reply) ->
-                leader.shareDeadLetterSettings(
-                    request,
-                    Tolerant.ofEarlierVersions(
-                        reply, ShareDeadLetterSettingsResponse.getDefaultInstance())),
-            reply -> shared.accept(reply.isPresent()));
+    var stored =
+        context
+            .groups()
+            .peers()
+            .callLeader(
+                context.groups().first(),
+                CatalogueGrpc.getShareDeadLetterSettingsMethod(),
+                request,
+                CALL_MILLIS);
+    Peers.orIfTooOld(stored, ShareDeadLetterSettingsResponse.getDefaultInstance())
+        .whenComplete((reply, failure) -> shared.accept(failure == null));
   }
 
   /** Deleting a topic that has no settings does not wait for the first group. */

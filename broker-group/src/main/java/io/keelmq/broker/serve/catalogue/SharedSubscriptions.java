@@ -1,8 +1,8 @@
 package io.keelmq.broker.serve.catalogue;
 
-import io.keelmq.broker.Proposal;
 import io.keelmq.broker.ProposalOutcome;
 import io.keelmq.broker.serve.rpc.ClockOffset;
+import io.keelmq.broker.serve.rpc.Peers;
 import io.keelmq.broker.serve.rpc.RpcError;
 import io.keelmq.broker.serve.rpc.ServerContext;
 import io.keelmq.broker.state.machine.StateView;
@@ -17,12 +17,12 @@ import io.keelmq.broker.state.model.Topic;
 import io.keelmq.route.TopicLayout;
 import io.keelmq.v1.AnnounceSubscriptionRequest;
 import io.keelmq.v1.AnnounceSubscriptionResponse;
+import io.keelmq.v1.CatalogueGrpc;
 import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
-import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 
 /**
@@ -45,7 +45,7 @@ final class SharedSubscriptions {
 
   private final ServerContext context;
   private final CatalogueFollower follower;
-  private final AtomicBoolean running = new AtomicBoolean();
+
   private Unannounced last = Unannounced.BEFORE_ALL;
 
   SharedSubscriptions(ServerContext context, CatalogueFollower follower) {
@@ -108,23 +108,12 @@ final class SharedSubscriptions {
         full -> done.run());
   }
 
-  /** Makes an attempt for the next subscriptions, unless a round is running. Reads rows. */
-  void beginRound() {
-    if (!running.compareAndSet(false, true)) {
-      return;
-    }
+  /** Makes an attempt for the next subscriptions. Reads rows. */
+  CompletableFuture<Void> round() {
     List<Unannounced> next = context.replica().state().unannounced(last, PER_ROUND);
     // Subscriptions that wait for a broker group must not keep the others waiting.
     last = next.size() < PER_ROUND ? Unannounced.BEFORE_ALL : next.get(next.size() - 1);
-    var open = new AtomicInteger(next.size() + 1);
-    Runnable ended =
-        () -> {
-          if (open.decrementAndGet() == 0) {
-            running.set(false);
-          }
-        };
-    next.forEach(one -> share(one, CALL_MILLIS, ended));
-    ended.run();
+    return LeaderTask.forEach(next, (one, done) -> share(one, CALL_MILLIS, done));
   }
 
   private void share(Unannounced one, long patienceMillis, Runnable done) {
@@ -206,15 +195,16 @@ final class SharedSubscriptions {
             .setStartMillis(start.millis())
             .setLogTimeMillis(context.replica().logTimeMillis())
             .build();
-    new BrokerGroupLeaders(context.groups())
-        .<AnnounceSubscriptionResponse>askAll(
+    context
+        .groups()
+        .peers()
+        .callAll(
             others,
+            CatalogueGrpc.getAnnounceSubscriptionMethod(),
+            request,
             patienceMillis,
-            (leader, answer) ->
-                leader.announceSubscription(
-                    request,
-                    Tolerant.ofEarlierVersions(
-                        answer, AnnounceSubscriptionResponse.getDefaultInstance())),
+            answer -> Peers.orIfTooOld(answer, AnnounceSubscriptionResponse.getDefaultInstance()))
+        .thenAccept(
             answers -> {
               if (answers.size() == others.size()) {
                 // If this is lost, the next round announces the subscription again.
@@ -287,6 +277,6 @@ final class SharedSubscriptions {
   }
 
   private void propose(Command command, Consumer<ProposalOutcome> done) {
-    context.replica().propose(new Proposal(Optional.empty(), command, List.of(), done));
+    context.replica().propose(command, done);
   }
 }

@@ -1,5 +1,6 @@
 package io.keelmq.broker.serve.catalogue;
 
+import io.keelmq.broker.serve.rpc.Peers;
 import io.keelmq.broker.serve.rpc.ReplyMapper;
 import io.keelmq.broker.serve.rpc.ServerContext;
 import io.keelmq.broker.state.machine.StateView;
@@ -10,6 +11,7 @@ import io.keelmq.broker.state.model.Feature;
 import io.keelmq.broker.state.model.Spread;
 import io.keelmq.broker.state.model.StateRecords.ConsumerGroup;
 import io.keelmq.broker.state.model.Topic;
+import io.keelmq.v1.CatalogueGrpc;
 import io.keelmq.v1.ListSubscriptionsRequest;
 import io.keelmq.v1.ListSubscriptionsResponse;
 import io.keelmq.v1.TopicSubscription;
@@ -20,8 +22,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
-import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.BinaryOperator;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
@@ -42,7 +43,7 @@ final class SubscriptionInheritance {
 
   private final ServerContext context;
   private final LongSupplier catalogueVersion;
-  private final AtomicBoolean running = new AtomicBoolean();
+
   private long lastTopicId;
 
   /**
@@ -88,24 +89,14 @@ final class SubscriptionInheritance {
         : stored;
   }
 
-  /** Makes an attempt for the next topics, unless a round is running. Reads rows. */
-  void beginRound() {
-    if (!running.compareAndSet(false, true)) {
-      return;
-    }
+  /** Makes an attempt for the next topics. Reads rows. */
+  CompletableFuture<Void> round() {
     StateView state = context.replica().state();
     List<Long> topicIds = state.inheritingTopics(lastTopicId, TOPICS_PER_ROUND);
     // Topics that wait for a broker group must not keep the others waiting.
     lastTopicId = topicIds.size() < TOPICS_PER_ROUND ? 0 : topicIds.get(topicIds.size() - 1);
-    var open = new AtomicInteger(topicIds.size() + 1);
-    Runnable ended =
-        () -> {
-          if (open.decrementAndGet() == 0) {
-            running.set(false);
-          }
-        };
-    topicIds.forEach(id -> state.topic(id).ifPresentOrElse(topic -> attempt(topic, ended), ended));
-    ended.run();
+    return LeaderTask.forEach(
+        topicIds.stream().flatMap(id -> state.topic(id).stream()).toList(), this::attempt);
   }
 
   /**
@@ -153,16 +144,16 @@ final class SubscriptionInheritance {
               () -> propose(commands(topic, idsBefore, answers.values()), last, done),
               full -> done.run());
         };
-    new BrokerGroupLeaders(context.groups())
-        .askAll(
+    context
+        .groups()
+        .peers()
+        .callAll(
             others,
+            CatalogueGrpc.getListSubscriptionsMethod(),
+            request,
             CALL_MILLIS,
-            (leader, answer) ->
-                leader.listSubscriptions(
-                    request,
-                    Tolerant.ofEarlierVersions(
-                        answer, ListSubscriptionsResponse.getDefaultInstance())),
-            answered);
+            answer -> Peers.orIfTooOld(answer, ListSubscriptionsResponse.getDefaultInstance()))
+        .thenAccept(answered);
   }
 
   private List<Command> commands(

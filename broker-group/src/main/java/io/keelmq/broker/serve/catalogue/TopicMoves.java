@@ -2,6 +2,7 @@ package io.keelmq.broker.serve.catalogue;
 
 import io.keelmq.broker.Leadership;
 import io.keelmq.broker.serve.catalogue.SpreadChanges.Move;
+import io.keelmq.broker.serve.rpc.Peers;
 import io.keelmq.broker.serve.rpc.RpcError;
 import io.keelmq.broker.serve.rpc.ServerContext;
 import io.keelmq.broker.state.machine.StateView;
@@ -12,21 +13,20 @@ import io.keelmq.broker.state.model.Spread;
 import io.keelmq.broker.state.model.StateRecords.BrokerGroups;
 import io.keelmq.broker.state.model.Topic;
 import io.keelmq.route.TopicLayout;
+import io.keelmq.v1.CatalogueGrpc;
 import io.keelmq.v1.FollowRequest;
-import io.keelmq.v1.FollowResponse;
 import io.keelmq.v1.ListMessageIdsRequest;
 import io.keelmq.v1.ListMessageIdsResponse;
 import io.keelmq.v1.PrepareQueueRequest;
-import io.keelmq.v1.PrepareQueueResponse;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.stream.Stream;
@@ -39,15 +39,9 @@ import org.slf4j.LoggerFactory;
  * Runs at the leader of the first group. Nothing survives a crash: the catalogue shows what is left
  * to do.
  *
- * <p>Thread-safe: one round runs at a time; the pauses and the fields that are neither final nor
- * volatile belong to it.
+ * <p>Thread-safe: each round makes one step, and owns the pauses and the fields that are not final.
  */
 public final class TopicMoves {
-
-  private static final long POLL_MILLIS = 1_000;
-
-  /** Between two attempts to open a closed head. */
-  private static final long REOPEN_MILLIS = 100;
 
   /** The pause of all topics after a step that failed. */
   private static final long SHORT_PAUSE_MILLIS = 2_000;
@@ -56,7 +50,7 @@ public final class TopicMoves {
    * A move that takes longer may have lost an answer, so the next one begins. If both go on, the
    * catalogue decides between them.
    */
-  private static final long STUCK_NANOS = TimeUnit.MINUTES.toNanos(1);
+  private static final long STUCK_MILLIS = 60_000;
 
   private static final long CALL_MILLIS = 1_000;
   private static final long REPORT_NANOS = TimeUnit.MINUTES.toNanos(1);
@@ -66,12 +60,10 @@ public final class TopicMoves {
   private final ServerContext context;
   private final TopicPlacer placer;
   private final FollowingBrokerGroups others;
-  private final BrokerGroupLeaders leaders;
+  private final Peers peers;
   private final MoveObstacles obstacles;
   private final MovePauses pauses = new MovePauses();
-  private final AtomicBoolean running = new AtomicBoolean();
-  private volatile boolean stopped;
-  private volatile long begunNanos;
+  private final LeaderTask task;
   private long pausedUntilNanos;
 
   /** The pause holds only in this term, and for this version of the catalogue. */
@@ -107,41 +99,24 @@ public final class TopicMoves {
     this.placer = new TopicPlacer(context);
     this.obstacles = new MoveObstacles(context);
     this.others = new FollowingBrokerGroups(context);
-    this.leaders = new BrokerGroupLeaders(context.groups());
+    this.peers = context.groups().peers();
+    this.task = new LeaderTask(context, this::round);
     this.reportedNanos = context.now() - REPORT_NANOS;
     this.pausedUntilNanos = context.now();
   }
 
   public void start() {
     // Messages may wait for a queue that the last leader has closed.
-    context.watch().add(this::wake);
-    context.callLater(this::poll, POLL_MILLIS);
+    task.startWithLeadership();
+    task.repeat();
   }
 
   public void stop() {
-    stopped = true;
+    task.stop();
   }
 
-  private void poll() {
-    if (stopped) {
-      return;
-    }
-    context.callLater(this::poll, POLL_MILLIS);
-    wake();
-  }
-
-  private void wake() {
-    long now = context.now();
-    if (!stopped
-        && context.replica().leadership().isLeader()
-        && (running.compareAndSet(false, true) || now - begunNanos > STUCK_NANOS)) {
-      begunNanos = now;
-      context.call(this::next, full -> running.set(false));
-    }
-  }
-
-  /** Begins the next move, or ends the round. */
-  private void next() {
+  /** Makes the next step, if there is one. */
+  private CompletableFuture<Void> round() {
     Leadership leadership = context.replica().leadership();
     long version = context.replica().state().catalogueVersion();
     boolean isDone = doneVersion == version && doneTerm == leadership.term();
@@ -149,9 +124,8 @@ public final class TopicMoves {
         pausedVersion == version
             && pausedTerm == leadership.term()
             && context.now() - pausedUntilNanos < 0;
-    if (!leadership.isLeader() || isDone || isPaused) {
-      running.set(false);
-      return;
+    if (isDone || isPaused) {
+      return CompletableFuture.completedFuture(null);
     }
     BrokerGroups known = context.replica().state().brokerGroups();
     List<Topic> topics =
@@ -176,23 +150,36 @@ public final class TopicMoves {
                                 !pauses.waits(topic.name(), spread(topic).version(), context.now()))
                         .findFirst());
     if (unnamed.isPresent()) {
-      Proposals.propose(
-          context.replica(),
-          List.of(new Command.RemoveBrokerGroup(unnamed.get(), version)),
-          failure -> proceed(failure.isEmpty()));
-    } else if (next.isPresent()) {
+      var removal = new Command.RemoveBrokerGroup(unnamed.get(), version);
+      return step(
+          done ->
+              Proposals.propose(
+                  context.replica(), List.of(removal), failure -> done.accept(failure.isEmpty())));
+    }
+    if (next.isPresent()) {
       last = next.get().name();
       queuesBefore = next.get().queues() - (hasClosedHead(next.get()) ? 1 : 0);
-      begin(last, spread(next.get()), known);
-    } else if (topics.stream().anyMatch(topic -> isUnfinished(topic, known))) {
-      running.set(false);
-    } else {
+      return step(done -> begin(last, spread(next.get()), known, done));
+    }
+    if (topics.stream().noneMatch(topic -> isUnfinished(topic, known))) {
       pauses.clear();
       triedToReopen.clear();
       doneVersion = version;
       doneTerm = leadership.term();
-      running.set(false);
     }
+    return CompletableFuture.completedFuture(null);
+  }
+
+  /**
+   * @param attempt reports whether it has succeeded
+   */
+  private CompletableFuture<Void> step(Consumer<Consumer<Boolean>> attempt) {
+    var succeeded = new CompletableFuture<Boolean>();
+    attempt.accept(succeeded::complete);
+    return context
+        .port()
+        .completeAfter(succeeded, false, STUCK_MILLIS)
+        .thenAcceptAsync(this::proceed, context.port().calls());
   }
 
   private static Spread spread(Topic topic) {
@@ -222,84 +209,82 @@ public final class TopicMoves {
     return open.isEmpty() ? Optional.empty() : SpreadChanges.next(spread, open);
   }
 
-  private void begin(String topic, Spread spread, BrokerGroups known) {
-    begunNanos = context.now();
-
+  private void begin(String topic, Spread spread, BrokerGroups known, Consumer<Boolean> done) {
     if (spread.moves().opening() >= 0) {
-      reopen(topic, spread, known);
+      reopen(topic, spread, known, done);
       return;
     }
     Optional<String> leaving = groupToDrop(spread, known);
     if (leaving.isPresent()) {
-      change(topic, now -> SpreadChanges.without(now, leaving.get(), context.group()));
+      change(topic, now -> SpreadChanges.without(now, leaving.get(), context.group()), done);
       return;
     }
     Move move = nextOf(topic, spread, known).orElseThrow();
     if (!spread.groups().contains(move.to())) {
-      change(topic, now -> SpreadChanges.joinedBy(now, move.to(), context.group()));
+      change(topic, now -> SpreadChanges.joinedBy(now, move.to(), context.group()), done);
       return;
     }
     boolean continues = context.replica().state().features().allows(Feature.CONTINUED_QUEUES);
     if (!known.stage(move.from()).stays()) {
       // An operator has forced the removal of a group that does not answer.
-      change(topic, now -> SpreadChanges.replaced(now, continues ? move.continuing() : move));
+      change(topic, now -> SpreadChanges.replaced(now, continues ? move.continuing() : move), done);
     } else if (continues) {
-      moveIfUpgraded(topic, spread, move.continuing());
+      moveIfUpgraded(topic, spread, move.continuing(), done);
     } else {
       obstacles.whenKnown(
           () ->
-              context.call(() -> moveIfHarmless(topic, spread, move), full -> running.set(false)));
+              context.call(
+                  () -> moveIfHarmless(topic, spread, move, done), full -> done.accept(false)));
     }
   }
 
   /** Ends a move that was interrupted. Messages wait for its queue. */
-  private void reopen(String topic, Spread spread, BrokerGroups known) {
+  private void reopen(String topic, Spread spread, BrokerGroups known, Consumer<Boolean> done) {
     int opening = spread.moves().opening();
     triedToReopen.add(topic);
     if (known.stage(SpreadChanges.current(spread).from()).stays()) {
-      HeadMove.cancelInterrupted(new Groups(), topic, spread, () -> proceed(false));
+      HeadMove.cancelInterrupted(new Groups(), topic, spread, () -> done.accept(false));
     } else {
       change(
           topic,
-          now ->
-              SpreadChanges.opened(SpreadChanges.sealedAt(now, SpreadChanges.LOST_END), opening));
+          now -> SpreadChanges.opened(SpreadChanges.sealedAt(now, SpreadChanges.LOST_END), opening),
+          done);
     }
   }
 
   /** A group of an earlier feature level would not seal its queue. */
-  private void moveIfUpgraded(String topic, Spread spread, Move move) {
+  private void moveIfUpgraded(String topic, Spread spread, Move move, Consumer<Boolean> done) {
     var request = FollowRequest.newBuilder().setVersion(spread.version()).build();
     List<String> both = List.of(move.from(), move.to());
-    leaders.<FollowResponse>askAll(
-        both,
-        CALL_MILLIS,
-        (leader, answer) -> leader.follow(request, answer),
-        answers -> {
-          if (answers.keySet().containsAll(both)
-              && answers.values().stream()
-                  .allMatch(it -> it.getFeatureLevel() >= Feature.CONTINUED_QUEUES.level())) {
-            move(topic, spread, move);
-          } else {
-            report(topic, move, false);
-            proceed(false);
-          }
-        });
+    peers
+        .callAll(both, CatalogueGrpc.getFollowMethod(), request, CALL_MILLIS)
+        .thenAccept(
+            answers -> {
+              if (answers.keySet().containsAll(both)
+                  && answers.values().stream()
+                      .allMatch(it -> it.getFeatureLevel() >= Feature.CONTINUED_QUEUES.level())) {
+                move(topic, spread, move, done);
+              } else {
+                report(topic, move, false);
+                done.accept(false);
+              }
+            });
   }
 
   /** A consumer may have connected since the operator asked for the move. */
-  private void moveIfHarmless(String topic, Spread spread, Move move) {
+  private void moveIfHarmless(String topic, Spread spread, Move move, Consumer<Boolean> done) {
     Optional<RpcError> obstacle = obstacles.ofTopic(topic);
     if (obstacle.isEmpty()) {
-      move(topic, spread, move);
+      move(topic, spread, move, done);
       return;
     }
     if (isReportDue()) {
       LOG.warn("{}", obstacle.get().message());
     }
-    proceed(false);
+    done.accept(false);
   }
 
-  private void move(String topic, Spread spread, Move move) {
+  private void move(String topic, Spread spread, Move move, Consumer<Boolean> done) {
     triedToReopen.remove(topic);
     new HeadMove(
             new Groups(),
@@ -307,16 +292,14 @@ public final class TopicMoves {
             move,
             moved -> {
               report(topic, move, moved);
-              if (moved) {
-                pauses.moved(topic);
-              }
-              proceed(moved);
+              done.accept(moved);
             })
         .start(spread.version());
   }
 
   /** Makes a change of one step, and asks the topic's groups to follow it. */
-  private void change(String topic, Function<Spread, Optional<Spread>> change) {
+  private void change(
+      String topic, Function<Spread, Optional<Spread>> change, Consumer<Boolean> done) {
     placer.move(
         topic,
         change,
@@ -324,7 +307,7 @@ public final class TopicMoves {
           changed.ifPresent(
               spread ->
                   others.follow(spread.version(), spread.groups(), CALL_MILLIS, pending -> {}));
-          proceed(changed.isPresent());
+          done.accept(changed.isPresent());
         });
   }
 
@@ -346,16 +329,16 @@ public final class TopicMoves {
     return isDue;
   }
 
-  private void proceed(boolean moved) {
-    if (moved && !stopped) {
-
-      context.call(this::next, full -> running.set(false));
-      return;
+  private void proceed(boolean succeeded) {
+    if (succeeded) {
+      pauses.moved(last);
+      task.wake();
+    } else {
+      pause();
     }
-    context.call(this::pause, full -> running.set(false));
   }
 
-  /** Ends the round. There is no pause while messages wait for a closed head. */
+  /** There is no pause while messages wait for a closed head. */
   private void pause() {
     StateView state = context.replica().state();
     pausedTerm = context.replica().leadership().term();
@@ -364,12 +347,11 @@ public final class TopicMoves {
     long pauseMillis = SHORT_PAUSE_MILLIS;
     if (topic.filter(TopicMoves::hasClosedHead).isPresent()) {
       pauseMillis = 0;
-      context.callLater(this::wake, REOPEN_MILLIS);
+      task.retry();
     } else if (topic.filter(now -> now.queues() > queuesBefore).isPresent()) {
       pauses.cancelled(last, spread(topic.get()).version(), context.now());
     }
     pausedUntilNanos = context.now() + TimeUnit.MILLISECONDS.toNanos(pauseMillis);
-    running.set(false);
   }
 
   private final class Groups implements HeadMove.Cluster {
@@ -390,17 +372,16 @@ public final class TopicMoves {
         String group,
         ListMessageIdsRequest request,
         Consumer<Optional<ListMessageIdsResponse>> done) {
-      leaders.ask(
-          group, CALL_MILLIS, (leader, answer) -> leader.listMessageIds(request, answer), done);
+      peers
+          .callLeader(group, CatalogueGrpc.getListMessageIdsMethod(), request, CALL_MILLIS)
+          .whenComplete((page, failure) -> done.accept(Optional.ofNullable(page)));
     }
 
     @Override
     public void prepare(String group, PrepareQueueRequest request, Consumer<Boolean> done) {
-      leaders.<PrepareQueueResponse>ask(
-          group,
-          CALL_MILLIS,
-          (leader, answer) -> leader.prepareQueue(request, answer),
-          prepared -> done.accept(prepared.isPresent()));
+      peers
+          .callLeader(group, CatalogueGrpc.getPrepareQueueMethod(), request, CALL_MILLIS)
+          .whenComplete((prepared, failure) -> done.accept(failure == null));
     }
 
     @Override

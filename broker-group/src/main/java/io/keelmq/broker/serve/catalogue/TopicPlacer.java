@@ -1,6 +1,5 @@
 package io.keelmq.broker.serve.catalogue;
 
-import io.keelmq.broker.Proposal;
 import io.keelmq.broker.serve.rpc.LeaderCall;
 import io.keelmq.broker.serve.rpc.LeaderCall.Answer;
 import io.keelmq.broker.serve.rpc.ReplyMapper;
@@ -285,17 +284,14 @@ public final class TopicPlacer {
       first
           .replica()
           .propose(
-              new Proposal(
-                  Optional.empty(),
-                  propose.command(),
-                  List.of(),
-                  outcome -> {
-                    if (attempt < MAX_TRIES && isOvertaken(outcome)) {
-                      decide(step, attempt + 1, done);
-                    } else {
-                      done.accept(LeaderCall.answer(outcome, TopicPlacer::topic));
-                    }
-                  }));
+              propose.command(),
+              outcome -> {
+                if (attempt < MAX_TRIES && isOvertaken(outcome)) {
+                  decide(step, attempt + 1, done);
+                } else {
+                  done.accept(LeaderCall.answer(outcome, TopicPlacer::topic));
+                }
+              });
     }
   }
 

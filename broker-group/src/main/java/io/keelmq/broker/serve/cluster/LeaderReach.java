@@ -1,6 +1,5 @@
 package io.keelmq.broker.serve.cluster;
 
-import io.grpc.stub.StreamObserver;
 import io.keelmq.broker.Leadership;
 import io.keelmq.broker.ReplicaControl;
 import io.keelmq.broker.Unreachable;
@@ -145,7 +144,7 @@ final class LeaderReach {
     boolean leaderLives =
         leader.filter(Reachability::isSilent).isPresent()
             && raftSilentMillis < withoutMillis - NEWER_BY_MILLIS;
-    serving.values().removeIf(nanos -> System.nanoTime() - nanos > VALID_NANOS);
+    serving.values().removeIf(nanos -> context.now() - nanos > VALID_NANOS);
     return hasNoWay && (leaderLives || !serving.isEmpty() || isIsolated(lost));
   }
 
@@ -167,43 +166,26 @@ final class LeaderReach {
   private void askOthers(long withoutMillis) {
     for (HostPort voter : voters.values()) {
       if (brokers.apply(voter.toString()).quietMillis() < NEWER_BY_MILLIS) {
-        AdminGrpc.newStub(context.forwarder().to(voter.toString()))
-            .withDeadline(context.deadline(ASK_MILLIS))
-            .getReplicaStatus(
-                GetReplicaStatusRequest.getDefaultInstance(), new Answer(voter, withoutMillis));
+        context
+            .groups()
+            .peers()
+            .call(
+                context.group(),
+                voter.toString(),
+                AdminGrpc.getGetReplicaStatusMethod(),
+                GetReplicaStatusRequest.getDefaultInstance(),
+                ASK_MILLIS)
+            .thenAccept(status -> heard(voter, status, withoutMillis));
       }
     }
   }
 
-  /** The status of another replica. */
-  private final class Answer implements StreamObserver<ReplicaStatus> {
-
-    private final HostPort voter;
-    private final long withoutMillis;
-
-    Answer(HostPort voter, long withoutMillis) {
-      this.voter = voter;
-      this.withoutMillis = withoutMillis;
-    }
-
-    @Override
-    public void onNext(ReplicaStatus status) {
-      // A follower of a dead leader is ready until its election timeout.
-      if (status.getReady() && status.getLeaderSilentMillis() < withoutMillis - NEWER_BY_MILLIS) {
-        serving.put(voter, System.nanoTime());
-      } else {
-        serving.remove(voter);
-      }
-    }
-
-    @Override
-    public void onError(Throwable failure) {
-      LOG.debug("no status of another replica of group {}", context.group(), failure);
-    }
-
-    @Override
-    public void onCompleted() {
-      // The status has arrived.
+  private void heard(HostPort voter, ReplicaStatus status, long withoutMillis) {
+    // A follower of a dead leader is ready until its election timeout.
+    if (status.getReady() && status.getLeaderSilentMillis() < withoutMillis - NEWER_BY_MILLIS) {
+      serving.put(voter, context.now());
+    } else {
+      serving.remove(voter);
     }
   }
 }

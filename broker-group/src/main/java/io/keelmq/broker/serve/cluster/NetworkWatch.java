@@ -38,9 +38,9 @@ public final class NetworkWatch {
 
   private Map<ServerContext, LeaderReach> reaches = Map.of();
   private Set<Reachability> watched = Set.of();
-  private long polledNanos = System.nanoTime();
-  private long listedNanos = polledNanos - SECOND_NANOS;
-  private long judgeFromNanos = polledNanos;
+  private long polledNanos;
+  private long listedNanos;
+  private long judgeFromNanos;
 
   /**
    * @param node of this broker
@@ -59,10 +59,13 @@ public final class NetworkWatch {
     this.port = port;
     this.brokers = brokers;
     this.dialer = dialer;
+    this.polledNanos = port.now();
+    this.listedNanos = polledNanos - SECOND_NANOS;
+    this.judgeFromNanos = polledNanos;
   }
 
   public void poll() {
-    long now = System.nanoTime();
+    long now = port.now();
     if (now - polledNanos > SECOND_NANOS) {
       // This process was paused, so the silence of the others means nothing.
       judgeFromNanos = now + SECOND_NANOS;
@@ -118,7 +121,8 @@ public final class NetworkWatch {
 
   private long lostMillis(HostPort broker) {
     return probes
-        .computeIfAbsent(broker, absent -> new PortProbe(broker, port.hostNames(), dialer))
+        .computeIfAbsent(
+            broker, absent -> new PortProbe(broker, port.hostNames(), dialer, port::now))
         .lostMillis(brokers.apply(broker.toString()));
   }
 }

@@ -10,6 +10,7 @@ import java.net.InetSocketAddress;
 import java.nio.channels.SocketChannel;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -32,14 +33,18 @@ final class PortProbe implements AutoCloseable {
   private final HostPort port;
   private final HostNames names;
   private final Dialer dialer;
+  private final LongSupplier nanos;
   private Optional<SocketChannel> connecting = Optional.empty();
-  private long beganNanos = System.nanoTime() - EVERY_NANOS;
-  private long acceptedNanos = beganNanos - TimeUnit.MILLISECONDS.toNanos(UNTIL_QUIET_MILLIS);
+  private long beganNanos;
+  private long acceptedNanos;
 
-  PortProbe(HostPort port, HostNames names, Dialer dialer) {
+  PortProbe(HostPort port, HostNames names, Dialer dialer, LongSupplier nanos) {
     this.port = port;
     this.names = names;
     this.dialer = dialer;
+    this.nanos = nanos;
+    this.beganNanos = nanos.getAsLong() - EVERY_NANOS;
+    this.acceptedNanos = beganNanos - TimeUnit.MILLISECONDS.toNanos(UNTIL_QUIET_MILLIS);
   }
 
   /**
@@ -54,7 +59,7 @@ final class PortProbe implements AutoCloseable {
     }
     try {
       finish();
-      if (System.nanoTime() - beganNanos >= EVERY_NANOS) {
+      if (nanos.getAsLong() - beganNanos >= EVERY_NANOS) {
         begin();
         finish();
       }
@@ -62,12 +67,12 @@ final class PortProbe implements AutoCloseable {
       LOG.debug("{} accepts no connection", port, e);
       close();
     }
-    return Math.min(quietMillis, TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - acceptedNanos));
+    return Math.min(quietMillis, TimeUnit.NANOSECONDS.toMillis(nanos.getAsLong() - acceptedNanos));
   }
 
   private void begin() throws IOException {
     close();
-    beganNanos = System.nanoTime();
+    beganNanos = nanos.getAsLong();
     Optional<InetAddress> host = names.address(port.host());
     if (host.isPresent()) {
       SocketChannel socket = SocketChannel.open();

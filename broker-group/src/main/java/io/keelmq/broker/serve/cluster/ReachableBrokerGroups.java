@@ -5,6 +5,7 @@ import io.keelmq.broker.serve.rpc.ApiStats;
 import io.keelmq.broker.serve.rpc.BrokerGroups;
 import io.keelmq.broker.serve.rpc.LeaderForwarder;
 import io.keelmq.broker.serve.rpc.LeadershipWatch;
+import io.keelmq.broker.serve.rpc.Peers;
 import io.keelmq.broker.serve.rpc.PortContext;
 import io.keelmq.broker.serve.rpc.ReplyMapper;
 import io.keelmq.broker.serve.rpc.ServerContext;
@@ -41,6 +42,7 @@ public final class ReachableBrokerGroups implements BrokerGroups {
   private final PortContext port;
   private final LeaderForwarder forwarder;
   private final ApiStats stats;
+  private final Peers peers;
   private final Map<String, Hosted> hosted = new ConcurrentSkipListMap<>();
 
   /** Only groups that the routes have. */
@@ -69,6 +71,7 @@ public final class ReachableBrokerGroups implements BrokerGroups {
     this.port = port;
     this.forwarder = forwarder;
     this.stats = stats;
+    this.peers = new Peers(first, forwarder, this::leaderAddress, port);
     routes.onChange(this::routesChanged);
   }
 
@@ -107,6 +110,15 @@ public final class ReachableBrokerGroups implements BrokerGroups {
   @Override
   public String first() {
     return first;
+  }
+
+  @Override
+  public Peers peers() {
+    return peers;
+  }
+
+  private Optional<String> leaderAddress(String group) {
+    return context(group).flatMap(found -> found.replica().leadership().leaderAddress());
   }
 
   @Override

@@ -4,18 +4,19 @@ import io.grpc.ManagedChannel;
 import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
 import io.grpc.netty.shaded.io.netty.channel.ChannelOption;
 import io.grpc.stub.StreamObserver;
-import io.keelmq.common.Daemons;
 import io.keelmq.common.HostPort;
 import io.keelmq.common.StatusDetails;
 import io.keelmq.edge.guard.MemberCalls;
 import io.keelmq.route.RouteTable;
+import io.keelmq.server.Scheduler;
+import io.keelmq.server.Timing;
 import io.keelmq.v1.NameServerGrpc;
 import io.keelmq.v1.Routes;
 import io.keelmq.v1.WatchRoutesRequest;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.RejectedExecutionException;
-import java.util.concurrent.ScheduledThreadPoolExecutor;
+import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.function.DoubleSupplier;
 import org.slf4j.Logger;
@@ -29,7 +30,6 @@ public final class RouteWatch implements KnownRoutes, AutoCloseable {
 
   private static final Logger LOG = LoggerFactory.getLogger(RouteWatch.class);
 
-  private static final long RETRY_MILLIS = 1_000;
   private static final int CONNECT_MILLIS = 2_000;
   private static final long CLOSE_MILLIS = 300;
   private static final int MAX_ROUTES_BYTES = 16 << 20;
@@ -37,7 +37,8 @@ public final class RouteWatch implements KnownRoutes, AutoCloseable {
   /** Not more often than name servers permit; see their permitKeepAliveTime. */
   private static final long KEEP_ALIVE_SECONDS = 10;
 
-  private final ScheduledThreadPoolExecutor thread;
+  private final long retryMillis;
+  private final ScheduledExecutorService thread;
   private final List<Watch> watches;
   private final List<Runnable> listeners = new CopyOnWriteArrayList<>();
   private final DoubleSupplier jitter;
@@ -49,11 +50,16 @@ public final class RouteWatch implements KnownRoutes, AutoCloseable {
    * @param jitter returns 0 (inclusive) to 1 (exclusive); spreads the reconnects of many brokers
    * @param memberCalls authenticates this broker
    */
-  public RouteWatch(List<HostPort> nameServers, DoubleSupplier jitter, MemberCalls memberCalls) {
+  public RouteWatch(
+      List<HostPort> nameServers,
+      DoubleSupplier jitter,
+      MemberCalls memberCalls,
+      Scheduler scheduler,
+      Timing timing) {
     this.jitter = jitter;
     this.complete = nameServers.isEmpty();
-    this.thread = new ScheduledThreadPoolExecutor(1, Daemons.named("routes"));
-    thread.setExecuteExistingDelayedTasksAfterShutdownPolicy(false);
+    this.retryMillis = timing.round().toMillis();
+    this.thread = scheduler.timer("routes");
     this.watches = nameServers.stream().map(server -> new Watch(server, memberCalls)).toList();
   }
 
@@ -150,7 +156,7 @@ public final class RouteWatch implements KnownRoutes, AutoCloseable {
       try {
         thread.schedule(
             this::open,
-            (long) (RETRY_MILLIS * (0.5 + 0.5 * jitter.getAsDouble())),
+            (long) (retryMillis * (0.5 + 0.5 * jitter.getAsDouble())),
             TimeUnit.MILLISECONDS);
       } catch (RejectedExecutionException e) {
         LOG.debug("the watch on {} ends with this broker", server);

@@ -1,8 +1,6 @@
 package io.keelmq.broker.serve.consume;
 
-import io.keelmq.broker.Proposal;
 import io.keelmq.broker.ProposalOutcome;
-import io.keelmq.broker.serve.catalogue.BrokerGroupLeaders;
 import io.keelmq.broker.serve.rpc.ServerContext;
 import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.Feature;
@@ -10,6 +8,7 @@ import io.keelmq.broker.state.model.Limits;
 import io.keelmq.broker.state.model.Spread;
 import io.keelmq.broker.state.model.Subscription;
 import io.keelmq.broker.state.model.Topic;
+import io.keelmq.v1.CatalogueGrpc;
 import io.keelmq.v1.IsConsumedRequest;
 import io.keelmq.v1.IsConsumedResponse;
 import java.util.ArrayList;
@@ -20,7 +19,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
-import java.util.function.Consumer;
 
 /**
  * Keeps the order of message groups whose queue has moved to another broker group. The broker
@@ -170,16 +168,12 @@ final class EarlierQueues {
               .setConsumerGroup(consumerGroup)
               .setListOpen(byMessageGroup)
               .build();
-      new BrokerGroupLeaders(context.groups())
-          .<IsConsumedResponse>ask(
-              group.get(),
-              CALL_MILLIS,
-              (leader, answer) -> leader.isConsumed(request, answer),
-              found ->
-                  mail.post(
-                      () ->
-                          answered(
-                              position, found.orElse(IsConsumedResponse.getDefaultInstance()))));
+      context
+          .groups()
+          .peers()
+          .callLeader(group.get(), CatalogueGrpc.getIsConsumedMethod(), request, CALL_MILLIS)
+          .exceptionally(failure -> IsConsumedResponse.getDefaultInstance())
+          .thenAccept(answer -> mail.post(() -> answered(position, answer)));
     }
 
     private void answered(int position, IsConsumedResponse answer) {
@@ -203,25 +197,25 @@ final class EarlierQueues {
         wait.allowsGrants = true;
         wait.isOver = true;
         // If the command is lost, the next planner asks again.
-        propose(new Command.EarlierQueuesConsumed(at(queue), wait.generation), outcome -> {});
+        context
+            .replica()
+            .propose(new Command.EarlierQueuesConsumed(at(queue), wait.generation), outcome -> {});
         mail.post(this::end);
       } else if (awaited.filter(open::containsAll).isPresent()) {
         endLater();
       } else {
-        propose(
-            new Command.AwaitMessageGroups(at(queue), wait.generation, List.copyOf(open)),
-            outcome -> {
-              if (outcome instanceof ProposalOutcome.Applied) {
-                mail.post(this::end);
-              } else {
-                endLater();
-              }
-            });
+        context
+            .replica()
+            .propose(
+                new Command.AwaitMessageGroups(at(queue), wait.generation, List.copyOf(open)),
+                outcome -> {
+                  if (outcome instanceof ProposalOutcome.Applied) {
+                    mail.post(this::end);
+                  } else {
+                    endLater();
+                  }
+                });
       }
-    }
-
-    private void propose(Command command, Consumer<ProposalOutcome> done) {
-      context.replica().propose(new Proposal(Optional.empty(), command, List.of(), done));
     }
 
     private void endLater() {

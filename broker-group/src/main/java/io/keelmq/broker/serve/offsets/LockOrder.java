@@ -1,13 +1,12 @@
 package io.keelmq.broker.serve.offsets;
 
-import io.keelmq.broker.serve.catalogue.BrokerGroupLeaders;
 import io.keelmq.broker.serve.rpc.ServerContext;
 import io.keelmq.broker.state.machine.StateView;
 import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.Spread;
 import io.keelmq.broker.state.model.Topic;
+import io.keelmq.v1.CatalogueGrpc;
 import io.keelmq.v1.IsConsumedRequest;
-import io.keelmq.v1.IsConsumedResponse;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -87,12 +86,13 @@ record LockOrder(ServerContext context) {
             .setQueue(question.earlier())
             .setConsumerGroup(command.consumerGroup())
             .build();
-    new BrokerGroupLeaders(context.groups())
-        .<IsConsumedResponse>ask(
-            question.brokerGroup(),
-            CALL_MILLIS,
-            (leader, answer) -> leader.isConsumed(request, answer),
-            found -> isConsumed.accept(found.filter(IsConsumedResponse::getConsumed).isPresent()));
+    context
+        .groups()
+        .peers()
+        .callLeader(
+            question.brokerGroup(), CatalogueGrpc.getIsConsumedMethod(), request, CALL_MILLIS)
+        .whenComplete(
+            (answer, failure) -> isConsumed.accept(failure == null && answer.getConsumed()));
   }
 
   private static Command.LockQueues without(Command.LockQueues command, Set<Integer> queues) {

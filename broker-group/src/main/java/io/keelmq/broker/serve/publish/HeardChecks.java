@@ -10,7 +10,6 @@ import io.keelmq.broker.state.model.Feature;
 import io.keelmq.broker.state.model.Limits;
 import io.keelmq.v1.ChecksGrpc;
 import io.keelmq.v1.ReportHeardRequest;
-import io.keelmq.v1.ReportHeardResponse;
 import java.util.ArrayDeque;
 import java.util.List;
 import java.util.Optional;
@@ -91,7 +90,7 @@ public final class HeardChecks {
       if (now.isLeader()) {
         propose(part);
       } else {
-        now.leaderAddress().ifPresent(leader -> report(leader, part));
+        report(part);
       }
     }
   }
@@ -129,7 +128,7 @@ public final class HeardChecks {
                 outcome -> LOG.debug("recorded {} delivered checks: {}", news.size(), outcome)));
   }
 
-  private void report(String leader, List<HeardCheck> checks) {
+  private void report(List<HeardCheck> checks) {
     var request = ReportHeardRequest.newBuilder();
     for (HeardCheck check : checks) {
       request.addChecks(
@@ -139,14 +138,12 @@ public final class HeardChecks {
               .setCheck(check.check()));
     }
     context
-        .forwarder()
-        .<ReportHeardResponse>report(
-            leader,
-            (channel, answer) ->
-                ChecksGrpc.newStub(channel)
-                    .withDeadline(context.deadline(CALL_MILLIS))
-                    .reportHeard(request.build(), answer),
-            () -> LOG.debug("reported {} delivered checks to the leader", checks.size()),
-            why -> LOG.debug("failed to report {} delivered checks", checks.size(), why));
+        .groups()
+        .peers()
+        .callLeader(
+            context.group(), ChecksGrpc.getReportHeardMethod(), request.build(), CALL_MILLIS)
+        .whenComplete(
+            (answer, failure) ->
+                LOG.debug("the report of {} delivered checks has ended", checks.size(), failure));
   }
 }

@@ -1,19 +1,14 @@
 package io.keelmq.broker.serve.read;
 
-import io.grpc.Channel;
-import io.grpc.Context;
-import io.grpc.stub.StreamObserver;
 import io.keelmq.broker.serve.rpc.ServerContext;
 import io.keelmq.broker.state.machine.StateView;
 import io.keelmq.broker.state.model.Effect;
 import io.keelmq.broker.state.model.Topic;
 import io.keelmq.v1.AwaitChangeRequest;
-import io.keelmq.v1.AwaitChangeResponse;
 import io.keelmq.v1.PullsGrpc;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.atomic.AtomicBoolean;
 
 /**
  * Waits at one replica until a Fetch may have another result. A wait is a future: the replica
@@ -22,6 +17,9 @@ import java.util.concurrent.atomic.AtomicBoolean;
 public final class QueueWaits {
 
   private static final long RELAY_RETRY_MILLIS = 200;
+
+  /** What a relayed wait may take besides its own time. */
+  private static final long RELAY_MILLIS = 2_000;
 
   private final ServerContext context;
   private final ParkedReads parked = new ParkedReads();
@@ -51,38 +49,30 @@ public final class QueueWaits {
     if (changed.isDone()) {
       return;
     }
-    Context.CancellableContext call = Context.ROOT.withCancellation();
-    Runnable cancel = () -> call.cancel(null);
+    var obsolete = new CompletableFuture<Void>();
+    Runnable cancel = () -> obsolete.complete(null);
+    // Before the call, so that no election falls between the two.
     group.watch().add(cancel);
-    var ended = new AtomicBoolean();
-    Runnable again =
-        () -> {
-          if (!ended.getAndSet(true)) {
-            group.watch().remove(cancel);
-            cancel.run();
+    changed.thenRun(cancel);
+    var call =
+        group
+            .groups()
+            .peers()
+            .callLeader(
+                group.group(),
+                PullsGrpc.getAwaitChangeMethod(),
+                request,
+                request.getWaitMillis() + RELAY_MILLIS);
+    obsolete.thenRun(() -> call.cancel(false));
+    call.whenComplete(
+        (answer, failure) -> {
+          group.watch().remove(cancel);
+          if (failure == null) {
+            changed.complete(null);
+          } else if (!changed.isDone()) {
             group.callLater(() -> awaitElsewhere(group, request, changed), RELAY_RETRY_MILLIS);
           }
-        };
-    var unused =
-        changed.thenRun(
-            () -> {
-              ended.set(true);
-              group.watch().remove(cancel);
-              cancel.run();
-            });
-    Optional<String> leader = group.replica().leadership().leaderAddress();
-    if (leader.isEmpty()) {
-      again.run();
-      return;
-    }
-    group
-        .forwarder()
-        .report(
-            leader.get(),
-            (Channel channel, StreamObserver<AwaitChangeResponse> answer) ->
-                call.run(() -> PullsGrpc.newStub(channel).awaitChange(request, answer)),
-            () -> changed.complete(null),
-            failure -> again.run());
+        });
   }
 
   private void park(AwaitChangeRequest request, CompletableFuture<Void> changed) {

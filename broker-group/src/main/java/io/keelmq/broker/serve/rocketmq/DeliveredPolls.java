@@ -6,7 +6,6 @@ import io.keelmq.broker.serve.rocketmq.wire.ReceiptHandle;
 import io.keelmq.broker.serve.rpc.ServerContext;
 import io.keelmq.v1.PollsGrpc;
 import io.keelmq.v1.ReportReachedRequest;
-import io.keelmq.v1.ReportReachedResponse;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -179,20 +178,21 @@ final class DeliveredPolls {
       var request = ReportReachedRequest.newBuilder();
       some.forEach(one -> request.addReceiptHandles(one.handle()));
       context
-          .forwarder()
-          .<ReportReachedResponse>report(
-              leader.leaderAddress().orElseThrow(),
-              (channel, answer) ->
-                  PollsGrpc.newStub(channel)
-                      .withDeadline(context.deadline(2 * REPORT_AFTER_MILLIS))
-                      .reportReached(request.build(), answer),
-              () -> {
-                reported(leader, some);
-                tickUnlessDone();
-              },
-              why -> {
-                LOG.debug("the report of {} leases to the leader failed", some.size(), why);
-                again(some);
+          .groups()
+          .peers()
+          .callLeader(
+              context.group(),
+              PollsGrpc.getReportReachedMethod(),
+              request.build(),
+              2 * REPORT_AFTER_MILLIS)
+          .whenComplete(
+              (answer, failure) -> {
+                if (failure == null) {
+                  reported(leader, some);
+                } else {
+                  LOG.debug("the report of {} leases to the leader failed", some.size(), failure);
+                  again(some);
+                }
                 tickUnlessDone();
               });
     }

@@ -42,4 +42,7 @@ public interface BrokerGroups {
 
   /** The cluster to which all these groups belong; empty while it is not known. */
   Optional<String> clusterId();
+
+  /** Calls their replicas. */
+  Peers peers();
 }

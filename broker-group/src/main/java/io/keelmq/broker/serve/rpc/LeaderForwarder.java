@@ -13,14 +13,11 @@ import io.grpc.MethodDescriptor;
 import io.grpc.ServerCall;
 import io.grpc.ServerCallHandler;
 import io.grpc.ServerInterceptor;
-import io.grpc.stub.StreamObserver;
 import io.keelmq.common.BrokerGroupHeader;
-import io.keelmq.common.Observers;
 import io.keelmq.edge.connections.ReplicaChannels;
 import io.keelmq.edge.guard.CallGuard;
 import io.keelmq.edge.guard.MemberCalls;
 import java.util.List;
-import java.util.function.Consumer;
 import java.util.function.Function;
 
 /**
@@ -157,38 +154,14 @@ public final class LeaderForwarder implements AutoCloseable {
   }
 
   /**
-   * Returns the connection to a broker that has a replica of the call's group, while this one has
-   * none. The call has to bring all its headers.
+   * Returns the connection to a replica that may forward the call to its leader. The call has to
+   * bring all its headers.
    *
    * @param address host:port
    */
   public Channel elsewhere(String address) {
     return ClientInterceptors.intercept(
         channels.apply(address), memberCalls, new Writes(MemberCalls.ELSEWHERE));
-  }
-
-  /** Makes a call over a channel. */
-  @FunctionalInterface
-  public interface UnaryCall<R> {
-    void callLeader(Channel channel, StreamObserver<R> answer);
-  }
-
-  /**
-   * Sends a request of this replica's own to another replica. It runs outside the current call's
-   * context, so the end of that call does not cancel it. The response is empty.
-   *
-   * @param address host:port
-   * @param heard called after a successful response
-   * @param unheard called after a failure, on this thread or another one
-   */
-  public <R> void report(
-      String address, UnaryCall<R> unary, Runnable heard, Consumer<Throwable> unheard) {
-    try {
-      Context.ROOT.run(
-          () -> unary.callLeader(to(address), Observers.of(empty -> {}, unheard, heard)));
-    } catch (RuntimeException e) {
-      unheard.accept(e);
-    }
   }
 
   @Override

@@ -1,6 +1,5 @@
 package io.keelmq.broker.operate.peers;
 
-import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -11,32 +10,31 @@ import io.grpc.netty.shaded.io.grpc.netty.NettyServerBuilder;
 import io.grpc.stub.StreamObserver;
 import io.keelmq.common.HostPort;
 import io.keelmq.common.StatusDetails;
+import io.keelmq.route.RouteTable;
 import io.keelmq.v1.AdminGrpc;
 import io.keelmq.v1.BrokerGroupRoute;
 import io.keelmq.v1.Code;
-import io.keelmq.v1.GetRoutesRequest;
 import io.keelmq.v1.JoinReplicaRequest;
 import io.keelmq.v1.JoinReplicaResponse;
-import io.keelmq.v1.NameServerGrpc;
 import io.keelmq.v1.ReplicaRole;
 import io.keelmq.v1.ReplicaRoute;
-import io.keelmq.v1.Routes;
 import java.io.IOException;
 import java.net.InetSocketAddress;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.function.BooleanSupplier;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** Which replicas a replica without an assignment asks, and how it handles the answers. */
 class JoinAgentTest {
 
   private static final String GROUP = "g0";
+
+  @RegisterExtension final TestPeers peers = new TestPeers();
 
   private final List<AutoCloseable> open = new ArrayList<>();
   private final FakeJoiner joiner = new FakeJoiner();
@@ -52,11 +50,11 @@ class JoinAgentTest {
   void asksTheLeaderThatTheNameServerOfTheHighestTermKnows() throws Exception {
     var former = new Member(Code.OK);
     var leader = new Member(Code.OK);
-    var stale = new NameServer(route(3, "n1", replica("n1", former), replica("n2", leader)));
-    var knowing = new NameServer(route(4, "n2", replica("n1", former), replica("n2", leader)));
+    var stale = route(3, "n1", replica("n1", former), replica("n2", leader));
+    var knowing = route(4, "n2", replica("n1", former), replica("n2", leader));
 
-    agent(stale, knowing);
-    eventually(() -> joiner.answers.size() >= 2);
+    pollTwice(stale, knowing);
+    assertTrue(joiner.answers.size() >= 2);
 
     assertEquals(0, former.asked.get());
     assertEquals(7, joiner.answers.get(0).getIncarnation());
@@ -68,8 +66,8 @@ class JoinAgentTest {
     dead.close();
     var other = new Member(Code.OK);
 
-    agent(new NameServer(route(1, "n1", replica("n1", dead), replica("n2", other))));
-    eventually(() -> !joiner.answers.isEmpty());
+    pollTwice(route(1, "n1", replica("n1", dead), replica("n2", other)));
+    assertTrue(!joiner.answers.isEmpty());
 
     assertTrue(other.asked.get() > 0);
   }
@@ -77,11 +75,9 @@ class JoinAgentTest {
   @Test
   void asksNobodyWhereTheGroupWasNeverMade() throws Exception {
     var waiting = new Member(Code.OK);
-    var servers =
-        new NameServer(route(0, "", replica("n1", waiting)).toBuilder().setClusterId("").build());
+    var route = route(0, "", replica("n1", waiting)).toBuilder().setClusterId("").build();
 
-    agent(servers);
-    eventually(() -> servers.asked.get() >= 3);
+    pollTwice(route);
 
     assertEquals(0, waiting.asked.get());
     assertEquals(List.of(), joiner.refusals);
@@ -91,18 +87,18 @@ class JoinAgentTest {
   void reportsWhyItIsRefusedAndKeepsAsking() throws Exception {
     var strict = new Member(Code.PRECONDITION_FAILED);
 
-    agent(new NameServer(route(1, "n1", replica("n1", strict))));
-    eventually(() -> strict.asked.get() >= 2);
+    pollTwice(route(1, "n1", replica("n1", strict)));
+    assertTrue(strict.asked.get() >= 2);
 
-    eventually(() -> joiner.refusals.contains("planted"));
+    assertTrue(joiner.refusals.contains("planted"));
   }
 
   @Test
   void saysThatAGroupWithoutLeaderCannotTakeItBack() throws Exception {
     var empty = ReplicaRoute.newBuilder().setNode("n2").setRole(ReplicaRole.UNINITIALIZED).build();
 
-    agent(new NameServer(route(1, "", replica("n1", new Member(Code.NO_LEADER)), empty)));
-    eventually(() -> !joiner.refusals.isEmpty());
+    pollTwice(route(1, "", replica("n1", new Member(Code.NO_LEADER)), empty));
+    assertTrue(!joiner.refusals.isEmpty());
 
     assertTrue(joiner.refusals.get(0).contains("cannot elect a leader"), joiner.refusals.get(0));
     assertEquals(List.of(), joiner.answers);
@@ -110,35 +106,31 @@ class JoinAgentTest {
 
   @Test
   void advisesNoRestoreWhileAMajorityMayHaveItsData() throws Exception {
-    agent(new NameServer(route(1, "", replica("n1", new Member(Code.NO_LEADER)))));
-    eventually(() -> !joiner.refusals.isEmpty());
+    pollTwice(route(1, "", replica("n1", new Member(Code.NO_LEADER))));
+    assertTrue(!joiner.refusals.isEmpty());
 
     assertFalse(joiner.refusals.get(0).contains("restore"), joiner.refusals.get(0));
   }
 
   @Test
   void isSilentWhileThereIsNothingToSay() throws Exception {
-    var servers = new NameServer(route(1, ""));
+    var leader = new Member(Code.OK);
+    var route = route(1, "n1", replica("n1", leader));
     joiner.silent = true;
 
-    agent(servers);
-    eventually(() -> joiner.requests.get() >= 2);
+    pollTwice(route);
+    assertTrue(joiner.requests.get() >= 2);
 
-    assertEquals(0, servers.asked.get());
+    assertEquals(0, leader.asked.get());
   }
 
-  private void agent(NameServer... servers) {
+  /** With the routes of one name server each. */
+  private void pollTwice(BrokerGroupRoute... routes) {
     var agent =
         new JoinAgent(
-            List.of(servers).stream().map(one -> one.address).toList(),
-            joiner,
-            PatientCalls.OF_MEMBER);
-    open.add(0, agent);
-    agent.start();
-  }
-
-  private static void eventually(BooleanSupplier condition) {
-    await().atMost(Duration.ofSeconds(60)).until(condition::getAsBoolean);
+            TestPeers.routes(() -> RouteTable.EMPTY.with(List.of(routes))), joiner, peers.get());
+    agent.poll();
+    agent.poll();
   }
 
   private static BrokerGroupRoute route(long term, String leader, ReplicaRoute... replicas) {
@@ -204,24 +196,6 @@ class JoinAgentTest {
           server.awaitTermination();
         });
     return new HostPort("127.0.0.1", server.getPort());
-  }
-
-  private final class NameServer extends NameServerGrpc.NameServerImplBase {
-    final AtomicInteger asked = new AtomicInteger();
-    final HostPort address;
-    private final Routes routes;
-
-    NameServer(BrokerGroupRoute route) throws IOException {
-      routes = Routes.newBuilder().addGroups(route).build();
-      address = serve(this);
-    }
-
-    @Override
-    public void getRoutes(GetRoutesRequest request, StreamObserver<Routes> caller) {
-      asked.incrementAndGet();
-      caller.onNext(routes);
-      caller.onCompleted();
-    }
   }
 
   private final class Member extends AdminGrpc.AdminImplBase {

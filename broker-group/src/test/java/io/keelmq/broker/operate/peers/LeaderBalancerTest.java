@@ -12,10 +12,10 @@ import io.grpc.ServerInterceptor;
 import io.grpc.ServerInterceptors;
 import io.grpc.netty.shaded.io.grpc.netty.NettyServerBuilder;
 import io.grpc.stub.StreamObserver;
-import io.keelmq.broker.serve.cluster.KnownRoutes;
 import io.keelmq.common.BrokerGroupHeader;
 import io.keelmq.common.StatusDetails;
 import io.keelmq.route.RouteTable;
+import io.keelmq.server.SystemScheduler;
 import io.keelmq.v1.AdminGrpc;
 import io.keelmq.v1.BrokerGroupRoute;
 import io.keelmq.v1.Code;
@@ -31,6 +31,7 @@ import io.keelmq.v1.TransferLeadershipRequest;
 import io.keelmq.v1.TransferLeadershipResponse;
 import java.io.IOException;
 import java.net.InetSocketAddress;
+import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -40,11 +41,14 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** Three brokers, each with a replica of every group. */
 class LeaderBalancerTest {
 
-  private static final Context.Key<String> GROUP = Context.key("group");
+  private static final Context.Key<String> GROUP = Context.keyWithDefault("group", "g0");
+
+  @RegisterExtension final TestPeers peers = new TestPeers();
 
   private final Map<String, Server> brokers = new TreeMap<>();
   private final Map<String, String> leaders = new ConcurrentSkipListMap<>();
@@ -68,29 +72,16 @@ class LeaderBalancerTest {
               .build()
               .start());
     }
-    var routes =
-        new KnownRoutes() {
-          @Override
-          public RouteTable table() {
-            return LeaderBalancerTest.this.table();
-          }
-
-          @Override
-          public boolean isComplete() {
-            return true;
-          }
-
-          @Override
-          public void onChange(Runnable listener) {}
-        };
     balancer =
         new LeaderBalancer(
-            routes, () -> leadsFirstGroup, PatientCalls.OF_MEMBER, () -> seconds * 1_000_000_000);
+            TestPeers.routes(this::table),
+            () -> leadsFirstGroup,
+            peers.get(),
+            new SystemScheduler(InstantSource.system(), () -> seconds * 1_000_000_000));
   }
 
   @AfterEach
   void stop() {
-    balancer.close();
     brokers.values().forEach(Server::shutdownNow);
   }
 

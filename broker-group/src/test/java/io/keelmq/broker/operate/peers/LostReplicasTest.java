@@ -1,7 +1,6 @@
 package io.keelmq.broker.operate.peers;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.grpc.Metadata;
 import io.grpc.Server;
@@ -11,7 +10,6 @@ import io.grpc.ServerInterceptor;
 import io.grpc.ServerInterceptors;
 import io.grpc.netty.shaded.io.grpc.netty.NettyServerBuilder;
 import io.grpc.stub.StreamObserver;
-import io.keelmq.broker.serve.cluster.KnownRoutes;
 import io.keelmq.common.BrokerGroupHeader;
 import io.keelmq.route.RouteTable;
 import io.keelmq.v1.AdminGrpc;
@@ -25,15 +23,17 @@ import java.net.InetSocketAddress;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
-import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** One process that leads every group. */
 class LostReplicasTest {
 
   private static final String SELF = "127.0.0.1:8081";
+
+  @RegisterExtension final TestPeers peers = new TestPeers();
 
   private final List<String> asked = new CopyOnWriteArrayList<>();
   private final List<String> found = new CopyOnWriteArrayList<>();
@@ -110,29 +110,14 @@ class LostReplicasTest {
 
   @Test
   void findsTheGroupsWhoseFolderIsLost() {
-    var routes =
-        new KnownRoutes() {
-          @Override
-          public RouteTable table() {
-            return LostReplicasTest.this.table();
-          }
+    var lost =
+        new LostReplicas(
+            "n1", SELF, TestPeers.routes(this::table), peers.get(), "g0"::equals, found::add);
 
-          @Override
-          public boolean isComplete() {
-            return true;
-          }
-
-          @Override
-          public void onChange(Runnable listener) {}
-        };
-    try (var lost =
-        new LostReplicas("n1", SELF, routes, PatientCalls.OF_MEMBER, "g0"::equals, found::add)) {
-      lost.start();
-
-      Awaitility.await().until(() -> asked.contains("g3") && !found.isEmpty());
-    }
+    lost.poll();
+    lost.poll();
 
     assertEquals(List.of("g1"), found);
-    assertTrue(!asked.contains("g0"), asked::toString);
+    assertEquals(List.of("g1", "g2", "g3"), asked);
   }
 }

@@ -27,10 +27,13 @@ import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
 
 class QuorumProbeTest {
 
   private Optional<String> wantedLeader = Optional.empty();
+
+  @RegisterExtension final TestPeers peers = new TestPeers();
 
   private final List<Server> servers = new ArrayList<>();
 
@@ -105,13 +108,11 @@ class QuorumProbeTest {
     assertTrue(probe("c", "n1", follower).contains("FOLLOWER of cluster c, expected the leader"));
     servers.get(0).shutdownNow();
     assertTrue(probe("c", "n1", follower).contains("does not answer"));
-    try (var probe = new QuorumProbe(List.of(follower))) {
-      assertTrue(
-          probe
-              .lackWithout("n3", "g0", "c", Optional.empty())
-              .orElseThrow()
-              .contains("no name server"));
-    }
+    assertTrue(
+        new QuorumProbe(List.of(follower), "g0", peers.get())
+            .lackWithout("n3", "c", Optional.empty())
+            .orElseThrow()
+            .contains("no name server"));
   }
 
   @Test
@@ -135,9 +136,9 @@ class QuorumProbeTest {
                 ReplicaRoute.newBuilder().setNode("n1").setClientAddress(leader.toString()))
             .build();
     HostPort nameServer = serve(new NameServer(route));
-    try (var probe = new QuorumProbe(List.of(nameServer), PatientCalls.OF_MEMBER)) {
-      return probe.lackWithout("n3", "g0", "c", wantedLeader).orElse("");
-    }
+    return new QuorumProbe(List.of(nameServer), "g0", peers.get())
+        .lackWithout("n3", "c", wantedLeader)
+        .orElse("");
   }
 
   private HostPort serve(BindableService service) throws IOException {

@@ -6,6 +6,9 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.keelmq.common.HostPort;
+import io.keelmq.edge.guard.MemberCalls;
+import io.keelmq.server.Scheduler;
+import io.keelmq.server.Timing;
 import io.keelmq.testing.FreePorts;
 import io.keelmq.v1.ReplicaReport;
 import io.keelmq.v1.ReplicaRole;
@@ -17,6 +20,7 @@ import java.util.List;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.DoubleSupplier;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
@@ -87,7 +91,7 @@ class RegistryAgentTest {
     var release = new CountDownLatch(1);
     var calls = new AtomicInteger();
     var agent =
-        new RegistryAgent(
+        newAgent(
             List.of(nameServer.address()),
             withTopics -> {
               calls.incrementAndGet();
@@ -253,8 +257,7 @@ class RegistryAgentTest {
   @Test
   void closesWithoutAStart() {
     var agent =
-        new RegistryAgent(
-            List.of(new HostPort("127.0.0.1", 1)), RegistryAgentTest.this::facts, () -> 0);
+        newAgent(List.of(new HostPort("127.0.0.1", 1)), RegistryAgentTest.this::facts, () -> 0);
 
     agent.close();
 
@@ -266,7 +269,7 @@ class RegistryAgentTest {
     var nameServer = nameServer(0);
     var failures = new AtomicInteger(3);
     var agent =
-        new RegistryAgent(
+        newAgent(
             List.of(nameServer.address()),
             withTopics -> {
               if (failures.getAndDecrement() > 0) {
@@ -293,7 +296,7 @@ class RegistryAgentTest {
     for (FakeNameServer each : nameServers) {
       addresses.add(each.address());
     }
-    var agent = new RegistryAgent(addresses, this::facts, () -> 0.5);
+    var agent = newAgent(addresses, this::facts, () -> 0.5);
     // First in the list, so that it is closed before the name servers.
     started.add(0, agent);
     agent.start();
@@ -324,5 +327,11 @@ class RegistryAgentTest {
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }
+  }
+
+  private static RegistryAgent newAgent(
+      List<HostPort> nameServers, ReplicaFacts facts, DoubleSupplier jitter) {
+    return new RegistryAgent(
+        nameServers, facts, jitter, MemberCalls.PLAIN, Scheduler.SYSTEM, Timing.DEFAULT);
   }
 }

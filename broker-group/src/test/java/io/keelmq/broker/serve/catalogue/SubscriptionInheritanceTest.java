@@ -3,10 +3,9 @@ package io.keelmq.broker.serve.catalogue;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.grpc.Status;
-import io.grpc.stub.StreamObserver;
+import io.keelmq.broker.serve.rpc.Peers;
 import io.keelmq.v1.ListSubscriptionsResponse;
-import java.util.ArrayList;
-import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
 /** {@code GrownTopicTest} tests the inheritance between broker groups. */
@@ -14,35 +13,21 @@ class SubscriptionInheritanceTest {
 
   @Test
   void anEarlierVersionHasNoSubscriptions() {
-    assertEquals(List.of("0 subscriptions", "completed"), answerTo(Status.UNIMPLEMENTED));
+    assertEquals("0 subscriptions", answerTo(Status.UNIMPLEMENTED));
   }
 
   @Test
   void aGroupThatIsAwayHasNotAnswered() {
-    assertEquals(List.of("failed"), answerTo(Status.UNAVAILABLE));
+    assertEquals("failed", answerTo(Status.UNAVAILABLE));
   }
 
-  private static List<String> answerTo(Status failure) {
-    var events = new ArrayList<String>();
-    var answer =
-        new StreamObserver<ListSubscriptionsResponse>() {
-          @Override
-          public void onNext(ListSubscriptionsResponse response) {
-            events.add(response.getSubscriptionsCount() + " subscriptions");
-          }
-
-          @Override
-          public void onError(Throwable cause) {
-            events.add("failed");
-          }
-
-          @Override
-          public void onCompleted() {
-            events.add("completed");
-          }
-        };
-    Tolerant.ofEarlierVersions(answer, ListSubscriptionsResponse.getDefaultInstance())
-        .onError(failure.asRuntimeException());
-    return events;
+  private static String answerTo(Status failure) {
+    return Peers.orIfTooOld(
+            CompletableFuture.failedFuture(failure.asRuntimeException()),
+            ListSubscriptionsResponse.getDefaultInstance())
+        .handle(
+            (answer, cause) ->
+                cause == null ? answer.getSubscriptionsCount() + " subscriptions" : "failed")
+        .join();
   }
 }

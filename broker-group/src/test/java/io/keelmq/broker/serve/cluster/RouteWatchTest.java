@@ -7,6 +7,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.keelmq.broker.operate.peers.FakeNameServer;
 import io.keelmq.edge.guard.MemberCalls;
+import io.keelmq.server.Scheduler;
+import io.keelmq.server.Timing;
 import io.keelmq.testing.FreePorts;
 import io.keelmq.v1.BrokerGroupRoute;
 import io.keelmq.v1.Routes;
@@ -36,7 +38,12 @@ class RouteWatchTest {
     try (var one = new FakeNameServer(0);
         var other = new FakeNameServer(0);
         var watch =
-            new RouteWatch(List.of(one.address(), other.address()), () -> 0, MemberCalls.PLAIN)) {
+            new RouteWatch(
+                List.of(one.address(), other.address()),
+                () -> 0,
+                MemberCalls.PLAIN,
+                Scheduler.SYSTEM,
+                Timing.DEFAULT)) {
       var changes = new CopyOnWriteArrayList<String>();
       watch.onChange(() -> changes.add(leader(watch) + " of " + watch.table().groups().size()));
       watch.start();
@@ -64,7 +71,13 @@ class RouteWatchTest {
   void keepsTheRoutesOfANameServerThatRestarts() throws Exception {
     var before = new FakeNameServer(FreePorts.next());
     before.setRoutes(routes("n1", 3));
-    try (var watch = new RouteWatch(List.of(before.address()), () -> 0, MemberCalls.PLAIN)) {
+    try (var watch =
+        new RouteWatch(
+            List.of(before.address()),
+            () -> 0,
+            MemberCalls.PLAIN,
+            Scheduler.SYSTEM,
+            Timing.DEFAULT)) {
       watch.start();
       await().until(() -> leader(watch).equals("n1"));
 

@@ -31,6 +31,7 @@ public final class World {
   private long nowNanos;
   private long scheduled;
   private long steps;
+  private long slownessNanos;
 
   public World(long seed) {
     this.random = new SplittableRandom(seed);
@@ -102,7 +103,13 @@ public final class World {
    * How long a disk or a network takes, in nanoseconds: a millisecond, unless a fault delays it.
    */
   public long latency() {
-    return chance(rates.delay()) ? upToMillis(chance(0.2) ? 3_000 : 200) : upToMillis(2);
+    return slownessNanos
+        + (chance(rates.delay()) ? upToMillis(chance(0.2) ? 3_000 : 200) : upToMillis(2));
+  }
+
+  /** Adds this time to each latency, as on machines that are always busy. */
+  public void slowDown(Duration time) {
+    slownessNanos = time.toNanos();
   }
 
   public FaultRates rates() {

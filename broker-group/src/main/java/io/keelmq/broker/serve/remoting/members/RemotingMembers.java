@@ -1,9 +1,13 @@
 package io.keelmq.broker.serve.remoting.members;
 
 import com.google.protobuf.ByteString;
+import io.grpc.Context;
+import io.grpc.MethodDescriptor;
 import io.grpc.ServerServiceDefinition;
 import io.keelmq.broker.serve.api.GrpcServers;
 import io.keelmq.broker.serve.remoting.RemotingContext;
+import io.keelmq.broker.serve.remoting.RemotingErrors;
+import io.keelmq.broker.serve.rpc.LeaderCall;
 import io.keelmq.broker.serve.rpc.ServerContext;
 import io.keelmq.broker.state.model.ConsumerGroupSettings;
 import io.keelmq.broker.state.model.ConsumptionKind;
@@ -53,7 +57,6 @@ public final class RemotingMembers implements ClientDirectory {
   private static final long RELAY_MILLIS = 2_000;
 
   private final RemotingContext context;
-  private final Brokers brokers;
   private final Events events = new Events();
   private final Reporter reporter;
   private final LocalClients local;
@@ -70,8 +73,8 @@ public final class RemotingMembers implements ClientDirectory {
    */
   public RemotingMembers(RemotingContext context, Duration problemAge) {
     this.context = context;
-    this.brokers = new Brokers(context);
-    this.reporter = new Reporter(brokers.self(), new SecureRandom()::nextLong, this::send);
+    this.reporter =
+        new Reporter(context.address().toString(), new SecureRandom()::nextLong, this::send);
     this.local =
         new LocalClients(context.port().nanoClock(), context.wall(), problemAge, reporter, events);
     this.leader = new RosterLeader(context, problemAge, events);
@@ -292,28 +295,43 @@ public final class RemotingMembers implements ClientDirectory {
   }
 
   private CompletableFuture<ClientReportResponse> send(ClientReport report) {
-    return brokers.leader(
-        RemotingClientsGrpc.getReportClientsMethod(), report, leader.report(report));
+    return atLeader(RemotingClientsGrpc.getReportClientsMethod(), report, leader.report(report));
   }
 
   private CompletableFuture<MemberIds> memberIds(ListMemberIdsRequest request) {
-    return brokers.leader(
+    return atLeader(
         RemotingClientsGrpc.getListMemberIdsMethod(), request, leader.memberIds(request));
   }
 
   private CompletableFuture<FoundClients> find(FindClientsRequest request) {
-    return brokers.leader(
-        RemotingClientsGrpc.getFindClientsMethod(), request, leader.find(request));
+    return atLeader(RemotingClientsGrpc.getFindClientsMethod(), request, leader.find(request));
+  }
+
+  /** Waits for the first group's leader as a client's call does, but does not end with one. */
+  private <Q, R> CompletableFuture<R> atLeader(
+      MethodDescriptor<Q, R> method, Q request, LeaderCall.AtLeader<R> here) {
+    try {
+      ServerContext first = context.first();
+      return RemotingErrors.future(
+          answer -> Context.ROOT.run(() -> LeaderCall.start(first, method, request, here, answer)));
+    } catch (RuntimeException e) {
+      return CompletableFuture.failedFuture(RemotingErrors.of(e));
+    }
   }
 
   private CompletableFuture<ClientsAnswer> deliver(String broker, ClientsCall call) {
-    return broker.equals(brokers.self())
+    return broker.equals(context.address().toString())
         ? requests.deliver(call)
-        : brokers.call(
-            broker,
-            RemotingClientsGrpc.getCallClientsMethod(),
-            call,
-            call.getTimeoutMillis() + RELAY_MILLIS);
+        : context
+            .groups()
+            .peers()
+            .call(
+                broker,
+                RemotingClientsGrpc.getCallClientsMethod(),
+                call,
+                call.getTimeoutMillis() + RELAY_MILLIS)
+            .exceptionallyCompose(
+                failure -> CompletableFuture.failedFuture(RemotingErrors.of(failure)));
   }
 
   private void startTicking() {

@@ -31,6 +31,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 
@@ -60,7 +61,7 @@ final class RosterLeader implements PullingMembers {
   private record Term(long number, ClientRoster roster, NewLeaderWait start, Traps traps) {}
 
   private final RemotingContext context;
-  private final Brokers brokers;
+  private final String address;
   private final Duration problemAge;
   private final Self self;
 
@@ -69,7 +70,7 @@ final class RosterLeader implements PullingMembers {
 
   RosterLeader(RemotingContext context, Duration problemAge, Self self) {
     this.context = context;
-    this.brokers = new Brokers(context);
+    this.address = context.address().toString();
     this.problemAge = problemAge;
     this.self = self;
   }
@@ -102,16 +103,21 @@ final class RosterLeader implements PullingMembers {
     return term;
   }
 
+  /** The client addresses of all brokers, alive or not. */
   private Set<String> allBrokers() {
-    Set<String> all = brokers.others();
-    all.add(brokers.self());
+    var all = new TreeSet<>(context.routes().table().clientAddresses());
+    context.groups().members(context.groups().first()).forEach(one -> all.add(one.toString()));
+    all.remove("");
+    all.add(address);
     return all;
   }
 
   private CompletableFuture<Boolean> hasClients(String broker) {
-    return broker.equals(brokers.self())
+    return broker.equals(address)
         ? CompletableFuture.completedFuture(self.report())
-        : brokers
+        : context
+            .groups()
+            .peers()
             .call(
                 broker,
                 RemotingClientsGrpc.getRequestReportMethod(),
@@ -217,15 +223,18 @@ final class RosterLeader implements PullingMembers {
         .takeRebalances()
         .forEach(
             (broker, groups) -> {
-              if (broker.equals(brokers.self())) {
+              if (broker.equals(address)) {
                 self.rebalance(groups);
               } else {
                 var unused =
-                    brokers.call(
-                        broker,
-                        RemotingClientsGrpc.getRebalanceMethod(),
-                        RebalanceRequest.newBuilder().addAllGroups(groups).build(),
-                        CALL_MILLIS);
+                    context
+                        .groups()
+                        .peers()
+                        .call(
+                            broker,
+                            RemotingClientsGrpc.getRebalanceMethod(),
+                            RebalanceRequest.newBuilder().addAllGroups(groups).build(),
+                            CALL_MILLIS);
               }
             });
   }

@@ -23,8 +23,9 @@ import io.keelmq.remoting.Request;
 import io.keelmq.remoting.RequestCode;
 import io.keelmq.rocketmq.NameScope;
 import io.keelmq.v1.AccessRule.Action;
+import io.keelmq.v1.ConnectedProducersGrpc;
 import io.keelmq.v1.RelayCheckRequest;
-import io.keelmq.v1.RelayCheckResponse;
+import io.keelmq.v1.ReplicaRoute;
 import io.keelmq.v1.TransactionCheck;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -39,7 +40,7 @@ import java.util.stream.Stream;
  * Gives the check of a half message to one producer of its producer group, at this broker or at any
  * other. Immutable.
  */
-record ProducerGroupChecks(RemotingContext context, ClientDirectory members, OtherBrokers brokers)
+record ProducerGroupChecks(RemotingContext context, ClientDirectory members)
     implements TransactionChecks.ProducerGroups {
 
   private static final long RELAY_MILLIS = 2_000;
@@ -61,7 +62,7 @@ record ProducerGroupChecks(RemotingContext context, ClientDirectory members, Oth
   @Override
   public CompletionStage<Boolean> ask(TransactionCheck check) {
     List<Optional<HostPort>> places = new ArrayList<>(List.of(Optional.empty()));
-    brokers.addresses().forEach(broker -> places.add(Optional.of(broker)));
+    otherBrokers().forEach(broker -> places.add(Optional.of(broker)));
     InFlightBytes memory = context.port().deliveries();
     if (memory.isFull()) {
       return completedFuture(false);
@@ -73,6 +74,22 @@ record ProducerGroupChecks(RemotingContext context, ClientDirectory members, Oth
       delivered = delivered.thenCompose(done -> done ? completedFuture(true) : ask(place, check));
     }
     return delivered.whenComplete((done, failure) -> memory.release(bytes));
+  }
+
+  /** Without those whose machines the name servers take for dead. */
+  private Stream<HostPort> otherBrokers() {
+    Stream<HostPort> voters =
+        context.groups().hosted().stream()
+            .flatMap(group -> context.groups().membersForSdks(group).stream());
+    Stream<HostPort> reporting =
+        context.routes().table().groups().stream()
+            .flatMap(group -> group.getReplicasList().stream())
+            .map(ReplicaRoute::getClientAddress)
+            .filter(address -> !address.isEmpty())
+            .map(HostPort::parse);
+    return Stream.concat(voters, reporting)
+        .distinct()
+        .filter(address -> !address.equals(context.address()));
   }
 
   /** Returns false if no producer of the group at this broker takes the check. */
@@ -128,9 +145,14 @@ record ProducerGroupChecks(RemotingContext context, ClientDirectory members, Oth
       return completedFuture(askHere(check));
     }
     var request = RelayCheckRequest.newBuilder().setCheck(check).build();
-    return brokers
-        .<RelayCheckResponse>call(
-            broker.get(), RELAY_MILLIS, (stub, answer) -> stub.relayCheck(request, answer))
+    return context
+        .groups()
+        .peers()
+        .call(
+            broker.get().toString(),
+            ConnectedProducersGrpc.getRelayCheckMethod(),
+            request,
+            RELAY_MILLIS)
         .handle((answer, failure) -> failure == null && answer.getDelivered());
   }
 

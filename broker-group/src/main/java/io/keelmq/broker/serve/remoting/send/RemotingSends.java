@@ -21,10 +21,9 @@ public final class RemotingSends {
    * @param originId random, not 0, unique to this process
    */
   public RemotingSends(RemotingContext context, ClientDirectory members, long originId) {
-    var brokers = new OtherBrokers(context);
     var origins = new Origins(originId);
     this.inflation = new Inflation(context.port().batches());
-    this.checks = new ProducerGroupChecks(context, members, brokers);
+    this.checks = new ProducerGroupChecks(context, members);
     this.sends = new SendFrameHandler(context, new SendTopics(context, origins), inflation, checks);
     this.pending = new PendingHandler(context, origins);
     this.replies = new ReplyHandler(context, members);
