@@ -132,7 +132,7 @@ class ArchitectureTest {
           broker.serve.read             broker broker.serve.filter broker.serve.rpc
           broker.serve.read             broker.state.machine broker.state.model common edge.guard
           broker.serve.read             route v1
-          broker.serve.remoting         broker.serve.cluster broker.serve.rocketmq broker.serve.rpc
+          broker.serve.remoting         broker.serve.cluster broker.serve.rpc
           broker.serve.remoting         common remoting rocketmq route server v1
           broker.serve.remoting.consume access rocketmq
           broker.serve.remoting.consume broker.serve.api broker.serve.offsets broker.serve.read
@@ -159,7 +159,7 @@ class ArchitectureTest {
           broker.serve.rocketmq.wire    broker.state.model common rocketmq rocketmq.v2 v1
           broker.serve.rpc              broker broker.memory broker.state.codec broker.state.machine
           broker.serve.rpc              broker.state.model common edge.connections edge.guard
-          broker.serve.rpc              edge.memory route server v1
+          broker.serve.rpc              edge.memory rocketmq route server v1
 
           broker.operate
           broker.operate.console        access broker.state.model client client.bulk
@@ -310,6 +310,28 @@ class ArchitectureTest {
 
   private static String part(String packageName) {
     return Arrays.stream(packageName.split("\\.")).limit(2).collect(Collectors.joining("."));
+  }
+
+  @Test
+  void theProtocolsOfRocketmqDoNotImportEachOther() {
+    assertEquals(List.of(), acrossProtocols(ARROWS));
+    assertEquals(
+        1, acrossProtocols(arrows("broker.serve.remoting.send broker.serve.rocketmq")).size());
+    assertEquals(1, acrossProtocols(arrows("broker.serve.rpc broker.serve.remoting")).size());
+  }
+
+  /** Only the packages of a protocol may import it, so no shared package links the two. */
+  private static List<String> acrossProtocols(Map<String, Set<String>> arrows) {
+    var broken = new ArrayList<String>();
+    for (String protocol : List.of(".rocketmq", ".remoting")) {
+      arrows.forEach(
+          (from, targets) ->
+              targets.stream()
+                  .filter(to -> to.startsWith("broker.") && to.contains(protocol))
+                  .filter(to -> !from.contains(protocol))
+                  .forEach(to -> broken.add(from + " -> " + to)));
+    }
+    return broken;
   }
 
   @Test

@@ -5,7 +5,7 @@ import io.keelmq.broker.replica.datadir.ScrubPolicy;
 import io.keelmq.broker.replica.datadir.StorageLimits;
 import io.keelmq.broker.replica.retention.RetentionPolicy;
 import io.keelmq.broker.replica.snapshot.SnapshotPolicy;
-import io.keelmq.broker.serve.rocketmq.RocketmqOptions;
+import io.keelmq.broker.serve.rpc.RocketmqOptions;
 import io.keelmq.broker.state.model.LevelRange;
 import io.keelmq.common.HostPort;
 import io.keelmq.common.Sizes;

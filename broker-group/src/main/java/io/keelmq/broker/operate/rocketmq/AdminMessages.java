@@ -2,11 +2,11 @@ package io.keelmq.broker.operate.rocketmq;
 
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.grpc.Metadata;
-import io.keelmq.broker.serve.rocketmq.RocketmqOptions;
 import io.keelmq.broker.serve.rocketmq.SendHandler;
 import io.keelmq.broker.serve.rocketmq.wire.MessageChecks;
 import io.keelmq.broker.serve.rocketmq.wire.StoredMessages;
 import io.keelmq.broker.serve.rocketmq.wire.Times;
+import io.keelmq.broker.serve.rpc.RocketmqOptions;
 import io.keelmq.rocketmq.Caller;
 import io.keelmq.rocketmq.Sdk;
 import io.keelmq.rocketmq.v2.AdminSendMessageRequest;

@@ -7,6 +7,7 @@ import io.keelmq.broker.serve.api.GrpcServers;
 import io.keelmq.broker.serve.rocketmq.wire.CallerChecks;
 import io.keelmq.broker.serve.rocketmq.wire.Statuses;
 import io.keelmq.broker.serve.rpc.LeaderForwarder;
+import io.keelmq.broker.serve.rpc.RocketmqOptions;
 import io.keelmq.edge.guard.CallQuotas;
 import io.keelmq.rocketmq.Caller;
 import io.keelmq.rocketmq.v2.AckMessageRequest;

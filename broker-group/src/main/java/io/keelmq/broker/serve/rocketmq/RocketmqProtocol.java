@@ -4,6 +4,7 @@ import io.grpc.ServerInterceptors;
 import io.grpc.ServerServiceDefinition;
 import io.keelmq.broker.serve.api.GrpcServers;
 import io.keelmq.broker.serve.rpc.ForwardedMethod;
+import io.keelmq.broker.serve.rpc.RocketmqOptions;
 import io.keelmq.broker.serve.rpc.ServerContext;
 import io.keelmq.rocketmq.Caller;
 import java.time.InstantSource;

@@ -1,6 +1,7 @@
 package io.keelmq.broker.serve.rocketmq;
 
 import io.keelmq.broker.serve.consume.DeliveryPlanners;
+import io.keelmq.broker.serve.rpc.RocketmqOptions;
 import io.keelmq.broker.serve.rpc.ServerContext;
 import io.keelmq.rocketmq.Caller;
 import io.keelmq.rocketmq.RouteShaper;

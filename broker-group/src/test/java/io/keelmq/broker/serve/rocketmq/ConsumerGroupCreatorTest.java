@@ -9,6 +9,7 @@ import io.keelmq.broker.serve.catalogue.CatalogueFollower;
 import io.keelmq.broker.serve.catalogue.SharedConsumerGroups;
 import io.keelmq.broker.serve.catalogue.TwoGroups;
 import io.keelmq.broker.serve.rpc.LeaderCall;
+import io.keelmq.broker.serve.rpc.RocketmqOptions;
 import io.keelmq.broker.state.machine.StateView;
 import io.keelmq.broker.state.model.TopicType;
 import io.keelmq.rocketmq.Caller;

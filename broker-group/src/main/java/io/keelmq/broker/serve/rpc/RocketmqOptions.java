@@ -1,4 +1,4 @@
-package io.keelmq.broker.serve.rocketmq;
+package io.keelmq.broker.serve.rpc;
 
 import io.keelmq.broker.state.model.Limits;
 import io.keelmq.rocketmq.Namespaces;
@@ -8,7 +8,7 @@ import java.time.Duration;
 import java.util.List;
 
 /**
- * The operator's settings for SDKs. Immutable.
+ * The operator's settings for RocketMQ's clients of both protocols. Immutable.
  *
  * @param maxDelay maximum delay of a message
  * @param newGroupsFromLatest whether groups that their first consumer creates begin after the
