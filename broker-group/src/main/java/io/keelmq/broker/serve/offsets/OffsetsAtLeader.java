@@ -1,6 +1,5 @@
 package io.keelmq.broker.serve.offsets;
 
-import io.keelmq.broker.Proposal;
 import io.keelmq.broker.serve.catalogue.ConsumerGroupKinds;
 import io.keelmq.broker.serve.catalogue.SharedConsumerGroups;
 import io.keelmq.broker.serve.rpc.LeaderCall;
@@ -32,7 +31,6 @@ import io.keelmq.v1.log.OpenGroupTopic;
 import io.keelmq.v1.log.QueueLocks;
 import io.keelmq.v1.log.SendBack;
 import io.keelmq.v1.log.SetOffsets;
-import java.util.List;
 import java.util.Optional;
 import java.util.function.Function;
 
@@ -300,12 +298,7 @@ record OffsetsAtLeader(ServerContext context) {
     return done ->
         context
             .replica()
-            .propose(
-                new Proposal(
-                    Optional.empty(),
-                    command,
-                    List.of(),
-                    outcome -> done.accept(LeaderCall.answer(outcome, answer))));
+            .propose(command, outcome -> done.accept(LeaderCall.answer(outcome, answer)));
   }
 
   /** Continues on a thread that may read rows. */

@@ -1,7 +1,6 @@
 package io.keelmq.broker.serve.publish;
 
 import io.keelmq.broker.Leadership;
-import io.keelmq.broker.Proposal;
 import io.keelmq.broker.serve.rpc.ServerContext;
 import io.keelmq.broker.state.machine.StateView;
 import io.keelmq.broker.state.model.Command;
@@ -12,7 +11,6 @@ import io.keelmq.v1.ChecksGrpc;
 import io.keelmq.v1.ReportHeardRequest;
 import java.util.ArrayDeque;
 import java.util.List;
-import java.util.Optional;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
@@ -121,11 +119,8 @@ public final class HeardChecks {
     context
         .replica()
         .propose(
-            new Proposal(
-                Optional.empty(),
-                new Command.HeardChecks(news),
-                List.of(),
-                outcome -> LOG.debug("recorded {} delivered checks: {}", news.size(), outcome)));
+            new Command.HeardChecks(news),
+            outcome -> LOG.debug("recorded {} delivered checks: {}", news.size(), outcome));
   }
 
   private void report(List<HeardCheck> checks) {

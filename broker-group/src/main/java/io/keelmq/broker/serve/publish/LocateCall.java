@@ -1,7 +1,6 @@
 package io.keelmq.broker.serve.publish;
 
 import io.grpc.stub.StreamObserver;
-import io.keelmq.broker.Proposal;
 import io.keelmq.broker.serve.rpc.LeaderCall;
 import io.keelmq.broker.serve.rpc.ServerContext;
 import io.keelmq.broker.state.codec.DeduplicationCodec;
@@ -9,8 +8,6 @@ import io.keelmq.broker.state.model.Reply;
 import io.keelmq.v1.BatchSendsGrpc;
 import io.keelmq.v1.SendResponse;
 import io.keelmq.v1.log.LocateSend;
-import java.util.List;
-import java.util.Optional;
 import java.util.function.Consumer;
 
 /** Asks the leader of a broker group where a send is stored, or is to be stored. Immutable. */
@@ -26,11 +23,8 @@ record LocateCall(ServerContext group, LocateSend request)
     group
         .replica()
         .propose(
-            new Proposal(
-                Optional.empty(),
-                DeduplicationCodec.decode(request),
-                List.of(),
-                outcome -> done.accept(LeaderCall.answer(outcome, this::answer))));
+            DeduplicationCodec.decode(request),
+            outcome -> done.accept(LeaderCall.answer(outcome, this::answer)));
   }
 
   private LeaderCall.Answer<SendResponse> answer(Reply reply) {

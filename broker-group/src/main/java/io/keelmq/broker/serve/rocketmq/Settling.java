@@ -1,6 +1,5 @@
 package io.keelmq.broker.serve.rocketmq;
 
-import io.keelmq.broker.Proposal;
 import io.keelmq.broker.serve.consume.DeliveryPlanners;
 import io.keelmq.broker.serve.rocketmq.wire.ReceiptHandle;
 import io.keelmq.broker.serve.rocketmq.wire.Statuses;
@@ -198,28 +197,25 @@ record Settling<R>(
     context
         .replica()
         .propose(
-            new Proposal(
-                Optional.empty(),
-                new Command.SettleLeases(
-                    queue.target().group(),
-                    queue.target().topic(),
-                    queue.queue(),
-                    queue.generation(),
-                    settlements),
-                List.of(),
-                outcome ->
-                    gathering.add(
-                        parts,
-                        LeaderCall.answer(
-                            outcome,
-                            reply ->
-                                reply instanceof Reply.Settled settled
-                                        && settled.parts().size() == parts.size()
-                                    ? new LeaderCall.Answer.Final<>(settled)
-                                    : new LeaderCall.Answer.Refused<>(
-                                        RpcError.internal(
-                                            new IllegalStateException(
-                                                "the state machine answered " + reply)))))));
+            new Command.SettleLeases(
+                queue.target().group(),
+                queue.target().topic(),
+                queue.queue(),
+                queue.generation(),
+                settlements),
+            outcome ->
+                gathering.add(
+                    parts,
+                    LeaderCall.answer(
+                        outcome,
+                        reply ->
+                            reply instanceof Reply.Settled settled
+                                    && settled.parts().size() == parts.size()
+                                ? new LeaderCall.Answer.Final<>(settled)
+                                : new LeaderCall.Answer.Refused<>(
+                                    RpcError.internal(
+                                        new IllegalStateException(
+                                            "the state machine answered " + reply))))));
   }
 
   private Result result(Part part, Reply.SettledPart settled) {
