@@ -1,7 +1,6 @@
 package io.keelmq.broker.serve.admin;
 
 import io.grpc.Context;
-import io.grpc.Deadline;
 import io.grpc.MethodDescriptor;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
@@ -19,6 +18,7 @@ import io.keelmq.broker.serve.rpc.ServerContext;
 import io.keelmq.broker.state.machine.StateView;
 import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.Feature;
+import io.keelmq.server.WaitBudget;
 import io.keelmq.v1.AccessList;
 import io.keelmq.v1.AddBrokerGroupRequest;
 import io.keelmq.v1.AddReplicaRequest;
@@ -91,8 +91,8 @@ import io.keelmq.v1.TransferLeadershipRequest;
 import io.keelmq.v1.TransferLeadershipResponse;
 import io.keelmq.v1.UnsubscribeRequest;
 import io.keelmq.v1.UnsubscribeResponse;
+import java.time.Duration;
 import java.util.Optional;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
@@ -663,20 +663,8 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
       caller.onError(context.refuse(why.get()));
       return;
     }
-    context.replica().readPoint(holdMillis(), then);
-  }
-
-  private static long holdMillis() {
-    Deadline deadline = Context.current().getDeadline();
-    long hold = ServerContext.HOLD.toMillis();
-    return deadline == null
-        ? hold
-        : Math.max(
-            1,
-            Math.min(
-                hold,
-                deadline.timeRemaining(TimeUnit.MILLISECONDS)
-                    - ServerContext.DEADLINE_MARGIN.toMillis()));
+    Duration wait = WaitBudget.withinDeadline(Context.current(), context.leaderWait());
+    context.replica().readPoint(Math.max(1, wait.toMillis()), then);
   }
 
   private <R> void answer(StreamObserver<R> caller, ReadPoint point, Query<R> query) {

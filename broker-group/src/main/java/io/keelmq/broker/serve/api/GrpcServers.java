@@ -415,7 +415,7 @@ public final class GrpcServers {
         MAX_INBOUND_BYTES,
         requests.limitBytes() / 4,
         streamsRequests,
-        ServerContext.HOLD);
+        port.timing().leaderWait());
   }
 
   /**

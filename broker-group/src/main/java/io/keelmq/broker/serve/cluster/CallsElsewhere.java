@@ -51,7 +51,7 @@ public final class CallsElsewhere {
   }
 
   /**
-   * Starts to pass a call on. It waits for up to {@link ServerContext#HOLD} for a replica.
+   * Starts to pass a call on. It waits for up to {@link ServerContext#leaderWait} for a replica.
    *
    * @param call of a method with a guarded parser; see {@link WireErrors}
    */

@@ -91,7 +91,7 @@ final class RelayedCall<Q, R> extends ServerCall.Listener<Q> implements UnreadBy
         client.getMethodDescriptor().toBuilder().setType(MethodType.BIDI_STREAMING).build();
     this.batchesFreed = () -> serial.execute(this::readClient);
     this.readsFreed = () -> serial.execute(this::readReplica);
-    this.untilNanos = context.now() + ServerContext.HOLD.toNanos();
+    this.untilNanos = context.now() + context.leaderWait().toNanos();
   }
 
   void start(Optional<RpcError> refusal) {

@@ -53,7 +53,7 @@ public final class OwnerSend implements StreamObserver<SendResponse> {
     this.run = run;
     this.position = position;
     this.caller = caller;
-    this.untilNanos = here.now() + ServerContext.HOLD.toNanos();
+    this.untilNanos = here.now() + here.leaderWait().toNanos();
   }
 
   /**

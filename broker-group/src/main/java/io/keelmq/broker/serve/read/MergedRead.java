@@ -279,7 +279,7 @@ public final class MergedRead implements UnreadBytes.Reader {
   private final class Part extends ClientCall.Listener<ReadResponse> {
     private final String group;
     private final ReadRequest own;
-    private final long untilNanos = context.now() + ServerContext.HOLD.toNanos();
+    private final long untilNanos = context.now() + context.leaderWait().toNanos();
     private Optional<ClientCall<ReadRequest, ReadResponse>> call = Optional.empty();
     private Optional<ReadOpened> opening = Optional.empty();
     private int attempts;

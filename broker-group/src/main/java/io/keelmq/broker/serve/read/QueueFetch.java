@@ -102,7 +102,7 @@ final class QueueFetch {
     if (!confirmed
         && (offset > bounds.endOffset()
             || (offset == bounds.endOffset() && request.getConfirmEnd()))) {
-      context.replica().readPoint(ServerContext.HOLD.toMillis(), this::confirmed);
+      context.replica().readPoint(context.leaderWait().toMillis(), this::confirmed);
       return Optional.empty();
     }
     if (topic.isEmpty()) {

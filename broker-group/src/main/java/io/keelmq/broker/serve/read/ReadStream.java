@@ -118,7 +118,7 @@ public final class ReadStream implements UnreadBytes.Reader {
     context
         .replica()
         .readPoint(
-            ServerContext.HOLD.toMillis(),
+            context.leaderWait().toMillis(),
             reached -> {
               point = Optional.of(reached);
               call();

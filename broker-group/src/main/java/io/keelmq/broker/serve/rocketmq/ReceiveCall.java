@@ -16,6 +16,7 @@ import io.keelmq.rocketmq.v2.Message;
 import io.keelmq.rocketmq.v2.ReceiveMessageRequest;
 import io.keelmq.rocketmq.v2.ReceiveMessageResponse;
 import io.keelmq.rocketmq.v2.Status;
+import io.keelmq.server.WaitBudget;
 import io.keelmq.v1.ErrorDetail;
 import java.time.InstantSource;
 import java.util.ArrayList;
@@ -190,7 +191,7 @@ final class ReceiveCall implements LeaderPoll.Events, RemotePoll.Events {
       nothing();
     } else if (!wanted.releases()) {
       // The leader has the same time limit. If it does not answer, the call must not wait forever.
-      later(this::nothing, ServerContext.DEADLINE_MARGIN.toMillis());
+      later(this::nothing, WaitBudget.DEADLINE_MARGIN.toMillis());
     }
   }
 

@@ -96,7 +96,7 @@ final class TopicLookup {
     context
         .replica()
         .readPoint(
-            ServerContext.HOLD.toMillis(),
+            context.leaderWait().toMillis(),
             point ->
                 context.call(
                     callContext.wrap(

@@ -39,9 +39,6 @@ final class ForwardStream {
   /** Larger requests may have to wait for memory, so they are single calls. Headers add little. */
   static final int MAX_REQUEST_BYTES = RequestGate.SMALL_FORWARDED_BYTES - (4 << 10);
 
-  /** Calls that follow a silence of this time take another way, and can overtake earlier ones. */
-  static final long SILENCE_NANOS = ServerContext.HOLD.toNanos();
-
   /** Is answered as soon as the calls before it have started. */
   private static final int NO_METHOD = -1;
 
@@ -222,11 +219,12 @@ final class ForwardStream {
     }
 
     /** Silence counts from the last answer, or from the oldest waiting call if that is later. */
+    /** Calls that follow a long silence take another way, and can overtake earlier ones. */
     private boolean isQuiet(long now) {
       return pending.isEmpty()
           ? now - heardNanos > PERIOD_NANOS
           : Math.min(now - heardNanos, now - pending.values().iterator().next().sentNanos())
-              > SILENCE_NANOS + context.port().deadlineSlackNanos();
+              > context.leaderWait().toNanos() + context.port().deadlineSlackNanos();
     }
 
     /** Returns false if this broker is shutting down. */

@@ -5,7 +5,6 @@ import io.grpc.Channel;
 import io.grpc.ClientCall;
 import io.grpc.ClientStreamTracer;
 import io.grpc.Context;
-import io.grpc.Deadline;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.SynchronizationContext;
@@ -14,8 +13,10 @@ import io.grpc.stub.StreamObserver;
 import io.keelmq.broker.ProposalOutcome;
 import io.keelmq.broker.state.model.Reply;
 import io.keelmq.common.StatusDetails;
+import io.keelmq.server.WaitBudget;
 import io.keelmq.v1.Code;
 import io.keelmq.v1.ErrorDetail;
+import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
@@ -75,7 +76,7 @@ public final class LeaderCall<Q, R> {
   private static final Logger LOG = LoggerFactory.getLogger(LeaderCall.class);
 
   /** The timeout for a leader that does not answer, if the caller set no shorter deadline. */
-  private static final long LONGEST_NANOS = TimeUnit.SECONDS.toNanos(30);
+  private static final Duration LONGEST = Duration.ofSeconds(30);
 
   private final ServerContext context;
   private final MethodDescriptor<Q, R> method;
@@ -119,15 +120,7 @@ public final class LeaderCall<Q, R> {
     this.caller = caller;
     this.serial = new SynchronizationContext((thread, defect) -> broken(defect));
     this.route = new LeaderRoute(context, serial, this::attempt, this::leaderLost);
-    Deadline deadline = Context.current().getDeadline();
-    long left =
-        deadline == null
-            ? LONGEST_NANOS
-            : Math.min(
-                LONGEST_NANOS,
-                deadline.timeRemaining(TimeUnit.NANOSECONDS)
-                    - ServerContext.DEADLINE_MARGIN.toNanos());
-    this.endNanos = context.now() + Math.max(0, left);
+    this.endNanos = context.now() + WaitBudget.withinDeadline(Context.current(), LONGEST).toNanos();
   }
 
   /**
@@ -357,7 +350,7 @@ public final class LeaderCall<Q, R> {
     }
     if (holdUntilNanos == 0) {
       context.stats().holds.increment();
-      holdUntilNanos = Math.min(now + ServerContext.HOLD.toNanos(), endNanos);
+      holdUntilNanos = Math.min(now + context.leaderWait().toNanos(), endNanos);
     }
     if (now - holdUntilNanos >= 0) {
       giveUp();

@@ -151,8 +151,8 @@ public final class LeaderRoute {
   }
 
   /**
-   * Keeps a stream waiting after a failure: for {@link ServerContext#HOLD} from the first one,
-   * however many follow, unless the leader {@link #accepted} something in between.
+   * Keeps a stream waiting after a failure: for {@link ServerContext#leaderWait} from the first
+   * one, however many follow, unless the leader {@link #accepted} something in between.
    *
    * @param pauseMillis until the next attempt; 0 for an immediate one
    * @return the error for what is waiting, if it has waited long enough
@@ -162,7 +162,7 @@ public final class LeaderRoute {
     if (!waiting) {
       context.stats().holds.increment();
       waiting = true;
-      untilNanos = now + ServerContext.HOLD.toNanos();
+      untilNanos = now + context.leaderWait().toNanos();
     }
     if (now - untilNanos < 0 && (pauseMillis == 0 || pause(pauseMillis))) {
       return Optional.empty();

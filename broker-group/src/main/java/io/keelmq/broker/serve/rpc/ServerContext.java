@@ -1,5 +1,6 @@
 package io.keelmq.broker.serve.rpc;
 
+import io.grpc.Context;
 import io.grpc.Deadline;
 import io.grpc.StatusRuntimeException;
 import io.keelmq.broker.Leadership;
@@ -8,6 +9,7 @@ import io.keelmq.broker.Replica;
 import io.keelmq.broker.memory.MemoryBudget;
 import io.keelmq.broker.state.model.HeldId;
 import io.keelmq.route.TopicLayout;
+import io.keelmq.server.WaitBudget;
 import io.keelmq.v1.Code;
 import java.time.Duration;
 import java.util.Optional;
@@ -33,12 +35,6 @@ public record ServerContext(
     BrokerGroups groups,
     PortContext port) {
 
-  /** How long a call waits for a leader. */
-  public static final Duration HOLD = Duration.ofMillis(2_500);
-
-  /** Part of the caller's deadline that is reserved for the response. */
-  public static final Duration DEADLINE_MARGIN = Duration.ofMillis(200);
-
   /**
    * Interval between attempts while a call waits. A change of leadership triggers one immediately.
    */
@@ -46,6 +42,15 @@ public record ServerContext(
 
   /** Pause before a proposal that was rejected as OVERLOADED is retried. */
   public static final Duration OVERLOAD_PAUSE = Duration.ofMillis(10);
+
+  /** How long a call waits for a leader. */
+  public Duration leaderWait() {
+    return port.timing().leaderWait();
+  }
+
+  public WaitBudget newWaitBudget(Context call) {
+    return new WaitBudget(call, port.nanoClock(), port.timing());
+  }
 
   public boolean initialized() {
     return replica.leadership().role() != Leadership.Role.UNINITIALIZED;
@@ -133,7 +138,7 @@ public record ServerContext(
    */
   public void atReadPoint(Runnable task, Consumer<RpcError> refused) {
     replica.readPoint(
-        HOLD.toMillis(),
+        leaderWait().toMillis(),
         point ->
             call(
                 () -> {

@@ -16,6 +16,7 @@ import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.TopicType;
 import io.keelmq.rocketmq.v2.AckMessageRequest;
 import io.keelmq.rocketmq.v2.MessagingServiceGrpc;
+import io.keelmq.server.Timing;
 import io.keelmq.v1.AdminGrpc;
 import io.keelmq.v1.Code;
 import io.keelmq.v1.CreateTopicRequest;
@@ -123,7 +124,7 @@ class ForwardStreamTest {
     cluster.group.pauseApply(true);
     var waiting = send("a");
 
-    nanos.addAndGet(ForwardStream.SILENCE_NANOS + 1);
+    nanos.addAndGet(Timing.DEFAULT.leaderWait().toNanos() + 1);
     await().atMost(PATIENCE).until(() -> send(request("a")).isEmpty());
     cluster.group.pauseApply(false);
 

@@ -155,8 +155,8 @@ final class QueueCalls {
   private synchronized List<Waiting> takeOverdue(Lane lane) {
     ArrayDeque<Waiting> line = lanes.get(lane);
     var overdue = new ArrayList<Waiting>();
-    while (!line.isEmpty()
-        && context.port().now() - line.element().sinceNanos() >= ServerContext.HOLD.toNanos()) {
+    long waitNanos = context.port().timing().leaderWait().toNanos();
+    while (!line.isEmpty() && context.port().now() - line.element().sinceNanos() >= waitNanos) {
       overdue.add(line.remove());
     }
     return overdue;
