@@ -2,9 +2,10 @@ package io.keelmq.broker.serve.remoting.consume;
 
 import io.keelmq.broker.serve.remoting.message.MessageAddress;
 import io.keelmq.broker.state.model.Command;
-import java.util.LinkedHashMap;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
@@ -19,8 +20,7 @@ import java.util.stream.Stream;
  */
 final class OwedSendBacks implements Commits.Store {
 
-  /** Beyond it, the queue that was used least recently is forgotten. */
-  private static final int MAX_QUEUES = 4_096;
+  static final int MAX_QUEUES = 4_096;
 
   /** Of one queue. Further ones are kept as a range, and all its messages are sent back. */
   static final int MAX_OFFSETS = 128;
@@ -62,24 +62,29 @@ final class OwedSendBacks implements Commits.Store {
   }
 
   private final Commits.Store store;
-  private final Map<Key, Debt> debts = new LinkedHashMap<>(16, 0.75f, true);
+  private final Map<Key, Debt> debts = new HashMap<>();
 
   OwedSendBacks(Commits.Store store) {
     this.store = store;
   }
 
-  /** The send-back is owed from its arrival, because the client waits for only 3 s. */
-  CompletableFuture<Boolean> attempt(String group, MessageAddress address, Attempt attempt) {
+  /**
+   * The send-back is owed from its arrival, because the client waits for only 3 s.
+   *
+   * @return empty if too many queues have debts; the client must then be kept from committing
+   */
+  Optional<CompletableFuture<Boolean>> attempt(
+      String group, MessageAddress address, Attempt attempt) {
     var key = new Key(group, address.at(0));
     synchronized (this) {
+      if (debts.size() >= MAX_QUEUES && !debts.containsKey(key)) {
+        return Optional.empty();
+      }
       Debt debt = debts.computeIfAbsent(key, first -> new Debt());
       debt.attempt = attempt;
       debt.add(address.lowOffset());
-      if (debts.size() > MAX_QUEUES) {
-        debts.remove(debts.keySet().iterator().next());
-      }
     }
-    return pay(key, address.lowOffset(), attempt);
+    return Optional.of(pay(key, address.lowOffset(), attempt));
   }
 
   @Override

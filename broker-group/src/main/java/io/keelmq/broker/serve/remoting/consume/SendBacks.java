@@ -106,16 +106,25 @@ record SendBacks(
   private CompletableFuture<Boolean> owe(Wish wish, MessageAddress address, Connection connection) {
     var isRepeat = new AtomicBoolean();
     return owed.attempt(
-        wish.group(),
-        address,
-        next ->
-            (isRepeat.getAndSet(true) ? repeat(wish, next) : store(wish, next))
-                .exceptionallyCompose(
-                    failure ->
-                        !connection.isWritable()
-                                && RemotingErrors.of(failure).code() == ResponseCode.NO_PERMISSION
-                            ? completedFuture(false)
-                            : CompletableFuture.failedFuture(failure)));
+            wish.group(),
+            address,
+            next ->
+                (isRepeat.getAndSet(true) ? repeat(wish, next) : store(wish, next))
+                    .exceptionallyCompose(
+                        failure ->
+                            !connection.isWritable()
+                                    && RemotingErrors.of(failure).code()
+                                        == ResponseCode.NO_PERMISSION
+                                ? completedFuture(false)
+                                : CompletableFuture.failedFuture(failure)))
+        .orElseThrow(
+            () -> {
+              // On its next connection the client goes on at its group's offset.
+              connection.close();
+              return new RemotingException(
+                  ResponseCode.BUSY,
+                  "too many queues have failed messages that are not stored yet");
+            });
   }
 
   /** The broker's own repeat has no answer by which its refusal would be counted. */

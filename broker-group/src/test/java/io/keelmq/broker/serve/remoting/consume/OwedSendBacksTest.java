@@ -70,6 +70,21 @@ class OwedSendBacksTest {
     assertEquals(failed.size() + 4, sentBack.size());
   }
 
+  @Test
+  void tooManyQueuesAreRefusedAndNoDebtIsForgotten() {
+    sendBack(3);
+    for (int i = 1; i <= OwedSendBacks.MAX_QUEUES; i++) {
+      assertEquals(
+          i < OwedSendBacks.MAX_QUEUES,
+          owed.attempt("g" + i, MessageAddress.of("t", 0, 0), address -> new CompletableFuture<>())
+              .isPresent());
+    }
+
+    commit(0, 10);
+
+    assertEquals(Map.of(), committed);
+  }
+
   private void sendBack(long offset) {
     var unused =
         owed.attempt(
