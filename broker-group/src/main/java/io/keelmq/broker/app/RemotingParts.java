@@ -1,5 +1,6 @@
 package io.keelmq.broker.app;
 
+import io.keelmq.broker.serve.rpc.PortContext;
 import io.keelmq.broker.operate.remoting.RemotingTools;
 import io.keelmq.broker.serve.api.GrpcServers;
 import io.keelmq.broker.serve.remoting.RemotingContext;
@@ -21,7 +22,9 @@ import java.util.function.Function;
  */
 final class RemotingParts {
 
-  private final Handlers handlers = new Handlers();
+  private static final long STORE_MILLIS = 1_000;
+
+private final PortContext port; private final Handlers handlers = new Handlers();
 
   /** The newest one first: a part may use those that were created before it. */
   private final Deque<Runnable> closers = new ArrayDeque<>();
@@ -35,7 +38,7 @@ final class RemotingParts {
       GrpcServers servers,
       Duration problemAge,
       Function<ClientDirectory, RemotingTools> newTools) {
-    members = new RemotingMembers(context, problemAge);
+    port = context.port(); members = new RemotingMembers(context, problemAge);
     members.addTo(handlers);
     members.addTo(servers);
     consumers = new RemotingConsumers(context, members);
@@ -56,7 +59,7 @@ final class RemotingParts {
 
   /** Blocks until the collected commits are stored. It does not wait through an election. */
   void storeCommits() {
-    consumers.storeCommits().completeOnTimeout(null, 1, TimeUnit.SECONDS).join();
+    port.completeAfter(consumers.storeCommits(), null, STORE_MILLIS).join();
   }
 
   /** Called before the client port closes its connections. */

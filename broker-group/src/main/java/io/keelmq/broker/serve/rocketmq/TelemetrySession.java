@@ -174,7 +174,7 @@ public final class TelemetrySession
             .setStatus(Statuses.of(Code.PROXY_TIMEOUT, "the client did not reply"))
             .build();
     try {
-      return reply.completeOnTimeout(silence, REPLY_SECONDS, TimeUnit.SECONDS).join();
+      return served.context().port().completeAfter(reply, silence, TimeUnit.SECONDS.toMillis(REPLY_SECONDS)).join();
     } finally {
       replies.remove(nonce);
     }

@@ -1,5 +1,6 @@
 package io.keelmq.broker.serve.remoting.members;
 
+import java.util.function.UnaryOperator;
 import io.keelmq.broker.serve.remoting.RemotingErrors;
 import io.keelmq.broker.serve.remoting.members.Session.Announced;
 import io.keelmq.broker.state.model.FilterText;
@@ -31,6 +32,8 @@ import java.util.function.Function;
  * Immutable.
  *
  * @param leader asks the leader of the first broker group
+ *
+ * @param inTime completes an answer with success before the client gives up, which it does after 3 s
  */
 record MemberHandlers(
     LocalClients local,
@@ -38,10 +41,8 @@ record MemberHandlers(
     MissingTopics missing,
     HeartbeatChecks checks,
     Function<ListMemberIdsRequest, CompletableFuture<MemberIds>> leader,
-    ClientDirectory.LeaveListener leaving) {
+    ClientDirectory.LeaveListener leaving, UnaryOperator<CompletableFuture<Answer>> inTime) {
 
-  /** A client gives up after 3 s, and then closes its connection. */
-  private static final long PATIENCE_MILLIS = 2_500;
 
   private static final int MAX_LANGUAGE_CHARS = 16;
 
@@ -133,10 +134,8 @@ record MemberHandlers(
   }
 
   /** Without a leader the report is repeated later. An error would tell the client nothing. */
-  private static CompletionStage<Answer> after(CompletableFuture<Void> report) {
-    return report
-        .thenApply(reported -> Answer.OK)
-        .completeOnTimeout(Answer.OK, PATIENCE_MILLIS, TimeUnit.MILLISECONDS);
+  private CompletionStage<Answer> after(CompletableFuture<Void> report) {
+    return inTime.apply(report.thenApply(reported -> Answer.OK));
   }
 
   /**

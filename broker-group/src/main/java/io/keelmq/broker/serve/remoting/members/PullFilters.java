@@ -23,7 +23,6 @@ final class PullFilters {
   static final Duration REUSE = Duration.ofSeconds(1);
 
   private static final int MAX_LOOKUPS = 256;
-  private static final long LOOKUP_MILLIS = 1_000;
 
   private record Lookup(CompletableFuture<List<Member>> members, long beganNanos) {}
 
@@ -116,7 +115,7 @@ final class PullFilters {
             .whenComplete(
                 (members, failure) ->
                     lookup.members().complete(failure == null ? members : List.of()));
-    return lookup.members().completeOnTimeout(List.of(), LOOKUP_MILLIS, TimeUnit.MILLISECONDS);
+    return lookup.members();
   }
 
   void expire() {

@@ -56,6 +56,9 @@ public final class RemotingMembers implements ClientDirectory {
   /** What a call to another broker may take besides the client's time. */
   private static final long RELAY_MILLIS = 2_000;
 
+/** How long a pull waits for the filters that other members have announced. */
+private static final long FILTERS_MILLIS = 1_000;
+
   private final RemotingContext context;
   private final Events events = new Events();
   private final Reporter reporter;
@@ -79,7 +82,7 @@ public final class RemotingMembers implements ClientDirectory {
         new LocalClients(context.port().nanoClock(), context.wall(), problemAge, reporter, events);
     this.leader = new RosterLeader(context, problemAge, events);
     this.requests = new ClientRequests(local, this::find, this::deliver);
-    this.filters = new PullFilters(this::consumers, context.port().nanoClock());
+    this.filters = new PullFilters(group -> context.port().completeAfter(consumers(group), List.of(), FILTERS_MILLIS), context.port().nanoClock());
     this.missing = new MissingTopics(this::exists);
   }
 
@@ -92,7 +95,7 @@ public final class RemotingMembers implements ClientDirectory {
             new HeartbeatChecks(this::exists, this::unusedSettings, this::find),
             this::memberIds,
             (connection, group, member) ->
-                leaveListeners.forEach(listener -> listener.left(connection, group, member)));
+                leaveListeners.forEach(listener -> listener.left(connection, group, member)), answer -> context.port().completeAfter(answer, Answer.OK, context.port().timing().leaderWait().toMillis()));
     handlers
         .add(RequestCode.HEARTBEAT, answers::heartbeat)
         .add(RequestCode.UNREGISTER, answers::unregister)

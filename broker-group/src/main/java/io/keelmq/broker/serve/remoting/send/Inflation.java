@@ -1,5 +1,6 @@
 package io.keelmq.broker.serve.remoting.send;
 
+import io.keelmq.server.Scheduler;
 import static io.keelmq.common.MessageLimits.MAX_BODY_BYTES;
 
 import com.google.protobuf.ByteString;
@@ -29,10 +30,10 @@ final class Inflation {
   private static final int MAX_WAITING = 8_192;
 
   private final InFlightBytes memory;
-  private final ExecutorService threads = Pools.bounded("keelmq-inflate", THREADS, MAX_WAITING);
+  private final ExecutorService threads;
 
-  Inflation(InFlightBytes memory) {
-    this.memory = memory;
+  Inflation(InFlightBytes memory, Scheduler scheduler) {
+    this.memory = memory; this.threads = scheduler.pool("keelmq-inflate", THREADS, MAX_WAITING);
   }
 
   /**

@@ -22,7 +22,7 @@ public final class RemotingSends {
    */
   public RemotingSends(RemotingContext context, ClientDirectory members, long originId) {
     var origins = new Origins(originId);
-    this.inflation = new Inflation(context.port().batches());
+    this.inflation = new Inflation(context.port().batches(), context.port().scheduler());
     this.checks = new ProducerGroupChecks(context, members);
     this.sends = new SendFrameHandler(context, new SendTopics(context, origins), inflation, checks);
     this.pending = new PendingHandler(context, origins);
