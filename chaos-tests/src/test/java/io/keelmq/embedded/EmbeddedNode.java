@@ -8,6 +8,8 @@ import io.keelmq.raftlog.disk.Disk;
 import io.keelmq.raftlog.disk.RealDisk;
 import io.keelmq.server.Dialer;
 import io.keelmq.server.Metrics;
+import io.keelmq.server.SystemScheduler;
+import io.keelmq.server.Timing;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
@@ -59,7 +61,13 @@ final class EmbeddedNode {
   }
 
   private Run broker(List<String> settings, Dialer dialer) {
-    var broker = new EmbeddedBroker(settings, () -> Instant.now().plus(clockOffset), disk, dialer);
+    var broker =
+        new EmbeddedBroker(
+            settings,
+            new SystemScheduler(() -> Instant.now().plus(clockOffset)),
+            Timing.DEFAULT,
+            disk,
+            dialer);
     new Thread(() -> start(broker), "start-" + node.id()).start();
     return new Run(broker::stop, broker::abort, broker::hasEnded, broker.metrics());
   }
@@ -75,7 +83,7 @@ final class EmbeddedNode {
   private Run nameServer(List<String> settings, Dialer dialer) {
     try {
       var metrics = new Metrics();
-      Runnable stop = NameServerMain.embed(settings, dialer, metrics);
+      Runnable stop = NameServerMain.embed(settings, dialer, Timing.DEFAULT, metrics);
       return new Run(stop, stop, () -> false, metrics);
     } catch (IOException e) {
       throw new ClusterFailure(node.id() + " did not start: " + e.getMessage(), e);

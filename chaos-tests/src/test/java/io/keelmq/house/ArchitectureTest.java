@@ -85,7 +85,7 @@ class ArchitectureTest {
           broker.replica                broker.state.model broker.state.store common failpoint
           broker.replica                raftlog raftlog.disk server server.tls
           broker.replica.datadir        broker broker.state.model broker.state.store common
-          broker.replica.datadir        failpoint raftlog raftlog.disk
+          broker.replica.datadir        failpoint raftlog raftlog.disk server
           broker.replica.jraft          broker broker.memory broker.replica.datadir
           broker.replica.jraft          broker.replica.membership broker.replica.replication
           broker.replica.jraft          broker.replica.retention broker.replica.snapshot
@@ -95,11 +95,13 @@ class ArchitectureTest {
           broker.replica.replication    broker broker.memory broker.replica.datadir
           broker.replica.replication    broker.state.codec broker.state.machine broker.state.model
           broker.replica.replication    broker.state.store broker.state.table common raftlog v1.log
+          broker.replica.replication    server
           broker.replica.retention      broker broker.replica.snapshot broker.sizes
           broker.replica.retention      broker.state.codec broker.state.machine broker.state.model
           broker.replica.retention      broker.state.store broker.state.table failpoint raftlog
           broker.replica.snapshot       broker broker.replica.datadir broker.replica.replication
           broker.replica.snapshot       broker.state.model common failpoint raftlog raftlog.disk
+          broker.replica.snapshot       server
 
           broker.serve
           broker.serve.access           access broker broker.serve.cluster broker.serve.rpc

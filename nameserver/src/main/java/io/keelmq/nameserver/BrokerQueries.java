@@ -1,6 +1,7 @@
 package io.keelmq.nameserver;
 
 import io.grpc.CallOptions;
+import io.grpc.Deadline;
 import io.grpc.MethodDescriptor;
 import io.grpc.stub.ClientCalls;
 import io.keelmq.common.HostPort;
@@ -12,11 +13,12 @@ import io.keelmq.v1.Code;
 import io.keelmq.v1.ConsumerGroup;
 import io.keelmq.v1.DescribeTopicRequest;
 import io.keelmq.v1.ListConsumerGroupsRequest;
+import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Semaphore;
-import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
 
 /**
  * Asks a broker for what reports do not contain. Such questions are rare, and reports of all
@@ -33,11 +35,14 @@ final class BrokerQueries {
 
   private final RouteDirectory directory;
   private final BrokerChannels channels;
+  private final Function<Duration, Deadline> deadlines;
   private final Semaphore open = new Semaphore(MAX_OPEN);
 
-  BrokerQueries(RouteDirectory directory, BrokerChannels channels) {
+  BrokerQueries(
+      RouteDirectory directory, BrokerChannels channels, Function<Duration, Deadline> deadlines) {
     this.directory = directory;
     this.channels = channels;
+    this.deadlines = deadlines;
   }
 
   /**
@@ -82,7 +87,8 @@ final class BrokerQueries {
           channels
               .to(brokers.get(0))
               .newCall(
-                  method, CallOptions.DEFAULT.withDeadlineAfter(millis, TimeUnit.MILLISECONDS)),
+                  method,
+                  CallOptions.DEFAULT.withDeadline(deadlines.apply(Duration.ofMillis(millis)))),
           request,
           Observers.completing(result));
     } catch (IllegalStateException stopping) {

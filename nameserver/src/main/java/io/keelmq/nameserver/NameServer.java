@@ -1,5 +1,6 @@
 package io.keelmq.nameserver;
 
+import io.grpc.Deadline;
 import io.grpc.MethodDescriptor;
 import io.grpc.Server;
 import io.grpc.ServerCredentials;
@@ -24,6 +25,8 @@ import io.keelmq.rocketmq.v2.MessagingServiceGrpc;
 import io.keelmq.server.HostNames;
 import io.keelmq.server.Metrics;
 import io.keelmq.server.OpsServer;
+import io.keelmq.server.Scheduler;
+import io.keelmq.server.Timing;
 import io.keelmq.server.tls.TlsOrPlaintext;
 import io.keelmq.v1.GetRoutesRequest;
 import io.keelmq.v1.NameServerGrpc;
@@ -36,11 +39,11 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.UnknownHostException;
 import java.time.Duration;
-import java.time.InstantSource;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
 import java.util.function.LongSupplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -57,8 +60,8 @@ final class NameServer implements AutoCloseable {
 
   private static final Logger log = LoggerFactory.getLogger(NameServer.class);
 
-  private static final long TICK_MILLIS = 250;
-  private static final long RELOAD_MILLIS = 5_000;
+  private static final int TICKS_PER_ROUND = 4;
+  private static final int RELOAD_ROUNDS = 5;
   private static final int MAX_MESSAGE_BYTES = 4 << 20;
   private static final int EXTRA_WINDOW_BYTES = 8 << 20;
 
@@ -91,6 +94,8 @@ final class NameServer implements AutoCloseable {
 
   private final NameServerOptions options;
   private final EdgeSecurity security;
+  private final Scheduler scheduler;
+  private final Timing timing;
   private final RouteDirectory directory;
   private final RouteService routeService;
   private final RegistryService registryService;
@@ -102,8 +107,8 @@ final class NameServer implements AutoCloseable {
   private final AccessWatch users;
   private final OpsServer ops;
   private final HealthStatusManager health = new HealthStatusManager();
-  private final HostNames hostNames = new HostNames();
-  private final RoutesThread routesThread = new RoutesThread();
+  private final HostNames hostNames;
+  private final RoutesThread routesThread;
   private final RequestGate gate =
       new RequestGate(
           new LimitedMemory(MAX_REQUESTS_BYTES),
@@ -115,38 +120,46 @@ final class NameServer implements AutoCloseable {
   private volatile Server server;
   private volatile boolean stopping;
 
-  /**
-   * @param clockMillis monotonic; of any origin
-   */
   NameServer(
-      NameServerOptions options, EdgeSecurity security, LongSupplier clockMillis, Metrics metrics) {
+      NameServerOptions options,
+      EdgeSecurity security,
+      Scheduler scheduler,
+      Timing timing,
+      Metrics metrics) {
+    LongSupplier clockMillis = () -> TimeUnit.NANOSECONDS.toMillis(scheduler.nanoTime());
+    Function<Duration, Deadline> deadlines = limit -> timing.callDeadline(limit, scheduler);
     this.options = options;
     this.security = security;
+    this.scheduler = scheduler;
+    this.timing = timing;
+    this.hostNames = new HostNames(scheduler);
+    this.routesThread = new RoutesThread(scheduler);
     this.directory = new RouteDirectory(options, clockMillis, this::routesChanged);
     this.routeService = new RouteService(directory, routesThread, clockMillis, metrics);
     this.registryService = new RegistryService(directory, clockMillis, metrics);
     this.channels = new BrokerChannels(security.memberCalls());
-    this.brokerQueries = new BrokerQueries(directory, channels);
+    this.brokerQueries = new BrokerQueries(directory, channels, deadlines);
     this.queries =
         new RouteQueries(directory, brokerQueries, options, hostNames, routesThread, clockMillis);
     this.sdkService =
         new SdkService(
-            directory, options.namespaces(), queries, channels, routesThread, clockMillis);
+            directory,
+            options.namespaces(),
+            queries,
+            channels,
+            routesThread,
+            clockMillis,
+            deadlines);
     this.ops =
         new OpsServer(options.opsListen(), metrics, () -> OpsServer.Health.SOUND, this::readiness);
     this.securityService =
         new SecurityService(
-            security, new ProductionGaps(security, InstantSource.system(), List.of()), metrics);
-    this.users = new AccessWatch(security.memberCalls(), security.accounts()::accept);
+            security, new ProductionGaps(security, scheduler.wall(), List.of()), metrics);
+    this.users =
+        new AccessWatch(security.memberCalls(), security.accounts()::accept, scheduler::nanoTime);
     this.remotingPort =
         remotingService(clockMillis, metrics)
-            .map(
-                service ->
-                    new RemotingPort(
-                        service,
-                        gate,
-                        REMOTING_LIMITS,
-                        () -> TimeUnit.MILLISECONDS.toNanos(clockMillis.getAsLong())));
+            .map(service -> new RemotingPort(service, gate, REMOTING_LIMITS, scheduler::nanoTime));
     remotingPort.ifPresent(port -> port.register(metrics));
     security.register(metrics);
     register(metrics);
@@ -209,9 +222,9 @@ final class NameServer implements AutoCloseable {
     if (security.options().tls().onOpsPort()) {
       ops.useTls(security.certificates().https());
     }
-    ops.start();
-    routesThread.executeEvery(RELOAD_MILLIS, security.certificates()::reload);
-    routesThread.executeEvery(TICK_MILLIS, this::tickSafely);
+    ops.start(scheduler);
+    routesThread.executeEvery(timing.rounds(RELOAD_ROUNDS), security.certificates()::reload);
+    routesThread.executeEvery(timing.round().dividedBy(TICKS_PER_ROUND), this::tickSafely);
   }
 
   /** The port for brokers and clients, also if the configured port is 0. */

@@ -7,13 +7,14 @@ import io.keelmq.server.Dialer;
 import io.keelmq.server.DnsCaches;
 import io.keelmq.server.GrpcLog;
 import io.keelmq.server.Metrics;
+import io.keelmq.server.Scheduler;
 import io.keelmq.server.Settings;
 import io.keelmq.server.Shutdown;
+import io.keelmq.server.Timing;
 import io.keelmq.server.tls.Certificates;
 import io.keelmq.server.tls.Identity;
 import java.io.IOException;
 import java.time.Duration;
-import java.time.InstantSource;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -60,7 +61,8 @@ public final class NameServerMain {
       shutdown.exit(1, "did not start");
       return;
     }
-    NameServer nameServer = create(options, security, new Metrics());
+    var nameServer =
+        new NameServer(options, security, Scheduler.SYSTEM, Timing.DEFAULT, new Metrics());
     shutdown.step("nameserver", STOP_WITHIN, nameServer::close);
     shutdown.onSignal();
     try {
@@ -88,15 +90,19 @@ public final class NameServerMain {
    * @return stops the name server
    */
   public static Runnable embed(List<String> settings) throws IOException {
-    return embed(settings, Dialer.DIRECT, new Metrics());
+    return embed(settings, Dialer.DIRECT, Timing.DEFAULT, new Metrics());
   }
 
-  /** The same, with a dialer for its connections to brokers, and a place for its metrics. */
-  public static Runnable embed(List<String> settings, Dialer dialer, Metrics metrics)
+  /**
+   * The same, with a dialer for its connections to brokers, a timing, and a place for its metrics.
+   */
+  public static Runnable embed(List<String> settings, Dialer dialer, Timing timing, Metrics metrics)
       throws IOException {
     NameServerOptions options =
         NameServerOptions.from(Settings.parse(NameServerOptions.KEYS, settings));
-    NameServer server = create(options, security(options).through(dialer), metrics);
+    var server =
+        new NameServer(
+            options, security(options).through(dialer), Scheduler.SYSTEM, timing, metrics);
     try {
       server.start();
     } catch (IOException e) {
@@ -104,11 +110,6 @@ public final class NameServerMain {
       throw e;
     }
     return server::close;
-  }
-
-  private static NameServer create(
-      NameServerOptions options, EdgeSecurity security, Metrics metrics) {
-    return new NameServer(options, security, () -> System.nanoTime() / 1_000_000, metrics);
   }
 
   /**
@@ -122,7 +123,6 @@ public final class NameServerMain {
         certificates,
         Optional.empty(),
         List.of(options.listen().host()),
-        InstantSource.system(),
-        System::nanoTime);
+        Scheduler.SYSTEM);
   }
 }

@@ -1,9 +1,9 @@
 package io.keelmq.nameserver;
 
-import io.keelmq.common.Daemons;
+import io.keelmq.server.Scheduler;
+import java.time.Duration;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Executor;
-import java.util.concurrent.Executors;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
@@ -14,8 +14,11 @@ import java.util.concurrent.TimeUnit;
  */
 final class RoutesThread implements Executor, AutoCloseable {
 
-  private final ScheduledExecutorService thread =
-      Executors.newSingleThreadScheduledExecutor(Daemons.named("routes"));
+  private final ScheduledExecutorService thread;
+
+  RoutesThread(Scheduler scheduler) {
+    this.thread = scheduler.timer("routes");
+  }
 
   /** Skips the task after {@link #close}. */
   @Override
@@ -42,8 +45,9 @@ final class RoutesThread implements Executor, AutoCloseable {
   }
 
   /** Runs a task for ever. It must not throw, because that would end it. */
-  void executeEvery(long intervalMillis, Runnable task) {
-    thread.scheduleWithFixedDelay(task, intervalMillis, intervalMillis, TimeUnit.MILLISECONDS);
+  void executeEvery(Duration interval, Runnable task) {
+    thread.scheduleWithFixedDelay(
+        task, interval.toNanos(), interval.toNanos(), TimeUnit.NANOSECONDS);
   }
 
   @Override

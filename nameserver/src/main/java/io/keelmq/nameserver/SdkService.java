@@ -24,9 +24,9 @@ import io.keelmq.rocketmq.v2.RecallMessageResponse;
 import io.keelmq.rocketmq.v2.Resource;
 import io.keelmq.rocketmq.v2.Status;
 import io.keelmq.rocketmq.v2.TelemetryCommand;
+import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
 
@@ -47,6 +47,7 @@ final class SdkService extends MessagingServiceGrpc.MessagingServiceImplBase {
   private final BrokerChannels channels;
   private final RoutesThread timer;
   private final LongSupplier clockMillis;
+  private final Function<Duration, Deadline> deadlines;
 
   SdkService(
       RouteDirectory directory,
@@ -54,13 +55,15 @@ final class SdkService extends MessagingServiceGrpc.MessagingServiceImplBase {
       RouteQueries queries,
       BrokerChannels channels,
       RoutesThread timer,
-      LongSupplier clockMillis) {
+      LongSupplier clockMillis,
+      Function<Duration, Deadline> deadlines) {
     this.directory = directory;
     this.namespaces = namespaces;
     this.queries = queries;
     this.channels = channels;
     this.timer = timer;
     this.clockMillis = clockMillis;
+    this.deadlines = deadlines;
   }
 
   @Override
@@ -81,7 +84,7 @@ final class SdkService extends MessagingServiceGrpc.MessagingServiceImplBase {
         MessagingServiceGrpc.getQueryAssignmentMethod(),
         request,
         request.getTopic(),
-        Optional.of(Deadline.after(ASSIGNMENT_MILLIS, TimeUnit.MILLISECONDS)),
+        Optional.of(deadlines.apply(Duration.ofMillis(ASSIGNMENT_MILLIS))),
         out,
         status -> queries.assignment(request, caller, status));
   }

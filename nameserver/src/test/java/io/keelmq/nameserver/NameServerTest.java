@@ -23,6 +23,8 @@ import io.keelmq.common.StatusDetails;
 import io.keelmq.edge.guard.EdgeSecurity;
 import io.keelmq.edge.guard.SecurityOptions;
 import io.keelmq.server.Metrics;
+import io.keelmq.server.SystemScheduler;
+import io.keelmq.server.Timing;
 import io.keelmq.testing.Seeds;
 import io.keelmq.v1.Code;
 import io.keelmq.v1.GetRoutesRequest;
@@ -35,6 +37,7 @@ import java.io.IOException;
 import java.net.InetAddress;
 import java.net.Socket;
 import java.time.Duration;
+import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -62,7 +65,13 @@ class NameServerTest {
     var options =
         new NameServerOptions(
             ANY_PORT, ANY_PORT, Duration.ofSeconds(3), Duration.ofSeconds(4), OPEN);
-    nameServer = new NameServer(options, EdgeSecurity.none(), clockMillis::get, metrics);
+    nameServer =
+        new NameServer(
+            options,
+            EdgeSecurity.none(),
+            new SystemScheduler(InstantSource.system(), () -> clockMillis.get() * 1_000_000),
+            Timing.DEFAULT,
+            metrics);
     nameServer.start();
   }
 
@@ -333,7 +342,8 @@ class NameServerTest {
         new NameServer(
             new NameServerOptions(taken, ANY_PORT, Duration.ZERO, Duration.ofSeconds(4), OPEN),
             EdgeSecurity.none(),
-            clockMillis::get,
+            new SystemScheduler(InstantSource.system(), () -> clockMillis.get() * 1_000_000),
+            Timing.DEFAULT,
             new Metrics());
     try {
       String message = assertThrows(IOException.class, second::start).getMessage();

@@ -19,6 +19,8 @@ import io.keelmq.remoting.RequestCode;
 import io.keelmq.remoting.ResponseCode;
 import io.keelmq.server.Metrics;
 import io.keelmq.server.Settings;
+import io.keelmq.server.SystemScheduler;
+import io.keelmq.server.Timing;
 import io.keelmq.testing.RemotingTestClient;
 import io.keelmq.testing.RemotingTestClient.Received;
 import io.keelmq.v1.AdminGrpc;
@@ -38,6 +40,7 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -211,7 +214,13 @@ class RemotingRoutesTest {
     var settings = new ArrayList<>(List.of("listen=127.0.0.1:0", "ops.listen=127.0.0.1:0"));
     settings.addAll(List.of(more));
     var options = NameServerOptions.from(Settings.parse(NameServerOptions.KEYS, settings));
-    nameServer = new NameServer(options, EdgeSecurity.none(), clockMillis::get, new Metrics());
+    nameServer =
+        new NameServer(
+            options,
+            EdgeSecurity.none(),
+            new SystemScheduler(InstantSource.system(), () -> clockMillis.get() * 1_000_000),
+            Timing.DEFAULT,
+            new Metrics());
     nameServer.start();
     channel = NettyChannelBuilder.forAddress("127.0.0.1", nameServer.port()).usePlaintext().build();
     client = RemotingTestClient.connect(nameServer.port());

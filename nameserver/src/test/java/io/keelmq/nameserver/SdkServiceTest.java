@@ -40,6 +40,8 @@ import io.keelmq.rocketmq.v2.Resource;
 import io.keelmq.rocketmq.v2.Status;
 import io.keelmq.rocketmq.v2.TelemetryCommand;
 import io.keelmq.server.Metrics;
+import io.keelmq.server.SystemScheduler;
+import io.keelmq.server.Timing;
 import io.keelmq.testing.FreePorts;
 import io.keelmq.v1.AdminGrpc;
 import io.keelmq.v1.DescribeTopicRequest;
@@ -55,6 +57,7 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.time.Duration;
+import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -92,7 +95,8 @@ class SdkServiceTest {
                 Duration.ofSeconds(4),
                 SecurityOptions.parse()),
             EdgeSecurity.none(),
-            clockMillis::get,
+            new SystemScheduler(InstantSource.system(), () -> clockMillis.get() * 1_000_000),
+            Timing.DEFAULT,
             new Metrics());
     nameServer.start();
   }

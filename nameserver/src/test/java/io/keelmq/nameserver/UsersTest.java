@@ -11,6 +11,8 @@ import io.keelmq.common.HostPort;
 import io.keelmq.edge.guard.EdgeSecurity;
 import io.keelmq.edge.guard.SecurityOptions;
 import io.keelmq.server.Metrics;
+import io.keelmq.server.SystemScheduler;
+import io.keelmq.server.Timing;
 import io.keelmq.testing.EveryRpc;
 import io.keelmq.v1.GetRoutesRequest;
 import io.keelmq.v1.NameServerGrpc;
@@ -43,7 +45,8 @@ class UsersTest {
             new NameServerOptions(
                 ANY_PORT, ANY_PORT, Duration.ZERO, Duration.ofSeconds(4), SecurityOptions.parse()),
             EdgeSecurity.plaintext(users),
-            () -> 0,
+            new SystemScheduler(InstantSource.system(), () -> 0),
+            Timing.DEFAULT,
             new Metrics());
     nameServer.start();
     channel = NettyChannelBuilder.forAddress("127.0.0.1", nameServer.port()).usePlaintext().build();

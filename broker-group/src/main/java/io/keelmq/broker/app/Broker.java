@@ -7,6 +7,7 @@ import io.keelmq.broker.operate.peers.LostReplicas;
 import io.keelmq.broker.operate.peers.Poll;
 import io.keelmq.broker.operate.peers.RemovedReplicas;
 import io.keelmq.broker.operate.remoting.RemotingTools;
+import io.keelmq.broker.replica.Pulse;
 import io.keelmq.broker.replica.datadir.BrokerFolder;
 import io.keelmq.broker.replica.datadir.UnusableFolderException;
 import io.keelmq.broker.serve.access.AccessUpdates;
@@ -19,7 +20,6 @@ import io.keelmq.broker.serve.rocketmq.RocketmqProtocols;
 import io.keelmq.broker.serve.rpc.Peers;
 import io.keelmq.broker.serve.rpc.PortContext;
 import io.keelmq.broker.state.model.Effect;
-import io.keelmq.common.Daemons;
 import io.keelmq.edge.guard.AccessRules;
 import io.keelmq.edge.guard.EdgeSecurity;
 import io.keelmq.edge.guard.ProductionGaps;
@@ -44,11 +44,11 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import java.util.function.DoubleSupplier;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
@@ -114,13 +114,14 @@ final class Broker {
       Shutdown shutdown,
       Scheduler scheduler,
       Timing timing,
+      DoubleSupplier cpuLoad,
       String version,
       Disk disk,
       Dialer dialer) {
     this.options = options;
     this.shutdown = shutdown;
     this.scheduler = scheduler;
-    this.timing = timing;
+    this.timing = timing.withElectionTimeout(options.electionTimeout());
     this.wall = scheduler.wall();
     this.nanos = scheduler::nanoTime;
     this.dialer = dialer;
@@ -135,7 +136,9 @@ final class Broker {
                 metrics,
                 memory,
                 scheduler,
-                timing,
+                this.timing,
+                new Pulse(scheduler),
+                cpuLoad,
                 version,
                 disk,
                 dialer,
@@ -220,8 +223,7 @@ final class Broker {
                         options.dataFolder().resolve(BrokerFolder.TLS),
                         options.dataFolder().resolve(BrokerFolder.AUDIT))),
                 List.of(options.clientAdvertised().host(), options.clientListen().host()),
-                wall,
-                nanos)
+                scheduler)
             .through(dialer);
     ops.guard(security::mayOpen);
     security.register(metrics);
@@ -251,7 +253,7 @@ final class Broker {
     var rocketmq = new RocketmqProtocols(options.rocketmq(), wall);
     var access =
         new AccessUpdates(
-            security, servers.groups(), routes, options.clientAdvertised().toString());
+            security, servers.groups(), routes, options.clientAdvertised().toString(), timing);
     var securityService =
         new SecurityService(
             security,
@@ -262,7 +264,7 @@ final class Broker {
     servers.add(shared -> listening(access::applied));
     servers.add(rocketmq);
     servers.watchConnectionsOf(RocketmqProtocols::isOfSdk);
-    var tools = new OperatorTools(options, security, servers, rocketmq, wall, nanos);
+    var tools = new OperatorTools(options, security, servers, rocketmq);
     RemotingParts remoting = createRemoting(security, routes, servers, tools);
     servers.hostsWith(groups);
     return new Serving(security, securityService, access, routes, servers, remoting, tools);
@@ -303,7 +305,7 @@ final class Broker {
     RouteWatch routes = serving.routes();
     Peers peers = serving.servers().groups().peers();
     PortContext port = serving.servers().port();
-    var memoryGuard = new MemoryGuard(memory, options.dataFolder(), nanos);
+    var memoryGuard = new MemoryGuard(memory, options.dataFolder(), scheduler);
     guard = Optional.of(memoryGuard);
     var lost =
         new LostReplicas(
@@ -318,8 +320,7 @@ final class Broker {
     var balancer = new LeaderBalancer(routes, () -> groups.first().isLed(), peers, scheduler);
     BrokerMetrics.memory(metrics, memory, groups::indexBytes, memoryGuard);
     BrokerMetrics.process(metrics, wall);
-    ScheduledExecutorService timer =
-        Executors.newSingleThreadScheduledExecutor(Daemons.named("readiness"));
+    ScheduledExecutorService timer = scheduler.timer("readiness");
     return new Background(
         memoryGuard,
         new Poll("lost-replicas", port, 1, lost::poll),
@@ -471,7 +472,7 @@ final class Broker {
 
   private synchronized void openOps() throws IOException {
     if (!isOpsOpen) {
-      ops.start();
+      ops.start(scheduler);
       isOpsOpen = true;
     }
   }

@@ -1,6 +1,7 @@
 package io.keelmq.broker.app;
 
 import io.keelmq.broker.replica.datadir.UnusableFolderException;
+import io.keelmq.broker.replica.jraft.CpuLoad;
 import io.keelmq.common.ConfigurationException;
 import io.keelmq.failpoint.Failpoint;
 import io.keelmq.raftlog.disk.Disk;
@@ -8,6 +9,7 @@ import io.keelmq.raftlog.disk.RealDisk;
 import io.keelmq.server.Dialer;
 import io.keelmq.server.DnsCaches;
 import io.keelmq.server.GrpcLog;
+import io.keelmq.server.Scheduler;
 import io.keelmq.server.Settings;
 import io.keelmq.server.Shutdown;
 import io.keelmq.server.SystemScheduler;
@@ -60,15 +62,11 @@ public final class BrokerMain {
     Failpoint.armed()
         .ifPresent(
             name -> log.warn("this process exits at a failpoint, as a test requested, {}", name));
+    var scheduler = new SystemScheduler(clock);
+    var cpuLoad = new CpuLoad(scheduler::nanoTime);
     var broker =
         new Broker(
-            options,
-            shutdown,
-            new SystemScheduler(clock),
-            Timing.DEFAULT,
-            version(),
-            disk,
-            Dialer.DIRECT);
+            options, shutdown, scheduler, Timing.DEFAULT, cpuLoad, version(), disk, Dialer.DIRECT);
     try {
       broker.start();
     } catch (IOException | UnusableFolderException | RuntimeException e) {
@@ -90,7 +88,8 @@ public final class BrokerMain {
    */
   public static Runnable embed(List<String> settings) throws IOException {
     var broker =
-        new EmbeddedBroker(settings, InstantSource.system(), new RealDisk(), Dialer.DIRECT);
+        new EmbeddedBroker(
+            settings, Scheduler.SYSTEM, Timing.DEFAULT, new RealDisk(), Dialer.DIRECT);
     broker.start();
     return broker::stop;
   }

@@ -1,6 +1,7 @@
 package io.keelmq.broker.app;
 
 import io.keelmq.broker.memory.MemoryBudget;
+import io.keelmq.broker.replica.Pulse;
 import io.keelmq.raftlog.disk.Disk;
 import io.keelmq.server.Dialer;
 import io.keelmq.server.Metrics;
@@ -8,12 +9,14 @@ import io.keelmq.server.Scheduler;
 import io.keelmq.server.Shutdown;
 import io.keelmq.server.Timing;
 import io.keelmq.server.tls.Certificates;
+import java.util.function.DoubleSupplier;
 
 /**
  * What all broker groups use of their process. Immutable.
  *
  * @param shutdown ends the process
  * @param metrics each group adds its own
+ * @param cpuLoad the share of the CPUs that is in use, from 0 to 1
  * @param version of the software
  * @param disk for the logs
  * @param dialer for the connections to other brokers and to name servers
@@ -26,6 +29,8 @@ record BrokerProcess(
     MemoryBudget memory,
     Scheduler scheduler,
     Timing timing,
+    Pulse pulse,
+    DoubleSupplier cpuLoad,
     String version,
     Disk disk,
     Dialer dialer,

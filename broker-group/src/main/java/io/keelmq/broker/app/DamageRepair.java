@@ -7,6 +7,7 @@ import io.keelmq.broker.replica.RaftReplicaOptions;
 import io.keelmq.broker.replica.datadir.Damage;
 import io.keelmq.broker.replica.datadir.UnusableFolderException;
 import io.keelmq.server.Metrics;
+import io.keelmq.server.Scheduler;
 import io.keelmq.server.Shutdown;
 import java.io.IOException;
 import java.io.InterruptedIOException;
@@ -15,11 +16,8 @@ import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.Optional;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.LongAdder;
-import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
-import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -75,7 +73,7 @@ final class DamageRepair {
   private final Others others;
   private final Display display;
   private final Shutdown shutdown;
-  private final LongSupplier nanos;
+  private final Scheduler scheduler;
 
   /** Times of the repairs, the oldest first. */
   private final Deque<Long> repaired = new ArrayDeque<>();
@@ -97,12 +95,12 @@ final class DamageRepair {
       Others others,
       Display display,
       Shutdown shutdown,
-      LongSupplier nanos) {
+      Scheduler scheduler) {
     this.folder = folder;
     this.others = others;
     this.display = display;
     this.shutdown = shutdown;
-    this.nanos = nanos;
+    this.scheduler = scheduler;
   }
 
   void register(Metrics metrics) {
@@ -182,7 +180,7 @@ final class DamageRepair {
       Path remains = held.quarantine();
       repairs.increment();
       if (overrideIn(damage).isEmpty()) {
-        repaired.add(nanos.getAsLong());
+        repaired.add(scheduler.nanoTime());
       }
       LOG.warn(
           "the data of incarnation {} was quarantined in {}, and replaces data that was quarantined"
@@ -193,7 +191,7 @@ final class DamageRepair {
   }
 
   private void requireFewRepairs(Throwable damage) throws IOException {
-    long now = nanos.getAsLong();
+    long now = scheduler.nanoTime();
     while (!repaired.isEmpty() && now - repaired.peek() > REPAIRS_WITHIN.toNanos()) {
       repaired.remove();
     }
@@ -280,14 +278,14 @@ final class DamageRepair {
     try {
       Owner owner = DamagedFolder.ownerOf(folder);
       boolean isOverride = overrideIn(damage).isPresent();
-      long began = nanos.getAsLong();
+      long began = scheduler.nanoTime();
       for (long polls = 0; !shutdown.hasBegun(); polls++) {
         transferLeadership.run();
         Optional<String> lack = others.lackWithout(owner, overrideIn(damage));
         if (lack.isEmpty()) {
           return true;
         }
-        if (isOverride && nanos.getAsLong() - began >= OVERRIDE_LASTS.toNanos()) {
+        if (isOverride && scheduler.nanoTime() - began >= OVERRIDE_LASTS.toNanos()) {
           LOG.warn(
               "the operator's override could not be applied within {} and has expired: the"
                   + " replica opens again as it is; {}",
@@ -326,8 +324,8 @@ final class DamageRepair {
     return damage instanceof DivergedStateException diverged ? diverged.source() : Optional.empty();
   }
 
-  private static void pause() throws InterruptedIOException {
-    LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(PAUSE_MILLIS));
+  private void pause() throws InterruptedIOException {
+    scheduler.sleep(Duration.ofMillis(PAUSE_MILLIS));
     if (Thread.currentThread().isInterrupted()) {
       throw new InterruptedIOException("while waiting for the group");
     }

@@ -3,9 +3,9 @@ package io.keelmq.broker.app;
 import io.keelmq.broker.replica.datadir.Damage;
 import io.keelmq.broker.replica.datadir.StorageFailure;
 import io.keelmq.broker.replica.datadir.StorageLimits;
-import io.keelmq.common.Daemons;
 import io.keelmq.common.Sizes;
 import io.keelmq.server.Metrics;
+import io.keelmq.server.Scheduler;
 import io.keelmq.server.Shutdown;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -19,8 +19,6 @@ import java.util.Deque;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.LongAdder;
-import java.util.concurrent.locks.LockSupport;
-import java.util.function.LongSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -58,7 +56,7 @@ final class DiskRepair {
   private final Path folder;
   private final StorageLimits limits;
   private final Shutdown shutdown;
-  private final LongSupplier nanos;
+  private final Scheduler scheduler;
   private final Restart restart;
   private final DamageRepair damage;
   private final Runnable transferLeadership;
@@ -77,14 +75,14 @@ final class DiskRepair {
       Path folder,
       StorageLimits limits,
       Shutdown shutdown,
-      LongSupplier nanos,
+      Scheduler scheduler,
       Restart restart,
       DamageRepair damage,
       Runnable transferLeadership) {
     this.folder = folder;
     this.limits = limits;
     this.shutdown = shutdown;
-    this.nanos = nanos;
+    this.scheduler = scheduler;
     this.restart = restart;
     this.damage = damage;
     this.transferLeadership = transferLeadership;
@@ -144,7 +142,7 @@ final class DiskRepair {
   }
 
   private void begin(Runnable repair) {
-    Daemons.thread(repair, "disk-repair").start();
+    scheduler.thread("disk-repair", repair).start();
   }
 
   private void repairDamage(Throwable cause) {
@@ -169,7 +167,7 @@ final class DiskRepair {
 
   private synchronized boolean mayRepair(StorageFailure failure) {
     if (failure == StorageFailure.ERROR) {
-      long now = nanos.getAsLong();
+      long now = scheduler.nanoTime();
       while (!errors.isEmpty() && now - errors.peek() > ERRORS_WITHIN.toNanos()) {
         errors.remove();
       }
@@ -196,7 +194,7 @@ final class DiskRepair {
   }
 
   private void reopen(Duration standAfter) {
-    long began = nanos.getAsLong();
+    long began = scheduler.nanoTime();
     if (!shutdown.unwind()) {
       shutdown.exit(EXIT_FATAL, "the replica could not be closed");
       return;
@@ -210,7 +208,7 @@ final class DiskRepair {
       start(standAfter);
       LOG.info(
           "the replica is open again after {} ms",
-          TimeUnit.NANOSECONDS.toMillis(nanos.getAsLong() - began));
+          TimeUnit.NANOSECONDS.toMillis(scheduler.nanoTime() - began));
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       shutdown.exit(EXIT_FATAL, "interrupted");
@@ -230,8 +228,8 @@ final class DiskRepair {
     }
   }
 
-  private static void pause() throws InterruptedException {
-    LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(PAUSE_MILLIS));
+  private void pause() throws InterruptedException {
+    scheduler.sleep(Duration.ofMillis(PAUSE_MILLIS));
     if (Thread.interrupted()) {
       throw new InterruptedException("while waiting for the disk");
     }

@@ -5,12 +5,12 @@ import io.keelmq.broker.replica.datadir.UnusableFolderException;
 import io.keelmq.raftlog.disk.Disk;
 import io.keelmq.server.Dialer;
 import io.keelmq.server.Metrics;
+import io.keelmq.server.Scheduler;
 import io.keelmq.server.Settings;
 import io.keelmq.server.Shutdown;
-import io.keelmq.server.SystemScheduler;
 import io.keelmq.server.Timing;
 import java.io.IOException;
-import java.time.InstantSource;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
@@ -18,7 +18,8 @@ import java.util.function.BooleanSupplier;
 
 /**
  * One run of a broker in a process that it does not own, and never ends. A process can have
- * several. Thread-safe.
+ * several. The CPUs count as idle, so that other work on the machine does not change how it
+ * replicates. Thread-safe.
  */
 public final class EmbeddedBroker {
 
@@ -33,19 +34,19 @@ public final class EmbeddedBroker {
    * @param settings as {@code key=value}
    * @param disk for the logs
    */
-  public EmbeddedBroker(List<String> settings, InstantSource wall, Disk disk, Dialer dialer) {
+  public EmbeddedBroker(
+      List<String> settings, Scheduler scheduler, Timing timing, Disk disk, Dialer dialer) {
+    var all = new ArrayList<>(settings);
+    if (!timing.electionTimeout().equals(Timing.DEFAULT.electionTimeout())) {
+      // Of two arguments, the later one counts.
+      all.add(0, "raft.election.timeout=" + timing.electionTimeout().toMillis() + "ms");
+    }
     BrokerOptions options =
-        BrokerOptions.of(Settings.parse(BrokerOptions.KEYS, settings), BrokerMain::diskBytes);
+        BrokerOptions.of(Settings.parse(BrokerOptions.KEYS, all), BrokerMain::diskBytes);
     this.shutdown = new Shutdown().ofPart("broker", reason -> ended = true);
     this.broker =
         new Broker(
-            options,
-            shutdown,
-            new SystemScheduler(wall),
-            Timing.DEFAULT,
-            BrokerMain.version(),
-            disk,
-            dialer);
+            options, shutdown, scheduler, timing, () -> 0, BrokerMain.version(), disk, dialer);
   }
 
   /**

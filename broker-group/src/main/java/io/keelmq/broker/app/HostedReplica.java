@@ -160,13 +160,13 @@ final class HostedReplica {
             this::lackWithout,
             display,
             messageState,
-            process.scheduler()::nanoTime);
+            process.scheduler());
     this.repair =
         new DiskRepair(
             folder,
             process.options().storage(),
             messageState,
-            process.scheduler()::nanoTime,
+            process.scheduler(),
             this::start,
             damage,
             this::transferLeadership);
@@ -529,7 +529,7 @@ final class HostedReplica {
         folder,
         options.raftListen(),
         options.raftAdvertised().toString(),
-        options.electionTimeout(),
+        process.timing(),
         options.segmentBytes(),
         options.syncToDisk() ? SegmentedLogOptions.Sync.FSYNC : SegmentedLogOptions.Sync.OS,
         memory,
@@ -541,8 +541,9 @@ final class HostedReplica {
         options.retention(),
         process.certificates(),
         process.dialer(),
-        process.scheduler().wall(),
-        process.scheduler()::nanoTime,
+        process.scheduler(),
+        process.pulse(),
+        process.cpuLoad(),
         this::failed);
   }
 }

@@ -4,7 +4,6 @@ import io.keelmq.broker.ReplicaControl.Refused;
 import io.keelmq.broker.replica.datadir.BrokerFolder;
 import io.keelmq.broker.replica.datadir.UnusableFolderException;
 import io.keelmq.broker.serve.admin.BrokerGroupHosting;
-import io.keelmq.common.Daemons;
 import io.keelmq.server.OpsServer;
 import java.io.IOException;
 import java.nio.file.DirectoryStream;
@@ -247,7 +246,7 @@ final class HostedReplicas implements BrokerGroupHosting {
   void sideBySide(Consumer<HostedReplica> step) throws InterruptedException {
     var threads = new ArrayList<Thread>();
     for (HostedReplica group : all()) {
-      var thread = Daemons.thread(() -> step.accept(group), "end-" + group.name());
+      var thread = process.scheduler().thread("end-" + group.name(), () -> step.accept(group));
       thread.start();
       threads.add(thread);
     }

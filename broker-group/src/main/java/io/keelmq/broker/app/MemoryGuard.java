@@ -2,14 +2,12 @@ package io.keelmq.broker.app;
 
 import io.keelmq.broker.memory.MemoryBudget;
 import io.keelmq.broker.memory.MemoryWatch;
-import io.keelmq.common.Daemons;
+import io.keelmq.server.Scheduler;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Map;
-import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
-import java.util.function.LongSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -31,9 +29,8 @@ final class MemoryGuard implements AutoCloseable {
 
   private final LastExit lastExit;
   private final MemoryWatch watch;
-  private final LongSupplier nanos;
-  private final ScheduledExecutorService thread =
-      Executors.newSingleThreadScheduledExecutor(Daemons.named("memory-watch"));
+  private final Scheduler scheduler;
+  private final ScheduledExecutorService thread;
 
   /** The current content of {@link #lastExit}. Owned by the thread. */
   private String written = "";
@@ -41,9 +38,10 @@ final class MemoryGuard implements AutoCloseable {
   /**
    * @param dataFolder of an open replica
    */
-  MemoryGuard(MemoryBudget budget, Path dataFolder, LongSupplier nanos) {
+  MemoryGuard(MemoryBudget budget, Path dataFolder, Scheduler scheduler) {
     this.lastExit = new LastExit(dataFolder);
-    this.nanos = nanos;
+    this.scheduler = scheduler;
+    this.thread = scheduler.timer("memory-watch");
     this.watch = new MemoryWatch(budget, JVM, MemoryGuard::end);
     if (!lastExit.before().isEmpty()) {
       LOG.warn("{}", lastExit());
@@ -71,7 +69,7 @@ final class MemoryGuard implements AutoCloseable {
 
   private void poll() {
     try {
-      watch.poll(TimeUnit.NANOSECONDS.toMillis(nanos.getAsLong()));
+      watch.poll(TimeUnit.NANOSECONDS.toMillis(scheduler.nanoTime()));
     } catch (OutOfMemoryError e) {
       // The executor would swallow the error and stop the checks.
       end(e.toString());

@@ -10,9 +10,8 @@ import io.keelmq.client.KeelClient;
 import io.keelmq.edge.guard.EdgeSecurity;
 import io.keelmq.server.Metrics;
 import io.keelmq.server.OpsServer;
+import io.keelmq.server.Scheduler;
 import java.nio.file.Path;
-import java.time.InstantSource;
-import java.util.function.LongSupplier;
 
 /**
  * The parts of a broker that only operators use: the console, the inspection of messages, and
@@ -31,16 +30,17 @@ final class OperatorTools {
       BrokerOptions options,
       EdgeSecurity security,
       GrpcServers servers,
-      RocketmqProtocols rocketmq,
-      InstantSource wall,
-      LongSupplier nanos) {
+      RocketmqProtocols rocketmq) {
+    Scheduler scheduler = servers.port().scheduler();
     this.options = options;
-    this.clients = new OwnClients(options.nameServers(), security.memberCalls(), nanos);
-    this.adminApi = new AdminApi(rocketmq, clients::ofBroker, options.rocketmq(), wall);
-    this.inspections = new Inspections(options.inspect(), servers, this::folderOf, wall);
+    this.clients =
+        new OwnClients(options.nameServers(), security.memberCalls(), scheduler::nanoTime);
+    this.adminApi = new AdminApi(rocketmq, clients::ofBroker, options.rocketmq(), scheduler);
+    this.inspections =
+        new Inspections(options.inspect(), servers, this::folderOf, scheduler.wall());
     this.console =
         new WebConsole(
-            options.node(), options.opsAdvertised().host(), security, clients, wall, nanos);
+            options.node(), options.opsAdvertised().host(), security, clients, scheduler);
     servers.add(adminApi::serve);
     servers.add(inspections);
   }

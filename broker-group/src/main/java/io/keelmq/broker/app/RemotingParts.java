@@ -1,6 +1,5 @@
 package io.keelmq.broker.app;
 
-import io.keelmq.broker.serve.rpc.PortContext;
 import io.keelmq.broker.operate.remoting.RemotingTools;
 import io.keelmq.broker.serve.api.GrpcServers;
 import io.keelmq.broker.serve.remoting.RemotingContext;
@@ -8,12 +7,12 @@ import io.keelmq.broker.serve.remoting.consume.RemotingConsumers;
 import io.keelmq.broker.serve.remoting.members.ClientDirectory;
 import io.keelmq.broker.serve.remoting.members.RemotingMembers;
 import io.keelmq.broker.serve.remoting.send.RemotingSends;
+import io.keelmq.broker.serve.rpc.PortContext;
 import io.keelmq.remoting.Handlers;
 import java.security.SecureRandom;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Deque;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 
 /**
@@ -24,7 +23,8 @@ final class RemotingParts {
 
   private static final long STORE_MILLIS = 1_000;
 
-private final PortContext port; private final Handlers handlers = new Handlers();
+  private final PortContext port;
+  private final Handlers handlers = new Handlers();
 
   /** The newest one first: a part may use those that were created before it. */
   private final Deque<Runnable> closers = new ArrayDeque<>();
@@ -38,7 +38,8 @@ private final PortContext port; private final Handlers handlers = new Handlers()
       GrpcServers servers,
       Duration problemAge,
       Function<ClientDirectory, RemotingTools> newTools) {
-    port = context.port(); members = new RemotingMembers(context, problemAge);
+    port = context.port();
+    members = new RemotingMembers(context, problemAge);
     members.addTo(handlers);
     members.addTo(servers);
     consumers = new RemotingConsumers(context, members);

@@ -64,7 +64,7 @@ final class BrokerGroupView {
     this.leadership = new LeadershipView(identity.peerId(), roster, votes, onLeader);
     this.poller =
         new LeaderPoller(
-            options.name(), leadership, () -> node.get().getLeaderId(), options.nanos());
+            options.name(), leadership, () -> node.get().getLeaderId(), options.scheduler());
     this.successors = new TransferTargets(identity.peerId(), node, roster, options.nanos());
   }
 
@@ -88,7 +88,11 @@ final class BrokerGroupView {
           }
         };
     return new Transfers(
-        raft, leadership::current, identity.node(), options.nanos(), options.electionTimeout());
+        raft,
+        leadership::current,
+        identity.node(),
+        options.nanos(),
+        options.timing().electionTimeout());
   }
 
   /**

@@ -2,7 +2,6 @@ package io.keelmq.broker.replica;
 
 import com.alipay.sofa.jraft.entity.Task;
 import io.keelmq.broker.memory.MemoryUse;
-import io.keelmq.broker.replica.jraft.CpuShortage;
 import io.keelmq.broker.replica.membership.LeadershipView;
 import io.keelmq.broker.replica.replication.ApplyLoop;
 import io.keelmq.broker.replica.replication.DeadlineTicker;
@@ -44,7 +43,8 @@ final class CommandPath {
             parts.view(),
             options.memory().share(MemoryUse.PROPOSALS),
             storage::refusal,
-            new CpuShortage()::check);
+            options.newCpuShortage()::check,
+            options.scheduler());
     this.ticker =
         new DeadlineTicker(
             parts.clock(),

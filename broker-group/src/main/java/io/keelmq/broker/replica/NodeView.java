@@ -5,7 +5,7 @@ import com.alipay.sofa.jraft.Node;
 import com.alipay.sofa.jraft.entity.PeerId;
 import io.keelmq.broker.ReplicaControl.Peer;
 import io.keelmq.broker.replica.snapshot.SnapshotTrigger;
-import io.keelmq.common.Daemons;
+import io.keelmq.server.Scheduler;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
@@ -27,15 +27,17 @@ final class NodeView implements SnapshotTrigger.Raft {
 
   private final PeerId self;
   private final Supplier<Node> node;
+  private final Scheduler scheduler;
   private volatile long committed;
   private volatile long applied;
 
   /**
    * @param node throws {@link IllegalStateException} while there is no node
    */
-  NodeView(PeerId self, Supplier<Node> node) {
+  NodeView(PeerId self, Supplier<Node> node, Scheduler scheduler) {
     this.self = self;
     this.node = node;
+    this.scheduler = scheduler;
   }
 
   /** The last committed index that this replica knows. */
@@ -63,7 +65,7 @@ final class NodeView implements SnapshotTrigger.Raft {
    * hangs never ends.
    */
   void awaitEnd(long millis) throws InterruptedException {
-    var joining = Daemons.thread(this::join, "raft-join");
+    var joining = scheduler.thread("raft-join", this::join);
     joining.start();
     joining.join(millis);
     if (joining.isAlive()) {

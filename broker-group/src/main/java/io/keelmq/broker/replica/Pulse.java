@@ -1,29 +1,27 @@
 package io.keelmq.broker.replica;
 
-import io.keelmq.common.Daemons;
+import io.keelmq.server.Scheduler;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Checks often, on one thread for all replicas of the process, whether one of them has work to do.
- * An idle replica therefore wakes up none of its own threads. Thread-safe.
+ * Checks often, on one thread for all replicas of a broker, whether one of them has work to do. An
+ * idle replica therefore wakes up none of its own threads. Thread-safe.
  *
  * <p>A check must not block, because the other replicas wait for it. It passes the work to a thread
  * of its replica.
  */
-final class Pulse {
+public final class Pulse {
 
   static final long MILLIS = 50;
 
-  /** For all replicas of this process. */
-  static final Pulse OF_PROCESS = new Pulse();
-
   private static final Logger LOG = LoggerFactory.getLogger(Pulse.class);
+
+  private final Scheduler scheduler;
 
   /** Guarded by this, also while the checks run. */
   private final List<Runnable> checks = new ArrayList<>();
@@ -31,10 +29,14 @@ final class Pulse {
   /** Null while there are no checks. Guarded by this. */
   private ScheduledExecutorService thread;
 
+  public Pulse(Scheduler scheduler) {
+    this.scheduler = scheduler;
+  }
+
   synchronized void add(Runnable check) {
     checks.add(check);
     if (thread == null) {
-      thread = Executors.newSingleThreadScheduledExecutor(Daemons.named("raft-pulse"));
+      thread = scheduler.timer("raft-pulse");
       thread.scheduleWithFixedDelay(this::beat, MILLIS, MILLIS, TimeUnit.MILLISECONDS);
     }
   }

@@ -101,7 +101,7 @@ final class RaftMember {
     this.parts = parts;
     this.listeners = listeners;
     this.mark = new DoubtMark(folder, () -> Optional.ofNullable(node));
-    this.view = new NodeView(identity.peerId(), this::node);
+    this.view = new NodeView(identity.peerId(), this::node, options.scheduler());
     this.group = new BrokerGroupView(options, folder, parts, this::node, this::leaderChanged);
     this.storage = new StorageWatch(options, folder, this::node, group, parts.onFatal());
     this.commands =
@@ -110,10 +110,11 @@ final class RaftMember {
     RaftTransport.OfNode raft =
         RaftOptionsFactory.node(
             options.name(),
-            options.electionTimeout(),
+            options.timing().electionTimeout(),
             options.memory(),
             options.certificates(),
-            options.dialer());
+            options.dialer(),
+            options.scheduler());
     this.memory = (RaftMemory) raft.getRaftOptions();
     this.connections = raft.connections;
     this.speeds = raft.speeds;
@@ -129,7 +130,8 @@ final class RaftMember {
     this.watchdog = new Watchdog(options.nanos(), new Remedies());
     this.transfers = group.transfers(view);
     this.members = group.changes(commands.proposer::propose, this::committedIndex, this::later);
-    RaftOptionsFactory.registerThreadPool(options.brokerGroup(), options.name());
+    RaftOptionsFactory.registerThreadPool(
+        options.brokerGroup(), options.name(), options.scheduler());
     this.election = new EarlyElection(() -> Optional.ofNullable(node), group.roster);
     this.requests =
         new PeerRequests(
@@ -143,11 +145,12 @@ final class RaftMember {
             raft.preVotes,
             mark.doubt,
             election::disconnected,
-            group.roster::nodeOf);
+            group.roster::nodeOf,
+            options.scheduler());
     this.server = RaftServer.join(options.raftListen(), options.certificates(), requests);
     boolean started = false;
     try {
-      start(options.brokerGroup(), configured(raft, options.name()));
+      start(options, configured(raft, options));
       started = true;
     } finally {
       if (!started) {
@@ -157,19 +160,19 @@ final class RaftMember {
     commands.proposer.start();
   }
 
-  private void start(String name, RaftTransport.OfNode raft) throws IOException {
+  private void start(RaftReplicaOptions options, RaftTransport.OfNode raft) throws IOException {
     storage.start();
     // JRaft starts a node only if it knows the address. It may know it forever, because the address
     // is that of all groups.
     NodeManager.getInstance().addAddress(identity.peerId().getEndpoint());
-    node = RaftServiceFactory.createRaftNode(name, identity.peerId());
+    node = RaftServiceFactory.createRaftNode(options.brokerGroup(), identity.peerId());
     memory.limitReplicatorsOf(node);
     raft.belongTo(node, mark.doubt);
     try {
       if (!node.init(raft)) {
         throw new IllegalStateException("JRaft's node was not initialized");
       }
-      directAppend = DirectAppend.install(node, raft);
+      directAppend = DirectAppend.install(node, raft, options.newCpuShortage());
     } catch (RuntimeException e) {
       Optional<Exception> cause = snapshots.group.loadFailure();
       throw new IOException(
@@ -213,16 +216,17 @@ final class RaftMember {
     return started;
   }
 
-  private RaftTransport.OfNode configured(RaftTransport.OfNode raft, String name) {
+  private RaftTransport.OfNode configured(RaftTransport.OfNode raft, RaftReplicaOptions options) {
     raft.setFsm(
         new RaftStateMachine(
-            name,
+            options.name(),
             commands.applyLoop,
             snapshots.group,
             group.leadership,
             commands.proposer,
             commands.ticker::leads,
             readPoints,
+            options.newCpuShortage(),
             parts.onFatal()));
     raft.setServiceFactory(
         new RaftLogFactory(
@@ -369,7 +373,7 @@ final class RaftMember {
     mark.check();
   }
 
-  /** Called about once a second by the timer. */
+  /** Called once a round by the timer. */
   void watch() {
     if (node.getNodeState() == State.STATE_ERROR) {
       parts.onFatal().accept(new IllegalStateException("the Raft node is in its error state"));

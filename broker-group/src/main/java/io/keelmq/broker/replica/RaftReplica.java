@@ -25,10 +25,8 @@ import io.keelmq.broker.state.machine.StateView;
 import io.keelmq.broker.state.model.Effect;
 import io.keelmq.broker.state.model.LevelRange;
 import io.keelmq.broker.state.store.RocksTables;
-import io.keelmq.common.Daemons;
 import io.keelmq.failpoint.Failpoint;
 import io.keelmq.server.Metrics;
-import io.keelmq.server.Ticks;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
@@ -37,7 +35,6 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ExecutionException;
-import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
@@ -57,8 +54,6 @@ import org.slf4j.LoggerFactory;
 public final class RaftReplica implements Replica, ReplicaControl {
 
   private static final Logger LOG = LoggerFactory.getLogger(RaftReplica.class);
-
-  private static final long WATCH_MILLIS = 1_000;
 
   private final RaftReplicaOptions options;
   private final ReplicaFolder folder;
@@ -125,14 +120,13 @@ public final class RaftReplica implements Replica, ReplicaControl {
     var departure = new ReplicaFailure(options.onFatal());
     ReplicaFolder folder = ReplicaFolder.open(options, departure::damaged);
     departure.of(folder);
-    ScheduledExecutorService timer =
-        Executors.newSingleThreadScheduledExecutor(Daemons.named("raft-timer-" + options.name()));
+    ScheduledExecutorService timer = options.scheduler().timer("raft-timer-" + options.name());
     var terms = new AppliedTerms();
     var parts =
         new ReplicaParts(
             new StateView(folder.store().committed()),
             new LogClock(folder.state().applied().timeMillis(), options.wall(), options.nanos()),
-            new Replies(options.name()),
+            new Replies(options.name(), options.scheduler()),
             terms,
             new CommittedLog(folder.log().reader(), terms),
             timer,
@@ -157,8 +151,8 @@ public final class RaftReplica implements Replica, ReplicaControl {
         member = new RaftMember(options, folder, parts, this::notifyListeners);
       }
     }
-    Pulse.OF_PROCESS.add(beat);
-    Ticks.repeat(parts.timer(), WATCH_MILLIS, whileRunning(this::watch));
+    options.pulse().add(beat);
+    options.scheduler().repeat(parts.timer(), options.timing().round(), whileRunning(this::watch));
     // Not at a tick: all groups would write to the disk at the same moment.
     long millis = RaftMember.millisBetweenFlushes();
     parts
@@ -481,7 +475,7 @@ public final class RaftReplica implements Replica, ReplicaControl {
       closed = true;
     }
     departure.closing();
-    Pulse.OF_PROCESS.remove(beat);
+    options.pulse().remove(beat);
     parts.timer().shutdownNow();
     if (departure.isOfFullDisk()) {
       // The space is for the rows: the log writes nothing more.

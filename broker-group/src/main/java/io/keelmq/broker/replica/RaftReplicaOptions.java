@@ -5,6 +5,7 @@ import io.keelmq.broker.memory.MemoryBudget;
 import io.keelmq.broker.replica.datadir.BrokerFolder;
 import io.keelmq.broker.replica.datadir.ScrubPolicy;
 import io.keelmq.broker.replica.datadir.StorageLimits;
+import io.keelmq.broker.replica.jraft.CpuShortage;
 import io.keelmq.broker.replica.retention.RetentionPolicy;
 import io.keelmq.broker.replica.snapshot.SnapshotPolicy;
 import io.keelmq.broker.state.model.LevelRange;
@@ -13,11 +14,14 @@ import io.keelmq.raftlog.SegmentedLogOptions;
 import io.keelmq.raftlog.disk.Disk;
 import io.keelmq.raftlog.disk.RealDisk;
 import io.keelmq.server.Dialer;
+import io.keelmq.server.Scheduler;
+import io.keelmq.server.Timing;
 import io.keelmq.server.tls.Certificates;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.function.Consumer;
+import java.util.function.DoubleSupplier;
 import java.util.function.LongSupplier;
 
 /**
@@ -26,7 +30,7 @@ import java.util.function.LongSupplier;
  * @param dataFolder used by this replica only; created if missing
  * @param raftListen where other members' connections are accepted; one address, not all
  * @param raftAdvertised host:port as in the plan
- * @param electionTimeout how long a leader may be silent before it is replaced
+ * @param timing the election timeout, and the interval of background work
  * @param segmentBytes size of a log segment
  * @param sync whether an entry is forced before it is acknowledged
  * @param memory how many bytes of messages each component may keep in memory
@@ -38,8 +42,8 @@ import java.util.function.LongSupplier;
  * @param retention how disk space is freed
  * @param certificates for the connections to and from other members
  * @param dialer for the connections to other members
- * @param wall the wall clock, for log time
- * @param nanos a monotonic clock
+ * @param pulse shared by the replicas of a broker
+ * @param cpuLoad the share of the CPUs that is in use, from 0 to 1; must not block
  * @param onFatal receives the reason why this replica must leave its group; it should end the
  *     process. Called on any thread, and must not wait for the replica
  */
@@ -49,7 +53,7 @@ public record RaftReplicaOptions(
     Path dataFolder,
     HostPort raftListen,
     String raftAdvertised,
-    Duration electionTimeout,
+    Timing timing,
     long segmentBytes,
     SegmentedLogOptions.Sync sync,
     MemoryBudget memory,
@@ -61,27 +65,26 @@ public record RaftReplicaOptions(
     RetentionPolicy retention,
     Certificates certificates,
     Dialer dialer,
-    InstantSource wall,
-    LongSupplier nanos,
+    Scheduler scheduler,
+    Pulse pulse,
+    DoubleSupplier cpuLoad,
     Consumer<Throwable> onFatal) {
 
-  public static final Duration DEFAULT_ELECTION_TIMEOUT = Duration.ofSeconds(1);
-
   public RaftReplicaOptions {
+    Duration electionTimeout = timing.electionTimeout();
     if (electionTimeout.toMillis() < 100 || electionTimeout.toSeconds() > 60) {
       throw new IllegalArgumentException(
           "raft.election.timeout is %s, expected 100ms to 60s".formatted(electionTimeout));
     }
   }
 
-  /** Forced entries, segments of 256 MiB, an election timeout of one second. */
+  /** Forced entries, segments of 256 MiB, the default timing, and CPUs that count as idle. */
   public static RaftReplicaOptions of(
       String node,
       String brokerGroup,
       Path dataFolder,
       HostPort raftListen,
-      InstantSource wall,
-      LongSupplier nanos,
+      Scheduler scheduler,
       Consumer<Throwable> onFatal) {
     return new RaftReplicaOptions(
         node,
@@ -89,7 +92,7 @@ public record RaftReplicaOptions(
         dataFolder,
         raftListen,
         raftListen.toString(),
-        DEFAULT_ELECTION_TIMEOUT,
+        Timing.DEFAULT,
         SegmentedLogOptions.DEFAULT_SEGMENT_BYTES,
         SegmentedLogOptions.Sync.FSYNC,
         MemoryBudget.standard(),
@@ -101,8 +104,9 @@ public record RaftReplicaOptions(
         RetentionPolicy.DEFAULT,
         Certificates.NONE,
         Dialer.DIRECT,
-        wall,
-        nanos,
+        scheduler,
+        new Pulse(scheduler),
+        () -> 0,
         onFatal);
   }
 
@@ -114,12 +118,34 @@ public record RaftReplicaOptions(
     return BrokerFolder.isOfGroup(dataFolder) ? node + "-" + brokerGroup : node;
   }
 
+  public InstantSource wall() {
+    return scheduler.wall();
+  }
+
+  /** The monotonic clock, for the parts that need no thread. */
+  public LongSupplier nanos() {
+    return scheduler::nanoTime;
+  }
+
+  /** Each step of replication needs its own. */
+  CpuShortage newCpuShortage() {
+    return new CpuShortage(nanos(), cpuLoad);
+  }
+
   public RaftReplicaOptions withRaftAdvertised(String address) {
     return changed(draft -> draft.raftAdvertised = address);
   }
 
   public RaftReplicaOptions withElectionTimeout(Duration timeout) {
-    return changed(draft -> draft.electionTimeout = timeout);
+    return withTiming(timing.withElectionTimeout(timeout));
+  }
+
+  public RaftReplicaOptions withTiming(Timing newTiming) {
+    return changed(draft -> draft.timing = newTiming);
+  }
+
+  public RaftReplicaOptions withCpuLoad(DoubleSupplier load) {
+    return changed(draft -> draft.cpuLoad = load);
   }
 
   public RaftReplicaOptions withLog(long newSegmentBytes, SegmentedLogOptions.Sync newSync) {
@@ -167,7 +193,7 @@ public record RaftReplicaOptions(
         dataFolder,
         raftListen,
         draft.raftAdvertised,
-        draft.electionTimeout,
+        draft.timing,
         draft.segmentBytes,
         draft.sync,
         draft.memory,
@@ -179,15 +205,17 @@ public record RaftReplicaOptions(
         draft.retention,
         draft.certificates,
         dialer,
-        wall,
-        nanos,
+        scheduler,
+        pulse,
+        draft.cpuLoad,
         onFatal);
   }
 
   /** The fields that can be changed. */
   private static final class Draft {
     private String raftAdvertised;
-    private Duration electionTimeout;
+    private Timing timing;
+    private DoubleSupplier cpuLoad;
     private long segmentBytes;
     private SegmentedLogOptions.Sync sync;
     private MemoryBudget memory;
@@ -201,7 +229,8 @@ public record RaftReplicaOptions(
 
     Draft(RaftReplicaOptions options) {
       this.raftAdvertised = options.raftAdvertised();
-      this.electionTimeout = options.electionTimeout();
+      this.timing = options.timing();
+      this.cpuLoad = options.cpuLoad();
       this.segmentBytes = options.segmentBytes();
       this.sync = options.sync();
       this.memory = options.memory();

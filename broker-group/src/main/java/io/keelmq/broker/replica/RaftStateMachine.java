@@ -33,7 +33,7 @@ final class RaftStateMachine implements StateMachine {
   /** The same during a {@link CpuShortage}. */
   private static final long LONG_FOLLOWER_PAUSE_MILLIS = 30;
 
-  private final CpuShortage cpuShortage = new CpuShortage();
+  private final CpuShortage cpuShortage;
   private final String name;
   private final ApplyLoop applyLoop;
   private final Snapshots snapshots;
@@ -57,6 +57,7 @@ final class RaftStateMachine implements StateMachine {
       Proposer proposer,
       Runnable onLead,
       ReadPoints reads,
+      CpuShortage cpuShortage,
       Consumer<Throwable> onFatal) {
     this.name = name;
     this.applyLoop = applyLoop;
@@ -65,6 +66,7 @@ final class RaftStateMachine implements StateMachine {
     this.proposer = proposer;
     this.onLead = onLead;
     this.reads = reads;
+    this.cpuShortage = cpuShortage;
     this.onFatal = onFatal;
   }
 

@@ -263,7 +263,7 @@ public final class ReplicaFolder {
     requireStoreOfLog(durable, onDamage);
     // Last, because this may write to the folder, and a refused folder must stay unchanged.
     RestoredRows inherited = RestoredRows.open(folder, durable.index(), options.disk());
-    rowProof = new RowProof(inherited, new RowSums(store, options.name(), options.nanos()));
+    rowProof = new RowProof(inherited, new RowSums(store, options.name(), options.scheduler()));
   }
 
   private void requireSupportedLevel(RaftReplicaOptions options) throws UnusableFolderException {

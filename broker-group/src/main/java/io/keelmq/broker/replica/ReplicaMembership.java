@@ -17,7 +17,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 
 /**
@@ -27,7 +26,7 @@ import java.util.function.Supplier;
 final class ReplicaMembership implements Membership {
 
   /** Longer than an election takes, even with a few failed attempts. */
-  private static final long LEADERLESS_MILLIS = 10_000;
+  private static final int LEADERLESS_ROUNDS = 10;
 
   private static final long NEVER = 0;
 
@@ -70,7 +69,7 @@ final class ReplicaMembership implements Membership {
     return note;
   }
 
-  /** Called about once a second by the timer. */
+  /** Called once a round by the timer. */
   void poll() {
     Optional<RaftMember> member = running.get();
     if (member.flatMap(found -> found.leadership().leaderNode()).isPresent()) {
@@ -87,7 +86,8 @@ final class ReplicaMembership implements Membership {
   private boolean isLeaderless() {
     long since = leaderlessSinceNanos;
     return since != NEVER
-        && options.nanos().getAsLong() - since > TimeUnit.MILLISECONDS.toNanos(LEADERLESS_MILLIS);
+        && options.nanos().getAsLong() - since
+            > options.timing().rounds(LEADERLESS_ROUNDS).toNanos();
   }
 
   @Override

@@ -43,7 +43,7 @@ final class ReplicaSnapshots {
       CommandPath commands) {
     ReplicaIdentity identity = folder.identity().orElseThrow();
     this.applyLoop = commands.applyLoop;
-    this.thread = SnapshotTrigger.thread(options.name());
+    this.thread = options.scheduler().pool("snapshot-" + options.name(), 1, Integer.MAX_VALUE);
     this.storage =
         new RaftSnapshotStorage(
             folder.snapshotFolder(),
@@ -51,7 +51,8 @@ final class ReplicaSnapshots {
             folder.log(),
             options.disk(),
             counters,
-            options.nanos(),
+            options.scheduler(),
+            options.timing(),
             options.name());
     this.group =
         new Snapshots(
@@ -88,7 +89,7 @@ final class ReplicaSnapshots {
             disk::wantsSnapshot,
             raft.followers::isAnyCatchingUp,
             thread,
-            options.nanos());
+            options.scheduler());
     this.retention =
         new ReplicaDiskSpace(options, parts, leadership, disk, group, counters)
             .retention(folder, dead, commands.proposer::propose, thread);
@@ -108,7 +109,7 @@ final class ReplicaSnapshots {
         : trigger.now().thenCompose(taken -> OpenSnapshot.of(storage));
   }
 
-  /** Called about once a second by the timer. */
+  /** Called once a round by the timer. */
   void check() {
     dead.measure();
     trigger.check();

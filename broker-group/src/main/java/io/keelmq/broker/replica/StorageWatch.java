@@ -15,7 +15,6 @@ import io.keelmq.broker.replica.datadir.VoteStorage;
 import io.keelmq.broker.replica.jraft.TailDoubt;
 import io.keelmq.broker.replica.membership.Roster;
 import io.keelmq.broker.replica.membership.TransferTargets;
-import io.keelmq.common.Daemons;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -24,7 +23,6 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
@@ -114,21 +112,20 @@ final class StorageWatch {
             options.name(),
             () -> roster.voters().size() > 1,
             onDamage,
-            options.nanos());
-    this.thread =
-        Executors.newSingleThreadExecutor(Daemons.named("storage-watch-" + options.name()));
+            options.scheduler());
+    this.thread = options.scheduler().pool("storage-watch-" + options.name(), 1, Integer.MAX_VALUE);
   }
 
   void start() {
     reserve.make();
     measure();
     poll();
-    Pulse.OF_PROCESS.add(beat);
+    options.pulse().add(beat);
     scrub.start();
   }
 
   void stop() {
-    Pulse.OF_PROCESS.remove(beat);
+    options.pulse().remove(beat);
     if (disk != null) {
       disk.leave(folder.log());
     }

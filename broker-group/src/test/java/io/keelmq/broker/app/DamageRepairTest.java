@@ -13,7 +13,9 @@ import io.keelmq.broker.replica.RaftReplica;
 import io.keelmq.broker.replica.RaftReplicaOptions;
 import io.keelmq.broker.replica.datadir.UnusableFolderException;
 import io.keelmq.common.HostPort;
+import io.keelmq.server.Scheduler;
 import io.keelmq.server.Shutdown;
+import io.keelmq.server.SystemScheduler;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -41,8 +43,7 @@ class DamageRepairTest {
   private long secondsAhead;
 
   private RaftReplicaOptions options() {
-    return RaftReplicaOptions.of(
-        "n1", "g0", folder, ADDRESS, InstantSource.system(), System::nanoTime, cause -> {});
+    return RaftReplicaOptions.of("n1", "g0", folder, ADDRESS, Scheduler.SYSTEM, cause -> {});
   }
 
   private DamageRepair repair() {
@@ -58,7 +59,9 @@ class DamageRepairTest {
           return () -> shown.add("closed");
         },
         shutdown,
-        () -> System.nanoTime() + TimeUnit.SECONDS.toNanos(secondsAhead));
+        new SystemScheduler(
+            InstantSource.system(),
+            () -> System.nanoTime() + TimeUnit.SECONDS.toNanos(secondsAhead)));
   }
 
   private void prepareAndDamage(int members) throws Exception {

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 
 import io.keelmq.broker.replica.datadir.StorageLimits;
+import io.keelmq.server.Scheduler;
 import io.keelmq.server.Shutdown;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -39,7 +40,7 @@ class DiskRepairTest {
 
   /** These tests do not cover damage. */
   private DiskRepair repair(Path data, DiskRepair.Restart life) {
-    return new DiskRepair(data, LIMITS, shutdown, System::nanoTime, life, null, () -> {});
+    return new DiskRepair(data, LIMITS, shutdown, Scheduler.SYSTEM, life, null, () -> {});
   }
 
   private void awaitDone(String... steps) {

@@ -31,7 +31,6 @@ import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.nio.file.Path;
-import java.time.InstantSource;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.Callable;
@@ -64,8 +63,7 @@ class HostedReplicasTest {
                 group,
                 options.dataFolder().resolve("groups").resolve(group),
                 options.raftListen(),
-                InstantSource.system(),
-                System::nanoTime,
+                Scheduler.SYSTEM,
                 cause -> {}));
     try {
       replica.prepare(
@@ -124,6 +122,7 @@ class HostedReplicasTest {
               shutdown,
               Scheduler.SYSTEM,
               Timing.DEFAULT,
+              () -> 0,
               "test",
               new RealDisk(),
               Dialer.DIRECT);

@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import io.keelmq.server.Scheduler;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
@@ -37,7 +38,7 @@ class MemoryGuardTest {
 
     public static void main(String[] arguments) throws IOException, InterruptedException {
       MemoryGuard.endOnUncaughtError();
-      new MemoryGuard(JvmMemory.budget(), Path.of(arguments[0]), System::nanoTime).start();
+      new MemoryGuard(JvmMemory.budget(), Path.of(arguments[0]), Scheduler.SYSTEM).start();
       if (arguments[1].equals(UNCAUGHT)) {
         throw new OutOfMemoryError("unable to create native thread");
       }

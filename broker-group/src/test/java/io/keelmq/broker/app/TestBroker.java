@@ -62,6 +62,7 @@ final class TestBroker implements AutoCloseable {
             started.shutdown,
             Scheduler.SYSTEM,
             Timing.DEFAULT,
+            () -> 0,
             "test",
             disk,
             Dialer.DIRECT);

@@ -4,12 +4,13 @@ import static java.util.concurrent.TimeUnit.SECONDS;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import io.keelmq.server.Scheduler;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 
 class PulseTest {
 
-  private final Pulse pulse = new Pulse();
+  private final Pulse pulse = new Pulse(Scheduler.SYSTEM);
   private final AtomicInteger calls = new AtomicInteger();
 
   @Test

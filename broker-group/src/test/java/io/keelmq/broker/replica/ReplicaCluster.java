@@ -27,6 +27,7 @@ import io.keelmq.broker.state.model.TopicType;
 import io.keelmq.broker.state.store.RocksTables;
 import io.keelmq.common.HostPort;
 import io.keelmq.server.Metrics;
+import io.keelmq.server.Scheduler;
 import io.keelmq.testing.FreePorts;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -34,7 +35,6 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
@@ -276,8 +276,7 @@ public final class ReplicaCluster implements AutoCloseable {
                 plan.brokerGroup(),
                 dataFolder(node),
                 HostPort.parse(member.raftAddress()),
-                InstantSource.system(),
-                System::nanoTime,
+                Scheduler.SYSTEM,
                 cause -> fatal.putIfAbsent(node, cause))
             .withElectionTimeout(electionTimeout);
     return settings.getOrDefault(node, UnaryOperator.identity()).apply(options);

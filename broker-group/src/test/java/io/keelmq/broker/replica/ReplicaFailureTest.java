@@ -19,6 +19,7 @@ import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.Reply;
 import io.keelmq.broker.state.model.StateRecords;
 import io.keelmq.broker.state.model.TopicType;
+import io.keelmq.server.SystemScheduler;
 import java.nio.ByteBuffer;
 import java.nio.channels.ClosedByInterruptException;
 import java.nio.file.Path;
@@ -134,13 +135,17 @@ class ReplicaFailureTest {
   @Test
   void passesOverWhoDoesNotStandWhenAForceStalls() throws Exception {
     var disk = new FailingDisk();
-    // With this clock, no other force of n1 stalls, and the report of n2 does not expire.
+    // With this slow clock, no other force of n1 stalls, and the report of n2 does not expire.
     var nanos = new AtomicLong();
     try (var cluster = new ReplicaCluster(folder, 3)) {
       var limits = new StorageLimits(Duration.ofSeconds(1), 1, 0, Duration.ZERO);
       var probation = new StorageLimits(Duration.ofMinutes(1), 1, 0, Duration.ofHours(1));
       cluster.set(
-          "n1", options -> withClock(options, nanos::get).withDisk(disk).withStorage(limits));
+          "n1",
+          options ->
+              withClock(options, () -> nanos.get() + System.nanoTime() / 100)
+                  .withDisk(disk)
+                  .withStorage(limits));
       cluster.set("n2", options -> options.withStorage(probation));
       cluster.begin();
       cluster.createTopic();
@@ -208,10 +213,9 @@ class ReplicaFailureTest {
             options.brokerGroup(),
             options.dataFolder(),
             options.raftListen(),
-            options.wall(),
-            nanos,
+            new SystemScheduler(options.wall(), nanos),
             options.onFatal())
-        .withElectionTimeout(options.electionTimeout());
+        .withTiming(options.timing());
   }
 
   private static boolean leads(RaftReplica replica) {

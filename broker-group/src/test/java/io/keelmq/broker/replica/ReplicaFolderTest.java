@@ -162,8 +162,7 @@ class ReplicaFolderTest {
             group,
             options.dataFolder(),
             options.raftListen(),
-            options.wall(),
-            options.nanos(),
+            options.scheduler(),
             options.onFatal())
         .withRaftAdvertised(options.raftAdvertised());
   }

@@ -17,11 +17,11 @@ import io.keelmq.common.BackupRestorer;
 import io.keelmq.common.BackupRestorer.Layout;
 import io.keelmq.common.BackupRestorer.Member;
 import io.keelmq.common.DamagedBackupException;
+import io.keelmq.server.Scheduler;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -316,8 +316,7 @@ class RestoredFoldersTest {
             oldGroup,
             options.dataFolder(),
             options.raftListen(),
-            InstantSource.system(),
-            System::nanoTime,
+            Scheduler.SYSTEM,
             options.onFatal())
         .withElectionTimeout(ReplicaCluster.ELECTION_TIMEOUT);
   }

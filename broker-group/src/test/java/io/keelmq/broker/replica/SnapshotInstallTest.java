@@ -16,8 +16,8 @@ import io.keelmq.broker.replica.datadir.ReplicaIdentity;
 import io.keelmq.broker.state.model.Effect;
 import io.keelmq.common.HostPort;
 import io.keelmq.raftlog.PoisonedLogException;
+import io.keelmq.server.Scheduler;
 import java.nio.file.Path;
-import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -214,8 +214,7 @@ class SnapshotInstallTest {
                       plan.brokerGroup(),
                       folder.resolve("n4"),
                       HostPort.parse(self.raftAddress()),
-                      InstantSource.system(),
-                      System::nanoTime,
+                      Scheduler.SYSTEM,
                       cause -> cluster.group.fatal.putIfAbsent("n4", cause))
                   .withElectionTimeout(ReplicaCluster.ELECTION_TIMEOUT));
       RaftReplica learner = RaftReplica.open(options);

@@ -16,6 +16,7 @@ import io.keelmq.local.PortPlan;
 import io.keelmq.local.Seed;
 import io.keelmq.local.Waiting;
 import io.keelmq.raftlog.SegmentedLogOptions;
+import io.keelmq.server.SystemScheduler;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
@@ -73,8 +74,7 @@ final class GoldenReplica implements AutoCloseable {
                 "g0",
                 folder,
                 new HostPort("127.0.0.1", port),
-                wall,
-                System::nanoTime,
+                new SystemScheduler(wall),
                 cause -> fatal.compareAndSet(null, cause))
             .withRaftAdvertised(ADVERTISED)
             .withLog(SEGMENT_BYTES, SegmentedLogOptions.Sync.FSYNC);

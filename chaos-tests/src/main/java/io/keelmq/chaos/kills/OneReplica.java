@@ -16,12 +16,12 @@ import io.keelmq.broker.state.model.TopicType;
 import io.keelmq.common.HostPort;
 import io.keelmq.local.Waiting;
 import io.keelmq.raftlog.SegmentedLogOptions;
+import io.keelmq.server.Scheduler;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -64,8 +64,7 @@ final class OneReplica implements AutoCloseable {
             "group-" + port,
             folder,
             new HostPort("127.0.0.1", port),
-            InstantSource.system(),
-            System::nanoTime,
+            Scheduler.SYSTEM,
             cause -> {})
         .withElectionTimeout(Duration.ofMillis(300))
         .withLog(SegmentedLogOptions.LEAST_SEGMENT_BYTES, SegmentedLogOptions.Sync.FSYNC)

@@ -2,7 +2,7 @@ package io.keelmq.access;
 
 import io.keelmq.common.Json;
 import io.keelmq.server.Metrics;
-import io.keelmq.server.Pools;
+import io.keelmq.server.Scheduler;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.InetAddress;
@@ -46,7 +46,7 @@ public final class AuditLog implements AutoCloseable {
   private final Optional<Path> file;
   private final long fileBytes;
   private final InstantSource wall;
-  private final ExecutorService writer = Pools.bounded("audit", 1, MAX_QUEUED);
+  private final ExecutorService writer;
   private final LongAdder refusals = new LongAdder();
   private final LongAdder lost = new LongAdder();
 
@@ -61,10 +61,11 @@ public final class AuditLog implements AutoCloseable {
   /**
    * @param file empty: only counts
    */
-  public AuditLog(Optional<Path> file, long fileBytes, InstantSource wall) {
+  public AuditLog(Optional<Path> file, long fileBytes, Scheduler scheduler) {
     this.file = file;
     this.fileBytes = fileBytes;
-    this.wall = wall;
+    this.wall = scheduler.wall();
+    this.writer = scheduler.pool("audit", 1, MAX_QUEUED);
   }
 
   /**

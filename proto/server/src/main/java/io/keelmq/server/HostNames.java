@@ -24,7 +24,8 @@ import java.util.stream.Stream;
  */
 public final class HostNames {
 
-  private static final Executor LOOKUPS = Pools.bounded("keelmq-dns", 4, 1_024);
+  private static final int LOOKUP_THREADS = 4;
+  private static final int LOOKUPS_WAITING = 1_024;
 
   private static final Pattern IPV4 =
       Pattern.compile("((25[0-5]|2[0-4][0-9]|[01]?[0-9]?[0-9])(\\.(?!$)|$)){4}");
@@ -35,8 +36,8 @@ public final class HostNames {
   private final Set<String> pending = ConcurrentHashMap.newKeySet();
   private final Set<HostPort> kept = ConcurrentHashMap.newKeySet();
 
-  public HostNames() {
-    this(HostNames::lookUp, LOOKUPS);
+  public HostNames(Scheduler scheduler) {
+    this(HostNames::lookUp, scheduler.pool("keelmq-dns", LOOKUP_THREADS, LOOKUPS_WAITING));
   }
 
   /**

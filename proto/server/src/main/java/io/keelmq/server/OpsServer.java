@@ -18,7 +18,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.ExecutorService;
 import java.util.function.Supplier;
 import javax.net.ssl.SSLContext;
 import org.slf4j.Logger;
@@ -76,7 +76,7 @@ public final class OpsServer implements AutoCloseable {
   private volatile PageCheck check = (path, authorization, from) -> true;
   private Optional<SSLContext> tls = Optional.empty();
   private HttpServer server;
-  private ThreadPoolExecutor pool;
+  private ExecutorService pool;
 
   /** The suppliers are called for each request, on a pool thread; they should not block. */
   public OpsServer(
@@ -90,7 +90,7 @@ public final class OpsServer implements AutoCloseable {
   /**
    * @throws IOException if the port cannot be opened; the message says what to do
    */
-  public synchronized void start() throws IOException {
+  public synchronized void start(Scheduler scheduler) throws IOException {
     limitConnections();
     try {
       var address = new InetSocketAddress(InetAddress.getByName(listen.host()), listen.port());
@@ -108,7 +108,7 @@ public final class OpsServer implements AutoCloseable {
           e);
     }
     // One request per connection at a time: the queue cannot overflow.
-    pool = Pools.bounded("ops", THREADS, MAX_CONNECTIONS);
+    pool = scheduler.pool("ops", THREADS, MAX_CONNECTIONS);
     server.setExecutor(pool);
     server.createContext("/", this::answer);
     server.start();

@@ -40,7 +40,7 @@ public interface Scheduler {
   /** Creates a thread for one long task that blocks. The caller starts it. */
   Thread thread(String name, Runnable task);
 
-  /** Blocks the calling thread. It may return early, and does so after an interrupt. */
+  /** Blocks the calling thread. An interrupt ends the sleep, and stays set. */
   void sleep(Duration time);
 
   /**

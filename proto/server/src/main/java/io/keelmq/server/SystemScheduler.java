@@ -68,7 +68,10 @@ public record SystemScheduler(InstantSource wall, LongSupplier nanos) implements
 
   @Override
   public void sleep(Duration time) {
-    LockSupport.parkNanos(time.toNanos());
+    long endNanos = System.nanoTime() + time.toNanos();
+    while (endNanos - System.nanoTime() > 0 && !Thread.currentThread().isInterrupted()) {
+      LockSupport.parkNanos(endNanos - System.nanoTime());
+    }
   }
 
   @Override

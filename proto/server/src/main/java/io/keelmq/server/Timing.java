@@ -1,6 +1,8 @@
 package io.keelmq.server;
 
+import io.grpc.Deadline;
 import java.time.Duration;
+import java.util.concurrent.TimeUnit;
 
 /**
  * The times of a server that a test with real threads may change. It shortens intervals, so that it
@@ -33,6 +35,11 @@ public record Timing(
   /** The time limit of a call to another server, given its limit in production. */
   public Duration callLimit(Duration usual) {
     return usual.compareTo(leastCallLimit) < 0 ? leastCallLimit : usual;
+  }
+
+  /** The deadline of such a call that begins now. */
+  public Deadline callDeadline(Duration usual, Scheduler scheduler) {
+    return Deadline.after(callLimit(usual).toNanos(), TimeUnit.NANOSECONDS, scheduler.ticker());
   }
 
   public Timing withRound(Duration interval) {

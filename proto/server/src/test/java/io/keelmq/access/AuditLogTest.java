@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.keelmq.server.SystemScheduler;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.nio.file.Files;
@@ -64,7 +65,9 @@ class AuditLogTest {
 
   private AuditLog open(long fileBytes) {
     return new AuditLog(
-        Optional.of(folder.resolve("audit.log")), fileBytes, () -> Instant.ofEpochMilli(millis));
+        Optional.of(folder.resolve("audit.log")),
+        fileBytes,
+        new SystemScheduler(() -> Instant.ofEpochMilli(millis)));
   }
 
   private List<String> lines() throws IOException {

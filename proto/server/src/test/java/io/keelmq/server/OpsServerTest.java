@@ -41,7 +41,7 @@ class OpsServerTest {
   @BeforeEach
   void start() throws IOException {
     server = new OpsServer(ANY_PORT, metrics, () -> health, () -> readiness);
-    server.start();
+    server.start(Scheduler.SYSTEM);
   }
 
   @AfterEach
@@ -184,7 +184,7 @@ class OpsServerTest {
               new Metrics(),
               () -> OpsServer.Health.SOUND,
               () -> ready)) {
-        alone.start();
+        alone.start(Scheduler.SYSTEM);
         System.out.println(alone.port());
         System.in.transferTo(OutputStream.nullOutputStream());
       }
@@ -197,7 +197,8 @@ class OpsServerTest {
         new OpsServer(
             new HostPort("127.0.0.1", server.port()), metrics, () -> health, () -> readiness);
 
-    String message = assertThrows(IOException.class, second::start).getMessage();
+    String message =
+        assertThrows(IOException.class, () -> second.start(Scheduler.SYSTEM)).getMessage();
 
     assertTrue(message.contains("127.0.0.1:" + server.port()), message);
     assertTrue(message.contains("ops.listen"), message);

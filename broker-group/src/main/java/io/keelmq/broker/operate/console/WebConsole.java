@@ -12,7 +12,7 @@ import io.keelmq.edge.guard.Account;
 import io.keelmq.edge.guard.EdgeSecurity;
 import io.keelmq.edge.guard.Users;
 import io.keelmq.server.OpsServer;
-import io.keelmq.server.Pools;
+import io.keelmq.server.Scheduler;
 import io.keelmq.v1.AccessRule.Action;
 import io.keelmq.v1.Code;
 import java.io.IOException;
@@ -27,7 +27,6 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.function.Function;
-import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -64,23 +63,23 @@ public final class WebConsole implements HttpHandler, AutoCloseable {
   private final Logins logins;
   private final ClusterHealth health;
   private final BulkJobs jobs;
-  private final ExecutorService threads = Pools.bounded("console", THREADS, MAX_QUEUED);
-  private final ExecutorService jobThreads =
-      Pools.bounded("console-jobs", BulkJobs.MAX_RUNNING, BulkJobs.MAX_RUNNING);
+  private final ExecutorService threads;
+  private final ExecutorService jobThreads;
 
   public WebConsole(
       String node,
       String advertisedHost,
       EdgeSecurity security,
       Clients clients,
-      InstantSource wall,
-      LongSupplier nanos) {
+      Scheduler scheduler) {
     this.node = node;
     this.advertisedHost = advertisedHost;
     this.users = security.accounts().file();
     this.clients = clients;
-    this.wall = wall;
-    this.logins = new Logins(security.accounts(), security.audit(), nanos);
+    this.wall = scheduler.wall();
+    this.threads = scheduler.pool("console", THREADS, MAX_QUEUED);
+    this.jobThreads = scheduler.pool("console-jobs", BulkJobs.MAX_RUNNING, BulkJobs.MAX_RUNNING);
+    this.logins = new Logins(security.accounts(), security.audit(), scheduler::nanoTime);
     this.health = new ClusterHealth(clients::ofBroker, wall);
     this.jobs = new BulkJobs(security.audit(), jobThreads);
   }

@@ -7,12 +7,12 @@ import io.keelmq.broker.state.machine.StateView;
 import io.keelmq.broker.state.model.Effect;
 import io.keelmq.common.Activities;
 import io.keelmq.server.Metrics;
-import io.keelmq.server.Pools;
-import io.keelmq.server.Ticks;
+import io.keelmq.server.Scheduler;
 import io.keelmq.v1.Activity;
 import io.prometheus.metrics.model.snapshots.Labels;
 import io.prometheus.metrics.model.snapshots.MetricSnapshot;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -20,9 +20,8 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ExecutorService;
-import java.util.concurrent.ScheduledThreadPoolExecutor;
-import java.util.concurrent.ThreadPoolExecutor;
-import java.util.concurrent.TimeUnit;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.ScheduledExecutorService;
 import java.util.function.Function;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -30,8 +29,8 @@ import org.slf4j.LoggerFactory;
 /** The inspection of all broker groups of a process, with its threads and metrics. Thread-safe. */
 public final class Inspections implements Function<GrpcServers.Shared, GrpcServers.Protocol> {
   private static final Logger LOG = LoggerFactory.getLogger(Inspections.class);
-  private static final long TICK_MILLIS = 1_000;
-  private static final long SWEEP_MILLIS = 60_000;
+  private static final Duration TICK = Duration.ofSeconds(1);
+  private static final Duration SWEEP = Duration.ofMinutes(1);
   private static final int QUERY_THREADS = 2;
 
   /** A client asks all groups of a broker at once. */
@@ -41,16 +40,14 @@ public final class Inspections implements Function<GrpcServers.Shared, GrpcServe
   private final GrpcServers servers;
   private final Function<String, Path> folders;
   private final InstantSource wall;
+  private final Scheduler scheduler;
   private final List<ReplicaInspection> groups = new CopyOnWriteArrayList<>();
-  private final ScheduledThreadPoolExecutor periodic =
-      new ScheduledThreadPoolExecutor(1, Pools.named("inspect-timer"));
+  private final ScheduledExecutorService periodic;
 
   /** Each group is in its queue once for each buffer that fills. */
-  private final ThreadPoolExecutor recorder =
-      Pools.bounded("inspect-history", 1, MAX_QUEUED_QUERIES);
+  private final ExecutorService recorder;
 
-  private final ThreadPoolExecutor queries =
-      Pools.bounded("inspect", QUERY_THREADS, MAX_QUEUED_QUERIES);
+  private final ExecutorService queries;
 
   // Owned by the periodic thread.
   private long indexCreditNanos;
@@ -68,14 +65,17 @@ public final class Inspections implements Function<GrpcServers.Shared, GrpcServe
     this.servers = servers;
     this.folders = folders;
     this.wall = wall;
-    recorder.setRejectedExecutionHandler(new ThreadPoolExecutor.DiscardPolicy());
+    this.scheduler = servers.port().scheduler();
+    this.periodic = scheduler.timer("inspect-timer");
+    this.recorder = scheduler.pool("inspect-history", 1, MAX_QUEUED_QUERIES);
+    this.queries = scheduler.pool("inspect", QUERY_THREADS, MAX_QUEUED_QUERIES);
     servers.port().traffic().limitTo(options.maxSeries());
   }
 
   public void start(Metrics metrics, String node) {
     metrics.together("topics", TopicMetrics.examples(labels("", node)), () -> scrape(node));
-    Ticks.repeat(periodic, TICK_MILLIS, this::tick);
-    Ticks.repeat(periodic, SWEEP_MILLIS, this::sweep);
+    scheduler.repeat(periodic, TICK, this::tick);
+    scheduler.repeat(periodic, SWEEP, this::sweep);
   }
 
   @Override
@@ -92,7 +92,11 @@ public final class Inspections implements Function<GrpcServers.Shared, GrpcServe
       @Override
       public void applied(List<Effect> effects) {
         if (group.applied(effects)) {
-          recorder.execute(() -> attempt(group, group::record));
+          try {
+            recorder.execute(() -> attempt(group, group::record));
+          } catch (RejectedExecutionException e) {
+            LOG.debug("the history waits for the next tick", e);
+          }
         }
       }
 
@@ -106,7 +110,7 @@ public final class Inspections implements Function<GrpcServers.Shared, GrpcServe
   }
 
   private void tick() {
-    long allowed = TimeUnit.MILLISECONDS.toNanos(TICK_MILLIS) * options.indexPercent() / 100;
+    long allowed = TICK.toNanos() * options.indexPercent() / 100;
     indexCreditNanos = Math.min(allowed, indexCreditNanos + allowed);
     var inTurn = new ArrayList<>(groups);
     Collections.rotate(inTurn, ticks++);
@@ -180,7 +184,6 @@ public final class Inspections implements Function<GrpcServers.Shared, GrpcServe
 
   /** Interrupts no thread, because that would close the log file that it reads. */
   public void close() {
-    periodic.setExecuteExistingDelayedTasksAfterShutdownPolicy(false);
     List.of(periodic, recorder, queries).forEach(ExecutorService::shutdown);
   }
 }

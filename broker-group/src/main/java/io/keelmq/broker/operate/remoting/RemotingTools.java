@@ -10,7 +10,6 @@ import io.keelmq.remoting.RemotingException;
 import io.keelmq.remoting.Request;
 import io.keelmq.remoting.RequestCode;
 import io.keelmq.remoting.ResponseCode;
-import io.keelmq.server.Pools;
 import java.nio.file.Path;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
@@ -25,7 +24,7 @@ public final class RemotingTools implements AutoCloseable {
   /** The dashboard asks about up to 100 consumer groups at once. */
   private static final int MAX_QUEUED = 512;
 
-  private final ExecutorService threads = Pools.bounded("remoting-tools", THREADS, MAX_QUEUED);
+  private final ExecutorService threads;
   private final ToolCluster cluster;
   private final BrokerFigures figures;
 
@@ -39,6 +38,7 @@ public final class RemotingTools implements AutoCloseable {
       Supplier<KeelClient> client,
       String version,
       Path dataFolder) {
+    this.threads = context.port().scheduler().pool("remoting-tools", THREADS, MAX_QUEUED);
     this.cluster = new ToolCluster(context, members, client);
     this.figures = new BrokerFigures(cluster, version, dataFolder, context.wall().millis());
   }

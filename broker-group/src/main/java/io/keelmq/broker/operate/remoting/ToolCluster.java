@@ -14,7 +14,6 @@ import io.keelmq.client.RequestRejected;
 import io.keelmq.remoting.RemotingException;
 import io.keelmq.remoting.Request;
 import io.keelmq.remoting.ResponseCode;
-import io.keelmq.server.Pools;
 import io.keelmq.v1.Activity;
 import io.keelmq.v1.Code;
 import io.keelmq.v1.ConsumerGroupDescription;
@@ -40,7 +39,7 @@ final class ToolCluster implements AutoCloseable {
 
   private record Count(CompletableFuture<Activity> result, long freshUntilNanos) {}
 
-  private final ExecutorService counting = Pools.bounded("remoting-tools-count", 1, 1);
+  private final ExecutorService counting;
 
   private final RemotingContext context;
   private final ClientDirectory members;
@@ -51,6 +50,7 @@ final class ToolCluster implements AutoCloseable {
     this.context = context;
     this.members = members;
     this.client = client;
+    this.counting = context.port().scheduler().pool("remoting-tools-count", 1, 1);
   }
 
   /** The error for a request that we understand and do not carry out. */
@@ -135,12 +135,12 @@ final class ToolCluster implements AutoCloseable {
   Optional<Activity> activityIfQuick() {
     Count count = count();
     long leftNanos = Math.max(0, count.freshUntilNanos() - context.port().now());
+    CompletableFuture<Optional<Activity>> result =
+        count.result().thenApply(Optional::of).exceptionally(failure -> Optional.empty());
     return await(
-        count
-            .result()
-            .thenApply(Optional::of)
-            .exceptionally(failure -> Optional.empty())
-            .completeOnTimeout(Optional.empty(), leftNanos, TimeUnit.NANOSECONDS));
+        context
+            .port()
+            .completeAfter(result, Optional.empty(), TimeUnit.NANOSECONDS.toMillis(leftNanos)));
   }
 
   List<Member> consumers(String group) {

@@ -19,7 +19,7 @@ import io.keelmq.client.KeelException;
 import io.keelmq.rocketmq.v2.AdminGrpc;
 import io.keelmq.rocketmq.v2.Code;
 import io.keelmq.rocketmq.v2.Status;
-import io.keelmq.server.Pools;
+import io.keelmq.server.Scheduler;
 import java.io.InputStream;
 import java.time.InstantSource;
 import java.util.List;
@@ -40,11 +40,10 @@ public final class AdminApi implements AutoCloseable {
   private static final int THREADS = 4;
   private static final int MAX_QUEUED = 64;
 
-  private final ExecutorService threads = Pools.bounded("rocketmq-admin", THREADS, MAX_QUEUED);
+  private final ExecutorService threads;
 
   /** Threads of the other pool wait for these calls, here or on another broker. */
-  private final ExecutorService forwarded =
-      Pools.bounded("rocketmq-admin-forwarded", THREADS, MAX_QUEUED);
+  private final ExecutorService forwarded;
 
   private final RocketmqProtocols protocols;
   private final Supplier<KeelClient> client;
@@ -55,11 +54,13 @@ public final class AdminApi implements AutoCloseable {
       RocketmqProtocols protocols,
       Supplier<KeelClient> client,
       RocketmqOptions options,
-      InstantSource wall) {
+      Scheduler scheduler) {
     this.protocols = protocols;
     this.client = client;
     this.options = options;
-    this.wall = wall;
+    this.wall = scheduler.wall();
+    this.threads = scheduler.pool("rocketmq-admin", THREADS, MAX_QUEUED);
+    this.forwarded = scheduler.pool("rocketmq-admin-forwarded", THREADS, MAX_QUEUED);
   }
 
   /** The same for every broker group on the port. */

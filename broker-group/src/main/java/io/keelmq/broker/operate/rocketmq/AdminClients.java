@@ -139,7 +139,11 @@ record AdminClients(AdminCluster cluster, AdminMessages messages, RocketmqProtoc
         R answer =
             call.apply(
                 AdminGrpc.newBlockingStub(broker)
-                    .withDeadlineAfter(2 * TelemetrySession.REPLY_SECONDS, TimeUnit.SECONDS));
+                    .withDeadline(
+                        cluster
+                            .context()
+                            .port()
+                            .deadline(2 * TelemetrySession.REPLY_SECONDS, TimeUnit.SECONDS)));
         if (status.apply(answer).getCode() != Code.NOT_FOUND) {
           return answer;
         }

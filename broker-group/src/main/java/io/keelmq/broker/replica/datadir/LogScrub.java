@@ -1,18 +1,16 @@
 package io.keelmq.broker.replica.datadir;
 
 import io.keelmq.broker.state.store.RocksTables;
-import io.keelmq.common.Daemons;
 import io.keelmq.raftlog.Scrub;
 import io.keelmq.raftlog.SegmentedLog;
 import io.keelmq.raftlog.disk.DiskException;
+import io.keelmq.server.Scheduler;
 import java.time.Duration;
 import java.util.Optional;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
-import java.util.function.LongSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -36,7 +34,7 @@ public final class LogScrub {
   private final RocksTables rows;
   private final BooleanSupplier hasOthers;
   private final Consumer<Throwable> onDamage;
-  private final LongSupplier nanos;
+  private final Scheduler scheduler;
   private final Thread thread;
   private volatile boolean stopped;
   private final LongAdder bytes = new LongAdder();
@@ -58,14 +56,14 @@ public final class LogScrub {
       String node,
       BooleanSupplier hasOthers,
       Consumer<Throwable> onDamage,
-      LongSupplier nanos) {
+      Scheduler scheduler) {
     this.policy = policy;
     this.scrub = log.scrub(this::found);
     this.rows = rows;
     this.hasOthers = hasOthers;
     this.onDamage = onDamage;
-    this.nanos = nanos;
-    this.thread = Daemons.thread(this::run, "scrub-" + node);
+    this.scheduler = scheduler;
+    this.thread = scheduler.thread("scrub-" + node, this::run);
   }
 
   public void start() {
@@ -100,7 +98,7 @@ public final class LogScrub {
       while (!stopped && !Thread.currentThread().isInterrupted()) {
         tryPass();
         // A minimum pause, because reading an empty log takes no time.
-        TimeUnit.NANOSECONDS.sleep(Math.max(policy.pause().toNanos(), MOMENT.toNanos()));
+        sleep(Math.max(policy.pause().toNanos(), MOMENT.toNanos()));
       }
     } catch (InterruptedException e) {
       LOG.debug("the scrub ends");
@@ -126,7 +124,7 @@ public final class LogScrub {
   }
 
   private void pass() throws InterruptedException {
-    dueNanos = nanos.getAsLong();
+    dueNanos = scheduler.nanoTime();
     Optional<Long> from = Optional.of(0L);
     while (from.isPresent()) {
       from = next(from.get());
@@ -149,11 +147,18 @@ public final class LogScrub {
 
   private void read(long count) throws InterruptedException {
     bytes.add(count);
-    long now = nanos.getAsLong();
+    long now = scheduler.nanoTime();
     // In floating point: a high rate and a long pass must not overflow.
     double seconds = (double) count / policy.bytesPerSecond() * RUNNING.get();
     dueNanos = Math.max(now, dueNanos) + (long) (seconds * 1e9);
-    TimeUnit.NANOSECONDS.sleep(dueNanos - now);
+    sleep(dueNanos - now);
+  }
+
+  private void sleep(long nanos) throws InterruptedException {
+    scheduler.sleep(Duration.ofNanos(nanos));
+    if (Thread.interrupted()) {
+      throw new InterruptedException();
+    }
   }
 
   private void found(RuntimeException damage) {

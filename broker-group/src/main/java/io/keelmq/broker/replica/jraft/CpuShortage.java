@@ -25,11 +25,7 @@ public final class CpuShortage {
   private long steadySinceNanos;
   private long lastNanos;
 
-  public CpuShortage() {
-    this(System::nanoTime, CpuLoad::latest);
-  }
-
-  CpuShortage(LongSupplier nanoClock, DoubleSupplier load) {
+  public CpuShortage(LongSupplier nanoClock, DoubleSupplier load) {
     this.nanoClock = nanoClock;
     this.load = load;
     this.lastNanos = nanoClock.getAsLong();

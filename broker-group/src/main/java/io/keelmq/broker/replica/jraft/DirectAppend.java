@@ -43,14 +43,15 @@ public final class DirectAppend {
   }
 
   /** Call this when the node is initialized. */
-  public static DirectAppend install(Node node, RaftTransport.OfNode transport) {
+  public static DirectAppend install(
+      Node node, RaftTransport.OfNode transport, CpuShortage cpuShortage) {
     LogManager log = JRaftInternals.log(node);
     ReplicatorGroup group = JRaftInternals.replicators(node);
     var sends =
         new FollowerSends(
             new ReplicatorsOfNode((NodeImpl) node, log, group),
             transport.speeds,
-            new CpuShortage()::check);
+            cpuShortage::check);
     var append = new DirectAppend(node, sends);
     log.addLastLogIndexListener(append::logGrew);
     JRaftInternals.replicatorOptions(group).setLogManager(waitingIn(sends, log));

@@ -1,6 +1,7 @@
 package io.keelmq.broker.replica.jraft;
 
 import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
 
 /**
  * What a replica has heard from leaders since its start: when it last heard one, and how far it has
@@ -8,16 +9,22 @@ import java.util.concurrent.TimeUnit;
  */
 public final class LeaderContact {
 
-  private volatile long heardNanos = System.nanoTime();
+  private final LongSupplier nanos;
+  private volatile long heardNanos;
 
   /** The first commit index that a leader has named; 0 before that. */
   private volatile long targetIndex;
+
+  LeaderContact(LongSupplier nanos) {
+    this.nanos = nanos;
+    this.heardNanos = nanos.getAsLong();
+  }
 
   /**
    * @param committedIndex of the leader; 0 until a restarted group has committed again
    */
   void heard(long committedIndex) {
-    heardNanos = System.nanoTime();
+    heardNanos = nanos.getAsLong();
     if (targetIndex == 0) {
       targetIndex = committedIndex;
     }
@@ -27,14 +34,14 @@ public final class LeaderContact {
    * This replica leads. If it steps down, it has heard no majority for about an election timeout.
    */
   public void leads(long electionTimeoutMillis) {
-    long earliest = System.nanoTime() - TimeUnit.MILLISECONDS.toNanos(electionTimeoutMillis);
+    long earliest = nanos.getAsLong() - TimeUnit.MILLISECONDS.toNanos(electionTimeoutMillis);
     if (earliest - heardNanos > 0) {
       heardNanos = earliest;
     }
   }
 
   public long silentMillis() {
-    return TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - heardNanos);
+    return TimeUnit.NANOSECONDS.toMillis(nanos.getAsLong() - heardNanos);
   }
 
   /** Whether a follower has applied everything that was committed when it first heard a leader. */

@@ -2,11 +2,9 @@ package io.keelmq.broker.replica.jraft;
 
 import com.alipay.sofa.jraft.entity.PeerId;
 import io.keelmq.broker.replica.membership.LeadershipView;
-import io.keelmq.common.Daemons;
+import io.keelmq.server.Scheduler;
 import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
-import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -33,7 +31,7 @@ public final class LeaderPoller {
 
   private final LeadershipView view;
   private final Supplier<PeerId> leaderOfRaft;
-  private final LongSupplier nanos;
+  private final Scheduler scheduler;
   private final ExecutorService thread;
 
   private PeerId seen = PeerId.emptyPeer();
@@ -49,12 +47,12 @@ public final class LeaderPoller {
    * @param leaderOfRaft returns null while no leader is known
    */
   public LeaderPoller(
-      String node, LeadershipView view, Supplier<PeerId> leaderOfRaft, LongSupplier nanos) {
+      String node, LeadershipView view, Supplier<PeerId> leaderOfRaft, Scheduler scheduler) {
     this.view = view;
     this.leaderOfRaft = leaderOfRaft;
-    this.nanos = nanos;
-    this.polledAtNanos = nanos.getAsLong();
-    this.thread = Executors.newSingleThreadExecutor(Daemons.named("leader-poll-" + node));
+    this.scheduler = scheduler;
+    this.polledAtNanos = scheduler.nanoTime();
+    this.thread = scheduler.pool("leader-poll-" + node, 1, 1);
   }
 
   /**
@@ -65,7 +63,7 @@ public final class LeaderPoller {
    */
   public void check(boolean busy) {
     long pause = busy || differs ? POLL_NANOS : IDLE_POLL_NANOS;
-    if (!polling && nanos.getAsLong() - polledAtNanos >= pause) {
+    if (!polling && scheduler.nanoTime() - polledAtNanos >= pause) {
       polling = true;
       thread.execute(this::guarded);
     }
@@ -73,7 +71,7 @@ public final class LeaderPoller {
 
   private void guarded() {
     try {
-      polledAtNanos = nanos.getAsLong();
+      polledAtNanos = scheduler.nanoTime();
       poll();
     } catch (RuntimeException e) {
       // The root of a thread: the next poll may succeed, and the apply thread reports in any case.
@@ -87,7 +85,7 @@ public final class LeaderPoller {
     // Read before Raft is asked: a later report of the apply thread is newer than the answer.
     long version = view.version();
     PeerId found = leaderOfRaft.get();
-    long now = nanos.getAsLong();
+    long now = scheduler.nanoTime();
     if (found == null || !found.equals(seen)) {
       seen = found == null ? PeerId.emptyPeer() : found.copy();
       seenAtNanos = now;

@@ -14,6 +14,7 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.LongSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -43,29 +44,34 @@ final class PeerConnection {
 
   private final RpcClient bolt;
   private final String address;
+  private final LongSupplier nanos;
   private final AtomicBoolean pinging = new AtomicBoolean();
 
   /** The first attempt, or the last one that succeeded. */
   private volatile CompletableFuture<Connection> current = new CompletableFuture<>();
 
-  private volatile long answeredNanos = System.nanoTime();
-  private volatile long usedNanos = System.nanoTime();
+  private volatile long answeredNanos;
+  private volatile long usedNanos;
   private volatile boolean unreachable;
   private boolean connecting;
-  private long retryNanos = System.nanoTime();
+  private long retryNanos;
   private boolean closed;
 
   /**
    * @param address host:port; the name is resolved for each attempt
    */
-  PeerConnection(RpcClient bolt, String address) {
+  PeerConnection(RpcClient bolt, String address, LongSupplier nanos) {
     this.bolt = bolt;
     this.address = address;
+    this.nanos = nanos;
+    this.retryNanos = nanos.getAsLong();
+    this.answeredNanos = retryNanos;
+    this.usedNanos = retryNanos;
   }
 
   /** Whether a request can be sent. Starts an attempt if there is no connection. */
   boolean check() {
-    usedNanos = System.nanoTime();
+    usedNanos = nanos.getAsLong();
     CompletableFuture<Connection> now = current;
     if (now.isDone() && !now.isCompletedExceptionally() && now.join().isFine()) {
       return now.join().getChannel().isWritable();
@@ -80,11 +86,11 @@ final class PeerConnection {
   }
 
   long unusedNanos() {
-    return System.nanoTime() - usedNanos;
+    return nanos.getAsLong() - usedNanos;
   }
 
   private synchronized void connectLater() {
-    if (!closed && !connecting && System.nanoTime() - retryNanos >= 0) {
+    if (!closed && !connecting && nanos.getAsLong() - retryNanos >= 0) {
       connecting = true;
       var unused = RaftTimers.after(0, this::connect);
     }
@@ -120,7 +126,7 @@ final class PeerConnection {
 
   private synchronized void attempted() {
     connecting = false;
-    retryNanos = System.nanoTime() + RETRY_NANOS;
+    retryNanos = nanos.getAsLong() + RETRY_NANOS;
   }
 
   private static PingRequest ping() {
@@ -178,7 +184,7 @@ final class PeerConnection {
     if (!connection.isFine() || !pinging.compareAndSet(false, true)) {
       return;
     }
-    long askedNanos = System.nanoTime();
+    long askedNanos = nanos.getAsLong();
     var unused =
         RaftTimers.after(
             0,
@@ -226,7 +232,7 @@ final class PeerConnection {
 
     @Override
     public void onResponse(Object result) {
-      answeredNanos = System.nanoTime();
+      answeredNanos = nanos.getAsLong();
       done.complete(result, null);
     }
 

@@ -9,6 +9,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
 
 /**
  * The Raft connections of one node. Those to voters stay open, also between followers, so that an
@@ -21,14 +22,19 @@ public final class PeerConnections {
   final RpcClient bolt = new RpcClient();
 
   private final Map<Endpoint, PeerConnection> peers = new ConcurrentHashMap<>();
+  private final LongSupplier nanos;
   private volatile List<Voter> voters = List.of();
   private volatile boolean closed;
 
   private record Voter(Member member, PeerConnection connection) {}
 
+  PeerConnections(LongSupplier nanos) {
+    this.nanos = nanos;
+  }
+
   PeerConnection to(Endpoint peer) {
     PeerConnection connection =
-        peers.computeIfAbsent(peer, same -> new PeerConnection(bolt, peer.toString()));
+        peers.computeIfAbsent(peer, same -> new PeerConnection(bolt, peer.toString(), nanos));
     if (closed) {
       connection.close();
     }

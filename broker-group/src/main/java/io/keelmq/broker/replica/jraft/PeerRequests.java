@@ -13,14 +13,11 @@ import com.alipay.sofa.jraft.rpc.RpcRequests.RequestVoteResponse;
 import com.alipay.sofa.jraft.rpc.impl.core.AppendEntriesRequestProcessor;
 import com.alipay.sofa.jraft.rpc.impl.core.GetFileRequestProcessor;
 import io.keelmq.broker.replica.snapshot.Snapshots.Published;
-import io.keelmq.common.Daemons;
+import io.keelmq.server.Scheduler;
 import java.util.Optional;
 import java.util.concurrent.Executor;
-import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.ExecutorService;
 import java.util.concurrent.RejectedExecutionException;
-import java.util.concurrent.ThreadPoolExecutor;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -54,13 +51,14 @@ public final class PeerRequests {
 
   private final String group;
   private final LongPredicate sends;
-  private final ThreadPoolExecutor threads;
-  private final ThreadPoolExecutor appendThread;
+  private final Scheduler scheduler;
+  private final ExecutorService threads;
+  private final ExecutorService appendThread;
   private final AppendAnswers appends;
   private final RpcProcessor<GetFileRequest> pieces;
   private final PreVotes preVotes;
   private final TailDoubt doubt;
-  private final LeaderContact contact = new LeaderContact();
+  private final LeaderContact contact;
   private final Consumer<String> onDisconnected;
   private final Function<String, Optional<String>> nodes;
 
@@ -89,15 +87,18 @@ public final class PeerRequests {
       PreVotes preVotes,
       TailDoubt doubt,
       Consumer<String> onDisconnected,
-      Function<String, Optional<String>> nodes) {
+      Function<String, Optional<String>> nodes,
+      Scheduler scheduler) {
+    this.scheduler = scheduler;
+    this.contact = new LeaderContact(scheduler::nanoTime);
     this.nodes = nodes;
     this.preVotes = preVotes;
     this.doubt = doubt;
     this.onDisconnected = onDisconnected;
     this.group = group;
     this.sends = sends;
-    this.threads = pool("raft-requests-" + name, THREADS);
-    this.appendThread = pool("raft-appends-" + name, 1);
+    this.threads = scheduler.pool("raft-requests-" + name, THREADS, QUEUED_REQUESTS);
+    this.appendThread = scheduler.pool("raft-appends-" + name, 1, QUEUED_REQUESTS);
     // The requests that wait for this thread are in flight, and the leader limits those.
     var entries =
         new CountedRequests<>(
@@ -118,19 +119,8 @@ public final class PeerRequests {
             GetFileResponse.getDefaultInstance());
   }
 
-  private static ThreadPoolExecutor pool(String name, int threads) {
-    var number = new AtomicInteger();
-    var pool =
-        new ThreadPoolExecutor(
-            threads,
-            threads,
-            60,
-            TimeUnit.SECONDS,
-            new LinkedBlockingQueue<>(QUEUED_REQUESTS),
-            task ->
-                Daemons.thread(task, threads == 1 ? name : name + "-" + number.incrementAndGet()));
-    pool.allowCoreThreadTimeOut(true);
-    return pool;
+  Scheduler scheduler() {
+    return scheduler;
   }
 
   /** The name of the group. */

@@ -6,14 +6,12 @@ import com.alipay.sofa.jraft.util.ThreadPoolsFactory;
 import com.alipay.sofa.jraft.util.concurrent.DefaultFixedThreadsExecutorGroup;
 import com.alipay.sofa.jraft.util.concurrent.FixedThreadsExecutorGroup;
 import io.keelmq.broker.memory.MemoryBudget;
-import io.keelmq.common.Daemons;
 import io.keelmq.server.Dialer;
+import io.keelmq.server.Scheduler;
 import io.keelmq.server.tls.Certificates;
 import java.time.Duration;
 import java.util.concurrent.ExecutorService;
-import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.ThreadPoolExecutor;
-import java.util.concurrent.TimeUnit;
 
 /** JRaft's configuration, with the reasons. Stateless. */
 public final class RaftOptionsFactory {
@@ -38,9 +36,10 @@ public final class RaftOptionsFactory {
       Duration electionTimeout,
       MemoryBudget memory,
       Certificates certificates,
-      Dialer dialer) {
-    var node = new RaftTransport.OfNode(certificates, dialer);
-    node.setAppendEntriesExecutors(answerThreads(name));
+      Dialer dialer,
+      Scheduler scheduler) {
+    var node = new RaftTransport.OfNode(certificates, dialer, scheduler::nanoTime);
+    node.setAppendEntriesExecutors(answerThreads(name, scheduler));
     node.setRaftOptions(raft(new RaftMemory(memory)));
     node.setElectionTimeoutMs(Math.toIntExact(electionTimeout.toMillis()));
     // Snapshots are triggered by size, never by time: a snapshot of an idle group would truncate
@@ -89,10 +88,11 @@ public final class RaftOptionsFactory {
    * The threads that handle followers' answers, one for each follower. JRaft's own threads are the
    * same for all groups, and an answer may have to wait for a disk or a lock.
    */
-  private static FixedThreadsExecutorGroup answerThreads(String name) {
+  private static FixedThreadsExecutorGroup answerThreads(String name, Scheduler scheduler) {
     var threads = new ExecutorService[FOLLOWERS];
     for (int i = 0; i < threads.length; i++) {
-      threads[i] = pool("raft-answers-" + name + "-" + (i + 1), 1);
+      // Unbounded by design; the entries in flight limit the queue.
+      threads[i] = scheduler.pool("raft-answers-" + name + "-" + (i + 1), 1, Integer.MAX_VALUE);
     }
     return new DefaultFixedThreadsExecutorGroup(threads);
   }
@@ -105,28 +105,15 @@ public final class RaftOptionsFactory {
    *
    * @param name of the replica, for the threads
    */
-  public static void registerThreadPool(String group, String name) {
-    ThreadPoolExecutor pool = pool("raft-pool-" + name, POOL_THREADS);
+  public static void registerThreadPool(String group, String name, Scheduler scheduler) {
+    // JRaft runs on real threads only, and takes no other kind of pool.
+    var pool =
+        (ThreadPoolExecutor) scheduler.pool("raft-pool-" + name, POOL_THREADS, Integer.MAX_VALUE);
     try {
       ThreadPoolsFactory.registerThreadPool(group, pool);
     } catch (IllegalArgumentException e) {
       // Another replica of the group in this process has registered a pool; JRaft keeps the first.
       pool.shutdown();
     }
-  }
-
-  /** A pool that never rejects a task, and has no threads while it has nothing to do. */
-  private static ThreadPoolExecutor pool(String name, int threads) {
-    var pool =
-        new ThreadPoolExecutor(
-            threads,
-            threads,
-            60,
-            TimeUnit.SECONDS,
-            // Unbounded by design; the entries in flight limit its length.
-            new LinkedBlockingQueue<>(),
-            Daemons.named(name));
-    pool.allowCoreThreadTimeOut(true);
-    return pool;
   }
 }

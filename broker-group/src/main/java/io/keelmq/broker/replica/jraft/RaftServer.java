@@ -22,10 +22,12 @@ import com.alipay.sofa.jraft.rpc.impl.core.RequestVoteRequestProcessor;
 import com.alipay.sofa.jraft.rpc.impl.core.TimeoutNowRequestProcessor;
 import com.alipay.sofa.jraft.util.RpcFactoryHelper;
 import io.keelmq.common.HostPort;
+import io.keelmq.server.Scheduler;
 import io.keelmq.server.tls.Certificates;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.Socket;
+import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
@@ -33,7 +35,6 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.locks.LockSupport;
 import java.util.function.Function;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -70,8 +71,8 @@ public final class RaftServer {
   private final Connections connections = new Connections();
   private final Map<String, PeerRequests> groups = new ConcurrentHashMap<>();
 
-  private RaftServer(HostPort address, Certificates certificates) {
-    this.tls = new RaftTls(certificates);
+  private RaftServer(HostPort address, Certificates certificates, Scheduler scheduler) {
+    this.tls = new RaftTls(certificates, scheduler::nanoTime);
     this.address = address;
     // JRaft's own factory accepts only a port, and listens on every address of the machine.
     var bolt = new com.alipay.remoting.rpc.RpcServer(address.host(), address.port(), true);
@@ -267,7 +268,7 @@ public final class RaftServer {
     synchronized (OPEN) {
       RaftServer server = OPEN.get(address);
       if (server == null) {
-        server = new RaftServer(address, certificates);
+        server = new RaftServer(address, certificates, group.scheduler());
         server.listen();
         OPEN.put(address, server);
       }
@@ -311,20 +312,20 @@ public final class RaftServer {
       if (groups.isEmpty() && OPEN.remove(address, this)) {
         server.shutdown();
         connections.close();
-        awaitFreeAddress();
+        awaitFreeAddress(group.scheduler());
       }
     }
   }
 
   /** Bolt returns before it has closed the port, and the next server may need it at once. */
-  private void awaitFreeAddress() {
-    long deadline = System.nanoTime() + CLOSE_NANOS;
+  private void awaitFreeAddress(Scheduler scheduler) {
+    long deadline = scheduler.nanoTime() + CLOSE_NANOS;
     while (!isFree()) {
-      if (System.nanoTime() - deadline >= 0) {
+      if (scheduler.nanoTime() - deadline >= 0) {
         LOG.warn("raft.listen {} is still in use after its server was closed", address);
         return;
       }
-      LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(1));
+      scheduler.sleep(Duration.ofMillis(1));
     }
   }
 

@@ -20,6 +20,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import javax.net.ssl.SSLException;
 import org.slf4j.Logger;
@@ -45,10 +46,13 @@ final class RaftTls {
 
   private final Certificates certificates;
   private final Optional<SslContext> server;
-  private final AtomicLong nextWarningNanos = new AtomicLong(System.nanoTime());
+  private final AtomicLong nextWarningNanos;
+  private final LongSupplier nanos;
 
   /** For the server's side. */
-  RaftTls(Certificates certificates) {
+  RaftTls(Certificates certificates, LongSupplier nanos) {
+    this.nanos = nanos;
+    this.nextWarningNanos = new AtomicLong(nanos.getAsLong());
     this.certificates = certificates;
     this.server =
         certificates
@@ -87,7 +91,7 @@ final class RaftTls {
 
   /** Logs a refusal. A peer tries again many times a second, so most are skipped. */
   void warn(String peer, String reason) {
-    long now = System.nanoTime();
+    long now = nanos.getAsLong();
     long next = nextWarningNanos.get();
     if (now - next >= 0 && nextWarningNanos.compareAndSet(next, now + WARN_EVERY_NANOS)) {
       LOG.warn("a Raft connection was refused from={}: {}", peer, reason);

@@ -35,6 +35,7 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.LongPredicate;
+import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 
@@ -49,20 +50,24 @@ public final class RaftTransport extends BoltRaftRpcFactory {
 
   /** JRaft's options of a node. The transport knows a node only by them. */
   public static final class OfNode extends NodeOptions {
-    public final PeerConnections connections = new PeerConnections();
+    public final PeerConnections connections;
     public final FollowerSpeeds speeds = new FollowerSpeeds();
 
     /** Whether the node's log ends at an index, and no replicator is at work. */
     volatile LongPredicate isIdleAt = index -> false;
 
-    public final PreVotes preVotes = new PreVotes(System::nanoTime);
+    public final PreVotes preVotes;
+    private final LongSupplier nanos;
     private final Certificates certificates;
     private final Dialer dialer;
 
     private volatile Optional<Node> sender = Optional.empty();
     private volatile TailDoubt doubt = TailDoubt.none();
 
-    OfNode(Certificates certificates, Dialer dialer) {
+    OfNode(Certificates certificates, Dialer dialer, LongSupplier nanos) {
+      this.nanos = nanos;
+      this.connections = new PeerConnections(nanos);
+      this.preVotes = new PreVotes(nanos);
       this.certificates = certificates;
       this.dialer = dialer;
     }
@@ -167,8 +172,7 @@ public final class RaftTransport extends BoltRaftRpcFactory {
       super(node.connections.bolt);
       this.node = node;
       this.memory = (RaftMemory) node.getRaftOptions();
-      this.pace =
-          new HeartbeatPace(node.getElectionTimeoutMs(), RaftTimers::after, System::nanoTime);
+      this.pace = new HeartbeatPace(node.getElectionTimeoutMs(), RaftTimers::after, node.nanos);
     }
 
     @Override
@@ -257,7 +261,7 @@ public final class RaftTransport extends BoltRaftRpcFactory {
       private final InvokeCallback done;
       private final String peer;
       private final long lastIndex;
-      private final long sentNanos = System.nanoTime();
+      private final long sentNanos = node.nanos.getAsLong();
 
       Progress(InvokeCallback done, String peer, long lastIndex) {
         this.done = done;
@@ -270,7 +274,7 @@ public final class RaftTransport extends BoltRaftRpcFactory {
         boolean stored = result instanceof AppendEntriesResponse answer && answer.getSuccess();
         if (stored) {
           memory.followers.stored(peer, lastIndex);
-          node.speeds.measured(peer, System.nanoTime() - sentNanos);
+          node.speeds.measured(peer, node.nanos.getAsLong() - sentNanos);
         }
         if (stored && node.isIdleAt.test(lastIndex)) {
           done.complete(result, failure);

@@ -10,8 +10,8 @@ import io.keelmq.broker.state.codec.LogEntryBytes;
 import io.keelmq.broker.state.machine.StateView;
 import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.LevelRange;
-import io.keelmq.common.Daemons;
 import io.keelmq.common.Sizes;
+import io.keelmq.server.Scheduler;
 import io.keelmq.v1.log.LogCommand;
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
@@ -71,6 +71,7 @@ public final class Proposer {
   private final MemoryShare memory;
   private final Supplier<Optional<String>> diskFull;
   private final PartialBatches partial;
+  private final Scheduler scheduler;
   private final Thread thread;
 
   private final ReentrantLock lock = new ReentrantLock();
@@ -116,7 +117,8 @@ public final class Proposer {
       StateView state,
       MemoryShare memory,
       Supplier<Optional<String>> diskFull,
-      BooleanSupplier cpuShortage) {
+      BooleanSupplier cpuShortage,
+      Scheduler scheduler) {
     this.raft = raft;
     this.clock = clock;
     this.replies = replies;
@@ -124,7 +126,8 @@ public final class Proposer {
     this.memory = memory;
     this.diskFull = diskFull;
     this.partial = new PartialBatches(cpuShortage);
-    this.thread = Daemons.thread(this::run, "raft-proposer-" + name);
+    this.scheduler = scheduler;
+    this.thread = scheduler.thread("raft-proposer-" + name, this::run);
   }
 
   public void start() {
@@ -211,7 +214,7 @@ public final class Proposer {
   private long lingerNanos() {
     return queuedOthers > 0 || queuedBytes >= BATCH_BYTES
         ? 0
-        : partial.lingerNanos(queue.size(), System.nanoTime());
+        : partial.lingerNanos(queue.size(), scheduler.nanoTime());
   }
 
   /** Called when this replica may serve as leader of {@code newTerm}. */
@@ -266,7 +269,7 @@ public final class Proposer {
       }
       queuedBytes -= bytes;
       queuedCommands = queue.size();
-      partial.sent(batch.size(), System.nanoTime());
+      partial.sent(batch.size(), scheduler.nanoTime());
       sentBytes += bytes;
       return batch;
     } finally {
@@ -345,7 +348,7 @@ public final class Proposer {
         });
     lock.lock();
     try {
-      partial.ended(entry.commands().size(), queued, System.nanoTime());
+      partial.ended(entry.commands().size(), queued, scheduler.nanoTime());
       sentBytes -= entry.bytes();
       if (maySend()) {
         work.signal();

@@ -1,10 +1,10 @@
 package io.keelmq.broker.replica.replication;
 
-import io.keelmq.common.Daemons;
+import io.keelmq.server.Scheduler;
 import java.util.ArrayDeque;
-import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.Semaphore;
-import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -25,28 +25,20 @@ public final class Replies {
   private static final long CLOSE_SECONDS = 5;
 
   private final Semaphore batches = new Semaphore(MAX_BATCHES);
-  private final ThreadPoolExecutor thread;
+  private final ExecutorService thread;
 
   // Guarded by this object. While the queue is not empty, one thread is running it.
   private final ArrayDeque<Runnable> queue = new ArrayDeque<>();
   private boolean running;
 
-  public Replies(String name) {
-    this.thread =
-        new ThreadPoolExecutor(
-            1,
-            1,
-            0,
-            TimeUnit.SECONDS,
-            new LinkedBlockingQueue<>(),
-            Daemons.named("raft-replies-" + name),
-            new ThreadPoolExecutor.DiscardPolicy());
+  public Replies(String name, Scheduler scheduler) {
+    this.thread = scheduler.pool("raft-replies-" + name, 1, Integer.MAX_VALUE);
   }
 
   /** Queues an answer whose number is limited elsewhere. */
   public void dispatch(Runnable answer) {
     if (add(answer)) {
-      thread.execute(this::runAll);
+      runOnThread();
     }
   }
 
@@ -97,8 +89,12 @@ public final class Replies {
     return queue.size();
   }
 
-  private void runAll() {
-    runOrQueue(Integer.MAX_VALUE);
+  private void runOnThread() {
+    try {
+      thread.execute(() -> runOrQueue(Integer.MAX_VALUE));
+    } catch (RejectedExecutionException e) {
+      LOG.debug("answers after the stop are dropped", e);
+    }
   }
 
   /** The reply thread gets the remaining answers, also after an Error. */
@@ -108,7 +104,7 @@ public final class Replies {
       more = run(most);
     } finally {
       if (more) {
-        thread.execute(this::runAll);
+        runOnThread();
       }
     }
   }

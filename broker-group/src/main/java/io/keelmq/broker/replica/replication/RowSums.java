@@ -7,7 +7,8 @@ import io.keelmq.broker.state.store.RocksTables;
 import io.keelmq.broker.state.store.StoreException;
 import io.keelmq.broker.state.table.RowHash;
 import io.keelmq.broker.state.table.Table;
-import io.keelmq.common.Daemons;
+import io.keelmq.server.Scheduler;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -15,8 +16,6 @@ import java.util.OptionalLong;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.LongAdder;
-import java.util.concurrent.locks.LockSupport;
-import java.util.function.LongSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -60,7 +59,7 @@ public final class RowSums {
 
   private final RocksTables store;
   private final String node;
-  private final LongSupplier nanos;
+  private final Scheduler scheduler;
   private final LongAdder taken = new LongAdder();
 
   /** Oldest first; without checksums of rows that were replaced. Guarded by this. */
@@ -74,11 +73,11 @@ public final class RowSums {
   private volatile long lastNanos;
   private volatile long restedAtNanos;
 
-  public RowSums(RocksTables store, String node, LongSupplier nanos) {
+  public RowSums(RocksTables store, String node, Scheduler scheduler) {
     this.store = store;
     this.node = node;
-    this.nanos = nanos;
-    this.restedAtNanos = nanos.getAsLong();
+    this.scheduler = scheduler;
+    this.restedAtNanos = scheduler.nanoTime();
   }
 
   /** Whether the rows must be committed after this entry, to compute their checksum. */
@@ -87,7 +86,7 @@ public final class RowSums {
     return before.timeMillis() / period != now.timeMillis() / period
         && !reading
         && !stopped
-        && nanos.getAsLong() - restedAtNanos >= 0;
+        && scheduler.nanoTime() - restedAtNanos >= 0;
   }
 
   private int doublings() {
@@ -108,11 +107,11 @@ public final class RowSums {
     PinnedRows rows = store.pin();
     reading = true;
     // This happens rarely enough to start a thread each time.
-    Daemons.thread(() -> tryRead(now.index(), rows, of), "row-sum-" + node).start();
+    scheduler.thread("row-sum-" + node, () -> tryRead(now.index(), rows, of)).start();
   }
 
   private void tryRead(long index, PinnedRows rows, long of) {
-    long began = nanos.getAsLong();
+    long began = scheduler.nanoTime();
     RUNNING.incrementAndGet();
     try (rows) {
       OptionalLong sum = read(rows);
@@ -128,7 +127,7 @@ public final class RowSums {
       LOG.error("the rows after entry {} could not be hashed", index, e);
     } finally {
       RUNNING.decrementAndGet();
-      lastNanos = nanos.getAsLong() - began;
+      lastNanos = scheduler.nanoTime() - began;
       restedAtNanos = began + lastNanos + Math.min(lastNanos * (SHARE / 2), MOST_REST_NANOS);
       reading = false;
     }
@@ -144,9 +143,10 @@ public final class RowSums {
         if (stopped) {
           return OptionalLong.empty();
         }
-        long began = nanos.getAsLong();
+        long began = scheduler.nanoTime();
         from = piece.read(rows, table, from.get());
-        LockSupport.parkNanos((nanos.getAsLong() - began) * (2L * RUNNING.get() - 1));
+        scheduler.sleep(
+            Duration.ofNanos((scheduler.nanoTime() - began) * (2L * RUNNING.get() - 1)));
       }
     }
     return OptionalLong.of(hash.value());

@@ -14,13 +14,14 @@ import com.google.protobuf.Message;
 import io.keelmq.broker.replica.datadir.SnapshotSeal;
 import io.keelmq.raftlog.SegmentedLog;
 import io.keelmq.raftlog.disk.Disk;
+import io.keelmq.server.Scheduler;
+import io.keelmq.server.Timing;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
-import java.util.function.LongSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -49,7 +50,8 @@ public final class RaftSnapshotStorage extends LocalSnapshotStorage {
   private final SegmentedLog log;
   private final Disk disk;
   private final SnapshotCounters counters;
-  private final LongSupplier nanos;
+  private final Scheduler scheduler;
+  private final long retryNanos;
   private final String node;
 
   /** JRaft's numbers for the objects that answer receivers' requests. */
@@ -67,7 +69,8 @@ public final class RaftSnapshotStorage extends LocalSnapshotStorage {
       SegmentedLog log,
       Disk disk,
       SnapshotCounters counters,
-      LongSupplier nanos,
+      Scheduler scheduler,
+      Timing timing,
       String node) {
     super(folder.toString(), null, options);
     this.folder = folder;
@@ -75,8 +78,9 @@ public final class RaftSnapshotStorage extends LocalSnapshotStorage {
     this.log = log;
     this.disk = disk;
     this.counters = counters;
-    this.nanos = nanos;
+    this.scheduler = scheduler;
     this.node = node;
+    this.retryNanos = timing.rounds(SnapshotDownload.RETRY_ROUNDS).toNanos();
   }
 
   @Override
@@ -145,14 +149,14 @@ public final class RaftSnapshotStorage extends LocalSnapshotStorage {
   public SnapshotCopier startToCopyFrom(String uri, SnapshotCopierOptions options) {
     var begun =
         new SnapshotDownload(
-            this, log, new SeedFolder(folder.getParent(), counters), counters, node);
-    long sinceFailure = nanos.getAsLong() - failedNanos;
+            this, log, new SeedFolder(folder.getParent(), counters), counters, node, scheduler);
+    long sinceFailure = scheduler.nanoTime() - failedNanos;
     if (!begun.connect(uri, options)) {
       LOG.warn("cannot connect to {} for a snapshot", uri);
       return null;
     }
     download = begun;
-    begun.start(failed ? Math.max(0, SnapshotDownload.RETRY_NANOS - sinceFailure) : 0);
+    begun.start(failed ? Math.max(0, retryNanos - sinceFailure) : 0);
     return begun;
   }
 
@@ -162,7 +166,7 @@ public final class RaftSnapshotStorage extends LocalSnapshotStorage {
   }
 
   void downloadEnded(boolean ok) {
-    failedNanos = nanos.getAsLong();
+    failedNanos = scheduler.nanoTime();
     failed = !ok;
     if (!ok) {
       counters.failedDownloads.increment();
@@ -195,7 +199,7 @@ public final class RaftSnapshotStorage extends LocalSnapshotStorage {
 
   /** Whether a snapshot is being sent to another replica; a newer snapshot would cancel that. */
   public boolean isSending() {
-    return !senders.isEmpty() && nanos.getAsLong() - lastSentNanos < SERVING_NANOS;
+    return !senders.isEmpty() && scheduler.nanoTime() - lastSentNanos < SERVING_NANOS;
   }
 
   /** Whether JRaft's number of a file reader belongs to a snapshot of this replica. */
@@ -232,12 +236,14 @@ public final class RaftSnapshotStorage extends LocalSnapshotStorage {
             FileService.getInstance()
                 .addReader(
                     new SnapshotSender(
-                        Path.of(getPath()), raftOptions, () -> lastSentNanos = nanos.getAsLong()));
+                        Path.of(getPath()),
+                        raftOptions,
+                        () -> lastSentNanos = scheduler.nanoTime()));
       } catch (IOException e) {
         LOG.error("the snapshot in {} cannot be sent", getPath(), e);
         return null;
       }
-      lastSentNanos = nanos.getAsLong();
+      lastSentNanos = scheduler.nanoTime();
       senders.add(sender);
       return addressed(uri);
     }

@@ -14,9 +14,9 @@ import com.alipay.sofa.jraft.util.ByteBufferCollector;
 import io.keelmq.broker.replica.datadir.BadSnapshotException;
 import io.keelmq.broker.replica.datadir.SnapshotFile;
 import io.keelmq.broker.replica.datadir.SnapshotListing;
-import io.keelmq.common.Daemons;
 import io.keelmq.failpoint.Failpoint;
 import io.keelmq.raftlog.SegmentedLog;
+import io.keelmq.server.Scheduler;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.concurrent.CountDownLatch;
@@ -41,7 +41,7 @@ final class SnapshotDownload extends SnapshotCopier {
    * The leader retries at once after a failed attempt. This pause limits how often the same fault
    * repeats.
    */
-  static final long RETRY_NANOS = TimeUnit.SECONDS.toNanos(2);
+  static final int RETRY_ROUNDS = 2;
 
   private final RaftSnapshotStorage storage;
   private final SegmentedLog log;
@@ -66,12 +66,13 @@ final class SnapshotDownload extends SnapshotCopier {
       SegmentedLog log,
       SeedFolder seeds,
       SnapshotCounters counters,
-      String node) {
+      String node,
+      Scheduler scheduler) {
     this.storage = storage;
     this.log = log;
     this.seeds = seeds;
     this.counters = counters;
-    this.thread = Daemons.thread(this::run, "snapshot-download-" + node);
+    this.thread = scheduler.thread("snapshot-download-" + node, this::run);
   }
 
   /** Returns false if the leader cannot be reached. */

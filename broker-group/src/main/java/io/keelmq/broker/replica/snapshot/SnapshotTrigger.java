@@ -4,19 +4,17 @@ import com.alipay.sofa.jraft.Closure;
 import io.keelmq.broker.ReplicaControl.Refused;
 import io.keelmq.broker.ReplicaControl.Snapshot;
 import io.keelmq.broker.replica.replication.ApplyLoop;
-import io.keelmq.common.Daemons;
 import io.keelmq.raftlog.SegmentedLog;
+import io.keelmq.server.Scheduler;
+import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
-import java.util.function.LongSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -53,7 +51,7 @@ public final class SnapshotTrigger {
   private static final long RETRY_NANOS = TimeUnit.SECONDS.toNanos(60);
 
   private static final long COUNT_NANOS = TimeUnit.SECONDS.toNanos(5);
-  private static final long COUNT_POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
+  private static final Duration COUNT_POLL = Duration.ofMillis(1);
 
   /** The required operations of Raft. */
   public interface Raft {
@@ -74,7 +72,7 @@ public final class SnapshotTrigger {
   private final BooleanSupplier lowOnSpace;
   private final BooleanSupplier followerCatchesUp;
   private final ExecutorService thread;
-  private final LongSupplier nanos;
+  private final Scheduler scheduler;
   private final AtomicBoolean busy = new AtomicBoolean();
 
   /** Time of the last snapshot taken here, or of the opening of this replica. */
@@ -98,7 +96,7 @@ public final class SnapshotTrigger {
       BooleanSupplier lowOnSpace,
       BooleanSupplier followerCatchesUp,
       ExecutorService thread,
-      LongSupplier nanos) {
+      Scheduler scheduler) {
     this.policy = policy;
     this.log = log;
     this.applyLoop = applyLoop;
@@ -110,14 +108,9 @@ public final class SnapshotTrigger {
     this.lowOnSpace = lowOnSpace;
     this.followerCatchesUp = followerCatchesUp;
     this.thread = thread;
-    this.nanos = nanos;
-    this.lastNanos = nanos.getAsLong();
+    this.scheduler = scheduler;
+    this.lastNanos = scheduler.nanoTime();
     this.notBeforeNanos = lastNanos;
-  }
-
-  /** The thread on which snapshots are requested and finished. */
-  public static ExecutorService thread(String node) {
-    return Executors.newSingleThreadExecutor(Daemons.named("snapshot-" + node));
   }
 
   /** The bytes by which the log has grown since the last snapshot. */
@@ -129,7 +122,7 @@ public final class SnapshotTrigger {
   public void check() {
     // After a snapshot, the log may begin at a later entry.
     cleaner.check();
-    long now = nanos.getAsLong();
+    long now = scheduler.nanoTime();
     boolean freesSpace = freesSpace();
     // A follower that catches up from the log would need a snapshot, again and again.
     boolean freesDeadBytes =
@@ -188,7 +181,7 @@ public final class SnapshotTrigger {
           refused(Refused.Reason.SNAPSHOT_RUNNING, "a snapshot is being taken already"));
       return done;
     }
-    long began = nanos.getAsLong();
+    long began = scheduler.nanoTime();
     try {
       // Replacing a snapshot deletes files, and neither the timer nor the caller should wait for
       // that.
@@ -232,18 +225,18 @@ public final class SnapshotTrigger {
    * entry as applied. Raft does so when the apply thread returns.
    */
   private void awaitRaftsCount() {
-    long deadline = nanos.getAsLong() + COUNT_NANOS;
+    long deadline = scheduler.nanoTime() + COUNT_NANOS;
     while (applyLoop.committedIndex() > snapshots.published().applied()
         && raft.appliedIndex() <= snapshots.published().index()
-        && nanos.getAsLong() - deadline < 0) {
-      LockSupport.parkNanos(COUNT_POLL_NANOS);
+        && scheduler.nanoTime() - deadline < 0) {
+      scheduler.sleep(COUNT_POLL);
     }
   }
 
   private Snapshot taken(long began, long unlinkedBytes) {
     Snapshots.Published now = snapshots.publishedSaved();
     counters.freedBytes.updateAndGet(bytes -> Math.max(0, bytes - unlinkedBytes));
-    lastNanos = nanos.getAsLong();
+    lastNanos = scheduler.nanoTime();
     counters.lastMillis = TimeUnit.NANOSECONDS.toMillis(lastNanos - began);
     LOG.info(
         "took a snapshot, index={} bytes={} millis={}",

@@ -7,11 +7,10 @@ import io.keelmq.broker.serve.rpc.BrokerGroups;
 import io.keelmq.broker.state.model.Effect;
 import io.keelmq.edge.guard.AccessWatch;
 import io.keelmq.edge.guard.EdgeSecurity;
-import io.keelmq.server.Pools;
-import io.keelmq.server.Ticks;
+import io.keelmq.server.Scheduler;
+import io.keelmq.server.Timing;
 import java.util.HashMap;
 import java.util.List;
-import java.util.concurrent.Executors;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -28,20 +27,18 @@ import org.slf4j.LoggerFactory;
 public final class AccessUpdates implements AutoCloseable {
 
   private static final Logger LOG = LoggerFactory.getLogger(AccessUpdates.class);
-  private static final long TICK_MILLIS = 1_000;
-  private static final long RELOAD_MILLIS = 5_000;
+  private static final int RELOAD_ROUNDS = 5;
   private static final long CONFIRM_MILLIS = 5_000;
 
   private final EdgeSecurity security;
   private final BrokerGroups groups;
   private final KnownRoutes routes;
   private final String ownAddress;
+  private final Timing timing;
   private final AccessWatch others;
   private final StorageUse storage;
-  private final ScheduledExecutorService lists =
-      Executors.newSingleThreadScheduledExecutor(Pools.named("access"));
-  private final ScheduledExecutorService background =
-      Executors.newSingleThreadScheduledExecutor(Pools.named("access-background"));
+  private final ScheduledExecutorService lists;
+  private final ScheduledExecutorService background;
   private final AtomicBoolean scheduled = new AtomicBoolean();
   private final AtomicBoolean confirming = new AtomicBoolean();
 
@@ -55,12 +52,21 @@ public final class AccessUpdates implements AutoCloseable {
    * @param ownAddress of this broker's client port
    */
   public AccessUpdates(
-      EdgeSecurity security, BrokerGroups groups, KnownRoutes routes, String ownAddress) {
+      EdgeSecurity security,
+      BrokerGroups groups,
+      KnownRoutes routes,
+      String ownAddress,
+      Timing timing) {
+    this.timing = timing;
     this.security = security;
     this.groups = groups;
     this.routes = routes;
     this.ownAddress = ownAddress;
-    this.others = new AccessWatch(security.memberCalls(), security.accounts()::accept);
+    this.lists = security.scheduler().timer("access");
+    this.background = security.scheduler().timer("access-background");
+    this.others =
+        new AccessWatch(
+            security.memberCalls(), security.accounts()::accept, security.scheduler()::nanoTime);
     this.storage = new StorageUse(security.quotas(), security.accounts());
   }
 
@@ -68,9 +74,11 @@ public final class AccessUpdates implements AutoCloseable {
     security.accounts().onChange(this::applyQuotas);
     routes.onChange(this::updateSoon);
     updateSoon();
-    Ticks.repeat(lists, TICK_MILLIS, () -> attempt(this::update));
-    Ticks.repeat(background, TICK_MILLIS, () -> attempt(this::measureStorage));
-    Ticks.repeat(background, RELOAD_MILLIS, () -> attempt(security.certificates()::reload));
+    Scheduler scheduler = security.scheduler();
+    scheduler.repeat(lists, timing.round(), () -> attempt(this::update));
+    scheduler.repeat(background, timing.round(), () -> attempt(this::measureStorage));
+    scheduler.repeat(
+        background, timing.rounds(RELOAD_ROUNDS), () -> attempt(security.certificates()::reload));
   }
 
   /** Takes the effects of any replica on this broker. Does not block. */

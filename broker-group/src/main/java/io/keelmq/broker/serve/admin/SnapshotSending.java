@@ -9,7 +9,6 @@ import io.keelmq.broker.SnapshotCopy;
 import io.keelmq.broker.serve.rpc.ReportedIdentity;
 import io.keelmq.broker.serve.rpc.RpcError;
 import io.keelmq.broker.serve.rpc.ServerContext;
-import io.keelmq.common.Daemons;
 import io.keelmq.v1.Code;
 import io.keelmq.v1.CopySnapshotResponse;
 import io.keelmq.v1.SnapshotFile;
@@ -83,7 +82,10 @@ final class SnapshotSending {
                 return;
               }
               var thread =
-                  Daemons.thread(() -> send(snapshot, receiver), "keelmq-snapshot-sending");
+                  context
+                      .port()
+                      .scheduler()
+                      .thread("keelmq-snapshot-sending", () -> send(snapshot, receiver));
               thread.start();
             });
   }

@@ -38,8 +38,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.Executor;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.locks.LockSupport;
 import java.util.function.Function;
 
 /**
@@ -205,12 +203,12 @@ final class BrokerGroupServices {
 
   /** Waits until no stream is open, after {@link #stop}. Returns false after the timeout. */
   boolean awaitStreams(Duration timeout) throws InterruptedException {
-    long deadline = System.nanoTime() + timeout.toNanos();
+    long deadline = context.now() + timeout.toNanos();
     while (streams.isInUse()) {
-      if (System.nanoTime() - deadline >= 0) {
+      if (context.now() - deadline >= 0) {
         return false;
       }
-      LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(POLL_MILLIS));
+      context.port().scheduler().sleep(Duration.ofMillis(POLL_MILLIS));
       if (Thread.interrupted()) {
         throw new InterruptedException("while streams of group " + context.group() + " end");
       }

@@ -174,7 +174,11 @@ public final class TelemetrySession
             .setStatus(Statuses.of(Code.PROXY_TIMEOUT, "the client did not reply"))
             .build();
     try {
-      return served.context().port().completeAfter(reply, silence, TimeUnit.SECONDS.toMillis(REPLY_SECONDS)).join();
+      return served
+          .context()
+          .port()
+          .completeAfter(reply, silence, TimeUnit.SECONDS.toMillis(REPLY_SECONDS))
+          .join();
     } finally {
       replies.remove(nonce);
     }

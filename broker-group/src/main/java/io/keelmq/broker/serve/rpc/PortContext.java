@@ -45,7 +45,7 @@ public final class PortContext {
   private final UnreadBytes unread;
   private final Traffic traffic = new Traffic();
   private final KnownClients clients = new KnownClients();
-  private final HostNames hostNames = new HostNames();
+  private final HostNames hostNames;
   private final Incidents incidents;
   private final QuietSenders quietSenders;
   private final AtomicInteger producers = new AtomicInteger();
@@ -65,6 +65,7 @@ public final class PortContext {
     this.bodyReads = calls;
     this.nanoClock = scheduler::nanoTime;
     this.memory = memory;
+    this.hostNames = new HostNames(scheduler);
     this.incidents = new Incidents(nanoClock);
     this.quietSenders = new QuietSenders(nanoClock);
     this.batches = new InFlightBytes(memory.share(MemoryUse.BATCHES), new LongAdder());

@@ -14,12 +14,12 @@ import io.keelmq.client.Unavailable;
 import io.keelmq.client.bulk.BulkRun;
 import io.keelmq.client.bulk.Selection;
 import io.keelmq.edge.guard.Account;
+import io.keelmq.server.Scheduler;
 import io.keelmq.v1.Code;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.InstantSource;
 import java.util.ArrayDeque;
 import java.util.List;
 import java.util.Optional;
@@ -48,7 +48,7 @@ class BulkJobsTest {
 
   @BeforeEach
   void open() {
-    audit = new AuditLog(Optional.of(folder.resolve("audit")), 1 << 20, InstantSource.system());
+    audit = new AuditLog(Optional.of(folder.resolve("audit")), 1 << 20, Scheduler.SYSTEM);
     jobs = new BulkJobs(audit, waiting::add);
   }
 

@@ -13,6 +13,8 @@ import io.keelmq.common.Json;
 import io.keelmq.edge.guard.EdgeSecurity;
 import io.keelmq.server.Metrics;
 import io.keelmq.server.OpsServer;
+import io.keelmq.server.Scheduler;
+import io.keelmq.server.SystemScheduler;
 import io.keelmq.v1.Code;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -64,8 +66,12 @@ class WebConsoleTest {
     server.mount(
         WebConsole.PATH,
         new WebConsole(
-            "n1", "broker.example", security, new NoCluster(), InstantSource.system(), nanos::get));
-    server.start();
+            "n1",
+            "broker.example",
+            security,
+            new NoCluster(),
+            new SystemScheduler(InstantSource.system(), nanos::get)));
+    server.start(Scheduler.SYSTEM);
   }
 
   private void startWithUsers() throws IOException {

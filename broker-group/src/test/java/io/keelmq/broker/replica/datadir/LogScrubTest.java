@@ -10,6 +10,7 @@ import io.keelmq.raftlog.LogRecord;
 import io.keelmq.raftlog.SegmentedLog;
 import io.keelmq.raftlog.SegmentedLogOptions;
 import io.keelmq.raftlog.disk.RealDisk;
+import io.keelmq.server.Scheduler;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -56,7 +57,7 @@ class LogScrubTest {
 
   private LogScrub scrub(ScrubPolicy policy, boolean hasOthers) {
     var scrub =
-        new LogScrub(policy, log, rows, "n1", () -> hasOthers, reported::add, System::nanoTime);
+        new LogScrub(policy, log, rows, "n1", () -> hasOthers, reported::add, Scheduler.SYSTEM);
     scrub.start();
     return scrub;
   }
@@ -91,7 +92,7 @@ class LogScrubTest {
                 throw new IllegalStateException("planted");
               }
             },
-            System::nanoTime);
+            Scheduler.SYSTEM);
     scrub.start();
     try {
       awaitPasses(scrub, 1);

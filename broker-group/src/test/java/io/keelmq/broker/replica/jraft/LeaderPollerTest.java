@@ -13,6 +13,8 @@ import io.keelmq.broker.replica.membership.LeadershipView;
 import io.keelmq.broker.replica.membership.Roster;
 import io.keelmq.broker.state.machine.StateView;
 import io.keelmq.broker.state.testing.MapTables;
+import io.keelmq.server.SystemScheduler;
+import java.time.InstantSource;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
@@ -38,7 +40,11 @@ class LeaderPollerTest {
   private PeerId raft;
   private long millis;
   private final LeaderPoller probe =
-      new LeaderPoller("n1", view, () -> raft, () -> TimeUnit.MILLISECONDS.toNanos(millis));
+      new LeaderPoller(
+          "n1",
+          view,
+          () -> raft,
+          new SystemScheduler(InstantSource.system(), () -> TimeUnit.MILLISECONDS.toNanos(millis)));
 
   private static Member member(String node, int incarnation) {
     return new Member(node, "127.0.0.1:" + incarnation, incarnation, node + ":8081");
@@ -107,7 +113,8 @@ class LeaderPollerTest {
               view.noLonger(N2);
               return N3;
             },
-            () -> TimeUnit.MILLISECONDS.toNanos(millis));
+            new SystemScheduler(
+                InstantSource.system(), () -> TimeUnit.MILLISECONDS.toNanos(millis)));
     overtaken.poll();
     millis += LeaderPoller.PATIENCE_MILLIS;
     view.follows(N2, 5);

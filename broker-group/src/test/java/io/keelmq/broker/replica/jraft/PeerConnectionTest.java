@@ -49,7 +49,7 @@ class PeerConnectionTest {
         });
     assertTrue(peer.init(null));
     bolt.startup();
-    connection = new PeerConnection(bolt, "127.0.0.1:" + port);
+    connection = new PeerConnection(bolt, "127.0.0.1:" + port, System::nanoTime);
   }
 
   @AfterEach

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import io.keelmq.broker.memory.MemoryBudget;
 import io.keelmq.broker.replica.snapshot.Snapshots.Published;
 import io.keelmq.common.HostPort;
+import io.keelmq.server.Scheduler;
 import io.keelmq.server.tls.Certificates;
 import io.keelmq.testing.FreePorts;
 import java.io.IOException;
@@ -65,7 +66,8 @@ class RaftServerTest {
         new PreVotes(System::nanoTime),
         TailDoubt.none(),
         peer -> {},
-        peer -> Optional.empty());
+        peer -> Optional.empty(),
+        Scheduler.SYSTEM);
   }
 
   private static boolean ends(HostPort address, CountDownLatch begun) {

@@ -11,6 +11,7 @@ import io.keelmq.broker.memory.MemoryBudget;
 import io.keelmq.broker.replica.snapshot.Snapshots.Published;
 import io.keelmq.common.HostPort;
 import io.keelmq.server.Dialer;
+import io.keelmq.server.Scheduler;
 import io.keelmq.server.tls.Certificates;
 import io.keelmq.server.tls.Identity;
 import io.keelmq.server.tls.NewCertificate;
@@ -49,7 +50,8 @@ class RaftTlsTest {
           new PreVotes(System::nanoTime),
           TailDoubt.none(),
           peer -> {},
-          peer -> Optional.of("n2").filter(node -> peer.equals(N2)));
+          peer -> Optional.of("n2").filter(node -> peer.equals(N2)),
+          Scheduler.SYSTEM);
 
   @TempDir Path folder;
   private HostPort address;
@@ -136,7 +138,7 @@ class RaftTlsTest {
   }
 
   private boolean isAnswered(Certificates certificates) throws Exception {
-    var options = new RaftTransport.OfNode(certificates, Dialer.DIRECT);
+    var options = new RaftTransport.OfNode(certificates, Dialer.DIRECT, System::nanoTime);
     options.setRaftOptions(new RaftMemory(MemoryBudget.standard()));
     var transport = new RaftTransport();
     RpcClient client = transport.createRpcClient(transport.defaultJRaftClientConfigHelper(options));

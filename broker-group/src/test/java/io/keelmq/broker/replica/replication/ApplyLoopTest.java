@@ -24,6 +24,7 @@ import io.keelmq.raftlog.LogRecord;
 import io.keelmq.raftlog.SegmentedLog;
 import io.keelmq.raftlog.SegmentedLogOptions;
 import io.keelmq.raftlog.disk.RealDisk;
+import io.keelmq.server.Scheduler;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.time.Instant;
@@ -61,8 +62,8 @@ class ApplyLoopTest {
         SegmentedLogOptions.in(folder.resolve("log"))
             .withNanos(() -> nanos.addAndGet(-SECONDS.toNanos(60)));
     log = SegmentedLog.open(options, new RealDisk());
-    replies = new Replies("test");
-    rowSums = new RowSums(store, "test", System::nanoTime);
+    replies = new Replies("test", Scheduler.SYSTEM);
+    rowSums = new RowSums(store, "test", Scheduler.SYSTEM);
     loop = loop(store, rowSums);
   }
 
@@ -184,7 +185,7 @@ class ApplyLoopTest {
     await().atMost(30, SECONDS).until(() -> rowSums.taken() == 1);
     assertEquals(3, loop.committedIndex());
     try (var other = RocksTables.open(folder.resolve("other"))) {
-      var sums = new RowSums(other, "other", System::nanoTime);
+      var sums = new RowSums(other, "other", Scheduler.SYSTEM);
       var stepwise = loop(other, sums);
       for (int i = 0; i < entries.size(); i++) {
         stepwise.apply(entries(i + 1, List.of(entries.get(i))));

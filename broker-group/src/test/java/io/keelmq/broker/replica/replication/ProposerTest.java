@@ -24,6 +24,7 @@ import io.keelmq.broker.state.model.LeaseId;
 import io.keelmq.broker.state.model.OffsetSet;
 import io.keelmq.broker.state.model.Reply;
 import io.keelmq.broker.state.testing.MapTables;
+import io.keelmq.server.Scheduler;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.time.Instant;
@@ -46,7 +47,7 @@ class ProposerTest {
   private final List<Task> raft = Collections.synchronizedList(new ArrayList<>());
 
   private final List<ProposalOutcome> outcomes = Collections.synchronizedList(new ArrayList<>());
-  private final Replies replies = new Replies("test");
+  private final Replies replies = new Replies("test", Scheduler.SYSTEM);
   private volatile boolean raftFails;
   private Optional<String> noSpace = Optional.empty();
   private volatile boolean cpuShortage;
@@ -75,7 +76,8 @@ class ProposerTest {
             new StateView(new MapTables()),
             new MemoryShare(LIMIT),
             () -> noSpace,
-            () -> cpuShortage);
+            () -> cpuShortage,
+            Scheduler.SYSTEM);
     made.start();
     return made;
   }

@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import com.alipay.sofa.jraft.Status;
 import com.alipay.sofa.jraft.closure.ReadIndexClosure;
 import io.keelmq.broker.ReadPoint;
+import io.keelmq.server.Scheduler;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -21,7 +22,7 @@ class ReadPointsTest {
 
   private final List<ReadIndexClosure> rounds = Collections.synchronizedList(new ArrayList<>());
   private final List<ReadPoint> answers = Collections.synchronizedList(new ArrayList<>());
-  private final Replies replies = new Replies("test");
+  private final Replies replies = new Replies("test", Scheduler.SYSTEM);
   private final ScheduledExecutorService timer = Executors.newSingleThreadScheduledExecutor();
 
   /** A round is overdue only when a test moves this clock. */

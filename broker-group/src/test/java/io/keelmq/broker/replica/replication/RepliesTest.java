@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
+import io.keelmq.server.Scheduler;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -12,7 +13,7 @@ import org.junit.jupiter.api.Test;
 
 class RepliesTest {
 
-  private final Replies replies = new Replies("test");
+  private final Replies replies = new Replies("test", Scheduler.SYSTEM);
 
   @AfterEach
   void stop() throws InterruptedException {

@@ -16,7 +16,10 @@ import io.keelmq.broker.state.model.TopicType;
 import io.keelmq.broker.state.store.RocksTables;
 import io.keelmq.broker.state.table.Table;
 import io.keelmq.broker.state.table.TableReads.Row;
+import io.keelmq.server.Scheduler;
+import io.keelmq.server.SystemScheduler;
 import java.nio.file.Path;
+import java.time.InstantSource;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicLong;
@@ -30,8 +33,8 @@ class RowSumsTest {
   @TempDir Path folder;
 
   /** With this clock a reading takes no time, so no pause follows it. */
-  private static long noTime() {
-    return 0;
+  private static Scheduler noTime() {
+    return new SystemScheduler(InstantSource.system(), () -> 0);
   }
 
   private static Applied at(long millis) {
@@ -73,9 +76,9 @@ class RowSumsTest {
       }
       other.commit();
 
-      var first = sumOf(new RowSums(one, "one", RowSumsTest::noTime), state.applied());
+      var first = sumOf(new RowSums(one, "one", noTime()), state.applied());
 
-      assertEquals(first, sumOf(new RowSums(other, "other", RowSumsTest::noTime), state.applied()));
+      assertEquals(first, sumOf(new RowSums(other, "other", noTime()), state.applied()));
       assertEquals(3_000, first.get(0).index());
     }
   }
@@ -84,7 +87,7 @@ class RowSumsTest {
   void showsARowThatTheStoreHasWrongAndNoEntryHasRead() {
     try (var store = RocksTables.open(folder.resolve("store"))) {
       Applied applied = withTopics(store, 5_000).applied();
-      var sums = new RowSums(store, "n", RowSumsTest::noTime);
+      var sums = new RowSums(store, "n", noTime());
       long sound = sumOf(sums, applied).get(0).digest();
       for (Table table : Table.values()) {
         List<Row> rows = store.range(table, new byte[] {0}, new byte[] {(byte) 0xff}, 20_000);
@@ -113,7 +116,7 @@ class RowSumsTest {
   void howManyDigestsAreKeptIsNoPartOfIt() {
     try (var store = RocksTables.open(folder.resolve("store"))) {
       Applied applied = withTopics(store, 2_100).applied();
-      var sums = new RowSums(store, "n", RowSumsTest::noTime);
+      var sums = new RowSums(store, "n", noTime());
       long sound = sumOf(sums, applied).get(0).digest();
       List<Row> kept = store.range(Table.META, new byte[] {'D'}, new byte[] {'E'}, 10);
       assertEquals(2, kept.size());
@@ -128,7 +131,7 @@ class RowSumsTest {
   void rowsThatComeLaterAreNoPartOfIt() {
     try (var store = RocksTables.open(folder.resolve("store"))) {
       Applied applied = withTopics(store, 100).applied();
-      var sums = new RowSums(store, "n", RowSumsTest::noTime);
+      var sums = new RowSums(store, "n", noTime());
       long sound = sumOf(sums, applied).get(0).digest();
 
       sums.begin(applied);
@@ -145,7 +148,7 @@ class RowSumsTest {
     try (var store = RocksTables.open(folder.resolve("store"))) {
       Applied applied = withTopics(store, 20_000).applied();
       store.checkpoint(folder.resolve("checkpoint"));
-      var sums = new RowSums(store, "n", RowSumsTest::noTime);
+      var sums = new RowSums(store, "n", noTime());
       sumOf(sums, applied);
 
       sums.begin(applied);
@@ -162,7 +165,7 @@ class RowSumsTest {
   void aReadingOfRowsThatWereReplacedSinceCountsForNothing() {
     try (var store = RocksTables.open(folder.resolve("store"))) {
       Applied applied = withTopics(store, 20_000).applied();
-      var sums = new RowSums(store, "n", RowSumsTest::noTime);
+      var sums = new RowSums(store, "n", noTime());
 
       sums.begin(applied);
       sums.clear();
@@ -177,7 +180,7 @@ class RowSumsTest {
   void keepsTheLastFew() {
     try (var store = RocksTables.open(folder.resolve("store"))) {
       withTopics(store, 1);
-      var sums = new RowSums(store, "n", RowSumsTest::noTime);
+      var sums = new RowSums(store, "n", noTime());
       for (int i = 1; i <= RowSums.KEPT + 3; i++) {
         sumOf(sums, at(i));
       }
@@ -193,7 +196,11 @@ class RowSumsTest {
       withTopics(store, 1);
       var now = new AtomicLong();
       // Each table takes two seconds.
-      var sums = new RowSums(store, "n", () -> now.getAndAdd(SECONDS.toNanos(1)));
+      var sums =
+          new RowSums(
+              store,
+              "n",
+              new SystemScheduler(InstantSource.system(), () -> now.getAndAdd(SECONDS.toNanos(1))));
       assertTrue(sums.isDue(at(MINUTE - 1), at(MINUTE)));
       assertFalse(sums.isDue(at(MINUTE), at(2 * MINUTE - 1)));
 

@@ -25,6 +25,8 @@ import io.keelmq.raftlog.LogRecord;
 import io.keelmq.raftlog.SegmentSummary;
 import io.keelmq.raftlog.SegmentedLog;
 import io.keelmq.raftlog.SegmentedLogOptions;
+import io.keelmq.server.Scheduler;
+import io.keelmq.server.Timing;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
@@ -163,7 +165,8 @@ class LogRetentionRacesTest {
             log,
             disk,
             counters,
-            () -> 0,
+            Scheduler.SYSTEM,
+            Timing.DEFAULT,
             "n1");
     assertTrue(storage.init(null));
     Map<String, SnapshotFile> wanted = filesOf(log.sealedSegments());

@@ -22,6 +22,8 @@ import io.keelmq.broker.replica.jraft.RaftMemory;
 import io.keelmq.raftlog.SegmentedLog;
 import io.keelmq.raftlog.SegmentedLogOptions;
 import io.keelmq.raftlog.disk.RealDisk;
+import io.keelmq.server.Scheduler;
+import io.keelmq.server.Timing;
 import io.keelmq.testing.Seeds;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -97,7 +99,8 @@ class SnapshotCrashTest {
             null,
             new RealDisk(),
             new SnapshotCounters(),
-            System::nanoTime,
+            Scheduler.SYSTEM,
+            Timing.DEFAULT,
             "n1");
     assertTrue(storage.init(null));
     long index = storage.getLastSnapshotIndex();

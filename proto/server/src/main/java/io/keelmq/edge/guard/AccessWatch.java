@@ -13,6 +13,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import java.util.function.LongSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -39,15 +40,17 @@ public final class AccessWatch implements AutoCloseable {
 
   private final MemberCalls memberCalls;
   private final Consumer<AccessList> received;
+  private final LongSupplier nanos;
   private final Map<String, Watch> watches = new HashMap<>();
   private boolean closed;
 
   /**
    * @param received called on any thread
    */
-  public AccessWatch(MemberCalls memberCalls, Consumer<AccessList> received) {
+  public AccessWatch(MemberCalls memberCalls, Consumer<AccessList> received, LongSupplier nanos) {
     this.memberCalls = memberCalls;
     this.received = received;
+    this.nanos = nanos;
   }
 
   /** Watches the first of these client addresses, also again after a failure, and no others. */
@@ -64,7 +67,7 @@ public final class AccessWatch implements AutoCloseable {
         .removeIf(
             watch ->
                 watch.channel().isShutdown()
-                    && System.nanoTime() - watch.sinceNanos() > RETRY_NANOS);
+                    && nanos.getAsLong() - watch.sinceNanos() > RETRY_NANOS);
     wanted.forEach(broker -> watches.computeIfAbsent(broker, this::open));
   }
 
@@ -100,7 +103,7 @@ public final class AccessWatch implements AutoCloseable {
         () ->
             SecurityGrpc.newStub(channel)
                 .watchAccess(WatchAccessRequest.getDefaultInstance(), lists));
-    return new Watch(channel, System.nanoTime());
+    return new Watch(channel, nanos.getAsLong());
   }
 
   @Override

@@ -13,6 +13,7 @@ import io.keelmq.remoting.Handlers;
 import io.keelmq.rocketmq.Namespaces;
 import io.keelmq.server.Dialer;
 import io.keelmq.server.Metrics;
+import io.keelmq.server.Scheduler;
 import io.keelmq.server.tls.Certificates;
 import io.keelmq.server.tls.ServerCertificate;
 import io.keelmq.server.tls.TlsOrPlaintext;
@@ -22,7 +23,6 @@ import java.nio.file.Path;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.Optional;
-import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 
@@ -42,7 +42,8 @@ public record EdgeSecurity(
     AuditLog audit,
     OpenConnections connections,
     ClientRefusals refusals,
-    Dialer dialer) {
+    Dialer dialer,
+    Scheduler scheduler) {
 
   /** The folders in a broker's data folder. */
   public record Folders(Path certificate, Path audit) {}
@@ -62,9 +63,9 @@ public record EdgeSecurity(
       Certificates certificates,
       Optional<Folders> folders,
       List<String> hosts,
-      InstantSource wall,
-      LongSupplier nanos)
+      Scheduler scheduler)
       throws IOException {
+    InstantSource wall = scheduler.wall();
     List<String> all =
         Stream.concat(hosts.stream(), Stream.of("localhost", "127.0.0.1", "::1"))
             .distinct()
@@ -78,16 +79,26 @@ public record EdgeSecurity(
                     : ServerCertificate.fresh(all, wall.instant()));
     Optional<Path> auditFile =
         options.auditFile().or(() -> folders.map(its -> its.audit().resolve("audit.log")));
+    return of(options, certificates, credentials, auditFile, scheduler);
+  }
+
+  private static EdgeSecurity of(
+      SecurityOptions options,
+      Certificates certificates,
+      ServerCredentials credentials,
+      Optional<Path> auditFile,
+      Scheduler scheduler) {
     return new EdgeSecurity(
         options,
         certificates,
         credentials,
         accountsOf(options),
-        new Quotas(nanos),
-        new AuditLog(auditFile, options.auditFileBytes(), wall),
-        new OpenConnections(wall),
-        new ClientRefusals(nanos),
-        Dialer.DIRECT);
+        new Quotas(scheduler::nanoTime),
+        new AuditLog(auditFile, options.auditFileBytes(), scheduler),
+        new OpenConnections(scheduler.wall()),
+        new ClientRefusals(scheduler::nanoTime),
+        Dialer.DIRECT,
+        scheduler);
   }
 
   /** Plaintext without users, for tests. */
@@ -102,16 +113,12 @@ public record EdgeSecurity(
 
   /** For tests. */
   public static EdgeSecurity plaintext(SecurityOptions options) {
-    return new EdgeSecurity(
+    return of(
         options,
         Certificates.NONE,
         InsecureServerCredentials.create(),
-        accountsOf(options),
-        new Quotas(System::nanoTime),
-        new AuditLog(options.auditFile(), options.auditFileBytes(), InstantSource.system()),
-        new OpenConnections(InstantSource.system()),
-        new ClientRefusals(System::nanoTime),
-        Dialer.DIRECT);
+        options.auditFile(),
+        Scheduler.SYSTEM);
   }
 
   private static Accounts accountsOf(SecurityOptions options) {
@@ -122,7 +129,16 @@ public record EdgeSecurity(
   /** The same, with another dialer. */
   public EdgeSecurity through(Dialer other) {
     return new EdgeSecurity(
-        options, certificates, credentials, accounts, quotas, audit, connections, refusals, other);
+        options,
+        certificates,
+        credentials,
+        accounts,
+        quotas,
+        audit,
+        connections,
+        refusals,
+        other,
+        scheduler);
   }
 
   /** Checks each call before any service sees it. */

@@ -5,7 +5,6 @@ import io.grpc.stub.StreamObserver;
 import io.keelmq.access.Meter;
 import io.keelmq.common.StatusDetails;
 import io.keelmq.server.Metrics;
-import io.keelmq.server.Pools;
 import io.keelmq.v1.AccessList;
 import io.keelmq.v1.Code;
 import io.keelmq.v1.DescribeServerRequest;
@@ -37,7 +36,7 @@ public final class SecurityService extends SecurityGrpc.SecurityImplBase {
   private final ProductionGaps gaps;
   private final Metrics metrics;
   private final Optional<Supplier<ServerProcess>> process;
-  private final Executor thread = Pools.bounded("describe-server", 1, MAX_QUEUED);
+  private final Executor thread;
   private final Set<Watcher> watchers = ConcurrentHashMap.newKeySet();
   private volatile boolean stopped;
 
@@ -57,6 +56,7 @@ public final class SecurityService extends SecurityGrpc.SecurityImplBase {
     this.security = security;
     this.gaps = gaps;
     this.metrics = metrics;
+    this.thread = security.scheduler().pool("describe-server", 1, MAX_QUEUED);
   }
 
   @Override

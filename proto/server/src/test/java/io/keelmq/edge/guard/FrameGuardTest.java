@@ -46,6 +46,7 @@ import io.keelmq.remoting.RequestCode;
 import io.keelmq.remoting.ResponseCode;
 import io.keelmq.server.Dialer;
 import io.keelmq.server.Metrics;
+import io.keelmq.server.Scheduler;
 import io.keelmq.server.tls.Certificates;
 import io.keelmq.server.tls.Identity;
 import io.keelmq.server.tls.NewCertificate;
@@ -674,10 +675,11 @@ class FrameGuardTest {
             new Accounts(
                 options.users(), options.keyFile().map(SecretKeys::read).orElse(SecretKeys.NONE)),
             new Quotas(() -> 0),
-            new AuditLog(options.auditFile(), options.auditFileBytes(), InstantSource.system()),
+            new AuditLog(options.auditFile(), options.auditFileBytes(), Scheduler.SYSTEM),
             new OpenConnections(InstantSource.system()),
             new ClientRefusals(() -> 0),
-            Dialer.DIRECT);
+            Dialer.DIRECT,
+            Scheduler.SYSTEM);
     var handlers = new Handlers();
     for (RequestCode code : RequestCode.values()) {
       handlers.add(

@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.keelmq.common.HostPort;
 import io.keelmq.server.Metrics;
 import io.keelmq.server.OpsServer;
+import io.keelmq.server.Scheduler;
 import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -123,7 +124,7 @@ class CertificatesTest {
             () -> OpsServer.Health.SOUND,
             () -> new OpsServer.Readiness(true, "LEADER", ""))) {
       ops.useTls(certificates.https());
-      ops.start();
+      ops.start(Scheduler.SYSTEM);
       SSLContext trust = SSLContext.getInstance("TLS");
       trust.init(null, new TrustManager[] {certificates.ofServers()}, null);
       HttpClient http =

@@ -1,6 +1,5 @@
 package io.keelmq.broker.serve.remoting.members;
 
-import java.util.function.UnaryOperator;
 import io.keelmq.broker.serve.remoting.RemotingErrors;
 import io.keelmq.broker.serve.remoting.members.Session.Announced;
 import io.keelmq.broker.state.model.FilterText;
@@ -24,16 +23,16 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
+import java.util.function.UnaryOperator;
 
 /**
  * Answers heartbeats, the requests to unregister, and the requests for a group's members.
  * Immutable.
  *
  * @param leader asks the leader of the first broker group
- *
- * @param inTime completes an answer with success before the client gives up, which it does after 3 s
+ * @param inTime completes an answer with success before the client gives up, which it does after 3
+ *     s
  */
 record MemberHandlers(
     LocalClients local,
@@ -41,8 +40,8 @@ record MemberHandlers(
     MissingTopics missing,
     HeartbeatChecks checks,
     Function<ListMemberIdsRequest, CompletableFuture<MemberIds>> leader,
-    ClientDirectory.LeaveListener leaving, UnaryOperator<CompletableFuture<Answer>> inTime) {
-
+    ClientDirectory.LeaveListener leaving,
+    UnaryOperator<CompletableFuture<Answer>> inTime) {
 
   private static final int MAX_LANGUAGE_CHARS = 16;
 

@@ -56,8 +56,8 @@ public final class RemotingMembers implements ClientDirectory {
   /** What a call to another broker may take besides the client's time. */
   private static final long RELAY_MILLIS = 2_000;
 
-/** How long a pull waits for the filters that other members have announced. */
-private static final long FILTERS_MILLIS = 1_000;
+  /** How long a pull waits for the filters that other members have announced. */
+  private static final long FILTERS_MILLIS = 1_000;
 
   private final RemotingContext context;
   private final Events events = new Events();
@@ -82,7 +82,10 @@ private static final long FILTERS_MILLIS = 1_000;
         new LocalClients(context.port().nanoClock(), context.wall(), problemAge, reporter, events);
     this.leader = new RosterLeader(context, problemAge, events);
     this.requests = new ClientRequests(local, this::find, this::deliver);
-    this.filters = new PullFilters(group -> context.port().completeAfter(consumers(group), List.of(), FILTERS_MILLIS), context.port().nanoClock());
+    this.filters =
+        new PullFilters(
+            group -> context.port().completeAfter(consumers(group), List.of(), FILTERS_MILLIS),
+            context.port().nanoClock());
     this.missing = new MissingTopics(this::exists);
   }
 
@@ -95,7 +98,12 @@ private static final long FILTERS_MILLIS = 1_000;
             new HeartbeatChecks(this::exists, this::unusedSettings, this::find),
             this::memberIds,
             (connection, group, member) ->
-                leaveListeners.forEach(listener -> listener.left(connection, group, member)), answer -> context.port().completeAfter(answer, Answer.OK, context.port().timing().leaderWait().toMillis()));
+                leaveListeners.forEach(listener -> listener.left(connection, group, member)),
+            answer ->
+                context
+                    .port()
+                    .completeAfter(
+                        answer, Answer.OK, context.port().timing().leaderWait().toMillis()));
     handlers
         .add(RequestCode.HEARTBEAT, answers::heartbeat)
         .add(RequestCode.UNREGISTER, answers::unregister)

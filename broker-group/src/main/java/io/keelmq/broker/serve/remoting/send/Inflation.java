@@ -1,6 +1,5 @@
 package io.keelmq.broker.serve.remoting.send;
 
-import io.keelmq.server.Scheduler;
 import static io.keelmq.common.MessageLimits.MAX_BODY_BYTES;
 
 import com.google.protobuf.ByteString;
@@ -9,7 +8,7 @@ import io.keelmq.broker.serve.rpc.InFlightBytes;
 import io.keelmq.common.Sizes;
 import io.keelmq.remoting.RemotingException;
 import io.keelmq.remoting.ResponseCode;
-import io.keelmq.server.Pools;
+import io.keelmq.server.Scheduler;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
@@ -33,7 +32,8 @@ final class Inflation {
   private final ExecutorService threads;
 
   Inflation(InFlightBytes memory, Scheduler scheduler) {
-    this.memory = memory; this.threads = scheduler.pool("keelmq-inflate", THREADS, MAX_WAITING);
+    this.memory = memory;
+    this.threads = scheduler.pool("keelmq-inflate", THREADS, MAX_WAITING);
   }
 
   /**

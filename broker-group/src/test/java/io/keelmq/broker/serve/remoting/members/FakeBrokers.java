@@ -74,7 +74,8 @@ final class FakeBrokers {
                   group -> completedFuture(Optional.empty()),
                   request -> lead(() -> roster.find(request))),
               request -> lead(() -> memberIds(request)),
-              (connection, group, member) -> events.add(member.client().id() + " left " + group), answer -> answer);
+              (connection, group, member) -> events.add(member.client().id() + " left " + group),
+              answer -> answer);
       requests =
           new ClientRequests(
               local,
