@@ -163,7 +163,7 @@ class PartitionTest {
   @Test
   @Tag("cluster")
   void detectsTheLossOfBrokersThatAcknowledgeWithoutAQuorum() {
-    cluster = CLUSTERS.create(TestClusters.STEADY_LEADER).start();
+    cluster = CLUSTERS.create(TestClusters.PATIENT).start();
     // A message of this size fills an entry, so it does not wait for entries that never commit.
     int bytes = 64 << 10;
     // Lost messages leave a gap in a producer's sequence, so its later sends may fail.

@@ -65,7 +65,7 @@ class RollingRestartTest {
         new ChaosPlan("rolling-restart", new Seed(Seeds.one(1)), WorkloadOptions.light(), 150, 5);
 
     ChaosResult result =
-        new ChaosRun(CLUSTERS.create(TestClusters.STEADY_LEADER).start(), plan)
+        new ChaosRun(CLUSTERS.create(TestClusters.PATIENT).start(), plan)
             .run(
                 faults -> {
                   restartAll(faults, roles);

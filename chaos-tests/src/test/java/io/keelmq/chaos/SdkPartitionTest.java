@@ -54,7 +54,7 @@ class SdkPartitionTest {
 
   @BeforeAll
   static void startCluster() {
-    cluster = CLUSTERS.create(TestClusters.STEADY_LEADER).start();
+    cluster = CLUSTERS.create(TestClusters.PATIENT).start();
     own = KeelClient.connect(cluster.endpoints());
   }
 

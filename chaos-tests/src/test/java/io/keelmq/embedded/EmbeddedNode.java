@@ -33,14 +33,16 @@ final class EmbeddedNode {
 
   private final Node node;
   private final TestNetwork network;
+  private final Timing timing;
 
   private volatile Duration clockOffset = Duration.ZERO;
   private volatile Disk disk = new RealDisk();
   private volatile Optional<Run> run = Optional.empty();
 
-  EmbeddedNode(Node node, TestNetwork network) {
+  EmbeddedNode(Node node, TestNetwork network, Timing timing) {
     this.node = node;
     this.network = network;
+    this.timing = timing;
   }
 
   void setClockOffset(Duration offset) {
@@ -65,7 +67,7 @@ final class EmbeddedNode {
         new EmbeddedBroker(
             settings,
             new SystemScheduler(() -> Instant.now().plus(clockOffset)),
-            Timing.DEFAULT,
+            timing,
             disk,
             dialer);
     new Thread(() -> start(broker), "start-" + node.id()).start();
@@ -83,7 +85,7 @@ final class EmbeddedNode {
   private Run nameServer(List<String> settings, Dialer dialer) {
     try {
       var metrics = new Metrics();
-      Runnable stop = NameServerMain.embed(settings, dialer, Timing.DEFAULT, metrics);
+      Runnable stop = NameServerMain.embed(settings, dialer, timing, metrics);
       return new Run(stop, stop, () -> false, metrics);
     } catch (IOException e) {
       throw new ClusterFailure(node.id() + " did not start: " + e.getMessage(), e);

@@ -7,6 +7,7 @@ import io.keelmq.local.NodeRunner;
 import io.keelmq.local.NodeStatus;
 import io.keelmq.local.NodeStatus.State;
 import io.keelmq.local.Release;
+import io.keelmq.server.Timing;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Collection;
@@ -30,6 +31,7 @@ final class EmbeddedNodes implements NodeRunner {
   private final ClusterLog log;
   private final TestNetwork network;
   private final Map<String, String> brokerSettings;
+  private final Timing timing;
   private final List<Node> nodes = new CopyOnWriteArrayList<>();
   private final Map<Node, EmbeddedNode> machines = new ConcurrentHashMap<>();
   private final Map<Node, Map<String, String>> ownSettings = new ConcurrentHashMap<>();
@@ -39,10 +41,16 @@ final class EmbeddedNodes implements NodeRunner {
   /** Guarded by this. */
   private boolean ended;
 
-  EmbeddedNodes(Path dir, ClusterLog log, TestNetwork network, Map<String, String> brokerSettings) {
+  EmbeddedNodes(
+      Path dir,
+      ClusterLog log,
+      TestNetwork network,
+      Map<String, String> brokerSettings,
+      Timing timing) {
     this.dir = dir;
     this.log = log;
     this.network = network;
+    this.timing = timing;
     this.brokerSettings = Map.copyOf(brokerSettings);
   }
 
@@ -83,7 +91,7 @@ final class EmbeddedNodes implements NodeRunner {
   @Override
   public void add(Node node) {
     network.add(node);
-    machines.put(node, new EmbeddedNode(node, network));
+    machines.put(node, new EmbeddedNode(node, network, timing));
     nodes.add(node);
   }
 

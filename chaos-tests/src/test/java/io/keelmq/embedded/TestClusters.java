@@ -4,10 +4,12 @@ import io.keelmq.local.ClusterFolder;
 import io.keelmq.local.PortPlan;
 import io.keelmq.local.Seed;
 import io.keelmq.server.GrpcLog;
+import io.keelmq.server.Timing;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
@@ -38,10 +40,10 @@ public final class TestClusters
     implements BeforeAllCallback, BeforeEachCallback, AfterEachCallback, AfterAllCallback {
 
   /**
-   * Settings for tests that depend on who leads: a stall of a few seconds causes no election. The
+   * The timing for tests that depend on who leads: a stall of a few seconds causes no election. The
    * first election takes that much longer.
    */
-  public static final Map<String, String> STEADY_LEADER = Map.of("raft.election.timeout", "5s");
+  public static final Timing PATIENT = Timing.DEFAULT.withElectionTimeout(Duration.ofSeconds(5));
 
   private static final int BROKERS = 3;
   private static final int NAME_SERVERS = 2;
@@ -72,7 +74,16 @@ public final class TestClusters
   }
 
   /** The same, with settings for all brokers. */
-  public synchronized TestCluster create(Map<String, String> settings) {
+  public TestCluster create(Map<String, String> settings) {
+    return create(settings, Timing.DEFAULT);
+  }
+
+  /** The same, with a timing for all servers. */
+  public TestCluster create(Timing timing) {
+    return create(Map.of(), timing);
+  }
+
+  public synchronized TestCluster create(Map<String, String> settings, Timing timing) {
     GrpcLog.warningsOnly();
     ExtensionContext owner = scopes.element();
     String name =
@@ -82,7 +93,7 @@ public final class TestClusters
       Path dir = Files.createTempDirectory(Files.createDirectories(root), name + "-");
       var log = ClusterLog.open(dir.resolve("logs").resolve("cluster.log"));
       var network = new TestNetwork();
-      var nodes = new EmbeddedNodes(dir, log, network, settings);
+      var nodes = new EmbeddedNodes(dir, log, network, settings, timing);
       var cluster = new TestCluster(nodes, network, log);
       open.push(new Owned(cluster, owner));
       new PortPlan.Free(new Seed(dir.hashCode()).random())

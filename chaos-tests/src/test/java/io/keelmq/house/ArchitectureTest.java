@@ -39,7 +39,7 @@ class ArchitectureTest {
           access                        common server v1
           common                        v1
           edge
-          edge.connections              common v1
+          edge.connections              common server v1
           edge.guard                    access common edge.connections edge.memory remoting rocketmq
           edge.guard                    rocketmq.v2 server server.tls v1
           edge.memory                   common v1
@@ -91,7 +91,7 @@ class ArchitectureTest {
           broker.replica.jraft          broker.replica.retention broker.replica.snapshot
           broker.replica.jraft          broker.state.codec common raftlog server server.tls
           broker.replica.membership     broker broker.replica.datadir broker.state.machine
-          broker.replica.membership     broker.state.model common
+          broker.replica.membership     broker.state.model common server
           broker.replica.replication    broker broker.memory broker.replica.datadir
           broker.replica.replication    broker.state.codec broker.state.machine broker.state.model
           broker.replica.replication    broker.state.store broker.state.table common raftlog v1.log

@@ -77,7 +77,7 @@ class AdminApiTest {
   @BeforeAll
   void start() {
     // Only the leader knows the members of consumer groups.
-    cluster = CLUSTERS.create(TestClusters.STEADY_LEADER).start();
+    cluster = CLUSTERS.create(TestClusters.PATIENT).start();
     client = KeelClient.builder().endpoints(cluster.endpoints()).callTimeout(DEADLINE).build();
     client.admin().createTopic("orders", 1);
     admin = AdminGrpc.newBlockingStub(follower(0));

@@ -58,10 +58,10 @@ class RemotingMembersTest {
 
   @Test
   void membersAtDifferentBrokersAreOneGroup() throws IOException {
-    var settings = new HashMap<>(TestClusters.STEADY_LEADER);
+    var settings = new HashMap<String, String>();
     settings.put("problem.age", "100ms");
     settings.put("remoting.address", "127.0.0.1:" + FreePorts.next());
-    TestCluster cluster = clusters.create(settings).start();
+    TestCluster cluster = clusters.create(settings, TestClusters.PATIENT).start();
     List<Node> followers = cluster.followers();
     try (KeelClient client =
             KeelClient.builder()

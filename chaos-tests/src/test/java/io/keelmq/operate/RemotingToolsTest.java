@@ -118,8 +118,7 @@ class RemotingToolsTest {
     setup = SecureSetup.in(folder);
     Map<String, String> settings = setup.settings();
     settings.put("tls.clients", "accept");
-    settings.putAll(TestClusters.STEADY_LEADER);
-    cluster = CLUSTERS.create(settings);
+    cluster = CLUSTERS.create(settings, TestClusters.PATIENT);
     SecureSetup.start(cluster, 2, DEADLINE, setup.variables());
     root = setup.root(cluster);
     admin = root.admin();

@@ -1,7 +1,6 @@
 package io.keelmq.sdk;
 
 import io.keelmq.client.KeelClient;
-import io.keelmq.embedded.TestClusters;
 import io.keelmq.local.LocalCluster;
 import io.keelmq.local.Node;
 import io.keelmq.local.ScratchCluster;
@@ -50,7 +49,8 @@ class OracleTest {
 
   @BeforeAll
   static void start() {
-    var settings = new HashMap<>(TestClusters.STEADY_LEADER);
+    var settings = new HashMap<String, String>();
+    settings.put("raft.election.timeout", "5s");
     settings.put("remoting.drain", "0s");
     scratch = ScratchCluster.create(options -> options.withBrokerSettings(settings));
     cluster = scratch.cluster();

@@ -1,6 +1,6 @@
 package io.keelmq.embedded;
 
-import io.keelmq.server.Pools;
+import io.keelmq.common.Daemons;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.InetSocketAddress;
@@ -37,7 +37,7 @@ final class Relay implements AutoCloseable {
 
   private final ServerSocket server;
   private final int targetPort;
-  private final ThreadFactory threads = Pools.named("keelmq-relay");
+  private final ThreadFactory threads = Daemons.named("keelmq-relay");
 
   // Guarded by this.
   private final Set<Socket> sockets = new HashSet<>();

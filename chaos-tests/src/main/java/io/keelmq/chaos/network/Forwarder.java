@@ -1,7 +1,7 @@
 package io.keelmq.chaos.network;
 
+import io.keelmq.common.Daemons;
 import io.keelmq.local.Node;
-import io.keelmq.server.Pools;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.InetAddress;
@@ -28,7 +28,7 @@ public final class Forwarder implements AutoCloseable {
   private static final int BACKLOG = 50;
 
   private final ServerSocket server;
-  private final ThreadFactory threads = Pools.named("keelmq-forwarder");
+  private final ThreadFactory threads = Daemons.named("keelmq-forwarder");
   private final Set<Socket> sockets = ConcurrentHashMap.newKeySet();
   private final AtomicInteger connections = new AtomicInteger();
 
