@@ -1,5 +1,6 @@
 package io.keelmq.broker.serve.api;
 
+import io.grpc.Channel;
 import io.grpc.Metadata;
 import io.grpc.Server;
 import io.grpc.ServerCredentials;
@@ -61,6 +62,8 @@ import java.util.function.BiPredicate;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
 import java.util.function.Predicate;
+import java.util.function.UnaryOperator;
+import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -168,6 +171,21 @@ public final class GrpcServers {
       Scheduler scheduler,
       Timing timing,
       KnownRoutes routes) {
+    this(firstGroup, listen, security, memory, scheduler, timing, routes, sockets -> sockets);
+  }
+
+  /**
+   * @param network may replace the connections to other brokers, which it gets by host:port
+   */
+  public GrpcServers(
+      String firstGroup,
+      HostPort listen,
+      EdgeSecurity security,
+      MemoryBudget memory,
+      Scheduler scheduler,
+      Timing timing,
+      KnownRoutes routes,
+      UnaryOperator<Function<String, Channel>> network) {
     this.listen = listen;
     this.security = security;
     // Unbounded, but each read stream, planner and opening consumer is in the queue at most once,
@@ -176,7 +194,8 @@ public final class GrpcServers {
     this.port = new PortContext(scheduler, timing, memory);
     this.gate = requestGate(streamingMethods::contains);
     this.channels = LeaderForwarder.channels(security.memberCalls());
-    this.forwarder = new LeaderForwarder(security.memberCalls(), channels);
+    this.forwarder =
+        new LeaderForwarder(security.memberCalls(), network.apply(channels::to), channels::close);
     this.routes = routes;
     this.services =
         new PortServices(
@@ -253,6 +272,11 @@ public final class GrpcServers {
    */
   public void remove(String group, Duration deadline) throws InterruptedException {
     services.remove(group, deadline);
+  }
+
+  /** The services of the broker and its groups, without the check of callers. */
+  public List<ServerServiceDefinition> definitions() {
+    return Stream.concat(services.definitions().stream(), ofBroker.stream()).toList();
   }
 
   public PortContext port() {
