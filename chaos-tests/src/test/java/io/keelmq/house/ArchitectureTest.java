@@ -11,6 +11,8 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.regex.MatchResult;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
 
@@ -271,6 +273,41 @@ class ArchitectureTest {
   private static final Set<String> FREE =
       Set.of("bench", "broker.app", "chaos", "embedded", "local", "sdk", "testing");
 
+  /** The modules with the code of brokers and name servers. */
+  private static final List<String> SERVERS =
+      List.of("broker-group/", "nameserver/", "proto/server/");
+
+  /** The ways to the system's clock, or to a thread, that avoid the server's Scheduler. */
+  private static final Pattern OWN_TIME =
+      Pattern.compile(
+          """
+      \\bSystem (\\.|::) (nanoTime|currentTimeMillis)
+      | \\b(Instant|\\w*Date|\\w*Time) (\\.|::) now\\b | \\b(Clock|InstantSource)\\.system
+      | \\bgetSystemTicker | \\bwithDeadlineAfter | \\bDeadline\\.after\\([^;]*?SECONDS\\)
+      | \\bScheduler\\.SYSTEM | \\bSystemScheduler\\b | \\bTicks\\.repeat
+      | \\b(Executors|Daemons|ForkJoinPool)\\b | \\bThread (::new|\\.of)
+      | \\b(new|extends) \\s+ (Thread|Timer|\\w*ThreadPoolExecutor)\\b
+      | \\b(Thread|[A-Z]+S)\\.sleep | \\bLockSupport\\.park
+      | \\b(orTimeout|completeOnTimeout|delayedExecutor)\\b
+      """,
+          Pattern.COMMENTS);
+
+  /** The classes that may use them. */
+  private static final Set<String> OWNERS_OF_TIME =
+      Set.of(
+          // The real Scheduler, and the entry points that choose it.
+          "server.Scheduler",
+          "server.SystemScheduler",
+          "server.Ticks",
+          "broker.app.BrokerMain",
+          "nameserver.NameServerMain",
+          // Its factories for tests choose it too.
+          "edge.guard.EdgeSecurity",
+          // It ends the process, whatever has become of the servers in it.
+          "server.Shutdown",
+          // JRaft creates it, once for the process.
+          "broker.replica.jraft.RaftTimers");
+
   /** In each line, the first package may import the others. */
   private static Map<String, Set<String>> arrows(String picture) {
     var arrows = new TreeMap<String, Set<String>>();
@@ -400,6 +437,63 @@ class ArchitectureTest {
             .toList();
 
     assertEquals(1, files.size(), files.toString());
+  }
+
+  @Test
+  void serversGetClocksAndThreadsFromTheirScheduler() {
+    var found = new TreeMap<String, List<String>>();
+    for (Source source : Sources.of("src/main/java")) {
+      if (SERVERS.stream().anyMatch(source.name()::startsWith)) {
+        found.put(within(className(source)), ownTime(source.lines()));
+      }
+    }
+    found.values().removeIf(List::isEmpty);
+
+    assertTrue(found.keySet().containsAll(OWNERS_OF_TIME), "an exception is unused: " + found);
+    found.keySet().removeAll(OWNERS_OF_TIME);
+    assertEquals(Map.of(), found, "use the Scheduler: see docs/architecture.md");
+  }
+
+  @Test
+  void detectsAClockOrAThreadBesideTheScheduler() {
+    String planted =
+        """
+        long now = System.nanoTime();
+        var quotas = new Quotas(System::nanoTime);
+        import static java.lang.System.currentTimeMillis;
+        Instant now = Instant.now();
+        InstantSource wall = InstantSource.system();
+        long now = Scheduler.SYSTEM.nanoTime();
+        var timer = Executors.newSingleThreadScheduledExecutor();
+        var timer = new ScheduledThreadPoolExecutor(1);
+        new Thread(task).start();
+        Daemons.thread(task, name).start();
+        TimeUnit.MILLISECONDS.sleep(5);
+        LockSupport.parkNanos(5);
+        answer.orTimeout(1, SECONDS);
+        answer.completeOnTimeout(none, 1, SECONDS);
+        Executor later = CompletableFuture.delayedExecutor(1, SECONDS);
+        stub.withDeadlineAfter(1, SECONDS);
+        Deadline due = Deadline.after(limit.toMillis(), TimeUnit.MILLISECONDS);
+        """;
+    String allowed =
+        """
+        // Unlike System.nanoTime, this clock can be virtual.
+        long now = scheduler.nanoTime();
+        var last = new ThreadLocal<Long>();
+        Deadline due = Deadline.after(1, TimeUnit.SECONDS, scheduler.ticker());
+        """;
+
+    planted.lines().forEach(line -> assertEquals(1, ownTime(List.of(line)).size(), line));
+    assertEquals(List.of(), ownTime(allowed.lines().toList()));
+  }
+
+  private static List<String> ownTime(List<String> lines) {
+    String code =
+        lines.stream()
+            .filter(line -> !line.matches("\\s*(//|/?\\*).*"))
+            .collect(Collectors.joining("\n"));
+    return OWN_TIME.matcher(code).results().map(MatchResult::group).toList();
   }
 
   @Test

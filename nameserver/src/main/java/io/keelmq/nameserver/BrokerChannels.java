@@ -7,6 +7,7 @@ import io.keelmq.common.HostPort;
 import io.keelmq.edge.connections.ReplicaChannels;
 import io.keelmq.edge.guard.MemberCalls;
 import io.keelmq.rocketmq.Caller;
+import io.keelmq.server.Scheduler;
 
 /**
  * Connections to replicas. A forwarded call carries the headers of its original caller.
@@ -22,10 +23,11 @@ final class BrokerChannels implements AutoCloseable {
   /**
    * @param memberCalls proves to the replicas that a call comes from this name server
    */
-  BrokerChannels(MemberCalls memberCalls) {
+  BrokerChannels(MemberCalls memberCalls, Scheduler scheduler) {
     this.memberCalls = memberCalls;
     this.channels =
-        new ReplicaChannels(MAX_CHANNELS, "the name server stops", memberCalls.credentials());
+        new ReplicaChannels(
+            MAX_CHANNELS, "the name server stops", memberCalls.credentials(), scheduler);
   }
 
   /** Throws IllegalStateException after {@link #close}. */

@@ -137,7 +137,7 @@ final class NameServer implements AutoCloseable {
     this.directory = new RouteDirectory(options, clockMillis, this::routesChanged);
     this.routeService = new RouteService(directory, routesThread, clockMillis, metrics);
     this.registryService = new RegistryService(directory, clockMillis, metrics);
-    this.channels = new BrokerChannels(security.memberCalls());
+    this.channels = new BrokerChannels(security.memberCalls(), scheduler);
     this.brokerQueries = new BrokerQueries(directory, channels, deadlines);
     this.queries =
         new RouteQueries(directory, brokerQueries, options, hostNames, routesThread, clockMillis);

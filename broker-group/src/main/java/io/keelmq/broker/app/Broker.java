@@ -49,7 +49,6 @@ import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.DoubleSupplier;
-import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -93,7 +92,6 @@ final class Broker {
   private final Scheduler scheduler;
   private final Timing timing;
   private final InstantSource wall;
-  private final LongSupplier nanos;
   private final Dialer dialer;
   private final String version;
   private final Metrics metrics = new Metrics();
@@ -123,7 +121,6 @@ final class Broker {
     this.scheduler = scheduler;
     this.timing = timing.withElectionTimeout(options.electionTimeout());
     this.wall = scheduler.wall();
-    this.nanos = scheduler::nanoTime;
     this.dialer = dialer;
     this.version = version;
     this.certificates =
@@ -144,7 +141,7 @@ final class Broker {
                 dialer,
                 certificates),
             this::show);
-    this.drain = new RemotingDrain(options.remoting(), nanos);
+    this.drain = new RemotingDrain(options.remoting(), scheduler);
     this.ops = new OpsServer(options.opsListen(), metrics, this::health, this::readiness);
   }
 

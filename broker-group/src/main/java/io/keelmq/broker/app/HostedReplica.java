@@ -390,7 +390,7 @@ final class HostedReplica {
     BrokerOptions options = process.options();
     MemberCalls calls =
         options.security().memberCalls(process.certificates()).through(process.dialer());
-    try (var connections = new LeaderForwarder(calls)) {
+    try (var connections = new LeaderForwarder(calls, process.scheduler())) {
       var peers =
           new Peers(options.brokerGroup(), connections, process.scheduler(), process.timing());
       return new QuorumProbe(options.nameServers(), owner.brokerGroup(), peers)

@@ -42,14 +42,12 @@ import io.keelmq.remoting.FrameCodec;
 import io.keelmq.remoting.FrameService;
 import io.keelmq.remoting.transport.RemotingPort;
 import io.keelmq.server.Scheduler;
-import io.keelmq.server.SystemScheduler;
 import io.keelmq.server.Timing;
 import io.keelmq.server.tls.TlsOrPlaintext;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.security.SecureRandom;
 import java.time.Duration;
-import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -60,7 +58,6 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BiPredicate;
 import java.util.function.Function;
-import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
@@ -141,23 +138,6 @@ public final class GrpcServers {
   private Server server;
   private Optional<Server> vipServer = Optional.empty();
 
-  /** For a broker that knows no name server. */
-  public GrpcServers(
-      String firstGroup,
-      HostPort listen,
-      EdgeSecurity security,
-      MemoryBudget memory,
-      LongSupplier nanoClock) {
-    this(
-        firstGroup,
-        listen,
-        security,
-        memory,
-        new SystemScheduler(InstantSource.system(), nanoClock),
-        Timing.DEFAULT,
-        KnownRoutes.NONE);
-  }
-
   /**
    * @param firstGroup the group of calls that name none
    * @param listen port 0 selects any free one; see {@link #start}
@@ -193,7 +173,7 @@ public final class GrpcServers {
     this.readers = scheduler.pool("keelmq-read", READ_THREADS, Integer.MAX_VALUE);
     this.port = new PortContext(scheduler, timing, memory);
     this.gate = requestGate(streamingMethods::contains);
-    this.channels = LeaderForwarder.channels(security.memberCalls());
+    this.channels = LeaderForwarder.channels(security.memberCalls(), scheduler);
     this.forwarder =
         new LeaderForwarder(security.memberCalls(), network.apply(channels::to), channels::close);
     this.routes = routes;

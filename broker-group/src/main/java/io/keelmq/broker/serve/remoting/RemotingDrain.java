@@ -5,14 +5,13 @@ import io.keelmq.remoting.Connection;
 import io.keelmq.remoting.Handler;
 import io.keelmq.remoting.RemotingOptions;
 import io.keelmq.remoting.RequestCode;
+import io.keelmq.server.Scheduler;
 import java.time.Duration;
 import java.util.Map;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BooleanSupplier;
-import java.util.function.LongSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -48,7 +47,7 @@ public final class RemotingDrain {
   }
 
   private final RemotingOptions options;
-  private final LongSupplier nanos;
+  private final Scheduler scheduler;
   private final Map<Connection, Calls> connections = new ConcurrentHashMap<>();
   private volatile long begunNanos;
   private volatile boolean begun;
@@ -56,9 +55,9 @@ public final class RemotingDrain {
   /** Owned by the thread that waits. */
   private int hopelessPolls;
 
-  public RemotingDrain(RemotingOptions options, LongSupplier nanos) {
+  public RemotingDrain(RemotingOptions options, Scheduler scheduler) {
     this.options = options;
-    this.nanos = nanos;
+    this.scheduler = scheduler;
   }
 
   /** The same handler, whose callers the drain waits for. */
@@ -70,7 +69,7 @@ public final class RemotingDrain {
         calls.open.incrementAndGet();
         answer.whenComplete(
             (result, failure) -> {
-              calls.endedNanos = nanos.getAsLong();
+              calls.endedNanos = scheduler.nanoTime();
               calls.open.decrementAndGet();
             });
       }
@@ -80,7 +79,7 @@ public final class RemotingDrain {
 
   /** From here on the broker's reports and its readiness ask clients to go elsewhere. */
   public void begin() {
-    begunNanos = nanos.getAsLong();
+    begunNanos = scheduler.nanoTime();
     begun = true;
   }
 
@@ -103,13 +102,16 @@ public final class RemotingDrain {
         connections.size(),
         options.drain().toSeconds());
     do {
-      TimeUnit.MILLISECONDS.sleep(POLL_MILLIS);
+      scheduler.sleep(Duration.ofMillis(POLL_MILLIS));
+      if (Thread.interrupted()) {
+        throw new InterruptedException();
+      }
     } while (continues(canLeave));
   }
 
   /** One step of {@link #await}. */
   boolean continues(BooleanSupplier canLeave) {
-    long now = nanos.getAsLong();
+    long now = scheduler.nanoTime();
     hopelessPolls = canLeave.getAsBoolean() ? 0 : hopelessPolls + 1;
     if (now - begunNanos >= options.drain().toNanos() || hopelessPolls >= HOPELESS_POLLS) {
       return false;
@@ -129,7 +131,7 @@ public final class RemotingDrain {
   private Calls callsOf(Connection connection) {
     Calls calls = connections.get(connection);
     if (calls == null) {
-      calls = new Calls(nanos.getAsLong());
+      calls = new Calls(scheduler.nanoTime());
       connections.put(connection, calls);
       connection.closed().thenRun(() -> connections.remove(connection));
     }

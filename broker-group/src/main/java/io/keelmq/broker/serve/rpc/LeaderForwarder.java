@@ -17,6 +17,7 @@ import io.keelmq.common.BrokerGroupHeader;
 import io.keelmq.edge.connections.ReplicaChannels;
 import io.keelmq.edge.guard.CallGuard;
 import io.keelmq.edge.guard.MemberCalls;
+import io.keelmq.server.Scheduler;
 import java.util.List;
 import java.util.function.Function;
 
@@ -55,13 +56,14 @@ public final class LeaderForwarder implements AutoCloseable {
   /**
    * @param memberCalls proves to the other replicas that a call comes from a member
    */
-  public LeaderForwarder(MemberCalls memberCalls) {
-    this(memberCalls, channels(memberCalls));
+  public LeaderForwarder(MemberCalls memberCalls, Scheduler scheduler) {
+    this(memberCalls, channels(memberCalls, scheduler));
   }
 
   /** The connections that a forwarder needs. */
-  public static ReplicaChannels channels(MemberCalls memberCalls) {
-    return new ReplicaChannels(MAX_PEERS, "the server is stopping", memberCalls.credentials());
+  public static ReplicaChannels channels(MemberCalls memberCalls, Scheduler scheduler) {
+    return new ReplicaChannels(
+        MAX_PEERS, "the server is stopping", memberCalls.credentials(), scheduler);
   }
 
   public LeaderForwarder(MemberCalls memberCalls, ReplicaChannels channels) {

@@ -61,12 +61,7 @@ public final class Peers {
     this.firstGroup = firstGroup;
     this.connections = connections;
     this.leaders = group -> Optional.empty();
-    this.deadlines =
-        millis ->
-            Deadline.after(
-                timing.callLimit(Duration.ofMillis(millis)).toNanos(),
-                TimeUnit.NANOSECONDS,
-                scheduler.ticker());
+    this.deadlines = millis -> timing.callDeadline(Duration.ofMillis(millis), scheduler);
   }
 
   /** Calls a service that concerns no broker group. */

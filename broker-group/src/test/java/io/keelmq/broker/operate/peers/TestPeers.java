@@ -18,7 +18,8 @@ final class TestPeers implements AfterEachCallback {
   /** A stall of the machine must not count as a silent server. */
   private static final Timing PATIENT = Timing.DEFAULT.withLeastCallLimit(Duration.ofMinutes(1));
 
-  private final LeaderForwarder connections = new LeaderForwarder(MemberCalls.PLAIN);
+  private final LeaderForwarder connections =
+      new LeaderForwarder(MemberCalls.PLAIN, Scheduler.SYSTEM);
 
   Peers get() {
     return new Peers("g0", connections, Scheduler.SYSTEM, PATIENT);

@@ -13,8 +13,10 @@ import io.keelmq.remoting.Request;
 import io.keelmq.remoting.RequestCode;
 import io.keelmq.rocketmq.NameScope;
 import io.keelmq.server.Settings;
+import io.keelmq.server.SystemScheduler;
 import java.net.InetSocketAddress;
 import java.time.Duration;
+import java.time.InstantSource;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -93,7 +95,8 @@ class RemotingDrainTest {
 
   private RemotingDrain drain(String... settings) {
     return new RemotingDrain(
-        RemotingOptions.of(Settings.parse(RemotingOptions.KEYS, settings)), () -> nanos);
+        RemotingOptions.of(Settings.parse(RemotingOptions.KEYS, settings)),
+        new SystemScheduler(InstantSource.system(), () -> nanos));
   }
 
   private boolean goesOn() {

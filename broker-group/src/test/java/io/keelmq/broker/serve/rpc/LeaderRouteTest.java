@@ -28,7 +28,8 @@ class LeaderRouteTest {
   private final LeadershipWatch watch = new LeadershipWatch(group.replica(0), Runnable::run, timer);
   private final PortContext port =
       new PortContext(Scheduler.SYSTEM, Timing.DEFAULT, MemoryBudget.standard());
-  private final LeaderForwarder forwarder = new LeaderForwarder(MemberCalls.PLAIN);
+  private final LeaderForwarder forwarder =
+      new LeaderForwarder(MemberCalls.PLAIN, Scheduler.SYSTEM);
   private final ApiStats stats = new ApiStats();
   private final ServerContext context =
       new ServerContext(

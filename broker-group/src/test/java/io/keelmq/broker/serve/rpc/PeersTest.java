@@ -16,6 +16,7 @@ import io.keelmq.broker.simulation.world.Host;
 import io.keelmq.broker.simulation.world.Network;
 import io.keelmq.broker.simulation.world.World;
 import io.keelmq.edge.guard.MemberCalls;
+import io.keelmq.server.Scheduler;
 import io.keelmq.server.Timing;
 import io.keelmq.v1.CatalogueGrpc;
 import io.keelmq.v1.FollowRequest;
@@ -94,7 +95,7 @@ class PeersTest {
 
   @Test
   void aCallThatCannotStartFailsLikeAnyOther() {
-    var closed = new LeaderForwarder(MemberCalls.PLAIN);
+    var closed = new LeaderForwarder(MemberCalls.PLAIN, Scheduler.SYSTEM);
     closed.close();
 
     var answer =

@@ -2,10 +2,12 @@ package io.keelmq.edge.connections;
 
 import io.grpc.CallOptions;
 import io.grpc.Channel;
+import io.grpc.Deadline;
 import io.grpc.Status;
 import io.grpc.stub.ClientCalls;
 import io.grpc.stub.StreamObserver;
 import io.keelmq.common.HealthProbe;
+import io.keelmq.server.Scheduler;
 import java.util.concurrent.TimeUnit;
 
 /**
@@ -26,7 +28,8 @@ public final class Reachability {
   private final Channel replica;
   private final Runnable reconnect;
 
-  private volatile long heardNanos = System.nanoTime();
+  private final Scheduler scheduler;
+  private volatile long heardNanos;
   private volatile long patienceMillis = FIRST_ANSWER_MILLIS;
   private volatile boolean asking;
 
@@ -36,13 +39,15 @@ public final class Reachability {
   /**
    * @param reconnect replaces a connection that is open and does not answer
    */
-  Reachability(Channel replica, Runnable reconnect) {
+  Reachability(Channel replica, Runnable reconnect, Scheduler scheduler) {
     this.replica = replica;
     this.reconnect = reconnect;
+    this.scheduler = scheduler;
+    this.heardNanos = scheduler.nanoTime();
   }
 
   void heard() {
-    heardNanos = System.nanoTime();
+    heardNanos = scheduler.nanoTime();
     patienceMillis = SILENT_MILLIS;
     failure = Status.Code.OK;
   }
@@ -53,10 +58,9 @@ public final class Reachability {
       return;
     }
     asking = true;
+    var deadline = Deadline.after(patienceMillis, TimeUnit.MILLISECONDS, scheduler.ticker());
     ClientCalls.asyncUnaryCall(
-        replica.newCall(
-            HealthProbe.METHOD,
-            CallOptions.DEFAULT.withDeadlineAfter(patienceMillis, TimeUnit.MILLISECONDS)),
+        replica.newCall(HealthProbe.METHOD, CallOptions.DEFAULT.withDeadline(deadline)),
         new byte[0],
         new StreamObserver<>() {
           @Override
@@ -89,7 +93,7 @@ public final class Reachability {
 
   /** The time since the last response. */
   public long quietMillis() {
-    return TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - heardNanos);
+    return TimeUnit.NANOSECONDS.toMillis(scheduler.nanoTime() - heardNanos);
   }
 
   public boolean isUnreachable() {

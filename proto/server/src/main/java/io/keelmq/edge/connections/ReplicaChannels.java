@@ -3,6 +3,7 @@ package io.keelmq.edge.connections;
 import io.grpc.Channel;
 import io.grpc.ChannelCredentials;
 import io.keelmq.common.HostPort;
+import io.keelmq.server.Scheduler;
 import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.Map;
@@ -18,6 +19,7 @@ public final class ReplicaChannels implements AutoCloseable {
 
   private final int most;
   private final ChannelCredentials credentials;
+  private final Scheduler scheduler;
   private final String whenClosed;
   private final Map<String, ReplicaConnections> replicas = new LinkedHashMap<>();
   private boolean closed;
@@ -26,7 +28,9 @@ public final class ReplicaChannels implements AutoCloseable {
    * @param most maximum number of replicas
    * @param whenClosed the error message after {@link #close}
    */
-  public ReplicaChannels(int most, String whenClosed, ChannelCredentials credentials) {
+  public ReplicaChannels(
+      int most, String whenClosed, ChannelCredentials credentials, Scheduler scheduler) {
+    this.scheduler = scheduler;
     this.credentials = credentials;
     this.most = most;
     this.whenClosed = whenClosed;
@@ -61,7 +65,7 @@ public final class ReplicaChannels implements AutoCloseable {
       }
       replica = replicas.get(address);
       if (replica == null) {
-        replica = new ReplicaConnections(HostPort.parse(address), credentials);
+        replica = new ReplicaConnections(HostPort.parse(address), credentials, scheduler);
         replicas.put(address, replica);
         if (replicas.size() > most) {
           Iterator<ReplicaConnections> oldest = replicas.values().iterator();

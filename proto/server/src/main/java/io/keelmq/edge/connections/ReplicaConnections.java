@@ -16,6 +16,7 @@ import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
 import io.grpc.netty.shaded.io.netty.channel.ChannelOption;
 import io.keelmq.common.HostPort;
 import io.keelmq.common.StatusDetails;
+import io.keelmq.server.Scheduler;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -50,21 +51,23 @@ final class ReplicaConnections extends Channel {
   private final int callsPerConnection;
   private final int mostConnections;
   private final List<Connection> connections = new ArrayList<>();
-  private final Reachability reachability = new Reachability(this, this::reconnect);
+  private final Reachability reachability;
   private boolean closed;
 
   private record Connection(ManagedChannel channel, AtomicInteger calls) {}
 
-  ReplicaConnections(HostPort replica, ChannelCredentials credentials) {
-    this(replica, credentials, CALLS_PER_CONNECTION, MOST_CONNECTIONS);
+  ReplicaConnections(HostPort replica, ChannelCredentials credentials, Scheduler scheduler) {
+    this(replica, credentials, scheduler, CALLS_PER_CONNECTION, MOST_CONNECTIONS);
   }
 
   ReplicaConnections(
       HostPort replica,
       ChannelCredentials credentials,
+      Scheduler scheduler,
       int callsPerConnection,
       int mostConnections) {
     this.replica = replica;
+    this.reachability = new Reachability(this, this::reconnect, scheduler);
     this.credentials = credentials;
     this.callsPerConnection = callsPerConnection;
     this.mostConnections = mostConnections;

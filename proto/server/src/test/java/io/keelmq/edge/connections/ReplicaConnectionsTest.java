@@ -19,6 +19,7 @@ import io.grpc.protobuf.services.HealthStatusManager;
 import io.grpc.stub.StreamObserver;
 import io.keelmq.common.HostPort;
 import io.keelmq.common.StatusDetails;
+import io.keelmq.server.Scheduler;
 import io.keelmq.v1.Code;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -50,6 +51,7 @@ class ReplicaConnectionsTest {
         new ReplicaConnections(
             new HostPort("127.0.0.1", server.getPort()),
             InsecureChannelCredentials.create(),
+            Scheduler.SYSTEM,
             CALLS,
             3);
   }

@@ -32,6 +32,8 @@ import io.keelmq.rocketmq.v2.MessagingServiceGrpc;
 import io.keelmq.route.RouteTable;
 import io.keelmq.server.Metrics;
 import io.keelmq.server.Settings;
+import io.keelmq.server.SystemScheduler;
+import io.keelmq.server.Timing;
 import io.keelmq.testing.FreePorts;
 import io.keelmq.testing.RemotingTestClient;
 import io.keelmq.v1.BrokerGroupRoute;
@@ -45,6 +47,7 @@ import java.io.InputStream;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.time.Instant;
+import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -116,7 +119,15 @@ final class SendCluster {
     var address = new HostPort("127.0.0.1", ports.get(node));
     EdgeSecurity security = EdgeSecurity.none();
     securities.add(security);
-    var server = new GrpcServers("g0", address, security, memory, () -> 1);
+    var server =
+        new GrpcServers(
+            "g0",
+            address,
+            security,
+            memory,
+            new SystemScheduler(InstantSource.system(), () -> 1),
+            Timing.DEFAULT,
+            KnownRoutes.NONE);
     server.port().setDeadlineSlack(ApiCluster.SLACK);
     var context =
         new RemotingContext(
