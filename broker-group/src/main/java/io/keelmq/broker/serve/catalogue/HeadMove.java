@@ -11,7 +11,6 @@ import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.Function;
 
@@ -22,10 +21,13 @@ import java.util.function.Function;
  *   <li>The new group learns which message ids the old group has stored, while sends go on.
  *   <li>The catalogue closes the queue. Its messages wait, and its end is final.
  *   <li>The new group learns the last message ids, and the consumer groups of the topic.
- *   <li>The catalogue opens another queue in the new group, or in the old one if this takes long.
+ *   <li>The catalogue opens another queue in the new group, or in the old one if a group has
+ *       failed.
  * </ol>
  *
  * <p>The new queue starts where the old one ends, so it cannot open while the old group is silent.
+ * A move that is only slow is not cancelled: that takes almost as long as the rest of the move, and
+ * uses up a queue number.
  *
  * <p>One change of the catalogue decides, so there is never a moment with two owners. Every step
  * can be repeated. Nothing survives a crash: the next leader of the first group cancels the move.
@@ -60,12 +62,10 @@ final class HeadMove {
      * @param done takes true if the group has applied it
      */
     void prepare(String group, PrepareQueueRequest request, Consumer<Boolean> done);
-
-    long nowNanos();
   }
 
-  /** How long messages wait for a closed queue before the move is cancelled. */
-  static final long MAX_CLOSED_NANOS = TimeUnit.MILLISECONDS.toNanos(1_000);
+  /** Pages of message ids for which messages wait. Beyond them the copy does not keep up. */
+  private static final int MAX_CLOSED_PAGES = 32;
 
   /**
    * Pages of message ids up to which the old group is asked while its queue is open. More than it
@@ -82,7 +82,7 @@ final class HeadMove {
   private Optional<MessageIdPosition> copied = Optional.empty();
 
   private int pages;
-  private long closedNanos;
+  private int closedPages;
 
   /** The version of the catalogue that closed the head, and the queue that replaces it. */
   private long closedVersion;
@@ -200,7 +200,6 @@ final class HeadMove {
   }
 
   private void close() {
-    closedNanos = cluster.nowNanos();
     cluster.change(
         topic,
         spread -> SpreadChanges.closed(spread, move),
@@ -224,7 +223,7 @@ final class HeadMove {
   }
 
   private void copyTheRest() {
-    if (cluster.nowNanos() - closedNanos > MAX_CLOSED_NANOS) {
+    if (++closedPages > MAX_CLOSED_PAGES) {
       cancel();
       return;
     }

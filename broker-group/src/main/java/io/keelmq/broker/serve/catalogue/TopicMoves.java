@@ -27,6 +27,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.stream.Stream;
@@ -47,12 +48,14 @@ public final class TopicMoves {
   private static final long SHORT_PAUSE_MILLIS = 2_000;
 
   /**
-   * A move that takes longer may have lost an answer, so the next one begins. If both go on, the
-   * catalogue decides between them.
+   * A move that copies no ids for so long may have lost an answer, so the next one begins. If both
+   * go on, the catalogue decides between them.
    */
   private static final long STUCK_MILLIS = 60_000;
 
-  private static final long CALL_MILLIS = 1_000;
+  /** Longer than a busy group needs to answer, which includes a call of its own and a commit. */
+  private static final long CALL_MILLIS = 5_000;
+
   private static final long REPORT_NANOS = TimeUnit.MINUTES.toNanos(1);
 
   private static final Logger LOG = LoggerFactory.getLogger(TopicMoves.class);
@@ -64,6 +67,8 @@ public final class TopicMoves {
   private final MoveObstacles obstacles;
   private final MovePauses pauses = new MovePauses();
   private final LeaderTask task;
+  private final AtomicLong pages = new AtomicLong();
+  private BrokerGroups knownBefore = BrokerGroups.NONE;
   private long pausedUntilNanos;
 
   /** The pause holds only in this term, and for this version of the catalogue. */
@@ -128,6 +133,11 @@ public final class TopicMoves {
       return CompletableFuture.completedFuture(null);
     }
     BrokerGroups known = context.replica().state().brokerGroups();
+    if (!known.equals(knownBefore)) {
+      // The operator may have drained or removed the group because of which moves were cancelled.
+      knownBefore = known;
+      pauses.clear();
+    }
     List<Topic> topics =
         context.replica().state().topics().stream().filter(Topic::isInCatalogue).toList();
     Optional<String> unnamed =
@@ -176,10 +186,21 @@ public final class TopicMoves {
   private CompletableFuture<Void> step(Consumer<Consumer<Boolean>> attempt) {
     var succeeded = new CompletableFuture<Boolean>();
     attempt.accept(succeeded::complete);
-    return context
-        .port()
-        .completeAfter(succeeded, false, STUCK_MILLIS)
-        .thenAcceptAsync(this::proceed, context.port().calls());
+    failIfStuck(succeeded);
+    return succeeded.thenAcceptAsync(this::proceed, context.port().calls());
+  }
+
+  private void failIfStuck(CompletableFuture<Boolean> step) {
+    long pagesBefore = pages.get();
+    context.callLater(
+        () -> {
+          if (pages.get() == pagesBefore) {
+            step.complete(false);
+          } else if (!step.isDone()) {
+            failIfStuck(step);
+          }
+        },
+        STUCK_MILLIS);
   }
 
   private static Spread spread(Topic topic) {
@@ -348,8 +369,13 @@ public final class TopicMoves {
     if (topic.filter(TopicMoves::hasClosedHead).isPresent()) {
       pauseMillis = 0;
       task.retry();
-    } else if (topic.filter(now -> now.queues() > queuesBefore).isPresent()) {
-      pauses.cancelled(last, spread(topic.get()).version(), context.now());
+    } else if (topic.filter(now -> now.queues() > queuesBefore).isPresent()
+        && !pauses.cancelled(last, spread(topic.get()).version(), context.now())) {
+      LOG.error(
+          "topic={} stops moving after {} cancelled moves in a row: check its broker groups,"
+              + " then run keelmq topic alter with --groups",
+          last,
+          MovePauses.MAX_CANCELLED);
     }
     pausedUntilNanos = context.now() + TimeUnit.MILLISECONDS.toNanos(pauseMillis);
   }
@@ -372,6 +398,7 @@ public final class TopicMoves {
         String group,
         ListMessageIdsRequest request,
         Consumer<Optional<ListMessageIdsResponse>> done) {
+      pages.incrementAndGet();
       peers
           .callLeader(group, CatalogueGrpc.getListMessageIdsMethod(), request, CALL_MILLIS)
           .whenComplete((page, failure) -> done.accept(Optional.ofNullable(page)));
@@ -382,11 +409,6 @@ public final class TopicMoves {
       peers
           .callLeader(group, CatalogueGrpc.getPrepareQueueMethod(), request, CALL_MILLIS)
           .whenComplete((prepared, failure) -> done.accept(failure == null));
-    }
-
-    @Override
-    public long nowNanos() {
-      return context.now();
     }
   }
 }

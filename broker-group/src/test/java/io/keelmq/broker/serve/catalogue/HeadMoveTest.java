@@ -78,7 +78,6 @@ class HeadMoveTest {
     private final List<StateScript> groups =
         List.of(Spreads.group(0), Spreads.group(1), Spreads.group(2));
     private final List<Sender> senders = new ArrayList<>();
-    private long nanos;
     private long stored;
     private int moved;
     private boolean faulty = true;
@@ -115,7 +114,6 @@ class HeadMoveTest {
       for (int more = random.nextInt(4); more > 0; more--) {
         send(senders.get(random.nextInt(KEYS)));
       }
-      nanos += random.nextInt(20) == 0 ? HeadMove.MAX_CLOSED_NANOS : 1_000;
       return !faulty || random.nextInt(12) > 0;
     }
 
@@ -281,11 +279,6 @@ class HeadMoveTest {
             .forEach(command -> StateScript.expect(Reply.Done.class, script.apply(command)));
       }
       done.accept(reached);
-    }
-
-    @Override
-    public long nowNanos() {
-      return nanos;
     }
   }
 
