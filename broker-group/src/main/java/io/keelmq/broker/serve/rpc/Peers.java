@@ -22,10 +22,15 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.ExecutionException;
+import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BiConsumer;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.LongFunction;
 import java.util.function.Supplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * The calls that this broker makes to other brokers on its own behalf. Each one is a single attempt
@@ -35,6 +40,8 @@ import java.util.function.Supplier;
  * Cancelling the future of a single call cancels that call.
  */
 public final class Peers {
+
+  private static final Logger LOG = LoggerFactory.getLogger(Peers.class);
 
   private final String firstGroup;
   private final LeaderForwarder connections;
@@ -79,14 +86,14 @@ public final class Peers {
   /** Calls the leader of a group, also on this broker. Fails at once if no leader is known. */
   public <Q, R> CompletableFuture<R> callLeader(
       String group, MethodDescriptor<Q, R> method, Q request, long limitMillis) {
-    return leaders
-        .apply(group)
-        .map(leader -> start(group, () -> connections.to(leader), method, request, limitMillis))
-        .orElseGet(
-            () ->
-                CompletableFuture.failedFuture(
-                    StatusDetails.toException(
-                        Code.NO_LEADER, "broker group " + group + " has no leader")));
+    Optional<String> leader = leaders.apply(group);
+    if (leader.isPresent()) {
+      return start(group, () -> connections.to(leader.get()), method, request, limitMillis);
+    }
+    var refused = new Answer<R>();
+    refused.completeExceptionally(
+        StatusDetails.toException(Code.NO_LEADER, "broker group " + group + " has no leader"));
+    return refused;
   }
 
   /**
@@ -115,8 +122,10 @@ public final class Peers {
           each.apply(callLeader(group, method, request, limitMillis))
               .thenAccept(answer -> answers.put(group, answer)));
     }
-    return CompletableFuture.allOf(calls.toArray(CompletableFuture<?>[]::new))
-        .handle((all, failure) -> answers);
+    var all = new Answer<Map<String, T>>();
+    CompletableFuture.allOf(calls.toArray(CompletableFuture<?>[]::new))
+        .whenComplete((none, failure) -> all.complete(answers));
+    return all;
   }
 
   /**
@@ -153,7 +162,7 @@ public final class Peers {
       MethodDescriptor<Q, R> method,
       Q request,
       long limitMillis) {
-    var answer = new CompletableFuture<R>();
+    var answer = new Answer<R>();
     Context.CancellableContext own = Context.ROOT.withCancellation();
     answer.whenComplete(
         (response, failure) -> {
@@ -191,5 +200,35 @@ public final class Peers {
     return group.equals(firstGroup)
         ? channel
         : ClientInterceptors.intercept(channel, BrokerGroupHeader.naming(group));
+  }
+
+  /** Logs an exception of a last step, whose own future no caller reads. */
+  private static final class Answer<R> extends CompletableFuture<R> {
+
+    @Override
+    public <U> CompletableFuture<U> newIncompleteFuture() {
+      return new Answer<>();
+    }
+
+    @Override
+    public CompletableFuture<Void> thenAccept(Consumer<? super R> step) {
+      return super.thenAccept(response -> logging(() -> step.accept(response)));
+    }
+
+    @Override
+    public CompletableFuture<R> whenComplete(BiConsumer<? super R, ? super Throwable> step) {
+      return super.whenComplete(
+          (response, failure) -> logging(() -> step.accept(response, failure)));
+    }
+
+    private static void logging(Runnable step) {
+      try {
+        step.run();
+      } catch (RejectedExecutionException stopping) {
+        LOG.debug("an answer has arrived while this broker stops", stopping);
+      } catch (RuntimeException defect) {
+        LOG.error("the answer of another broker was not handled", defect);
+      }
+    }
   }
 }
