@@ -2,9 +2,9 @@ package io.keelmq.broker.app;
 
 import io.grpc.ServerServiceDefinition;
 import io.keelmq.broker.memory.MemoryBudget;
+import io.keelmq.broker.operate.peers.BlockingPoll;
 import io.keelmq.broker.operate.peers.LeaderBalancer;
 import io.keelmq.broker.operate.peers.LostReplicas;
-import io.keelmq.broker.operate.peers.Poll;
 import io.keelmq.broker.operate.peers.RemovedReplicas;
 import io.keelmq.broker.operate.remoting.RemotingTools;
 import io.keelmq.broker.replica.Pulse;
@@ -82,9 +82,9 @@ final class Broker {
   /** The parts that work without a call. */
   private record Background(
       MemoryGuard memoryGuard,
-      Poll lost,
-      Poll removed,
-      Poll balancer,
+      BlockingPoll lost,
+      BlockingPoll removed,
+      BlockingPoll balancer,
       ScheduledExecutorService timer) {}
 
   private final BrokerOptions options;
@@ -320,9 +320,9 @@ final class Broker {
     ScheduledExecutorService timer = scheduler.timer("readiness");
     return new Background(
         memoryGuard,
-        new Poll("lost-replicas", port, 1, lost::poll),
-        new Poll("removed-replicas", port, 1, removed::poll),
-        new Poll("leader-balance", port, LeaderBalancer.ROUNDS, balancer::poll),
+        new BlockingPoll("lost-replicas", port, 1, lost::poll),
+        new BlockingPoll("removed-replicas", port, 1, removed::poll),
+        new BlockingPoll("leader-balance", port, LeaderBalancer.ROUNDS, balancer::poll),
         timer);
   }
 

@@ -3,11 +3,11 @@ package io.keelmq.broker.app;
 import io.keelmq.broker.Leadership;
 import io.keelmq.broker.ReplicaVersion;
 import io.keelmq.broker.memory.MemoryBudget;
+import io.keelmq.broker.operate.peers.BlockingPoll;
 import io.keelmq.broker.operate.peers.DigestWatch;
 import io.keelmq.broker.operate.peers.DiskReports;
 import io.keelmq.broker.operate.peers.JoinAgent;
 import io.keelmq.broker.operate.peers.LevelWatch;
-import io.keelmq.broker.operate.peers.Poll;
 import io.keelmq.broker.operate.peers.QuorumProbe;
 import io.keelmq.broker.operate.peers.RegistryAgent;
 import io.keelmq.broker.operate.peers.ReplicaJoiner;
@@ -77,7 +77,7 @@ final class HostedReplica {
       RaftReplica replica,
       AtomicBoolean left,
       RegistryAgent registry,
-      Poll joining,
+      BlockingPoll joining,
       DiskReports diskReports,
       LevelWatch levels) {
 
@@ -290,11 +290,12 @@ final class HostedReplica {
             process.timing());
     var joiner = new ReplicaJoiner(open.membership(), identity.clientAddress());
     var joining =
-        new Poll("join", servers.port(), 1, new JoinAgent(port.routes(), joiner, peers)::poll);
+        new BlockingPoll(
+            "join", servers.port(), 1, new JoinAgent(port.routes(), joiner, peers)::poll);
     var diskReports = new DiskReports(options.node(), name, open, open, peers);
     var digests =
         new DigestWatch(options.node(), open, open, new OwnStatus(identity, open, open), peers);
-    var comparing = new Poll("digests", servers.port(), DigestWatch.ROUNDS, digests::poll);
+    var comparing = new BlockingPoll("digests", servers.port(), DigestWatch.ROUNDS, digests::poll);
     var levels = new LevelWatch(options.node(), open, open, peers);
     Metrics metrics = metrics();
     open.register(metrics);

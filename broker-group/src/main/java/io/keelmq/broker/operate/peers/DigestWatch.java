@@ -21,7 +21,7 @@ import org.slf4j.LoggerFactory;
 /**
  * Compares this replica's checksums of the applied state with those of the other voters. If a
  * majority of all voters has another checksum, this replica is wrong, whatever its own status. Any
- * other difference decides nothing. Owned by its {@link Poll}.
+ * other difference decides nothing. Owned by its {@link BlockingPoll}.
  */
 public final class DigestWatch {
 

@@ -22,7 +22,7 @@ import org.slf4j.LoggerFactory;
  * as the {@link Joiner} has a request. The name servers report the leader; any other member
  * forwards the request. It never creates a group: without a leader it waits, and reports that.
  *
- * <p>Owned by its {@link Poll}.
+ * <p>Owned by its {@link BlockingPoll}.
  */
 public final class JoinAgent {
 

@@ -32,7 +32,7 @@ import org.slf4j.LoggerFactory;
  * cluster is quiet: for a minute, no group has changed its leader and no replica has come or gone,
  * and all voters answer.
  *
- * <p>Owned by its {@link Poll}.
+ * <p>Owned by its {@link BlockingPoll}.
  */
 public final class LeaderBalancer {
 

@@ -17,7 +17,7 @@ import java.util.function.Predicate;
 /**
  * Finds the broker groups that have this broker as a member although it has no replica of them: its
  * data folder was lost, and with it the names of its groups. Asks the leader of each group once
- * after the start. Owned by its {@link Poll}.
+ * after the start. Owned by its {@link BlockingPoll}.
  */
 public final class LostReplicas {
 

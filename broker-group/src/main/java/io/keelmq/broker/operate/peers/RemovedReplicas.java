@@ -13,7 +13,7 @@ import java.util.function.Predicate;
 /**
  * Finds the replicas on this broker whose groups were removed from the cluster, also while this
  * broker was down. Their data is deleted, so a route is not enough: the first group of the same
- * cluster has to confirm the removal. Owned by its {@link Poll}.
+ * cluster has to confirm the removal. Owned by its {@link BlockingPoll}.
  */
 public final class RemovedReplicas {
 

@@ -11,9 +11,9 @@ import org.slf4j.LoggerFactory;
  * Repeats a task that blocks on peers or on the disk, so it has a timer for itself. The task is
  * repeated after an exception too. Thread-safe.
  */
-public final class Poll implements AutoCloseable {
+public final class BlockingPoll implements AutoCloseable {
 
-  private static final Logger LOG = LoggerFactory.getLogger(Poll.class);
+  private static final Logger LOG = LoggerFactory.getLogger(BlockingPoll.class);
 
   private static final long END_MILLIS = 2_000;
 
@@ -26,7 +26,7 @@ public final class Poll implements AutoCloseable {
   /**
    * @param rounds the interval, in rounds of the broker's timing
    */
-  public Poll(String name, PortContext port, int rounds, Runnable task) {
+  public BlockingPoll(String name, PortContext port, int rounds, Runnable task) {
     this.name = name;
     this.port = port;
     this.rounds = rounds;
