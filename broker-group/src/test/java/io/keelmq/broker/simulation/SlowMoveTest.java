@@ -99,11 +99,11 @@ class SlowMoveTest {
     if (drains) {
       operator.drain("g1", false);
     } else {
-      operator.alterTopic(topic, 0, List.of("g2"));
+      operator.alterTopic(topic, 1, List.of("g2"));
     }
     pass(10);
 
-    assertEquals(QUEUES, client.layout(topic).openQueuesOf("g2").size());
+    assertEquals(drains ? QUEUES : QUEUES + 1, client.layout(topic).openQueuesOf("g2").size());
   }
 
   private void pass(long seconds) {

@@ -373,7 +373,7 @@ public final class TopicMoves {
         && !pauses.cancelled(last, spread(topic.get()).version(), context.now())) {
       LOG.error(
           "topic={} stops moving after {} cancelled moves in a row: check its broker groups,"
-              + " then run keelmq topic alter with --groups",
+              + " then change any setting of the topic to continue",
           last,
           MovePauses.MAX_CANCELLED);
     }
