@@ -6,9 +6,12 @@ import com.google.protobuf.ByteString;
 import io.keelmq.fuzz.Fuzz;
 import io.keelmq.remoting.Frame.Encoding;
 import io.keelmq.remoting.Frame.Kind;
+import io.keelmq.rocketmq.NameScope;
+import java.lang.reflect.Proxy;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -48,6 +51,46 @@ class RemotingFuzzTest {
               RemotingJson json = RemotingJson.parse(ByteString.copyFrom(input));
               assertEquals(json.names().size(), RemotingJson.parse(json.bytes()).names().size());
               return json;
+            });
+  }
+
+  @Test
+  void readsOrRefusesTheQueuesOfABody() {
+    Fuzz.of("{\"mqSet\":[{\"brokerName\":\"b\",\"queueId\":2147483647,\"topic\":\"t\"}]}")
+        .refusing(RemotingException.class)
+        .bytes(
+            input ->
+                RemotingJson.parse(ByteString.copyFrom(input)).objects("mqSet").stream()
+                    .map(MessageQueue::of)
+                    .sorted()
+                    .toList());
+  }
+
+  @Test
+  void readsOrRefusesAHeartbeat() {
+    // A heartbeat asks its connection only for an attachment.
+    var connection =
+        (Connection)
+            Proxy.newProxyInstance(
+                Connection.class.getClassLoader(),
+                new Class<?>[] {Connection.class},
+                (self, method, arguments) -> ((Supplier<?>) arguments[1]).get());
+    Fuzz.of(
+            """
+            {"clientID":"c","producerDataSet":[{"groupName":"p"}],"consumerDataSet":[
+            {"groupName":"g","consumeType":1,"messageModel":"CLUSTERING","consumeFromWhere":"5",
+            "subscriptionDataSet":[{"topic":"%RETRY%g","subString":"a||b","subVersion":"17"},
+            {"topic":"t","expressionType":"SQL92","subVersion":17}]}]}
+            """)
+        .refusing(RemotingException.class)
+        .bytes(
+            input -> {
+              ByteString body = ByteString.copyFrom(input);
+              var frame =
+                  new Frame(Encoding.JSON, Kind.REQUEST, 34, "JAVA", 409, 7, "", Map.of(), body);
+              return Heartbeat.of(
+                  new Request(
+                      RequestCode.HEARTBEAT, frame, connection, NameScope.GLOBAL, Permit.ALL));
             });
   }
 

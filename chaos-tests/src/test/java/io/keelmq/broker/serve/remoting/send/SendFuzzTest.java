@@ -20,6 +20,7 @@ import java.time.Duration;
 import java.util.Base64;
 import java.util.List;
 import java.util.zip.DeflaterOutputStream;
+import java.util.zip.GZIPOutputStream;
 import net.jpountz.lz4.LZ4FrameOutputStream;
 import org.junit.jupiter.api.Test;
 
@@ -68,14 +69,18 @@ class SendFuzzTest {
   void inflatesOrRefusesBodies() throws IOException {
     byte[] plain = PROPERTIES.repeat(50).getBytes(UTF_8);
     var zlib = new ByteArrayOutputStream();
+    var gzip = new ByteArrayOutputStream();
     var lz4 = new ByteArrayOutputStream();
     try (var toZlib = new DeflaterOutputStream(zlib);
+        var toGzip = new GZIPOutputStream(gzip);
         var toLz4 = new LZ4FrameOutputStream(lz4, LZ4FrameOutputStream.BLOCKSIZE.SIZE_64KB)) {
       toZlib.write(plain);
+      toGzip.write(plain);
       toLz4.write(plain);
     }
 
     fuzz(Compression.ZLIB, zlib.toByteArray());
+    fuzz(Compression.GZIP, gzip.toByteArray());
     fuzz(Compression.LZ4, lz4.toByteArray());
     fuzz(Compression.ZSTD, Zstd.compress(plain));
   }
