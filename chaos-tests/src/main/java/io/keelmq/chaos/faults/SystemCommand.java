@@ -1,15 +1,20 @@
 package io.keelmq.chaos.faults;
 
+import io.keelmq.common.Daemons;
 import io.keelmq.local.ClusterFailure;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
+import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 
 /** A program of the operating system, such as {@code mount}. Stateless. */
 public final class SystemCommand {
 
-  private static final long SECONDS = 60;
+  private static final Duration LIMIT = Duration.ofMinutes(1);
 
   private SystemCommand() {}
 
@@ -29,19 +34,29 @@ public final class SystemCommand {
    * @throws ClusterFailure if it did not succeed
    */
   public static String output(List<String> command) {
+    return output(command, LIMIT);
+  }
+
+  static String output(List<String> command, Duration limit) {
     try {
       Process process = new ProcessBuilder(command).redirectErrorStream(true).start();
-      String output =
-          new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8).strip();
-      if (!process.waitFor(SECONDS, TimeUnit.SECONDS)) {
+      // A read has no time limit, so another thread does it.
+      var reading = new FutureTask<>(process.getInputStream()::readAllBytes);
+      Daemons.thread(reading, "output").start();
+      if (!process.waitFor(limit.toMillis(), TimeUnit.MILLISECONDS)) {
         process.destroyForcibly();
         throw new ClusterFailure(command.get(0) + " has not ended");
       }
+      String output =
+          new String(reading.get(limit.toMillis(), TimeUnit.MILLISECONDS), StandardCharsets.UTF_8)
+              .strip();
       if (process.exitValue() != 0) {
         throw new ClusterFailure(command.get(0) + ": " + output);
       }
       return output;
-    } catch (IOException e) {
+    } catch (TimeoutException e) {
+      throw new ClusterFailure("a child of " + command.get(0) + " keeps its output open", e);
+    } catch (IOException | ExecutionException e) {
       throw new ClusterFailure(e.getMessage(), e);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
