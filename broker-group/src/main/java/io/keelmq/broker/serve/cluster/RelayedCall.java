@@ -14,6 +14,7 @@ import io.grpc.SynchronizationContext;
 import io.keelmq.broker.serve.rpc.RpcError;
 import io.keelmq.broker.serve.rpc.ServerContext;
 import io.keelmq.broker.serve.rpc.UnreadBytes;
+import io.keelmq.server.WaitBudget;
 import java.util.Optional;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
@@ -46,7 +47,7 @@ final class RelayedCall<Q, R> extends ServerCall.Listener<Q> implements UnreadBy
   private final boolean streamsResponses;
   // Carries the client's deadline and its cancellation.
   private final Context callContext = Context.current();
-  private final long untilNanos;
+  private final WaitBudget budget;
   private final SynchronizationContext serial =
       new SynchronizationContext((thread, defect) -> broken(defect));
   // Fields, because removing a callback takes the same object that was added.
@@ -91,7 +92,7 @@ final class RelayedCall<Q, R> extends ServerCall.Listener<Q> implements UnreadBy
         client.getMethodDescriptor().toBuilder().setType(MethodType.BIDI_STREAMING).build();
     this.batchesFreed = () -> serial.execute(this::readClient);
     this.readsFreed = () -> serial.execute(this::readReplica);
-    this.untilNanos = context.now() + context.leaderWait().toNanos();
+    this.budget = context.newWaitBudget(callContext);
   }
 
   void start(Optional<RpcError> refusal) {
@@ -135,7 +136,7 @@ final class RelayedCall<Q, R> extends ServerCall.Listener<Q> implements UnreadBy
   }
 
   private void again(String why) {
-    if (context.now() - untilNanos >= 0 || callContext.isCancelled()) {
+    if (!budget.allowsRetry() || callContext.isCancelled()) {
       refuse(RpcError.noLeader(why));
       return;
     }

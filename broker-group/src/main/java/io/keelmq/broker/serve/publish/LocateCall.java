@@ -1,10 +1,12 @@
 package io.keelmq.broker.serve.publish;
 
+import io.grpc.Context;
 import io.grpc.stub.StreamObserver;
 import io.keelmq.broker.serve.rpc.LeaderCall;
 import io.keelmq.broker.serve.rpc.ServerContext;
 import io.keelmq.broker.state.codec.DeduplicationCodec;
 import io.keelmq.broker.state.model.Reply;
+import io.keelmq.server.WaitBudget;
 import io.keelmq.v1.BatchSendsGrpc;
 import io.keelmq.v1.SendResponse;
 import io.keelmq.v1.log.LocateSend;
@@ -15,7 +17,8 @@ record LocateCall(ServerContext group, LocateSend request)
     implements LeaderCall.AtLeader<SendResponse> {
 
   void start(StreamObserver<SendResponse> caller) {
-    OwnerSend.call(group, BatchSendsGrpc.getLocateMethod(), request, this, caller);
+    WaitBudget budget = group.newWaitBudget(Context.current());
+    OwnerSend.call(group, budget, BatchSendsGrpc.getLocateMethod(), request, this, caller);
   }
 
   @Override

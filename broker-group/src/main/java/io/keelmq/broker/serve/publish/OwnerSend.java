@@ -10,6 +10,7 @@ import io.keelmq.broker.serve.rpc.RpcError;
 import io.keelmq.broker.serve.rpc.ServerContext;
 import io.keelmq.common.StatusDetails;
 import io.keelmq.route.TopicLayout;
+import io.keelmq.server.WaitBudget;
 import io.keelmq.v1.BatchSendsGrpc;
 import io.keelmq.v1.Code;
 import io.keelmq.v1.SendRequest;
@@ -31,8 +32,6 @@ import java.util.function.UnaryOperator;
  */
 public final class OwnerSend implements StreamObserver<SendResponse> {
 
-  private static final long RETRY_MILLIS = 40;
-
   private final ServerContext here;
   private final SendRun run;
 
@@ -42,7 +41,7 @@ public final class OwnerSend implements StreamObserver<SendResponse> {
   private final StreamObserver<SendResponse> caller;
   // Carries the deadline and the user of the call.
   private final Context context = Context.current();
-  private final long untilNanos;
+  private final WaitBudget budget;
 
   /** Whether the last attempt went to a group that copies the topic from the catalogue. */
   private volatile boolean ownerFollows;
@@ -53,7 +52,7 @@ public final class OwnerSend implements StreamObserver<SendResponse> {
     this.run = run;
     this.position = position;
     this.caller = caller;
-    this.untilNanos = here.now() + here.leaderWait().toNanos();
+    this.budget = here.newWaitBudget(context);
   }
 
   /**
@@ -105,25 +104,31 @@ public final class OwnerSend implements StreamObserver<SendResponse> {
 
   /** Calls the leader of one broker group. */
   static void send(ServerContext owner, SendRun run, StreamObserver<SendResponse> caller) {
+    send(owner, owner.newWaitBudget(Context.current()), run, caller);
+  }
+
+  private static void send(
+      ServerContext owner, WaitBudget budget, SendRun run, StreamObserver<SendResponse> caller) {
     var atLeader = new SendCall(owner, run);
     if (!run.later().isEmpty()) {
-      call(owner, BatchSendsGrpc.getSendRunsMethod(), run.toRuns(), atLeader, caller);
+      call(owner, budget, BatchSendsGrpc.getSendRunsMethod(), run.toRuns(), atLeader, caller);
     } else if (run.rest().isEmpty() && !run.namesProducerGroup()) {
-      call(owner, StreamsGrpc.getSendMethod(), run.request(), atLeader, caller);
+      call(owner, budget, StreamsGrpc.getSendMethod(), run.request(), atLeader, caller);
     } else {
       // A leader of an earlier version lacks SendBatch, so it cannot store such a half message.
-      call(owner, BatchSendsGrpc.getSendBatchMethod(), run.toBatch(), atLeader, caller);
+      call(owner, budget, BatchSendsGrpc.getSendBatchMethod(), run.toBatch(), atLeader, caller);
     }
   }
 
   static <Q> void call(
       ServerContext owner,
+      WaitBudget budget,
       MethodDescriptor<Q, SendResponse> method,
       Q request,
       LeaderCall.AtLeader<SendResponse> atLeader,
       StreamObserver<SendResponse> caller) {
     LeaderCall.startFrequent(
-        owner, method, request, atLeader, caller, UnaryOperator.identity(), Map::of);
+        owner, budget, method, request, atLeader, caller, UnaryOperator.identity(), Map::of);
   }
 
   /** The sends that other brokers forward to the leader of this group. */
@@ -160,7 +165,8 @@ public final class OwnerSend implements StreamObserver<SendResponse> {
       SendRun whole = position < 0 ? run : run.to(position);
       here.groups()
           .context(here.groups().first())
-          .ifPresentOrElse(first -> send(first, whole, this), () -> send(here, whole, caller));
+          .ifPresentOrElse(
+              first -> send(first, budget, whole, this), () -> send(here, budget, whole, caller));
       return;
     }
     Optional<SendRun> open = withOpenQueue(layout.get());
@@ -169,7 +175,7 @@ public final class OwnerSend implements StreamObserver<SendResponse> {
     if (owner.isPresent()) {
       ownerFollows =
           layout.get().version() > 0 && !owner.get().group().equals(here.groups().first());
-      send(owner.get(), open.orElseThrow(), this);
+      send(owner.get(), budget, open.orElseThrow(), this);
     } else {
       again("the broker group that takes the message is not known");
     }
@@ -233,10 +239,10 @@ public final class OwnerSend implements StreamObserver<SendResponse> {
 
   /** Sends the message again shortly, or ends the call with its last error. */
   private void again(Throwable why) {
-    if (here.now() - untilNanos >= 0 || context.isCancelled()) {
+    if (!budget.allowsRetry() || context.isCancelled()) {
       caller.onError(why);
     } else {
-      here.callLater(context.wrap(this::attempt), RETRY_MILLIS);
+      here.callLater(context.wrap(this::attempt), ServerContext.RETRY_EVERY.toMillis());
     }
   }
 }

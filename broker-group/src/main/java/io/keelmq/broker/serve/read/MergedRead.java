@@ -16,6 +16,7 @@ import io.keelmq.broker.serve.rpc.UnreadBytes;
 import io.keelmq.common.StatusDetails;
 import io.keelmq.edge.guard.CallGuard;
 import io.keelmq.route.TopicLayout;
+import io.keelmq.server.WaitBudget;
 import io.keelmq.v1.Code;
 import io.keelmq.v1.ReadFrom;
 import io.keelmq.v1.ReadOpened;
@@ -279,7 +280,7 @@ public final class MergedRead implements UnreadBytes.Reader {
   private final class Part extends ClientCall.Listener<ReadResponse> {
     private final String group;
     private final ReadRequest own;
-    private final long untilNanos = context.now() + context.leaderWait().toNanos();
+    private final WaitBudget budget = context.newWaitBudget(callContext);
     private Optional<ClientCall<ReadRequest, ReadResponse>> call = Optional.empty();
     private Optional<ReadOpened> opening = Optional.empty();
     private int attempts;
@@ -373,7 +374,7 @@ public final class MergedRead implements UnreadBytes.Reader {
     }
 
     private void again(String why) {
-      if (context.now() - untilNanos >= 0) {
+      if (!budget.allowsRetry()) {
         refuse(unavailable(why));
       } else {
         later(this::connect, ServerContext.RETRY_EVERY.toMillis());

@@ -311,6 +311,7 @@ final class SettleHandler {
     boolean release = wanted.kind() == Command.SettlementKind.RELEASE;
     LeaderCall.startFrequent(
         served.context(),
+        served.context().newWaitBudget(Context.current()),
         method,
         request,
         atLeader(served, from, wanted, waited, answer),

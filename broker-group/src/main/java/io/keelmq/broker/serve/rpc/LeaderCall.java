@@ -97,14 +97,13 @@ public final class LeaderCall<Q, R> {
   private int tries;
   private boolean unclear;
   private RpcError lastWhy = RpcError.noLeader("no leader is known");
-  // 0: not waiting for a leader.
-  private long holdUntilNanos;
 
   /** Gives up the attempt at another replica; null if there is none. */
   private Runnable abandonRemote;
 
   private LeaderCall(
       ServerContext context,
+      WaitBudget budget,
       MethodDescriptor<Q, R> method,
       Q request,
       AtLeader<R> atLeader,
@@ -119,7 +118,7 @@ public final class LeaderCall<Q, R> {
     this.atLeader = atLeader;
     this.caller = caller;
     this.serial = new SynchronizationContext((thread, defect) -> broken(defect));
-    this.route = new LeaderRoute(context, serial, this::attempt, this::leaderLost);
+    this.route = new LeaderRoute(context, budget, serial, this::attempt, this::leaderLost);
     this.endNanos = context.now() + WaitBudget.withinDeadline(Context.current(), LONGEST).toNanos();
   }
 
@@ -146,7 +145,8 @@ public final class LeaderCall<Q, R> {
       AtLeader<R> atLeader,
       StreamObserver<R> caller,
       UnaryOperator<Channel> way) {
-    start(new LeaderCall<>(context, method, request, atLeader, caller, true, way));
+    WaitBudget budget = context.newWaitBudget(Context.current());
+    start(new LeaderCall<>(context, budget, method, request, atLeader, caller, true, way));
   }
 
   /**
@@ -159,25 +159,28 @@ public final class LeaderCall<Q, R> {
       Q request,
       AtLeader<R> atLeader,
       StreamObserver<R> caller) {
+    WaitBudget budget = context.newWaitBudget(Context.current());
     start(
         new LeaderCall<>(
-            context, method, request, atLeader, caller, false, UnaryOperator.identity()));
+            context, budget, method, request, atLeader, caller, false, UnaryOperator.identity()));
   }
 
   /**
    * Like {@link #start}, for a call that the leader also serves as a {@link ForwardedMethod}.
    *
+   * @param budget of the client's call, of which this may be one step
    * @param headers say the same as {@code way}, at the time of each attempt
    */
   public static <Q, R> void startFrequent(
       ServerContext context,
+      WaitBudget budget,
       MethodDescriptor<Q, R> method,
       Q request,
       AtLeader<R> atLeader,
       StreamObserver<R> caller,
       UnaryOperator<Channel> way,
       Supplier<Map<String, String>> headers) {
-    var call = new LeaderCall<>(context, method, request, atLeader, caller, true, way);
+    var call = new LeaderCall<>(context, budget, method, request, atLeader, caller, true, way);
     call.streamHeaders = Optional.of(headers);
     start(call);
   }
@@ -343,16 +346,8 @@ public final class LeaderCall<Q, R> {
   }
 
   private void hold() {
-    long now = context.now();
-    if (route.isForwarded() && !context.replica().leadership().isLeader()) {
-      giveUp();
-      return;
-    }
-    if (holdUntilNanos == 0) {
-      context.stats().holds.increment();
-      holdUntilNanos = Math.min(now + context.leaderWait().toNanos(), endNanos);
-    }
-    if (now - holdUntilNanos >= 0) {
+    boolean isMisdirected = route.isForwarded() && !context.replica().leadership().isLeader();
+    if (isMisdirected || !route.mayWait() || context.now() - endNanos >= 0) {
       giveUp();
     } else if (route.isOutdated()) {
       attempt();

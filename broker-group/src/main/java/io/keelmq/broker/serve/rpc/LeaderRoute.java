@@ -2,10 +2,12 @@ package io.keelmq.broker.serve.rpc;
 
 import io.grpc.Channel;
 import io.grpc.ClientInterceptor;
+import io.grpc.Context;
 import io.grpc.SynchronizationContext;
 import io.keelmq.broker.Leadership;
 import io.keelmq.edge.connections.ClientConnection;
 import io.keelmq.edge.guard.CallGuard;
+import io.keelmq.server.WaitBudget;
 import io.keelmq.v1.Code;
 import java.util.Optional;
 import java.util.concurrent.RejectedExecutionException;
@@ -32,6 +34,7 @@ public final class LeaderRoute {
   }
 
   private final ServerContext context;
+  private final WaitBudget budget;
   private final SynchronizationContext serial;
   private final Runnable tryAgain;
   private final Runnable leaderLost;
@@ -46,7 +49,6 @@ public final class LeaderRoute {
   private boolean ended;
   private boolean pausing;
   private boolean waiting;
-  private long untilNanos;
 
   /**
    * @param serial the call's serial executor, on which both callbacks run
@@ -60,7 +62,17 @@ public final class LeaderRoute {
       SynchronizationContext serial,
       Runnable tryAgain,
       Runnable leaderLost) {
+    this(context, context.newWaitBudget(Context.current()), serial, tryAgain, leaderLost);
+  }
+
+  LeaderRoute(
+      ServerContext context,
+      WaitBudget budget,
+      SynchronizationContext serial,
+      Runnable tryAgain,
+      Runnable leaderLost) {
     this.context = context;
+    this.budget = budget;
     this.serial = serial;
     this.tryAgain = tryAgain;
     this.leaderLost = leaderLost;
@@ -158,25 +170,32 @@ public final class LeaderRoute {
    * @return the error for what is waiting, if it has waited long enough
    */
   public Optional<RpcError> keepWaiting(RpcError why, long pauseMillis) {
-    long now = context.now();
-    if (!waiting) {
-      context.stats().holds.increment();
-      waiting = true;
-      untilNanos = now + context.leaderWait().toNanos();
-    }
-    if (now - untilNanos < 0 && (pauseMillis == 0 || pause(pauseMillis))) {
+    if (mayWait() && (pauseMillis == 0 || pause(pauseMillis))) {
       return Optional.empty();
     }
-    waiting = false;
+    accepted();
     return Optional.of(
         why.code() == Code.TOO_MANY_REQUESTS
             ? why
             : RpcError.noLeader("no leader accepted it in time: " + why.message()));
   }
 
-  /** Ends the wait after a success. */
+  /** Ends the wait. The next failure begins a new one. */
   public void accepted() {
-    waiting = false;
+    if (waiting) {
+      waiting = false;
+      budget.renew();
+    }
+  }
+
+  /** Called after each failure. Returns whether the call has time for another attempt. */
+  boolean mayWait() {
+    boolean hasTime = budget.allowsRetry();
+    if (!waiting) {
+      waiting = true;
+      context.stats().holds.increment();
+    }
+    return hasTime;
   }
 
   /** Tries again later. Returns false if this replica is shutting down. */
