@@ -10,10 +10,10 @@ import io.grpc.stub.ClientCalls;
 import io.grpc.stub.StreamObserver;
 import io.keelmq.common.HostPort;
 import io.keelmq.rocketmq.Caller;
+import io.keelmq.server.WaitBudget;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Function;
-import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
 /**
@@ -22,8 +22,6 @@ import java.util.function.Supplier;
  * a time.
  */
 final class ForwardedCall<Q, R> {
-
-  static final long HOLD_MILLIS = 2_500;
 
   private static final long PAUSE_MILLIS = 50;
 
@@ -34,12 +32,12 @@ final class ForwardedCall<Q, R> {
   private final Supplier<List<HostPort>> replicas;
   private final BrokerChannels channels;
   private final RoutesThread timer;
-  private final LongSupplier clockMillis;
+  private final WaitBudget budget;
   private final StreamObserver<R> out;
   private final Function<String, R> unreached;
   // Carries the client's deadline, and its cancellation, to the replica.
   private final Context context = Context.current();
-  private final long untilMillis;
+
   private int attempts;
 
   /**
@@ -55,7 +53,7 @@ final class ForwardedCall<Q, R> {
       Supplier<List<HostPort>> replicas,
       BrokerChannels channels,
       RoutesThread timer,
-      LongSupplier clockMillis,
+      WaitBudget budget,
       StreamObserver<R> out,
       Function<String, R> unreached) {
     this.method = method;
@@ -65,10 +63,9 @@ final class ForwardedCall<Q, R> {
     this.replicas = replicas;
     this.channels = channels;
     this.timer = timer;
-    this.clockMillis = clockMillis;
+    this.budget = budget;
     this.out = out;
     this.unreached = unreached;
-    this.untilMillis = clockMillis.getAsLong() + HOLD_MILLIS;
   }
 
   void start() {
@@ -95,7 +92,7 @@ final class ForwardedCall<Q, R> {
   }
 
   private void again(String reason) {
-    if (clockMillis.getAsLong() >= untilMillis || context.isCancelled() || isOverdue()) {
+    if (!budget.allowsRetry() || context.isCancelled() || isOverdue()) {
       end(reason);
       return;
     }

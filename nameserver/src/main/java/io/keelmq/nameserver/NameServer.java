@@ -1,5 +1,6 @@
 package io.keelmq.nameserver;
 
+import io.grpc.Context;
 import io.grpc.Deadline;
 import io.grpc.MethodDescriptor;
 import io.grpc.Server;
@@ -27,6 +28,7 @@ import io.keelmq.server.Metrics;
 import io.keelmq.server.OpsServer;
 import io.keelmq.server.Scheduler;
 import io.keelmq.server.Timing;
+import io.keelmq.server.WaitBudget;
 import io.keelmq.server.tls.TlsOrPlaintext;
 import io.keelmq.v1.GetRoutesRequest;
 import io.keelmq.v1.NameServerGrpc;
@@ -140,7 +142,14 @@ final class NameServer implements AutoCloseable {
     this.channels = new BrokerChannels(security.memberCalls(), scheduler);
     this.brokerQueries = new BrokerQueries(directory, channels, deadlines);
     this.queries =
-        new RouteQueries(directory, brokerQueries, options, hostNames, routesThread, clockMillis);
+        new RouteQueries(
+            directory,
+            brokerQueries,
+            options,
+            hostNames,
+            routesThread,
+            clockMillis,
+            this::newWaitBudget);
     this.sdkService =
         new SdkService(
             directory,
@@ -148,7 +157,7 @@ final class NameServer implements AutoCloseable {
             queries,
             channels,
             routesThread,
-            clockMillis,
+            this::newWaitBudget,
             deadlines);
     this.ops =
         new OpsServer(options.opsListen(), metrics, () -> OpsServer.Health.SOUND, this::readiness);
@@ -158,7 +167,7 @@ final class NameServer implements AutoCloseable {
     this.users =
         new AccessWatch(security.memberCalls(), security.accounts()::accept, scheduler::nanoTime);
     this.remotingPort =
-        remotingService(clockMillis, metrics)
+        remotingService(metrics)
             .map(service -> new RemotingPort(service, gate, REMOTING_LIMITS, scheduler::nanoTime));
     remotingPort.ifPresent(port -> port.register(metrics));
     security.register(metrics);
@@ -284,16 +293,25 @@ final class NameServer implements AutoCloseable {
     security.audit().close();
   }
 
-  private Optional<FrameService> remotingService(LongSupplier clockMillis, Metrics metrics) {
+  private Optional<FrameService> remotingService(Metrics metrics) {
     if (!options.servesRemoting()) {
       return Optional.empty();
     }
     var routes =
         new RemotingRoutes(
-            directory, brokerQueries, options.resolveNames(), hostNames, routesThread, clockMillis);
+            directory,
+            brokerQueries,
+            options.resolveNames(),
+            hostNames,
+            routesThread,
+            this::newWaitBudget);
     return Optional.of(
         security.remotingGuard(
             routes.handlers(), options.namespaces(), () -> directory.offered().cluster(), metrics));
+  }
+
+  private WaitBudget newWaitBudget() {
+    return new WaitBudget(Context.current(), scheduler::nanoTime, timing);
   }
 
   private void tickSafely() {

@@ -15,6 +15,7 @@ import io.keelmq.remoting.ResponseCode;
 import io.keelmq.rocketmq.ResolveNames;
 import io.keelmq.route.TopicLayout;
 import io.keelmq.server.HostNames;
+import io.keelmq.server.WaitBudget;
 import io.keelmq.v1.RemotingOffer;
 import java.net.InetAddress;
 import java.util.ArrayList;
@@ -28,8 +29,8 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Semaphore;
 import java.util.function.BiFunction;
 import java.util.function.Function;
-import java.util.function.LongSupplier;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 
 /**
  * Answers Remoting clients and RocketMQ's tools. They see the cluster as one broker that has all
@@ -69,7 +70,7 @@ final class RemotingRoutes {
   private final ResolveNames resolveNames;
   private final HostNames hostNames;
   private final RoutesThread timer;
-  private final LongSupplier clockMillis;
+  private final Supplier<WaitBudget> budgets;
   private final Semaphore waiting = new Semaphore(RouteQueries.MAX_HELD);
 
   RemotingRoutes(
@@ -78,13 +79,13 @@ final class RemotingRoutes {
       ResolveNames resolveNames,
       HostNames hostNames,
       RoutesThread timer,
-      LongSupplier clockMillis) {
+      Supplier<WaitBudget> budgets) {
     this.directory = directory;
     this.brokers = brokers;
     this.resolveNames = resolveNames;
     this.hostNames = hostNames;
     this.timer = timer;
-    this.clockMillis = clockMillis;
+    this.budgets = budgets;
   }
 
   Handlers handlers() {
@@ -252,14 +253,14 @@ final class RemotingRoutes {
       return now(sendAway(request));
     }
     var waited = new CompletableFuture<Void>();
-    awaitBrokers(clockMillis.getAsLong() + RouteQueries.HOLD_MILLIS, waited);
+    awaitBrokers(budgets.get(), waited);
     return waited.thenRun(waiting::release).thenCompose(done -> answer(request, answer));
   }
 
-  private void awaitBrokers(long untilMillis, CompletableFuture<Void> waited) {
+  private void awaitBrokers(WaitBudget budget, CompletableFuture<Void> waited) {
     if (directory.knowsBrokers()
-        || clockMillis.getAsLong() >= untilMillis
-        || !timer.executeAfter(RETRY_MILLIS, () -> awaitBrokers(untilMillis, waited))) {
+        || !budget.allowsRetry()
+        || !timer.executeAfter(RETRY_MILLIS, () -> awaitBrokers(budget, waited))) {
       waited.complete(null);
     }
   }

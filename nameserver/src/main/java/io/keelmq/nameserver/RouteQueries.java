@@ -16,6 +16,7 @@ import io.keelmq.rocketmq.v2.QueryRouteResponse;
 import io.keelmq.rocketmq.v2.Resource;
 import io.keelmq.rocketmq.v2.Status;
 import io.keelmq.server.HostNames;
+import io.keelmq.server.WaitBudget;
 import io.keelmq.v1.TopicType;
 import java.util.ArrayList;
 import java.util.List;
@@ -23,6 +24,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.LongSupplier;
+import java.util.function.Supplier;
 
 /**
  * Answers QueryRoute. A query waits for a while if it cannot be answered yet, because this name
@@ -33,14 +35,13 @@ import java.util.function.LongSupplier;
  */
 final class RouteQueries {
 
-  static final long HOLD_MILLIS = 2_500;
   static final int MAX_HELD = 4_096;
 
   private record Held(
       QueryRouteRequest request,
       Caller caller,
       StreamObserver<QueryRouteResponse> out,
-      long untilMillis) {}
+      WaitBudget budget) {}
 
   private final RouteDirectory directory;
   private final BrokerQueries brokers;
@@ -48,7 +49,7 @@ final class RouteQueries {
   private final ResolveNames resolveNames;
   private final HostNames hostNames;
   private final Executor routesThread;
-  private final LongSupplier clockMillis;
+  private final Supplier<WaitBudget> budgets;
   private final RepeatedRoutes repeated;
   private List<Held> held = new ArrayList<>();
 
@@ -58,21 +59,22 @@ final class RouteQueries {
       NameServerOptions options,
       HostNames hostNames,
       Executor routesThread,
-      LongSupplier clockMillis) {
+      LongSupplier clockMillis,
+      Supplier<WaitBudget> budgets) {
     this.directory = directory;
     this.brokers = brokers;
     this.namespaces = options.namespaces();
     this.resolveNames = options.resolveNames();
     this.hostNames = hostNames;
     this.routesThread = routesThread;
-    this.clockMillis = clockMillis;
+    this.budgets = budgets;
     this.repeated = new RepeatedRoutes(clockMillis);
   }
 
   void query(QueryRouteRequest request, Caller caller, StreamObserver<QueryRouteResponse> out) {
     QueryRouteResponse answer = answer(request, caller, false);
-    var query = new Held(request, caller, out, clockMillis.getAsLong() + HOLD_MILLIS);
-    if (isMissing(answer)) {
+    var query = new Held(request, caller, out, budgets.get());
+    if (isMissing(answer) && query.budget().allowsRetry()) {
       mayExist(query)
           .thenAccept(
               may -> {
@@ -130,10 +132,9 @@ final class RouteQueries {
     if (held.isEmpty()) {
       return;
     }
-    long nowMillis = clockMillis.getAsLong();
     var waiting = new ArrayList<Held>();
     for (Held query : held) {
-      boolean last = nowMillis >= query.untilMillis();
+      boolean last = !query.budget().allowsRetry();
       QueryRouteResponse answer = answer(query.request(), query.caller(), last);
       if ((isForLater(answer) || isMissing(answer)) && !last) {
         waiting.add(query);

@@ -24,11 +24,12 @@ import io.keelmq.rocketmq.v2.RecallMessageResponse;
 import io.keelmq.rocketmq.v2.Resource;
 import io.keelmq.rocketmq.v2.Status;
 import io.keelmq.rocketmq.v2.TelemetryCommand;
+import io.keelmq.server.WaitBudget;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Function;
-import java.util.function.LongSupplier;
+import java.util.function.Supplier;
 
 /**
  * The calls that RocketMQ 5 SDKs send to an access point: route queries, and from some SDKs message
@@ -46,7 +47,7 @@ final class SdkService extends MessagingServiceGrpc.MessagingServiceImplBase {
   private final RouteQueries queries;
   private final BrokerChannels channels;
   private final RoutesThread timer;
-  private final LongSupplier clockMillis;
+  private final Supplier<WaitBudget> budgets;
   private final Function<Duration, Deadline> deadlines;
 
   SdkService(
@@ -55,14 +56,14 @@ final class SdkService extends MessagingServiceGrpc.MessagingServiceImplBase {
       RouteQueries queries,
       BrokerChannels channels,
       RoutesThread timer,
-      LongSupplier clockMillis,
+      Supplier<WaitBudget> budgets,
       Function<Duration, Deadline> deadlines) {
     this.directory = directory;
     this.namespaces = namespaces;
     this.queries = queries;
     this.channels = channels;
     this.timer = timer;
-    this.clockMillis = clockMillis;
+    this.budgets = budgets;
     this.deadlines = deadlines;
   }
 
@@ -119,7 +120,7 @@ final class SdkService extends MessagingServiceGrpc.MessagingServiceImplBase {
             () -> replicas(topic, caller),
             channels,
             timer,
-            clockMillis,
+            budgets.get(),
             out,
             reason -> unreached.apply(status(Code.HA_NOT_AVAILABLE, reason)))
         .start();

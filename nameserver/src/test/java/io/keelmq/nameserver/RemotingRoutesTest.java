@@ -205,7 +205,7 @@ class RemotingRoutesTest {
     start();
     int waiting = askForRouteAndSync();
 
-    clockMillis.addAndGet(RouteQueries.HOLD_MILLIS);
+    clockMillis.addAndGet(Timing.DEFAULT.leaderWait().toMillis());
 
     assertThrows(UncheckedIOException.class, () -> client.response(waiting));
   }

@@ -244,7 +244,7 @@ class SdkServiceTest {
         .until(
             () -> {
               // The request may arrive after the first change of the clock.
-              clockMillis.addAndGet(RouteQueries.HOLD_MILLIS / 2);
+              clockMillis.addAndGet(Timing.DEFAULT.leaderWait().toMillis() / 2);
               return early.isDone();
             });
 
@@ -337,7 +337,7 @@ class SdkServiceTest {
         .atMost(DEADLINE)
         .until(
             () -> {
-              clockMillis.addAndGet(RouteQueries.HOLD_MILLIS / 5);
+              clockMillis.addAndGet(Timing.DEFAULT.leaderWait().toMillis() / 5);
               nameServer.tick();
               return early.isDone();
             });
