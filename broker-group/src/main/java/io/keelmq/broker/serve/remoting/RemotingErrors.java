@@ -2,7 +2,6 @@ package io.keelmq.broker.serve.remoting;
 
 import io.grpc.StatusRuntimeException;
 import io.grpc.stub.StreamObserver;
-import io.keelmq.broker.serve.rpc.LeaderCall;
 import io.keelmq.broker.serve.rpc.RpcError;
 import io.keelmq.common.StatusDetails;
 import io.keelmq.remoting.RemotingException;
@@ -48,14 +47,7 @@ public final class RemotingErrors {
   }
 
   public static RemotingException of(RpcError error) {
-    // That id is the broker's own: a client's repeat gets another one.
-    String text =
-        error
-            .message()
-            .replace(
-                LeaderCall.SAFE_TO_REPEAT,
-                "a repeated send may be stored twice unless its topic deduplicates: ");
-    return new RemotingException(code(error.code()), text);
+    return new RemotingException(code(error.code()), error.message());
   }
 
   /** Any failure of a call or a future as a refusal. */

@@ -218,8 +218,10 @@ final class ForwardStream {
       late.forEach(its -> its.lost("the leader did not answer in time"));
     }
 
-    /** Silence counts from the last answer, or from the oldest waiting call if that is later. */
-    /** Calls that follow a long silence take another way, and can overtake earlier ones. */
+    /**
+     * Silence counts from the last answer, or from the oldest waiting call if that is later. Calls
+     * that follow a long silence take another way, and can overtake earlier ones.
+     */
     private boolean isQuiet(long now) {
       return pending.isEmpty()
           ? now - heardNanos > PERIOD_NANOS

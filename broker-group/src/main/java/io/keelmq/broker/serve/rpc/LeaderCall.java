@@ -37,8 +37,9 @@ import org.slf4j.LoggerFactory;
  */
 public final class LeaderCall<Q, R> {
 
-  /** Part of the text of an unknown outcome. */
-  public static final String SAFE_TO_REPEAT = "repeating it with the same id is safe: ";
+  /** For all protocols. The id of a Remoting send is the broker's own, so a repeat gets another. */
+  public static final String SAFE_TO_REPEAT =
+      "repeating it with the same id is safe, but a repeated Remoting send may be stored twice unless its topic deduplicates: ";
 
   /** The outcome of one attempt. */
   public sealed interface Answer<R> {

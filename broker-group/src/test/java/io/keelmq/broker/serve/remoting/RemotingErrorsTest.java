@@ -14,7 +14,7 @@ class RemotingErrorsTest {
         StatusDetails.toException(Code.OUTCOME_UNKNOWN, LeaderCall.SAFE_TO_REPEAT + "no leader");
 
     assertEquals(
-        "a repeated send may be stored twice unless its topic deduplicates: no leader",
+        "repeating it with the same id is safe, but a repeated Remoting send may be stored twice unless its topic deduplicates: no leader",
         RemotingErrors.of(failure).getMessage());
   }
 }
