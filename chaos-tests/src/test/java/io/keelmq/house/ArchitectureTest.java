@@ -111,7 +111,7 @@ class ArchitectureTest {
           broker.serve.access           edge.guard server v1
           broker.serve.admin            broker broker.serve.access broker.serve.catalogue
           broker.serve.admin            broker.serve.publish broker.serve.read broker.serve.rpc
-          broker.serve.admin            broker.state.machine broker.state.model common v1
+          broker.serve.admin            broker.state.machine broker.state.model common server v1
           broker.serve.api              broker broker.memory broker.serve.access broker.serve.admin
           broker.serve.api              broker.serve.catalogue broker.serve.cluster
           broker.serve.api              broker.serve.consume broker.serve.offsets
@@ -131,11 +131,11 @@ class ArchitectureTest {
           broker.serve.offsets          broker.state.codec broker.state.machine broker.state.model
           broker.serve.offsets          common v1 v1.log
           broker.serve.publish          broker broker.serve.rpc broker.state.machine
-          broker.serve.publish          broker.state.model common edge.memory route v1
+          broker.serve.publish          broker.state.model common edge.memory route server v1
           broker.serve.publish          broker.state.codec v1.log
           broker.serve.read             broker broker.serve.filter broker.serve.rpc
           broker.serve.read             broker.state.machine broker.state.model common edge.guard
-          broker.serve.read             route v1
+          broker.serve.read             route server v1
           broker.serve.remoting         broker.serve.cluster broker.serve.rpc
           broker.serve.remoting         common remoting rocketmq route server v1
           broker.serve.remoting.consume access rocketmq
