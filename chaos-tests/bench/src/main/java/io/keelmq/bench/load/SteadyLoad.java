@@ -35,6 +35,7 @@ public final class SteadyLoad implements AutoCloseable {
   private final Queue<Answer> answers = new ConcurrentLinkedQueue<>();
   private final AtomicLong failed = new AtomicLong();
   private final AtomicLong acked = new AtomicLong();
+  private final Queue<String> troubles = new ConcurrentLinkedQueue<>();
   private long beganNanos;
   private long sent;
 
@@ -54,6 +55,20 @@ public final class SteadyLoad implements AutoCloseable {
   }
 
   private void tick() {
+    try {
+      sendDue();
+    } catch (RuntimeException e) {
+      troubles.add("the sender ended with " + e);
+      timer.shutdown();
+    }
+  }
+
+  /** Errors that are not the outcome of a send. */
+  public List<String> troubles() {
+    return List.copyOf(troubles);
+  }
+
+  private void sendDue() {
     long perMessage = TimeUnit.SECONDS.toNanos(1) / rate;
     while (nanos.getAsLong() - beganNanos >= (sent + 1) * perMessage) {
       sent++;

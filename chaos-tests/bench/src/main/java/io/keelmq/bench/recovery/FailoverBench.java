@@ -23,7 +23,7 @@ import picocli.CommandLine.Option;
 /**
  * Measures how long sends pause when the leader is killed with -9. Kills and restarts it repeatedly
  * under a steady load that does not slow down with the responses (open loop). The exit code is 1 if
- * a send failed.
+ * a send or the sender itself failed.
  */
 @Command(
     name = "failover",
@@ -78,7 +78,7 @@ public final class FailoverBench extends ClusterBench {
       }
       awaitSecondOf(load);
     }
-    require(load.failed() == 0);
+    require(load.failed() == 0 && load.troubles().isEmpty());
     return report(load.pausesAround(killedNanos), load);
   }
 
@@ -103,6 +103,7 @@ public final class FailoverBench extends ClusterBench {
         .put("longest_gap_ms", Pauses.summary(gaps))
         .put("kill_to_first_ok_ms", Pauses.summary(firsts))
         .putNumbers("longest_gaps_ms", gaps.stream().map(Pauses::millis).toList())
-        .putNumbers("kills_to_first_ok_ms", firsts.stream().map(Pauses::millis).toList());
+        .putNumbers("kills_to_first_ok_ms", firsts.stream().map(Pauses::millis).toList())
+        .putTexts("troubles", load.troubles());
   }
 }
