@@ -3,17 +3,17 @@ package io.keelmq.bench.load;
 import io.keelmq.client.KeelClient;
 import io.keelmq.client.OutgoingMessage;
 import io.keelmq.client.Producer;
+import io.keelmq.client.cli.bench.LoadRun;
 import io.keelmq.local.ClusterFailure;
 import java.time.Duration;
-import java.util.concurrent.Semaphore;
-import java.util.concurrent.atomic.AtomicLong;
+import java.util.List;
+import java.util.Objects;
+import java.util.function.LongFunction;
 
-/** Fills a topic with equal messages, as fast as the group accepts them. Immutable. */
+/** Fills a topic with messages, as fast as the group accepts them. Immutable. */
 public final class Fill {
 
-  private final String topic;
-  private final byte[] body;
-  private final int maxInFlight;
+  private final LoadRun.Settings settings;
   private final Duration deadline;
 
   /**
@@ -22,9 +22,12 @@ public final class Fill {
    * @param deadline of each send, and of the last responses
    */
   public Fill(String topic, byte[] body, int maxInFlight, Duration deadline) {
-    this.topic = topic;
-    this.body = body;
-    this.maxInFlight = maxInFlight;
+    this(LoadRun.inTurn(topic, body), maxInFlight, deadline);
+  }
+
+  /** With a message for each number. */
+  public Fill(LongFunction<OutgoingMessage> messages, int maxInFlight, Duration deadline) {
+    this.settings = new LoadRun.Settings(number -> messages, maxInFlight, 0, 1, Duration.ZERO);
     this.deadline = deadline;
   }
 
@@ -36,30 +39,18 @@ public final class Fill {
    */
   public long send(KeelClient client, long messages) {
     long began = System.nanoTime();
-    var failed = new AtomicLong();
-    var free = new Semaphore(maxInFlight);
-    try (Producer producer =
-        client.producer().deliveryTimeout(deadline).maxBlock(deadline).open()) {
-      for (long i = 0; i < messages; i++) {
-        free.acquire();
-        var unused =
-            producer
-                .send(OutgoingMessage.of(topic, body))
-                .whenComplete(
-                    (receipt, failure) -> {
-                      free.release();
-                      if (failure != null) {
-                        failed.incrementAndGet();
-                      }
-                    });
+    Producer producer = client.producer().deliveryTimeout(deadline).maxBlock(deadline).open();
+    try (var run = new LoadRun(settings, List.of(producer))) {
+      run.sendHere(messages);
+      run.drain(deadline.toNanos());
+      if (run.acknowledged() < messages) {
+        throw new ClusterFailure(
+            "only %d of %d sends were acknowledged: %s"
+                .formatted(
+                    run.acknowledged(),
+                    messages,
+                    Objects.toString(run.firstFailure(), "no answer")));
       }
-      producer.flush(deadline);
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-      throw new ClusterFailure("interrupted", e);
-    }
-    if (failed.get() > 0) {
-      throw new ClusterFailure(failed.get() + " of " + messages + " sends failed");
     }
     return System.nanoTime() - began;
   }

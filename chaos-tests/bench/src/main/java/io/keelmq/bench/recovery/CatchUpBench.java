@@ -3,8 +3,9 @@ package io.keelmq.bench.recovery;
 import io.keelmq.bench.load.ClusterBench;
 import io.keelmq.bench.load.Fill;
 import io.keelmq.bench.load.Pauses;
-import io.keelmq.bench.load.SteadyLoad;
+import io.keelmq.bench.load.Receipts;
 import io.keelmq.client.KeelClient;
+import io.keelmq.client.cli.bench.LoadRun;
 import io.keelmq.common.Json;
 import io.keelmq.local.ClusterFailure;
 import io.keelmq.local.ClusterOptions;
@@ -93,13 +94,13 @@ public final class CatchUpBench extends ClusterBench {
             .put("seed", seed)
             .put("fill_mib_per_second", logMib / (fillNanos / 1e9))
             .put("longest_snapshot_ms", snapshotMillis);
-    try (var load =
-        new SteadyLoad(client, STEADY, rate, bodyBytes, new Seed(seed), System::nanoTime)) {
-      load.start();
+    var receipts = new Receipts();
+    try (LoadRun load = receipts.steadyLoad(client, STEADY, rate, bodyBytes, new Seed(seed))) {
+      load.start(Long.MAX_VALUE);
       json.put(
           "away_for_the_last_third",
           meanwhile(
-              load,
+              receipts,
               away,
               () -> {
                 cluster.startNode(away);
@@ -110,7 +111,7 @@ public final class CatchUpBench extends ClusterBench {
       json.put(
           "wiped",
           meanwhile(
-              load,
+              receipts,
               wiped,
               () -> {
                 cluster.wipe(wiped, Duration.ZERO);
@@ -120,7 +121,7 @@ public final class CatchUpBench extends ClusterBench {
       json.put(
           "added",
           meanwhile(
-              load,
+              receipts,
               added,
               () -> {
                 client
@@ -131,6 +132,7 @@ public final class CatchUpBench extends ClusterBench {
                 cluster.awaitVoter(added, DEADLINE);
               }));
       json.put("failed_sends", load.failed());
+      load.drain(Receipts.TIMEOUT.toNanos());
     }
     Node follower = cluster.followers().get(0);
     json.put("follower_after_kill_ms", restart(cluster, follower, cluster::kill));
@@ -184,7 +186,7 @@ public final class CatchUpBench extends ClusterBench {
     }
   }
 
-  private Json meanwhile(SteadyLoad load, Node node, Runnable comesBack) {
+  private Json meanwhile(Receipts receipts, Node node, Runnable comesBack) {
     long alone = System.nanoTime();
     Waiting.pause(Duration.ofSeconds(beforeSeconds));
     long began = System.nanoTime();
@@ -192,8 +194,8 @@ public final class CatchUpBench extends ClusterBench {
     long ended = System.nanoTime();
     // Sends at the end count only if they have been answered.
     Waiting.pause(Duration.ofSeconds(2));
-    List<Long> before = load.tookNanos(alone, began);
-    List<Long> during = load.tookNanos(began, ended);
+    List<Long> before = receipts.tookNanos(alone, began);
+    List<Long> during = receipts.tookNanos(began, ended);
     double seconds = (ended - began) / 1e9;
     double copied = OpsProbe.metric(node, "keelmq_snapshot_copied_bytes_total");
     double skippedSegments = OpsProbe.metric(node, "keelmq_snapshot_skipped_segments_total");

@@ -3,8 +3,9 @@ package io.keelmq.bench.recovery;
 import io.keelmq.bench.load.ClusterBench;
 import io.keelmq.bench.load.Pauses;
 import io.keelmq.bench.load.Pauses.Pause;
-import io.keelmq.bench.load.SteadyLoad;
+import io.keelmq.bench.load.Receipts;
 import io.keelmq.client.KeelClient;
+import io.keelmq.client.cli.bench.LoadRun;
 import io.keelmq.common.Json;
 import io.keelmq.local.ClusterFailure;
 import io.keelmq.local.ClusterOptions;
@@ -63,9 +64,10 @@ public final class FailoverBench extends ClusterBench {
   protected Json measure(LocalCluster cluster, KeelClient client) {
     client.admin().createTopic(TOPIC, 4);
     var killedNanos = new ArrayList<Long>();
-    var load = new SteadyLoad(client, TOPIC, rate, bodyBytes, new Seed(1), System::nanoTime);
+    var receipts = new Receipts();
+    LoadRun load = receipts.steadyLoad(client, TOPIC, rate, bodyBytes, new Seed(1));
     try (load) {
-      load.start();
+      load.start(Long.MAX_VALUE);
       for (int kill = 1; kill <= kills; kill++) {
         awaitSecondOf(load);
         Node leader = cluster.leader();
@@ -77,19 +79,20 @@ public final class FailoverBench extends ClusterBench {
         System.err.printf(Locale.ROOT, "kill %d of %d: %s%n", kill, kills, leader.id());
       }
       awaitSecondOf(load);
+      load.drain(Receipts.TIMEOUT.toNanos());
     }
     require(load.failed() == 0 && load.troubles().isEmpty());
-    return report(load.pausesAround(killedNanos), load);
+    return report(receipts.pausesAround(killedNanos), load);
   }
 
-  private void awaitSecondOf(SteadyLoad load) {
-    long wanted = load.acked() + rate;
-    if (!Waiting.until(PROGRESS, () -> load.acked() >= wanted)) {
+  private void awaitSecondOf(LoadRun load) {
+    long wanted = load.acknowledged() + rate;
+    if (!Waiting.until(PROGRESS, () -> load.acknowledged() >= wanted)) {
       throw new ClusterFailure("sends made no progress within " + PROGRESS);
     }
   }
 
-  private Json report(List<Pause> pauses, SteadyLoad load) {
+  private Json report(List<Pause> pauses, LoadRun load) {
     var gaps = pauses.stream().map(Pause::longestGapNanos).toList();
     var firsts = pauses.stream().map(Pause::firstOkNanos).toList();
     return new Json()
@@ -98,7 +101,7 @@ public final class FailoverBench extends ClusterBench {
         .put("election_timeout", electionTimeout)
         .put("messages_per_second", rate)
         .put("body_bytes", bodyBytes)
-        .put("acked", load.acked())
+        .put("acked", load.acknowledged())
         .put("failed", load.failed())
         .put("longest_gap_ms", Pauses.summary(gaps))
         .put("kill_to_first_ok_ms", Pauses.summary(firsts))

@@ -1,11 +1,11 @@
 package io.keelmq.bench.serving;
 
 import io.keelmq.bench.load.ClusterBench;
+import io.keelmq.bench.load.Fill;
 import io.keelmq.client.ConsumedMessage;
 import io.keelmq.client.Consumer;
 import io.keelmq.client.KeelClient;
 import io.keelmq.client.OutgoingMessage;
-import io.keelmq.client.Producer;
 import io.keelmq.client.Unavailable;
 import io.keelmq.common.Json;
 import io.keelmq.local.ClusterFailure;
@@ -21,6 +21,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
+import java.util.function.LongFunction;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
@@ -182,26 +183,15 @@ public final class LockedMessageGroupBench extends ClusterBench {
   /**
    * @param groups message groups, used alternately; 0: all messages belong to the blocked one
    */
-  private void send(KeelClient client, String topic, int count, int groups)
-      throws InterruptedException {
+  private void send(KeelClient client, String topic, int count, int groups) {
     byte[] body = new byte[bodyBytes];
-    var inFlight = new Semaphore(20_000);
-    try (Producer producer = client.producer().deliveryTimeout(DEADLINE).open()) {
-      for (int i = 0; i < count; i++) {
-        inFlight.acquire();
-        producer
-            .send(
-                OutgoingMessage.builder(topic)
-                    .messageGroup(groups == 0 ? "blocked" : "g" + i % groups)
-                    .body(body)
-                    .build())
-            .whenComplete((receipt, failure) -> inFlight.release());
-      }
-      producer.flush(DEADLINE);
-      if (producer.stats().failedMessages() > 0) {
-        throw new ClusterFailure("sends failed");
-      }
-    }
+    LongFunction<OutgoingMessage> message =
+        i ->
+            OutgoingMessage.builder(topic)
+                .messageGroup(groups == 0 ? "blocked" : "g" + i % groups)
+                .body(body)
+                .build();
+    new Fill(message, 20_000, DEADLINE).send(client, count);
   }
 
   private static double reported(String what, double perSecond) {

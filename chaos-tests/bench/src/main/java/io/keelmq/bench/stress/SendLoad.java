@@ -1,24 +1,17 @@
 package io.keelmq.bench.stress;
 
 import io.keelmq.client.KeelClient;
-import io.keelmq.client.KeelException;
-import io.keelmq.client.OutgoingMessage;
 import io.keelmq.client.Producer;
-import io.keelmq.client.Receipt;
-import io.keelmq.common.Daemons;
+import io.keelmq.client.cli.bench.LoadRun;
 import io.keelmq.local.Seed;
-import io.keelmq.local.Waiting;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.Semaphore;
-import java.util.concurrent.TimeUnit;
 
 /**
  * Producers of the client library. Each acts as a separate application: it has its own connection,
  * and always the maximum number of messages in flight.
  */
-final class SendLoad implements Load {
+final class SendLoad implements Load, LoadRun.Outcomes {
 
   private static final int BODIES = 4;
   private static final int QUEUES = 4;
@@ -32,8 +25,8 @@ final class SendLoad implements Load {
   private final int producers;
   private final int inFlight;
   private final int bodyBytes;
-  private final List<Sender> senders = new ArrayList<>();
-  private volatile boolean ending;
+  private final List<KeelClient> clients = new ArrayList<>();
+  private final List<LoadRun> runs = new ArrayList<>();
 
   /** Shared by all producers, to save memory. */
   private final byte[][] bodies;
@@ -60,79 +53,40 @@ final class SendLoad implements Load {
 
   @Override
   public void start() {
+    var settings =
+        new LoadRun.Settings(
+            number -> LoadRun.inTurn(topic, bodies),
+            inFlight,
+            0,
+            Long.MAX_VALUE,
+            LoadContext.AFTER_REFUSAL);
+    long buffer = Math.max(LEAST_BUFFER_BYTES, 2L * inFlight * bodyBytes);
     for (int i = 0; i < producers; i++) {
-      var sender = new Sender(i);
-      senders.add(sender);
-      sender.thread.start();
+      var client = KeelClient.connect(stage.cluster().endpoints());
+      clients.add(client);
+      Producer producer =
+          client.producer().bufferBytes(buffer).deliveryTimeout(stage.delivery()).open();
+      var run = new LoadRun(settings, List.of(producer), this);
+      runs.add(run);
+      run.start(Long.MAX_VALUE);
     }
   }
 
   @Override
-  public void close() {
-    ending = true;
-    senders.forEach(Sender::finish);
-    senders.forEach(sender -> sender.client.close());
+  public void acknowledged(long dueNanos, long receiptNanos) {
+    stage.tally().acknowledged(bodyBytes);
   }
 
-  /** One application. */
-  private final class Sender {
-    final KeelClient client = KeelClient.connect(stage.cluster().endpoints());
-    final Thread thread;
-    private final Producer producer;
-    private final Semaphore free = new Semaphore(inFlight);
-    private volatile boolean refused;
+  @Override
+  public void failed(Throwable failure) {
+    stage.tally().failed(failure);
+  }
 
-    Sender(int number) {
-      long buffer = Math.max(LEAST_BUFFER_BYTES, 2L * inFlight * bodyBytes);
-      producer = client.producer().bufferBytes(buffer).deliveryTimeout(stage.delivery()).open();
-      thread = Daemons.thread(this::run, topic + "-" + number);
-    }
-
-    private void run() {
-      try {
-        for (int i = 0; !ending; i++) {
-          if (!free.tryAcquire(100, TimeUnit.MILLISECONDS)) {
-            continue;
-          }
-          if (refused) {
-            refused = false;
-            Waiting.pause(LoadContext.AFTER_REFUSAL);
-          }
-          send(bodies[i % BODIES]);
-        }
-      } catch (InterruptedException e) {
-        Thread.currentThread().interrupt();
-      }
-    }
-
-    private void send(byte[] body) {
-      CompletableFuture<Receipt> receipt;
-      try {
-        receipt = producer.send(OutgoingMessage.of(topic, body));
-      } catch (KeelException e) {
-        settled(e);
-        return;
-      }
-      var unused = receipt.whenComplete((stored, failure) -> settled(failure));
-    }
-
-    /**
-     * @param failure null if the message is stored
-     */
-    private void settled(Throwable failure) {
-      if (failure == null) {
-        stage.tally().acknowledged(bodyBytes);
-      } else {
-        stage.tally().failed(failure);
-        refused = true;
-      }
-      free.release();
-    }
-
-    void finish() {
-      // The thread may be about to send one more message.
-      LoadContext.join(thread, stage.delivery());
-      producer.flush(stage.delivery());
-    }
+  @Override
+  public void close() {
+    runs.forEach(LoadRun::stop);
+    runs.forEach(run -> run.drain(stage.delivery().toNanos()));
+    runs.forEach(run -> run.troubles().forEach(System.err::println));
+    clients.forEach(KeelClient::close);
   }
 }

@@ -152,7 +152,7 @@ final class BenchConsume extends CliCommand {
   private void fill(Session cluster, long messages) {
     var settings = new LoadRun.Settings(scope.topic, (int) bodies.size, PREFILL_IN_FLIGHT, 0);
     Producer sink = cluster.openProducer(BUFFER_BYTES, DRAIN);
-    try (var run = new LoadRun(settings, List.of(sink), System::nanoTime)) {
+    try (var run = new LoadRun(settings, List.of(sink))) {
       var progress = new Progress(console(), run);
       run.start(messages);
       while (!run.finished() && !console().stop().requested()) {

@@ -83,7 +83,7 @@ final class BenchProduce extends CliCommand {
       sinks.add(cluster.openProducer(BUFFER_BYTES, DRAIN));
     }
     var settings = new LoadRun.Settings(scope.topic, (int) bodies.size, inFlight, rate);
-    try (var run = new LoadRun(settings, sinks, System::nanoTime)) {
+    try (var run = new LoadRun(settings, sinks)) {
       var progress = new Progress(console(), run);
       run.start(Long.MAX_VALUE);
       long warmUpBegan = System.nanoTime();

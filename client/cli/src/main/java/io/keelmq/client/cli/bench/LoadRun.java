@@ -5,29 +5,33 @@ import io.keelmq.client.OutgoingMessage;
 import io.keelmq.client.Producer;
 import io.keelmq.client.Receipt;
 import io.keelmq.common.Daemons;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Queue;
 import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.concurrent.locks.LockSupport;
-import java.util.function.LongSupplier;
+import java.util.function.IntFunction;
+import java.util.function.LongFunction;
 import org.HdrHistogram.Histogram;
 import org.HdrHistogram.Recorder;
 
 /**
- * Runs producers under load, each with its own thread and a bounded number of messages in flight.
- * One thread starts and watches the run; the producers' threads and the client's thread update the
- * counters.
+ * The load generator of the benchmarks. Each producer has its own thread and a bounded number of
+ * messages in flight. One thread starts and watches the run; the producers' threads and the
+ * client's thread update the counters.
  *
  * <p>With a rate, latency is measured from the scheduled send time, so that a pause of the servers
  * counts for every message that it delayed, not only for those in flight.
  */
-final class LoadRun implements AutoCloseable {
+public final class LoadRun implements AutoCloseable {
   /** Number of random bodies, used in turn. Random bytes do not compress. */
   private static final int BODIES = 64;
 
@@ -38,18 +42,42 @@ final class LoadRun implements AutoCloseable {
   /**
    * The load to generate.
    *
-   * @param bodyBytes size of each body
+   * @param messages for the number of a producer, its messages by their numbers
    * @param inFlight maximum messages of a producer without a receipt
    * @param perSecond rate of all producers together; 0: unlimited
+   * @param maxFailures the number of failed sends that ends the run
+   * @param afterFailure the pause between a failure and the next send
    */
-  record Settings(String topic, int bodyBytes, int inFlight, double perSecond) {}
+  public record Settings(
+      IntFunction<LongFunction<OutgoingMessage>> messages,
+      int inFlight,
+      double perSecond,
+      long maxFailures,
+      Duration afterFailure) {
+
+    Settings(String topic, int bodyBytes, int inFlight, double perSecond) {
+      this(
+          number -> inTurn(topic, randomBodies(number, bodyBytes)),
+          inFlight,
+          perSecond,
+          MAX_FAILURES,
+          Duration.ZERO);
+    }
+  }
+
+  /** Receives the outcome of each send, on any thread. */
+  public interface Outcomes {
+    default void acknowledged(long dueNanos, long receiptNanos) {}
+
+    default void failed(Throwable failure) {}
+  }
 
   private final Settings settings;
   private final List<Producer> sinks;
-  private final LongSupplier nanoClock;
+  private final Outcomes outcomes;
+  private final Queue<String> troubles = new ConcurrentLinkedQueue<>();
   private final List<Thread> threads = new ArrayList<>();
   private final Semaphore slots;
-  private final Recorder latency = new Recorder(MAX_LATENCY_NANOS, 3);
   private final LongAdder acknowledged = new LongAdder();
   private final LongAdder failed = new LongAdder();
   private final AtomicLong lastReceiptNanos = new AtomicLong();
@@ -58,14 +86,28 @@ final class LoadRun implements AutoCloseable {
   /** How many messages may still be sent. */
   private final AtomicLong budget = new AtomicLong();
 
+  /** Null until {@link #start} is called. */
+  private Recorder latency;
+
   private volatile boolean recording;
+
+  private volatile boolean refused;
   private volatile boolean ending;
 
-  LoadRun(Settings settings, List<Producer> sinks, LongSupplier nanoClock) {
+  public LoadRun(Settings settings, List<Producer> sinks) {
+    this(settings, sinks, new Outcomes() {});
+  }
+
+  public LoadRun(Settings settings, List<Producer> sinks, Outcomes outcomes) {
     this.settings = settings;
     this.sinks = List.copyOf(sinks);
-    this.nanoClock = nanoClock;
+    this.outcomes = outcomes;
     this.slots = new Semaphore(settings.inFlight * sinks.size());
+  }
+
+  /** Messages with these bodies, one after the other. */
+  public static LongFunction<OutgoingMessage> inTurn(String topic, byte[]... bodies) {
+    return number -> OutgoingMessage.of(topic, bodies[(int) (number % bodies.length)]);
   }
 
   /**
@@ -73,15 +115,27 @@ final class LoadRun implements AutoCloseable {
    *
    * @param messages maximum to send, until {@link #record} sets a new limit
    */
-  void start(long messages) {
+  public void start(long messages) {
+    latency = new Recorder(MAX_LATENCY_NANOS, 3);
     budget.set(messages);
     for (int i = 0; i < sinks.size(); i++) {
       Producer sink = sinks.get(i);
       int number = i;
       var thread = Daemons.thread(() -> produce(sink, number), "keelmq-bench-" + i);
+      thread.setUncaughtExceptionHandler(
+          (ended, failure) -> {
+            troubles.add(ended.getName() + " ended with " + failure);
+            firstFailure.compareAndSet(null, failure);
+          });
       threads.add(thread);
       thread.start();
     }
+  }
+
+  /** Sends with the first producer on the calling thread, instead of {@link #start}. */
+  public void sendHere(long messages) {
+    budget.set(messages);
+    produce(sinks.get(0), 0);
   }
 
   /** Starts recording latencies, and sets a new limit of messages to send. */
@@ -95,17 +149,22 @@ final class LoadRun implements AutoCloseable {
     return threads.stream().noneMatch(Thread::isAlive);
   }
 
-  long acknowledged() {
+  public long acknowledged() {
     return acknowledged.sum();
   }
 
-  long failed() {
+  public long failed() {
     return failed.sum();
   }
 
   /** Null when nothing failed. */
-  Throwable firstFailure() {
+  public Throwable firstFailure() {
     return firstFailure.get();
+  }
+
+  /** Errors of the producers' threads that are not the outcome of a send. */
+  public List<String> troubles() {
+    return List.copyOf(troubles);
   }
 
   long lastReceiptNanos() {
@@ -117,12 +176,20 @@ final class LoadRun implements AutoCloseable {
     return latency.getIntervalHistogram();
   }
 
+  /** Stops sending, and returns at once. */
+  public void stop() {
+    ending = true;
+  }
+
   /** Stops sending and waits for messages in flight. Returns false if the time is over. */
-  boolean drain(long timeoutNanos) {
+  public boolean drain(long timeoutNanos) {
     ending = true;
     try {
       for (Thread thread : threads) {
         thread.join(TimeUnit.NANOSECONDS.toMillis(timeoutNanos));
+        if (thread.isAlive()) {
+          troubles.add(thread.getName() + " does not end");
+        }
       }
       return slots.tryAcquire(settings.inFlight * sinks.size(), timeoutNanos, TimeUnit.NANOSECONDS);
     } catch (InterruptedException e) {
@@ -138,12 +205,12 @@ final class LoadRun implements AutoCloseable {
   }
 
   private void produce(Producer sink, int number) {
-    byte[][] bodies = bodies(number);
+    LongFunction<OutgoingMessage> messages = settings.messages.apply(number);
     double interval =
         settings.perSecond == 0
             ? 0
             : TimeUnit.SECONDS.toNanos(1) * sinks.size() / settings.perSecond;
-    long began = nanoClock.getAsLong();
+    long began = System.nanoTime();
     try {
       for (long i = 0; !ending && budget.getAndDecrement() > 0; i++) {
         long due = interval == 0 ? 0 : began + (long) (i * interval);
@@ -151,19 +218,27 @@ final class LoadRun implements AutoCloseable {
           waitUntil(due);
         }
         slots.acquire();
-        long since = interval == 0 ? nanoClock.getAsLong() : due;
-        send(sink, bodies[(int) (i % BODIES)], since);
+        if (refused) {
+          refused = false;
+          waitUntil(System.nanoTime() + settings.afterFailure.toNanos());
+        }
+        if (ending) {
+          slots.release();
+          return;
+        }
+        long since = interval == 0 ? System.nanoTime() : due;
+        send(sink, messages.apply(i), since);
       }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }
   }
 
-  private void send(Producer sink, byte[] body, long since) {
+  private void send(Producer sink, OutgoingMessage message, long since) {
     boolean counts = recording;
     CompletableFuture<Receipt> receipt;
     try {
-      receipt = sink.send(OutgoingMessage.of(settings.topic, body));
+      receipt = sink.send(message);
     } catch (KeelException e) {
       settled(since, counts, e);
       return;
@@ -174,15 +249,18 @@ final class LoadRun implements AutoCloseable {
   private void settled(long since, boolean counts, Throwable failure) {
     if (failure == null) {
       acknowledged.increment();
-      long now = nanoClock.getAsLong();
+      long now = System.nanoTime();
       lastReceiptNanos.accumulateAndGet(now, Math::max);
+      outcomes.acknowledged(since, now);
       if (counts) {
         latency.recordValue(Math.min(MAX_LATENCY_NANOS, Math.max(0, now - since)));
       }
     } else {
       failed.increment();
       firstFailure.compareAndSet(null, failure);
-      if (failed.sum() >= MAX_FAILURES) {
+      outcomes.failed(failure);
+      refused = true;
+      if (failed.sum() >= settings.maxFailures) {
         ending = true;
       }
     }
@@ -191,7 +269,7 @@ final class LoadRun implements AutoCloseable {
 
   private void waitUntil(long due) throws InterruptedException {
     long left;
-    while (!ending && (left = due - nanoClock.getAsLong()) > 0) {
+    while (!ending && (left = due - System.nanoTime()) > 0) {
       LockSupport.parkNanos(left);
       if (Thread.interrupted()) {
         throw new InterruptedException();
@@ -199,9 +277,9 @@ final class LoadRun implements AutoCloseable {
     }
   }
 
-  private byte[][] bodies(int number) {
+  private static byte[][] randomBodies(int number, int bodyBytes) {
     var random = new SplittableRandom(SEED + number);
-    var bodies = new byte[BODIES][settings.bodyBytes];
+    var bodies = new byte[BODIES][bodyBytes];
     for (byte[] body : bodies) {
       random.nextBytes(body);
     }
