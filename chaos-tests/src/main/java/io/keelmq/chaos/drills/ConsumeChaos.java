@@ -4,6 +4,9 @@ import io.keelmq.chaos.faults.Nemesis;
 import io.keelmq.chaos.report.Part;
 import io.keelmq.chaos.report.Progress;
 import io.keelmq.chaos.run.ChaosOptions;
+import io.keelmq.chaos.run.ChaosPlan;
+import io.keelmq.chaos.run.ChaosResult;
+import io.keelmq.chaos.run.ChaosRun;
 import io.keelmq.chaos.run.Fault;
 import io.keelmq.local.ClusterOptions;
 import io.keelmq.local.LocalCluster;
@@ -29,20 +32,21 @@ final class ConsumeChaos {
     long minutesOfLoad = Math.max(1, (long) minutes);
     // The run proves enough with a tenth of the load and three faults a minute.
     var plan =
-        new ConsumePlan(
+        new ChaosPlan(
             "consume-chaos",
             chosen,
             rate,
-            own.consumers.orElse(2),
-            minutesOfLoad * 60 * rate * 3 / 10,
             minutesOfLoad * 60 * rate * 3 / 10,
             (int) (3 * minutes),
-            Duration.ofMillis(own.toleranceMillis.orElse(0L)),
-            LocalCluster.START_DEADLINE);
+            LocalCluster.START_DEADLINE,
+            new ChaosPlan.Leases(
+                own.consumers.orElse(2),
+                minutesOfLoad * 60 * rate * 3 / 10,
+                Duration.ofMillis(own.toleranceMillis.orElse(0L))));
     var options = ClusterOptions.onFreePorts(folder, chosen);
-    ConsumeResult result =
-        new ConsumeRun(options, plan)
-            .run(
+    ChaosResult result =
+        new ChaosRun(options, plan)
+            .runWithConsumers(
                 (faults, consumers) -> {
                   var nemesis = new Nemesis(faults, consumers);
                   // Starts here, because the start of the processes does not count as time with
@@ -57,6 +61,6 @@ final class ConsumeChaos {
     if (!result.holds()) {
       progress.line("histories, logs and data are in " + folder);
     }
-    return new Part(Fault.CONSUMERS.label(), result.problems(), result.json());
+    return new Part(Fault.CONSUMERS.label(), result.problems(), result.leases().orElseThrow());
   }
 }

@@ -5,9 +5,7 @@ import io.keelmq.chaos.drills.UpgradePlan.Move;
 import io.keelmq.chaos.drills.UpgradePlan.Side;
 import io.keelmq.chaos.drills.UpgradeVerdict.Size;
 import io.keelmq.chaos.faults.Faults;
-import io.keelmq.chaos.faults.Nemesis;
 import io.keelmq.chaos.faults.ReplicaAccess;
-import io.keelmq.chaos.workload.ConsumerProcesses;
 import io.keelmq.client.GroupLevels;
 import io.keelmq.client.KeelClient;
 import io.keelmq.client.RequestRejected;
@@ -69,7 +67,7 @@ final class UpgradeRound {
   private final Set<Side> killed = EnumSet.noneOf(Side.class);
   private Faults faults;
   private LocalCluster cluster;
-  private Nemesis nemesis;
+
   private boolean mayRise;
   private long riseMillis = -1;
 
@@ -91,10 +89,10 @@ final class UpgradeRound {
   }
 
   /** Runs the plan on a cluster that was started from the old release. */
-  void run(Faults to, ConsumerProcesses consumers, UpgradePlan plan) {
+  void run(Faults to, UpgradePlan plan) {
     faults = to;
     cluster = faults.cluster();
-    nemesis = new Nemesis(faults, consumers);
+
     try (var client = KeelClient.connect(cluster.endpoints())) {
       faults.awaitMoreOks(faults.draw(100, 300), PROGRESS);
       verdict.supportedByOld(supported(cluster.leader()));
@@ -192,7 +190,7 @@ final class UpgradeRound {
   /** Transfers leadership to one of these nodes; retries if another election comes first. */
   private boolean lead(List<Node> nodes) {
     for (int i = 0; i < TRANSFERS && !nodes.contains(cluster.leader()); i++) {
-      nemesis.transferLeadership(nodes.get(faults.draw(0, nodes.size())));
+      faults.transferLeadership(nodes.get(faults.draw(0, nodes.size())));
       faults.awaitMoreOks(50, PROGRESS);
     }
     return nodes.contains(cluster.leader());

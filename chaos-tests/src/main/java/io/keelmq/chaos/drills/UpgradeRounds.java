@@ -5,6 +5,9 @@ import io.keelmq.chaos.drills.UpgradeRound.Step;
 import io.keelmq.chaos.report.Part;
 import io.keelmq.chaos.report.Progress;
 import io.keelmq.chaos.run.ChaosOptions;
+import io.keelmq.chaos.run.ChaosPlan;
+import io.keelmq.chaos.run.ChaosResult;
+import io.keelmq.chaos.run.ChaosRun;
 import io.keelmq.chaos.run.Fault;
 import io.keelmq.chaos.workload.Growth;
 import io.keelmq.common.Json;
@@ -56,7 +59,7 @@ final class UpgradeRounds {
   }
 
   /** The results of one cluster. */
-  record Upgrade(UpgradeRound round, UpgradeVerdict verdict, Growth growth, ConsumeResult result) {
+  record Upgrade(UpgradeRound round, UpgradeVerdict verdict, Growth growth, ChaosResult result) {
 
     Json json() {
       var sizes = new Json();
@@ -69,7 +72,7 @@ final class UpgradeRounds {
           .put("old_one_on_the_raised_group", verdict.refusal())
           .put("growth", growth.json())
           .putTexts("schedule", result.schedule())
-          .put("clients", result.json());
+          .put("clients", result.leases().orElseThrow());
     }
   }
 
@@ -78,7 +81,7 @@ final class UpgradeRounds {
    *
    * @param grow whether {@link Growth} follows the upgrade
    */
-  static Upgrade upgrade(Map<Side, Release> releases, Path dir, ConsumePlan plan, boolean grow) {
+  static Upgrade upgrade(Map<Side, Release> releases, Path dir, ChaosPlan plan, boolean grow) {
     Release old = releases.get(Side.OLD);
     var options =
         new ClusterOptions(dir, old.distribution(), new PortPlan.Free(plan.seed().random()))
@@ -87,12 +90,12 @@ final class UpgradeRounds {
     var verdict = new UpgradeVerdict(options.brokers());
     var round = new UpgradeRound(releases, verdict);
     var growth = new Growth(old.distribution());
-    ConsumeResult result =
-        new ConsumeRun(options, plan)
+    ChaosResult result =
+        new ChaosRun(options, plan)
             .run(
-                (faults, consumers) -> {
+                faults -> {
                   var moves = UpgradePlan.draw(faults.cluster().nodes(), plan.seed().random(1));
-                  Runnable upgrade = () -> round.run(faults, consumers, moves);
+                  Runnable upgrade = () -> round.run(faults, moves);
                   if (grow) {
                     growth.run(faults, upgrade);
                   } else {
@@ -129,17 +132,18 @@ final class UpgradeRounds {
             .putObjects("upgrades", upgrades.stream().map(Upgrade::json).toList()));
   }
 
-  private static ConsumePlan plan(Seed seed, Drills own) {
-    return new ConsumePlan(
+  private static ChaosPlan plan(Seed seed, Drills own) {
+    return new ChaosPlan(
         "upgrade-rounds",
         seed,
         own.rate.orElse(30),
-        own.consumers.orElse(1),
         LEAST_SENDS,
-        LEAST_DELIVERIES,
         LEAST_FAULTS,
-        Duration.ofMillis(own.toleranceMillis.orElse(10_000L)),
-        START_DEADLINE);
+        START_DEADLINE,
+        new ChaosPlan.Leases(
+            own.consumers.orElse(1),
+            LEAST_DELIVERIES,
+            Duration.ofMillis(own.toleranceMillis.orElse(10_000L))));
   }
 
   private static Json json(Step step) {

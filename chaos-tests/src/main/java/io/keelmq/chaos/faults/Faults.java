@@ -1,5 +1,7 @@
 package io.keelmq.chaos.faults;
 
+import io.keelmq.client.KeelClient;
+import io.keelmq.client.KeelException;
 import io.keelmq.common.Durations;
 import io.keelmq.local.LocalCluster;
 import io.keelmq.local.Node;
@@ -70,6 +72,39 @@ public final class Faults {
     cluster.killAll(nodes);
   }
 
+  /** Sends SIGTERM, and SIGKILL after {@code graceful}. */
+  public void stop(Node node, Duration graceful) {
+    disturb();
+    note("stop " + node.id());
+    cluster.stopNode(node, graceful);
+  }
+
+  public void freeze(Node node) {
+    disturb();
+    note("freeze " + node.id());
+    cluster.pause(node);
+  }
+
+  public void resume(Node node) {
+    disturb();
+    note("resume " + node.id());
+    cluster.resume(node);
+  }
+
+  public void transferLeadership(Node to) {
+    count("leadership transferred");
+    note("transfer to " + to.id());
+    disturb();
+    try (var client = KeelClient.connect(cluster.endpoints())) {
+      client.admin().transferLeadership("g0", to.id());
+    } catch (KeelException e) {
+      // Another election came first, which is an equal disturbance.
+      note("the transfer was refused: " + e.getMessage());
+    }
+    // Nothing was proposed during the attempt.
+    disturb();
+  }
+
   /** Kills a broker, deletes its data and starts it again, without waiting for it. */
   public void wipe(Node node) {
     moments.add(System.nanoTime());
@@ -93,9 +128,16 @@ public final class Faults {
     moments.add(System.nanoTime());
   }
 
-  /** Records an error that the scenario found itself; the run then fails. */
+  /** Records a finding of the scenario or of a check; the run then fails. */
   public void problem(String what) {
     problems.add(what);
+  }
+
+  /** A run that has done too little proves nothing, and fails. */
+  public void requireAtLeast(long expected, long found, String what) {
+    if (found < expected) {
+      problem("VOID: " + found + " " + what + ", expected " + expected);
+    }
   }
 
   public List<String> problems() {
@@ -128,6 +170,12 @@ public final class Faults {
 
   /** Resumes or starts every node, and waits until all are ready. */
   public void endAll(Duration deadline) {
+    repair();
+    cluster.awaitReady(cluster.nodes(), deadline);
+  }
+
+  /** Resumes or starts every node, without waiting for it. */
+  public void repair() {
     for (Node node : cluster.nodes()) {
       if (!cluster.isRunning(node)) {
         cluster.startNode(node);
@@ -135,7 +183,6 @@ public final class Faults {
         cluster.resume(node);
       }
     }
-    cluster.awaitReady(cluster.nodes(), deadline);
   }
 
   /**

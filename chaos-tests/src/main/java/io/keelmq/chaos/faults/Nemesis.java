@@ -1,21 +1,18 @@
 package io.keelmq.chaos.faults;
 
 import io.keelmq.chaos.workload.ConsumerProcesses;
-import io.keelmq.client.KeelClient;
-import io.keelmq.client.KeelException;
 import io.keelmq.local.LocalCluster;
 import io.keelmq.local.Node;
 import java.time.Duration;
 import java.util.List;
 
 /**
- * Faults of brokers and of consumer processes, drawn from the run's seed; each is repaired before
- * the next. Owned by the thread that drives the run.
+ * A scenario with faults of brokers and of consumer processes, drawn from the run's seed; each is
+ * repaired before the next. Owned by the thread that drives the run.
  */
 public final class Nemesis {
 
   private static final Duration PROGRESS = Duration.ofSeconds(60);
-  private static final String GROUP = "g0";
 
   private final Faults faults;
   private final ConsumerProcesses consumers;
@@ -77,17 +74,13 @@ public final class Nemesis {
     LocalCluster cluster = faults.cluster();
     Node leader = cluster.leader();
     faults.count("leader frozen");
-    faults.note("freeze " + leader.id());
-    faults.disturb();
-    cluster.pause(leader);
+    faults.freeze(leader);
     faults.await(
         "another leader",
         PROGRESS,
         () -> cluster.brokers().stream().anyMatch(node -> cluster.status(node).isLeader()));
     faults.awaitMoreOks(faults.draw(50, 300), PROGRESS);
-    faults.note("resume " + leader.id());
-    faults.disturb();
-    cluster.resume(leader);
+    faults.resume(leader);
     faults.await(
         leader.id() + " follows", PROGRESS, () -> cluster.status(leader).role().equals("FOLLOWER"));
   }
@@ -103,20 +96,6 @@ public final class Nemesis {
 
   public void transferLeadership() {
     List<Node> others = faults.cluster().followers();
-    transferLeadership(others.get(faults.draw(0, others.size())));
-  }
-
-  public void transferLeadership(Node to) {
-    faults.count("leadership transferred");
-    faults.note("transfer to " + to.id());
-    faults.disturb();
-    try (var client = KeelClient.connect(faults.cluster().endpoints())) {
-      client.admin().transferLeadership(GROUP, to.id());
-    } catch (KeelException e) {
-      // Another election came first, which is an equal disturbance.
-      faults.note("the transfer was refused: " + e.getMessage());
-    }
-    // Nothing was proposed during the attempt.
-    faults.disturb();
+    faults.transferLeadership(others.get(faults.draw(0, others.size())));
   }
 }

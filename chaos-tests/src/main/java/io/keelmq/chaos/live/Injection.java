@@ -1,5 +1,6 @@
 package io.keelmq.chaos.live;
 
+import io.keelmq.chaos.faults.Faults;
 import io.keelmq.chaos.network.Network;
 import io.keelmq.chaos.report.Election;
 import io.keelmq.chaos.report.Episode;
@@ -64,7 +65,9 @@ final class Injection {
 
   private final Testbed bed;
   private final LocalCluster cluster;
-  private final InstantSource clock;
+  private final Faults faults;
+  private final Programs programs;
+  private final InstantSource clock = InstantSource.system();
   private final Random random;
   private final Fault fault;
   private final Node victim;
@@ -74,10 +77,11 @@ final class Injection {
   /**
    * @param number of this injection in its run
    */
-  Injection(Testbed bed, InstantSource clock, Random random, Fault fault, Node victim, int number) {
+  Injection(Testbed bed, Random random, Fault fault, Node victim, int number) {
     this.bed = bed;
-    this.cluster = bed.cluster();
-    this.clock = clock;
+    this.cluster = bed.faults().cluster();
+    this.faults = bed.faults();
+    this.programs = bed.programs();
     this.random = random;
     this.fault = fault;
     this.victim = victim;
@@ -101,13 +105,14 @@ final class Injection {
       Waiting.pause(lasts.minusMillis(clock.millis() - beganMillis));
     }
     if (fault == Fault.NO_NAME_SERVERS) {
-      for (SdkLoad.Client client : bed.clients()) {
-        bed.load().visit(newcomer(client), client, WITHIN);
+      for (SdkLoad.Client client : programs.clients()) {
+        programs.load().visit(newcomer(client), client, WITHIN);
       }
     }
     heal();
     long healedMillis = clock.millis();
-    require(bed.watch().await(WITHIN, bed.watch().allFollow()), "not all replicas follow");
+    require(
+        programs.watch().await(WITHIN, programs.watch().allFollow()), "not all replicas follow");
     long followMillis = clock.millis() - healedMillis;
     awaitClients(healedMillis);
     return new Episode(
@@ -134,7 +139,7 @@ final class Injection {
     } else if (AT_FOLLOWER.contains(fault) && leader().leader().equals(victim.id())) {
       makeLeader(otherBrokers().get(random.nextInt(otherBrokers().size())));
     } else if (fault == Fault.NO_NAME_SERVERS) {
-      bed.clients().forEach(client -> bed.load().createTopics(newcomer(client), client));
+      programs.clients().forEach(client -> programs.load().createTopics(newcomer(client), client));
     }
   }
 
@@ -142,7 +147,7 @@ final class Injection {
     long endNanos = System.nanoTime() + WITHIN.toNanos();
     while (!leader().leader().equals(node)) {
       try {
-        bed.operator().admin().transferLeadership(ReplicaWatch.FIRST_GROUP, node);
+        programs.operator().admin().transferLeadership(ReplicaWatch.FIRST_GROUP, node);
       } catch (KeelException e) {
         require(
             System.nanoTime() - endNanos < 0,
@@ -150,7 +155,8 @@ final class Injection {
         Waiting.pause(RETRY);
       }
       require(
-          bed.watch().await(WITHIN, bed.watch().allFollow()) && System.nanoTime() - endNanos < 0,
+          programs.watch().await(WITHIN, programs.watch().allFollow())
+              && System.nanoTime() - endNanos < 0,
           node + " does not lead");
     }
   }
@@ -166,20 +172,20 @@ final class Injection {
       case SILENT_VOTER -> {
         // Its connections end, so the election begins early. New connections get no answer.
         network().cutOneWay(otherHosts(), it);
-        cluster.kill(victim);
+        faults.kill(victim);
       }
       case NO_NAME_SERVERS -> network().cut(ids(cluster.brokers()), ids(cluster.nameServers()));
       case ROLLING_UPDATE -> {
-        cluster.stopNode(victim, GRACEFUL);
+        faults.stop(victim, GRACEFUL);
         network().renew(victim.id());
       }
-      case KILL, KILL_FOLLOWER -> cluster.kill(victim);
-      case RESTART -> cluster.stopNode(victim, GRACEFUL);
+      case KILL, KILL_FOLLOWER -> faults.kill(victim);
+      case RESTART -> faults.stop(victim, GRACEFUL);
       case ROLLING_RESTART ->
           new RollingRestart(
-                  cluster, new CatchUp(bed.operator())::await, RollingRestart.Limits.DEFAULT)
+                  cluster, new CatchUp(programs.operator())::await, RollingRestart.Limits.DEFAULT)
               .run(node -> {}, step -> {});
-      case FREEZE -> cluster.pause(victim);
+      case FREEZE -> faults.freeze(victim);
       case MOVE -> moveQueues();
       case POWER ->
           bed.disks().orElseThrow().cut(cluster, victim, () -> beganMillis = clock.millis());
@@ -193,7 +199,7 @@ final class Injection {
   private void breakConnections() {
     List<String> brokers = ids(cluster.brokers());
     var lost = new LinkedHashMap<String, List<String>>();
-    for (String client : bed.clientNames()) {
+    for (String client : programs.names()) {
       List<String> ports = network().connections(client, brokers);
       require(!ports.isEmpty(), client + " has no connection to a broker");
       network().lose(client, ports, brokers);
@@ -204,19 +210,20 @@ final class Injection {
   }
 
   private void moveQueues() {
-    var groups = new ArrayList<>(bed.watch().groups());
+    var groups = new ArrayList<>(programs.watch().groups());
     Collections.shuffle(groups, random);
-    for (String topic : bed.load().topics()) {
-      if (bed.clientNames().stream()
+    for (String topic : programs.load().topics()) {
+      if (programs.names().stream()
           .anyMatch(client -> topic.startsWith(SdkLoad.prefix(client) + "-"))) {
-        var spread = bed.operator().admin().describeTopic(topic).getTopic().getSpread();
+        var spread = programs.operator().admin().describeTopic(topic).getTopic().getSpread();
         // Leaves out a group that has a queue, so that at least this queue moves.
         var targets = new ArrayList<>(groups);
         targets.remove(
             spread.getHeadsCount() == 0 || spread.getHeads(0) < 0
                 ? groups.get(0)
                 : spread.getGroups(spread.getHomes(spread.getHeads(0))));
-        bed.operator()
+        programs
+            .operator()
             .admin()
             .alterTopic(
                 topic, OptionalInt.empty(), Optional.empty(), OptionalLong.empty(), targets);
@@ -226,7 +233,8 @@ final class Injection {
 
   private long awaitSuccessor(Election before) {
     require(
-        bed.watch().await(WITHIN, () -> leader().term() > before.term()), "no leader was elected");
+        programs.watch().await(WITHIN, () -> leader().term() > before.term()),
+        "no leader was elected");
     return leader().atMillis() - beganMillis;
   }
 
@@ -235,12 +243,12 @@ final class Injection {
     if (!cluster.isRunning(victim)) {
       cluster.startNode(victim);
     } else if (fault == Fault.FREEZE) {
-      cluster.resume(victim);
+      faults.resume(victim);
     }
   }
 
   private void awaitClients(long healedMillis) {
-    if (bed.clients().isEmpty()) {
+    if (programs.clients().isEmpty()) {
       return;
     }
     if (fault.isSilent()) {
@@ -249,13 +257,15 @@ final class Injection {
       Waiting.pause(Duration.ofMillis(healedMillis - beganMillis));
     }
     Waiting.pause(fault == Fault.ROLLING_UPDATE || fault.isSilent() ? AFTER_UPDATE : AFTER_FAULT);
-    for (String client : bed.clientNames()) {
+    for (String client : programs.names()) {
       Waiting.until(
           WITHIN,
-          () -> bed.load().history(client).worksSince(healedMillis) || !bed.load().isAlive(client));
-      require(bed.load().isAlive(client), "the program of " + client + " has ended");
+          () ->
+              programs.load().history(client).worksSince(healedMillis)
+                  || !programs.load().isAlive(client));
+      require(programs.load().isAlive(client), "the program of " + client + " has ended");
       require(
-          bed.load().history(client).worksSince(healedMillis),
+          programs.load().history(client).worksSince(healedMillis),
           client + " does not send and receive");
     }
   }
@@ -267,7 +277,8 @@ final class Injection {
     bed.network()
         .ifPresent(
             network ->
-                bed.clientNames()
+                programs
+                    .names()
                     .forEach(
                         client -> counts.put(client, network.connections(client, hit).size())));
     return counts;
@@ -278,7 +289,7 @@ final class Injection {
   }
 
   private Election leader() {
-    return bed.watch().latest(ReplicaWatch.FIRST_GROUP).orElseThrow();
+    return programs.watch().latest(ReplicaWatch.FIRST_GROUP).orElseThrow();
   }
 
   private Network network() {
@@ -290,7 +301,7 @@ final class Injection {
   }
 
   private List<String> otherHosts() {
-    return Stream.of(otherBrokers(), ids(cluster.nameServers()), bed.clientNames())
+    return Stream.of(otherBrokers(), ids(cluster.nameServers()), programs.names())
         .flatMap(List::stream)
         .toList();
   }

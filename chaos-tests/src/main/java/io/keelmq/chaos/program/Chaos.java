@@ -3,7 +3,7 @@ package io.keelmq.chaos.program;
 import io.keelmq.chaos.drills.Drills;
 import io.keelmq.chaos.faults.SystemCommand;
 import io.keelmq.chaos.golden.GoldenFolder;
-import io.keelmq.chaos.live.LiveRun;
+import io.keelmq.chaos.live.LiveRounds;
 import io.keelmq.chaos.network.Sandbox;
 import io.keelmq.chaos.report.ChaosReport;
 import io.keelmq.chaos.report.Part;
@@ -117,7 +117,8 @@ public final class Chaos implements Callable<Integer> {
       skipped.forEach(reason -> progress.line("skipped: " + reason));
       progress.start();
       if (!shared.isEmpty()) {
-        parts.add(guarded("faults", () -> new LiveRun(options, shared, clients, progress).run()));
+        parts.add(
+            guarded("faults", () -> new LiveRounds(options, shared, clients, progress).run()));
       }
       for (Fault drill : faults.stream().filter(Fault::isDrill).toList()) {
         progress.status(() -> drill.label() + ": " + drill.description());

@@ -6,6 +6,7 @@ import io.keelmq.common.Json;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
+import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 
 /**
@@ -14,6 +15,7 @@ import java.util.concurrent.TimeUnit;
  * @param problems empty if every promise held and the run counts
  * @param broken the names of the checks with findings
  * @param goneMessages missing acknowledged messages, summed over the replicas
+ * @param leases the verdict of a run with lease consumers
  */
 public record ChaosResult(
     ChaosPlan plan,
@@ -22,7 +24,8 @@ public record ChaosResult(
     List<Pause> pauses,
     List<String> problems,
     List<String> broken,
-    long goneMessages) {
+    long goneMessages,
+    Optional<Json> leases) {
 
   /** The numbers of operations. */
   public record Counts(
@@ -40,7 +43,8 @@ public record ChaosResult(
   /** The result of a run whose replicas could not be read. */
   public static ChaosResult none(ChaosPlan plan, String why) {
     var nothing = new Counts(0, 0, 0, 0, 0, 0, 0, 0, 0, 0);
-    return new ChaosResult(plan, nothing, List.of(), List.of(), List.of(why), List.of(), 0);
+    return new ChaosResult(
+        plan, nothing, List.of(), List.of(), List.of(why), List.of(), 0, Optional.empty());
   }
 
   public boolean holds() {
@@ -100,6 +104,7 @@ public record ChaosResult(
             + millis(Pauses.quantile(firsts, 0.5))
             + ", max "
             + millis(Pauses.quantile(firsts, 1)));
+    leases.ifPresent(figures -> lines.add("  " + figures));
     lines.add(holds() ? "  every promise held" : "  FAILED");
     problems.forEach(problem -> lines.add("  " + problem));
     return String.join("\n", lines);

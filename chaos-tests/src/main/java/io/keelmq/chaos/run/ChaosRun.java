@@ -1,14 +1,7 @@
 package io.keelmq.chaos.run;
 
-import io.grpc.StatusRuntimeException;
-import io.keelmq.bench.load.Pauses;
-import io.keelmq.chaos.checks.Event;
-import io.keelmq.chaos.checks.Verdict;
 import io.keelmq.chaos.faults.Faults;
-import io.keelmq.chaos.faults.ReplicaAccess;
-import io.keelmq.chaos.faults.ReplicaDigests;
-import io.keelmq.chaos.workload.History;
-import io.keelmq.chaos.workload.Workload;
+import io.keelmq.chaos.workload.ConsumerProcesses;
 import io.keelmq.client.KeelClient;
 import io.keelmq.local.ClientBootstrap;
 import io.keelmq.local.ClusterFailure;
@@ -16,24 +9,17 @@ import io.keelmq.local.ClusterFolder;
 import io.keelmq.local.ClusterOptions;
 import io.keelmq.local.KillOnExit;
 import io.keelmq.local.LocalCluster;
-import io.keelmq.local.Waiting;
+import io.keelmq.local.Seed;
 import java.io.IOException;
 import java.io.UncheckedIOException;
-import java.nio.file.Path;
 import java.time.Duration;
-import java.util.ArrayList;
-import java.util.HashMap;
-import java.util.List;
-import java.util.Map;
-import java.util.concurrent.TimeUnit;
-import java.util.function.Function;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.BiConsumer;
+import java.util.function.Predicate;
 
 /**
- * Starts a cluster, runs the workload while a scenario injects faults, repairs everything, reads
- * every replica and returns the verdict. Owned by one thread.
- *
- * <p>The folder contains the cluster and the history. It is deleted if every promise held, and kept
- * for the analysis of a failure.
+ * The runner of all faults: it starts a cluster and its {@link Clients}, lets a scenario inject
+ * {@link Faults}, repairs everything, and returns the verdict. Owned by one thread.
  */
 public final class ChaosRun {
 
@@ -41,8 +27,9 @@ public final class ChaosRun {
   private static final Duration GRACEFUL_STOP = Duration.ofSeconds(5);
 
   /** Provides a running cluster for the time of a run. */
-  private interface Stage {
-    ChaosResult host(Function<LocalCluster, ChaosResult> run);
+  public interface Stage {
+    /** Returns the answer of the run: whether every promise held. */
+    boolean host(Predicate<LocalCluster> run);
   }
 
   private final Stage stage;
@@ -50,13 +37,13 @@ public final class ChaosRun {
 
   /** A run on new processes. */
   public ChaosRun(ClusterOptions options, ChaosPlan plan) {
-    this.stage = run -> onProcesses(options, plan, run);
+    this.stage = processes(options, 1, plan.startDeadline(), GRACEFUL_STOP, () -> {});
     this.plan = plan;
   }
 
   /** A run on a cluster that is running. The caller stops it and deletes its folder. */
   public ChaosRun(LocalCluster cluster, ChaosPlan plan) {
-    this.stage = run -> run.apply(cluster);
+    this.stage = run -> run.test(cluster);
     this.plan = plan;
   }
 
@@ -66,161 +53,69 @@ public final class ChaosRun {
 
   /** For a scenario that reads the history during the run. */
   public ChaosResult run(ChaosPlan.WatchingScenario scenario) {
-    long startNanos = System.nanoTime();
-    return stage.host(
+    var clients = new RecordedClients(plan);
+    return run(stage, plan.seed(), clients, faults -> scenario.inject(faults, clients.history()));
+  }
+
+  /** A run under any clients. */
+  public static <R> R run(Stage stage, Seed seed, Clients<R> clients, ChaosPlan.Scenario scenario) {
+    var result = new AtomicReference<R>();
+    stage.host(
         cluster -> {
-          try {
-            return run(cluster, scenario, startNanos);
+          try (var client = KeelClient.connect(cluster.endpoints());
+              clients) {
+            clients.start(cluster, client);
+            var faults = new Faults(cluster, clients::oks, seed);
+            try {
+              scenario.inject(faults);
+            } catch (IllegalStateException | ClusterFailure e) {
+              // No progress is a finding: the history until then is checked too.
+              faults.problem("VOID: " + e.getMessage());
+            }
+            faults.repair();
+            result.set(clients.judge(faults));
+            return faults.problems().isEmpty();
           } catch (IOException e) {
             throw new UncheckedIOException(e);
           }
         });
+    return result.get();
   }
 
-  private static ChaosResult onProcesses(
-      ClusterOptions options, ChaosPlan plan, Function<LocalCluster, ChaosResult> run) {
-    LocalCluster cluster = LocalCluster.create(options, new ClientBootstrap());
-    var guard = new KillOnExit(cluster);
-    try {
-      cluster.start(plan.startDeadline());
-      ChaosResult result = run.apply(cluster);
-      cluster.stop(GRACEFUL_STOP);
-      if (result.holds()) {
-        ClusterFolder.delete(options.dir());
-      }
-      return result;
-    } finally {
-      cluster.killEverything();
-      guard.close();
-    }
+  /** For a scenario that also ends the lease consumers of the plan. */
+  public ChaosResult runWithConsumers(BiConsumer<Faults, ConsumerProcesses> scenario) {
+    var clients = new RecordedClients(plan);
+    return run(stage, plan.seed(), clients, faults -> scenario.accept(faults, clients.consumers()));
   }
 
-  private ChaosResult run(
-      LocalCluster cluster, ChaosPlan.WatchingScenario scenario, long startNanos)
-      throws IOException {
-    Path historyFile = cluster.dir().resolve("logs").resolve("history.bin");
-    var problems = new ArrayList<String>();
-    try (var history = History.create(historyFile, System::nanoTime);
-        var client = KeelClient.connect(cluster.endpoints())) {
-      client.admin().createTopic(TOPIC, plan.workload().queues());
-      var workload = new Workload(client, TOPIC, plan.workload(), history, plan.seed());
-      var faults = new Faults(cluster, workload::oks, plan.seed());
-      try (workload) {
-        workload.start();
-        try {
-          scenario.inject(faults, history);
-        } catch (IllegalStateException | ClusterFailure e) {
-          // No progress is a finding, not an error of the run: the acks until then are checked too.
-          problems.add("VOID: " + e.getMessage());
+  /**
+   * A cluster of new processes. Its files and the histories are deleted if every promise held, and
+   * kept for the analysis of a failure.
+   *
+   * @param graceful how long the nodes may take to stop after the verdict
+   * @param onExit called if this JVM exits during the run, after the processes have ended
+   */
+  public static Stage processes(
+      ClusterOptions options,
+      int groups,
+      Duration startDeadline,
+      Duration graceful,
+      Runnable onExit) {
+    return run -> {
+      LocalCluster cluster = LocalCluster.create(options, new ClientBootstrap());
+      var guard = new KillOnExit(cluster, onExit);
+      try {
+        cluster.start(groups, startDeadline);
+        boolean holds = run.test(cluster);
+        cluster.stop(graceful);
+        if (holds) {
+          ClusterFolder.delete(options.dir());
         }
-        faults.endAll(plan.startDeadline());
-        workload.stopSending();
-        if (!Waiting.until(plan.drainDeadline(), () -> workload.delivered() >= workload.oks())) {
-          problems.add(
-              "the reader got "
-                  + workload.delivered()
-                  + " messages of at least "
-                  + workload.oks()
-                  + " in "
-                  + plan.drainDeadline());
-        }
+        return holds;
+      } finally {
+        cluster.killEverything();
+        guard.close();
       }
-      history.seal();
-      // The run may have added or removed members.
-      var verdict = new Verdict(cluster.brokers().size());
-      long read = readBack(cluster, history, verdict, problems);
-      return result(verdict, problems, workload, faults, history, read, startNanos);
-    }
-  }
-
-  private long readBack(
-      LocalCluster cluster, History history, Verdict verdict, List<String> problems) {
-    history.replay(verdict::event);
-    var replicas = new ArrayList<ReplicaAccess>();
-    try {
-      cluster.brokers().forEach(node -> replicas.add(new ReplicaAccess(node)));
-      if (!new ReplicaDigests(replicas, plan.drainDeadline()).awaitSameIndex(verdict)) {
-        problems.add(
-            "the replicas did not reach a common log index within " + plan.drainDeadline());
-      }
-      long messages = 0;
-      for (ReplicaAccess replica : replicas) {
-        try {
-          verdict.replicaBegins(replica.node());
-          var ends = replica.read(TOPIC, verdict::stored);
-          messages += ends.values().stream().mapToLong(Long::longValue).sum();
-          // Missing messages can be determined only if the replica was read to its end.
-          verdict.replicaEnds(replica.node());
-        } catch (StatusRuntimeException | IllegalStateException | UncheckedIOException e) {
-          problems.add("replica " + replica.node() + " cannot be read: " + e);
-        }
-      }
-      return messages;
-    } finally {
-      replicas.forEach(ReplicaAccess::close);
-    }
-  }
-
-  private ChaosResult result(
-      Verdict verdict,
-      List<String> problems,
-      Workload workload,
-      Faults faults,
-      History history,
-      long readBack,
-      long startNanos) {
-    var ledger = verdict.ledger();
-    if (ledger.acked() < plan.minOks()) {
-      problems.add("VOID: " + ledger.acked() + " sends acknowledged, expected " + plan.minOks());
-    }
-    int injected = faults.moments().size();
-    if (injected < plan.minFaults()) {
-      problems.add("VOID: " + injected + " faults injected, expected " + plan.minFaults());
-    }
-    problems.addAll(faults.problems());
-    problems.addAll(workload.troubles());
-    problems.addAll(verdict.problems());
-    var counts =
-        new ChaosResult.Counts(
-            ledger.invoked(),
-            ledger.acked(),
-            ledger.failed(),
-            ledger.unknown(),
-            workload.delivered(),
-            readBack,
-            verdict.replicasRead(),
-            injected,
-            workload.republishedBatches(),
-            TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - startNanos));
-    return new ChaosResult(
-        plan,
-        counts,
-        faults.schedule(),
-        pauses(history, faults.moments()),
-        problems,
-        verdict.broken(),
-        verdict.goneMessages());
-  }
-
-  /** Uses memory only for the sends in flight. */
-  public static List<Pauses.Pause> pauses(History history, List<Long> faults) {
-    record Send(int producer, long seq) {}
-    var pauses = new Pauses(faults);
-    Map<Send, Long> open = new HashMap<>();
-    history.replay(
-        event -> {
-          if (event instanceof Event.Invoke invoke) {
-            open.put(new Send(invoke.producer(), invoke.seq()), invoke.nanos());
-          } else if (event instanceof Event.Ok
-              || event instanceof Event.Fail
-              || event instanceof Event.Unknown) {
-            var end = (Event.OfSend) event;
-            Long invoked = open.remove(new Send(end.producer(), end.seq()));
-            if (event instanceof Event.Ok && invoked != null) {
-              pauses.ok(invoked, event.nanos());
-            }
-          }
-        });
-    return pauses.pauses();
+    };
   }
 }

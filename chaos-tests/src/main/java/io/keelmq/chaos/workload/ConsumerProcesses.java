@@ -142,13 +142,9 @@ public final class ConsumerProcesses implements AutoCloseable {
     }
   }
 
+  /** Ends all processes that are still running gracefully. Idempotent. */
   @Override
   public void close() {
-    endAll();
-  }
-
-  /** Ends all processes that are still running gracefully. Idempotent. */
-  public void endAll() {
     for (int place = 0; place < places.length; place++) {
       if (places[place] != null && places[place].process().isAlive()) {
         close(place);

@@ -1,45 +1,33 @@
 package io.keelmq.chaos.workload;
 
 import io.keelmq.v1.TopicType;
+import java.util.List;
 
 /**
- * A topic of a run with consumers, and the producer of the same number that sends to it. Queue
- * numbers are unique in the run: a lane's queues begin at {@link #firstQueue}. Immutable.
+ * A topic of a run. The numbers of queues and producers are unique in the run. Immutable.
+ *
+ * @param producer the number of its first producer
  */
-public enum Lane {
-  PLAIN(0, "plain", TopicType.NORMAL, 4),
-  ORDERED(1, "ordered", TopicType.FIFO, 4),
-  TIMERS(2, "timers", TopicType.DELAY, 2),
-  DEALS(3, "deals", TopicType.TRANSACTION, 2);
+public record Lane(int producer, String topic, TopicType type, int queues) {
+
+  static final Lane PLAIN = new Lane(0, "plain", TopicType.NORMAL, 4);
+  static final Lane ORDERED = new Lane(1, "ordered", TopicType.FIFO, 4);
+  static final Lane TIMERS = new Lane(2, "timers", TopicType.DELAY, 2);
+  static final Lane DEALS = new Lane(3, "deals", TopicType.TRANSACTION, 2);
+
+  /** A topic of each type, for one producer each. */
+  public static final List<Lane> ALL_TYPES = List.of(PLAIN, ORDERED, TIMERS, DEALS);
 
   private static final int QUEUES_OF_A_LANE = 16;
 
-  private final int producer;
-  private final String topic;
-  private final TopicType type;
-  private final int queues;
-
-  Lane(int producer, String topic, TopicType type, int queues) {
-    this.producer = producer;
-    this.topic = topic;
-    this.type = type;
-    this.queues = queues;
+  /** The only topic of a run, for any number of producers. */
+  public static List<Lane> only(String topic, int queues) {
+    return List.of(new Lane(0, topic, TopicType.NORMAL, queues));
   }
 
-  public String topic() {
-    return topic;
-  }
-
-  public TopicType type() {
-    return type;
-  }
-
-  public int queues() {
-    return queues;
-  }
-
-  int producer() {
-    return producer;
+  /** Whether its messages wait for a time or a commit. */
+  boolean isPending() {
+    return type == TopicType.DELAY || type == TopicType.TRANSACTION;
   }
 
   int firstQueue() {

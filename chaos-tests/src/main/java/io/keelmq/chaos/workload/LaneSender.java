@@ -4,16 +4,22 @@ import io.keelmq.chaos.checks.Event;
 import io.keelmq.chaos.checks.Event.Decision;
 import io.keelmq.chaos.checks.Event.Outcome;
 import io.keelmq.client.CheckBack;
+import io.keelmq.client.ClientClosed;
 import io.keelmq.client.KeelClient;
 import io.keelmq.client.OutgoingMessage;
+import io.keelmq.client.Overloaded;
 import io.keelmq.client.Producer;
 import io.keelmq.client.Receipt;
+import io.keelmq.client.RequestRejected;
 import io.keelmq.client.TransactionDecision;
+import io.keelmq.client.Unavailable;
+import io.keelmq.v1.TopicType;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Random;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
@@ -22,40 +28,43 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.function.Supplier;
 
 /**
- * The producer of one {@link Lane}. It sends at a steady rate, recalls some delayed messages,
- * commits or rolls back its half messages, and leaves some of them to check-backs. All of this is
- * recorded. It has its own thread; delayed actions run on the executor.
+ * A producer of a {@link Lane}. It sends at a steady rate, recalls some delayed messages, commits
+ * or rolls back its half messages, and leaves some of them to check-backs. All of this is recorded.
+ * It has its own thread; delayed actions run on the executor.
  */
 final class LaneSender {
 
-  private static final int MAX_IN_FLIGHT = 256;
-  private static final int KEYS = 32;
   private static final int MIN_DELAY_MILLIS = 500;
   private static final int MAX_DELAY_MILLIS = 6_000;
   private static final Duration FIRST_CHECK = Duration.ofSeconds(1);
-  private static final Duration DELIVERY_TIMEOUT = Duration.ofSeconds(60);
 
   private final Lane lane;
-  private final int ratePerSecond;
+  private final int number;
+  private final WorkloadOptions options;
   private final KeelClient client;
   private final History history;
   private final Random random;
   private final ScheduledExecutorService later;
-  private final Semaphore inFlight = new Semaphore(MAX_IN_FLIGHT);
+  private final Semaphore inFlight;
+  private final AtomicLong fails = new AtomicLong();
   private final AtomicLong oks = new AtomicLong();
   private final AtomicLong owed = new AtomicLong();
   private final AtomicLong open = new AtomicLong();
+  private volatile long republishedBatches;
   private volatile boolean sending = true;
 
   LaneSender(
       Lane lane,
-      int ratePerSecond,
+      int number,
+      WorkloadOptions options,
       KeelClient client,
       History history,
       Random random,
       ScheduledExecutorService later) {
     this.lane = lane;
-    this.ratePerSecond = ratePerSecond;
+    this.number = number;
+    this.options = options;
+    this.inFlight = new Semaphore(options.maxInFlight());
     this.client = client;
     this.history = history;
     this.random = random;
@@ -81,15 +90,25 @@ final class LaneSender {
     return open.get();
   }
 
+  long fails() {
+    return fails.get();
+  }
+
+  long republishedBatches() {
+    return republishedBatches;
+  }
+
   void stop() {
     sending = false;
   }
 
   /** Sends on this thread until {@link #stop}, and then waits for the responses. */
   void run() {
-    long periodNanos = TimeUnit.SECONDS.toNanos(1) / ratePerSecond;
-    var builder = client.producer().deliveryTimeout(DELIVERY_TIMEOUT);
-    if (lane == Lane.DEALS) {
+    int rate = options.ratePerProducer();
+    // Pending messages are sent at half the rate.
+    long periodNanos = rate == 0 ? 0 : TimeUnit.SECONDS.toNanos(lane.isPending() ? 2 : 1) / rate;
+    var builder = client.producer().deliveryTimeout(options.deliveryTimeout());
+    if (lane.type() == TopicType.TRANSACTION) {
       builder.onCheck(Set.of(lane.topic()), this::decideAtCheck);
     }
     try (Producer producer = builder.open()) {
@@ -102,7 +121,8 @@ final class LaneSender {
         inFlight.acquire();
         send(producer, seq);
       }
-      producer.flush(DELIVERY_TIMEOUT);
+      producer.flush(options.deliveryTimeout());
+      republishedBatches = producer.stats().republishedBatches();
       // The producer answers check-backs until everything is decided.
       while (open.get() > 0 && !Thread.interrupted()) {
         LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(10));
@@ -113,35 +133,36 @@ final class LaneSender {
   }
 
   private void send(Producer producer, long seq) {
-    int key = lane == Lane.PLAIN || lane == Lane.ORDERED ? random.nextInt(KEYS) : -1;
+    int key = lane.isPending() ? -1 : random.nextInt(options.keysPerProducer());
+    int bytes =
+        options.minBodyBytes()
+            + random.nextInt(options.maxBodyBytes() - options.minBodyBytes() + 1);
     var message =
-        OutgoingMessage.builder(lane.topic())
-            .body(
-                new Payload(lane.producer(), key, seq)
-                    .encode(Payload.MIN_BYTES + random.nextInt(256)));
+        OutgoingMessage.builder(lane.topic()).body(new Payload(number, key, seq).encode(bytes));
     long dueMillis = 0;
-    if (lane == Lane.ORDERED) {
+    if (lane.type() == TopicType.FIFO) {
       message.messageGroup("k" + key);
-    } else if (lane == Lane.PLAIN) {
-      message.key("k" + key);
-    } else if (lane == Lane.TIMERS) {
+    } else if (lane.type() == TopicType.NORMAL) {
+      message.key("p" + number + "-k" + key);
+    } else if (lane.type() == TopicType.DELAY) {
       int delayMillis = MIN_DELAY_MILLIS + random.nextInt(MAX_DELAY_MILLIS - MIN_DELAY_MILLIS + 1);
       dueMillis = Instant.now().toEpochMilli() + delayMillis;
       message.deliverAt(Instant.ofEpochMilli(dueMillis));
     } else {
       message.firstCheck(FIRST_CHECK);
     }
-    history.invoke(lane.producer(), key, seq);
-    if (lane == Lane.TIMERS || lane == Lane.DEALS) {
+    history.invoke(number, key, seq);
+    if (lane.isPending()) {
       long due = dueMillis;
-      history.add(now -> new Event.Waits(lane.producer(), seq, due, now));
+      history.add(now -> new Event.Waits(number, seq, due, now));
     }
-    int chance = random.nextInt(100);
-    int delay = random.nextInt(2_000);
+    int chance = lane.isPending() ? random.nextInt(100) : 0;
+    int delay = lane.isPending() ? random.nextInt(2_000) : 0;
     CompletableFuture<Receipt> answer;
     try {
       OutgoingMessage built = message.build();
-      answer = lane == Lane.DEALS ? producer.sendHalf(built) : producer.send(built);
+      answer =
+          lane.type() == TopicType.TRANSACTION ? producer.sendHalf(built) : producer.send(built);
     } catch (RuntimeException e) {
       answer = CompletableFuture.failedFuture(e);
     }
@@ -158,29 +179,30 @@ final class LaneSender {
   private void settle(long seq, Receipt receipt, Throwable failure) {
     if (failure == null) {
       if (receipt.isHeld()) {
-        history.add(now -> new Event.Held(lane.producer(), seq, now));
+        history.add(now -> new Event.Held(number, seq, now));
       } else {
-        history.ok(lane.producer(), seq, lane.queue(receipt.queue()), receipt.offset());
+        history.ok(number, seq, lane.queue(receipt.queue()), receipt.offset());
       }
       oks.incrementAndGet();
       // Half messages are counted when they are committed.
-      owed.addAndGet(lane == Lane.DEALS ? 0 : 1);
-    } else if (Workload.isDefinite(failure)) {
-      history.fail(lane.producer(), seq);
+      owed.addAndGet(lane.type() == TopicType.TRANSACTION ? 0 : 1);
+    } else if (isDefinite(failure)) {
+      history.fail(number, seq);
+      fails.incrementAndGet();
     } else {
-      history.unknown(lane.producer(), seq);
+      history.unknown(number, seq);
     }
   }
 
   private void decideLater(
       Producer producer, long seq, Receipt receipt, int chance, int delayMillis) {
-    if (lane == Lane.TIMERS && chance < 15) {
+    if (lane.type() == TopicType.DELAY && chance < 15) {
       open.incrementAndGet();
       later.schedule(
           () -> decide(seq, Decision.RECALL, () -> producer.recall(receipt)),
           delayMillis,
           TimeUnit.MILLISECONDS);
-    } else if (lane == Lane.DEALS && chance < 85) {
+    } else if (lane.type() == TopicType.TRANSACTION && chance < 85) {
       open.incrementAndGet();
       later.schedule(
           () -> {
@@ -196,7 +218,7 @@ final class LaneSender {
   }
 
   private void decide(long seq, Decision decision, Supplier<CompletableFuture<Void>> call) {
-    history.add(now -> new Event.Decides(lane.producer(), seq, decision, now));
+    history.add(now -> new Event.Decides(number, seq, decision, now));
     CompletableFuture<Void> answer;
     try {
       answer = call.get();
@@ -206,10 +228,8 @@ final class LaneSender {
     answer.whenComplete(
         (nothing, failure) -> {
           var outcome =
-              failure == null
-                  ? Outcome.OK
-                  : Workload.isDefinite(failure) ? Outcome.FAIL : Outcome.UNKNOWN;
-          history.add(now -> new Event.Decided(lane.producer(), seq, decision, outcome, now));
+              failure == null ? Outcome.OK : isDefinite(failure) ? Outcome.FAIL : Outcome.UNKNOWN;
+          history.add(now -> new Event.Decided(number, seq, decision, outcome, now));
           if (decision == Decision.COMMIT && outcome == Outcome.OK) {
             owed.incrementAndGet();
           } else if (decision == Decision.RECALL && outcome != Outcome.FAIL) {
@@ -217,6 +237,18 @@ final class LaneSender {
           }
           open.decrementAndGet();
         });
+  }
+
+  /**
+   * Whether the error guarantees that nothing was or will be changed; otherwise the outcome is
+   * unknown.
+   */
+  private static boolean isDefinite(Throwable failure) {
+    Throwable cause = failure instanceof CompletionException ? failure.getCause() : failure;
+    return cause instanceof RequestRejected
+        || cause instanceof Overloaded
+        || cause instanceof Unavailable
+        || cause instanceof ClientClosed;
   }
 
   /** The decision depends only on the message, not on who makes it and when. */
@@ -231,7 +263,7 @@ final class LaneSender {
             .orElseThrow(
                 () -> new IllegalStateException("not a message of this workload: " + check));
     Decision decision = commits(seq) ? Decision.COMMIT : Decision.ROLLBACK;
-    history.add(now -> new Event.Decides(lane.producer(), seq, decision, now));
+    history.add(now -> new Event.Decides(number, seq, decision, now));
     return commits(seq) ? TransactionDecision.COMMIT : TransactionDecision.ROLLBACK;
   }
 }

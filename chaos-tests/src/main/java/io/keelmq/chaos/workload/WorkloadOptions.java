@@ -34,6 +34,12 @@ public record WorkloadOptions(
     }
   }
 
+  /** For {@link Lane#ALL_TYPES}, whose lanes have their own numbers of queues. */
+  public static WorkloadOptions allTypes(int rate) {
+    return new WorkloadOptions(
+        1, 32, 4, Payload.MIN_BYTES, Payload.MIN_BYTES + 255, rate, 256, Duration.ofSeconds(60));
+  }
+
   public static WorkloadOptions standard() {
     return new WorkloadOptions(3, 8, 4, 64, 1024, 500, 512, Duration.ofSeconds(60));
   }

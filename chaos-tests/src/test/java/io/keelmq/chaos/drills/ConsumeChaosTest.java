@@ -3,6 +3,9 @@ package io.keelmq.chaos.drills;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.keelmq.chaos.faults.Nemesis;
+import io.keelmq.chaos.run.ChaosPlan;
+import io.keelmq.chaos.run.ChaosResult;
+import io.keelmq.chaos.run.ChaosRun;
 import io.keelmq.local.ClusterOptions;
 import io.keelmq.local.Distribution;
 import io.keelmq.local.LocalCluster;
@@ -39,16 +42,14 @@ class ConsumeChaosTest {
   @Test
   void keepsItsPromisesWhileBrokersAndConsumersAreKilled() {
     var plan =
-        new ConsumePlan(
+        new ChaosPlan(
             "consume",
             new Seed(Seeds.one(1)),
             RATE,
-            2,
             3_000,
-            5_000,
             7,
-            TOLERANCE,
-            LocalCluster.START_DEADLINE);
+            LocalCluster.START_DEADLINE,
+            new ChaosPlan.Leases(2, 5_000, TOLERANCE));
     var options =
         new ClusterOptions(
             Path.of(
@@ -57,9 +58,9 @@ class ConsumeChaosTest {
             Distribution.find(),
             new PortPlan.Free(plan.seed().random()));
 
-    ConsumeResult result =
-        new ConsumeRun(options, plan)
-            .run(
+    ChaosResult result =
+        new ChaosRun(options, plan)
+            .runWithConsumers(
                 (faults, consumers) -> {
                   var nemesis = new Nemesis(faults, consumers);
                   Runnable[] each = {

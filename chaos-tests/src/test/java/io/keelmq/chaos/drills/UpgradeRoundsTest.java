@@ -2,6 +2,8 @@ package io.keelmq.chaos.drills;
 
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.keelmq.chaos.run.ChaosPlan;
+import io.keelmq.chaos.run.ChaosResult;
 import io.keelmq.local.Seed;
 import io.keelmq.sdk.CachedTool;
 import io.keelmq.testing.Seeds;
@@ -62,22 +64,20 @@ class UpgradeRoundsTest {
 
   private static void upgrade(Optional<Path> from, int rate, boolean grow) {
     var plan =
-        new ConsumePlan(
+        new ChaosPlan(
             "upgrade",
             new Seed(Seeds.one(1)),
             rate,
-            1,
             1_000,
-            500,
             10,
-            TOLERANCE,
-            UpgradeRounds.START_DEADLINE);
+            UpgradeRounds.START_DEADLINE,
+            new ChaosPlan.Leases(1, 500, TOLERANCE));
     Path dir =
         Path.of(
             System.getProperty("chaos.dir", "target/chaos"),
             "upgrade-" + Long.toString(System.currentTimeMillis(), 36));
 
-    ConsumeResult result =
+    ChaosResult result =
         UpgradeRounds.upgrade(UpgradeRounds.releases(from), dir, plan, grow).result();
 
     System.out.println(result.text());
