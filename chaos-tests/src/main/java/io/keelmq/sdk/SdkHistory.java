@@ -1,60 +1,26 @@
 package io.keelmq.sdk;
 
+import io.keelmq.chaos.checks.Event;
+import io.keelmq.chaos.checks.Event.Call;
+import io.keelmq.chaos.checks.Event.Got;
+import io.keelmq.chaos.workload.History;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
+import java.util.PriorityQueue;
+import java.util.Queue;
 import java.util.Set;
 import java.util.TreeMap;
 
 /**
- * The calls and messages that a program of {@code src/test/sdk/README.md} has reported, in its
- * order. Thread-safe.
+ * Records the lines of a program of {@code src/test/sdk/README.md} in a {@link History}, and
+ * follows its progress. Thread-safe.
  */
 public final class SdkHistory {
 
-  /** A line of a program's output. */
-  public sealed interface Event permits Call, Got {}
-
-  /**
-   * A call of the SDK.
-   *
-   * @param kind send-normal, send-fifo, send-async, send-delay, send-transaction, commit, recall,
-   *     receive, ack
-   * @param key the message's body; "-" for receive
-   * @param failure empty if it succeeded
-   */
-  public record Call(
-      String kind, String key, long beganMillis, long tookMillis, Optional<String> failure)
-      implements Event {
-
-    public boolean isOk() {
-      return failure.isEmpty();
-    }
-
-    public boolean isSend() {
-      return kind.startsWith("send-");
-    }
-
-    private boolean makesDeliverable() {
-      return kind.equals("send-normal") || kind.equals("send-fifo") || kind.equals("commit");
-    }
-  }
-
-  /**
-   * A delivered message.
-   *
-   * @param consumer push; for ordered messages simple or orderly
-   */
-  public record Got(String consumer, String key, long atMillis) implements Event {
-
-    boolean isOrdered() {
-      return !consumer.equals("push");
-    }
-  }
-
+  private static final int SENDS_OF_A_KIND = 10;
   private static final int CALL_WORDS = 6;
   private static final int GOT_WORDS = 4;
 
@@ -69,26 +35,42 @@ public final class SdkHistory {
           "push",
           "ordered");
 
-  private final List<Event> events = new ArrayList<>();
+  private final History history;
   private final Set<String> owed = new HashSet<>();
   private final Set<String> committed = new HashSet<>();
   private final Set<String> got = new HashSet<>();
   private final Map<String, Long> latest = new HashMap<>();
+
+  /** By kind, when the latest successful calls began. */
+  private final Map<String, Queue<Long>> recent = new HashMap<>();
+
   private final Readers readers = new Readers();
   private final Map<String, Long> restarts = new TreeMap<>();
   private long sent;
   private long failed;
   private final List<String> rest = new ArrayList<>();
 
+  public SdkHistory(History history) {
+    this.history = history;
+  }
+
   public synchronized void line(String line) {
+    history.add(now -> parse(line, now));
+  }
+
+  private Event parse(String line, long now) {
     String[] words = line.split("\t", CALL_WORDS);
     if (words.length == CALL_WORDS && words[0].equals("call")) {
-      Optional<String> failure = words[5].equals("ok") ? Optional.empty() : Optional.of(words[5]);
-      add(
+      return follow(
           new Call(
-              words[1], words[2], Long.parseLong(words[3]), Long.parseLong(words[4]), failure));
+              words[1],
+              words[2],
+              Long.parseLong(words[3]),
+              Long.parseLong(words[4]),
+              words[5],
+              now));
     } else if (words.length == GOT_WORDS && words[0].equals("got")) {
-      add(new Got(words[1], words[2], Long.parseLong(words[3])));
+      return follow(new Got(words[1], words[2], Long.parseLong(words[3]), now));
     } else if (words.length == 2 && words[0].equals("reader")) {
       readers.add(words[1]);
     } else if (words.length == 3 && words[0].equals("read")) {
@@ -98,12 +80,17 @@ public final class SdkHistory {
     } else {
       rest.add(line);
     }
+    return new Event.Printed(line, now);
   }
 
-  private void add(Call call) {
-    events.add(call);
+  private Call follow(Call call) {
     if (call.isOk()) {
       latest.merge(call.kind(), call.beganMillis(), Math::max);
+      Queue<Long> begins = recent.computeIfAbsent(call.kind(), kind -> new PriorityQueue<>());
+      begins.add(call.beganMillis());
+      if (begins.size() > SENDS_OF_A_KIND) {
+        begins.remove();
+      }
     }
     if (call.isSend() && call.isOk()) {
       sent++;
@@ -120,13 +107,14 @@ public final class SdkHistory {
         && !got.contains(call.key())) {
       owed.add(call.key());
     }
+    return call;
   }
 
-  private void add(Got message) {
-    events.add(message);
+  private Got follow(Got message) {
     latest.merge(message.isOrdered() ? "ordered" : "push", message.atMillis(), Math::max);
     got.add(message.key());
     owed.remove(message.key());
+    return message;
   }
 
   /** The number of successful sends. */
@@ -157,6 +145,7 @@ public final class SdkHistory {
    */
   public synchronized long late(long storedMillis, long arrivedMillis) {
     var late = new HashSet<String>();
+    List<Event> events = events();
     for (Event event : events) {
       if (event instanceof Call call
           && call.isOk()
@@ -193,16 +182,10 @@ public final class SdkHistory {
     return new TreeMap<>(restarts);
   }
 
-  /** The number of successful sends of this kind that began after a time. */
-  synchronized long sentAfter(String kind, long millis) {
-    return events.stream()
-        .filter(
-            event ->
-                event instanceof Call call
-                    && call.kind().equals(kind)
-                    && call.isOk()
-                    && call.beganMillis() > millis)
-        .count();
+  /** Whether several successful sends of this kind began after a time. */
+  synchronized boolean hasSentAfter(String kind, long millis) {
+    Queue<Long> begins = recent.get(kind);
+    return begins != null && begins.size() == SENDS_OF_A_KIND && begins.element() > millis;
   }
 
   /** Whether the program has printed a line with only this word. */
@@ -211,6 +194,8 @@ public final class SdkHistory {
   }
 
   public synchronized List<Event> events() {
-    return List.copyOf(events);
+    var events = new ArrayList<Event>();
+    history.replaySoFar(events::add);
+    return events;
   }
 }

@@ -1,11 +1,11 @@
 package io.keelmq.sdk;
 
+import io.keelmq.chaos.checks.Event.Call;
 import io.keelmq.client.HeldMessage;
 import io.keelmq.client.KeelClient;
 import io.keelmq.common.Json;
 import io.keelmq.local.LocalCluster;
 import io.keelmq.local.Waiting;
-import io.keelmq.sdk.SdkHistory.Call;
 import io.keelmq.sdk.SdkVerdict.Outage;
 import io.keelmq.v1.ConsumerGroup;
 import io.keelmq.v1.ConsumerGroupKind;
@@ -72,7 +72,6 @@ public final class SdkLoad implements AutoCloseable {
           "transaction", TopicType.TRANSACTION);
 
   private static final int QUEUES = 4;
-  private static final int SENDS_OF_A_KIND = 10;
   private static final int MAX_OPEN_TRANSACTIONS = 1_000;
   private static final Duration WITHIN = Duration.ofMinutes(3);
 
@@ -260,8 +259,7 @@ public final class SdkLoad implements AutoCloseable {
         (name, program) -> {
           program.await("open", WITHIN);
           for (String kind : SENDS) {
-            if (!Waiting.until(
-                WITHIN, () -> program.history().sentAfter(kind, nowMillis) >= SENDS_OF_A_KIND)) {
+            if (!Waiting.until(WITHIN, () -> program.history().hasSentAfter(kind, nowMillis))) {
               throw new IllegalStateException(
                   "%s made no progress with %s within %s".formatted(name, kind, WITHIN));
             }

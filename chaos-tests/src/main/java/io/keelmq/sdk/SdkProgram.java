@@ -1,5 +1,6 @@
 package io.keelmq.sdk;
 
+import io.keelmq.chaos.workload.History;
 import io.keelmq.common.Daemons;
 import io.keelmq.local.Waiting;
 import java.io.BufferedReader;
@@ -7,7 +8,6 @@ import java.io.IOException;
 import java.io.InputStreamReader;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -20,9 +20,12 @@ final class SdkProgram implements AutoCloseable {
   private final Process process;
   private final Path log;
   private final Thread reader;
-  private final SdkHistory history = new SdkHistory();
+  private final History file;
+  private final SdkHistory history;
 
-  private SdkProgram(Process process, Path log) {
+  private SdkProgram(Process process, Path log, History file) {
+    this.file = file;
+    this.history = new SdkHistory(file);
     this.process = process;
     this.log = log;
     this.reader = Daemons.thread(this::read, "sdk-program");
@@ -30,27 +33,30 @@ final class SdkProgram implements AutoCloseable {
   }
 
   /**
-   * @param log the file for the error stream; the output is stored next to it
+   * @param log the file for the error stream; the history is stored next to it
    */
   static SdkProgram start(
       Path folder, Map<String, String> environment, Path log, List<String> command)
       throws IOException {
-    return new SdkProgram(Processes.builder(folder, environment, log, command).start(), log);
+    // Tests in several JVMs share the folder.
+    String name = "history-%s-%d.bin".formatted(log.getFileName(), ProcessHandle.current().pid());
+    var file = History.create(log.resolveSibling(name), System::nanoTime);
+    return new SdkProgram(Processes.builder(folder, environment, log, command).start(), log, file);
   }
 
   private void read() {
-    Path printed = log.resolveSibling(log.getFileName() + ".out");
+
     try (var lines =
-            new BufferedReader(
-                new InputStreamReader(process.getInputStream(), StandardCharsets.UTF_8));
-        var copy = Files.newBufferedWriter(printed)) {
+        new BufferedReader(
+            new InputStreamReader(process.getInputStream(), StandardCharsets.UTF_8))) {
       for (String line = lines.readLine(); line != null; line = lines.readLine()) {
-        copy.write(line + "\n");
         history.line(line);
       }
     } catch (IOException e) {
       // The process was killed. The history has its earlier output.
       history.line("its output broke: " + e);
+    } finally {
+      file.seal();
     }
   }
 

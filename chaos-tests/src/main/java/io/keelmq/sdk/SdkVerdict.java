@@ -1,8 +1,9 @@
 package io.keelmq.sdk;
 
+import io.keelmq.chaos.checks.Event;
+import io.keelmq.chaos.checks.Event.Call;
+import io.keelmq.chaos.checks.Event.Got;
 import io.keelmq.common.Json;
-import io.keelmq.sdk.SdkHistory.Call;
-import io.keelmq.sdk.SdkHistory.Got;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -60,13 +61,14 @@ public final class SdkVerdict {
    */
   SdkVerdict(SdkHistory history, Map<String, Integer> stored) {
     Set<String> got = new HashSet<>();
+    List<Event> events = history.events();
     // A separate loop, because a message may arrive before its send has returned.
-    for (SdkHistory.Event event : history.events()) {
+    for (Event event : events) {
       if (event instanceof Call call && UNDELAYED.contains(call.kind())) {
         begun.put(call.key(), call.beganMillis());
       }
     }
-    for (SdkHistory.Event event : history.events()) {
+    for (Event event : events) {
       if (event instanceof Call call) {
         called(call);
       } else if (event instanceof Got message) {
@@ -214,8 +216,7 @@ public final class SdkVerdict {
     failures.forEach(
         (kind, all) -> {
           failed.put(kind, all.size());
-          examples.putTexts(
-              kind, examples(all.stream().map(call -> call.failure().orElseThrow()).toList()));
+          examples.putTexts(kind, examples(all.stream().map(Call::outcome).toList()));
         });
     return new Json()
         .put("program", name)

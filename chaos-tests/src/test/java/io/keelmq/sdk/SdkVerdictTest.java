@@ -4,21 +4,36 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.keelmq.chaos.checks.Event;
 import io.keelmq.chaos.report.Episode;
 import io.keelmq.chaos.run.Fault;
+import io.keelmq.chaos.workload.History;
 import io.keelmq.sdk.SdkVerdict.Outage;
+import java.io.IOException;
+import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.OptionalLong;
 import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** Goal: the verdict accepts every valid history and reports every violation. */
 class SdkVerdictTest {
 
-  private final SdkHistory history = new SdkHistory();
+  @AutoClose private History file;
+  private SdkHistory history;
+
+  @BeforeEach
+  void open(@TempDir Path folder) throws IOException {
+    file = History.create(folder.resolve("history.bin"), () -> 0);
+    history = new SdkHistory(file);
+  }
 
   private SdkVerdictTest call(String kind, String key, String result) {
     history.line(String.join("\t", "call", kind, key, "1000", "250", result));
@@ -194,8 +209,27 @@ class SdkVerdictTest {
                     verdict
                         .failuresOutside(episode.excuse(client, kind).stream().toList(), kind)
                         .stream())
-            .map(SdkHistory.Call::kind)
+            .map(Event.Call::kind)
             .collect(Collectors.joining(" ")));
+  }
+
+  @Test
+  void countsAFailureWithAHugeText() {
+    call("send-normal", "normal-0", "€".repeat(100_000));
+
+    assertEquals(1, new SdkVerdict(history, Map.of()).failures("send-normal"));
+  }
+
+  @Test
+  void needsTenSuccessfulSendsAfterATime() {
+    history.line("call\tsend-normal\tearly\t5\t1\tok");
+    IntStream.range(0, 9).forEach(number -> call("send-normal", "normal-" + number, "ok"));
+    call("send-normal", "normal-9", "failed");
+    assertFalse(history.hasSentAfter("send-normal", 999));
+
+    call("send-normal", "normal-10", "ok");
+    assertTrue(history.hasSentAfter("send-normal", 999));
+    assertFalse(history.hasSentAfter("send-normal", 1_000));
   }
 
   @Test

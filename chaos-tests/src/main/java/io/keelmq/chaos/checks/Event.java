@@ -163,4 +163,50 @@ public sealed interface Event {
       Outcome outcome,
       long nanos)
       implements OfConsumer {}
+
+  /**
+   * A line that the program of an SDK has printed. It names a message by its body, and has times of
+   * its own in milliseconds since 1970.
+   */
+  sealed interface OfProgram extends Event {}
+
+  /**
+   * A call of the SDK.
+   *
+   * @param kind send-normal, send-fifo, send-async, send-delay, send-transaction, commit, recall,
+   *     receive, ack
+   * @param key the message's body; "-" for receive
+   * @param outcome "ok", or the error
+   */
+  record Call(
+      String kind, String key, long beganMillis, long tookMillis, String outcome, long nanos)
+      implements OfProgram {
+
+    public boolean isOk() {
+      return outcome.equals("ok");
+    }
+
+    public boolean isSend() {
+      return kind.startsWith("send-");
+    }
+
+    public boolean makesDeliverable() {
+      return kind.equals("send-normal") || kind.equals("send-fifo") || kind.equals("commit");
+    }
+  }
+
+  /**
+   * A delivered message.
+   *
+   * @param consumer push; for ordered messages simple or orderly
+   */
+  record Got(String consumer, String key, long atMillis, long nanos) implements OfProgram {
+
+    public boolean isOrdered() {
+      return !consumer.equals("push");
+    }
+  }
+
+  /** Any other line. */
+  record Printed(String line, long nanos) implements OfProgram {}
 }

@@ -1,9 +1,10 @@
 package io.keelmq.chaos.report;
 
+import io.keelmq.chaos.checks.Event;
+import io.keelmq.chaos.checks.Event.Call;
+import io.keelmq.chaos.checks.Event.Got;
 import io.keelmq.common.Json;
 import io.keelmq.sdk.SdkHistory;
-import io.keelmq.sdk.SdkHistory.Call;
-import io.keelmq.sdk.SdkHistory.Got;
 import java.util.ArrayList;
 import java.util.EnumMap;
 import java.util.HashMap;
@@ -100,7 +101,7 @@ public final class ClientTrace {
     }
     var acknowledged = new HashMap<String, Long>();
     var delivered = new HashMap<String, Long>();
-    for (SdkHistory.Event event : history.events()) {
+    for (Event event : history.events()) {
       if (event instanceof Call call && call.isSend() && !call.isOk()) {
         failures.add(call);
       } else if (event instanceof Call call && call.isSend()) {

@@ -18,11 +18,14 @@ import java.util.stream.Stream;
 final class EventCodec {
 
   private static final List<Class<?>> TYPES =
-      Stream.of(Event.OfSend.class, Event.OfConsumer.class)
+      Stream.of(Event.OfSend.class, Event.OfConsumer.class, Event.OfProgram.class)
           .<Class<?>>flatMap(kind -> Stream.of(kind.getPermittedSubclasses()))
           .toList();
 
   private static final Map<Class<?>, RecordComponent[]> COMPONENTS = new ConcurrentHashMap<>();
+
+  /** A longer text is truncated: it must fit into 64 KiB. */
+  private static final int MAX_TEXT_CHARS = 20_000;
 
   private EventCodec() {}
 
@@ -50,6 +53,8 @@ final class EventCodec {
       out.writeInt(number);
     } else if (value instanceof Long number) {
       out.writeLong(number);
+    } else if (value instanceof String text) {
+      out.writeUTF(text.substring(0, Math.min(text.length(), MAX_TEXT_CHARS)));
     } else if (value instanceof Boolean flag) {
       out.writeBoolean(flag);
     } else if (value instanceof Enum<?> constant) {
@@ -69,6 +74,8 @@ final class EventCodec {
       return in.readLong();
     } else if (type == boolean.class) {
       return in.readBoolean();
+    } else if (type == String.class) {
+      return in.readUTF();
     } else if (type.isEnum()) {
       return type.getEnumConstants()[in.readByte()];
     }

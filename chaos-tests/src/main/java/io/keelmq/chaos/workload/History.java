@@ -82,7 +82,7 @@ public final class History implements AutoCloseable {
    *
    * @param happens creates the event from its time in nanoseconds
    */
-  synchronized void add(LongFunction<Event> happens) {
+  public synchronized void add(LongFunction<Event> happens) {
     if (closed) {
       return;
     }
@@ -100,7 +100,9 @@ public final class History implements AutoCloseable {
   public void replaySoFar(Consumer<Event> to) {
     synchronized (this) {
       try {
-        out.flush();
+        if (!closed) {
+          out.flush();
+        }
       } catch (IOException e) {
         throw new UncheckedIOException("cannot write " + file, e);
       }

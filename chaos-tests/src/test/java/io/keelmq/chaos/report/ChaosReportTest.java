@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
 import io.keelmq.chaos.run.Fault;
+import io.keelmq.chaos.workload.History;
 import io.keelmq.common.Json;
 import io.keelmq.sdk.SdkHistory;
 import io.keelmq.sdk.SdkVerdict.Outage;
@@ -18,13 +19,22 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Goal: the figures of a history are exact, and the report shows them and any text safely. */
 class ChaosReportTest {
 
-  private final SdkHistory history = new SdkHistory();
+  @AutoClose private History file;
+  private SdkHistory history;
+
+  @BeforeEach
+  void open(@TempDir Path folder) throws IOException {
+    file = History.create(folder.resolve("history.bin"), () -> 0);
+    history = new SdkHistory(file);
+  }
 
   private void send(String lane, String key, long endMillis, String outcome) {
     history.line("call\tsend-" + lane + "\t" + key + "\t" + (endMillis - 10) + "\t10\t" + outcome);

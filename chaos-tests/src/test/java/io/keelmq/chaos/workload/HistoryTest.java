@@ -80,6 +80,9 @@ class HistoryTest {
         List.of(
             now -> new Event.Waits(1, 2, 3, now),
             now -> new Event.Held(1, 2, now),
+            now -> new Event.Call("commit", "k", 1, 2, "a\tb", now),
+            now -> new Event.Got("push", "k", 3, now),
+            now -> new Event.Printed("open", now),
             now -> new Event.Decides(1, 2, Decision.RECALL, now),
             now -> new Event.Decided(1, 2, Decision.ROLLBACK, Outcome.UNKNOWN, now),
             now -> new Event.Joins(1, 2, true, now),
