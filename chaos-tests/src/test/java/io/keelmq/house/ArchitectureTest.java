@@ -193,7 +193,7 @@ class ArchitectureTest {
           client.cli.access             access client client.cli.base common edge.guard server.tls
           client.cli.access             v1
           client.cli.base               client client.bulk client.doctor common tls v1
-          client.cli.bench              client client.cli.base common v1
+          client.cli.bench              client client.cli.base client.doctor common v1
           client.cli.cluster            client client.cli.base client.doctor common route v1
           client.cli.messages           client client.bulk client.cli.base client.cli.cluster
           client.cli.messages           client.doctor client.json common v1

@@ -1,15 +1,8 @@
 package io.keelmq.local;
 
 import io.keelmq.client.doctor.OpsPage;
+import io.keelmq.client.doctor.OpsResponse;
 import io.keelmq.common.HostPort;
-import java.io.BufferedReader;
-import java.io.IOException;
-import java.io.InputStream;
-import java.io.InputStreamReader;
-import java.io.UncheckedIOException;
-import java.net.HttpURLConnection;
-import java.net.URI;
-import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -26,9 +19,8 @@ public final class OpsProbe {
    */
   record Readiness(boolean ready, String role, String reason) {}
 
-  private static final int MAX_ANSWER_BYTES = 64 * 1024;
   private static final Duration METRICS_TIMEOUT = Duration.ofSeconds(10);
-  private static final int MAX_METRICS = 1_000_000;
+
   private static final Pattern ROLE = Pattern.compile("\"role\"\\s*:\\s*\"([A-Z_]*)\"");
   private static final Pattern REASON =
       Pattern.compile("\"reason\"\\s*:\\s*\"((?:[^\"\\\\]|\\\\.)*)\"");
@@ -37,14 +29,12 @@ public final class OpsProbe {
 
   /** Empty if there is no response in time. */
   static Optional<Readiness> readiness(HostPort ops, Duration timeout) {
-    return get(
-        ops,
-        "/ready",
-        timeout,
-        (status, in) -> {
-          String body = new String(in.readNBytes(MAX_ANSWER_BYTES), StandardCharsets.UTF_8);
-          return new Readiness(status == 200, find(ROLE, body), find(REASON, body));
-        });
+    return OpsResponse.get(ops.toString(), "/ready", timeout, line -> true)
+        .map(
+            response -> {
+              String body = String.join("\n", response.lines());
+              return new Readiness(response.isOk(), find(ROLE, body), find(REASON, body));
+            });
   }
 
   /**
@@ -83,42 +73,9 @@ public final class OpsProbe {
   }
 
   private static List<String> metrics(HostPort ops, Duration timeout) {
-    return get(
-            ops,
-            "/metrics",
-            timeout,
-            (status, in) ->
-                new BufferedReader(new InputStreamReader(in, StandardCharsets.UTF_8))
-                    .lines()
-                    .limit(MAX_METRICS)
-                    .toList())
+    return OpsResponse.get(ops.toString(), "/metrics", timeout, line -> true)
+        .map(OpsResponse::lines)
         .orElse(List.of());
-  }
-
-  /** Reads the body of a response. */
-  private interface Reader<T> {
-    T read(int status, InputStream body) throws IOException;
-  }
-
-  private static <T> Optional<T> get(
-      HostPort ops, String path, Duration timeout, Reader<T> reader) {
-    HttpURLConnection connection = null;
-    try {
-      connection = (HttpURLConnection) URI.create("http://" + ops + path).toURL().openConnection();
-      connection.setConnectTimeout((int) timeout.toMillis());
-      connection.setReadTimeout((int) timeout.toMillis());
-      int status = connection.getResponseCode();
-      try (InputStream in =
-          status < 400 ? connection.getInputStream() : connection.getErrorStream()) {
-        return Optional.of(reader.read(status, in == null ? InputStream.nullInputStream() : in));
-      }
-    } catch (IOException | UncheckedIOException e) {
-      return Optional.empty();
-    } finally {
-      if (connection != null) {
-        connection.disconnect();
-      }
-    }
   }
 
   private static String find(Pattern pattern, String body) {

@@ -3,6 +3,7 @@ package io.keelmq.bench.stress;
 import com.google.protobuf.ByteString;
 import io.grpc.ManagedChannel;
 import io.grpc.StatusRuntimeException;
+import io.keelmq.client.doctor.OpsResponse;
 import io.keelmq.common.Daemons;
 import io.keelmq.local.LocalCluster;
 import io.keelmq.local.Node;
@@ -11,16 +12,11 @@ import io.keelmq.local.Waiting;
 import io.keelmq.v1.Message;
 import io.keelmq.v1.SendRequest;
 import io.keelmq.v1.StreamsGrpc;
-import java.io.IOException;
-import java.net.URI;
-import java.net.http.HttpClient;
-import java.net.http.HttpRequest;
-import java.net.http.HttpResponse;
-import java.net.http.HttpResponse.BodyHandlers;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
@@ -68,7 +64,6 @@ final class BrokerMonitor implements AutoCloseable {
 
   private final LocalCluster cluster;
   private final Tally tally;
-  private final HttpClient http = HttpClient.newHttpClient();
   private final Map<Node, Pulse> pulses = new ConcurrentHashMap<>();
   private final Map<String, Long> peaks = new ConcurrentHashMap<>();
   private final List<Sample> samples = new ArrayList<>();
@@ -162,32 +157,28 @@ final class BrokerMonitor implements AutoCloseable {
         brokers);
   }
 
-  private CompletableFuture<Boolean> ready(Node node) {
-    return http.sendAsync(request(node, "/ready"), BodyHandlers.discarding())
-        .handle((answer, failure) -> failure == null && answer.statusCode() == 200);
+  private static CompletableFuture<Boolean> ready(Node node) {
+    return CompletableFuture.supplyAsync(
+        () -> get(node, "/ready").isPresent(),
+        poll -> Daemons.thread(poll, "ready-" + node.id()).start());
   }
 
   private void notePeaks(Node node) {
-    try {
-      HttpResponse<String> page = http.send(request(node, "/metrics"), BodyHandlers.ofString());
-      Matcher peak = PEAK.matcher(page.body());
-      while (peak.find()) {
-        peaks.merge(peak.group(1), (long) Double.parseDouble(peak.group(2)), Math::max);
-      }
-      ProcessStatus.peakResidentBytes(cluster.pid(node))
-          .ifPresent(bytes -> peaks.merge("resident", bytes, Math::max));
-    } catch (IOException e) {
-      // The broker has ended or is too busy to respond; the polls show this.
-      return;
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-    }
+    get(node, "/metrics")
+        .ifPresent(
+            page -> {
+              Matcher peak = PEAK.matcher(String.join("\n", page.lines()));
+              while (peak.find()) {
+                peaks.merge(peak.group(1), (long) Double.parseDouble(peak.group(2)), Math::max);
+              }
+              ProcessStatus.peakResidentBytes(cluster.pid(node))
+                  .ifPresent(bytes -> peaks.merge("resident", bytes, Math::max));
+            });
   }
 
-  private static HttpRequest request(Node node, String path) {
-    return HttpRequest.newBuilder(URI.create("http://" + node.ops() + path))
-        .timeout(READY_TIMEOUT)
-        .build();
+  private static Optional<OpsResponse> get(Node node, String path) {
+    return OpsResponse.get(node.ops().toString(), path, READY_TIMEOUT, line -> true)
+        .filter(OpsResponse::isOk);
   }
 
   /** A caller that sends small messages through one broker, one at a time. */

@@ -14,16 +14,11 @@ import io.keelmq.v1.Activity;
 import io.keelmq.v1.ClientRefusal;
 import io.keelmq.v1.ConsumerGroupDescription;
 import io.keelmq.v1.Problem;
-import java.io.BufferedReader;
 import java.io.IOException;
-import java.io.InputStreamReader;
-import java.net.HttpURLConnection;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.Socket;
-import java.net.URI;
 import java.net.UnknownHostException;
-import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.Collection;
@@ -53,12 +48,6 @@ public final class NetworkProbe implements Examination.Probe {
 
   private static final int MAX_THREADS = 256;
   private static final int MAX_DESCRIBED_GROUPS = 10;
-
-  /**
-   * A metrics page has a few hundred lines for each group, and its series by topic; a much longer
-   * answer is something else.
-   */
-  private static final int MAX_LINES = 300_000;
 
   private final Supplier<ClusterStatus> status;
   private final Function<String, List<String>> metrics;
@@ -242,7 +231,8 @@ public final class NetworkProbe implements Examination.Probe {
             TimeUnit.MILLISECONDS);
   }
 
-  private Optional<OpsPage> pageOf(ReplicaState replica) {
+  /** The metrics of a broker: from its client port, if its ops port needs TLS or a login. */
+  public Optional<OpsPage> pageOf(ReplicaState replica) {
     return page(replica.route().getOpsAddress())
         .or(
             () ->
@@ -285,31 +275,13 @@ public final class NetworkProbe implements Examination.Probe {
   }
 
   private Optional<OpsPage> page(String address) {
-    HttpURLConnection connection = null;
-    try {
-      connection =
-          (HttpURLConnection) URI.create("http://" + address + "/metrics").toURL().openConnection();
-      connection.setConnectTimeout(timeoutMillis);
-      connection.setReadTimeout(timeoutMillis);
-      long asked = clock.millis();
-      try (var lines =
-          new BufferedReader(
-              new InputStreamReader(connection.getInputStream(), StandardCharsets.UTF_8))) {
-        var read =
-            lines
-                .lines()
-                .limit(MAX_LINES)
-                .filter(line -> !line.startsWith("rocketmq_") && !line.contains("_bucket{"))
-                .toList();
-        return Optional.of(new OpsPage(read, asked, clock.millis()));
-      }
-    } catch (IOException | RuntimeException e) {
-      // There is no metrics page on that port. The doctor reports its values as missing.
-      return Optional.empty();
-    } finally {
-      if (connection != null) {
-        connection.disconnect();
-      }
-    }
+    long asked = clock.millis();
+    return OpsResponse.get(
+            address,
+            "/metrics",
+            Duration.ofMillis(timeoutMillis),
+            line -> !line.startsWith("rocketmq_") && !line.contains("_bucket{"))
+        .filter(OpsResponse::isOk)
+        .map(page -> new OpsPage(page.lines(), asked, clock.millis()));
   }
 }

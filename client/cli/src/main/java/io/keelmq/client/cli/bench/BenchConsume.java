@@ -20,6 +20,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.Supplier;
 import java.util.function.ToLongFunction;
 import org.HdrHistogram.Recorder;
 import picocli.CommandLine.Command;
@@ -89,7 +90,7 @@ final class BenchConsume extends CliCommand {
       fill(cluster, scope.countOr(DEFAULT_PREFILL));
     }
     long wanted = scope.countOr(prefill ? DEFAULT_PREFILL : Long.MAX_VALUE);
-    List<String> brokers = ServerCost.opsAddresses(cluster.topology()::status);
+    Supplier<ServerCost> readings = ServerCost.readings(cluster, console().clock());
     var tally = new Tally(console().clock());
     Consumer.Builder builder =
         cluster
@@ -106,7 +107,7 @@ final class BenchConsume extends CliCommand {
                 });
     var progress = new Progress(console(), tally.messages::sum, () -> 0);
     var listening = new ArrayList<Consumer>();
-    ServerCost before = ServerCost.now(brokers);
+    ServerCost before = readings.get();
     long began = System.nanoTime();
     try {
       for (int i = 0; i < consumers; i++) {
@@ -123,7 +124,7 @@ final class BenchConsume extends CliCommand {
       // Returns when all pending acks are stored.
       listening.forEach(Consumer::close);
     }
-    ServerCost after = ServerCost.now(brokers);
+    ServerCost after = readings.get();
     progress.clear();
     long messages = tally.messages.sum();
     List<ConsumerStats> stats = listening.stream().map(Consumer::stats).toList();

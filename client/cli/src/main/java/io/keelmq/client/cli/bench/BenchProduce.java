@@ -11,11 +11,11 @@ import io.keelmq.client.cli.base.Session;
 import io.keelmq.common.Durations;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
 import org.HdrHistogram.Histogram;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -77,7 +77,7 @@ final class BenchProduce extends CliCommand {
 
   private int measure(Session cluster) {
     bodies.make(cluster, scope.topic);
-    List<String> brokers = ServerCost.opsAddresses(cluster.topology()::status);
+    Supplier<ServerCost> readings = ServerCost.readings(cluster, console().clock());
     var sinks = new ArrayList<Producer>();
     for (int i = 0; i < producers; i++) {
       sinks.add(cluster.openProducer(BUFFER_BYTES, DRAIN));
@@ -89,13 +89,13 @@ final class BenchProduce extends CliCommand {
       long warmUpBegan = System.nanoTime();
       watch(run, progress, () -> System.nanoTime() - warmUpBegan >= warmUp.toNanos());
 
-      ServerCost before = ServerCost.now(brokers);
+      ServerCost before = readings.get();
       long acknowledgedBefore = run.acknowledged();
       long began = System.nanoTime();
       run.record(scope.countOr(Long.MAX_VALUE));
       watch(run, progress, () -> scope.isOver(began, DEFAULT_TIME));
       boolean settled = run.drain(DRAIN.toNanos());
-      ServerCost after = ServerCost.now(brokers);
+      ServerCost after = readings.get();
       progress.clear();
 
       long messages = run.acknowledged() - acknowledgedBefore;

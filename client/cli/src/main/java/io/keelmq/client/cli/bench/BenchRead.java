@@ -11,6 +11,7 @@ import io.keelmq.client.cli.base.Session;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
 import org.HdrHistogram.Histogram;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -47,13 +48,13 @@ final class BenchRead extends CliCommand {
   }
 
   private void measure(Session cluster, StartAt start) {
-    List<String> brokers = ServerCost.opsAddresses(cluster.topology()::status);
+    Supplier<ServerCost> readings = ServerCost.readings(cluster, console().clock());
     var waits = new Histogram(MAX_WAIT_NANOS, 3);
     long most = scope.countOr(Long.MAX_VALUE);
     long messages = 0;
     long bytes = 0;
     long lost = 0;
-    ServerCost before = ServerCost.now(brokers);
+    ServerCost before = readings.get();
     long began = System.nanoTime();
     long first = 0;
     long last = began;
@@ -85,7 +86,7 @@ final class BenchRead extends CliCommand {
         }
       }
     }
-    ServerCost after = ServerCost.now(brokers);
+    ServerCost after = readings.get();
     double took = BenchScope.seconds(began, last);
     var report =
         new BenchReport("bench read", scope.topic)

@@ -1,15 +1,14 @@
 package io.keelmq.client.cli.bench;
 
-import io.keelmq.client.ClusterStatus;
+import io.keelmq.client.ClusterStatus.ReplicaState;
 import io.keelmq.client.RequestRejected;
+import io.keelmq.client.cli.base.Session;
+import io.keelmq.client.doctor.NetworkProbe;
+import io.keelmq.client.doctor.OpsPage;
 import io.keelmq.v1.Code;
-import java.io.BufferedReader;
-import java.io.IOException;
-import java.io.InputStreamReader;
-import java.net.HttpURLConnection;
-import java.net.URI;
-import java.nio.charset.StandardCharsets;
-import java.util.List;
+import java.time.Duration;
+import java.time.InstantSource;
+import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.function.Supplier;
@@ -25,10 +24,7 @@ record ServerCost(TreeMap<String, Counters> brokers) {
   static final String LOG_BYTES = "keelmq_log_appended_bytes_total";
   static final String WRITTEN_BYTES = "keelmq_written_bytes_total";
 
-  private static final int TIMEOUT_MILLIS = 1_000;
-
-  /** A metrics page has a few hundred lines; a much longer answer is something else. */
-  private static final int MAX_LINES = 50_000;
+  private static final Duration TIMEOUT = Duration.ofSeconds(5);
 
   /**
    * The counters of one broker since its start. NaN if a metric is missing.
@@ -44,32 +40,33 @@ record ServerCost(TreeMap<String, Counters> brokers) {
     }
   }
 
-  static List<String> opsAddresses(Supplier<ClusterStatus> cluster) {
-    ClusterStatus status;
+  /** Finds the brokers. Each call of the result reads the metrics of those that answer. */
+  static Supplier<ServerCost> readings(Session cluster, InstantSource clock) {
+    Map<String, ReplicaState> brokers = brokersOf(cluster);
+    var probe = new NetworkProbe(cluster.admin().withTimeout(TIMEOUT), clock);
+    return () -> {
+      var counters = new TreeMap<String, Counters>();
+      brokers.forEach(
+          (address, broker) ->
+              probe.pageOf(broker).ifPresent(page -> counters.put(address, parse(page))));
+      return new ServerCost(counters);
+    };
+  }
+
+  private static Map<String, ReplicaState> brokersOf(Session cluster) {
+    var brokers = new TreeMap<String, ReplicaState>();
     try {
-      status = cluster.get();
+      cluster.topology().status().groups().stream()
+          .flatMap(group -> group.replicas().stream())
+          .filter(replica -> !replica.route().getOpsAddress().isEmpty())
+          .forEach(replica -> brokers.putIfAbsent(replica.route().getOpsAddress(), replica));
     } catch (RequestRejected e) {
+      // A user who may not see replicas can still measure its own topics.
       if (e.code() != Code.FORBIDDEN) {
         throw e;
       }
-      // A user who may not see replicas can still measure its own topics.
-      return List.of();
     }
-    return status.groups().stream()
-        .flatMap(group -> group.replicas().stream())
-        .map(replica -> replica.route().getOpsAddress())
-        .filter(address -> !address.isEmpty())
-        .distinct()
-        .toList();
-  }
-
-  /** Reads the metrics of each broker. Omits brokers that do not answer. */
-  static ServerCost now(List<String> opsAddresses) {
-    var counters = new TreeMap<String, Counters>();
-    for (String address : opsAddresses) {
-      ask(address).ifPresent(answer -> counters.put(address, answer));
-    }
-    return new ServerCost(counters);
+    return brokers;
   }
 
   /**
@@ -95,47 +92,11 @@ record ServerCost(TreeMap<String, Counters> brokers) {
     return Optional.of(sum);
   }
 
-  private static Optional<Counters> ask(String address) {
-    HttpURLConnection connection = null;
-    try {
-      connection =
-          (HttpURLConnection) URI.create("http://" + address + "/metrics").toURL().openConnection();
-      connection.setConnectTimeout(TIMEOUT_MILLIS);
-      connection.setReadTimeout(TIMEOUT_MILLIS);
-      try (var lines =
-          new BufferedReader(
-              new InputStreamReader(connection.getInputStream(), StandardCharsets.UTF_8))) {
-        return Optional.of(parse(lines.lines().limit(MAX_LINES).toList()));
-      }
-    } catch (IOException | RuntimeException e) {
-      // The benchmark runs without these figures and reports them as null.
-      return Optional.empty();
-    } finally {
-      if (connection != null) {
-        connection.disconnect();
-      }
-    }
-  }
-
-  /** Reads the Prometheus text format; a metric with labels is the sum over them. */
-  static Counters parse(List<String> lines) {
-    return new Counters(sum(lines, CPU), sum(lines, LOG_BYTES), sum(lines, WRITTEN_BYTES));
-  }
-
-  private static double sum(List<String> lines, String metric) {
-    double sum = Double.NaN;
-    for (String line : lines) {
-      if (!line.startsWith(metric)) {
-        continue;
-      }
-      String rest = line.substring(metric.length());
-      int value = rest.startsWith("{") ? rest.lastIndexOf('}') + 1 : 0;
-      if (value >= rest.length() || rest.charAt(value) != ' ') {
-        continue;
-      }
-      double number = Double.parseDouble(rest.substring(value).strip().split(" ", 2)[0]);
-      sum = Double.isNaN(sum) ? number : sum + number;
-    }
-    return sum;
+  /** A metric with labels is the sum over them. */
+  static Counters parse(OpsPage page) {
+    return new Counters(
+        page.sum(CPU).orElse(Double.NaN),
+        page.sum(LOG_BYTES).orElse(Double.NaN),
+        page.sum(WRITTEN_BYTES).orElse(Double.NaN));
   }
 }
