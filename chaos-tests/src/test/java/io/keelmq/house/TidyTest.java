@@ -39,7 +39,7 @@ class TidyTest {
       Pattern.compile(
           String.join(
               "|",
-              "\\bsleep(Uninterruptibly)?\\(",
+              "(?<!void )\\bsleep(Uninterruptibly)?\\(",
               "::sleep\\b",
               "\\bpark(Nanos|Until)\\b",
               "\\bpollDelay\\(",

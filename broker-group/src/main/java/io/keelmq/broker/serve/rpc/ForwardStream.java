@@ -199,11 +199,7 @@ final class ForwardStream {
         if (closed) {
           return;
         }
-        pending
-            .values()
-            .removeIf(
-                its ->
-                    now - its.endNanos() >= context.port().deadlineSlackNanos() && late.add(its));
+        pending.values().removeIf(its -> now - its.endNanos() >= 0 && late.add(its));
         if (!late.isEmpty() || isQuiet(now)) {
           retire();
         }
@@ -226,7 +222,7 @@ final class ForwardStream {
       return pending.isEmpty()
           ? now - heardNanos > PERIOD_NANOS
           : Math.min(now - heardNanos, now - pending.values().iterator().next().sentNanos())
-              > context.leaderWait().toNanos() + context.port().deadlineSlackNanos();
+              > context.leaderWait().toNanos();
     }
 
     /** Returns false if this broker is shutting down. */

@@ -53,7 +53,7 @@ public final class PortContext {
   private final AtomicInteger consumers = new AtomicInteger();
   private final Map<String, OptionalLong> deadBrokersSince = new ConcurrentHashMap<>();
   private final Set<Runnable> expiries = ConcurrentHashMap.newKeySet();
-  private volatile Duration slack = Duration.ZERO;
+
   private volatile Executor bodyReads;
 
   public PortContext(Scheduler scheduler, Timing timing, MemoryBudget memory) {
@@ -112,16 +112,7 @@ public final class PortContext {
   /** The deadline of a call to another broker, from now. */
   public Deadline deadline(long duration, TimeUnit unit) {
     Duration limit = timing.callLimit(Duration.ofNanos(unit.toNanos(duration)));
-    return Deadline.after(limit.plus(slack).toNanos(), TimeUnit.NANOSECONDS, scheduler.ticker());
-  }
-
-  long deadlineSlackNanos() {
-    return slack.toNanos();
-  }
-
-  /** For tests, in which a slow broker must not count as absent: extends each such deadline. */
-  public void setDeadlineSlack(Duration slack) {
-    this.slack = slack;
+    return Deadline.after(limit.toNanos(), TimeUnit.NANOSECONDS, scheduler.ticker());
   }
 
   /** When the last of a group's voters fell silent whose machines seem dead; empty: none does. */

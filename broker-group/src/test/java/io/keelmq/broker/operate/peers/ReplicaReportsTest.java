@@ -5,8 +5,9 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 
 import io.keelmq.broker.ReplicaControl.Member;
 import io.keelmq.broker.ReplicaControl.Plan;
-import io.keelmq.broker.serve.api.testing.FakeGroup;
 import io.keelmq.broker.serve.rpc.ReportedIdentity;
+import io.keelmq.broker.simulation.cluster.ScriptedGroup;
+import io.keelmq.broker.simulation.world.World;
 import io.keelmq.broker.state.codec.CatalogueCodec;
 import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.Topic;
@@ -16,17 +17,17 @@ import io.keelmq.remoting.RemotingOptions;
 import io.keelmq.v1.Voter;
 import java.util.List;
 import java.util.stream.IntStream;
-import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 class ReplicaReportsTest {
 
-  private final FakeGroup group = new FakeGroup(1, 3);
+  private final ScriptedGroup group = new ScriptedGroup(World.steady(1), 3);
   private ReplicaReports reports;
 
   @BeforeEach
   void prepare() throws Exception {
+    group.elect(0);
     var replica = group.replica(0);
     var members =
         IntStream.of(3, 1, 2)
@@ -39,11 +40,6 @@ class ReplicaReportsTest {
     reports =
         new ReplicaReports(
             identity, replica, replica, () -> true, RemotingOptions.DEFAULTS, () -> false);
-  }
-
-  @AfterEach
-  void close() {
-    group.close();
   }
 
   private List<String> voters() {

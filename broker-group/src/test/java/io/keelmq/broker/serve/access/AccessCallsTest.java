@@ -8,9 +8,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import com.google.common.net.InetAddresses;
 import io.grpc.StatusRuntimeException;
 import io.keelmq.access.Need;
-import io.keelmq.broker.memory.MemoryBudget;
-import io.keelmq.broker.serve.api.testing.ApiCluster;
-import io.keelmq.broker.serve.api.testing.FakeGroup;
+import io.keelmq.broker.serve.api.testing.SocketCluster;
+import io.keelmq.broker.simulation.cluster.ScriptedGroup;
 import io.keelmq.broker.state.machine.StateView;
 import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.Feature;
@@ -39,7 +38,6 @@ import java.nio.file.Path;
 import java.time.InstantSource;
 import java.util.HexFormat;
 import java.util.List;
-import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -53,9 +51,9 @@ class AccessCallsTest {
 
   @TempDir Path folder;
 
-  private final FakeGroup group = new FakeGroup(1, 2);
+  private ScriptedGroup group;
   private EdgeSecurity security;
-  private ApiCluster cluster;
+  private SocketCluster cluster;
 
   @BeforeEach
   void start() throws IOException {
@@ -65,7 +63,8 @@ class AccessCallsTest {
                 "users.file="
                     + Files.writeString(folder.resolve("users"), "cluster=queen\nold=from-file\n"),
                 "users.key.file=" + Files.writeString(folder.resolve("key"), KEY)));
-    cluster = new ApiCluster(group, 2, System::nanoTime, MemoryBudget.standard(), security);
+    cluster = new SocketCluster(List.of(security, security));
+    group = cluster.group;
     for (int level = 2; level <= Feature.ACCESS.level(); level++) {
       group.apply(new Command.RaiseLevel(level, "test"));
     }
@@ -123,23 +122,22 @@ class AccessCallsTest {
   void concurrentChangesOfOneUserAreAllKept() {
     change(create("anna", "one"));
 
+    var admin = AdminGrpc.newFutureStub(admin().getChannel());
     IntStream.range(0, 4)
         .mapToObj(
             i ->
-                CompletableFuture.runAsync(
-                    () ->
-                        change(
-                            request()
-                                .setPutRules(
-                                    Rules.newBuilder()
-                                        .setUser("anna")
-                                        .addRules(
-                                            AccessRule.newBuilder()
-                                                .setResource("Topic:t" + i)
-                                                .addActions(Action.PUB)))),
-                    task -> new Thread(task).start()))
+                admin.changeAccess(
+                    request()
+                        .setPutRules(
+                            Rules.newBuilder()
+                                .setUser("anna")
+                                .addRules(
+                                    AccessRule.newBuilder()
+                                        .setResource("Topic:t" + i)
+                                        .addActions(Action.PUB)))
+                        .build()))
         .toList()
-        .forEach(CompletableFuture::join);
+        .forEach(cluster::await);
 
     assertEquals(4, StoredAccess.user(state(), "anna").orElseThrow().getRulesCount());
   }

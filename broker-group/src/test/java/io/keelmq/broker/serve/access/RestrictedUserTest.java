@@ -6,9 +6,8 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import com.google.protobuf.ByteString;
 import io.grpc.ClientInterceptor;
 import io.grpc.StatusRuntimeException;
-import io.keelmq.broker.memory.MemoryBudget;
 import io.keelmq.broker.serve.api.testing.ApiCluster;
-import io.keelmq.broker.serve.api.testing.FakeGroup;
+import io.keelmq.broker.serve.api.testing.SocketCluster;
 import io.keelmq.broker.serve.api.testing.TestProducer;
 import io.keelmq.broker.state.model.TopicType;
 import io.keelmq.common.Credentials;
@@ -46,14 +45,13 @@ class RestrictedUserTest {
   @TempDir Path folder;
 
   private EdgeSecurity security;
-  private ApiCluster cluster;
+  private SocketCluster cluster;
 
   @BeforeEach
   void start() throws IOException {
     security = security("cluster=queen\nshop=secret\n");
-    cluster =
-        new ApiCluster(new FakeGroup(1, 2), 2, System::nanoTime, MemoryBudget.standard(), security);
-    cluster.createTopic("shop-t", 1, TopicType.DELAY);
+    cluster = new SocketCluster(List.of(security, security));
+    cluster.createTopic("shop-t", TopicType.DELAY, 1);
     cluster.createTopic("bank-t", 1);
   }
 

@@ -12,11 +12,13 @@ import io.grpc.StatusRuntimeException;
 import io.grpc.stub.MetadataUtils;
 import io.keelmq.broker.memory.MemoryUse;
 import io.keelmq.broker.serve.api.testing.ApiCluster;
-import io.keelmq.broker.serve.api.testing.FakeGroup;
+import io.keelmq.broker.serve.api.testing.ServingCluster;
+import io.keelmq.broker.serve.api.testing.SocketCluster;
 import io.keelmq.broker.serve.api.testing.TestConsumer;
 import io.keelmq.broker.serve.api.testing.TestProducer;
 import io.keelmq.broker.serve.api.testing.TestReader;
 import io.keelmq.broker.serve.rpc.ServerContext;
+import io.keelmq.broker.simulation.cluster.ScriptedGroup;
 import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.TopicType;
 import io.keelmq.common.BrokerGroupHeader;
@@ -32,11 +34,9 @@ import io.keelmq.v1.ReadFrom;
 import io.keelmq.v1.ReadRequest;
 import io.keelmq.v1.ReplicaPlan;
 import io.keelmq.v1.SendRequest;
-import io.keelmq.v1.SendResponse;
 import io.keelmq.v1.StreamsGrpc;
 import java.time.Duration;
 import java.util.List;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongSupplier;
@@ -51,14 +51,23 @@ class BrokerGroupsTest {
   private static final String OTHER = "g1";
   private static final int BIG = 200_000;
 
-  private ApiCluster cluster;
-  private FakeGroup other;
+  private ServingCluster cluster;
+  private ScriptedGroup other;
 
   @BeforeEach
-  void start() throws Exception {
-    cluster = new ApiCluster(1, 3);
-    other = new FakeGroup(2, 3);
-    cluster.host(OTHER, other, 1, 2);
+  void start() {
+    use(new ApiCluster(1, 3));
+  }
+
+  /** Only a real transport has flow control. */
+  private void useSockets() {
+    cluster.close();
+    use(new SocketCluster(3));
+  }
+
+  private void use(ServingCluster brokers) {
+    cluster = brokers;
+    other = cluster.host(OTHER, 1, 2);
     cluster.createTopic("t", 1);
     other.apply(new Command.CreateTopic("t", TopicType.NORMAL, 1, 0));
   }
@@ -88,7 +97,7 @@ class BrokerGroupsTest {
         .build();
   }
 
-  private static long stored(FakeGroup group) {
+  private static long stored(ScriptedGroup group) {
     return group.state().bounds(group.state().topic("t").orElseThrow().id(), 0).endOffset();
   }
 
@@ -180,7 +189,7 @@ class BrokerGroupsTest {
     cluster.server(2).remove(OTHER, Duration.ZERO);
     assertEquals(Code.SHUTTING_DOWN, error(() -> streams(0, OTHER).send(message("a"))).getCode());
 
-    cluster.host(OTHER, other, 1, 2);
+    cluster.host(OTHER, 1, 2);
 
     streams(0, OTHER).send(message("b"));
     assertEquals(1, stored(other));
@@ -192,6 +201,7 @@ class BrokerGroupsTest {
    */
   @Test
   void passesAPublishStreamOnAsFastAsItsGroupStores() throws Exception {
+    useSockets();
     var producer = TestProducer.open(asyncStreams(0), "p", 0);
     producer.opened();
     other.pauseApply(true);
@@ -203,7 +213,7 @@ class BrokerGroupsTest {
 
     var used = cluster.context(0).memory().share(MemoryUse.BATCHES);
     // All replicas of this test have one budget. The leader takes 64 batches.
-    await().until(() -> used.usedBytes() > 64 * BIG);
+    cluster.runUntil(() -> used.usedBytes() > 64 * BIG);
     assertTrue(used.peakBytes() < 70 * BIG, () -> "peak " + used.peakBytes());
     other.pauseApply(false);
     for (int i = 1; i <= batches; i++) {
@@ -212,7 +222,7 @@ class BrokerGroupsTest {
     producer.requests.onCompleted();
     assertTrue(producer.next().completed());
     assertEquals(batches, stored(other));
-    await().until(() -> used.usedBytes() == 0);
+    cluster.runUntil(() -> used.usedBytes() == 0);
   }
 
   private void fill(int messages) throws InterruptedException {
@@ -231,6 +241,7 @@ class BrokerGroupsTest {
 
   @Test
   void passesAReadStreamOnAsFastAsItsClientReads() throws Exception {
+    useSockets();
     int messages = 200;
     fill(messages);
     var request =
@@ -244,19 +255,20 @@ class BrokerGroupsTest {
 
     assertTrue(reader.response().hasOpened());
     assertTrue(reader.response().hasBatch());
-    await().until(() -> serving().stats().readMessages() > 2);
+    cluster.runUntil(() -> serving().stats().readMessages() > 2);
     assertStopsBelow(messages / 2, () -> serving().stats().readMessages());
     reader.take(Integer.MAX_VALUE);
     assertEquals(messages - 1, reader.bodies().size());
     streams(0, OTHER).send(message("new"));
     assertTrue(reader.response().hasBatch());
     reader.cancel();
-    await().until(() -> serving().stats().openReaders() == 0);
-    await().until(() -> cluster.context(0).memory().share(MemoryUse.READS).usedBytes() == 0);
+    cluster.runUntil(() -> serving().stats().openReaders() == 0);
+    cluster.runUntil(() -> cluster.context(0).memory().share(MemoryUse.READS).usedBytes() == 0);
   }
 
   @Test
   void passesAConsumeStreamOnAsFastAsItsClientReads() throws Exception {
+    useSockets();
     int messages = 200;
     fill(messages);
 
@@ -265,15 +277,15 @@ class BrokerGroupsTest {
     consumer.opened();
     consumer.credit(messages);
 
-    await().until(() -> serving().stats().deliveredMessages() > 0);
+    cluster.runUntil(() -> serving().stats().deliveredMessages() > 0);
     assertStopsBelow(messages / 2, () -> serving().stats().deliveredMessages());
     consumer.take(Integer.MAX_VALUE);
     for (var delivery : consumer.deliveries(messages)) {
       consumer.ack(delivery);
     }
-    await().until(() -> serving().stats().settledMessages() == messages);
+    cluster.runUntil(() -> serving().stats().settledMessages() == messages);
     consumer.close();
-    await().until(() -> serving().stats().openConsumers() == 0);
+    cluster.runUntil(() -> serving().stats().openConsumers() == 0);
   }
 
   /** No event says that a stream is blocked, so this waits until the count stays the same. */
@@ -297,17 +309,26 @@ class BrokerGroupsTest {
         TestConsumer.open(asyncStreams(1), TestConsumer.consumer("c", "billing", "t"), 10);
     other.pauseApply(true);
     producer.publish(1, run("t", 0, "a"));
-    await().until(() -> other.queued() > 0);
+    cluster.runUntil(() -> other.queued() > 0);
 
-    var removed =
-        CompletableFuture.runAsync(
-            () -> assertRemoves(() -> cluster.server(1).remove(OTHER, Duration.ofSeconds(30))));
+    // The removal waits for the producer's receipt, and so for this task.
+    var resumed =
+        cluster
+            .context(0)
+            .timer()
+            .schedule(
+                () -> {
+                  assertEquals(Code.SHUTTING_DOWN, consumer.error().getCode());
+                  other.pauseApply(false);
+                },
+                100,
+                TimeUnit.MILLISECONDS);
+    cluster.server(1).remove(OTHER, Duration.ofSeconds(30));
 
-    assertEquals(Code.SHUTTING_DOWN, consumer.error().getCode());
-    other.pauseApply(false);
+    assertTrue(resumed.isDone());
     assertEquals(Code.OK, producer.receipt().getCode());
     assertEquals(Code.SHUTTING_DOWN, producer.error().getCode());
-    removed.get(60, TimeUnit.SECONDS);
+
     other.elect(2);
     // The same port, whose other group has noticed nothing.
     streams(1, OTHER).send(message("b"));
@@ -316,27 +337,17 @@ class BrokerGroupsTest {
     assertEquals(1, stored(cluster.group));
   }
 
-  private interface Removal {
-    void run() throws InterruptedException;
-  }
-
-  private static void assertRemoves(Removal removal) {
-    try {
-      removal.run();
-    } catch (InterruptedException e) {
-      throw new AssertionError(e);
-    }
-  }
-
   /** Goal: the sends of a group continue while another group elects a leader. */
   @Test
   void aGroupWithoutALeaderDisturbsNoOther() throws Exception {
-    cluster.stopClocks();
     other.elect(-1);
     ServerContext third = cluster.server(2).groups().context(OTHER).orElseThrow();
-    CompletableFuture<SendResponse> waiting =
-        CompletableFuture.supplyAsync(() -> streams(2, OTHER).send(message("waits")));
-    await().until(() -> third.stats().holds() > 0);
+    var waiting =
+        cluster
+            .futureStreams(2)
+            .withInterceptors(BrokerGroupHeader.naming(OTHER))
+            .send(message("waits"));
+    cluster.runUntil(() -> third.stats().holds() > 0);
 
     for (int node = 0; node < 3; node++) {
       cluster.streams(node).send(message("busy" + node));
@@ -344,7 +355,7 @@ class BrokerGroupsTest {
 
     assertEquals(0, stored(other));
     other.elect(2);
-    assertEquals(0, waiting.get(60, TimeUnit.SECONDS).getOffset());
+    assertEquals(0, cluster.await(waiting).getOffset());
   }
 
   @Test

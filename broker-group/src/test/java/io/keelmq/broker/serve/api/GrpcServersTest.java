@@ -17,7 +17,7 @@ import io.grpc.health.v1.HealthGrpc;
 import io.grpc.stub.ClientCalls;
 import io.keelmq.broker.memory.MemoryBudget;
 import io.keelmq.broker.serve.api.testing.ApiCluster;
-import io.keelmq.broker.serve.api.testing.FakeGroup;
+import io.keelmq.broker.serve.api.testing.SocketCluster;
 import io.keelmq.broker.serve.cluster.KnownRoutes;
 import io.keelmq.broker.serve.rpc.ApiStats;
 import io.keelmq.broker.serve.rpc.ReportedIdentity;
@@ -34,6 +34,7 @@ import io.keelmq.v1.ChecksGrpc;
 import io.keelmq.v1.Code;
 import io.keelmq.v1.ListTopicsRequest;
 import io.keelmq.v1.OffsetsGrpc;
+import io.keelmq.v1.ReadResponse;
 import io.keelmq.v1.StorageGrpc;
 import io.keelmq.v1.StreamsGrpc;
 import java.io.ByteArrayInputStream;
@@ -45,12 +46,12 @@ import java.net.InetAddress;
 import java.net.Socket;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Iterator;
 import java.util.List;
 import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 
 class GrpcServersTest {
@@ -74,7 +75,7 @@ class GrpcServersTest {
 
   @Test
   void healthFollowsReadiness() throws Exception {
-    try (var cluster = new ApiCluster(1, 1)) {
+    try (var cluster = new SocketCluster(1)) {
       var health = HealthGrpc.newBlockingStub(cluster.channel(0));
       assertEquals(ServingStatus.SERVING, health.check(all()).getStatus());
 
@@ -90,7 +91,7 @@ class GrpcServersTest {
 
   @Test
   void saysWhichAddressIsInUse() throws Exception {
-    try (var cluster = new ApiCluster(1, 1)) {
+    try (var cluster = new SocketCluster(1)) {
       var replica = cluster.group.replica(0);
       var second =
           new GrpcServers(
@@ -117,25 +118,15 @@ class GrpcServersTest {
   /** A group with one replica has a leader before any listener is registered. */
   @Test
   void whoWatchesHearsOfALeadThatWasTakenBeforeTheStart() throws Exception {
-    try (var group = new FakeGroup(1, 1)) {
-      group.elect(0);
-      var servers =
-          new GrpcServers(
-              "g0",
-              new HostPort("127.0.0.1", 0),
-              EdgeSecurity.none(),
-              MemoryBudget.standard(),
-              Scheduler.SYSTEM,
-              Timing.DEFAULT,
-              KnownRoutes.NONE);
-      var reported = new CompletableFuture<Boolean>();
-      servers.add(shared -> new Watching(shared.context(), reported));
-      servers.serve(identity(), group.replica(0), group.replica(0), new ApiStats());
+    var reported = new CompletableFuture<Boolean>();
+    ApiCluster.Protocols afterElection =
+        (cluster, node, server) -> {
+          cluster.group.elect(0);
+          server.add(shared -> new Watching(shared.context(), reported));
+        };
 
-      servers.start();
-
-      assertTrue(reported.get(60, TimeUnit.SECONDS));
-      servers.stop(Duration.ofSeconds(1));
+    try (var cluster = new ApiCluster(1, 1, afterElection)) {
+      assertTrue(cluster.await(reported));
     }
   }
 
@@ -165,7 +156,7 @@ class GrpcServersTest {
 
   @Test
   void randomBytesOnThePortChangeNothing() throws Exception {
-    try (var cluster = new ApiCluster(1, 1)) {
+    try (var cluster = new SocketCluster(1)) {
       var random = new SplittableRandom(Seeds.one(7));
       for (int i = 0; i < 50; i++) {
         try (var socket = new Socket(InetAddress.getLoopbackAddress(), cluster.port(0))) {
@@ -204,7 +195,7 @@ class GrpcServersTest {
     methods.addAll(OffsetsGrpc.getServiceDescriptor().getMethods());
     long seed = Seeds.one(9);
     var random = new SplittableRandom(seed);
-    try (var cluster = new ApiCluster(1, 1)) {
+    try (var cluster = new ApiCluster(2, 1)) {
       cluster.group.raised();
       cluster.createTopic("t", 1);
       // A random request may delete "t", but cannot contain this name.
@@ -238,18 +229,28 @@ class GrpcServersTest {
             .setType(MethodDescriptor.MethodType.SERVER_STREAMING)
             .build();
     try {
-      ClientCalls.blockingServerStreamingCall(
+      Iterator<byte[]> responses =
+          ClientCalls.blockingServerStreamingCall(
               cluster.channel(0),
               raw,
-              CallOptions.DEFAULT.withDeadlineAfter(20, TimeUnit.SECONDS),
-              rubbish(random))
-          .forEachRemaining(response -> {});
+              CallOptions.DEFAULT.withDeadline(cluster.deadline(20_000)),
+              rubbish(random));
+      boolean caughtUp = false;
+      while (!caughtUp && responses.hasNext()) {
+        caughtUp = isCaughtUp(method, responses.next());
+      }
       return Status.Code.OK;
     } catch (StatusRuntimeException e) {
       // The replica was not prepared for the cluster that the request names.
       boolean isRefusal = StatusDetails.fromThrowable(e).getCode() == Code.NOT_INITIALIZED;
       return isRefusal ? Status.Code.FAILED_PRECONDITION : e.getStatus().getCode();
     }
+  }
+
+  /** A random request can be a valid read that follows its topic, which has no end. */
+  private static boolean isCaughtUp(MethodDescriptor<?, ?> method, byte[] response) {
+    return method.parseResponse(new ByteArrayInputStream(response)) instanceof ReadResponse read
+        && read.hasCaughtUp();
   }
 
   /** Random bytes that are mostly well-formed protobuf with small field numbers. */

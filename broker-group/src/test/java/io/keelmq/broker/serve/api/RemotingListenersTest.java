@@ -8,10 +8,11 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.keelmq.broker.memory.MemoryBudget;
 import io.keelmq.broker.memory.MemoryShare;
 import io.keelmq.broker.memory.MemoryUse;
-import io.keelmq.broker.serve.api.testing.FakeGroup;
 import io.keelmq.broker.serve.cluster.KnownRoutes;
 import io.keelmq.broker.serve.rpc.ApiStats;
 import io.keelmq.broker.serve.rpc.ReportedIdentity;
+import io.keelmq.broker.simulation.cluster.ScriptedGroup;
+import io.keelmq.broker.simulation.world.World;
 import io.keelmq.common.HostPort;
 import io.keelmq.edge.guard.EdgeSecurity;
 import io.keelmq.remoting.Answer;
@@ -38,7 +39,7 @@ class RemotingListenersTest {
       (connection, request) ->
           CompletableFuture.completedFuture(Answer.OK.withBody(request.body()));
 
-  private final FakeGroup group = new FakeGroup(1, 1);
+  private final ScriptedGroup group = new ScriptedGroup(World.steady(1), 1);
   private final MemoryBudget memory = MemoryBudget.standard();
   private final int port = portWithFreeVipPort();
   private final GrpcServers servers =
@@ -53,7 +54,7 @@ class RemotingListenersTest {
 
   @BeforeEach
   void serveAGroup() {
-    group.elect(0);
+    // The group has no leader, so the threads of the server propose nothing.
     var identity = new ReportedIdentity("g0", "n0", "", "", "", "test", 1);
     servers.serve(identity, group.replica(0), group.replica(0), new ApiStats());
   }
@@ -61,7 +62,6 @@ class RemotingListenersTest {
   @AfterEach
   void stop() throws Exception {
     servers.stop(Duration.ofSeconds(1));
-    group.close();
   }
 
   @Test

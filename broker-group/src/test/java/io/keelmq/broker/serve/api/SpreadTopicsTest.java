@@ -37,8 +37,6 @@ import io.keelmq.v1.StreamsGrpc;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.OptionalLong;
-import java.util.concurrent.CompletableFuture;
-import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -87,9 +85,11 @@ class SpreadTopicsTest {
   }
 
   private int send(String name, Message.Builder message) {
-    return ofFirstGroup(cluster.streams(0))
-        .send(SendRequest.newBuilder().setClientId("c").setTopic(name).setMessage(message).build())
-        .getQueue();
+    return ofFirstGroup(cluster.streams(0)).send(request(name, message)).getQueue();
+  }
+
+  private static SendRequest request(String name, Message.Builder message) {
+    return SendRequest.newBuilder().setClientId("c").setTopic(name).setMessage(message).build();
   }
 
   private Code refusal(String name, Message.Builder message) {
@@ -131,14 +131,13 @@ class SpreadTopicsTest {
   void aSendWaitsWhileItsQueueMoves() {
     var moving = new Spread(0, GROUPS, List.of(0, 1), List.of(-1), 0);
     Topic before = place("moving", TopicType.NORMAL, moving, 0);
-    cluster.stopClocks();
-    var queue = CompletableFuture.supplyAsync(() -> send("moving", message(0)));
-    Awaitility.await().until(() -> cluster.stats(0).holds() == 1);
+    var sent = ofFirstGroup(cluster.futureStreams(0)).send(request("moving", message(0)));
+    cluster.runUntil(() -> cluster.stats(0).holds() == 1);
 
     var moved = new Spread(0, GROUPS, List.of(0, 1, 0), List.of(2), 0);
     place("moving", TopicType.NORMAL, moved, before.spread().get().version());
 
-    assertEquals(2, queue.join());
+    assertEquals(2, cluster.await(sent).getQueue());
   }
 
   @Test

@@ -41,14 +41,12 @@ import io.keelmq.v1.TransferLeadershipRequest;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.concurrent.CompletableFuture;
-import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.function.Executable;
 
-/** Send and Admin calls over real connections. */
+/** Send and Admin calls. */
 class UnaryTest {
 
   private static final TakeSnapshotRequest TAKE = TakeSnapshotRequest.getDefaultInstance();
@@ -116,27 +114,26 @@ class UnaryTest {
   @Test
   void holdsASendUntilALeaderIsElected() {
     cluster.createTopic("t", 1);
-    cluster.stopClocks();
     cluster.group.elect(-1);
-    var answer = CompletableFuture.supplyAsync(() -> cluster.streams(2).send(send("m")));
-    Awaitility.await().until(() -> cluster.stats(2).holds() == 1);
+    var answer = cluster.futureStreams(2).send(send("m"));
+    cluster.runUntil(() -> cluster.stats(2).holds() == 1);
 
     cluster.group.elect(1);
 
-    assertEquals(0, answer.join().getOffset());
+    assertEquals(0, cluster.await(answer).getOffset());
   }
 
   @Test
   void repeatsASendWhoseOutcomeIsUnclear() {
     cluster.createTopic("t", 1);
     cluster.group.pauseApply(true);
-    var answer = CompletableFuture.supplyAsync(() -> cluster.streams(0).send(send("m")));
-    Awaitility.await().until(() -> cluster.group.queued() > 0);
+    var answer = cluster.futureStreams(0).send(send("m"));
+    cluster.runUntil(() -> cluster.group.queued() > 0);
 
     cluster.group.elect(1);
     cluster.group.pauseApply(false);
 
-    assertEquals(0, answer.join().getOffset());
+    assertEquals(0, cluster.await(answer).getOffset());
     assertEquals(1, cluster.group.state().bounds(1, 0).endOffset());
   }
 

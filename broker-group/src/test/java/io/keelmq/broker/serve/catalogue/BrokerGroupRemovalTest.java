@@ -1,12 +1,13 @@
 package io.keelmq.broker.serve.catalogue;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.grpc.StatusRuntimeException;
 import io.keelmq.broker.serve.api.testing.ApiCluster;
-import io.keelmq.broker.serve.api.testing.FakeGroup;
+import io.keelmq.broker.simulation.cluster.ScriptedGroup;
 import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.RemovalStage;
 import io.keelmq.broker.state.model.Spread;
@@ -24,9 +25,6 @@ import io.keelmq.v1.Topic;
 import io.keelmq.v1.TopicType;
 import java.time.Duration;
 import java.util.List;
-import java.util.OptionalLong;
-import java.util.concurrent.CompletableFuture;
-import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -36,20 +34,14 @@ import org.junit.jupiter.api.function.Executable;
 class BrokerGroupRemovalTest {
 
   private ApiCluster cluster;
-  private FakeGroup first;
-  private FakeGroup second;
-
-  /** While it is present, the clock of the brokers stands still. */
-  private volatile OptionalLong stoppedNanos = OptionalLong.empty();
+  private ScriptedGroup first;
+  private ScriptedGroup second;
 
   @BeforeEach
   void start() throws Exception {
-    cluster =
-        new ApiCluster(new FakeGroup(7, 3), 3, () -> stoppedNanos.orElseGet(System::nanoTime));
-    cluster.setDeadlineSlack(ApiCluster.SLACK);
+    cluster = new ApiCluster(7, 3);
     first = cluster.group;
-    second = new FakeGroup(8, 3);
-    cluster.host("g1", second, 1, 2);
+    second = cluster.host("g1", 1, 2);
     first.raised();
     second.raised();
     add();
@@ -119,15 +111,14 @@ class BrokerGroupRemovalTest {
     second.elect(-1);
 
     // The removal waits for a few seconds only.
-    stoppedNanos = OptionalLong.of(System.nanoTime());
-    var removal = CompletableFuture.runAsync(() -> awaitRemoval(true));
-    Awaitility.await()
-        .atMost(Duration.ofSeconds(60))
-        .until(() -> first.state().brokerGroups().stage("g1") != RemovalStage.OPEN);
-    second.elect(1);
-    stoppedNanos = OptionalLong.empty();
+    cluster.after(
+        Duration.ofMillis(100),
+        () -> {
+          assertNotEquals(RemovalStage.OPEN, first.state().brokerGroups().stage("g1"));
+          second.elect(1);
+        });
 
-    removal.join();
+    awaitRemoval(true);
 
     assertTrue(send("m1").getDuplicate());
   }
@@ -218,13 +209,11 @@ class BrokerGroupRemovalTest {
   }
 
   private void awaitReasons(String... reasons) {
-    Awaitility.await()
-        .atMost(Duration.ofSeconds(60))
-        .untilAsserted(() -> assertEquals(List.of(reasons), remove("g1", false).getWaitsForList()));
+    cluster.runUntil(() -> List.of(reasons).equals(remove("g1", false).getWaitsForList()));
   }
 
   private void awaitRemoval(boolean force) {
-    Awaitility.await().atMost(Duration.ofSeconds(60)).until(() -> remove("g1", force).getRemoved());
+    cluster.runUntil(() -> remove("g1", force).getRemoved());
   }
 
   private Spread spread() {

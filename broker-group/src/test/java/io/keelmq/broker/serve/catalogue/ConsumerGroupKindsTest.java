@@ -1,6 +1,5 @@
 package io.keelmq.broker.serve.catalogue;
 
-import static io.keelmq.broker.serve.catalogue.TwoGroups.eventually;
 import static io.keelmq.broker.serve.catalogue.TwoGroups.refused;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
@@ -27,7 +26,7 @@ class ConsumerGroupKindsTest {
     var request = CreateConsumerGroupRequest.newBuilder();
     request.getConsumerGroupBuilder().setConsumerGroup("g");
     groups.admin().createConsumerGroup(request.build());
-    eventually(() -> groups.second.state().consumerGroup("g").isPresent());
+    groups.cluster.runUntil(() -> groups.second.state().consumerGroup("g").isPresent());
   }
 
   @AfterEach
@@ -56,7 +55,7 @@ class ConsumerGroupKindsTest {
         .admin()
         .alterConsumerGroup(
             AlterConsumerGroupRequest.newBuilder().setConsumerGroup("g").setMaxAttempts(3).build());
-    eventually(
+    groups.cluster.runUntil(
         () -> groups.second.state().consumerGroup("g").orElseThrow().settings().maxAttempts() == 3);
   }
 

@@ -1,21 +1,17 @@
 package io.keelmq.broker.serve.catalogue;
 
-import static io.keelmq.broker.serve.catalogue.TwoGroups.eventually;
 import static io.keelmq.broker.serve.catalogue.TwoGroups.isSubscribed;
 import static io.keelmq.broker.serve.catalogue.TwoGroups.refused;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.grpc.StatusRuntimeException;
 import io.keelmq.broker.serve.api.testing.TestConsumer;
 import io.keelmq.broker.state.model.StateRecords;
 import io.keelmq.v1.Code;
 import io.keelmq.v1.DeleteConsumerGroupRequest;
 import io.keelmq.v1.UnsubscribeRequest;
-import java.time.Duration;
 import java.util.Optional;
-import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -71,11 +67,8 @@ class ConsumerRemovalsTest {
     assertTrue(text.contains("worker (topic right)"), text);
 
     leave(member);
-    Awaitility.await()
-        .atMost(Duration.ofSeconds(60))
-        .ignoreException(StatusRuntimeException.class)
-        .untilAsserted(() -> delete(true));
-    eventually(() -> groups.second.state().consumerGroup("g").isEmpty());
+    delete(true);
+    groups.cluster.runUntil(() -> groups.second.state().consumerGroup("g").isEmpty());
   }
 
   @Test
@@ -101,7 +94,7 @@ class ConsumerRemovalsTest {
   void removesOneTopicInAllBrokerGroups() throws Exception {
     groups.consume("g1", "g", "right");
     TestConsumer member = groups.consume("g1", "g", "wrong");
-    eventually(
+    groups.cluster.runUntil(
         () -> groups.second.state().unannounced(StateRecords.Unannounced.BEFORE_ALL, 1).isEmpty());
     String text = refused(Code.PRECONDITION_FAILED, () -> unsubscribe("g", "wrong", false));
     assertFalse(text.contains("right"), text);

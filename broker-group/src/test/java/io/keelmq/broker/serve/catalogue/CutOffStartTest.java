@@ -1,6 +1,5 @@
 package io.keelmq.broker.serve.catalogue;
 
-import static io.keelmq.broker.serve.catalogue.TwoGroups.eventually;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.keelmq.broker.serve.api.testing.TestConsumer;
@@ -79,7 +78,8 @@ class CutOffStartTest {
   @Test
   void aConsumerGroupThatHasStartedDoesNotWait() throws Exception {
     groups.consume("g0", "g", "t").cancel();
-    eventually(() -> groups.first.state().unannounced(Unannounced.BEFORE_ALL, 1).isEmpty());
+    groups.cluster.runUntil(
+        () -> groups.first.state().unannounced(Unannounced.BEFORE_ALL, 1).isEmpty());
     groups.first.elect(-1);
 
     send("g1", "after");

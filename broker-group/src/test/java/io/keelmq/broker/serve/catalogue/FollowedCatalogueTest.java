@@ -8,8 +8,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.grpc.ClientInterceptors;
 import io.grpc.StatusRuntimeException;
 import io.keelmq.broker.serve.api.testing.ApiCluster;
-import io.keelmq.broker.serve.api.testing.FakeGroup;
 import io.keelmq.broker.serve.rpc.ServerContext;
+import io.keelmq.broker.simulation.cluster.ScriptedGroup;
 import io.keelmq.broker.state.model.ConsumerGroupSettings;
 import io.keelmq.broker.state.model.ConsumptionKind;
 import io.keelmq.broker.state.model.Spread;
@@ -34,16 +34,13 @@ import io.keelmq.v1.SendRequest;
 import io.keelmq.v1.SendResponse;
 import io.keelmq.v1.StreamsGrpc;
 import io.keelmq.v1.TopicType;
-import java.time.Duration;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
-import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
-import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -52,22 +49,20 @@ import org.junit.jupiter.api.Test;
 class FollowedCatalogueTest {
 
   private ApiCluster cluster;
-  private FakeGroup first;
-  private FakeGroup second;
+  private ScriptedGroup first;
+  private ScriptedGroup second;
 
   @BeforeEach
   void start() throws Exception {
     cluster = new ApiCluster(7, 3);
-    cluster.setDeadlineSlack(ApiCluster.SLACK);
     first = cluster.group;
-    second = new FakeGroup(8, 3);
-    cluster.host("g1", second, 1, 2);
+    second = cluster.host("g1", 1, 2);
     raiseLevels(first);
     raiseLevels(second);
     addGroup("g1");
   }
 
-  private static void raiseLevels(FakeGroup group) {
+  private static void raiseLevels(ScriptedGroup group) {
     group.raised();
   }
 
@@ -91,10 +86,6 @@ class FollowedCatalogueTest {
                 .setSpread(true)
                 .addAllGroups(List.of(groups))
                 .build());
-  }
-
-  private static void eventually(Callable<Boolean> condition) {
-    Awaitility.await().atMost(Duration.ofSeconds(60)).until(condition);
   }
 
   private static Code code(StatusRuntimeException failure) {
@@ -173,7 +164,7 @@ class FollowedCatalogueTest {
     assertEquals(Optional.empty(), second.state().topic("orders"));
 
     second.elect(2);
-    eventually(() -> second.state().topic("orders").isPresent());
+    cluster.runUntil(() -> second.state().topic("orders").isPresent());
     assertEquals(2, second.state().topic("orders").orElseThrow().ownQueues().size());
   }
 
@@ -203,7 +194,7 @@ class FollowedCatalogueTest {
                     .addAllGroups(List.of("g0", "g1"))
                     .build());
     assertEquals(List.of("g0", "g1"), altered.getSpread().getGroupsList());
-    eventually(() -> heads("old", "g1") == 2);
+    cluster.runUntil(() -> heads("old", "g1") == 2);
 
     Topic moved = first.state().topic("old").orElseThrow();
     assertEquals(6, moved.queues());
@@ -225,7 +216,7 @@ class FollowedCatalogueTest {
 
     var back = AlterTopicRequest.newBuilder().setTopic("old").addGroups("g0").build();
     cluster.admin(1).alterTopic(back);
-    eventually(() -> heads("old", "g0") == 4);
+    cluster.runUntil(() -> heads("old", "g0") == 4);
     assertTrue(send("old", "n7").getDuplicate());
   }
 
@@ -234,7 +225,7 @@ class FollowedCatalogueTest {
     create("orders", 4);
     var alter = AlterTopicRequest.newBuilder().setTopic("orders");
     cluster.admin(0).alterTopic(alter.clone().addGroups("g0").build());
-    eventually(() -> heads("orders", "g0") == 4);
+    cluster.runUntil(() -> heads("orders", "g0") == 4);
 
     assertEquals(6, create("orders", 6).getQueues());
     assertEquals(6, cluster.admin(0).alterTopic(alter.setQueues(6).build()).getQueues());
@@ -249,7 +240,7 @@ class FollowedCatalogueTest {
     create("orders", 4);
     var alter = AlterTopicRequest.newBuilder().setTopic("orders").setCountsOpenQueues(true);
     cluster.admin(0).alterTopic(alter.clone().addGroups("g0").build());
-    eventually(() -> heads("orders", "g0") == 4);
+    cluster.runUntil(() -> heads("orders", "g0") == 4);
 
     assertEquals(6, create("orders", 4).getQueues(), "a repeat");
     assertEquals(6, cluster.admin(0).alterTopic(alter.setQueues(4).build()).getQueues());
@@ -355,10 +346,10 @@ class FollowedCatalogueTest {
     assertEquals(Optional.empty(), first.state().consumerGroup("billing"));
   }
 
-  private static void find(SharedConsumerGroups shared, ConsumerGroupSettings settings) {
+  private void find(SharedConsumerGroups shared, ConsumerGroupSettings settings) {
     var found = new CompletableFuture<Void>();
     shared.find("billing", settings, () -> found.complete(null));
-    found.orTimeout(30, TimeUnit.SECONDS).join();
+    cluster.await(found.orTimeout(30, TimeUnit.SECONDS));
   }
 
   private ServerContext context(int node) {

@@ -1,6 +1,5 @@
 package io.keelmq.broker.serve.catalogue;
 
-import static io.keelmq.broker.serve.catalogue.TwoGroups.eventually;
 import static io.keelmq.broker.serve.catalogue.TwoGroups.refused;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -52,7 +51,7 @@ class MoveObstaclesTest {
     aim("t", "g1");
     aim("other", "g0");
 
-    eventually(() -> !isInSecondGroup("other"));
+    groups.cluster.runUntil(() -> !isInSecondGroup("other"));
     assertTrue(isInSecondGroup("t"));
   }
 
@@ -60,12 +59,12 @@ class MoveObstaclesTest {
   void aMoveThatWasAcceptedWaitsForTheLevel() {
     groups.first.apply(new Command.DrainBrokerGroup("g1", true));
 
-    eventually(() -> reader.questions.get() > 1 || !isInSecondGroup("t"));
+    groups.cluster.runUntil(() -> reader.questions.get() > 1 || !isInSecondGroup("t"));
     assertTrue(isInSecondGroup("t"));
 
     groups.second.raised();
     groups.first.raised();
-    eventually(() -> !isInSecondGroup("t"));
+    groups.cluster.runUntil(() -> !isInSecondGroup("t"));
   }
 
   private void aim(String topic, String group) {

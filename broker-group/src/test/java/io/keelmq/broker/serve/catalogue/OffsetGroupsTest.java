@@ -1,6 +1,5 @@
 package io.keelmq.broker.serve.catalogue;
 
-import static io.keelmq.broker.serve.catalogue.TwoGroups.eventually;
 import static io.keelmq.broker.serve.catalogue.TwoGroups.refused;
 import static io.keelmq.broker.state.testing.StateScript.batch;
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -27,7 +26,6 @@ import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
-import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -54,8 +52,9 @@ class OffsetGroupsTest {
     groups.close();
   }
 
-  private static <T> T get(CompletableFuture<T> call) throws Exception {
-    return call.get(60, TimeUnit.SECONDS);
+  private <T> T get(CompletableFuture<T> call) throws Exception {
+    groups.cluster.runUntil(call::isDone);
+    return call.get();
   }
 
   private int queueIn(String group) {
@@ -98,12 +97,12 @@ class OffsetGroupsTest {
     refused(Code.PRECONDITION_FAILED, () -> convert(ConsumerGroupKind.LEASE, false));
     var sameName = CreateTopicRequest.newBuilder();
     sameName.getTopicBuilder().setTopic("%RETRY%g");
-    eventually(() -> groups.cluster.context(0).groups().topic("%RETRY%g").isPresent());
+    groups.cluster.runUntil(() -> groups.cluster.context(0).groups().topic("%RETRY%g").isPresent());
     refused(Code.TOPIC_EXISTS, () -> groups.admin().createTopic(sameName.build()));
     groups
         .admin()
         .deleteConsumerGroup(DeleteConsumerGroupRequest.newBuilder().setConsumerGroup("g").build());
-    eventually(() -> groups.second.state().topic("%RETRY%g").isEmpty());
+    groups.cluster.runUntil(() -> groups.second.state().topic("%RETRY%g").isEmpty());
   }
 
   @Test
@@ -114,7 +113,8 @@ class OffsetGroupsTest {
     groups
         .admin()
         .drainBrokerGroup(DrainBrokerGroupRequest.newBuilder().setBrokerGroup("g1").build());
-    eventually(() -> calls.groups().topic("t").orElseThrow().openAfter(earlier).isPresent());
+    groups.cluster.runUntil(
+        () -> calls.groups().topic("t").orElseThrow().openAfter(earlier).isPresent());
     int later = calls.groups().topic("t").orElseThrow().openAfter(earlier).getAsInt();
 
     assertEquals(Set.of(earlier), get(calls.lock("g", "t", OWNER, List.of(earlier, later))));

@@ -1,6 +1,5 @@
 package io.keelmq.broker.serve.catalogue;
 
-import static io.keelmq.broker.serve.catalogue.TwoGroups.eventually;
 import static io.keelmq.broker.serve.catalogue.TwoGroups.refused;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -47,7 +46,7 @@ class QueueChoiceTest {
     groups.admin().alterTopic(change.toBuilder().setQueues(3).build());
     groups.admin().alterTopic(change.toBuilder().addGroups("g1").build());
 
-    eventually(
+    groups.cluster.runUntil(
         () -> {
           TopicLayout layout = groups.cluster.context(2).groups().topic(name).orElseThrow();
           return layout.openQueuesOf("g1").size() == 3 && layout.brokerChoosesQueue();

@@ -1,10 +1,9 @@
 package io.keelmq.broker.serve.catalogue;
 
-import static io.keelmq.broker.serve.catalogue.TwoGroups.eventually;
 import static io.keelmq.broker.serve.catalogue.TwoGroups.refused;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import io.keelmq.broker.serve.api.testing.FakeGroup;
+import io.keelmq.broker.simulation.cluster.ScriptedGroup;
 import io.keelmq.broker.state.model.Topic;
 import io.keelmq.common.BrokerGroupHeader;
 import io.keelmq.v1.AlterTopicRequest;
@@ -48,7 +47,7 @@ class SharedDeadLetterTopicsTest {
     groups.admin().createTopic(request.build());
   }
 
-  private static Topic part(FakeGroup group) {
+  private static Topic part(ScriptedGroup group) {
     return group.state().topic(TOPIC).orElseThrow();
   }
 
@@ -71,7 +70,7 @@ class SharedDeadLetterTopicsTest {
     setRetention("g0", HOUR);
     groups.second.elect(2);
 
-    eventually(() -> part(groups.second).retentionMillis() == HOUR);
+    groups.cluster.runUntil(() -> part(groups.second).retentionMillis() == HOUR);
   }
 
   @Test
@@ -88,7 +87,7 @@ class SharedDeadLetterTopicsTest {
   void changesNothingWhileTheFirstGroupIsAway() throws Exception {
     groups.deadLetter("g1", "w", "b", "one");
     setRetention("g1", 2 * HOUR);
-    eventually(() -> !groups.second.state().deadLetterSettings().isEmpty());
+    groups.cluster.runUntil(() -> !groups.second.state().deadLetterSettings().isEmpty());
     groups.first.elect(-1);
     // At the leader of g1, because a call that is forwarded may end with an unknown outcome.
     var admin = groups.cluster.admin(1).withInterceptors(BrokerGroupHeader.naming("g1"));
@@ -105,18 +104,18 @@ class SharedDeadLetterTopicsTest {
   void aDeletedTopicLosesItsSettings() throws Exception {
     groups.deadLetter("g1", "w", "b", "one");
     setRetention("g1", HOUR);
-    eventually(() -> !groups.second.state().deadLetterSettings().isEmpty());
+    groups.cluster.runUntil(() -> !groups.second.state().deadLetterSettings().isEmpty());
 
     groups.admin("g1").deleteTopic(DeleteTopicRequest.newBuilder().setTopic(TOPIC).build());
 
     assertEquals(List.of(), groups.first.state().deadLetterSettings());
-    eventually(() -> groups.second.state().deadLetterSettings().isEmpty());
+    groups.cluster.runUntil(() -> groups.second.state().deadLetterSettings().isEmpty());
   }
 
   @Test
   void otherGroupsNumberTheirQueuesAfterThoseOfTheFirst() throws Exception {
     create(4, HOUR);
-    eventually(() -> !groups.second.state().deadLetterSettings().isEmpty());
+    groups.cluster.runUntil(() -> !groups.second.state().deadLetterSettings().isEmpty());
 
     groups.deadLetter("g1", "w", "b", "one");
 

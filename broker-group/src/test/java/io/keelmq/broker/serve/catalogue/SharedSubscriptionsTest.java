@@ -1,12 +1,10 @@
 package io.keelmq.broker.serve.catalogue;
 
-import static io.keelmq.broker.serve.catalogue.TwoGroups.eventually;
 import static io.keelmq.broker.serve.catalogue.TwoGroups.isSubscribed;
 import static io.keelmq.broker.serve.catalogue.TwoGroups.refused;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.keelmq.broker.serve.api.testing.ApiCluster;
 import io.keelmq.broker.serve.api.testing.TestConsumer;
 import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.StateRecords;
@@ -14,7 +12,6 @@ import io.keelmq.v1.Code;
 import io.keelmq.v1.Delivery;
 import io.keelmq.v1.DescribeConsumerGroupRequest;
 import io.keelmq.v1.GetOffsetsRequest;
-import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -65,24 +62,22 @@ class SharedSubscriptionsTest {
     groups.second.elect(1);
     sendLater("between");
 
-    eventually(() -> isSubscribed(groups.second, "g", "t"));
+    groups.cluster.runUntil(() -> isSubscribed(groups.second, "g", "t"));
 
     assertEquals(List.of("between"), firstDeliveryInSecondGroup("g", "t"));
-    eventually(
+    groups.cluster.runUntil(
         () -> groups.first.state().unannounced(StateRecords.Unannounced.BEFORE_ALL, 1).isEmpty());
   }
 
   @Test
   void aBrokerGroupThatMissesTheFirstAnnouncementSkipsNothing() throws Exception {
-    groups.cluster.setDeadlineSlack(Duration.ZERO);
     groups.second.pauseApply(true);
 
     groups.consume("g0", "g", "t");
 
-    groups.cluster.setDeadlineSlack(ApiCluster.SLACK);
     groups.second.pauseApply(false);
     sendLater("between");
-    eventually(() -> isSubscribed(groups.second, "g", "t"));
+    groups.cluster.runUntil(() -> isSubscribed(groups.second, "g", "t"));
     assertEquals(List.of("between"), firstDeliveryInSecondGroup("g", "t"));
   }
 

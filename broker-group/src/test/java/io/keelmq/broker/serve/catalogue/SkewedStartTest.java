@@ -1,6 +1,5 @@
 package io.keelmq.broker.serve.catalogue;
 
-import static io.keelmq.broker.serve.catalogue.TwoGroups.eventually;
 import static io.keelmq.broker.serve.catalogue.TwoGroups.isSubscribed;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
@@ -48,7 +47,7 @@ class SkewedStartTest {
     groups.second.elect(1);
     sendBetween();
     groups.first.elect(0);
-    eventually(() -> isSubscribed(groups.second, "g", "t"));
+    groups.cluster.runUntil(() -> isSubscribed(groups.second, "g", "t"));
 
     assertEquals("between", firstInSecondGroup());
   }
@@ -66,10 +65,10 @@ class SkewedStartTest {
     var calls = new OffsetCalls(groups.cluster.context(2).groups());
     Topic inSecond = groups.second.state().topic("t").orElseThrow();
     int queue = inSecond.ownQueues().get(0);
-    calls.position("pulling", "t", 1 - queue, true).join();
+    groups.cluster.await(calls.position("pulling", "t", 1 - queue, true));
     sendBetween();
 
-    long millis = calls.startMillis("pulling", "t", List.of(queue), () -> 0).join();
+    long millis = groups.cluster.await(calls.startMillis("pulling", "t", List.of(queue), () -> 0));
 
     assertEquals(1, groups.second.state().offsetAt(inSecond.id(), queue, millis));
   }
@@ -82,12 +81,12 @@ class SkewedStartTest {
     sendBetween();
 
     LocateResponse found =
-        ChainBounds.locateByClock(
+        groups.cluster.await(
+            ChainBounds.locateByClock(
                 QueueChain.of(queue),
                 start,
                 any -> groups.cluster.context(2).groups().context("g1"),
-                clock)
-            .join();
+                clock));
 
     assertEquals(1, found.getOffsetAtTime());
   }

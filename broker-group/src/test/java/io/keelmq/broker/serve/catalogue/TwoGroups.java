@@ -6,8 +6,8 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import com.google.protobuf.ByteString;
 import io.grpc.StatusRuntimeException;
 import io.keelmq.broker.serve.api.testing.ApiCluster;
-import io.keelmq.broker.serve.api.testing.FakeGroup;
 import io.keelmq.broker.serve.api.testing.TestConsumer;
+import io.keelmq.broker.simulation.cluster.ScriptedGroup;
 import io.keelmq.broker.state.machine.StateView;
 import io.keelmq.broker.state.model.LevelRange;
 import io.keelmq.common.BrokerGroupHeader;
@@ -21,11 +21,7 @@ import io.keelmq.v1.CreateTopicRequest;
 import io.keelmq.v1.ErrorDetail;
 import io.keelmq.v1.SendRequest;
 import io.keelmq.v1.SettlementKind;
-import java.io.IOException;
-import java.time.Duration;
 import java.util.List;
-import java.util.concurrent.Callable;
-import org.awaitility.Awaitility;
 import org.junit.jupiter.api.function.Executable;
 
 /**
@@ -34,16 +30,15 @@ import org.junit.jupiter.api.function.Executable;
 public final class TwoGroups implements AutoCloseable {
 
   public final ApiCluster cluster = new ApiCluster(7, 3);
-  public final FakeGroup first = cluster.group;
-  public final FakeGroup second = new FakeGroup(8, 3);
+  public final ScriptedGroup first = cluster.group;
+  public final ScriptedGroup second = cluster.host("g1", 1, 2);
 
-  public TwoGroups() throws IOException {
+  public TwoGroups() {
     this(LevelRange.NEWEST);
   }
 
-  TwoGroups(int level) throws IOException {
-    cluster.setDeadlineSlack(ApiCluster.SLACK);
-    cluster.host("g1", second, 1, 2);
+  TwoGroups(int level) {
+
     first.raisedTo(level);
     second.raisedTo(level);
     admin().addBrokerGroup(AddBrokerGroupRequest.newBuilder().setBrokerGroup("g1").build());
@@ -63,7 +58,7 @@ public final class TwoGroups implements AutoCloseable {
     request.getTopicBuilder().setTopic(name).setQueues(groups.length);
     admin().createTopic(request.build());
     if (List.of(groups).contains("g1")) {
-      eventually(() -> second.state().topic(name).isPresent());
+      cluster.runUntil(() -> second.state().topic(name).isPresent());
     }
   }
 
@@ -75,12 +70,12 @@ public final class TwoGroups implements AutoCloseable {
         .setKind(ConsumerGroupKind.LEASE)
         .setFromLatest(fromLatest);
     admin().createConsumerGroup(request.build());
-    eventually(() -> second.state().consumerGroup(name).isPresent());
+    cluster.runUntil(() -> second.state().consumerGroup(name).isPresent());
   }
 
   /** Sends a message, whose body is its id, to the topic's queue in a broker group. */
   void send(String group, String topic, String id) {
-    FakeGroup owner = group.equals("g0") ? first : second;
+    ScriptedGroup owner = group.equals("g0") ? first : second;
     var request =
         SendRequest.newBuilder()
             .setClientId("p")
@@ -91,8 +86,7 @@ public final class TwoGroups implements AutoCloseable {
   }
 
   /** Opens a consumer in one broker group only. */
-  TestConsumer consume(String group, String consumerGroup, String topic)
-      throws InterruptedException {
+  TestConsumer consume(String group, String consumerGroup, String topic) {
     return TestConsumer.open(
         cluster.asyncStreams(2).withInterceptors(BrokerGroupHeader.naming(group)),
         TestConsumer.consumer("worker", consumerGroup, topic),
@@ -100,8 +94,7 @@ public final class TwoGroups implements AutoCloseable {
   }
 
   /** Sends a message to a topic in a broker group, and lets a consumer group dead-letter it. */
-  void deadLetter(String group, String consumerGroup, String topic, String id)
-      throws InterruptedException {
+  void deadLetter(String group, String consumerGroup, String topic, String id) {
     TestConsumer consumer = consume(group, consumerGroup, topic);
     send(group, topic, id);
     consumer.settle(TestConsumer.settlement(SettlementKind.DEAD_LETTER, consumer.delivery()));
@@ -116,14 +109,10 @@ public final class TwoGroups implements AutoCloseable {
     second.passTime(later - second.timeMillis());
   }
 
-  static boolean isSubscribed(FakeGroup group, String consumerGroup, String topic) {
+  static boolean isSubscribed(ScriptedGroup group, String consumerGroup, String topic) {
     StateView state = group.state();
     return state.consumersOf(state.topic(topic).orElseThrow().id()).stream()
         .anyMatch(each -> each.name().equals(consumerGroup));
-  }
-
-  public static void eventually(Callable<Boolean> condition) {
-    Awaitility.await().atMost(Duration.ofSeconds(60)).until(condition);
   }
 
   /** Returns the text of the refusal. */

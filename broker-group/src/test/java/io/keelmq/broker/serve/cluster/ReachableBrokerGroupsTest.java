@@ -1,14 +1,13 @@
 package io.keelmq.broker.serve.cluster;
 
-import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.keelmq.broker.serve.api.testing.ApiCluster;
-import io.keelmq.broker.serve.api.testing.FakeGroup;
 import io.keelmq.broker.serve.rpc.BrokerGroups;
 import io.keelmq.broker.serve.rpc.ServerContext;
+import io.keelmq.broker.simulation.cluster.ScriptedGroup;
 import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.TopicType;
 import io.keelmq.route.TopicLayout;
@@ -25,13 +24,12 @@ import org.junit.jupiter.api.Test;
 class ReachableBrokerGroupsTest {
 
   private ApiCluster cluster;
-  private FakeGroup other;
+  private ScriptedGroup other;
 
   @BeforeEach
   void start() throws Exception {
     cluster = new ApiCluster(1, 3);
-    other = new FakeGroup(2, 3);
-    cluster.host("g1", other, 1, 2);
+    other = cluster.host("g1", 1, 2);
     other.apply(new Command.CreateTopic("orders", TopicType.NORMAL, 2, 0));
   }
 
@@ -63,7 +61,7 @@ class ReachableBrokerGroupsTest {
 
     other.elect(2);
 
-    await().until(() -> changes.get() > 0);
+    cluster.runUntil(() -> changes.get() > 0);
     assertEquals(
         Optional.of("127.0.0.1:" + cluster.port(2)), remote.replica().leadership().leaderAddress());
     assertTrue(remote.initialized());
@@ -85,7 +83,7 @@ class ReachableBrokerGroupsTest {
 
     for (int node = 0; node < 3; node++) {
       BrokerGroups all = groups(node);
-      await().until(() -> all.topic("orders").orElseThrow().queues() == 5);
+      cluster.runUntil(() -> all.topic("orders").orElseThrow().queues() == 5);
     }
     cluster.createTopic("invoices", 1);
     assertEquals(Optional.of("g0"), groups(2).topic("invoices").orElseThrow().groupOf(0));

@@ -4,14 +4,11 @@ import static io.keelmq.broker.serve.api.testing.TestConsumer.consumer;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.keelmq.broker.serve.api.testing.ApiCluster;
-import io.keelmq.broker.serve.api.testing.FakeGroup;
 import io.keelmq.broker.serve.api.testing.TestConsumer;
 import io.keelmq.broker.serve.api.testing.TestProducer;
 import io.keelmq.v1.Message;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
-import org.awaitility.Awaitility;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -31,7 +28,7 @@ class BacklogBatchesTest {
   })
   void aDeliveryHasAtMostTheConsumersShareOfTheQueue(
       int messages, int consumers, int wanted, int expected) throws Exception {
-    try (var cluster = new ApiCluster(new FakeGroup(1, 1), 1, System::nanoTime)) {
+    try (var cluster = new ApiCluster(1, 1)) {
       cluster.createTopic("t", 1);
       var producer = TestProducer.open(cluster.asyncStreams(0), "p", 0);
       producer.opened();
@@ -41,9 +38,7 @@ class BacklogBatchesTest {
             consumer("c" + i, "g", "t").setMaxBatchMessages(USUAL).setBacklogBatchMessages(wanted);
         takers.add(TestConsumer.open(cluster.asyncStreams(0), open, messages));
       }
-      Awaitility.await()
-          .atMost(Duration.ofMinutes(1))
-          .until(() -> cluster.stats(0).parkedConsumers() == consumers);
+      cluster.runUntil(() -> cluster.stats(0).parkedConsumers() == consumers);
 
       producer.publish(
           1, ApiCluster.run("t", 0, Collections.nCopies(messages, Message.getDefaultInstance())));

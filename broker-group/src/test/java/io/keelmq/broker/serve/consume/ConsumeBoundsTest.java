@@ -9,11 +9,13 @@ import com.google.protobuf.ByteString;
 import io.keelmq.broker.memory.MemoryBudget;
 import io.keelmq.broker.memory.MemoryUse;
 import io.keelmq.broker.serve.api.testing.ApiCluster;
-import io.keelmq.broker.serve.api.testing.FakeGroup;
+import io.keelmq.broker.serve.api.testing.ServingCluster;
+import io.keelmq.broker.serve.api.testing.SocketCluster;
 import io.keelmq.broker.serve.api.testing.TestConsumer;
 import io.keelmq.broker.serve.api.testing.TestProducer;
 import io.keelmq.testing.Seeds;
 import io.keelmq.v1.Code;
+import io.keelmq.v1.ConsumeResponse;
 import io.keelmq.v1.Delivery;
 import io.keelmq.v1.Message;
 import io.keelmq.v1.Run;
@@ -22,12 +24,8 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
-import java.util.Optional;
-import java.util.concurrent.Callable;
 import java.util.concurrent.atomic.AtomicLong;
-import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /** The cost of consumers that do not read, wait for a long time, or are very numerous. */
@@ -35,21 +33,21 @@ class ConsumeBoundsTest {
 
   private static final int BIG = 100 << 10;
 
-  private final AtomicLong skippedNanos = new AtomicLong();
+  /** The clock of the broker. No client counts as stuck before the test moves it. */
+  private final AtomicLong nanos = new AtomicLong(1);
+
   private final MemoryBudget memory = new MemoryBudget(160L << 20, 48L << 20, () -> 0);
   private final long deliveriesBytes = memory.share(MemoryUse.DELIVERIES).limitBytes();
-  private ApiCluster cluster;
+  private ServingCluster cluster;
   private TestProducer producer;
   private long sequence;
 
-  @BeforeEach
-  void start() throws Exception {
-    cluster =
-        new ApiCluster(
-            new FakeGroup(1, 1), 1, () -> System.nanoTime() + skippedNanos.get(), memory);
+  private <C extends ServingCluster> C start(C brokers) {
+    cluster = brokers;
     cluster.createTopic("t", 1);
     producer = TestProducer.open(cluster.asyncStreams(0), "p", 0);
     producer.opened();
+    return brokers;
   }
 
   @AfterEach
@@ -58,8 +56,8 @@ class ConsumeBoundsTest {
   }
 
   /** Uses a separate connection, so that unread data on it does not block other clients. */
-  private StreamsGrpc.StreamsStub connect() {
-    return StreamsGrpc.newStub(cluster.connect(0, 64 << 10));
+  private static StreamsGrpc.StreamsStub connect(SocketCluster sockets) {
+    return sockets.asyncStreams(sockets.connect(0, 64 << 10));
   }
 
   private void publish(Run run) throws Exception {
@@ -74,33 +72,34 @@ class ConsumeBoundsTest {
     }
   }
 
-  private static void eventually(Callable<Boolean> condition) {
-    Awaitility.await().atMost(Duration.ofSeconds(60)).until(condition);
-  }
-
   @Test
   void aConsumerThatNeverReadsCostsItsWindowAndNoMore() throws Exception {
+    var sockets = start(new SocketCluster(1, nanos::get, memory));
     publishBig("t", 200);
-    var idle = TestConsumer.start(connect(), consumer("idle", "g", "t"), 1);
+    var idle = TestConsumer.start(connect(sockets), consumer("idle", "g", "t"), 1);
     idle.opened();
     idle.credit(100_000);
-    eventually(() -> cluster.stats(0).undeliveredBytes() >= DeliveryPlanner.MAX_UNSENT_BYTES / 2);
+    cluster.runUntil(
+        () -> cluster.stats(0).undeliveredBytes() >= DeliveryPlanner.MAX_UNSENT_BYTES / 2);
 
-    var reading = TestConsumer.open(connect(), consumer("reading", "g", "t"), 10);
+    var reading = TestConsumer.open(connect(sockets), consumer("reading", "g", "t"), 10);
 
-    int got = 0;
-    while (cluster.stats(0).deliveredMessages() < 200 || reading.waitingEvents() > 0) {
-      Optional<TestConsumer.Event> event = reading.poll(Duration.ofMillis(20));
-      if (event.isPresent() && event.get().response().hasDelivery()) {
-        Delivery delivery = event.get().response().getDelivery();
-        got += TestConsumer.messages(delivery);
-        reading.ack(delivery);
-        reading.credit(TestConsumer.messages(delivery));
-      }
-    }
-    assertTrue(
-        200 - got < 2 * DeliveryPlanner.MAX_UNSENT_BYTES / BIG + 5,
-        "the idle one has " + (200 - got));
+    long mostOfIdle = 2 * DeliveryPlanner.MAX_UNSENT_BYTES / BIG + 4;
+    var got = new AtomicLong();
+    cluster.runUntil(
+        () -> {
+          while (reading.waitingEvents() > 0) {
+            ConsumeResponse event = reading.response();
+            if (event.hasDelivery()) {
+              Delivery delivery = event.getDelivery();
+              got.addAndGet(TestConsumer.messages(delivery));
+              reading.ack(delivery);
+              reading.credit(TestConsumer.messages(delivery));
+            }
+          }
+          return cluster.stats(0).deliveredMessages() >= 200 && 200 - got.get() <= mostOfIdle;
+        });
+
     assertTrue(
         cluster.stats(0).undeliveredBytes()
             < 2 * DeliveryPlanner.MAX_UNSENT_BYTES + 2 * LeaseDeliveries.MAX_DELIVERY_BYTES);
@@ -108,11 +107,11 @@ class ConsumeBoundsTest {
 
   @Test
   void consumersThatReadNothingMakeSpaceForOthers() throws Exception {
+    var sockets = start(new SocketCluster(1, nanos::get, memory));
     publishBig("t", 350);
-    // No consumer counts as stuck before the memory is full, however long it takes to fill it.
-    cluster.stopClocks();
+
     var idle = new ArrayList<TestConsumer>();
-    var connection = connect();
+    var connection = connect(sockets);
     while (cluster.stats(0).undeliveredBytes() < deliveriesBytes) {
       long before = cluster.stats(0).deliveredMessages();
       var one = TestConsumer.start(connection, consumer("idle" + idle.size(), "g", "t"), 1);
@@ -120,41 +119,41 @@ class ConsumeBoundsTest {
       one.credit(100_000);
       idle.add(one);
       assertTrue(idle.size() < 400, "consumers " + idle.size());
-      eventually(
+      cluster.runUntil(
           () ->
               cluster.stats(0).deliveredMessages() > before
                   || cluster.stats(0).undeliveredBytes() >= deliveriesBytes);
     }
-    var reading = TestConsumer.open(connect(), consumer("reading", "g", "t"), 500);
+    var reading = TestConsumer.open(connect(sockets), consumer("reading", "g", "t"), 500);
 
-    cluster.runClocks();
-    skippedNanos.addAndGet(Duration.ofSeconds(11).toNanos());
+    nanos.addAndGet(Duration.ofSeconds(11).toNanos());
 
     TestConsumer.messages(reading.delivery());
-    eventually(() -> cluster.stats(0).refused().get(Code.TOO_MANY_REQUESTS) > 0);
+    cluster.runUntil(() -> cluster.stats(0).refused().get(Code.TOO_MANY_REQUESTS) > 0);
   }
 
   @Test
   void aMessageTouchesFewOfThousandsThatWait() throws Exception {
+    start(new ApiCluster(1, 1));
     int consumers = Seeds.rounds(2_000, 10_000);
     int messages = 50;
     cluster.createTopic("idle", 1);
     var all = new ArrayList<TestConsumer>();
-    var stubs = List.of(connect(), connect(), connect());
+
     for (int i = 0; i < consumers; i++) {
       // Every hundredth consumer is in its own group on another topic that receives no messages.
       boolean aside = i % 100 == 0;
       var open = consumer("c" + i, aside ? "g" + i : "g", aside ? "idle" : "t");
-      all.add(TestConsumer.start(stubs.get(i % stubs.size()), open));
+      all.add(TestConsumer.start(cluster.asyncStreams(0), open));
     }
     for (TestConsumer one : all) {
       one.opened();
       one.credit(1);
     }
-    eventually(() -> cluster.stats(0).parkedConsumers() == consumers);
+    cluster.runUntil(() -> cluster.stats(0).parkedConsumers() == consumers);
     // The delivery of a first message shows that the planner has finished with the new consumers.
     publish(run("t", 0, "first"));
-    eventually(() -> cluster.stats(0).deliveredMessages() == 1);
+    cluster.runUntil(() -> cluster.stats(0).deliveredMessages() == 1);
     long before = cluster.stats(0).plannerRuns();
     long proposed = cluster.group.applied();
 
@@ -162,8 +161,9 @@ class ConsumeBoundsTest {
       publish(run("t", 0, "m" + i));
     }
 
-    eventually(() -> cluster.stats(0).deliveredMessages() == 1 + messages);
-    eventually(() -> all.stream().filter(one -> one.waitingEvents() > 0).count() == 1 + messages);
+    cluster.runUntil(() -> cluster.stats(0).deliveredMessages() == 1 + messages);
+    cluster.runUntil(
+        () -> all.stream().filter(one -> one.waitingEvents() > 0).count() == 1 + messages);
     assertEquals(consumers - 1 - messages, cluster.stats(0).parkedConsumers());
     long turns = cluster.stats(0).plannerRuns() - before;
     assertTrue(turns <= 4L * messages, "turns " + turns);
@@ -173,15 +173,16 @@ class ConsumeBoundsTest {
 
   @Test
   void anOverloadedReplicaIsNotAskedInALoop() throws Exception {
+    start(new ApiCluster(1, 1));
     publish(run("t", 0, "a"));
-    var consumer = TestConsumer.open(connect(), consumer("c", "g", "t"), 0);
+    var consumer = TestConsumer.open(cluster.asyncStreams(0), consumer("c", "g", "t"), 0);
     cluster.group.overload(true);
-    long startNanos = System.nanoTime();
+    long startNanos = cluster.context(0).now();
     consumer.credit(10);
-    eventually(() -> cluster.stats(0).grants() >= 8);
+    cluster.runUntil(() -> cluster.stats(0).grants() >= 8);
     // Retry pauses double from 10 ms to 640 ms: seven grants, then one for each longest pause.
     long refused = cluster.stats(0).grants();
-    long millis = Duration.ofNanos(System.nanoTime() - startNanos).toMillis();
+    long millis = Duration.ofNanos(cluster.context(0).now() - startNanos).toMillis();
     assertTrue(refused < 11 + millis / 640, refused + " grants in " + millis + " ms");
 
     cluster.group.overload(false);

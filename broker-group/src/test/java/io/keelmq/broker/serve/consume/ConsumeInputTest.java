@@ -235,7 +235,6 @@ class ConsumeInputTest {
 
     assertEquals(Code.NO_LEADER, consumer.error().getCode());
     assertEquals(Code.NO_LEADER, atLeader.error().getCode());
-    cluster.stopClocks();
     var late = TestConsumer.start(cluster.asyncStreams(1), fine());
     cluster.group.elect(1);
     late.opened();
@@ -249,19 +248,8 @@ class ConsumeInputTest {
   @Test
   void refusesWithoutAGroupAndWhenItStops() throws Exception {
     var consumer = TestConsumer.open(cluster.asyncStreams(1), fine(), 10);
-    cluster.server(1).setReady(false);
-    Thread stopping =
-        new Thread(
-            () -> {
-              try {
-                cluster.server(1).stop(java.time.Duration.ofSeconds(5));
-              } catch (InterruptedException e) {
-                Thread.currentThread().interrupt();
-              }
-            });
-    stopping.start();
+    cluster.stop(1);
     assertEquals(Code.SHUTTING_DOWN, consumer.error().getCode());
-    stopping.join();
 
     cluster.group.uninitialize();
     assertEquals(

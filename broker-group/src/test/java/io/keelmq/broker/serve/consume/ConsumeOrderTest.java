@@ -9,7 +9,6 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.ByteString;
 import io.keelmq.broker.serve.api.testing.ApiCluster;
-import io.keelmq.broker.serve.api.testing.FakeGroup;
 import io.keelmq.broker.serve.api.testing.TestConsumer;
 import io.keelmq.broker.serve.api.testing.TestProducer;
 import io.keelmq.broker.state.machine.StateView;
@@ -32,10 +31,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.OptionalInt;
 import java.util.OptionalLong;
-import java.util.concurrent.Callable;
-import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.IntStream;
-import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -43,14 +39,13 @@ import org.junit.jupiter.api.Test;
 /** Which messages a planner grants, and in which order. */
 class ConsumeOrderTest {
 
-  private final AtomicLong skippedNanos = new AtomicLong();
   private ApiCluster cluster;
   private TestProducer producer;
   private long sequence;
 
   @BeforeEach
   void start() throws Exception {
-    cluster = new ApiCluster(new FakeGroup(1, 2), 2, () -> System.nanoTime() + skippedNanos.get());
+    cluster = new ApiCluster(1, 2);
     cluster.createTopic("t", 1);
     producer = TestProducer.open(cluster.asyncStreams(0), "p", 0);
     producer.opened();
@@ -93,10 +88,6 @@ class ConsumeOrderTest {
     return state.cursor(state.consumerGroup("g").orElseThrow().id(), 1, 0).orElseThrow();
   }
 
-  private static void eventually(Callable<Boolean> condition) {
-    Awaitility.await().atMost(Duration.ofSeconds(60)).until(condition);
-  }
-
   @Test
   void givesOutWhatTheFilterTakesAndCountsTheRestAsConsumed() throws Exception {
     publish(
@@ -122,8 +113,8 @@ class ConsumeOrderTest {
     consumer.ack(delivery);
     consumer.receipt();
     // The planner records the last skipped message only after some time has passed.
-    skippedNanos.addAndGet(Duration.ofSeconds(3).toNanos());
-    eventually(() -> cursor().nextOffset() == 5);
+    cluster.advance(Duration.ofSeconds(3));
+    cluster.runUntil(() -> cursor().nextOffset() == 5);
     assertEquals(0, cursor().batches());
   }
 

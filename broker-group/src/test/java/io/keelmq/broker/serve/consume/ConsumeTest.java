@@ -11,7 +11,6 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.ByteString;
 import io.keelmq.broker.serve.api.testing.ApiCluster;
-import io.keelmq.broker.serve.api.testing.FakeGroup;
 import io.keelmq.broker.serve.api.testing.TestConsumer;
 import io.keelmq.broker.serve.api.testing.TestProducer;
 import io.keelmq.broker.state.machine.StateView;
@@ -30,24 +29,20 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.TreeSet;
-import java.util.concurrent.Callable;
-import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.IntStream;
-import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 class ConsumeTest {
 
-  private final AtomicLong skippedNanos = new AtomicLong();
   private ApiCluster cluster;
   private TestProducer producer;
   private long sequence;
 
   @BeforeEach
   void start() throws Exception {
-    cluster = new ApiCluster(new FakeGroup(1, 3), 3, () -> System.nanoTime() + skippedNanos.get());
+    cluster = new ApiCluster(1, 3);
     cluster.createTopic("t", 1);
     producer = TestProducer.open(cluster.asyncStreams(0), "p", 0);
     producer.opened();
@@ -79,10 +74,6 @@ class ConsumeTest {
         .cursor(
             state.consumerGroup("g").orElseThrow().id(), state.topic("t").orElseThrow().id(), queue)
         .orElseThrow();
-  }
-
-  private static void eventually(Callable<Boolean> condition) {
-    Awaitility.await().atMost(Duration.ofSeconds(60)).until(condition);
   }
 
   @Test
@@ -260,12 +251,10 @@ class ConsumeTest {
     assertEquals(3, messages(broken.delivery()));
     var other = open(2, "c2", 10);
 
-    cluster.stopClocks();
     broken.cancel();
-    eventually(() -> cluster.stats(0).openConsumers() == 1);
+    cluster.runUntil(() -> cluster.stats(0).openConsumers() == 1);
     assertEquals(3, cursor(0).leased());
-    cluster.runClocks();
-    skippedNanos.addAndGet(Duration.ofSeconds(1).toNanos());
+    cluster.advance(Duration.ofSeconds(1));
 
     Delivery again = other.delivery();
     assertEquals(List.of("m0", "m1", "m2"), bodies(again));
@@ -282,9 +271,8 @@ class ConsumeTest {
     Delivery held = consumer.delivery();
     Delivery forgotten = consumer.delivery();
     var lost = held.getLease().toBuilder().setOrdinal(77).build();
-    cluster.stopClocks();
     consumer.cancel();
-    eventually(() -> cluster.stats(0).openConsumers() == 0);
+    cluster.runUntil(() -> cluster.stats(0).openConsumers() == 0);
 
     var reopened =
         TestConsumer.start(
@@ -297,8 +285,7 @@ class ConsumeTest {
     assertEquals(forgotten.getLease(), again.getLease());
     assertEquals(forgotten.getRecords(), again.getRecords());
     assertEquals(1, again.getAttempt());
-    cluster.runClocks();
-    skippedNanos.addAndGet(Duration.ofSeconds(5).toNanos());
+    cluster.advance(Duration.ofSeconds(5));
     reopened.ack(held);
     reopened.ack(again);
     assertEquals(2, reopened.receipt().getResults(0).getMessages());
@@ -312,10 +299,9 @@ class ConsumeTest {
     var consumer = open(1, "c1", 10);
     Delivery delivery = consumer.delivery();
     open(2, "c2", 10);
-    eventually(() -> cluster.stats(0).parkedConsumers() == 2);
-    cluster.stopClocks();
+    cluster.runUntil(() -> cluster.stats(0).parkedConsumers() == 2);
     consumer.cancel();
-    eventually(() -> cluster.stats(0).openConsumers() == 1);
+    cluster.runUntil(() -> cluster.stats(0).openConsumers() == 1);
 
     var reopened = open(1, "c1", 10);
 
@@ -329,9 +315,8 @@ class ConsumeTest {
     publishMany("t", 0, 0, 2);
     var consumer = open(1, "c", 10);
     Delivery delivery = consumer.delivery();
-    cluster.stopClocks();
     consumer.cancel();
-    eventually(() -> cluster.stats(0).openConsumers() == 0);
+    cluster.runUntil(() -> cluster.stats(0).openConsumers() == 0);
     var withoutCredit = open(2, "c", 0);
 
     var newer = open(1, "c", 10);
@@ -396,8 +381,8 @@ class ConsumeTest {
     for (int i = 1; i <= 4; i++) {
       long renewals = i;
       cluster.group.passTime(5_000);
-      skippedNanos.addAndGet(Duration.ofSeconds(5).toNanos());
-      eventually(() -> cluster.stats(0).renewals() >= renewals);
+      cluster.advance(Duration.ofSeconds(5));
+      cluster.runUntil(() -> cluster.stats(0).renewals() >= renewals);
       cluster.group.apply(new Command.AdvanceTime());
     }
 

@@ -6,7 +6,6 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.keelmq.broker.serve.api.testing.ApiCluster;
-import io.keelmq.broker.serve.api.testing.FakeGroup;
 import io.keelmq.broker.serve.api.testing.TestConsumer;
 import io.keelmq.broker.serve.api.testing.TestProducer;
 import io.keelmq.broker.state.machine.StateView;
@@ -27,13 +26,9 @@ import io.keelmq.v1.Message;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.Callable;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.BooleanSupplier;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
-import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -45,14 +40,13 @@ class GroupFiltersTest {
 
   private static final long KEEP_MILLIS = 60_000;
 
-  private final AtomicLong skippedNanos = new AtomicLong();
   private ApiCluster cluster;
   private TestProducer producer;
   private long sequence;
 
   @BeforeEach
   void start() throws Exception {
-    cluster = new ApiCluster(new FakeGroup(1, 2), 2, () -> System.nanoTime() + skippedNanos.get());
+    cluster = new ApiCluster(1, 2);
     cluster.group.raised();
     cluster.createTopic("t", 1);
     cluster.group.apply(
@@ -79,30 +73,55 @@ class GroupFiltersTest {
         cluster.asyncStreams(0), consumer(clientId, "g", "t").setTags(tags), 1_000);
   }
 
+  private void take(TestConsumer consumer, int count, String tag) {
+    var taker = new Taker(consumer, count, tag);
+    cluster.runUntil(
+        () -> {
+          taker.takeWaiting();
+          return taker.isDone();
+        });
+  }
+
   /**
    * Receives and acknowledges {@code count} messages. All must have the tag and be first
    * deliveries.
    */
-  private static void take(TestConsumer consumer, int count, String tag) throws Exception {
-    int taken = 0;
-    int unsettled = 0;
-    while (taken < count || unsettled > 0) {
-      ConsumeResponse event = consumer.next().response();
-      if (event.hasDelivery()) {
-        assertEquals(1, event.getDelivery().getAttempt(), "waiting is no attempt");
-        for (Message message : records(event.getDelivery())) {
-          assertEquals(tag, message.getTag());
-          taken++;
+  private static final class Taker {
+    private final TestConsumer consumer;
+    private final int count;
+    private final String tag;
+    private int taken;
+    private int unsettled;
+
+    Taker(TestConsumer consumer, int count, String tag) {
+      this.consumer = consumer;
+      this.count = count;
+      this.tag = tag;
+    }
+
+    void takeWaiting() {
+      while (!isDone() && consumer.waitingEvents() > 0) {
+        ConsumeResponse event = consumer.next().response();
+        if (event.hasDelivery()) {
+          assertEquals(1, event.getDelivery().getAttempt(), "waiting is no attempt");
+          for (Message message : records(event.getDelivery())) {
+            assertEquals(tag, message.getTag());
+            taken++;
+          }
+          consumer.ack(event.getDelivery());
+          consumer.credit(TestConsumer.messages(event.getDelivery()));
+          unsettled++;
+        } else {
+          assertEquals(Code.OK, event.getReceipt().getResults(0).getCode());
+          unsettled--;
         }
-        consumer.ack(event.getDelivery());
-        consumer.credit(TestConsumer.messages(event.getDelivery()));
-        unsettled++;
-      } else {
-        assertEquals(Code.OK, event.getReceipt().getResults(0).getCode());
-        unsettled--;
+        assertTrue(taken <= count, () -> "expected " + count + " messages, found " + taken);
       }
     }
-    assertEquals(count, taken);
+
+    boolean isDone() {
+      return taken == count && unsettled == 0;
+    }
   }
 
   private StateRecords.Cursor cursor() {
@@ -124,29 +143,18 @@ class GroupFiltersTest {
 
   private void pass(long millis) {
     cluster.group.passTime(millis);
-    skippedNanos.addAndGet(TimeUnit.MILLISECONDS.toNanos(millis));
+    cluster.advance(Duration.ofMillis(millis));
   }
 
   /**
    * The planner counts time from when it notices a change, which may be after a single step. So
    * time passes in steps, at most {@code KEEP_MILLIS / 2} of it.
    */
-  private void passUntil(Callable<Boolean> condition) {
-    var passed = new AtomicLong();
-    Awaitility.await()
-        .pollInterval(Duration.ofMillis(100))
-        .until(
-            () -> {
-              boolean reached = condition.call();
-              if (!reached && passed.addAndGet(2_000) <= KEEP_MILLIS / 2) {
-                pass(2_000);
-              }
-              return reached;
-            });
-  }
-
-  private static void eventually(Callable<Boolean> condition) {
-    Awaitility.await().atMost(Duration.ofSeconds(60)).until(condition);
+  private void passUntil(BooleanSupplier condition) {
+    for (long passed = 0; !condition.getAsBoolean(); passed += 2_000) {
+      assertTrue(passed < KEEP_MILLIS / 2, () -> filters() + " " + cursor());
+      pass(2_000);
+    }
   }
 
   @Test
@@ -162,7 +170,7 @@ class GroupFiltersTest {
 
     take(a, 200, "a");
     take(b, 100, "b");
-    eventually(() -> cursor().nextOffset() == 300 && cursor().waiting() == 0);
+    cluster.runUntil(() -> cursor().nextOffset() == 300 && cursor().waiting() == 0);
     assertEquals(0, cursor().skipped());
   }
 
@@ -196,24 +204,21 @@ class GroupFiltersTest {
     for (int i = 0; i < 1_000; i++) {
       publish(IntStream.range(0, 100).mapToObj(number -> "t" + number % 5).toArray(String[]::new));
     }
-    var taken = new ArrayList<CompletableFuture<Void>>();
+    var consumers = new ArrayList<TestConsumer>();
     for (int tag = 0; tag < 5; tag++) {
-      String name = "t" + tag;
-      TestConsumer consumer = open("c" + tag, name);
-      taken.add(
-          CompletableFuture.runAsync(
-              () -> {
-                try {
-                  take(consumer, 20_000, name);
-                } catch (Exception e) {
-                  throw new AssertionError(e);
-                }
-              }));
+      consumers.add(open("c" + tag, "t" + tag));
     }
+    var takers =
+        IntStream.range(0, 5)
+            .mapToObj(tag -> new Taker(consumers.get(tag), 20_000, "t" + tag))
+            .toList();
+    cluster.runUntil(
+        () -> {
+          takers.forEach(Taker::takeWaiting);
+          return takers.stream().allMatch(Taker::isDone);
+        });
 
-    CompletableFuture.allOf(taken.toArray(CompletableFuture[]::new)).get(2, TimeUnit.MINUTES);
-
-    eventually(() -> cursor().nextOffset() == 100_000 && cursor().batches() == 0);
+    cluster.runUntil(() -> cursor().nextOffset() == 100_000 && cursor().batches() == 0);
     assertEquals(0, cursor().waiting() + cursor().unclaimed() + cursor().skipped());
   }
 
@@ -223,7 +228,7 @@ class GroupFiltersTest {
     var a = open("ca", "a");
     publish("a", "b", "a", "b", "c");
     take(a, 2, "a");
-    eventually(() -> cursor().nextOffset() == 5);
+    cluster.runUntil(() -> cursor().nextOffset() == 5);
 
     cluster.group.elect(1);
     publish("b", "a");
@@ -231,7 +236,7 @@ class GroupFiltersTest {
 
     assertEquals(1, cluster.group.state().lowestOutstanding(group(), topic(), 0));
     take(open("cb", "b"), 3, "b");
-    eventually(() -> cursor().waiting() == 0);
+    cluster.runUntil(() -> cursor().waiting() == 0);
     assertEquals(1, cursor().unclaimed(), "no filter wants c");
   }
 
@@ -242,12 +247,12 @@ class GroupFiltersTest {
     passUntil(() -> filters().stream().anyMatch(filter -> filter.leftMillis() != 0));
     a.close();
     a.completed();
-    eventually(() -> cluster.stats(0).planners() == 0);
+    cluster.runUntil(() -> cluster.stats(0).planners() == 0);
     publish("b", "a");
     pass(10 * KEEP_MILLIS);
 
     take(open("ca", "a"), 1, "a");
-    eventually(() -> cursor().nextOffset() == 2);
+    cluster.runUntil(() -> cursor().nextOffset() == 2);
 
     take(open("cb", "b"), 1, "b");
   }
@@ -258,7 +263,7 @@ class GroupFiltersTest {
     var a = open("ca", "a");
     publish("b", "a", "b");
     take(a, 1, "a");
-    eventually(() -> cursor().waiting() == 2);
+    cluster.runUntil(() -> cursor().waiting() == 2);
 
     pass(KEEP_MILLIS / 2);
     passUntil(() -> filters().stream().anyMatch(filter -> filter.leftMillis() != 0));
@@ -276,7 +281,7 @@ class GroupFiltersTest {
     var a = open("ca", "a");
     publish("b", "a");
     take(a, 1, "a");
-    eventually(() -> cursor().unclaimed() == 1);
+    cluster.runUntil(() -> cursor().unclaimed() == 1);
 
     pass(2 * KEEP_MILLIS);
     cluster.group.apply(new Command.AdvanceTime());
@@ -331,9 +336,9 @@ class GroupFiltersTest {
     var other = open("c2", "a||b");
     publish("a", "b");
 
-    eventually(() -> cursor().leased() == 2);
+    cluster.runUntil(() -> cursor().leased() == 2);
     assertEquals(0, cursor().waiting());
-    eventually(() -> renewed.waitingEvents() + other.waitingEvents() > 0);
+    cluster.runUntil(() -> renewed.waitingEvents() + other.waitingEvents() > 0);
   }
 
   @Test
@@ -342,11 +347,11 @@ class GroupFiltersTest {
     var a = open("ca", "a");
     publish("b", "c", "a");
     take(a, 1, "a");
-    eventually(() -> cursor().waiting() == 2);
+    cluster.runUntil(() -> cursor().waiting() == 2);
 
     take(open("new", "b"), 1, "b");
 
-    eventually(() -> cursor().waiting() == 1);
+    cluster.runUntil(() -> cursor().waiting() == 1);
     take(open("old", "b||c"), 1, "c");
   }
 
@@ -374,7 +379,7 @@ class GroupFiltersTest {
 
     take(open("ca", "a"), 1, "a");
 
-    eventually(() -> cursor().nextOffset() == 3);
+    cluster.runUntil(() -> cursor().nextOffset() == 3);
     assertEquals(1, cursor().waiting());
     assertEquals(1, cursor().unclaimed());
   }
@@ -403,7 +408,7 @@ class GroupFiltersTest {
     open("cb", "b").close();
     publish("a", "b", "b");
     take(a, 1, "a");
-    eventually(() -> cursor().waiting() == 2);
+    cluster.runUntil(() -> cursor().waiting() == 2);
 
     List<GroupMember> members =
         cluster

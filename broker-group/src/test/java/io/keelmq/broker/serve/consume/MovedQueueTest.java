@@ -8,8 +8,8 @@ import com.google.protobuf.ByteString;
 import io.grpc.ClientInterceptors;
 import io.keelmq.broker.operate.inspect.TestInspections;
 import io.keelmq.broker.serve.api.testing.ApiCluster;
-import io.keelmq.broker.serve.api.testing.FakeGroup;
 import io.keelmq.broker.serve.api.testing.TestConsumer;
+import io.keelmq.broker.simulation.cluster.ScriptedGroup;
 import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.ConsumerGroupSettings;
 import io.keelmq.broker.state.model.ConsumptionKind;
@@ -25,9 +25,7 @@ import io.keelmq.v1.Message;
 import io.keelmq.v1.SendRequest;
 import io.keelmq.v1.StreamsGrpc;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.List;
-import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -38,16 +36,14 @@ class MovedQueueTest {
 
   private ApiCluster cluster;
   private TestInspections inspections;
-  private FakeGroup second;
+  private ScriptedGroup second;
 
   @BeforeEach
   void start(@TempDir Path folder) throws Exception {
     inspections = new TestInspections(folder);
     cluster = new ApiCluster(7, 3, inspections::addTo);
-    cluster.setDeadlineSlack(ApiCluster.SLACK);
-    second = new FakeGroup(8, 3);
-    cluster.host("g1", second, 1, 2);
-    for (FakeGroup group : List.of(cluster.group, second)) {
+    second = cluster.host("g1", 1, 2);
+    for (ScriptedGroup group : List.of(cluster.group, second)) {
       group.raised();
     }
     cluster
@@ -82,28 +78,24 @@ class MovedQueueTest {
 
   private TestConsumer open(String group, String clientId) throws Exception {
     return TestConsumer.open(
-        StreamsGrpc.newStub(
+        cluster.asyncStreams(
             ClientInterceptors.intercept(cluster.channel(1), BrokerGroupHeader.naming(group))),
         consumer(clientId, "billing", "t"),
         10);
   }
 
   private void moveToSecondGroup() {
-    // A move that takes long is cancelled, and the next attempt opens a queue with another number.
-    cluster.slowClocks(10);
+
     cluster
         .admin(0)
         .alterTopic(AlterTopicRequest.newBuilder().setTopic("t").addGroups("g1").build());
-    Awaitility.await()
-        .atMost(Duration.ofSeconds(60))
-        .until(
-            () ->
-                second
-                    .state()
-                    .topic("t")
-                    .filter(topic -> topic.ownQueues().equals(List.of(1)) && topic.takes(1))
-                    .isPresent());
-    cluster.runClocks();
+    cluster.runUntil(
+        () ->
+            second
+                .state()
+                .topic("t")
+                .filter(topic -> topic.ownQueues().equals(List.of(1)) && topic.takes(1))
+                .isPresent());
   }
 
   /** Goal: the later messages of a message group wait, although they are in another group. */
@@ -131,7 +123,7 @@ class MovedQueueTest {
     send("a");
     TestConsumer before = open("g1", "client");
     before.ack(before.delivery());
-    Awaitility.await().atMost(Duration.ofSeconds(60)).until(() -> leasedInSecondGroup() == 0);
+    cluster.runUntil(() -> leasedInSecondGroup() == 0);
 
     cluster.group.elect(-1);
     second.elect(2);
@@ -218,14 +210,10 @@ class MovedQueueTest {
     send("b", "b1");
     TestConsumer inSecond = open("g1", "second");
     Delivery b1 = inSecond.delivery();
-    cluster.slowClocks(10);
     cluster
         .admin(0)
         .alterTopic(AlterTopicRequest.newBuilder().setTopic("t").addGroups("g0").build());
-    Awaitility.await()
-        .atMost(Duration.ofSeconds(60))
-        .until(() -> cluster.group.state().topic("t").orElseThrow().takes(2));
-    cluster.runClocks();
+    cluster.runUntil(() -> cluster.group.state().topic("t").orElseThrow().takes(2));
     for (String messageGroup : List.of("a", "b", "c")) {
       send(messageGroup, messageGroup + "2");
     }
@@ -270,12 +258,10 @@ class MovedQueueTest {
 
     TestConsumer later = open("g1", "later");
 
-    Awaitility.await()
-        .atMost(Duration.ofSeconds(60))
-        .until(
-            () ->
-                explainFirstInSecondGroup()
-                    .startsWith("Its whole queue waits for queue 0 of broker group g0"));
+    cluster.runUntil(
+        () ->
+            explainFirstInSecondGroup()
+                .startsWith("Its whole queue waits for queue 0 of broker group g0"));
     cluster.group.elect(0);
     assertEquals(List.of("a"), bodies(later.delivery()));
   }

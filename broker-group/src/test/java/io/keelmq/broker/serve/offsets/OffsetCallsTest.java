@@ -4,10 +4,9 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import com.google.common.util.concurrent.UncheckedExecutionException;
 import io.keelmq.broker.serve.api.testing.ApiCluster;
 import java.util.OptionalLong;
-import java.util.concurrent.ExecutionException;
-import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 
 class OffsetCallsTest {
@@ -19,14 +18,13 @@ class OffsetCallsTest {
 
       var refusal =
           assertThrows(
-              ExecutionException.class,
-              () -> calls.position("g", "%RETRY%g", 0).get(60, TimeUnit.SECONDS));
+              UncheckedExecutionException.class,
+              () -> cluster.await(calls.position("g", "%RETRY%g", 0)));
       assertTrue(refusal.getMessage().contains("need feature level 5"), refusal::getMessage);
 
       cluster.group.raised();
       assertEquals(
-          OptionalLong.of(0),
-          calls.position("g", "%RETRY%g", 0).get(60, TimeUnit.SECONDS).committed());
+          OptionalLong.of(0), cluster.await(calls.position("g", "%RETRY%g", 0)).committed());
     }
   }
 }

@@ -3,7 +3,6 @@ package io.keelmq.broker.serve.publish;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 
-import com.google.common.util.concurrent.Futures;
 import io.keelmq.broker.serve.catalogue.TwoGroups;
 import io.keelmq.v1.AlterTopicRequest;
 import io.keelmq.v1.BatchSendsGrpc;
@@ -29,7 +28,6 @@ class CopiesElsewhereTest {
   @BeforeAll
   static void start() throws IOException {
     groups = new TwoGroups();
-    groups.cluster.slowClocks(10);
   }
 
   @AfterAll
@@ -69,7 +67,7 @@ class CopiesElsewhereTest {
     for (int id = 0; id < MESSAGES; id++) {
       var one = stub.send(byContent("race", id, 0).build());
       var other = stub.send(byContent("race", id, 1).build());
-      assertEquals(place(Futures.getUnchecked(one)), place(Futures.getUnchecked(other)));
+      assertEquals(place(groups.cluster.await(one)), place(groups.cluster.await(other)));
     }
   }
 

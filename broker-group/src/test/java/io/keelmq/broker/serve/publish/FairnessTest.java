@@ -4,14 +4,11 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.keelmq.broker.memory.MemoryUse;
 import io.keelmq.broker.serve.api.testing.ApiCluster;
-import io.keelmq.broker.serve.api.testing.FakeGroup;
 import io.keelmq.broker.serve.api.testing.TestProducer;
 import io.keelmq.broker.serve.rpc.QuietSenders;
 import io.keelmq.v1.BatchReceipt;
 import io.keelmq.v1.Code;
-import java.time.Duration;
 import java.util.stream.IntStream;
-import org.awaitility.Awaitility;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -24,7 +21,7 @@ class FairnessTest {
   @CsvSource({"false, 6", "true, 1"})
   void aBusyProducerStoresOneSmallBatchAtATimeOnlyBesideAQuietOne(boolean hasCompany, int inTheLog)
       throws Exception {
-    try (var cluster = new ApiCluster(new FakeGroup(1, 1), 1, () -> 1)) {
+    try (var cluster = new ApiCluster(1, 1)) {
       cluster.createTopic("t", 1);
       var quiet = TestProducer.open(cluster.asyncStreams(0), "quiet", 0);
       var busy = TestProducer.open(cluster.asyncStreams(0), "busy", 0);
@@ -38,13 +35,11 @@ class FairnessTest {
       cluster.group.pauseApply(true);
       IntStream.rangeClosed(1, BATCHES)
           .forEach(sequence -> busy.publish(sequence, ApiCluster.run("t", 0, BODY)));
-      Awaitility.await()
-          .atMost(Duration.ofMinutes(1))
-          .until(
-              () ->
-                  cluster.context(0).memory().share(MemoryUse.BATCHES).usedBytes()
-                          >= (long) BATCHES * BODY.length()
-                      && cluster.group.mostQueued() >= inTheLog);
+      cluster.runUntil(
+          () ->
+              cluster.context(0).memory().share(MemoryUse.BATCHES).usedBytes()
+                      >= (long) BATCHES * BODY.length()
+                  && cluster.group.mostQueued() >= inTheLog);
       cluster.group.pauseApply(false);
 
       for (int i = 0; i < BATCHES; i++) {

@@ -16,15 +16,13 @@ import io.keelmq.v1.Code;
 import io.keelmq.v1.HeldMessage;
 import io.keelmq.v1.ListHeldRequest;
 import io.keelmq.v1.ReportHeardRequest;
-import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
-import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Only check-backs that producers received count. Uses real connections. */
+/** Only check-backs that producers received count. */
 class HeardChecksTest {
 
   private ApiCluster cluster;
@@ -32,8 +30,7 @@ class HeardChecksTest {
   @BeforeEach
   void start() throws Exception {
     cluster = new ApiCluster(5, 3);
-    cluster.setDeadlineSlack(ApiCluster.SLACK);
-    cluster.createTopic("deals", 1, TopicType.TRANSACTION);
+    cluster.createTopic("deals", TopicType.TRANSACTION, 1);
   }
 
   @AfterEach
@@ -146,7 +143,7 @@ class HeardChecksTest {
   }
 
   private void awaitHeard(int heard) {
-    Awaitility.await().atMost(Duration.ofMinutes(1)).until(() -> held().getHeardChecks() == heard);
+    cluster.runUntil(() -> held().getHeardChecks() == heard);
   }
 
   private HeldMessage held() {

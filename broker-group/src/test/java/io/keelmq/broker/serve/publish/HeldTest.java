@@ -28,14 +28,12 @@ import io.keelmq.v1.Run;
 import io.keelmq.v1.SendRequest;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.CompletableFuture;
-import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.function.Executable;
 
-/** Delayed, half and prioritized messages over real connections. */
+/** Delayed, half and prioritized messages. */
 class HeldTest {
 
   private ApiCluster cluster;
@@ -43,9 +41,9 @@ class HeldTest {
   @BeforeEach
   void start() throws Exception {
     cluster = new ApiCluster(5, 3);
-    cluster.createTopic("later", 2, TopicType.DELAY);
-    cluster.createTopic("deals", 2, TopicType.TRANSACTION);
-    cluster.createTopic("urgent", 3, TopicType.PRIORITY);
+    cluster.createTopic("later", TopicType.DELAY, 2);
+    cluster.createTopic("deals", TopicType.TRANSACTION, 2);
+    cluster.createTopic("urgent", TopicType.PRIORITY, 3);
     cluster.createTopic("plain", 1);
   }
 
@@ -137,18 +135,16 @@ class HeldTest {
   @Test
   void holdsADecisionDuringAnElectionAndRepeatsWhatIsUnclear() throws Exception {
     String id = half("m1");
-    cluster.stopClocks();
     cluster.group.pauseApply(true);
-    var answer =
-        CompletableFuture.supplyAsync(() -> cluster.streams(1).endTransaction(end(id, true)));
-    Awaitility.await().until(() -> cluster.stats(1).forwards() > 1);
+    var answer = cluster.futureStreams(1).endTransaction(end(id, true));
+    cluster.runUntil(() -> cluster.stats(1).forwards() > 1);
 
     cluster.group.elect(-1);
     cluster.group.pauseApply(false);
-    Awaitility.await().until(() -> cluster.stats(1).holds() > 0);
+    cluster.runUntil(() -> cluster.stats(1).holds() > 0);
     cluster.group.elect(1);
 
-    assertEquals(0, answer.join().getOffset());
+    assertEquals(0, cluster.await(answer).getOffset());
     assertEquals(List.of("m1"), read("deals"));
   }
 

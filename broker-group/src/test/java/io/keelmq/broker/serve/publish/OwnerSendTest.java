@@ -4,7 +4,6 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import com.google.protobuf.ByteString;
 import io.keelmq.broker.serve.api.testing.ApiCluster;
-import io.keelmq.broker.serve.api.testing.FakeGroup;
 import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.Spread;
 import io.keelmq.broker.state.model.TopicType;
@@ -13,18 +12,15 @@ import io.keelmq.v1.Message;
 import io.keelmq.v1.SendRequest;
 import java.util.List;
 import java.util.OptionalLong;
-import java.util.concurrent.CompletableFuture;
-import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Test;
 
 class OwnerSendTest {
 
   @Test
   void aSendWaitsUntilTheGroupOfItsQueueKnowsTheTopic() throws Exception {
-    // Time stands still, so that the send waits for as long as the test needs.
-    try (var cluster = new ApiCluster(new FakeGroup(1, 3), 3, () -> 1_000_000L)) {
-      var second = new FakeGroup(2, 3);
-      cluster.host("g1", second, 1, 2);
+
+    try (var cluster = new ApiCluster(1, 3)) {
+      var second = cluster.host("g1", 1, 2);
       cluster.group.raised();
       second.raised();
       cluster
@@ -40,11 +36,11 @@ class OwnerSendTest {
       var request =
           SendRequest.newBuilder().setClientId("c").setTopic("t").setQueue(0).setMessage(message);
 
-      var response = CompletableFuture.supplyAsync(() -> cluster.streams(0).send(request.build()));
-      Awaitility.await().until(() -> second.applied() >= before + 2 || response.isDone());
+      var response = cluster.futureStreams(0).send(request.build());
+      cluster.runUntil(() -> second.applied() >= before + 2 || response.isDone());
       cluster.group.pauseReadPoints(false);
 
-      assertEquals(0, response.join().getOffset());
+      assertEquals(0, cluster.await(response).getOffset());
       long topicId = second.state().topic("t").orElseThrow().id();
       assertEquals(1, second.state().bounds(topicId, 0).endOffset());
     }

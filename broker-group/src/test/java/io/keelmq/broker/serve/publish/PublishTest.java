@@ -8,16 +8,15 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.keelmq.broker.memory.MemoryShare;
 import io.keelmq.broker.memory.MemoryUse;
 import io.keelmq.broker.serve.api.testing.ApiCluster;
+import io.keelmq.broker.serve.api.testing.SocketCluster;
 import io.keelmq.broker.serve.api.testing.TestProducer;
 import io.keelmq.v1.Code;
 import io.keelmq.v1.Message;
 import io.keelmq.v1.OpenProducer;
 import io.keelmq.v1.PublishRequest;
 import io.keelmq.v1.SendRequest;
-import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
-import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -72,27 +71,28 @@ class PublishTest {
 
   @Test
   void notifiesAProducerWhoseBatchWaitsForMemoryThatItWorks() throws Exception {
-    MemoryShare batches = cluster.context(0).memory().share(MemoryUse.BATCHES);
-    // The test takes all memory for batches, as batches of other producers would.
-    batches.acquire(batches.limitBytes());
-    var producer = new TestProducer(cluster.asyncStreams(0));
-    producer.requests.onNext(
-        PublishRequest.newBuilder()
-            .setOpen(OpenProducer.newBuilder().setProducerId("p").setTakesBusy(true))
-            .build());
-    producer.opened();
-    producer.publish(1, run("t", 0, "a".repeat(100_000)));
+    try (var sockets = new SocketCluster(1)) {
+      sockets.createTopic("t", 2);
+      MemoryShare batches = sockets.context(0).memory().share(MemoryUse.BATCHES);
+      // The test takes all memory for batches, as batches of other producers would.
+      batches.acquire(batches.limitBytes());
+      var producer = new TestProducer(sockets.asyncStreams(0));
+      producer.requests.onNext(
+          PublishRequest.newBuilder()
+              .setOpen(OpenProducer.newBuilder().setProducerId("p").setTakesBusy(true))
+              .build());
+      producer.opened();
+      producer.publish(1, run("t", 0, "a".repeat(100_000)));
 
-    var others = new AtomicInteger();
-    Awaitility.await()
-        .atMost(Duration.ofMinutes(1))
-        .until(
-            () -> {
-              cluster.streams(0).send(message("m" + others.incrementAndGet()));
-              return producer.hasAnswer();
-            });
+      var others = new AtomicInteger();
+      sockets.runUntil(
+          () -> {
+            sockets.streams(0).send(message("m" + others.incrementAndGet()));
+            return producer.hasAnswer();
+          });
 
-    assertTrue(producer.next().response().hasBusy());
+      assertTrue(producer.next().response().hasBusy());
+    }
   }
 
   private static SendRequest message(String id) {
@@ -143,10 +143,9 @@ class PublishTest {
   void holdsBatchesUntilALeaderIsElected() throws Exception {
     var producer = TestProducer.open(cluster.asyncStreams(1), "p", 0);
     producer.opened();
-    cluster.stopClocks();
     cluster.group.elect(-1);
     producer.publish(1, run("t", 0, "a"));
-    Awaitility.await().until(() -> cluster.stats(1).holds() == 1);
+    cluster.runUntil(() -> cluster.stats(1).holds() == 1);
 
     cluster.group.elect(2);
 
@@ -169,7 +168,7 @@ class PublishTest {
     producer.opened();
     cluster.group.pauseApply(true);
     producer.publish(1, run("t", 0, "a"));
-    Awaitility.await().until(() -> cluster.group.queued() > 0);
+    cluster.runUntil(() -> cluster.group.queued() > 0);
     cluster.group.elect(-1);
 
     assertEquals(Code.OUTCOME_UNKNOWN, producer.receipt().getCode());
@@ -209,7 +208,7 @@ class PublishTest {
       producer.publish(sequence, run("t", 0, "x".repeat(1_000)));
     }
 
-    Awaitility.await().until(() -> cluster.stats(0).inFlightBytes() >= 64 * 1_000);
+    cluster.runUntil(() -> cluster.stats(0).inFlightBytes() >= 64 * 1_000);
     // No condition can show that no more batches will arrive, so the assertion at the end checks
     // the highest number queued.
     cluster.group.pauseApply(false);
@@ -226,7 +225,7 @@ class PublishTest {
     producer.publish(1, run("t", 0, "a"));
     assertEquals(Code.OK, producer.receipt().getCode());
 
-    cluster.server(0).stop(Duration.ofSeconds(5));
+    cluster.stop(0);
 
     assertEquals(Code.SHUTTING_DOWN, producer.error().getCode());
     assertEquals(0, cluster.stats(0).openProducers());

@@ -71,6 +71,6 @@ class SendCallTest {
   private static LeaderCall.Answer<SendResponse> answer(ApiCluster cluster, SendRun run) {
     var answer = new CompletableFuture<LeaderCall.Answer<SendResponse>>();
     new SendCall(cluster.context(0), run).run(answer::complete);
-    return answer.join();
+    return cluster.await(answer);
   }
 }

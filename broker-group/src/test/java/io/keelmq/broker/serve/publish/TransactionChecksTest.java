@@ -2,10 +2,10 @@ package io.keelmq.broker.serve.publish;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import io.keelmq.broker.Proposal;
 import io.keelmq.broker.serve.api.testing.ApiCluster;
-import io.keelmq.broker.serve.api.testing.FakeGroup;
 import io.keelmq.broker.serve.rpc.ApiStats;
+import io.keelmq.broker.simulation.cluster.ScriptedGroup;
+import io.keelmq.broker.simulation.world.World;
 import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.Effect;
 import io.keelmq.broker.state.model.HeldId;
@@ -15,11 +15,10 @@ import io.keelmq.v1.TransactionCheck;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
-import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
@@ -27,7 +26,7 @@ class TransactionChecksTest {
 
   private static final List<String> DEALS = List.of("deals");
 
-  private final FakeGroup group = new FakeGroup(1, 3);
+  private final ScriptedGroup group = new ScriptedGroup(World.steady(1), 3);
   private final ApiStats stats = new ApiStats();
   private final ArrayDeque<Runnable> tasks = new ArrayDeque<>();
   private final List<Command.HeardCheck> heard = new ArrayList<>();
@@ -51,11 +50,6 @@ class TransactionChecksTest {
     group.elect(0);
     group.apply(new Command.CreateTopic("deals", TopicType.TRANSACTION, 1, 0));
     topicId = group.state().topic("deals").orElseThrow().id();
-  }
-
-  @AfterEach
-  void stop() {
-    group.close();
   }
 
   @Test
@@ -197,24 +191,16 @@ class TransactionChecksTest {
             });
     group.passTime(Limits.CHECK_INTERVAL_MILLIS);
     group.apply(new Command.AdvanceTime());
-    return reported.orTimeout(20, TimeUnit.SECONDS).join();
+    return Objects.requireNonNull(reported.getNow(null), "no check is due");
   }
 
   private HeldId half(long sequence) {
     var records = ApiCluster.run("deals", 0, "m" + sequence).getRecords();
     var run =
         new Command.Run("deals", 0, 1, 0, records.size(), List.of(), Command.Placing.onCommit(0));
-    var done = new CompletableFuture<Void>();
-    group
-        .replica(0)
-        .propose(
-            new Proposal(
-                Optional.empty(),
-                new Command.SendMessages(
-                    new Command.ProducerSequence("p", 0, sequence), List.of(run)),
-                List.of(records.asReadOnlyByteBuffer()),
-                outcome -> done.complete(null)));
-    done.orTimeout(20, TimeUnit.SECONDS).join();
+    group.apply(
+        new Command.SendMessages(new Command.ProducerSequence("p", 0, sequence), List.of(run)),
+        records.asReadOnlyByteBuffer());
     var held = group.state().held(topicId, Optional.empty(), 1_000);
     return held.get(held.size() - 1).id();
   }

@@ -12,20 +12,17 @@ import io.grpc.Status;
 import io.keelmq.broker.memory.MemoryBudget;
 import io.keelmq.broker.memory.MemoryShare;
 import io.keelmq.broker.memory.MemoryUse;
-import io.keelmq.broker.serve.api.testing.ApiCluster;
-import io.keelmq.broker.serve.api.testing.FakeGroup;
+import io.keelmq.broker.serve.api.testing.SocketCluster;
 import io.keelmq.broker.serve.rpc.UnreadBytes;
 import io.keelmq.v1.Message;
 import io.keelmq.v1.ReadRequest;
 import io.keelmq.v1.ReadResponse;
 import io.keelmq.v1.SendRequest;
 import io.keelmq.v1.StreamsGrpc;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
-import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -39,13 +36,11 @@ class ReadBoundsTest {
   private final AtomicLong skippedNanos = new AtomicLong();
   private final MemoryBudget memory = new MemoryBudget(160L << 20, 48L << 20, () -> 0);
   private final MemoryShare reads = memory.share(MemoryUse.READS);
-  private ApiCluster cluster;
+  private SocketCluster cluster;
 
   @BeforeEach
   void start() throws Exception {
-    cluster =
-        new ApiCluster(
-            new FakeGroup(1, 1), 1, () -> System.nanoTime() + skippedNanos.get(), memory);
+    cluster = new SocketCluster(1, () -> System.nanoTime() + skippedNanos.get(), memory);
     cluster.createTopic("t", 1);
     var streams = StreamsGrpc.newBlockingStub(connect());
     for (int i = 0; i < MESSAGES; i++) {
@@ -101,9 +96,7 @@ class ReadBoundsTest {
     while (!reads.isFull()) {
       long before = reads.usedBytes();
       idle.add(new Reading(connect(), false));
-      Awaitility.await()
-          .atMost(Duration.ofSeconds(60))
-          .until(() -> reads.usedBytes() > before || reads.isFull());
+      cluster.runUntil(() -> reads.usedBytes() > before || reads.isFull());
     }
     var reading = new Reading(connect(), true);
 
@@ -117,6 +110,6 @@ class ReadBoundsTest {
       one.call.request(Integer.MAX_VALUE);
       one.end.get(60, TimeUnit.SECONDS);
     }
-    Awaitility.await().atMost(Duration.ofSeconds(60)).until(() -> reads.usedBytes() == 0);
+    cluster.runUntil(() -> reads.usedBytes() == 0);
   }
 }

@@ -5,6 +5,8 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.keelmq.broker.serve.api.testing.ApiCluster;
+import io.keelmq.broker.serve.api.testing.ServingCluster;
+import io.keelmq.broker.serve.api.testing.SocketCluster;
 import io.keelmq.broker.serve.api.testing.TestProducer;
 import io.keelmq.broker.serve.api.testing.TestReader;
 import io.keelmq.broker.state.model.Command;
@@ -19,13 +21,10 @@ import io.keelmq.v1.ReadFrom;
 import io.keelmq.v1.ReadRequest;
 import io.keelmq.v1.ReadResponse;
 import io.keelmq.v1.Run;
-import io.keelmq.v1.StreamsGrpc;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.OptionalInt;
 import java.util.OptionalLong;
-import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -39,8 +38,12 @@ class ReadTest {
   @BeforeEach
   void start() throws Exception {
     cluster = new ApiCluster(1, 3);
-    cluster.createTopic("t", 2);
-    producer = TestProducer.open(cluster.asyncStreams(0), "p", 0);
+    openProducer(cluster);
+  }
+
+  private void openProducer(ServingCluster brokers) {
+    brokers.createTopic("t", 2);
+    producer = TestProducer.open(brokers.asyncStreams(0), "p", 0);
     producer.opened();
   }
 
@@ -49,7 +52,7 @@ class ReadTest {
     cluster.close();
   }
 
-  private void publish(Run... runs) throws Exception {
+  private void publish(Run... runs) {
     producer.publish(++sequence, runs);
     assertEquals(Code.OK, producer.receipt().getCode());
   }
@@ -124,7 +127,7 @@ class ReadTest {
     publish(run("t", 0, "a"));
     var reader = open(1, ReadRequest.newBuilder().setTopic("t").setFollow(true));
     assertEquals(List.of("a"), reader.bodies());
-    Awaitility.await().until(() -> cluster.stats(1).parkedReaders() == 1);
+    cluster.runUntil(() -> cluster.stats(1).parkedReaders() == 1);
 
     publish(run("t", 1, "b"));
     assertEquals(List.of("b"), reader.bodies());
@@ -132,7 +135,7 @@ class ReadTest {
     assertEquals(List.of("c", "d"), reader.bodies());
 
     reader.cancel();
-    Awaitility.await().until(() -> cluster.stats(1).openReaders() == 0);
+    cluster.runUntil(() -> cluster.stats(1).openReaders() == 0);
     assertEquals(0, cluster.stats(1).parkedReaders());
   }
 
@@ -163,7 +166,7 @@ class ReadTest {
     assertEquals(List.of(), reader.bodies());
 
     producer.requests.onCompleted();
-    cluster.server(0).stop(Duration.ofSeconds(5));
+    cluster.stop(0);
 
     assertEquals(Code.SHUTTING_DOWN, reader.error().getCode());
   }
@@ -174,14 +177,13 @@ class ReadTest {
     publish(run("r", 0, "old"));
     cluster.group.passTime(60_000);
     publish(run("r", 0, "new"));
-    Awaitility.await()
-        .until(
-            () -> {
-              cluster.group.passTime(60_000);
-              publish(run("r", 0, "newer"));
-              cluster.group.apply(new Command.AdvanceTime());
-              return cluster.group.state().bounds(2, 0).firstOffset() > 0;
-            });
+    cluster.runUntil(
+        () -> {
+          cluster.group.passTime(60_000);
+          publish(run("r", 0, "newer"));
+          cluster.group.apply(new Command.AdvanceTime());
+          return cluster.group.state().bounds(2, 0).firstOffset() > 0;
+        });
     long first = cluster.group.state().bounds(2, 0).firstOffset();
 
     var reader = open(0, ReadRequest.newBuilder().setTopic("r").setFrom(offset(0)));
@@ -216,20 +218,24 @@ class ReadTest {
   @Test
   void sendsAReaderThatDoesNotReadNoMoreThanAWindow() throws Exception {
     int bodyBytes = 1 << 20;
-    for (int i = 0; i < 24; i++) {
-      publish(run("t", 0, "x".repeat(bodyBytes)));
-    }
-    var streams = StreamsGrpc.newStub(cluster.connect(0, 1 << 20));
-    var slow = TestReader.open(streams, read(0, offset(0)).build(), 2);
-    assertTrue(slow.response().hasOpened());
-    assertTrue(slow.response().hasBatch());
+    try (var sockets = new SocketCluster(1)) {
+      openProducer(sockets);
+      for (int i = 0; i < 24; i++) {
+        publish(run("t", 0, "x".repeat(bodyBytes)));
+      }
+      var streams = sockets.asyncStreams(sockets.connect(0, 1 << 20));
+      var slow = TestReader.open(streams, read(0, offset(0)).build(), 2);
+      assertTrue(slow.response().hasOpened());
+      assertTrue(slow.response().hasBatch());
 
-    // Meanwhile, another reader receives everything.
-    assertEquals(24, open(0, read(0, offset(0))).bodies().size());
-    long read = cluster.stats(0).readBytes();
-    assertTrue(read < 30L * bodyBytes, "read " + read);
-    slow.take(100);
-    assertEquals(23, slow.bodies().size());
+      // Meanwhile, another reader receives everything.
+      assertEquals(
+          24, TestReader.open(sockets.asyncStreams(0), read(0, offset(0)).build()).bodies().size());
+      long read = sockets.stats(0).readBytes();
+      assertTrue(read < 30L * bodyBytes, "read " + read);
+      slow.take(100);
+      assertEquals(23, slow.bodies().size());
+    }
   }
 
   @Test
@@ -282,7 +288,7 @@ class ReadTest {
     for (TestReader reader : readers) {
       assertEquals(List.of(), reader.bodies());
     }
-    Awaitility.await().until(() -> cluster.stats(1).parkedReaders() == count);
+    cluster.runUntil(() -> cluster.stats(1).parkedReaders() == count);
 
     publish(run("t", 0, "all"));
 

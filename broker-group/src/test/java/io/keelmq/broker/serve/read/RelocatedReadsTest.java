@@ -8,7 +8,6 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.ByteString;
 import io.keelmq.broker.serve.api.testing.ApiCluster;
-import io.keelmq.broker.serve.api.testing.FakeGroup;
 import io.keelmq.broker.serve.api.testing.TestConsumer;
 import io.keelmq.broker.serve.api.testing.TestProducer;
 import io.keelmq.broker.serve.api.testing.TestReader;
@@ -31,7 +30,7 @@ class RelocatedReadsTest {
 
   @BeforeEach
   void start() throws Exception {
-    cluster = new ApiCluster(new FakeGroup(1, 1), 1, System::nanoTime);
+    cluster = new ApiCluster(1, 1);
     cluster.createTopic("t", 1);
     TestProducer producer = TestProducer.open(cluster.asyncStreams(0), "p", 0);
     producer.opened();

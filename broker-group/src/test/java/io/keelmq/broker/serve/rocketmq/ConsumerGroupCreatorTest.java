@@ -18,7 +18,6 @@ import io.keelmq.rocketmq.v2.SubscriptionEntry;
 import io.keelmq.server.Settings;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -51,10 +50,10 @@ class ConsumerGroupCreatorTest {
               Caller.UNKNOWN,
               answer -> announced.complete(answer.getSubscription().getFifo()),
               refusal -> announced.completeExceptionally(new AssertionError(refusal)));
-      assertEquals(fifo, announced.get(1, TimeUnit.MINUTES));
+      assertEquals(fifo, cluster.await(announced));
       creator.subscribe(
           "billing", cluster.group.state().topic("orders").orElseThrow(), subscribed::complete);
-      subscribed.get(1, TimeUnit.MINUTES);
+      cluster.await(subscribed);
 
       assertEquals(
           fifo, cluster.group.state().consumerGroup("billing").orElseThrow().settings().fifo());
@@ -75,10 +74,10 @@ class ConsumerGroupCreatorTest {
       creator.subscribe(
           "billing", groups.first.state().topic("orders").orElseThrow(), subscribed::complete);
 
-      assertInstanceOf(LeaderCall.Answer.Final.class, subscribed.get(1, TimeUnit.MINUTES));
+      assertInstanceOf(LeaderCall.Answer.Final.class, groups.cluster.await(subscribed));
       long startMillis = startMillis(groups.first.state());
       assertTrue(startMillis > 0, "the first broker group has a start to share");
-      TwoGroups.eventually(() -> startMillis(groups.second.state()) == startMillis);
+      groups.cluster.runUntil(() -> startMillis(groups.second.state()) == startMillis);
     }
   }
 

@@ -30,6 +30,7 @@ import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;
@@ -95,7 +96,7 @@ class FuzzTest {
         answers.add(call(method, request, random));
       }
       for (CompletableFuture<String> answer : answers) {
-        ends.merge(answer.orTimeout(60, TimeUnit.SECONDS).join(), 1, Integer::sum);
+        ends.merge(cluster.await(answer.orTimeout(60, TimeUnit.SECONDS)), 1, Integer::sum);
       }
     }
 
@@ -109,7 +110,8 @@ class FuzzTest {
   /** Requests of a well-behaved client must succeed. */
   private static void isWell() {
     var sdk = new TestSdk(cluster, 2, "well");
-    assertEquals(Code.OK, sdk.send("NORMAL", "well-" + System.nanoTime()).getStatus().getCode());
+    assertEquals(
+        Code.OK, sdk.send("NORMAL", "well-" + cluster.context(0).now()).getStatus().getCode());
     TestSdk.Received received = sdk.receive(TestSdk.receive("well", "NORMAL"));
     assertEquals(Code.OK, received.code());
     assertEquals(Code.OK, sdk.ack("well", "NORMAL", received.handle()).getStatus().getCode());
@@ -131,7 +133,7 @@ class FuzzTest {
             cluster.channel(random.nextInt(2)), MetadataUtils.newAttachHeadersInterceptor(headers));
     var end = new CompletableFuture<String>();
     ClientCall<byte[], byte[]> call =
-        channel.newCall(raw, CallOptions.DEFAULT.withDeadlineAfter(6, TimeUnit.SECONDS));
+        channel.newCall(raw, CallOptions.DEFAULT.withDeadline(cluster.deadline(6_000)));
     call.start(
         new ClientCall.Listener<>() {
           @Override
@@ -145,8 +147,7 @@ class FuzzTest {
     call.halfClose();
     if (!method.getType().serverSendsOneMessage() && random.nextInt(8) != 0) {
       // Ends a long poll for which the broker found no error.
-      CompletableFuture.delayedExecutor(100, TimeUnit.MILLISECONDS)
-          .execute(() -> call.cancel("enough", null));
+      cluster.after(Duration.ofMillis(100), () -> call.cancel("enough", null));
     }
     return end;
   }

@@ -9,8 +9,8 @@ import io.grpc.ClientInterceptors;
 import io.grpc.StatusRuntimeException;
 import io.keelmq.broker.operate.inspect.TestInspections;
 import io.keelmq.broker.serve.api.testing.ApiCluster;
-import io.keelmq.broker.serve.api.testing.FakeGroup;
 import io.keelmq.broker.serve.api.testing.TestConsumer;
+import io.keelmq.broker.simulation.cluster.ScriptedGroup;
 import io.keelmq.common.BrokerGroupHeader;
 import io.keelmq.common.StatusDetails;
 import io.keelmq.v1.AddBrokerGroupRequest;
@@ -35,12 +35,9 @@ import io.keelmq.v1.SendRequest;
 import io.keelmq.v1.StreamsGrpc;
 import io.keelmq.v1.Topic;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.Callable;
-import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -51,7 +48,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 /** Consumer groups of both protocols, when their topic grows into another broker group. */
 class GrownTopicTest {
 
-  private final Map<String, FakeGroup> groups = new HashMap<>();
+  private final Map<String, ScriptedGroup> groups = new HashMap<>();
   private ApiCluster cluster;
   private TestInspections inspections;
 
@@ -59,12 +56,10 @@ class GrownTopicTest {
   void start(@TempDir Path folder) throws Exception {
     inspections = new TestInspections(folder);
     cluster = new ApiCluster(7, 3, inspections::addTo);
-    cluster.setDeadlineSlack(ApiCluster.SLACK);
     TestSdk.recordMembers(cluster, 3);
     groups.put("g0", cluster.group.raised());
     for (String name : List.of("g1", "g2")) {
-      var group = new FakeGroup(7 + groups.size(), 3);
-      cluster.host(name, group, 0, 1, 2);
+      var group = cluster.host(name, 0, 1, 2);
       groups.put(name, group.raised());
       cluster
           .admin(0)
@@ -128,7 +123,7 @@ class GrownTopicTest {
 
   private TestConsumer open(String group, String consumerGroup) throws Exception {
     return TestConsumer.open(
-        StreamsGrpc.newStub(channel(group)),
+        cluster.asyncStreams(channel(group)),
         TestConsumer.consumer("client", consumerGroup, "t"),
         10);
   }
@@ -158,10 +153,6 @@ class GrownTopicTest {
         .stream()
         .mapToLong(queue -> queue.getEndOffset() - queue.getCommittedOffset())
         .sum();
-  }
-
-  private static void eventually(Callable<Boolean> condition) {
-    Awaitility.await().atMost(Duration.ofSeconds(60)).until(condition);
   }
 
   @ParameterizedTest
@@ -201,7 +192,7 @@ class GrownTopicTest {
 
     assertEquals(1, lag("g1", "audit"));
     var activity = InspectGrpc.newBlockingStub(channel("g1"));
-    eventually(
+    cluster.runUntil(
         () ->
             activity.getActivity(GetActivityRequest.getDefaultInstance()).getBacklogsList().stream()
                 .anyMatch(
@@ -227,7 +218,7 @@ class GrownTopicTest {
     create("g0");
     grow("g0", "g1");
     sendToNewQueue("g1", "old");
-    // Each fake group counts its own time, and the start in g0 has to be later than that message.
+    // Each group counts its own time, and the start in g0 has to be later than that message.
     groups.get("g0").passTime(60_000);
 
     open("g0", "billing");
@@ -245,7 +236,7 @@ class GrownTopicTest {
 
     assertEquals(List.of("g1"), grow("g0", "g1"));
     groups.get("g1").elect(2);
-    eventually(() -> groups.get("g1").state().topic("t").isPresent());
+    cluster.runUntil(() -> groups.get("g1").state().topic("t").isPresent());
     sendToNewQueue("g1", "first");
 
     assertEquals(List.of("first"), TestConsumer.bodies(open("g1", "billing").delivery()));
@@ -272,7 +263,7 @@ class GrownTopicTest {
 
     assertEquals(Code.NO_LEADER, StatusDetails.fromThrowable(refused).getCode());
     assertEquals(List.of("first", "second"), TestConsumer.bodies(early.deliveries(2)));
-    eventually(() -> groups.get("g2").state().inheritingTopics(0, 1).isEmpty());
+    cluster.runUntil(() -> groups.get("g2").state().inheritingTopics(0, 1).isEmpty());
     assertEquals(2, lag("g2", "reader"));
   }
 
@@ -306,7 +297,7 @@ class GrownTopicTest {
     assertEquals(List.of("g2"), grow("g1", "g2"));
     groups.get("g1").elect(-1);
     groups.get("g2").elect(0);
-    eventually(() -> groups.get("g2").state().topic("t").isPresent());
+    cluster.runUntil(() -> groups.get("g2").state().topic("t").isPresent());
     sendToNewQueue("g2", "first");
 
     groups.get("g0").elect(-1);

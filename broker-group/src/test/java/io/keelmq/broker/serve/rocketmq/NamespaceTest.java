@@ -13,15 +13,13 @@ import io.keelmq.rocketmq.v2.Code;
 import io.keelmq.rocketmq.v2.EndTransactionRequest;
 import io.keelmq.rocketmq.v2.ForwardMessageToDeadLetterQueueRequest;
 import io.keelmq.rocketmq.v2.MessageType;
+import io.keelmq.rocketmq.v2.MessagingServiceGrpc;
 import io.keelmq.rocketmq.v2.QueryAssignmentRequest;
 import io.keelmq.rocketmq.v2.QueryRouteRequest;
 import io.keelmq.rocketmq.v2.RecallMessageRequest;
-import io.keelmq.rocketmq.v2.SendMessageResponse;
+import io.keelmq.rocketmq.v2.SendMessageRequest;
 import io.keelmq.rocketmq.v2.TransactionResolution;
 import java.util.List;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
-import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -95,14 +93,17 @@ class NamespaceTest {
   void asksWhetherTheNamespaceHasTheTopicBeforeItUsesTheOther() throws Exception {
     cluster.createTopic("orders", 1);
     cluster.group.pauseReadPoints(true);
-    CompletableFuture<SendMessageResponse> sending =
-        CompletableFuture.supplyAsync(() -> sdk.send("ns/orders", "m1"));
-    Awaitility.await().until(() -> cluster.group.waitingReadPoints() == 1);
+    var request =
+        SendMessageRequest.newBuilder()
+            .addMessages(TestSdk.message("ns/orders", "m1", system -> {}));
+    var sending =
+        MessagingServiceGrpc.newFutureStub(sdk.calls().getChannel()).sendMessage(request.build());
+    cluster.runUntil(() -> cluster.group.waitingReadPoints() == 1);
 
     cluster.createTopic("ns%orders", 1);
     cluster.group.pauseReadPoints(false);
 
-    assertEquals(Code.OK, sending.get(60, TimeUnit.SECONDS).getStatus().getCode());
+    assertEquals(Code.OK, cluster.await(sending).getStatus().getCode());
     assertEquals(List.of("m1"), sdk.receive(TestSdk.receive("g", "ns%orders")).ids());
   }
 

@@ -2,10 +2,8 @@ package io.keelmq.broker.serve.rocketmq;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import io.keelmq.broker.memory.MemoryBudget;
 import io.keelmq.broker.serve.api.GrpcServers;
 import io.keelmq.broker.serve.api.testing.ApiCluster;
-import io.keelmq.broker.serve.api.testing.FakeGroup;
 import io.keelmq.broker.serve.consume.DeliveryPlanners;
 import io.keelmq.broker.serve.consume.PolledLeases;
 import io.keelmq.broker.serve.rocketmq.wire.Times;
@@ -14,7 +12,6 @@ import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.ConsumerGroupSettings;
 import io.keelmq.broker.state.model.ConsumptionKind;
 import io.keelmq.broker.state.model.StateRecords;
-import io.keelmq.edge.guard.EdgeSecurity;
 import io.keelmq.rocketmq.v2.Code;
 import io.keelmq.rocketmq.v2.FilterExpression;
 import io.keelmq.rocketmq.v2.FilterType;
@@ -25,12 +22,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
-import java.util.concurrent.Callable;
-import java.util.concurrent.CyclicBarrier;
-import java.util.concurrent.Executors;
-import java.util.concurrent.Future;
-import java.util.concurrent.atomic.AtomicLong;
-import org.awaitility.Awaitility;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -40,20 +32,12 @@ class PolledLeasesTest {
 
   private static final int ASKING = 4;
 
-  private final AtomicLong skippedNanos = new AtomicLong();
   private final List<DeliveryPlanners> planners = new ArrayList<>();
   private ApiCluster cluster;
 
   @BeforeEach
   void start() throws Exception {
-    cluster =
-        new ApiCluster(
-            new FakeGroup(7, 3),
-            3,
-            () -> System.nanoTime() + skippedNanos.get(),
-            MemoryBudget.standard(),
-            EdgeSecurity.none(),
-            server -> server.add(this::keepPlanners));
+    cluster = new ApiCluster(7, 3, server -> server.add(this::keepPlanners));
     TestSdk.recordMembers(cluster, 3);
     cluster.createTopic("t", 1);
     for (int node = 0; node < 3; node++) {
@@ -96,7 +80,7 @@ class PolledLeasesTest {
   }
 
   private void skip(long millis) {
-    skippedNanos.addAndGet(Duration.ofMillis(millis).toNanos());
+    cluster.advance(Duration.ofMillis(millis));
   }
 
   /** The log time at which the newest lease expires. */
@@ -120,30 +104,23 @@ class PolledLeasesTest {
   private void skipUntilRenewed(long millis) {
     long before = newestDeadline();
     skip(millis);
-    Awaitility.await().atMost(Duration.ofSeconds(60)).until(() -> newestDeadline() != before);
+    cluster.runUntil(() -> newestDeadline() != before);
   }
 
   /** Waits until the other replicas have reported which leases reached their clients. */
   private void awaitReached(int leader, int leases) {
-    Awaitility.await()
-        .atMost(Duration.ofSeconds(60))
-        .until(() -> cluster.stats(leader).reachedLeases() == leases);
+    cluster.runUntil(() -> cluster.stats(leader).reachedLeases() == leases);
   }
 
-  /** The clock of the new leader stands meanwhile, because it waits only briefly for reports. */
   private void electAndAwaitReached(int leader, int leases) {
-    cluster.stopClock(leader);
     cluster.group.elect(leader);
     awaitReached(leader, leases);
-    cluster.runClocks();
   }
 
   private void skipUntilDisowned(int leader, long before, long millis) {
     skip(millis);
-    Awaitility.await().atMost(Duration.ofSeconds(60)).until(() -> newestDeadline() < before);
-    Awaitility.await()
-        .atMost(Duration.ofSeconds(60))
-        .until(() -> cluster.stats(leader).disownedLeases() == 1);
+    cluster.runUntil(() -> newestDeadline() < before);
+    cluster.runUntil(() -> cluster.stats(leader).disownedLeases() == 1);
   }
 
   /**
@@ -305,7 +282,7 @@ class PolledLeasesTest {
     awaitReached(0, 1);
 
     cluster.group.lead(-1);
-    Awaitility.await().until(() -> cluster.stats(0).planners() == 0);
+    cluster.runUntil(() -> cluster.stats(0).planners() == 0);
     cluster.group.lead(0);
     for (int i = 0; i < 2; i++) {
       skipToTheNextCheck();
@@ -410,28 +387,18 @@ class PolledLeasesTest {
       sdk(0).send("t", "m" + poll);
       sdk(0).receive(kept().setAttemptId("a" + poll));
     }
-    var threads = Executors.newFixedThreadPool(ASKING);
-    try {
-      for (int round = 1; round <= 20; round++) {
-        int leader = round % 3;
-        cluster.group.elect(leader);
-        var together = new CyclicBarrier(ASKING);
-        var asks = new ArrayList<Callable<List<String>>>();
-        for (int poll = 0; poll < ASKING; poll++) {
-          String attempt = "a" + poll;
-          asks.add(
-              () -> {
-                together.await();
-                return sdk(leader).receive(kept().setAttemptId(attempt)).ids();
-              });
-        }
-        List<Future<List<String>>> found = threads.invokeAll(asks);
-        for (int poll = 0; poll < ASKING; poll++) {
-          assertEquals(List.of("m" + poll), found.get(poll).get());
-        }
+    for (int round = 1; round <= 20; round++) {
+      int leader = round % 3;
+      cluster.group.elect(-1);
+      // The polls continue together, while the new leader starts its planners.
+      var found =
+          IntStream.range(0, ASKING)
+              .mapToObj(poll -> sdk(leader).poll(kept().setAttemptId("a" + poll)))
+              .toList();
+      cluster.group.elect(leader);
+      for (int poll = 0; poll < ASKING; poll++) {
+        assertEquals(List.of("m" + poll), cluster.await(found.get(poll)).ids());
       }
-    } finally {
-      threads.shutdownNow();
     }
   }
 
@@ -442,8 +409,9 @@ class PolledLeasesTest {
     // The lease of m1 expires in 40 s. That of m2 keeps the planner from ending: the next planner
     // would find the lease of m1, and count its time from the beginning.
     sendAndReceive(0, "m2");
-    passTime(30_000);
     skipUntilRenewed(PolledLeases.KEPT_AT_MOST_MILLIS / 2 + 1_000);
+    passTime(30_000);
+    skipToTheNextCheck();
     passTime(11_000);
 
     TestSdk.Received again = sdk(0).receive(kept());

@@ -9,7 +9,6 @@ import com.google.protobuf.Duration;
 import io.grpc.Context;
 import io.grpc.Context.CancellableContext;
 import io.keelmq.broker.serve.api.testing.ApiCluster;
-import io.keelmq.broker.serve.api.testing.FakeGroup;
 import io.keelmq.broker.serve.rocketmq.wire.Times;
 import io.keelmq.broker.state.machine.StateView;
 import io.keelmq.broker.state.model.Command;
@@ -27,10 +26,6 @@ import io.keelmq.rocketmq.v2.NotifyClientTerminationRequest;
 import io.keelmq.rocketmq.v2.ReceiveMessageRequest;
 import io.keelmq.rocketmq.v2.SystemProperties;
 import java.util.List;
-import java.util.concurrent.Callable;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.atomic.AtomicLong;
-import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -38,13 +33,11 @@ import org.junit.jupiter.api.Test;
 /** Polls and the settlement of their messages, through changing leaders and followers. */
 class ReceiveTest {
 
-  private final AtomicLong skippedNanos = new AtomicLong();
   private ApiCluster cluster;
 
   @BeforeEach
   void start() throws Exception {
-    cluster = new ApiCluster(new FakeGroup(7, 3), 3, () -> System.nanoTime() + skippedNanos.get());
-    cluster.setDeadlineSlack(ApiCluster.SLACK);
+    cluster = new ApiCluster(7, 3);
     TestSdk.recordMembers(cluster, 3);
     cluster.createTopic("t", 4);
   }
@@ -56,10 +49,6 @@ class ReceiveTest {
 
   private TestSdk sdk(int node) {
     return new TestSdk(cluster, node, "client");
-  }
-
-  private static void eventually(Callable<Boolean> condition) {
-    Awaitility.await().atMost(java.time.Duration.ofSeconds(60)).until(condition);
   }
 
   private static ReceiveMessageRequest.Builder kept(String group, String topic) {
@@ -149,12 +138,12 @@ class ReceiveTest {
   void waitsForAMessage() throws Exception {
     for (int node = 0; node < 2; node++) {
       TestSdk waiting = sdk(node);
-      var poll = CompletableFuture.supplyAsync(() -> waiting.receive(TestSdk.receive("g", "t")));
-      eventually(() -> cluster.stats(0).parkedConsumers() == 1);
+      var poll = waiting.poll(TestSdk.receive("g", "t"));
+      cluster.runUntil(() -> cluster.stats(0).parkedConsumers() == 1);
 
       sdk(2).send("t", "late" + node);
 
-      TestSdk.Received received = poll.get();
+      TestSdk.Received received = cluster.await(poll);
       assertEquals(List.of("late" + node), received.ids());
       sdk(node).ack("g", "t", received.handle());
     }
@@ -228,15 +217,15 @@ class ReceiveTest {
   void continuesAtTheNextLeader() throws Exception {
     sdk(0).receive(TestSdk.receive("g", "t").setBatchSize(0));
     TestSdk waiting = sdk(2);
-    var poll = CompletableFuture.supplyAsync(() -> waiting.receive(TestSdk.receive("g", "t")));
-    eventually(() -> cluster.stats(0).parkedConsumers() == 1);
+    var poll = waiting.poll(TestSdk.receive("g", "t"));
+    cluster.runUntil(() -> cluster.stats(0).parkedConsumers() == 1);
 
     cluster.group.elect(-1);
     cluster.group.elect(1);
-    eventually(() -> cluster.stats(1).parkedConsumers() == 1);
+    cluster.runUntil(() -> cluster.stats(1).parkedConsumers() == 1);
     sdk(0).send("t", "m1");
 
-    assertEquals(List.of("m1"), poll.get().ids());
+    assertEquals(List.of("m1"), cluster.await(poll).ids());
   }
 
   @Test
@@ -258,9 +247,9 @@ class ReceiveTest {
       TestSdk leaving = sdk(node);
       context.run(
           () -> leaving.asyncCalls().receiveMessage(kept("g", "t").build(), new Discarded<>()));
-      eventually(() -> cluster.stats(0).parkedConsumers() == 1);
+      cluster.runUntil(() -> cluster.stats(0).parkedConsumers() == 1);
       context.cancel(null);
-      eventually(() -> cluster.stats(0).parkedConsumers() == 0);
+      cluster.runUntil(() -> cluster.stats(0).parkedConsumers() == 0);
 
       sdk(0).send("t", "m" + node);
       TestSdk.Received received =
@@ -278,12 +267,12 @@ class ReceiveTest {
     sdk(1).send("t", "m1");
     TestSdk.Received received = sdk(1).receive(kept("g", "t"));
     assertEquals(List.of("m1"), received.ids());
-    eventually(() -> cluster.stats(0).reachedLeases() == 1);
+    cluster.runUntil(() -> cluster.stats(0).reachedLeases() == 1);
 
     for (int i = 0; i < 8; i++) {
       long before = deadline();
       passTime(12_000);
-      skippedNanos.addAndGet(java.time.Duration.ofSeconds(16).toNanos());
+      cluster.advance(java.time.Duration.ofSeconds(16));
       sdk(1)
           .calls()
           .heartbeat(
@@ -292,7 +281,7 @@ class ReceiveTest {
                   .build());
       // No caller waits for a forwarded heartbeat. This send follows it to the leader.
       new TestSdk(cluster, 1, "another").send("other", "m" + i);
-      eventually(() -> deadline() != before);
+      cluster.runUntil(() -> deadline() != before);
     }
     assertEquals(1, leased("g", "t"));
     assertEquals(Code.OK, sdk(2).ack("g", "t", received.handle()).getStatus().getCode());

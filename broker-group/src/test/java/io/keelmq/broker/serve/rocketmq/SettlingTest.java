@@ -20,7 +20,6 @@ class SettlingTest {
   @BeforeEach
   void start() throws Exception {
     cluster = new ApiCluster(9, 3);
-    cluster.setDeadlineSlack(ApiCluster.SLACK);
     TestSdk.recordMembers(cluster, 3);
     cluster.createTopic("t", 1);
   }

@@ -5,9 +5,9 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.keelmq.broker.serve.api.testing.ApiCluster;
-import io.keelmq.broker.serve.api.testing.FakeGroup;
 import io.keelmq.broker.serve.rocketmq.wire.HeldHandle;
 import io.keelmq.broker.serve.rocketmq.wire.ReceiptHandle;
+import io.keelmq.broker.simulation.cluster.ScriptedGroup;
 import io.keelmq.rocketmq.RouteShaper;
 import io.keelmq.rocketmq.v2.Code;
 import io.keelmq.rocketmq.v2.EndTransactionRequest;
@@ -37,16 +37,14 @@ import org.junit.jupiter.api.Test;
 class SpreadTopicTest {
 
   private ApiCluster cluster;
-  private FakeGroup second;
+  private ScriptedGroup second;
 
   @BeforeEach
   void start() throws Exception {
     cluster = new ApiCluster(7, 3);
-    cluster.setDeadlineSlack(ApiCluster.SLACK);
     TestSdk.recordMembers(cluster, 3);
-    second = new FakeGroup(8, 3);
-    cluster.host("g1", second, 1, 2);
-    for (FakeGroup group : List.of(cluster.group, second)) {
+    second = cluster.host("g1", 1, 2);
+    for (ScriptedGroup group : List.of(cluster.group, second)) {
       group.raised();
     }
     cluster
@@ -219,7 +217,7 @@ class SpreadTopicTest {
     assertFalse(inFirst == 0 || inSecond == 0, inFirst + " and " + inSecond);
   }
 
-  private static long stored(FakeGroup group, String name) {
+  private static long stored(ScriptedGroup group, String name) {
     var topic = group.state().topic(name).orElseThrow();
     return topic.ownQueues().stream()
         .mapToLong(queue -> group.state().bounds(topic.id(), queue).endOffset())

@@ -11,18 +11,15 @@ import io.grpc.Metadata;
 import io.grpc.Status;
 import io.keelmq.broker.memory.MemoryBudget;
 import io.keelmq.broker.memory.MemoryUse;
-import io.keelmq.broker.serve.api.testing.ApiCluster;
-import io.keelmq.broker.serve.api.testing.FakeGroup;
+import io.keelmq.broker.serve.api.testing.SocketCluster;
 import io.keelmq.rocketmq.v2.MessagingServiceGrpc;
 import io.keelmq.rocketmq.v2.ReceiveMessageRequest;
 import io.keelmq.rocketmq.v2.ReceiveMessageResponse;
 import io.keelmq.v1.Code;
 import java.time.Duration;
-import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
-import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -32,20 +29,20 @@ class StuckPollsTest {
   private static final int BODY_BYTES = 500_000;
   private static final int MESSAGES = 40;
 
-  private final AtomicLong skippedNanos = new AtomicLong();
+  /** The clock of the broker. No client counts as stuck before the test moves it. */
+  private final AtomicLong nanos = new AtomicLong(1);
+
   private final MemoryBudget memory = new MemoryBudget(160L << 20, 48L << 20, () -> 0);
 
   /** The memory for delivered but unread messages of all consumers of a replica. */
   private final long spaceBytes = memory.share(MemoryUse.DELIVERIES).limitBytes();
 
-  private ApiCluster cluster;
+  private SocketCluster cluster;
   private ManagedChannel connection;
 
   @BeforeEach
   void start() throws Exception {
-    cluster =
-        new ApiCluster(
-            new FakeGroup(3, 1), 1, () -> System.nanoTime() + skippedNanos.get(), memory);
+    cluster = new SocketCluster(1, nanos::get, memory);
     TestSdk.recordMembers(cluster, 1);
     cluster.createTopic("t", 1);
     connection = cluster.connect(0, 64 << 10);
@@ -54,10 +51,6 @@ class StuckPollsTest {
   @AfterEach
   void stop() {
     cluster.close();
-  }
-
-  private static void eventually(Callable<Boolean> condition) {
-    Awaitility.await().atMost(Duration.ofSeconds(60)).until(condition);
   }
 
   /** A poll that does not read its answer until the test allows it. */
@@ -87,21 +80,19 @@ class StuckPollsTest {
     for (int i = 0; i < MESSAGES; i++) {
       sdk.send(TestSdk.message("t", "m" + i, system -> {}).toBuilder().setBody(body).build());
     }
-    // No poll counts as stuck before the memory is full, however long it takes to fill it.
-    cluster.stopClocks();
+
     var ended = new CompletableFuture<Status>();
     var idle = pollIdly(ended);
-    eventually(() -> cluster.stats(0).deliveredMessages() == 1);
+    cluster.runUntil(() -> cluster.stats(0).deliveredMessages() == 1);
     while (cluster.stats(0).undeliveredBytes() < spaceBytes) {
       long before = cluster.stats(0).deliveredMessages();
       pollIdly(new CompletableFuture<>());
-      eventually(() -> cluster.stats(0).deliveredMessages() > before);
+      cluster.runUntil(() -> cluster.stats(0).deliveredMessages() > before);
     }
-    cluster.runClocks();
-    var received =
-        CompletableFuture.supplyAsync(() -> sdk.receive(TestSdk.receive("g", "t").setBatchSize(1)));
 
-    skippedNanos.addAndGet(Duration.ofSeconds(11).toNanos());
+    var received = sdk.poll(TestSdk.receive("g", "t").setBatchSize(1));
+
+    nanos.addAndGet(Duration.ofSeconds(11).toNanos());
 
     TestSdk.Received one = received.get(60, TimeUnit.SECONDS);
     assertEquals(1, one.messages().size());
@@ -109,6 +100,6 @@ class StuckPollsTest {
     idle.request(MESSAGES);
     assertTrue(!ended.get(60, TimeUnit.SECONDS).isOk(), "the call is reset");
     assertTrue(cluster.stats(0).refused().get(Code.TOO_MANY_REQUESTS) > 0);
-    eventually(() -> cluster.stats(0).undeliveredBytes() < spaceBytes);
+    cluster.runUntil(() -> cluster.stats(0).undeliveredBytes() < spaceBytes);
   }
 }

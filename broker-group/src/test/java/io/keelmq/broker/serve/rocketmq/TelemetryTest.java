@@ -9,7 +9,6 @@ import com.google.protobuf.Duration;
 import io.grpc.Status;
 import io.grpc.stub.StreamObserver;
 import io.keelmq.broker.serve.api.testing.ApiCluster;
-import io.keelmq.broker.serve.api.testing.FakeGroup;
 import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.ConsumerGroupSettings;
 import io.keelmq.broker.state.model.ConsumptionKind;
@@ -30,14 +29,13 @@ import io.keelmq.rocketmq.v2.Subscription;
 import io.keelmq.rocketmq.v2.SubscriptionEntry;
 import io.keelmq.rocketmq.v2.TelemetryCommand;
 import io.keelmq.rocketmq.v2.TransactionResolution;
+import java.util.ArrayDeque;
 import java.util.List;
+import java.util.Queue;
 import java.util.Set;
-import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
-import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -65,8 +63,8 @@ class TelemetryTest {
   }
 
   /** A telemetry stream that queues its responses. */
-  private static final class Stream implements StreamObserver<TelemetryCommand> {
-    private final BlockingQueue<TelemetryCommand> commands = new LinkedBlockingQueue<>();
+  private final class Stream implements StreamObserver<TelemetryCommand> {
+    private final Queue<TelemetryCommand> commands = new ArrayDeque<>();
     private final CompletableFuture<Status> end = new CompletableFuture<>();
     private final StreamObserver<TelemetryCommand> toServer;
 
@@ -78,10 +76,8 @@ class TelemetryTest {
       toServer.onNext(TelemetryCommand.newBuilder().setSettings(settings).build());
     }
 
-    TelemetryCommand next() throws InterruptedException {
-      TelemetryCommand command = commands.poll(60, TimeUnit.SECONDS);
-      assertTrue(command != null, "nothing came");
-      return command;
+    TelemetryCommand next() {
+      return cluster.take(commands);
     }
 
     @Override
@@ -101,7 +97,7 @@ class TelemetryTest {
 
     /** Checks the status that SDKs report when their start fails. */
     void assertEndsWith(Status.Code code, String reason) throws Exception {
-      Status status = end.get(60, TimeUnit.SECONDS);
+      Status status = cluster.await(end);
       assertEquals(code, status.getCode());
       assertTrue(status.getDescription().contains(reason), status.getDescription());
     }
@@ -175,7 +171,7 @@ class TelemetryTest {
     cluster.group.pauseReadPoints(true);
     stream.say(consumer("ordered"));
     stream.say(consumer("known"));
-    Awaitility.await().until(() -> cluster.group.waitingReadPoints() == 1);
+    cluster.runUntil(() -> cluster.group.waitingReadPoints() == 1);
 
     cluster.group.apply(
         new Command.CreateConsumerGroup(
@@ -201,14 +197,14 @@ class TelemetryTest {
   @Test
   void answersNodeAfterAWhileAndWithoutAList() throws Exception {
     var node = new TestSdk(cluster, 0, "node").put("x-mq-language", "HTTP");
-    long askedNanos = System.nanoTime();
+    long askedNanos = cluster.context(0).now();
     var stream = new Stream(node);
 
     stream.say(consumer("g"));
 
     Settings settings = stream.next().getSettings();
     assertTrue(
-        System.nanoTime() - askedNanos
+        cluster.context(0).now() - askedNanos
             >= TimeUnit.MILLISECONDS.toNanos(TelemetrySession.NODE_PAUSE_MILLIS));
     assertTrue(settings.getBackoffPolicy().hasExponentialBackoff());
   }
@@ -301,7 +297,6 @@ class TelemetryTest {
   @Test
   void asksTheProducersOfANamespaceAboutItsTransactions() throws Exception {
     // After a recent route query, the broker resolves the name before it answers the settings.
-    cluster.stopClocks();
     sdk(2)
         .calls()
         .queryRoute(QueryRouteRequest.newBuilder().setTopic(TestSdk.resource("ns/tx")).build());
@@ -326,12 +321,9 @@ class TelemetryTest {
     var stream = new Stream(sdk(1));
     stream.say(producer("later"));
     stream.next();
-    var second = new FakeGroup(8, 3);
-    cluster.host("g1", second, 1, 2);
+    var second = cluster.host("g1", 1, 2);
     second.apply(new Command.CreateTopic("later", TopicType.TRANSACTION, 1, 0));
-    Awaitility.await()
-        .atMost(60, TimeUnit.SECONDS)
-        .until(() -> cluster.server(1).groups().topic("later").isPresent());
+    cluster.runUntil(() -> cluster.server(1).groups().topic("later").isPresent());
     sdk(1)
         .send(
             TestSdk.message(

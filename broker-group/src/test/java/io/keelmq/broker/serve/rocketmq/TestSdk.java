@@ -6,9 +6,10 @@ import com.google.protobuf.Timestamp;
 import io.grpc.ClientInterceptors;
 import io.grpc.Metadata;
 import io.grpc.stub.MetadataUtils;
-import io.keelmq.broker.serve.api.testing.ApiCluster;
+import io.keelmq.broker.serve.api.testing.ServingCluster;
 import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.Limits;
+import io.keelmq.common.Observers;
 import io.keelmq.rocketmq.v2.AckMessageEntry;
 import io.keelmq.rocketmq.v2.AckMessageRequest;
 import io.keelmq.rocketmq.v2.AckMessageResponse;
@@ -27,17 +28,17 @@ import io.keelmq.rocketmq.v2.SystemProperties;
 import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
-import java.util.concurrent.TimeUnit;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 
 /** A client of one replica that sends the same calls as an SDK. */
 final class TestSdk {
 
-  private final ApiCluster cluster;
+  private final ServingCluster cluster;
   private final int node;
   private final Metadata headers = new Metadata();
 
-  TestSdk(ApiCluster cluster, int node, String clientId) {
+  TestSdk(ServingCluster cluster, int node, String clientId) {
     this.cluster = cluster;
     this.node = node;
     if (!clientId.isEmpty()) {
@@ -48,7 +49,7 @@ final class TestSdk {
   }
 
   /** Records the replicas' addresses in the state machine, as {@code cluster init} does. */
-  static void recordMembers(ApiCluster cluster, int nodes) {
+  static void recordMembers(ServingCluster cluster, int nodes) {
     var founders = new ArrayList<Command.Founder>();
     for (int node = 0; node < nodes; node++) {
       founders.add(
@@ -76,7 +77,7 @@ final class TestSdk {
     return MessagingServiceGrpc.newBlockingStub(
             ClientInterceptors.intercept(
                 cluster.channel(node), MetadataUtils.newAttachHeadersInterceptor(headers)))
-        .withDeadlineAfter(deadlineMillis, TimeUnit.MILLISECONDS);
+        .withDeadline(cluster.deadline(deadlineMillis));
   }
 
   MessagingServiceGrpc.MessagingServiceStub asyncCalls() {
@@ -142,6 +143,21 @@ final class TestSdk {
 
   Received receive(ReceiveMessageRequest.Builder request, long deadlineMillis) {
     return read(calls(deadlineMillis).receiveMessage(request.build()));
+  }
+
+  /** Starts a poll that stays open while the test goes on. */
+  CompletableFuture<Received> poll(ReceiveMessageRequest.Builder request) {
+    var frames = new ArrayList<ReceiveMessageResponse>();
+    var result = new CompletableFuture<Received>();
+    asyncCalls()
+        .withDeadline(cluster.deadline(30_000))
+        .receiveMessage(
+            request.build(),
+            Observers.of(
+                frames::add,
+                result::completeExceptionally,
+                () -> result.complete(read(frames.iterator()))));
+    return result;
   }
 
   static Received read(Iterator<ReceiveMessageResponse> frames) {

@@ -1,16 +1,13 @@
 package io.keelmq.broker.serve.rpc;
 
-import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import com.google.common.util.concurrent.Futures;
 import com.google.protobuf.ByteString;
 import io.grpc.MethodDescriptor;
 import io.keelmq.broker.serve.api.testing.ApiCluster;
-import io.keelmq.broker.serve.api.testing.FakeGroup;
 import io.keelmq.broker.serve.rpc.LeaderCall.Answer;
 import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.TopicType;
@@ -30,24 +27,21 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Node 1 forwards to node 0. Time passes only when a test says so. */
+/** Node 1 forwards to node 0. */
 class ForwardStreamTest {
 
-  private static final Duration PATIENCE = Duration.ofSeconds(90);
   private static final long TIMEOUT_NANOS = 10 * ForwardStream.PERIOD_NANOS;
 
-  private final AtomicLong nanos = new AtomicLong(1);
   private ApiCluster cluster;
 
   @BeforeEach
   void openTheStream() throws IOException {
-    cluster = new ApiCluster(new FakeGroup(1, 3), 3, nanos::get);
+    cluster = new ApiCluster(1, 3);
 
     cluster.group.raised().apply(new Command.CreateTopic("t", TopicType.NORMAL, 1, 0));
     assertEquals(0, offset(awaitStream("first")));
@@ -62,21 +56,20 @@ class ForwardStreamTest {
   void storesSendsInTheirOrderAndOnce() {
     var answers = List.of(send("a"), send("b"), send("first"));
 
-    assertEquals(List.of(1L, 2L, 0L), answers.stream().map(ForwardStreamTest::offset).toList());
+    assertEquals(List.of(1L, 2L, 0L), answers.stream().map(this::offset).toList());
   }
 
   @Test
   void aLargeSendStartsAfterTheSmallOnesBeforeIt() {
-    cluster.setDeadlineSlack(ApiCluster.SLACK);
     cluster.group.pauseApply(true);
     var small = IntStream.range(0, 200).mapToObj(i -> send(request("m" + i, 16 << 10))).toList();
     var large =
         StreamsGrpc.newFutureStub(cluster.channel(1))
             .send(request("large", ForwardStream.MAX_REQUEST_BYTES));
-    await().atMost(PATIENCE).until(() -> cluster.group.queuedSends() == small.size() + 1);
+    cluster.runUntil(() -> cluster.group.queuedSends() == small.size() + 1);
     cluster.group.pauseApply(false);
 
-    assertEquals(small.size() + 1, Futures.getUnchecked(large).getOffset());
+    assertEquals(small.size() + 1, cluster.await(large).getOffset());
   }
 
   @Test
@@ -101,11 +94,11 @@ class ForwardStreamTest {
   @Test
   void aCallThatWasNotAppliedIsLeftToItsBroker() {
     cluster.group.overload(true);
-    assertInstanceOf(Answer.NotDone.class, send("a").join());
+    assertInstanceOf(Answer.NotDone.class, cluster.await(send("a")));
     cluster.group.overload(false);
     cluster.group.elect(2);
 
-    assertInstanceOf(Answer.NotDone.class, send("b").join());
+    assertInstanceOf(Answer.NotDone.class, cluster.await(send("b")));
   }
 
   @Test
@@ -113,9 +106,9 @@ class ForwardStreamTest {
     cluster.group.pauseApply(true);
     var waiting = send("a");
 
-    nanos.addAndGet(TIMEOUT_NANOS);
+    cluster.advance(Duration.ofNanos(TIMEOUT_NANOS));
 
-    assertInstanceOf(Answer.Unclear.class, waiting.join());
+    assertInstanceOf(Answer.Unclear.class, cluster.await(waiting));
     assertFalse(send(request("b")).isPresent());
   }
 
@@ -124,8 +117,8 @@ class ForwardStreamTest {
     cluster.group.pauseApply(true);
     var waiting = send("a");
 
-    nanos.addAndGet(Timing.DEFAULT.leaderWait().toNanos() + 1);
-    await().atMost(PATIENCE).until(() -> send(request("a")).isEmpty());
+    cluster.advance(Timing.DEFAULT.leaderWait().plusMillis(100));
+    assertTrue(send(request("a")).isEmpty());
     cluster.group.pauseApply(false);
 
     assertEquals(1, offset(waiting));
@@ -134,42 +127,35 @@ class ForwardStreamTest {
 
   @Test
   void aLeaderThatStopsEndsTheStream() throws InterruptedException {
-    cluster.server(0).stop(PATIENCE.multipliedBy(10));
+    cluster.stop(0);
 
-    await().atMost(PATIENCE).until(() -> send(request("a")).isEmpty());
+    cluster.runUntil(() -> send(request("a")).isEmpty());
   }
 
   @Test
   void clientsCallsOnTheStreamAreStoredOnceAcrossAnElection() {
-    cluster.setDeadlineSlack(ApiCluster.SLACK);
     cluster.group.pauseApply(true);
     var stub = StreamsGrpc.newFutureStub(cluster.channel(1));
     var calls = IntStream.range(0, 50).mapToObj(i -> stub.send(request("m" + i))).toList();
-    await().atMost(PATIENCE).until(() -> cluster.group.queuedSends() == calls.size());
+    cluster.runUntil(() -> cluster.group.queuedSends() == calls.size());
 
     cluster.group.elect(2);
     cluster.group.pauseApply(false);
 
     assertEquals(
         IntStream.rangeClosed(1, 50).boxed().toList(),
-        calls.stream().map(call -> (int) Futures.getUnchecked(call).getOffset()).sorted().toList());
+        calls.stream().map(call -> (int) cluster.await(call).getOffset()).sorted().toList());
   }
 
   private CompletableFuture<Answer<SendResponse>> awaitStream(String id) {
-    var calls = new AtomicLong();
-    return await()
-        .pollInterval(Duration.ofMillis(1))
-        .atMost(PATIENCE)
-        .until(
-            () -> {
-              // If the stream could not connect in time, another one opens in the next period.
-              if (calls.incrementAndGet() % 5_000 == 0) {
-                nanos.addAndGet(ForwardStream.PERIOD_NANOS + 1);
-              }
-              return send(request(id));
-            },
-            Optional::isPresent)
-        .orElseThrow();
+    for (int i = 0; i < ForwardStream.FREQUENT_CALLS; i++) {
+      var taken = send(request(id));
+      if (taken.isPresent()) {
+        return taken.get();
+      }
+    }
+    cluster.advance(Duration.ZERO);
+    return send(id);
   }
 
   private CompletableFuture<Answer<SendResponse>> send(String id) {
@@ -208,15 +194,15 @@ class ForwardStreamTest {
         .build();
   }
 
-  private static long offset(CompletableFuture<Answer<SendResponse>> answer) {
+  private long offset(CompletableFuture<Answer<SendResponse>> answer) {
     return response(answer).getOffset();
   }
 
-  private static <R> R response(CompletableFuture<Answer<R>> answer) {
-    return ((Answer.Final<R>) answer.join()).response();
+  private <R> R response(CompletableFuture<Answer<R>> answer) {
+    return ((Answer.Final<R>) cluster.await(answer)).response();
   }
 
-  private static <R> Code refusal(CompletableFuture<Answer<R>> answer) {
-    return ((Answer.Refused<R>) answer.join()).why().code();
+  private <R> Code refusal(CompletableFuture<Answer<R>> answer) {
+    return ((Answer.Refused<R>) cluster.await(answer)).why().code();
   }
 }

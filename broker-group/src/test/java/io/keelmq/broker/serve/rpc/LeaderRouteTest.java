@@ -7,29 +7,30 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.grpc.Context;
 import io.grpc.SynchronizationContext;
 import io.keelmq.broker.memory.MemoryBudget;
-import io.keelmq.broker.serve.api.testing.FakeGroup;
 import io.keelmq.broker.serve.cluster.KnownRoutes;
 import io.keelmq.broker.serve.cluster.ReachableBrokerGroups;
 import io.keelmq.broker.serve.rpc.LeaderRoute.Step;
+import io.keelmq.broker.simulation.cluster.ScriptedGroup;
+import io.keelmq.broker.simulation.world.Host;
+import io.keelmq.broker.simulation.world.World;
 import io.keelmq.edge.guard.MemberCalls;
-import io.keelmq.server.Scheduler;
 import io.keelmq.server.Timing;
 import io.keelmq.v1.Code;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.ScheduledThreadPoolExecutor;
+import java.util.concurrent.ScheduledExecutorService;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
 class LeaderRouteTest {
 
-  private final FakeGroup group = new FakeGroup(1, 3);
-  private final ScheduledThreadPoolExecutor timer = new ScheduledThreadPoolExecutor(1);
+  private final World world = World.steady(1);
+  private final Host host = new Host(world, "n0");
+  private final ScriptedGroup group = new ScriptedGroup(world, 3);
+  private final ScheduledExecutorService timer = host.timer("timer");
   private final LeadershipWatch watch = new LeadershipWatch(group.replica(0), Runnable::run, timer);
-  private final PortContext port =
-      new PortContext(Scheduler.SYSTEM, Timing.DEFAULT, MemoryBudget.standard());
-  private final LeaderForwarder forwarder =
-      new LeaderForwarder(MemberCalls.PLAIN, Scheduler.SYSTEM);
+  private final PortContext port = new PortContext(host, Timing.DEFAULT, MemoryBudget.standard());
+  private final LeaderForwarder forwarder = new LeaderForwarder(MemberCalls.PLAIN, host);
   private final ApiStats stats = new ApiStats();
   private final ServerContext context =
       new ServerContext(
@@ -54,9 +55,8 @@ class LeaderRouteTest {
   @AfterEach
   void stop() {
     context.forwarder().close();
-    timer.shutdownNow();
+
     port.close();
-    group.close();
   }
 
   private void elect(int leader) {

@@ -2,21 +2,21 @@ package io.keelmq.broker.serve.rpc;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import io.keelmq.broker.serve.api.testing.FakeGroup;
-import java.time.Duration;
-import java.util.concurrent.CompletableFuture;
+import io.keelmq.broker.simulation.cluster.ScriptedGroup;
+import io.keelmq.broker.simulation.world.Host;
+import io.keelmq.broker.simulation.world.World;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
-import java.util.concurrent.ScheduledThreadPoolExecutor;
+import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.atomic.AtomicInteger;
-import org.awaitility.Awaitility;
-import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
 class LeadershipWatchTest {
 
-  private final FakeGroup group = new FakeGroup(1, 2);
-  private final ScheduledThreadPoolExecutor timer = new ScheduledThreadPoolExecutor(1);
+  private final World world = World.steady(1);
+  private final Host host = new Host(world, "n0");
+  private final ScriptedGroup group = new ScriptedGroup(world, 2);
+  private final ScheduledExecutorService timer = host.timer("timer");
   private final AtomicInteger refusals = new AtomicInteger();
   private final AtomicInteger reported = new AtomicInteger();
   private final Executor calls =
@@ -27,12 +27,6 @@ class LeadershipWatchTest {
         task.run();
       };
   private final LeadershipWatch watch = new LeadershipWatch(group.replica(0), calls, timer);
-
-  @AfterEach
-  void stop() {
-    timer.shutdownNow();
-    group.close();
-  }
 
   @Test
   void reportsALeadThatWasTakenBefore() {
@@ -51,20 +45,17 @@ class LeadershipWatchTest {
     watch.add(reported::incrementAndGet);
     refusals.set(3);
     // The timer repeats the refused notification only after both changes.
-    var changesMade = new CompletableFuture<Void>();
-    timer.execute(changesMade::join);
 
     group.elect(0);
     watch.changed();
     group.elect(1);
     watch.changed();
-    changesMade.complete(null);
 
-    Awaitility.await().atMost(Duration.ofSeconds(60)).until(() -> reported.get() > 0);
+    world.runUntil(() -> reported.get() > 0);
     assertEquals(0, refusals.get());
     group.elect(0);
     watch.changed();
-    Awaitility.await().atMost(Duration.ofSeconds(60)).until(() -> reported.get() > 1);
+    world.runUntil(() -> reported.get() > 1);
     assertEquals(2, reported.get(), "changes that came while one waited are told together");
   }
 }

@@ -62,6 +62,7 @@ final class Broker {
     services.add(new RocketmqProtocols(RocketmqOptions.DEFAULTS, world::wallClock));
     for (SimulatedReplica replica : replicas) {
       replica.start(host);
+      replica.keepTicking();
       nameServers.register(replica);
       var identity =
           new ReportedIdentity(

@@ -8,6 +8,7 @@ import io.keelmq.broker.simulation.world.World;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.function.ToLongFunction;
 
 /** Brokers with the replicas of some broker groups, and the faults that hit them. */
@@ -35,11 +36,11 @@ public final class Cluster {
       brokers.add(new Broker(world, "n" + number, network, nameServers));
     }
     for (int number = 0; number < groupCount; number++) {
-      var group = new RaftGroup(world, "g" + number);
+      var group = new RaftGroup(world, "g" + number, world::wallClock);
       var stored = new StoredMessages(model);
       for (int i = 0; i < REPLICAS; i++) {
         Broker broker = brokers.get((number + i) % brokerCount);
-        var replica = new SimulatedReplica(broker.name(), group, stored, tampering);
+        var replica = new SimulatedReplica(broker.name(), group, Optional.of(stored), tampering);
         group.add(replica);
         broker.add(replica);
       }

@@ -7,7 +7,9 @@ import io.keelmq.broker.simulation.world.Lane;
 import io.keelmq.broker.simulation.world.World;
 import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.LevelRange;
+import java.time.InstantSource;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
@@ -41,15 +43,22 @@ final class RaftGroup {
 
   private final World world;
   private final String name;
+  private final InstantSource clock;
   private final Lane commits;
   private final List<SimulatedReplica> replicas = new ArrayList<>();
-  private final List<Entry> log = new ArrayList<>();
+  // Brokers on sockets read it from their threads.
+  private final List<Entry> log = Collections.synchronizedList(new ArrayList<>());
   private final List<Proposed> uncommitted = new ArrayList<>();
   private Optional<SimulatedReplica> leader = Optional.empty();
+  private boolean paused;
   private long term;
   private long electAtWorkUntilNanos;
 
-  RaftGroup(World world, String name) {
+  /**
+   * @param clock is read once for each entry
+   */
+  RaftGroup(World world, String name, InstantSource clock) {
+    this.clock = clock;
     this.world = world;
     this.name = name;
     this.commits = new Lane(new Host(world, name));
@@ -80,27 +89,53 @@ final class RaftGroup {
     commits.add(
         world.latency(),
         () -> {
-          if (inTerm == term) {
+          if (inTerm == term && !paused) {
             commit(uncommitted.remove(0));
           }
         });
   }
 
-  private Proposed entry(Proposal proposal) {
-    return new Proposed(
-        term, world.wallClock().toEpochMilli(), proposal, FakeEntry.of(proposal), true);
+  /** While paused, proposals are accepted and not committed. No commit may be under way. */
+  void pause(boolean pause) {
+    paused = pause;
+    while (!paused && hasLeader() && !uncommitted.isEmpty()) {
+      commit(uncommitted.remove(0));
+    }
   }
 
-  /** Ends the term. The next leader has some of the uncommitted entries, the oldest first. */
+  List<Proposed> uncommitted() {
+    return uncommitted;
+  }
+
+  private Proposed entry(Proposal proposal) {
+    return new Proposed(term, clock.millis(), proposal, FakeEntry.of(proposal), true);
+  }
+
+  /** Ends the term. Any replica leads the next one, some time later. */
   void elect() {
+    long ended = endTerm();
+    replicas.forEach(replica -> replica.loseLeaderAfter(electionNanos(), ended));
+    world.after(electionNanos(), () -> endElection(ended + 1));
+  }
+
+  /** Ends the term, which all replicas notice at once. Without a winner, there is no leader. */
+  void elect(Optional<SimulatedReplica> winner) {
+    long ended = endTerm();
+    winner.ifPresentOrElse(
+        this::beginTerm, () -> replicas.forEach(replica -> replica.loseLeaderAfter(0, ended)));
+  }
+
+  /**
+   * Returns the ended term. The next leader has some of the uncommitted entries, the oldest first.
+   */
+  private long endTerm() {
     long ended = term++;
     int kept = world.between(0, uncommitted.size());
     world.note(
         name, "term %d ends, keeps %d of %d entries".formatted(ended, kept, uncommitted.size()));
     uncommitted.subList(kept, uncommitted.size()).clear();
     leader = Optional.empty();
-    replicas.forEach(replica -> replica.loseLeaderAfter(electionNanos(), ended));
-    world.after(electionNanos(), () -> endElection(ended + 1));
+    return ended;
   }
 
   /** Ends the term while proposals are open, if there are any in the next second. */
@@ -114,11 +149,15 @@ final class RaftGroup {
 
   private void endElection(long ofTerm) {
     if (ofTerm == term) {
-      leader = Optional.of(world.pick(replicas.stream().filter(SimulatedReplica::isUp).toList()));
-      uncommitted.forEach(entry -> commit(entry.inherited()));
-      uncommitted.clear();
-      commit(new Elected(term, leader.get().node()));
+      beginTerm(world.pick(replicas.stream().filter(SimulatedReplica::isUp).toList()));
     }
+  }
+
+  private void beginTerm(SimulatedReplica winner) {
+    leader = Optional.of(winner);
+    uncommitted.forEach(entry -> commit(entry.inherited()));
+    uncommitted.clear();
+    commit(new Elected(term, winner.node()));
   }
 
   void replaceLostLeader() {

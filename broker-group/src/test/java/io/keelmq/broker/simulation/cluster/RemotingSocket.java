@@ -6,32 +6,23 @@ import io.keelmq.broker.simulation.world.Host;
 import io.keelmq.broker.simulation.world.Lane;
 import io.keelmq.broker.simulation.world.World;
 import io.keelmq.remoting.Answer;
-import io.keelmq.remoting.Connection;
 import io.keelmq.remoting.Frame;
 import io.keelmq.remoting.Handlers;
 import io.keelmq.remoting.Permit;
 import io.keelmq.remoting.Request;
 import io.keelmq.remoting.RequestCode;
 import io.keelmq.rocketmq.NameScope;
-import java.net.InetAddress;
-import java.net.InetSocketAddress;
 import java.time.Duration;
-import java.util.HashMap;
 import java.util.Map;
-import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionStage;
-import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
-import java.util.function.Supplier;
-import javax.net.ssl.SSLSession;
 
 /**
  * A Remoting connection in memory. Its requests go to the real handlers of one life of a broker.
  */
-public final class RemotingSocket implements Connection {
+public final class RemotingSocket extends MemoryConnection {
   private final Host client;
   private final Host broker;
   private final Handlers handlers;
@@ -39,11 +30,11 @@ public final class RemotingSocket implements Connection {
   private final int version;
   private final Lane requests;
   private final Lane responses;
-  private final Map<Class<?>, Object> attachments = new HashMap<>();
-  private final CompletableFuture<Void> closed = new CompletableFuture<>();
+
   private boolean open = true;
 
   RemotingSocket(Host client, Host broker, Handlers handlers) {
+    super(broker);
     this.client = client;
     this.broker = broker;
     this.handlers = handlers;
@@ -135,37 +126,7 @@ public final class RemotingSocket implements Connection {
   @Override
   public void close() {
     open = false;
-    requests.add(world.latency(), () -> closed.complete(null));
-  }
-
-  @Override
-  public InetSocketAddress remote() {
-    return new InetSocketAddress(InetAddress.getLoopbackAddress(), 1);
-  }
-
-  @Override
-  public Optional<SSLSession> tls() {
-    return Optional.empty();
-  }
-
-  @Override
-  public ScheduledExecutorService loop() {
-    return broker.timer();
-  }
-
-  @Override
-  public boolean isWritable() {
-    return !closed.isDone();
-  }
-
-  @Override
-  public CompletionStage<Void> closed() {
-    return closed;
-  }
-
-  @Override
-  public <T> T attachment(Class<T> type, Supplier<T> create) {
-    return type.cast(attachments.computeIfAbsent(type, first -> create.get()));
+    requests.add(world.latency(), this::ended);
   }
 
   @Override

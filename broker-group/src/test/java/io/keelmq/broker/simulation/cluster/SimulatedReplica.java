@@ -24,6 +24,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
@@ -38,17 +39,17 @@ final class SimulatedReplica implements Replica {
 
   private final String node;
   private final RaftGroup group;
-  private final StoredMessages stored;
+  private final Optional<StoredMessages> stored;
   private final Tampering tampering;
   private final MapTables tables = new MapTables();
   private final StateView view = new StateView(tables);
-  private final List<Consumer<List<Effect>>> listeners = new ArrayList<>();
+  private final List<Consumer<List<Effect>>> listeners = new CopyOnWriteArrayList<>();
 
   /** The proposals without an outcome. */
   private final List<Proposal> open = new ArrayList<>();
 
-  private Leadership leadership = leaderless(0);
-  private long appliedIndex;
+  private volatile Leadership leadership = leaderless(0);
+  private volatile long appliedIndex;
 
   // These belong to one life of the broker.
   private Host host;
@@ -59,7 +60,8 @@ final class SimulatedReplica implements Replica {
   private DeadlineTicker ticker;
   private long queuedIndex;
 
-  SimulatedReplica(String node, RaftGroup group, StoredMessages stored, Tampering tampering) {
+  SimulatedReplica(
+      String node, RaftGroup group, Optional<StoredMessages> stored, Tampering tampering) {
     this.node = node;
     this.group = group;
     this.stored = stored;
@@ -82,27 +84,31 @@ final class SimulatedReplica implements Replica {
     }
     queuedIndex = appliedIndex;
     catchUp();
-    tick();
   }
 
-  private void tick() {
+  /** Advances log time whenever something is due, until the broker crashes. */
+  void keepTicking() {
     ticker.tick();
-    host.after(TICK_NANOS, this::tick);
+    host.after(TICK_NANOS, this::keepTicking);
   }
 
   @Override
   public void propose(Proposal proposal) {
-    Optional<ProposalOutcome.Reason> refusal = refusal(proposal);
-    if (refusal.isPresent()) {
-      world.note(this + " refuses " + refusal.get(), proposal.command());
-      var outcome = new ProposalOutcome.NotProposed(refusal.get(), "refused by " + this);
-      if (world.chance(0.5)) {
-        answer(proposal, outcome);
-      } else {
-        reply(() -> answer(proposal, outcome));
-      }
-      return;
+    refusal(proposal).ifPresentOrElse(reason -> refuse(proposal, reason), () -> append(proposal));
+  }
+
+  void refuse(Proposal proposal, ProposalOutcome.Reason reason) {
+    world.note(this + " refuses " + reason, proposal.command());
+    var outcome = new ProposalOutcome.NotProposed(reason, "refused by " + this);
+    if (world.chance(0.5)) {
+      answer(proposal, outcome);
+    } else {
+      reply(() -> answer(proposal, outcome));
     }
+  }
+
+  /** Takes a proposal without the checks of a leader. */
+  void append(Proposal proposal) {
     Command command = tampering.command(proposal.command());
     var taken = new Proposal(proposal.origin(), command, proposal.records(), proposal.done());
     open.add(taken);
@@ -153,20 +159,26 @@ final class SimulatedReplica implements Replica {
   }
 
   private void applyNext() {
-    RaftGroup.Entry entry = group.entry(++appliedIndex);
+    long index = appliedIndex + 1;
+    RaftGroup.Entry entry = group.entry(index);
+    appliedIndex = index;
     if (entry instanceof RaftGroup.Proposed proposed) {
       apply(proposed);
     } else if (entry instanceof RaftGroup.Elected elected) {
-      boolean leads = elected.leader().equals(node);
-      changeLeadership(
-          new Leadership(
-              leads ? Leadership.Role.LEADER : Leadership.Role.FOLLOWER,
-              elected.term(),
-              Optional.of(elected.leader()),
-              Optional.of(Network.addressOf(elected.leader()))));
-      if (leads) {
-        ticker.leads();
-      }
+      follow(elected);
+    }
+  }
+
+  void follow(RaftGroup.Elected elected) {
+    boolean leads = elected.leader().equals(node);
+    changeLeadership(
+        new Leadership(
+            leads ? Leadership.Role.LEADER : Leadership.Role.FOLLOWER,
+            elected.term(),
+            Optional.of(elected.leader()),
+            Optional.of(Network.addressOf(elected.leader()))));
+    if (leads) {
+      ticker.leads();
     }
   }
 
@@ -176,7 +188,7 @@ final class SimulatedReplica implements Replica {
     var info = new LogEntryInfo(appliedIndex, entry.term(), entry.timeMillis());
     Outcome outcome = state.apply(info, entry.proposal().origin(), entry.content().command());
     state.finish(info);
-    stored.applied(info.index(), entry.content(), outcome.reply());
+    stored.ifPresent(model -> model.applied(info.index(), entry.content(), outcome.reply()));
 
     var callbacks = new ArrayList<Runnable>();
     if (!outcome.effects().isEmpty()) {
@@ -201,11 +213,11 @@ final class SimulatedReplica implements Replica {
         });
   }
 
-  private static Leadership leaderless(long term) {
+  static Leadership leaderless(long term) {
     return new Leadership(Leadership.Role.CANDIDATE, term, Optional.empty(), Optional.empty());
   }
 
-  private void changeLeadership(Leadership next) {
+  void changeLeadership(Leadership next) {
     world.note(toString(), next);
     leadership = next;
     for (Proposal proposal : open) {

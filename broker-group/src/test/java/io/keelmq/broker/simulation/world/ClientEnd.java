@@ -7,7 +7,10 @@ import io.grpc.Context;
 import io.grpc.Contexts;
 import io.grpc.Deadline;
 import io.grpc.Metadata;
+import io.grpc.MethodDescriptor;
 import io.grpc.Status;
+import io.grpc.stub.InternalClientCalls;
+import java.io.InputStream;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
@@ -20,6 +23,7 @@ final class ClientEnd<Q, R> extends ClientCall<Q, R> {
   private static final long CONNECT_MILLIS = 300;
 
   private final Host host;
+  private final MethodDescriptor<Q, R> method;
   private final CallOptions options;
   private final Function<ClientEnd<Q, R>, Optional<ServerEnd<Q, R>>> connect;
   private final Context context = Context.current();
@@ -37,9 +41,11 @@ final class ClientEnd<Q, R> extends ClientCall<Q, R> {
    */
   ClientEnd(
       Host host,
+      MethodDescriptor<Q, R> method,
       CallOptions options,
       Function<ClientEnd<Q, R>, Optional<ServerEnd<Q, R>>> connect) {
     this.host = host;
+    this.method = method;
     this.options = options;
     this.connect = connect;
     this.responses = new Inbox<>(host, response -> context.run(() -> listener.onMessage(response)));
@@ -85,6 +91,7 @@ final class ClientEnd<Q, R> extends ClientCall<Q, R> {
   @Override
   public void request(int count) {
     responses.request(count);
+    runForBlockingCaller();
   }
 
   @Override
@@ -105,6 +112,15 @@ final class ClientEnd<Q, R> extends ClientCall<Q, R> {
     checkCanSend();
     halfClosed = true;
     toServer("end", ServerEnd::requestsEnded);
+    runForBlockingCaller();
+  }
+
+  /** A blocking stub is about to wait on the only thread, so its responses must arrive first. */
+  private void runForBlockingCaller() {
+    CallOptions.Key<?> stubType = InternalClientCalls.getStubTypeOption();
+    if (halfClosed && String.valueOf(options.getOption(stubType)).equals("BLOCKING")) {
+      host.world().runUntil(() -> closed || !responses.wantsMore());
+    }
   }
 
   private void checkCanSend() {
@@ -134,8 +150,12 @@ final class ClientEnd<Q, R> extends ClientCall<Q, R> {
     whileOpen(() -> listener.onHeaders(headers));
   }
 
-  void responseArrived(R response) {
-    responses.add(response);
+  MethodDescriptor<Q, R> method() {
+    return method;
+  }
+
+  void responseArrived(InputStream response) {
+    responses.add(method.parseResponse(response));
   }
 
   void statusArrived(Status status, Metadata trailers) {

@@ -91,7 +91,7 @@ public final class Host implements Scheduler {
 
   @Override
   public void sleep(Duration time) {
-    throw new UnsupportedOperationException("the only thread cannot wait");
+    world.advance(time);
   }
 
   @Override

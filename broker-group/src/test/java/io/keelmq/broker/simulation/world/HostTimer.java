@@ -52,12 +52,12 @@ final class HostTimer extends AbstractExecutorService implements ScheduledExecut
 
   @Override
   public void shutdown() {
-    throw new UnsupportedOperationException("the timer ends with its host");
+    // The timer ends with its host.
   }
 
   @Override
   public List<Runnable> shutdownNow() {
-    throw new UnsupportedOperationException("the timer ends with its host");
+    return List.of();
   }
 
   @Override

@@ -28,6 +28,10 @@ final class Inbox<T> {
     }
   }
 
+  boolean wantsMore() {
+    return requested > 0;
+  }
+
   void add(T message) {
     messages.add(message);
     deliver();

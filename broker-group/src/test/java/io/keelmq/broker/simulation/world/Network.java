@@ -55,7 +55,8 @@ public final class Network {
     return new Channel() {
       @Override
       public <Q, R> ClientCall<Q, R> newCall(MethodDescriptor<Q, R> method, CallOptions options) {
-        return new ClientEnd<>(from, options, client -> connect(from, address, method, client));
+        return new ClientEnd<>(
+            from, method, options, client -> connect(from, address, method, client));
       }
 
       @Override
@@ -65,7 +66,7 @@ public final class Network {
     };
   }
 
-  /** Both sides use the same generated classes, so the types of their messages are equal. */
+  /** Each end parses what it gets with its own marshaller, so their types may differ. */
   @SuppressWarnings("unchecked")
   private <Q, R> Optional<ServerEnd<Q, R>> connect(
       Host from, String address, MethodDescriptor<Q, R> method, ClientEnd<Q, R> client) {
@@ -93,6 +94,11 @@ public final class Network {
 
   private static Set<String> link(String one, String other) {
     return new TreeSet<>(List.of(one, other));
+  }
+
+  /** The names of the calls to a host whose clients have not seen their end. */
+  public List<String> openCallsTo(Host host) {
+    return open.stream().filter(wire -> wire.server() == host).map(Wire::name).toList();
   }
 
   /** Breaks one of the open calls, if there is any. */

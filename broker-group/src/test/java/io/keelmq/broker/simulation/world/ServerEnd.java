@@ -1,16 +1,24 @@
 package io.keelmq.broker.simulation.world;
 
+import io.grpc.Attributes;
 import io.grpc.Context;
 import io.grpc.Deadline;
+import io.grpc.Grpc;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.ServerCall;
 import io.grpc.ServerMethodDefinition;
 import io.grpc.Status;
+import java.net.InetSocketAddress;
 import java.util.Optional;
 
 /** The server's side of a call. It follows gRPC's rules for contexts, deadlines and misuse. */
 final class ServerEnd<Q, R> extends ServerCall<Q, R> {
+
+  private static final Attributes FROM_LOOPBACK =
+      Attributes.newBuilder()
+          .set(Grpc.TRANSPORT_ATTR_REMOTE_ADDR, new InetSocketAddress("127.0.0.1", 1))
+          .build();
 
   private final Host host;
   private final ServerMethodDefinition<Q, R> method;
@@ -31,7 +39,12 @@ final class ServerEnd<Q, R> extends ServerCall<Q, R> {
     this.method = method;
     this.wire = wire;
     this.client = client;
-    this.requests = new Inbox<>(host, request -> context.run(() -> listener.onMessage(request)));
+    this.requests =
+        new Inbox<>(host, request -> context.run(() -> listener.onMessage(parse(request))));
+  }
+
+  private Q parse(Q sent) {
+    return getMethodDescriptor().parseRequest(client.method().streamRequest(sent));
   }
 
   Wire wire() {
@@ -102,7 +115,9 @@ final class ServerEnd<Q, R> extends ServerCall<Q, R> {
   public void sendMessage(R response) {
     checkNotClosed();
     if (!cancelled) {
-      wire.toClient().send(response, client::responseArrived);
+      wire.toClient()
+          .send(
+              response, sent -> client.responseArrived(getMethodDescriptor().streamResponse(sent)));
     }
   }
 
@@ -144,5 +159,10 @@ final class ServerEnd<Q, R> extends ServerCall<Q, R> {
   @Override
   public MethodDescriptor<Q, R> getMethodDescriptor() {
     return method.getMethodDescriptor();
+  }
+
+  @Override
+  public Attributes getAttributes() {
+    return FROM_LOOPBACK;
   }
 }

@@ -2,7 +2,7 @@ package io.keelmq.broker.simulation.world;
 
 import com.google.protobuf.MessageOrBuilder;
 import com.google.protobuf.TextFormat;
-import java.util.ArrayList;
+import java.util.ArrayDeque;
 import java.util.List;
 import java.util.Locale;
 
@@ -22,9 +22,17 @@ public final class Trace {
     }
   }
 
-  private final List<Line> lines = new ArrayList<>();
+  private final ArrayDeque<Line> lines = new ArrayDeque<>();
+  private final int keptLines;
+
+  Trace(int keptLines) {
+    this.keptLines = keptLines;
+  }
 
   void add(long nanos, String who, Object what) {
+    if (lines.size() == keptLines) {
+      lines.remove();
+    }
     lines.add(new Line(nanos, who, what));
   }
 

@@ -44,6 +44,10 @@ final class Wire {
     resetServer = ofServer;
   }
 
+  String name() {
+    return name;
+  }
+
   Host client() {
     return client;
   }

@@ -1,18 +1,36 @@
 package io.keelmq.broker.simulation.world;
 
+import io.grpc.Context;
 import io.grpc.Deadline;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.PriorityQueue;
 import java.util.SplittableRandom;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /** The clock, the events and the chance of one run. Nothing else may decide what happens next. */
 public final class World {
 
   private static final long START_MILLIS = 1_800_000_000_000L;
+
+  /** What a disk, a network or a pool takes in a steady world. */
+  private static final long HOP_NANOS = 1_000;
+
+  /** In a steady world, a random time up to this bound is one hop. */
+  private static final long HOP_UP_TO_MILLIS = 20;
+
+  private static final Duration PATIENCE = Duration.ofMinutes(2);
+  private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
+  private static final long MAX_STEPS_OF_A_WAIT = 5_000_000;
+  private static final int PRINTED_LINES = 60;
+  private static final int PRINTED_COLUMNS = 300;
 
   private record Event(long nanos, long number, Runnable task) {}
 
@@ -25,7 +43,9 @@ public final class World {
           return nowNanos;
         }
       };
-  private final Trace trace = new Trace();
+  private final List<Supplier<String>> states = new ArrayList<>();
+  private final Trace trace;
+  private final boolean steady;
   private final SplittableRandom random;
   private FaultRates rates = FaultRates.NONE;
   private long nowNanos;
@@ -34,7 +54,18 @@ public final class World {
   private long slownessNanos;
 
   public World(long seed) {
+    this(seed, false);
+  }
+
+  private World(long seed, boolean steady) {
     this.random = new SplittableRandom(seed);
+    this.steady = steady;
+    this.trace = new Trace(steady ? PRINTED_LINES : Integer.MAX_VALUE);
+  }
+
+  /** A world for a test with a script: delays are short and equal, so nothing overtakes. */
+  public static World steady(long seed) {
+    return new World(seed, true);
   }
 
   public long nowNanos() {
@@ -64,13 +95,64 @@ public final class World {
     long endNanos = nowNanos + span.toNanos();
     while (!events.isEmpty() && events.peek().nanos() <= endNanos) {
       if (++steps > maxSteps) {
-        throw new IllegalStateException("the run takes more than " + maxSteps + " steps");
+        throw new IllegalStateException(
+            "the run takes more than " + maxSteps + " steps\n" + describe());
       }
       Event next = events.remove();
       nowNanos = next.nanos();
-      next.task().run();
+      Context.ROOT.run(next.task());
     }
-    nowNanos = endNanos;
+    // A task may have waited beyond the end.
+    nowNanos = Math.max(nowNanos, endNanos);
+  }
+
+  /** Lets time pass, and then settles. */
+  public void advance(Duration span) {
+    pass(span, steps + MAX_STEPS_OF_A_WAIT);
+    settle();
+  }
+
+  /** Runs a steady world until all that is left waits for a timer or for the test. */
+  public void settle() {
+    long maxSteps = steps + MAX_STEPS_OF_A_WAIT;
+    while (nanosToNextEvent() <= HOP_NANOS) {
+      pass(Duration.ofNanos(HOP_NANOS), maxSteps);
+    }
+  }
+
+  /**
+   * Runs a steady world until it has settled in a state that meets the condition.
+   *
+   * @throws AssertionError with the state and the last steps, after two minutes of virtual time
+   */
+  public void runUntil(BooleanSupplier condition) {
+    long endNanos = nowNanos + PATIENCE.toNanos();
+    settle();
+    while (!condition.getAsBoolean()) {
+      if (nowNanos >= endNanos) {
+        throw new AssertionError(
+            "still waiting after %d s of virtual time%n%s"
+                .formatted(PATIENCE.toSeconds(), describe()));
+      }
+      advance(Duration.ofNanos(Math.min(POLL_NANOS, nanosToNextEvent())));
+    }
+  }
+
+  private long nanosToNextEvent() {
+    return events.isEmpty() ? Long.MAX_VALUE : events.peek().nanos() - nowNanos;
+  }
+
+  /** Adds a line to what a failed wait prints. */
+  public void showOnFailure(Supplier<String> state) {
+    states.add(state);
+  }
+
+  private String describe() {
+    return Stream.concat(
+            states.stream().map(Supplier::get),
+            trace.last(PRINTED_LINES).stream()
+                .map(line -> line.substring(0, Math.min(line.length(), PRINTED_COLUMNS))))
+        .collect(Collectors.joining("\n"));
   }
 
   public long steps() {
@@ -94,9 +176,13 @@ public final class World {
     return choices.get(random.nextInt(choices.size()));
   }
 
-  /** A random time in nanoseconds. */
+  /** A time in nanoseconds, which is random unless the world is steady. */
   public long upToMillis(long millis) {
-    return random.nextLong(TimeUnit.MILLISECONDS.toNanos(millis));
+    long nanos = TimeUnit.MILLISECONDS.toNanos(millis);
+    if (steady) {
+      return millis <= HOP_UP_TO_MILLIS ? HOP_NANOS : nanos / 2;
+    }
+    return random.nextLong(nanos);
   }
 
   /**

@@ -1,261 +1,118 @@
 package io.keelmq.broker.serve.api.testing;
 
+import com.alipay.sofa.jraft.util.Endpoint;
 import com.google.protobuf.ByteString;
-import io.grpc.ManagedChannel;
-import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
 import io.keelmq.broker.memory.MemoryBudget;
 import io.keelmq.broker.serve.api.GrpcServers;
-import io.keelmq.broker.serve.rocketmq.RocketmqProtocols;
-import io.keelmq.broker.serve.rpc.ApiStats;
-import io.keelmq.broker.serve.rpc.ReportedIdentity;
-import io.keelmq.broker.serve.rpc.RocketmqOptions;
-import io.keelmq.broker.serve.rpc.ServerContext;
-import io.keelmq.broker.state.model.Command;
-import io.keelmq.broker.state.model.TopicType;
+import io.keelmq.broker.simulation.world.Host;
+import io.keelmq.broker.simulation.world.Network;
+import io.keelmq.broker.simulation.world.World;
 import io.keelmq.common.HostPort;
 import io.keelmq.edge.guard.EdgeSecurity;
-import io.keelmq.server.SystemScheduler;
 import io.keelmq.server.Timing;
-import io.keelmq.v1.AdminGrpc;
 import io.keelmq.v1.Message;
 import io.keelmq.v1.Run;
-import io.keelmq.v1.StreamsGrpc;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.time.Duration;
-import java.time.Instant;
-import java.time.InstantSource;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
-import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
-import java.util.function.LongSupplier;
 
 /**
- * A fake group with a real gRPC server for each replica. The servers can serve further groups; see
- * {@link #host}.
+ * Brokers in virtual time, on the thread of the test. They work only while the test waits: in a
+ * blocking call, for the next message of a stream, in {@link #runUntil} or in {@link #advance}.
  */
-public final class ApiCluster implements AutoCloseable {
+public final class ApiCluster extends ServingCluster {
 
-  /** With it, a stall of the machine does not count as a group that does not answer. */
-  public static final Duration SLACK = Duration.ofSeconds(60);
-
-  private static final String FIRST = "g0";
-
-  public final FakeGroup group;
-  private final List<GrpcServers> servers = new ArrayList<>();
-  private final FakeRoutes routes = new FakeRoutes();
-  private final Map<String, FakeGroup> others = new HashMap<>();
-  private final List<ApiStats> stats = new ArrayList<>();
-  private final List<StoppableClock> clocks = new ArrayList<>();
-  private final List<Integer> ports = new ArrayList<>();
-  private final List<ManagedChannel> channels = new ArrayList<>();
-
-  public ApiCluster(long seed, int nodes) throws IOException {
-    this(new FakeGroup(seed, nodes), nodes, System::nanoTime);
+  /** Adds protocols to the server of a node, before it serves. */
+  public interface Protocols {
+    void addTo(ApiCluster cluster, int node, GrpcServers server);
   }
 
-  /**
-   * @param nanoClock the clock of all replicas
-   */
-  public ApiCluster(FakeGroup group, int nodes, LongSupplier nanoClock) throws IOException {
-    this(group, nodes, nanoClock, MemoryBudget.standard());
-  }
+  private final Network network = new Network(world, message -> message);
+  private final Host client = new Host(world, "test");
+  private final List<Host> hosts = new ArrayList<>();
+  private final MemoryBudget memory = MemoryBudget.standard();
 
-  /**
-   * @param memory the budget shared by all replicas
-   */
-  public ApiCluster(FakeGroup group, int nodes, LongSupplier nanoClock, MemoryBudget memory)
-      throws IOException {
-    this(group, nodes, nanoClock, memory, EdgeSecurity.none());
-  }
-
-  public ApiCluster(
-      FakeGroup group,
-      int nodes,
-      LongSupplier nanoClock,
-      MemoryBudget memory,
-      EdgeSecurity security)
-      throws IOException {
-    this(group, nodes, nanoClock, memory, security, server -> {});
+  public ApiCluster(long seed, int nodes) {
+    this(seed, nodes, server -> {});
   }
 
   /**
    * @param beforeStart gets each server, to add further protocols
    */
-  public ApiCluster(long seed, int nodes, Consumer<GrpcServers> beforeStart) throws IOException {
+  public ApiCluster(long seed, int nodes, Consumer<GrpcServers> beforeStart) {
     this(
-        new FakeGroup(seed, nodes),
+        seed,
         nodes,
-        System::nanoTime,
-        MemoryBudget.standard(),
-        EdgeSecurity.none(),
-        beforeStart);
+        (cluster, node, server) -> {
+          cluster.serveSdks(server);
+          beforeStart.accept(server);
+        });
   }
 
-  public ApiCluster(
-      FakeGroup group,
-      int nodes,
-      LongSupplier nanoClock,
-      MemoryBudget memory,
-      EdgeSecurity security,
-      Consumer<GrpcServers> beforeStart)
-      throws IOException {
-    this.group = group;
+  public ApiCluster(long seed, int nodes, Protocols protocols) {
+    super(World.steady(seed), nodes, Runnable::run);
     for (int node = 0; node < nodes; node++) {
-      var nodeStats = new ApiStats();
-      var clock = new StoppableClock(nanoClock);
-      clocks.add(clock);
-      var server =
-          new GrpcServers(
-              FIRST,
-              new HostPort("127.0.0.1", 0),
-              security,
-              memory,
-              new SystemScheduler(InstantSource.system(), clock),
-              Timing.DEFAULT,
-              routes);
-      server.add(
-          new RocketmqProtocols(
-              RocketmqOptions.DEFAULTS, () -> Instant.ofEpochMilli(group.timeMillis())));
-      beforeStart.accept(server);
-      serve(server, FIRST, group.replica(node), node, nodeStats);
-      int port = server.start();
-      server.setReady(true);
-      group.serves(node, "127.0.0.1:" + port);
-      servers.add(server);
-      stats.add(nodeStats);
-      ports.add(port);
-      channels.add(
-          NettyChannelBuilder.forAddress("127.0.0.1", port)
-              .usePlaintext()
-              .maxInboundMessageSize(32 << 20)
-              .build());
+      start(node, protocols);
     }
-    group.elect(0);
-  }
-
-  private static void serve(
-      GrpcServers server, String group, FakeReplica replica, int node, ApiStats stats) {
-    server.serve(
-        new ReportedIdentity(group, "n" + node, "", "", "", "test", 1), replica, replica, stats);
-  }
-
-  /**
-   * Lets the servers of some nodes serve a replica of another group each, and elects the first one.
-   * Calls name the group with {@link io.keelmq.common.BrokerGroupHeader}.
-   *
-   * @param other has a replica for each node of this cluster; the rest is not used
-   */
-  public void host(String name, FakeGroup other, int... nodes) {
-    var addresses = new HashMap<Integer, String>();
-    for (int node : nodes) {
-      String address = "127.0.0.1:" + port(node);
-      addresses.put(node, address);
-      other.serves(node, address);
-      serve(server(node), name, other.replica(node), node, new ApiStats());
+    if (group.leader() < 0) {
+      group.elect(0);
     }
-    others.put(name, other);
-    other.elect(nodes[0]);
-    // The first group is reported from now on, too.
-    var all = new HashMap<Integer, String>();
-    for (int node = 0; node < ports.size(); node++) {
-      all.put(node, "127.0.0.1:" + port(node));
-    }
-    routes.put(FIRST, group, all);
-    routes.put(name, other, addresses);
   }
 
-  /**
-   * Sets how much longer the brokers wait for each other's answers. They do not wait for a group
-   * without a leader.
-   */
-  public void setDeadlineSlack(Duration slack) {
-    servers.forEach(server -> server.port().setDeadlineSlack(slack));
+  private void start(int node, Protocols protocols) {
+    var host = new Host(world, "n" + node);
+    hosts.add(host);
+    HostPort address = HostPort.parse(Network.addressOf(host.name()));
+    var server =
+        new GrpcServers(
+            FIRST,
+            address,
+            EdgeSecurity.none(),
+            memory,
+            host,
+            Timing.DEFAULT,
+            routes,
+            sockets -> to -> network.channel(host, to));
+    protocols.addTo(this, node, server);
+    add(
+        server,
+        () -> {
+          network.listen(host, server.definitions());
+          return new Endpoint(address.port(), network.channel(client, address.toString()));
+        });
+    world.showOnFailure(() -> describe(node) + " open=" + network.openCallsTo(host));
   }
 
-  /**
-   * Stops the clocks of all brokers, so that their time limits do not pass while the test is
-   * stalled: a call waits for a leader, and a consumer may return, for as long as the test needs.
-   * Timers, log time and the deadlines of gRPC continue.
-   */
-  public void stopClocks() {
-    clocks.forEach(StoppableClock::stop);
+  @Override
+  public void runUntil(BooleanSupplier condition) {
+    world.runUntil(condition);
   }
 
-  /** Like {@link #stopClocks}, for one broker. */
-  public void stopClock(int node) {
-    clocks.get(node).stop();
+  /** Moves the clocks of the brokers, and runs their timers. Log time stays. */
+  public void advance(Duration time) {
+    world.advance(time);
   }
 
-  /** Like {@link #stopClocks}, for steps that may have to wait for the end of a pause. */
-  public void slowClocks(int factor) {
-    clocks.forEach(clock -> clock.slowDown(factor));
+  /** Runs a task later, while the test waits for something else. */
+  public void after(Duration delay, Runnable task) {
+    client.after(delay.toNanos(), task);
   }
 
-  /** Lets the clocks continue at full speed. They do not make up for the time that they lost. */
-  public void runClocks() {
-    clocks.forEach(StoppableClock::run);
+  /** The process of a node. */
+  public Host process(int node) {
+    return hosts.get(node);
   }
 
-  public int port(int node) {
-    return ports.get(node);
-  }
-
-  public ManagedChannel channel(int node) {
-    return channels.get(node);
-  }
-
-  /**
-   * Opens another connection, whose flow control windows keep their size. By default, gRPC enlarges
-   * those of a busy connection to as much as 8 MiB.
-   */
-  public ManagedChannel connect(int node, int windowBytes) {
-    ManagedChannel channel =
-        NettyChannelBuilder.forAddress("127.0.0.1", port(node))
-            .usePlaintext()
-            .flowControlWindow(windowBytes)
-            .build();
-    channels.add(channel);
-    return channel;
-  }
-
-  public GrpcServers server(int node) {
-    return servers.get(node);
-  }
-
-  public ServerContext context(int node) {
-    return server(node).groups().context(FIRST).orElseThrow();
-  }
-
-  public ApiStats stats(int node) {
-    return stats.get(node);
-  }
-
-  public AdminGrpc.AdminBlockingStub admin(int node) {
-    return AdminGrpc.newBlockingStub(channel(node)).withDeadlineAfter(30, TimeUnit.SECONDS);
-  }
-
-  public StreamsGrpc.StreamsBlockingStub streams(int node) {
-    return StreamsGrpc.newBlockingStub(channel(node)).withDeadlineAfter(30, TimeUnit.SECONDS);
-  }
-
-  public StreamsGrpc.StreamsStub asyncStreams(int node) {
-    return StreamsGrpc.newStub(channel(node));
-  }
-
-  public void createTopic(String name, int queues) {
-    createTopic(name, TopicType.NORMAL, queues);
-  }
-
-  public void createTopic(String name, TopicType type, int queues) {
-    group.apply(new Command.CreateTopic(name, type, queues, 0));
-  }
-
-  public void createTopic(String name, int queues, TopicType type) {
-    group.apply(new Command.CreateTopic(name, type, queues, 0));
+  /** Stops a broker in order. It has to end all its calls by itself. */
+  public void stop(int node) throws InterruptedException {
+    world.settle();
+    server(node).stop(Duration.ZERO);
+    runUntil(() -> network.openCallsTo(process(node)).isEmpty());
+    process(node).crash();
   }
 
   /** Encodes messages as the records of a run. */
@@ -286,19 +143,5 @@ public final class ApiCluster implements AutoCloseable {
         .setCount(messages.size())
         .setRecords(records(messages))
         .build();
-  }
-
-  @Override
-  public void close() {
-    channels.forEach(ManagedChannel::shutdownNow);
-    for (GrpcServers server : servers) {
-      try {
-        server.stop(Duration.ofSeconds(2));
-      } catch (InterruptedException e) {
-        Thread.currentThread().interrupt();
-      }
-    }
-    group.close();
-    others.values().forEach(FakeGroup::close);
   }
 }

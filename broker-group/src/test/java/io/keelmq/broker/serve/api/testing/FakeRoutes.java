@@ -4,6 +4,7 @@ import io.keelmq.broker.Leadership;
 import io.keelmq.broker.serve.cluster.KnownRoutes;
 import io.keelmq.broker.serve.rpc.ReplicaRoles;
 import io.keelmq.broker.serve.rpc.ReplyMapper;
+import io.keelmq.broker.simulation.cluster.ScriptedGroup;
 import io.keelmq.route.RouteTable;
 import io.keelmq.v1.BrokerGroupRoute;
 import io.keelmq.v1.ReplicaRoute;
@@ -12,10 +13,10 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 
-/** The routes of fake groups, as a name server would report them at every moment. */
+/** The routes of scripted groups, as a name server would report them at every moment. */
 final class FakeRoutes implements KnownRoutes {
 
-  private record Placed(FakeGroup group, Map<Integer, String> addresses) {}
+  private record Placed(ScriptedGroup group, Map<Integer, String> addresses) {}
 
   private final Map<String, Placed> groups = new ConcurrentSkipListMap<>();
   private final List<Runnable> listeners = new CopyOnWriteArrayList<>();
@@ -23,9 +24,9 @@ final class FakeRoutes implements KnownRoutes {
   /**
    * @param addresses by node, of the replicas that the name server knows
    */
-  void put(String name, FakeGroup group, Map<Integer, String> addresses) {
+  void put(String name, ScriptedGroup group, Map<Integer, String> addresses) {
     if (groups.put(name, new Placed(group, Map.copyOf(addresses))) == null) {
-      group.onApplied(effects -> changed());
+      group.replica(0).onApplied(effects -> changed());
     }
     changed();
   }

@@ -22,13 +22,10 @@ import io.keelmq.v1.SettlementKind;
 import io.keelmq.v1.StreamsGrpc;
 import java.io.IOException;
 import java.io.InputStream;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Optional;
-import java.util.concurrent.BlockingQueue;
+import java.util.Queue;
 import java.util.concurrent.LinkedBlockingQueue;
-import java.util.concurrent.TimeUnit;
 
 /** A Consume stream that queues its responses. */
 public final class TestConsumer implements ClientResponseObserver<ConsumeRequest, ConsumeResponse> {
@@ -42,14 +39,14 @@ public final class TestConsumer implements ClientResponseObserver<ConsumeRequest
     }
   }
 
-  private static final int PATIENCE_SECONDS = 60;
-
-  private final BlockingQueue<Event> events = new LinkedBlockingQueue<>();
+  private final Queue<Event> events = new LinkedBlockingQueue<>();
+  private final ServingCluster cluster;
   private final int firstEvents;
   private ClientCallStreamObserver<ConsumeRequest> call;
   private long sequence;
 
-  private TestConsumer(int firstEvents) {
+  private TestConsumer(ServingCluster cluster, int firstEvents) {
+    this.cluster = cluster;
     this.firstEvents = firstEvents;
   }
 
@@ -67,7 +64,7 @@ public final class TestConsumer implements ClientResponseObserver<ConsumeRequest
    */
   public static TestConsumer start(
       StreamsGrpc.StreamsStub stub, OpenConsumer.Builder open, int events) {
-    var consumer = new TestConsumer(events);
+    var consumer = new TestConsumer(ServingCluster.of(stub), events);
     stub.consume(consumer);
     consumer.send(ConsumeRequest.newBuilder().setOpen(open));
     return consumer;
@@ -75,8 +72,7 @@ public final class TestConsumer implements ClientResponseObserver<ConsumeRequest
 
   /** Opens the stream, waits for the response and grants credit. */
   public static TestConsumer open(
-      StreamsGrpc.StreamsStub stub, OpenConsumer.Builder open, int credit)
-      throws InterruptedException {
+      StreamsGrpc.StreamsStub stub, OpenConsumer.Builder open, int credit) {
     TestConsumer consumer = start(stub, open);
     consumer.opened();
     if (credit > 0) {
@@ -152,17 +148,8 @@ public final class TestConsumer implements ClientResponseObserver<ConsumeRequest
     call.cancel("by the test", null);
   }
 
-  public Event next() throws InterruptedException {
-    Event event = events.poll(PATIENCE_SECONDS, TimeUnit.SECONDS);
-    if (event == null) {
-      throw new AssertionError("nothing came back in " + PATIENCE_SECONDS + " s");
-    }
-    return event;
-  }
-
-  /** The next event, including the end of the stream; empty if none arrives in time. */
-  public Optional<Event> poll(Duration patience) throws InterruptedException {
-    return Optional.ofNullable(events.poll(patience.toMillis(), TimeUnit.MILLISECONDS));
+  public Event next() {
+    return cluster.take(events);
   }
 
   /** The number of queued events. */
@@ -170,7 +157,7 @@ public final class TestConsumer implements ClientResponseObserver<ConsumeRequest
     return events.size();
   }
 
-  public ConsumeResponse response() throws InterruptedException {
+  public ConsumeResponse response() {
     Event event = next();
     if (event.response() == null) {
       throw new AssertionError("expected an event, found " + event);
@@ -178,7 +165,7 @@ public final class TestConsumer implements ClientResponseObserver<ConsumeRequest
     return event.response();
   }
 
-  public ConsumerOpened opened() throws InterruptedException {
+  public ConsumerOpened opened() {
     ConsumeResponse response = response();
     if (!response.hasOpened()) {
       throw new AssertionError("expected that it opens, found " + response.getEventCase());
@@ -186,7 +173,7 @@ public final class TestConsumer implements ClientResponseObserver<ConsumeRequest
     return response.getOpened();
   }
 
-  public Delivery delivery() throws InterruptedException {
+  public Delivery delivery() {
     ConsumeResponse response = response();
     if (!response.hasDelivery()) {
       throw new AssertionError("expected a delivery, found " + response.getEventCase());
@@ -194,7 +181,7 @@ public final class TestConsumer implements ClientResponseObserver<ConsumeRequest
     return response.getDelivery();
   }
 
-  public SettleReceipt receipt() throws InterruptedException {
+  public SettleReceipt receipt() {
     ConsumeResponse response = response();
     if (!response.hasReceipt()) {
       throw new AssertionError("expected a receipt, found " + response.getEventCase());
@@ -202,7 +189,7 @@ public final class TestConsumer implements ClientResponseObserver<ConsumeRequest
     return response.getReceipt();
   }
 
-  public ErrorDetail error() throws InterruptedException {
+  public ErrorDetail error() {
     Event event = next();
     if (event.error() == null) {
       throw new AssertionError("expected an error, found " + event);
@@ -210,7 +197,7 @@ public final class TestConsumer implements ClientResponseObserver<ConsumeRequest
     return event.error();
   }
 
-  public void completed() throws InterruptedException {
+  public void completed() {
     Event event = next();
     if (event.error() != null || event.response() != null) {
       throw new AssertionError("expected the end, found " + event);
@@ -218,7 +205,7 @@ public final class TestConsumer implements ClientResponseObserver<ConsumeRequest
   }
 
   /** Waits for deliveries with a total of {@code messages} messages. */
-  public List<Delivery> deliveries(int messages) throws InterruptedException {
+  public List<Delivery> deliveries(int messages) {
     var all = new ArrayList<Delivery>();
     int left = messages;
     while (left > 0) {

@@ -13,22 +13,21 @@ import io.keelmq.v1.Run;
 import io.keelmq.v1.StreamsGrpc;
 import io.keelmq.v1.TransactionCheck;
 import java.util.List;
-import java.util.concurrent.BlockingQueue;
+import java.util.Queue;
 import java.util.concurrent.LinkedBlockingQueue;
-import java.util.concurrent.TimeUnit;
 
 /** A Publish stream that queues its responses. */
 public final class TestProducer {
 
-  private static final long PATIENCE_SECONDS = 60;
-
   /** A response, an error or the end of the stream: exactly one of the fields is set. */
   public record Event(PublishResponse response, ErrorDetail error, boolean completed) {}
 
-  private final BlockingQueue<Event> events = new LinkedBlockingQueue<>();
+  private final Queue<Event> events = new LinkedBlockingQueue<>();
+  private final ServingCluster cluster;
   public final StreamObserver<PublishRequest> requests;
 
   public TestProducer(StreamsGrpc.StreamsStub stub) {
+    cluster = ServingCluster.of(stub);
     requests =
         stub.publish(
             new StreamObserver<>() {
@@ -49,8 +48,7 @@ public final class TestProducer {
             });
   }
 
-  public static TestProducer open(StreamsGrpc.StreamsStub stub, String producerId, long epoch)
-      throws InterruptedException {
+  public static TestProducer open(StreamsGrpc.StreamsStub stub, String producerId, long epoch) {
     var producer = new TestProducer(stub);
     producer.requests.onNext(
         PublishRequest.newBuilder()
@@ -71,7 +69,7 @@ public final class TestProducer {
     return producer;
   }
 
-  public TransactionCheck check() throws InterruptedException {
+  public TransactionCheck check() {
     Event event = next();
     if (event.response() == null || !event.response().hasCheck()) {
       throw new AssertionError("expected a check, found " + event);
@@ -79,7 +77,7 @@ public final class TestProducer {
     return event.response().getCheck();
   }
 
-  public ProducerOpened opened() throws InterruptedException {
+  public ProducerOpened opened() {
     return next().response().getOpened();
   }
 
@@ -91,7 +89,7 @@ public final class TestProducer {
     requests.onNext(PublishRequest.newBuilder().setBatch(batch).build());
   }
 
-  public BatchReceipt receipt() throws InterruptedException {
+  public BatchReceipt receipt() {
     Event event = next();
     if (event.response() == null) {
       throw new AssertionError("expected a receipt, the stream ended: " + event);
@@ -99,7 +97,7 @@ public final class TestProducer {
     return event.response().getReceipt();
   }
 
-  public ErrorDetail error() throws InterruptedException {
+  public ErrorDetail error() {
     Event event = next();
     if (event.error() == null) {
       throw new AssertionError("expected an error, found " + event);
@@ -111,11 +109,7 @@ public final class TestProducer {
     return !events.isEmpty();
   }
 
-  public Event next() throws InterruptedException {
-    Event event = events.poll(PATIENCE_SECONDS, TimeUnit.SECONDS);
-    if (event == null) {
-      throw new AssertionError("nothing came back in " + PATIENCE_SECONDS + " s");
-    }
-    return event;
+  public Event next() {
+    return cluster.take(events);
   }
 }

@@ -13,9 +13,8 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.BlockingQueue;
+import java.util.Queue;
 import java.util.concurrent.LinkedBlockingQueue;
-import java.util.concurrent.TimeUnit;
 
 /** A Read call that requests only a given number of events. */
 public final class TestReader implements ClientResponseObserver<ReadRequest, ReadResponse> {
@@ -23,11 +22,13 @@ public final class TestReader implements ClientResponseObserver<ReadRequest, Rea
   /** A response or an error; if both are absent, the end of the stream. */
   public record Event(ReadResponse response, ErrorDetail error) {}
 
-  private final BlockingQueue<Event> events = new LinkedBlockingQueue<>();
+  private final Queue<Event> events = new LinkedBlockingQueue<>();
+  private final ServingCluster cluster;
   private final int firstEvents;
   private ClientCallStreamObserver<ReadRequest> call;
 
-  private TestReader(int firstEvents) {
+  private TestReader(ServingCluster cluster, int firstEvents) {
+    this.cluster = cluster;
     this.firstEvents = firstEvents;
   }
 
@@ -36,7 +37,7 @@ public final class TestReader implements ClientResponseObserver<ReadRequest, Rea
   }
 
   public static TestReader open(StreamsGrpc.StreamsStub stub, ReadRequest request, int events) {
-    var reader = new TestReader(events);
+    var reader = new TestReader(ServingCluster.of(stub), events);
     stub.read(request, reader);
     return reader;
   }
@@ -70,15 +71,11 @@ public final class TestReader implements ClientResponseObserver<ReadRequest, Rea
     events.add(new Event(null, null));
   }
 
-  public Event next() throws InterruptedException {
-    Event event = events.poll(20, TimeUnit.SECONDS);
-    if (event == null) {
-      throw new AssertionError("nothing came in 20 s");
-    }
-    return event;
+  public Event next() {
+    return cluster.take(events);
   }
 
-  public ReadResponse response() throws InterruptedException {
+  public ReadResponse response() {
     Event event = next();
     if (event.response() == null) {
       throw new AssertionError("expected an event, found " + event);
@@ -86,7 +83,7 @@ public final class TestReader implements ClientResponseObserver<ReadRequest, Rea
     return event.response();
   }
 
-  public ErrorDetail error() throws InterruptedException {
+  public ErrorDetail error() {
     Event event = next();
     if (event.error() == null) {
       throw new AssertionError("expected an error, found " + event);
@@ -98,7 +95,7 @@ public final class TestReader implements ClientResponseObserver<ReadRequest, Rea
    * The bodies up to the end of the stream or until the reader has caught up. Skips the opened
    * event.
    */
-  public List<String> bodies() throws InterruptedException {
+  public List<String> bodies() {
     var bodies = new ArrayList<String>();
     while (true) {
       Event event = next();

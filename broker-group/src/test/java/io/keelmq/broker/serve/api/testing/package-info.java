@@ -1,2 +1,2 @@
-/** A broker group without Raft or disk, for tests of the edge. */
+/** Clusters and clients for the serving tests. */
 package io.keelmq.broker.serve.api.testing;

@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Test;
  * With {@code remoting.deduplicate}, an id from below feature level 6 drops no send after its time.
  */
 class ExpiredIdsTest {
-  private final SendCluster cluster = new SendCluster();
+  private SendCluster cluster;
   private RemotingTestClient client;
 
   @AfterEach
@@ -55,7 +55,7 @@ class ExpiredIdsTest {
   }
 
   private void start(int level) throws IOException {
-    cluster.start(level, "on");
+    cluster = new SendCluster(level, "on");
     cluster.group.apply(new Command.CreateTopic("t", TopicType.MIXED, 1, 0));
     client = cluster.connect(1);
   }

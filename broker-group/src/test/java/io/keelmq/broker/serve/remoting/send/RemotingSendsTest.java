@@ -1,7 +1,6 @@
 package io.keelmq.broker.serve.remoting.send;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
-import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -14,6 +13,7 @@ import io.keelmq.broker.serve.remoting.message.ReadMessage;
 import io.keelmq.broker.state.machine.StateView;
 import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.Deduplication;
+import io.keelmq.broker.state.model.LevelRange;
 import io.keelmq.broker.state.model.Limits;
 import io.keelmq.broker.state.model.Spread;
 import io.keelmq.broker.state.model.StateRecords;
@@ -36,7 +36,6 @@ import io.keelmq.v1.Message;
 import java.io.ByteArrayOutputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashMap;
@@ -50,29 +49,22 @@ import java.util.zip.GZIPOutputStream;
 import net.jpountz.lz4.LZ4FrameOutputStream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInfo;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Producers on real sockets. Node 0 leads, and each test has a topic with its own name. */
+/** Remoting producers. Node 0 leads, and each test has a topic with its own name. */
 class RemotingSendsTest {
 
-  private static final Duration PATIENCE = Duration.ofMinutes(1);
   private static final int SEND = 10;
   private static final int ILLEGAL_MESSAGE = 13;
-  private static final SendCluster CLUSTER = new SendCluster();
+  private static final SendCluster CLUSTER = new SendCluster(LevelRange.NEWEST, "off");
 
   private String topic;
   private RemotingTestClient atLeader;
   private RemotingTestClient atFollower;
-
-  @BeforeAll
-  static void start() throws IOException {
-    CLUSTER.start();
-  }
 
   @BeforeEach
   void connect(TestInfo test) {
@@ -135,8 +127,8 @@ class RemotingSendsTest {
     deduplicate();
     CLUSTER.group.pauseApply(true);
     atFollower.send(SEND, fields("UNIQ_KEY=A"), bytes("once"));
-    await().atMost(PATIENCE).until(() -> CLUSTER.group.queuedSends() == 1);
-    CLUSTER.disconnect(atFollower);
+    CLUSTER.brokers.runUntil(() -> CLUSTER.group.queuedSends() == 1);
+    atFollower.close();
     CLUSTER.group.pauseApply(false);
 
     Received retry =
@@ -158,7 +150,7 @@ class RemotingSendsTest {
     for (int leader : new int[] {2, 1, 0}) {
       CLUSTER.group.pauseApply(true);
       calls.addAll(burst(calls.size(), 40));
-      await().atMost(PATIENCE).until(() -> CLUSTER.group.queuedSends() > 0);
+      CLUSTER.brokers.runUntil(() -> CLUSTER.group.queuedSends() > 0);
       CLUSTER.group.elect(leader);
       CLUSTER.group.pauseApply(false);
     }
@@ -218,7 +210,7 @@ class RemotingSendsTest {
   void aMessageIsNewAfterItsConnectionHasClosed() throws IOException {
     place(atLeader.call(SEND, fields("UNIQ_KEY=A"), "ON"));
     place(atLeader.call(SEND, fields("UNIQ_KEY=B"), "OFF"));
-    CLUSTER.disconnect(atLeader);
+    atLeader.close();
 
     place(atFollower.call(SEND, fields("UNIQ_KEY=A"), "ON"));
 
@@ -260,7 +252,7 @@ class RemotingSendsTest {
         Map.of("group", topic, "offset", "" + MessageAddress.of(topic, 0, 0).commitLogOffset());
     // The broker does not know the topic yet, so it owes the send-back.
     atLeader.send(36, asOldCpp, new byte[0]);
-    await().atMost(PATIENCE).until(() -> refusals(ClientRefusal.Cause.NOT_SERVED) == 1);
+    CLUSTER.brokers.runUntil(() -> refusals(ClientRefusal.Cause.NOT_SERVED) == 1);
     CLUSTER.group.apply(new Command.CreateTopic(topic, TopicType.MIXED, 1, 0));
     RemotingTestClient consumer = CLUSTER.connect(0);
     place(consumer.call(SEND, fields(""), "failed"));
@@ -273,7 +265,7 @@ class RemotingSendsTest {
     assertEquals(1, refusals(ClientRefusal.Cause.RETRY_REFUSED));
 
     consumer.send(36, asOldCpp, new byte[0]);
-    await().atMost(PATIENCE).until(() -> refusals(ClientRefusal.Cause.RETRY_REFUSED) == 2);
+    CLUSTER.brokers.runUntil(() -> refusals(ClientRefusal.Cause.RETRY_REFUSED) == 2);
   }
 
   @Test
@@ -352,16 +344,13 @@ class RemotingSendsTest {
             .setBatchSize(32)
             .setInvisibleDuration(com.google.protobuf.Duration.newBuilder().setSeconds(30))
             .setLongPollingTimeout(com.google.protobuf.Duration.newBuilder().setSeconds(20));
-    await()
-        .atMost(PATIENCE)
-        .pollInSameThread()
-        .until(
-            () -> {
-              Streams.stream(CLUSTER.sdk().receiveMessage(poll.build()))
-                  .filter(ReceiveMessageResponse::hasMessage)
-                  .forEach(answer -> read.add(summary(answer)));
-              return read.size() >= 5;
-            });
+    CLUSTER.brokers.runUntil(
+        () -> {
+          Streams.stream(CLUSTER.sdk().receiveMessage(poll.build()))
+              .filter(ReceiveMessageResponse::hasMessage)
+              .forEach(answer -> read.add(summary(answer)));
+          return read.size() >= 5;
+        });
 
     assertEquals(
         List.of(
@@ -437,7 +426,7 @@ class RemotingSendsTest {
     place(atFollower.call(SEND, fields(""), "plain"));
 
     assertEquals(List.of(large, "zlib", "lz4", "zstd", large, "plain"), bodies());
-    await().atMost(PATIENCE).until(() -> CLUSTER.inflatedBytes() == 0);
+    CLUSTER.brokers.runUntil(() -> CLUSTER.inflatedBytes() == 0);
   }
 
   @Test
@@ -535,7 +524,7 @@ class RemotingSendsTest {
     atLeader.call(34, Map.of("ns", "b"), heartbeat);
     atFollower.call(34, Map.of("ns", "a"), heartbeat);
     place(sender.call(SEND, fields("TRAN_MSG=true", "ns", "a"), "half"));
-    CLUSTER.disconnect(sender);
+    sender.close();
 
     passTime(Limits.FIRST_CHECK_MILLIS);
 
@@ -653,8 +642,8 @@ class RemotingSendsTest {
   private void sendAndLoseTheAnswer(Map<String, String> fields) {
     CLUSTER.group.pauseApply(true);
     atLeader.send(SEND, fields, bytes("same"));
-    await().atMost(PATIENCE).until(() -> CLUSTER.group.queuedSends() == 1);
-    CLUSTER.disconnect(atLeader);
+    CLUSTER.brokers.runUntil(() -> CLUSTER.group.queuedSends() == 1);
+    atLeader.close();
     CLUSTER.group.pauseApply(false);
     passTime(0);
   }

@@ -1,5 +1,7 @@
-package io.keelmq.broker.serve.api.testing;
+package io.keelmq.broker.simulation.cluster;
 
+import com.alipay.sofa.jraft.storage.snapshot.Snapshot;
+import io.grpc.Status;
 import io.keelmq.broker.Leadership;
 import io.keelmq.broker.Membership;
 import io.keelmq.broker.MessageLog;
@@ -7,8 +9,12 @@ import io.keelmq.broker.Proposal;
 import io.keelmq.broker.ReadPoint;
 import io.keelmq.broker.Replica;
 import io.keelmq.broker.ReplicaControl;
+import io.keelmq.broker.ReplicaControl.Plan;
+import io.keelmq.broker.ReplicaControl.Refused;
+import io.keelmq.broker.ReplicaControl.SnapshotStatus;
 import io.keelmq.broker.RowEvidence;
 import io.keelmq.broker.SnapshotCopy;
+import io.keelmq.broker.serve.api.testing.NoMembership;
 import io.keelmq.broker.state.machine.StateView;
 import io.keelmq.broker.state.model.Effect;
 import io.keelmq.broker.state.model.LevelRange;
@@ -18,26 +24,28 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 
-/** One member of a {@link FakeGroup}. */
-public final class FakeReplica implements Replica, ReplicaControl {
+/** One member of a {@link ScriptedGroup}. Its operations have fixed results. */
+public final class ScriptedReplica implements Replica, ReplicaControl {
 
-  private final FakeGroup group;
+  private final ScriptedGroup group;
   private final int node;
+  private final SimulatedReplica replica;
   private volatile Optional<Plan> plan = Optional.empty();
 
-  FakeReplica(FakeGroup group, int node) {
+  ScriptedReplica(ScriptedGroup group, int node, SimulatedReplica replica) {
+    this.replica = replica;
     this.group = group;
     this.node = node;
   }
 
   @Override
   public void propose(Proposal proposal) {
-    group.propose(node, proposal);
+    group.propose(replica, proposal);
   }
 
   @Override
   public void readPoint(long timeoutMillis, Consumer<ReadPoint> done) {
-    group.readPoint(timeoutMillis, done);
+    group.readPoint(() -> replica.readPoint(timeoutMillis, done));
   }
 
   @Override
@@ -47,7 +55,7 @@ public final class FakeReplica implements Replica, ReplicaControl {
 
   @Override
   public StateView state() {
-    return group.state();
+    return replica.state();
   }
 
   @Override
@@ -57,12 +65,12 @@ public final class FakeReplica implements Replica, ReplicaControl {
 
   @Override
   public MessageLog log() {
-    return group::entry;
+    return index -> group.isMissing(index) ? Optional.empty() : replica.log().entry(index);
   }
 
   @Override
   public void onApplied(Consumer<List<Effect>> listener) {
-    group.onApplied(listener);
+    replica.onApplied(listener);
   }
 
   @Override
