@@ -7,6 +7,7 @@ import static io.keelmq.broker.state.testing.Spreads.GROUPS;
 import static io.keelmq.broker.state.testing.Spreads.even;
 import static io.keelmq.broker.state.testing.Spreads.placed;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -26,6 +27,7 @@ import io.keelmq.broker.state.model.Topic;
 import io.keelmq.broker.state.model.TopicType;
 import io.keelmq.common.StatusDetails;
 import io.keelmq.route.TopicLayout;
+import io.keelmq.server.Timing;
 import io.keelmq.v1.Code;
 import io.keelmq.v1.DescribeTopicRequest;
 import io.keelmq.v1.ListTopicsRequest;
@@ -34,9 +36,11 @@ import io.keelmq.v1.QueueState;
 import io.keelmq.v1.ReadRequest;
 import io.keelmq.v1.SendRequest;
 import io.keelmq.v1.StreamsGrpc;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.OptionalLong;
+import java.util.concurrent.ExecutionException;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -138,6 +142,25 @@ class SpreadTopicsTest {
     place("moving", TopicType.NORMAL, moved, before.spread().get().version());
 
     assertEquals(2, cluster.await(sent).getQueue());
+  }
+
+  @Test
+  void aSendHasOneBudgetForAMoveAndAnElection() {
+    Duration wait = Timing.DEFAULT.leaderWait();
+    var moving = new Spread(0, GROUPS, List.of(0, 1), List.of(-1), 0);
+    Topic before = place("moving", TopicType.NORMAL, moving, 0);
+    var sent = cluster.futureStreams(0).send(request("moving", message(0)));
+    cluster.advance(wait.dividedBy(2));
+    assertFalse(sent.isDone());
+
+    var moved = new Spread(0, GROUPS, List.of(0, 1, 0), List.of(2), 0);
+    place("moving", TopicType.NORMAL, moved, before.spread().get().version());
+    cluster.group.elect(-1);
+    cluster.advance(wait.dividedBy(2).plusMillis(200));
+
+    assertTrue(sent.isDone());
+    var failure = assertThrows(ExecutionException.class, sent::get);
+    assertEquals(Code.NO_LEADER, StatusDetails.fromThrowable(failure).getCode());
   }
 
   @Test
