@@ -124,6 +124,7 @@ final class BrokerGroupView {
             committedIndex,
             levels,
             later,
+            options.timing(),
             options.nanos());
     return new MembershipInbox(membership, levels, parts.timer());
   }

@@ -19,6 +19,7 @@ import io.keelmq.broker.state.machine.StateView;
 import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.CommandOrigin;
 import io.keelmq.broker.state.model.Reply;
+import io.keelmq.server.Timing;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -45,9 +46,10 @@ public final class MembershipDriver {
   private static final Logger LOG = LoggerFactory.getLogger(MembershipDriver.class);
 
   /**
-   * A peer counts as answering if it is alive in this many consecutive checks, one second apart.
+   * JRaft can list a dead peer as alive for an election timeout. A peer counts as answering if it
+   * is alive in this many further checks.
    */
-  private static final int POLLS = 6;
+  private static final int FURTHER_POLLS = 5;
 
   private final ReplicaIdentity identity;
   private final Supplier<Node> node;
@@ -59,6 +61,7 @@ public final class MembershipDriver {
   private final LongSupplier committedIndex;
   private final LevelDriver levels;
   private final Executor timer;
+  private final int answeringPolls;
 
   private final JoiningReplicas words;
   private final Map<PeerId, Integer> looksAlive = new HashMap<>();
@@ -81,6 +84,7 @@ public final class MembershipDriver {
       LongSupplier committedIndex,
       LevelDriver levels,
       Executor timer,
+      Timing timing,
       LongSupplier nanos) {
     this.identity = identity;
     this.node = node;
@@ -92,6 +96,7 @@ public final class MembershipDriver {
     this.committedIndex = committedIndex;
     this.levels = levels;
     this.timer = timer;
+    this.answeringPolls = (int) timing.electionTimeout().dividedBy(timing.round()) + FURTHER_POLLS;
     this.words = new JoiningReplicas(nanos);
   }
 
@@ -277,13 +282,13 @@ public final class MembershipDriver {
             : MemberStandings.of(state.members(), Set.copyOf(learners), alive(), words));
   }
 
-  /** Call this every second. */
+  /** Call this once a round. */
   void poll() {
     if (leadership.get().isLeader()) {
       Set<PeerId> alive = alive();
       looksAlive.keySet().retainAll(alive);
       alive.forEach(
-          peer -> looksAlive.merge(peer, 1, (polls, one) -> Math.min(polls + one, POLLS)));
+          peer -> looksAlive.merge(peer, 1, (polls, one) -> Math.min(polls + one, answeringPolls)));
       wakeCatchUp();
     }
     step();
@@ -337,7 +342,7 @@ public final class MembershipDriver {
               node.get().listPeers(),
               node.get().listLearners(),
               looksAlive.entrySet().stream()
-                  .filter(entry -> entry.getValue() == POLLS)
+                  .filter(entry -> entry.getValue() == answeringPolls)
                   .map(Map.Entry::getKey)
                   .filter(alive::contains)
                   .toList()));

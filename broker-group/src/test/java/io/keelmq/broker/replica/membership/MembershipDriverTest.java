@@ -23,13 +23,17 @@ import io.keelmq.broker.state.model.LevelRange;
 import io.keelmq.broker.state.model.LogEntryInfo;
 import io.keelmq.broker.state.model.Reply;
 import io.keelmq.broker.state.testing.MapTables;
+import io.keelmq.server.Timing;
 import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.Proxy;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** What the driver does while Raft performs a membership change. */
 class MembershipDriverTest {
@@ -47,7 +51,7 @@ class MembershipDriverTest {
   private final List<List<PeerId>> changes = new ArrayList<>();
   private final List<Closure> open = new ArrayList<>();
   private final StateView state = groupThatN2Joins();
-  private final MembershipDriver driver = driver();
+  private final MembershipDriver driver = driver(state, Timing.DEFAULT);
 
   // JRaft 1.4.1 considers a peer caught up when it answers an entry. In an idle group, a peer that
   // answered before JRaft began to wait receives no further entry.
@@ -74,6 +78,37 @@ class MembershipDriverTest {
         () -> "with nothing to wait for: " + proposed);
   }
 
+  @ParameterizedTest
+  @CsvSource({"1000, 1000, 6", "1000, 10000, 15", "100, 1000, 15"})
+  void cancelsAJoinOnlyIfTheFormerIncarnationOutlastsAnElectionTimeout(
+      long roundMillis, long electionMillis, int polls) {
+    StateView wiped =
+        stateAfter(
+            new Command.RecordMembers(
+                List.of(
+                    new Command.Founder("n1", "127.0.0.1:1", "127.0.0.1:11", 1_000_000_001),
+                    new Command.Founder("n2", "127.0.0.1:2", "127.0.0.1:12", 1_000_000_002))),
+            new Command.JoinReplica("n2", "127.0.0.1:2", "127.0.0.1:12", 9));
+    peers.add(PeerId.parsePeer("127.0.0.1:2:1000000002"));
+    MembershipDriver replacing =
+        driver(
+            wiped,
+            Timing.DEFAULT
+                .withRound(Duration.ofMillis(roundMillis))
+                .withElectionTimeout(Duration.ofMillis(electionMillis)));
+    // The first step of a term clears the count.
+    replacing.step();
+
+    for (int i = 1; i < polls; i++) {
+      replacing.poll();
+    }
+    assertEquals(List.of(), proposed);
+    replacing.poll();
+
+    int joining = wiped.member("n2").orElseThrow().joining();
+    assertEquals(List.of(new Command.ReplicaLeft("n2", joining)), proposed);
+  }
+
   private Arrival arrival() {
     return new Arrival("cluster", "group", joining(), 9, 50, false, VERSION);
   }
@@ -85,14 +120,16 @@ class MembershipDriverTest {
   }
 
   private static StateView groupThatN2Joins() {
+    return stateAfter(
+        new Command.RecordMembers(
+            List.of(new Command.Founder("n1", "127.0.0.1:1", "127.0.0.1:11", 1_000_000_001))),
+        new Command.AnnounceReplica("n2", "127.0.0.1:2", "127.0.0.1:12", false),
+        new Command.JoinReplica("n2", "127.0.0.1:2", "127.0.0.1:12", 9));
+  }
+
+  private static StateView stateAfter(Command... commands) {
     var tables = new MapTables();
     var group = new BrokerState(tables);
-    List<Command> commands =
-        List.of(
-            new Command.RecordMembers(
-                List.of(new Command.Founder("n1", "127.0.0.1:1", "127.0.0.1:11", 1_000_000_001))),
-            new Command.AnnounceReplica("n2", "127.0.0.1:2", "127.0.0.1:12", false),
-            new Command.JoinReplica("n2", "127.0.0.1:2", "127.0.0.1:12", 9));
     int index = 0;
     for (Command command : commands) {
       var reply = group.apply(new LogEntryInfo(++index, 1, 1), Optional.empty(), command).reply();
@@ -101,7 +138,7 @@ class MembershipDriverTest {
     return new StateView(tables);
   }
 
-  private MembershipDriver driver() {
+  private MembershipDriver driver(StateView state, Timing timing) {
     Plan plan = new Plan("cluster", "group", List.of(LEADER));
     var identity = new ReplicaIdentity(plan, "n1", ReplicaIdentity.Stage.JOINED);
     InvocationHandler raft =
@@ -151,6 +188,7 @@ class MembershipDriverTest {
         () -> 50,
         levels,
         Runnable::run,
+        timing,
         () -> 0);
   }
 }
