@@ -1,7 +1,5 @@
 package io.keelmq.broker.replica;
 
-import static java.util.concurrent.TimeUnit.SECONDS;
-import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.keelmq.broker.replica.datadir.ScrubPolicy;
@@ -51,9 +49,7 @@ class FailedReadTest {
       disks.get(leader).failReads(1);
       group.open(away);
 
-      await()
-          .atMost(ReplicaCluster.DEADLINE_SECONDS, SECONDS)
-          .until(() -> group.fatal.containsKey(leader));
+      cluster.group.until(() -> group.fatal.containsKey(leader));
       assertEquals(StorageFailure.ERROR, StorageFailure.of(group.fatal.get(leader)));
       group.close(leader);
       group.open(leader);

@@ -31,7 +31,7 @@ class LeadershipTransferTest {
 
   @Test
   void servesUntilARestartedTargetHasCaughtUp() throws Exception {
-    try (var cluster = new ReplicaCluster(folder, 3).withSteadyLeader().begin()) {
+    try (var cluster = new ReplicaCluster(folder, 3, ReplicaCluster.PATIENT).begin()) {
       cluster.awaitApplied(cluster.createTopic().index());
       String target = followers(cluster).get(0);
       cluster.close(target);
@@ -57,9 +57,7 @@ class LeadershipTransferTest {
       String second = others.get(0);
       String absent = others.get(1);
       cluster.close(absent);
-      await()
-          .atMost(DEADLINE_SECONDS, SECONDS)
-          .until(() -> !cluster.replica(second).unreachable().isEmpty());
+      cluster.until(() -> !cluster.replica(second).unreachable().isEmpty());
       cluster.leader().transferLeadership(Optional.of(second)).get(DEADLINE_SECONDS, SECONDS);
       cluster.send("missed");
 
@@ -93,9 +91,7 @@ class LeadershipTransferTest {
               record);
       await().atMost(DEADLINE_SECONDS, SECONDS).untilTrue(stalled);
       assertTrue(leader.transferLeadershipTo(raft(cluster, to).getNodeId().getPeerId()).isOk());
-      await()
-          .atMost(DEADLINE_SECONDS, SECONDS)
-          .until(() -> leader.getNodeState() != State.STATE_TRANSFERRING);
+      cluster.until(() -> leader.getNodeState() != State.STATE_TRANSFERRING);
     } finally {
       disk.endStall();
     }

@@ -1,9 +1,6 @@
 package io.keelmq.broker.replica;
 
-import static io.keelmq.broker.replica.ReplicaCluster.DEADLINE_SECONDS;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
-import static java.util.concurrent.TimeUnit.SECONDS;
-import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -22,7 +19,6 @@ import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.Callable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -88,7 +84,7 @@ class LostTailTest {
 
   @Test
   void catchesUpWithARunningLeaderWithoutAnElection() throws Exception {
-    begin(new ReplicaCluster(folder, 3).withSteadyLeader());
+    begin(new ReplicaCluster(folder, 3, ReplicaCluster.PATIENT));
     String follower = cluster.leaderNode().equals("n3") ? "n2" : "n3";
     cluster.send(BODY);
     cluster.commonState();
@@ -112,7 +108,7 @@ class LostTailTest {
     cluster.send(BODY);
 
     assertTrue(hasMessage("n1"));
-    eventually(() -> Files.notExists(mark("n1")));
+    cluster.until(() -> Files.notExists(mark("n1")));
   }
 
   private void begin(ReplicaCluster created) throws Exception {
@@ -123,7 +119,9 @@ class LostTailTest {
   }
 
   private void damageOneOfTwoCopies() throws Exception {
-    begin(new ReplicaCluster(folder, 3).withElectionTimeout(Duration.ofSeconds(1)));
+    begin(
+        new ReplicaCluster(
+            folder, 3, ReplicaCluster.TIMING.withElectionTimeout(Duration.ofSeconds(1))));
     cluster.close("n2");
     cluster.send(BODY);
     cluster.close();
@@ -135,7 +133,7 @@ class LostTailTest {
     long before = term("n3");
     cluster.open("n2");
     cluster.open("n3");
-    eventually(() -> term("n2") > before);
+    cluster.until(() -> term("n2") > before);
   }
 
   /** Without a pre-vote, as in a transfer of the leadership. */
@@ -143,7 +141,7 @@ class LostTailTest {
     var peer = PeerId.parsePeer(cluster.replica(node).status().peerId());
     Node raft = NodeManager.getInstance().get(cluster.plan().brokerGroup(), peer);
     cluster.elect(node);
-    eventually(() -> raft.getNodeState() != State.STATE_CANDIDATE);
+    cluster.until(() -> raft.getNodeState() != State.STATE_CANDIDATE);
     return raft.isLeader();
   }
 
@@ -151,7 +149,7 @@ class LostTailTest {
     cluster.send("the group works");
     cluster.commonState();
     for (String node : NODES) {
-      eventually(() -> cluster.replica(node).status().ready());
+      cluster.until(() -> cluster.replica(node).status().ready());
       assertTrue(hasMessage(node), node);
       assertFalse(Files.exists(mark(node)), node);
     }
@@ -192,9 +190,5 @@ class LostTailTest {
 
   private Path mark(String node) {
     return log(node).resolve("tail.doubt");
-  }
-
-  private static void eventually(Callable<Boolean> condition) {
-    await().atMost(DEADLINE_SECONDS, SECONDS).until(condition);
   }
 }

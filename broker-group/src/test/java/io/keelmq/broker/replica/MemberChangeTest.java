@@ -55,13 +55,11 @@ class MemberChangeTest {
       String leaving = cluster.leaderNode();
 
       done(change(cluster, new Command.RetireReplica(leaving), false));
-      await()
-          .atMost(ReplicaCluster.DEADLINE_SECONDS, SECONDS)
-          .until(
-              () ->
-                  cluster.replicas().stream()
-                      .filter(one -> one.leadership().isLeader())
-                      .anyMatch(one -> one.state().member(leaving).isEmpty()));
+      cluster.until(
+          () ->
+              cluster.replicas().stream()
+                  .filter(one -> one.leadership().isLeader())
+                  .anyMatch(one -> one.state().member(leaving).isEmpty()));
 
       assertNotEquals(leaving, cluster.leaderNode());
       cluster.close(leaving);
@@ -122,9 +120,7 @@ class MemberChangeTest {
       done(change(cluster, new Command.PromoteReplica("n4"), false));
       cluster.joinUntilVoter("n4");
       awaitRole(cluster.replica("n4"), Leadership.Role.FOLLOWER, Leadership.Role.LEADER);
-      await()
-          .atMost(ReplicaCluster.DEADLINE_SECONDS, SECONDS)
-          .until(() -> cluster.leader().leadership().term() > term);
+      cluster.until(() -> cluster.leader().leadership().term() > term);
     }
   }
 
@@ -142,14 +138,11 @@ class MemberChangeTest {
           rejected(change(cluster, new Command.RetireReplica(followers.get(0)), false))
               .contains("n4 was added and has not come yet"));
       done(change(cluster, new Command.RetireReplica("n4"), false));
-      await()
-          .atMost(ReplicaCluster.DEADLINE_SECONDS, SECONDS)
-          .until(() -> cluster.memberRecord("n4").isEmpty());
+      cluster.until(() -> cluster.memberRecord("n4").isEmpty());
 
       cluster.close(followers.get(0));
-      await()
-          .atMost(ReplicaCluster.DEADLINE_SECONDS, SECONDS)
-          .until(() -> cluster.leader().status().peers().stream().filter(Peer::alive).count() == 1);
+      cluster.until(
+          () -> cluster.leader().status().peers().stream().filter(Peer::alive).count() == 1);
       var refused =
           assertThrows(
               ExecutionException.class,
@@ -157,9 +150,7 @@ class MemberChangeTest {
       assertTrue(refused.getCause().getMessage().contains("no majority"), refused::getMessage);
       // The dead replica can be removed, because the remaining two are a majority of two.
       done(change(cluster, new Command.RetireReplica(followers.get(0)), false));
-      await()
-          .atMost(ReplicaCluster.DEADLINE_SECONDS, SECONDS)
-          .until(() -> cluster.memberRecord(followers.get(0)).isEmpty());
+      cluster.until(() -> cluster.memberRecord(followers.get(0)).isEmpty());
       cluster.send("with two");
     }
   }

@@ -61,7 +61,7 @@ class MembershipTest {
       List<String> peers = cluster.leader().status().peers().stream().map(Peer::peerId).toList();
       assertEquals(2, peers.size(), peers.toString());
       assertTrue(peers.stream().anyMatch(peer -> peer.endsWith(":" + memberRecord.voting())));
-      awaitRole(cluster.replica(wiped), Leadership.Role.FOLLOWER);
+      awaitRole(cluster, cluster.replica(wiped), Leadership.Role.FOLLOWER);
       // The leader and the wiped replica now form the majority of three.
       cluster.close(followers.get(1));
       cluster.send("acknowledged by the new incarnation");
@@ -79,7 +79,7 @@ class MembershipTest {
       cluster.joinUntilVoter(wiped);
 
       // The replica can lead again and has all the data that it had lost.
-      awaitRole(cluster.replica(wiped), Leadership.Role.FOLLOWER);
+      awaitRole(cluster, cluster.replica(wiped), Leadership.Role.FOLLOWER);
       if (!cluster.leaderNode().equals(wiped)) {
         cluster
             .leader()
@@ -111,9 +111,7 @@ class MembershipTest {
 
       assertTrue(second > first, second + " after " + first);
       assertTrue(memberRecord.voting() > second, memberRecord.voting() + " after " + second);
-      await()
-          .atMost(ReplicaCluster.DEADLINE_SECONDS, SECONDS)
-          .until(() -> cluster.leader().status().peers().size() == 2);
+      cluster.until(() -> cluster.leader().status().peers().size() == 2);
       cluster.commonState();
     }
   }
@@ -124,9 +122,7 @@ class MembershipTest {
       String wiped = others(cluster, cluster.leaderNode()).get(0);
       var replica = cluster.wipe(wiped);
       var arrival = cluster.withClientAddress(wiped, replica.membership().arrival().orElseThrow());
-      await()
-          .atMost(ReplicaCluster.DEADLINE_SECONDS, SECONDS)
-          .until(() -> assertOutcome(cluster.leader().membership(), arrival).isPresent());
+      cluster.until(() -> assertOutcome(cluster.leader().membership(), arrival).isPresent());
 
       int given = cluster.leader().membership().place(arrival).incarnation();
       assertOutcome(cluster.leader().membership(), arrival);
@@ -199,14 +195,16 @@ class MembershipTest {
   @Test
   void neitherVotesNorLeadsWithAnEmptyFolderWhereAMajorityIsGone() throws Exception {
     var timeout = Duration.ofSeconds(2);
-    try (var cluster = withMessages(new ReplicaCluster(folder, 3).withElectionTimeout(timeout))) {
+    try (var cluster =
+        withMessages(
+            new ReplicaCluster(folder, 3, ReplicaCluster.TIMING.withElectionTimeout(timeout)))) {
       String leader = cluster.leaderNode();
       String wiped = others(cluster, leader).get(0);
       String left = others(cluster, leader).get(1);
       // In this order, because two replicas would elect a leader in between.
       cluster.wipe(wiped);
       cluster.close(leader);
-      awaitRole(cluster.replica(left), Leadership.Role.CANDIDATE);
+      awaitRole(cluster, cluster.replica(left), Leadership.Role.CANDIDATE);
 
       // Longer than several elections. The remaining replica requests votes all the time.
       long term = cluster.replica(left).leadership().term();
@@ -382,17 +380,14 @@ class MembershipTest {
     return replica.state().bounds(topic.id(), 0).endOffset();
   }
 
-  private static void awaitRole(RaftReplica replica, Leadership.Role... roles) {
-    await()
-        .atMost(ReplicaCluster.DEADLINE_SECONDS, SECONDS)
-        .until(() -> List.of(roles).contains(replica.leadership().role()));
+  private static void awaitRole(
+      ReplicaCluster cluster, RaftReplica replica, Leadership.Role... roles) {
+    cluster.until(() -> List.of(roles).contains(replica.leadership().role()));
   }
 
   private static void awaitStage(ReplicaCluster cluster, String node, Stage stage) {
-    await()
-        .atMost(ReplicaCluster.DEADLINE_SECONDS, SECONDS)
-        .until(
-            () -> new IdentityFile(cluster.dataFolder(node)).read().orElseThrow().stage() == stage);
+    cluster.until(
+        () -> new IdentityFile(cluster.dataFolder(node)).read().orElseThrow().stage() == stage);
   }
 
   private static void copyFiles(Path from, Path to) throws Exception {

@@ -265,9 +265,7 @@ class MixedLevelsTest {
 
       long raised = cluster.apply(new Command.RaiseLevel(2, "0.2.0")).index();
 
-      await()
-          .atMost(ReplicaCluster.DEADLINE_SECONDS, SECONDS)
-          .until(() -> cluster.fatal.containsKey("n3"));
+      cluster.until(() -> cluster.fatal.containsKey("n3"));
       var why = assertInstanceOf(UnsupportedLevelException.class, cluster.fatal.get("n3"));
       assertTrue(
           why.getMessage()
@@ -305,9 +303,7 @@ class MixedLevelsTest {
 
       cluster.open("n3");
 
-      await()
-          .atMost(ReplicaCluster.DEADLINE_SECONDS, SECONDS)
-          .until(() -> cluster.fatal.containsKey("n3"));
+      cluster.until(() -> cluster.fatal.containsKey("n3"));
       Throwable why = cluster.fatal.get("n3");
       assertTrue(
           why.getMessage().startsWith("the snapshot in ")
@@ -326,17 +322,15 @@ class MixedLevelsTest {
   }
 
   private static void lead(ReplicaCluster cluster, String node) {
-    await()
-        .atMost(ReplicaCluster.DEADLINE_SECONDS, SECONDS)
-        .until(
-            () -> {
-              RaftReplica leader = cluster.leader();
-              if (!cluster.leaderNode().equals(node)) {
-                leader.transferLeadership(Optional.of(node));
-                return false;
-              }
-              return true;
-            });
+    cluster.until(
+        () -> {
+          RaftReplica leader = cluster.leader();
+          if (!cluster.leaderNode().equals(node)) {
+            leader.transferLeadership(Optional.of(node));
+            return false;
+          }
+          return true;
+        });
   }
 
   /** Exchanges the levels as a leader's broker does every second, but without the network. */
@@ -348,13 +342,11 @@ class MixedLevelsTest {
   }
 
   private static void hearUntil(ReplicaCluster cluster, Callable<Boolean> condition) {
-    await()
-        .atMost(ReplicaCluster.DEADLINE_SECONDS, SECONDS)
-        .until(
-            () -> {
-              hear(cluster);
-              return condition.call();
-            });
+    cluster.until(
+        () -> {
+          hear(cluster);
+          return condition.call();
+        });
   }
 
   private static int storeFormat(Path dataFolder) throws RocksDBException {

@@ -207,9 +207,7 @@ class RaftReplicaTest {
                   + " entries of "
                   + ReplicaCluster.metric(leader, "keelmq_proposed_commands_total")
                   + " commands");
-      await()
-          .atMost(ReplicaCluster.DEADLINE_SECONDS, SECONDS)
-          .until(() -> ReplicaCluster.metric(leader, "keelmq_proposal_in_flight_bytes") == 0);
+      cluster.until(() -> ReplicaCluster.metric(leader, "keelmq_proposal_in_flight_bytes") == 0);
     }
   }
 

@@ -1,14 +1,18 @@
 package io.keelmq.broker.replica;
 
-import static java.util.concurrent.TimeUnit.MILLISECONDS;
 import static java.util.concurrent.TimeUnit.SECONDS;
-import static org.awaitility.Awaitility.await;
+import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 
 import com.alipay.sofa.jraft.Node;
 import com.alipay.sofa.jraft.NodeManager;
+import com.alipay.sofa.jraft.ReplicatorGroup;
 import com.alipay.sofa.jraft.core.NodeImpl;
+import com.alipay.sofa.jraft.core.Replicator;
 import com.alipay.sofa.jraft.core.State;
 import com.alipay.sofa.jraft.entity.PeerId;
+import com.alipay.sofa.jraft.option.ReplicatorOptions;
+import com.alipay.sofa.jraft.util.ThreadId;
+import com.alipay.sofa.jraft.util.Utils;
 import io.keelmq.broker.Membership;
 import io.keelmq.broker.Proposal;
 import io.keelmq.broker.ProposalOutcome;
@@ -28,8 +32,11 @@ import io.keelmq.broker.state.store.RocksTables;
 import io.keelmq.common.HostPort;
 import io.keelmq.server.Metrics;
 import io.keelmq.server.Scheduler;
+import io.keelmq.server.Timing;
 import io.keelmq.testing.FreePorts;
+import io.keelmq.testing.Progress;
 import java.io.IOException;
+import java.lang.reflect.Field;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -48,7 +55,6 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
-import org.awaitility.core.ConditionTimeoutException;
 
 /** Replicas of one group in this process, each on its own loopback port. Not thread-safe. */
 public final class ReplicaCluster implements AutoCloseable {
@@ -58,22 +64,29 @@ public final class ReplicaCluster implements AutoCloseable {
   /** For operations that take a second or two, on a machine that is busy with other work. */
   public static final long DEADLINE_SECONDS = 180;
 
-  /**
-   * A leader outlasts a pause of three seconds. Each replacement of a replica waits about as long.
-   */
-  static final Duration ELECTION_TIMEOUT = Duration.ofSeconds(5);
+  /** Background work runs ten times a second, and a leader outlasts a pause of three seconds. */
+  public static final Timing TIMING =
+      Timing.DEFAULT.withRound(Duration.ofMillis(100)).withElectionTimeout(Duration.ofSeconds(5));
+
+  /** For tests that depend on who leads: no stall of a busy machine causes an election. */
+  public static final Timing PATIENT = TIMING.withElectionTimeout(Duration.ofSeconds(10));
 
   private final UnaryOperator<Path> place;
   private final Path folder;
   private final Plan plan;
+  private final Timing timing;
   private final List<Member> added = new ArrayList<>();
   private final Map<String, RaftReplica> running = new LinkedHashMap<>();
   private final Map<String, UnaryOperator<RaftReplicaOptions>> settings = new LinkedHashMap<>();
   public final Map<String, Throwable> fatal = new ConcurrentHashMap<>();
   private long sequence;
-  private Duration electionTimeout = ELECTION_TIMEOUT;
 
   public ReplicaCluster(Path folder, int size) throws IOException {
+    this(folder, size, TIMING);
+  }
+
+  public ReplicaCluster(Path folder, int size, Timing timing) throws IOException {
+    this.timing = timing;
     this.folder = folder;
     this.place = UnaryOperator.identity();
     List<Integer> ports = FreePorts.take(size);
@@ -91,18 +104,9 @@ public final class ReplicaCluster implements AutoCloseable {
 
   private ReplicaCluster(ReplicaCluster first, String group) {
     this.folder = first.folder;
+    this.timing = first.timing;
     this.place = dataFolder -> dataFolder.resolve("groups").resolve(group);
     this.plan = new Plan(first.plan.clusterId(), group, first.plan.members());
-  }
-
-  /** For tests that depend on who leads: no stall of a busy machine causes an election. */
-  public ReplicaCluster withSteadyLeader() {
-    return withElectionTimeout(Duration.ofSeconds(10));
-  }
-
-  ReplicaCluster withElectionTimeout(Duration timeout) {
-    electionTimeout = timeout;
-    return this;
   }
 
   /** Another group on the nodes of this one, with the same addresses. */
@@ -161,7 +165,7 @@ public final class ReplicaCluster implements AutoCloseable {
     }
   }
 
-  private static void join(RaftReplica replica, Membership.Arrival arrival, RaftReplica leader)
+  private void join(RaftReplica replica, Membership.Arrival arrival, RaftReplica leader)
       throws Exception {
     try {
       var outcome = leader.membership().arrive(arrival).get(DEADLINE_SECONDS, SECONDS);
@@ -174,9 +178,43 @@ public final class ReplicaCluster implements AutoCloseable {
       }
     } catch (ExecutionException e) {
       replica.membership().notTaken(e.getCause().getMessage());
+      if (arrival.incarnation() == 0) {
+        expireContact(leader, arrival.self());
+      }
     } catch (ReplicaControl.Refused e) {
       replica.membership().notTaken(e.getMessage());
     }
+  }
+
+  /**
+   * Makes the leader notice at once that the former incarnation of a node is gone. That takes an
+   * election timeout otherwise.
+   */
+  private void expireContact(RaftReplica leader, Member emptied)
+      throws ReflectiveOperationException {
+    var replicators = (ReplicatorGroup) field(NodeImpl.class, "replicatorGroup").get(raft(leader));
+    for (ThreadId each : replicators.listReplicators()) {
+      if (each.getData() instanceof Replicator replicator
+          && ((ReplicatorOptions) field(Replicator.class, "options").get(replicator))
+              .getPeerId()
+              .getEndpoint()
+              .toString()
+              .equals(emptied.raftAddress())) {
+        field(Replicator.class, "lastRpcSendTimestamp")
+            .setLong(replicator, Utils.monotonicMs() - timing.electionTimeout().toMillis());
+      }
+    }
+  }
+
+  private Node raft(RaftReplica replica) {
+    return NodeManager.getInstance()
+        .get(plan.brokerGroup(), PeerId.parsePeer(replica.status().peerId()));
+  }
+
+  private static Field field(Class<?> owner, String name) throws NoSuchFieldException {
+    Field field = owner.getDeclaredField(name);
+    field.setAccessible(true);
+    return field;
   }
 
   Membership.Arrival withClientAddress(String node, Membership.Arrival arrival) {
@@ -193,17 +231,11 @@ public final class ReplicaCluster implements AutoCloseable {
 
   /** Repeats the join rounds until the condition is true. */
   void joinUntil(Callable<Boolean> condition) {
-    try {
-      await()
-          .atMost(DEADLINE_SECONDS, SECONDS)
-          .until(
-              () -> {
-                join();
-                return condition.call();
-              });
-    } catch (ConditionTimeoutException e) {
-      throw new AssertionError("nobody came so far:" + describe(), e);
-    }
+    until(
+        () -> {
+          join();
+          return condition.call();
+        });
   }
 
   /**
@@ -230,17 +262,14 @@ public final class ReplicaCluster implements AutoCloseable {
   void joinAsLearner(String node) {
     joinUntil(() -> replica(node).status().started());
     var probes = new AtomicInteger();
-    await()
-        .pollInterval(100, MILLISECONDS)
-        .atMost(DEADLINE_SECONDS, SECONDS)
-        .until(
-            () -> {
-              // Repeats the report, because there may have been no leader to receive it.
-              if (probes.getAndIncrement() % 30 == 0 && phase(node) == Membership.Phase.JOINING) {
-                join();
-              }
-              return phase(node) == Membership.Phase.CATCHING_UP;
-            });
+    until(
+        () -> {
+          // Repeats the report, because there may have been no leader to receive it.
+          if (probes.getAndIncrement() % 60 == 0 && phase(node) == Membership.Phase.JOINING) {
+            join();
+          }
+          return phase(node) == Membership.Phase.CATCHING_UP;
+        });
   }
 
   Membership.Phase phase(String node) throws Exception {
@@ -278,7 +307,7 @@ public final class ReplicaCluster implements AutoCloseable {
                 HostPort.parse(member.raftAddress()),
                 Scheduler.SYSTEM,
                 cause -> fatal.putIfAbsent(node, cause))
-            .withElectionTimeout(electionTimeout);
+            .withTiming(timing);
     return settings.getOrDefault(node, UnaryOperator.identity()).apply(options);
   }
 
@@ -323,9 +352,8 @@ public final class ReplicaCluster implements AutoCloseable {
   }
 
   /** Makes a node a candidate, so that a group without a leader does not wait for a timeout. */
-  void elect(String node) throws ReflectiveOperationException {
-    var peer = PeerId.parsePeer(replica(node).status().peerId());
-    Node raft = NodeManager.getInstance().get(plan.brokerGroup(), peer);
+  public void elect(String node) throws ReflectiveOperationException {
+    Node raft = raft(replica(node));
     // JRaft has this method for its own tests. It would make a leader a candidate without ending
     // its leadership.
     if (raft.getNodeState() == State.STATE_FOLLOWER && raft.getLeaderId() == null) {
@@ -348,9 +376,7 @@ public final class ReplicaCluster implements AutoCloseable {
   }
 
   public String leaderNode() {
-    await()
-        .atMost(DEADLINE_SECONDS, SECONDS)
-        .until(() -> running.values().stream().anyMatch(one -> one.leadership().isLeader()));
+    until(() -> running.values().stream().anyMatch(one -> one.leadership().isLeader()));
     return running.entrySet().stream()
         .filter(entry -> entry.getValue().leadership().isLeader())
         .map(Map.Entry::getKey)
@@ -372,16 +398,14 @@ public final class ReplicaCluster implements AutoCloseable {
   /** Proposes a command to the current leader until it is applied. */
   public ProposalOutcome.Applied apply(Command command, ByteBuffer... records) {
     var applied = new CompletableFuture<ProposalOutcome.Applied>();
-    await()
-        .atMost(DEADLINE_SECONDS, SECONDS)
-        .until(
-            () -> {
-              var outcome = propose(leader(), command, records).get(DEADLINE_SECONDS, SECONDS);
-              if (outcome instanceof ProposalOutcome.Applied end) {
-                applied.complete(end);
-              }
-              return applied.isDone();
-            });
+    until(
+        () -> {
+          var outcome = propose(leader(), command, records).get(DEADLINE_SECONDS, SECONDS);
+          if (outcome instanceof ProposalOutcome.Applied end) {
+            applied.complete(end);
+          }
+          return applied.isDone();
+        });
     return applied.join();
   }
 
@@ -397,9 +421,7 @@ public final class ReplicaCluster implements AutoCloseable {
 
   /** Waits until the leader has applied this many commands since it was opened. */
   void awaitCommands(int count) {
-    await()
-        .atMost(DEADLINE_SECONDS, SECONDS)
-        .until(() -> metric(leader(), "keelmq_applied_commands_total") >= count);
+    until(() -> metric(leader(), "keelmq_applied_commands_total") >= count);
   }
 
   public ProposalOutcome.Applied createTopic() {
@@ -435,26 +457,31 @@ public final class ReplicaCluster implements AutoCloseable {
 
   /** Waits until all running replicas have applied {@code index}. */
   public void awaitApplied(long index) {
-    await()
-        .atMost(DEADLINE_SECONDS, SECONDS)
-        .until(
-            () ->
-                running.values().stream().allMatch(one -> one.state().applied().index() >= index));
+    until(() -> running.values().stream().allMatch(one -> one.state().applied().index() >= index));
   }
 
   /** Waits until all running replicas have the same state, and returns it. */
   public Applied commonState() {
-    try {
-      await()
-          .atMost(DEADLINE_SECONDS, SECONDS)
-          .until(
-              () ->
-                  running.values().stream().map(one -> one.state().applied()).distinct().count()
-                      == 1);
-    } catch (ConditionTimeoutException e) {
-      throw new AssertionError("no common state:" + describe(), e);
-    }
+    until(
+        () -> running.values().stream().map(one -> one.state().applied()).distinct().count() == 1);
     return running.values().iterator().next().state().applied();
+  }
+
+  /**
+   * Waits for a condition for as long as the replicas make progress. A failure shows their state.
+   */
+  public void until(Callable<Boolean> condition) {
+    try {
+      Progress.until(
+          () -> assertDoesNotThrow(condition::call) ? "" : "applied " + appliedIndexes(),
+          String::isEmpty);
+    } catch (AssertionError e) {
+      throw new AssertionError(e.getMessage() + describe(), e);
+    }
+  }
+
+  private List<Long> appliedIndexes() {
+    return running.values().stream().map(one -> one.state().applied().index()).toList();
   }
 
   /** One line for each running replica, then the members' rows. */

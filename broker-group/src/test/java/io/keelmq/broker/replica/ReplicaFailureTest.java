@@ -1,7 +1,6 @@
 package io.keelmq.broker.replica;
 
 import static java.util.concurrent.TimeUnit.SECONDS;
-import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
@@ -64,9 +63,7 @@ class ReplicaFailureTest {
                 record));
       }
 
-      await()
-          .atMost(ReplicaCluster.DEADLINE_SECONDS, SECONDS)
-          .until(() -> cluster.fatal.containsKey("n1"));
+      cluster.until(() -> cluster.fatal.containsKey("n1"));
       assertFalse(cluster.replica("n1").status().ready());
       cluster.close("n1");
       var after = cluster.send("after");
@@ -109,21 +106,16 @@ class ReplicaFailureTest {
       disk.stallForces();
       try {
         cluster.send("during");
-        await()
-            .atMost(ReplicaCluster.DEADLINE_SECONDS, SECONDS)
-            .until(() -> cluster.replicas().stream().anyMatch(one -> leads(one) && one != stalled));
-        await()
-            .atMost(ReplicaCluster.DEADLINE_SECONDS, SECONDS)
-            .until(() -> ReplicaCluster.metric(stalled, "keelmq_may_lead") == 0);
+        cluster.until(
+            () -> cluster.replicas().stream().anyMatch(one -> leads(one) && one != stalled));
+        cluster.until(() -> ReplicaCluster.metric(stalled, "keelmq_may_lead") == 0);
         cluster.leader().transferLeadership(Optional.of("n1"));
         assertInstanceOf(Reply.Stored.class, cluster.send("after").reply());
       } finally {
         disk.endStall();
       }
 
-      await()
-          .atMost(ReplicaCluster.DEADLINE_SECONDS, SECONDS)
-          .until(() -> ReplicaCluster.metric(stalled, "keelmq_may_lead") == 1);
+      cluster.until(() -> ReplicaCluster.metric(stalled, "keelmq_may_lead") == 1);
       leadWith(cluster, "n1");
       cluster.commonState();
       assertTrue(cluster.fatal.isEmpty());
@@ -152,10 +144,8 @@ class ReplicaFailureTest {
       cluster.awaitApplied(cluster.send("before").index());
       leadWith(cluster, "n1");
       // After a slow first election, n2 stands until it notices the leader.
-      await()
-          .atMost(ReplicaCluster.DEADLINE_SECONDS, SECONDS)
-          .until(
-              () -> cluster.replica("n2").diskTroubles().equals(Set.of(DiskTrouble.ON_PROBATION)));
+      cluster.until(
+          () -> cluster.replica("n2").diskTroubles().equals(Set.of(DiskTrouble.ON_PROBATION)));
       cluster.replica("n1").heard("n2", DiskTrouble.ON_PROBATION);
 
       disk.beforeNextForce(
@@ -165,9 +155,7 @@ class ReplicaFailureTest {
           });
       try {
         cluster.send("during");
-        await()
-            .atMost(ReplicaCluster.DEADLINE_SECONDS, SECONDS)
-            .until(() -> leads(cluster.replica("n3")));
+        cluster.until(() -> leads(cluster.replica("n3")));
         assertInstanceOf(Reply.Stored.class, cluster.send("after").reply());
       } finally {
         disk.endStall();
@@ -195,9 +183,7 @@ class ReplicaFailureTest {
       disk.stallForces();
       try {
         cluster.send("during");
-        await()
-            .atMost(ReplicaCluster.DEADLINE_SECONDS, SECONDS)
-            .until(() -> leads(cluster.replica("n2")) || leads(cluster.replica("n3")));
+        cluster.until(() -> leads(cluster.replica("n2")) || leads(cluster.replica("n3")));
         assertInstanceOf(Reply.Stored.class, cluster.send("after").reply());
       } finally {
         disk.endStall();
@@ -250,15 +236,11 @@ class ReplicaFailureTest {
               cluster.plan().brokerGroup(), ReplicaIdentity.peerId(cluster.plan().members().get(0)))
           .apply(new Task(future, status -> {}));
 
-      await()
-          .atMost(ReplicaCluster.DEADLINE_SECONDS, SECONDS)
-          .until(() -> cluster.fatal.containsKey("n1"));
+      cluster.until(() -> cluster.fatal.containsKey("n1"));
 
       assertInstanceOf(UnreadableEntryException.class, cluster.fatal.get("n1"));
       var replica = cluster.replica("n1");
-      await()
-          .atMost(ReplicaCluster.DEADLINE_SECONDS, SECONDS)
-          .until(() -> !replica.leadership().isLeader());
+      cluster.until(() -> !replica.leadership().isLeader());
       long applied = replica.state().applied().index();
       var outcome =
           ReplicaCluster.propose(replica, new Command.CreateTopic("more", TopicType.NORMAL, 1, 0))
@@ -303,14 +285,12 @@ class ReplicaFailureTest {
   }
 
   private static void leadWith(ReplicaCluster cluster, String node) throws Exception {
-    await()
-        .atMost(ReplicaCluster.DEADLINE_SECONDS, SECONDS)
-        .until(
-            () -> {
-              if (!cluster.leaderNode().equals(node)) {
-                cluster.leader().transferLeadership(Optional.of(node));
-              }
-              return cluster.replica(node).leadership().isLeader();
-            });
+    cluster.until(
+        () -> {
+          if (!cluster.leaderNode().equals(node)) {
+            cluster.leader().transferLeadership(Optional.of(node));
+          }
+          return cluster.replica(node).leadership().isLeader();
+        });
   }
 }

@@ -318,7 +318,7 @@ class RestoredFoldersTest {
             options.raftListen(),
             Scheduler.SYSTEM,
             options.onFatal())
-        .withElectionTimeout(ReplicaCluster.ELECTION_TIMEOUT);
+        .withTiming(ReplicaCluster.TIMING);
   }
 
   private static long nextOffset(SnapshotCluster cluster) {

@@ -89,9 +89,7 @@ class SnapshotCanaryTest {
         cluster.snapshotTwice(replica);
       }
       var back = cluster.group.open(away, restorer);
-      await()
-          .atMost(ReplicaCluster.DEADLINE_SECONDS, SECONDS)
-          .until(() -> ReplicaCluster.metric(back, "keelmq_snapshot_installs_total") > 0);
+      cluster.group.until(() -> ReplicaCluster.metric(back, "keelmq_snapshot_installs_total") > 0);
 
       assertTrue(sendById(cluster, "a").duplicate());
       cluster.awaitApplied(back);

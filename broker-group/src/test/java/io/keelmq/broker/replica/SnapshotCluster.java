@@ -2,7 +2,6 @@ package io.keelmq.broker.replica;
 
 import static io.keelmq.broker.replica.ReplicaCluster.TOPIC;
 import static java.util.concurrent.TimeUnit.SECONDS;
-import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import com.alipay.sofa.jraft.option.RaftOptions;
@@ -117,9 +116,7 @@ public final class SnapshotCluster implements AutoCloseable {
 
   public void awaitApplied(RaftReplica replica) {
     long applied = group.leader().state().applied().index();
-    await()
-        .atMost(ReplicaCluster.DEADLINE_SECONDS, SECONDS)
-        .until(() -> replica.state().applied().index() >= applied);
+    group.until(() -> replica.state().applied().index() >= applied);
   }
 
   /** Compares the digests of all running replicas, and every message on each of them. */
@@ -143,9 +140,7 @@ public final class SnapshotCluster implements AutoCloseable {
     Optional<ByteBuffer> found = replica.log().entry(run.logIndex());
     while (found.isEmpty()) {
       // The entry is applied, but not written to this disk yet.
-      await()
-          .atMost(ReplicaCluster.DEADLINE_SECONDS, SECONDS)
-          .until(() -> replica.log().entry(run.logIndex()).isPresent());
+      group.until(() -> replica.log().entry(run.logIndex()).isPresent());
       found = replica.log().entry(run.logIndex());
     }
     byte[] record = new byte[run.bytes()];

@@ -1,8 +1,6 @@
 package io.keelmq.broker.replica;
 
 import static io.keelmq.broker.replica.SnapshotCluster.snapshot;
-import static java.util.concurrent.TimeUnit.SECONDS;
-import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.alipay.sofa.jraft.Node;
@@ -41,7 +39,7 @@ class SnapshotConflictTest {
 
   private void fork(boolean restartBeforeLoad) throws Exception {
     // The leader must outlast the shutdown of its followers.
-    var group = new ReplicaCluster(folder, 3).withSteadyLeader();
+    var group = new ReplicaCluster(folder, 3, ReplicaCluster.PATIENT);
     try (var cluster = new SnapshotCluster(group).beginQuiet()) {
       cluster.send(30);
       cluster.assertAllEqual();
@@ -53,9 +51,7 @@ class SnapshotConflictTest {
         node(cluster, lonely).apply(new Task(ByteBuffer.wrap(new byte[300]), null));
       }
       var old = cluster.group.replica(lonely);
-      await()
-          .atMost(ReplicaCluster.DEADLINE_SECONDS, SECONDS)
-          .until(() -> old.status().logLastIndex() >= common + ORPHANS);
+      cluster.group.until(() -> old.status().logLastIndex() >= common + ORPHANS);
       cluster.group.close(lonely);
       for (String other : others) {
         cluster.group.open(other);
@@ -80,17 +76,13 @@ class SnapshotConflictTest {
       }
 
       var back = cluster.group.open(lonely);
-      await()
-          .atMost(ReplicaCluster.DEADLINE_SECONDS, SECONDS)
-          .until(() -> ReplicaCluster.metric(back, "keelmq_snapshot_installs_total") > 0);
+      cluster.group.until(() -> ReplicaCluster.metric(back, "keelmq_snapshot_installs_total") > 0);
       // JRaft uses the last index of the log, before any new entry corrects it.
-      await()
-          .atMost(ReplicaCluster.DEADLINE_SECONDS, SECONDS)
-          .until(
-              () ->
-                  node(cluster, lonely).getLastLogIndex() == back.status().logLastIndex()
-                      && back.status().logLastIndex()
-                          == cluster.group.leader().status().logLastIndex());
+      cluster.group.until(
+          () ->
+              node(cluster, lonely).getLastLogIndex() == back.status().logLastIndex()
+                  && back.status().logLastIndex()
+                      == cluster.group.leader().status().logLastIndex());
       // Writes up to and beyond the indexes of the orphaned entries.
       cluster.send(2 * ORPHANS);
 

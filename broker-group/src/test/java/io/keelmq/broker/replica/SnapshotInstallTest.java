@@ -33,10 +33,9 @@ class SnapshotInstallTest {
 
   @TempDir Path folder;
 
-  private static void awaitInstalls(RaftReplica replica, long count) {
-    await()
-        .atMost(ReplicaCluster.DEADLINE_SECONDS, SECONDS)
-        .until(() -> ReplicaCluster.metric(replica, "keelmq_snapshot_installs_total") >= count);
+  private static void awaitInstalls(SnapshotCluster cluster, RaftReplica replica, long count) {
+    cluster.group.until(
+        () -> ReplicaCluster.metric(replica, "keelmq_snapshot_installs_total") >= count);
   }
 
   /** Stops a follower until the others' logs begin after the end of its log. */
@@ -59,7 +58,7 @@ class SnapshotInstallTest {
       String away = leaveBehind(cluster, 100);
 
       var back = cluster.group.open(away);
-      awaitInstalls(back, 1);
+      awaitInstalls(cluster, back, 1);
 
       cluster.assertAllEqual();
       assertTrue(ReplicaCluster.metric(back, "keelmq_snapshot_skipped_segments_total") >= 4);
@@ -145,12 +144,10 @@ class SnapshotInstallTest {
 
       awaitLead(cluster, old, other);
 
-      await()
-          .atMost(ReplicaCluster.DEADLINE_SECONDS, SECONDS)
-          .until(() -> back.leadership().leaderNode().equals(Optional.of(other)));
+      cluster.group.until(() -> back.leadership().leaderNode().equals(Optional.of(other)));
       assertEquals(0, ReplicaCluster.metric(back, "keelmq_snapshot_installs_total"));
       proceed.countDown();
-      awaitInstalls(back, 1);
+      awaitInstalls(cluster, back, 1);
       cluster.assertAllEqual();
     }
   }
@@ -183,7 +180,7 @@ class SnapshotInstallTest {
           });
 
       mayRestore.countDown();
-      awaitInstalls(back, 1);
+      awaitInstalls(cluster, back, 1);
 
       assertTrue(reported.get(ReplicaCluster.DEADLINE_SECONDS, SECONDS));
     }
@@ -216,14 +213,14 @@ class SnapshotInstallTest {
                       HostPort.parse(self.raftAddress()),
                       Scheduler.SYSTEM,
                       cause -> cluster.group.fatal.putIfAbsent("n4", cause))
-                  .withElectionTimeout(ReplicaCluster.ELECTION_TIMEOUT));
+                  .withTiming(ReplicaCluster.TIMING));
       RaftReplica learner = RaftReplica.open(options);
       try {
         learner.prepare(new Plan(plan.clusterId(), plan.brokerGroup(), members));
         learner.start(plan.clusterId());
         addLearner(cluster, self);
 
-        awaitInstalls(learner, 1);
+        awaitInstalls(cluster, learner, 1);
         cluster.awaitApplied(learner);
 
         cluster.assertBodies(learner);
@@ -245,26 +242,24 @@ class SnapshotInstallTest {
   }
 
   private static void addLearner(SnapshotCluster cluster, Member learner) {
-    await()
-        .atMost(ReplicaCluster.DEADLINE_SECONDS, SECONDS)
-        .until(
-            () -> {
-              String leader = cluster.group.leaderNode();
-              var plan = cluster.group.plan();
-              var peer =
-                  plan.members().stream()
-                      .filter(one -> one.node().equals(leader))
-                      .map(ReplicaIdentity::peerId)
-                      .findFirst()
-                      .orElseThrow();
-              var added = new CompletableFuture<Boolean>();
-              NodeManager.getInstance()
-                  .get(plan.brokerGroup(), peer)
-                  .addLearners(
-                      List.of(ReplicaIdentity.peerId(learner)),
-                      status -> added.complete(status.isOk()));
-              return added.get(ReplicaCluster.DEADLINE_SECONDS, SECONDS);
-            });
+    cluster.group.until(
+        () -> {
+          String leader = cluster.group.leaderNode();
+          var plan = cluster.group.plan();
+          var peer =
+              plan.members().stream()
+                  .filter(one -> one.node().equals(leader))
+                  .map(ReplicaIdentity::peerId)
+                  .findFirst()
+                  .orElseThrow();
+          var added = new CompletableFuture<Boolean>();
+          NodeManager.getInstance()
+              .get(plan.brokerGroup(), peer)
+              .addLearners(
+                  List.of(ReplicaIdentity.peerId(learner)),
+                  status -> added.complete(status.isOk()));
+          return added.get(ReplicaCluster.DEADLINE_SECONDS, SECONDS);
+        });
   }
 
   private void refusesAndRetries(String inFolder, String suffix) throws Exception {
@@ -276,9 +271,8 @@ class SnapshotInstallTest {
 
       var back = cluster.group.open(away);
       long before = back.state().applied().index();
-      await()
-          .atMost(ReplicaCluster.DEADLINE_SECONDS, SECONDS)
-          .until(() -> ReplicaCluster.metric(back, "keelmq_snapshot_failed_downloads_total") >= 2);
+      cluster.group.until(
+          () -> ReplicaCluster.metric(back, "keelmq_snapshot_failed_downloads_total") >= 2);
 
       // Nothing was published, and the old state is unchanged.
       assertEquals(List.of(), cluster.published(away));
@@ -286,7 +280,7 @@ class SnapshotInstallTest {
       assertEquals(before, back.state().applied().index());
       assertTrue(cluster.group.fatal.isEmpty());
       SnapshotCluster.replace(file, sound);
-      awaitInstalls(back, 1);
+      awaitInstalls(cluster, back, 1);
       cluster.assertAllEqual();
       // Intact files from earlier attempts were not copied again.
       assertTrue(
@@ -313,7 +307,7 @@ class SnapshotInstallTest {
       SnapshotCluster.damage(rotten);
 
       var back = cluster.group.open(away);
-      awaitInstalls(back, 1);
+      awaitInstalls(cluster, back, 1);
 
       cluster.assertAllEqual();
     }
@@ -328,9 +322,7 @@ class SnapshotInstallTest {
       disk.failLinksAfter(2);
       cluster.group.set(away, options -> SnapshotCluster.smallSegments(options).withDisk(disk));
       cluster.group.open(away);
-      await()
-          .atMost(ReplicaCluster.DEADLINE_SECONDS, SECONDS)
-          .until(() -> cluster.group.fatal.containsKey(away));
+      cluster.group.until(() -> cluster.group.fatal.containsKey(away));
       assertInstanceOf(PoisonedLogException.class, cluster.group.fatal.get(away));
       cluster.group.close(away);
       assertTrue(cluster.published(away).size() >= 1);
@@ -375,14 +367,13 @@ class SnapshotInstallTest {
       String other = followerBeside(cluster, away);
       SnapshotCluster.damage(cluster.fileOfSnapshot(old, "db", ".sst"));
       var back = cluster.group.open(away);
-      await()
-          .atMost(ReplicaCluster.DEADLINE_SECONDS, SECONDS)
-          .until(() -> ReplicaCluster.metric(back, "keelmq_snapshot_failed_downloads_total") >= 1);
+      cluster.group.until(
+          () -> ReplicaCluster.metric(back, "keelmq_snapshot_failed_downloads_total") >= 1);
       assertFalse(ReplicaCluster.metric(back, "keelmq_snapshot_installs_total") > 0);
 
       awaitLead(cluster, old, other);
 
-      awaitInstalls(back, 1);
+      awaitInstalls(cluster, back, 1);
       cluster.send(5);
       cluster.assertAllEqual();
       assertTrue(cluster.group.fatal.isEmpty());
@@ -405,17 +396,15 @@ class SnapshotInstallTest {
 
       // JRaft does this for a follower that is far behind. A sender that is silent for too long
       // does not count, so a slow machine repeats it.
-      await()
-          .atMost(ReplicaCluster.DEADLINE_SECONDS, SECONDS)
-          .until(
-              () -> {
-                try (SnapshotReader reader = storage.open()) {
-                  reader.generateURIForCopy();
-                  cluster.send(1);
-                  cluster.awaitApplied(only);
-                  return outcome(only).contains("is receiving");
-                }
-              });
+      cluster.group.until(
+          () -> {
+            try (SnapshotReader reader = storage.open()) {
+              reader.generateURIForCopy();
+              cluster.send(1);
+              cluster.awaitApplied(only);
+              return outcome(only).contains("is receiving");
+            }
+          });
 
       cluster.send(1);
       cluster.awaitApplied(only);
@@ -439,14 +428,12 @@ class SnapshotInstallTest {
 
   /** Repeats the transfer, because a busy cluster may refuse it. */
   private static void awaitLead(SnapshotCluster cluster, String old, String other) {
-    await()
-        .atMost(ReplicaCluster.DEADLINE_SECONDS, SECONDS)
-        .until(
-            () -> {
-              if (cluster.group.leaderNode().equals(old)) {
-                cluster.group.replica(old).transferLeadership(Optional.of(other));
-              }
-              return cluster.group.replica(other).leadership().isLeader();
-            });
+    cluster.group.until(
+        () -> {
+          if (cluster.group.leaderNode().equals(old)) {
+            cluster.group.replica(old).transferLeadership(Optional.of(other));
+          }
+          return cluster.group.replica(other).leadership().isLeader();
+        });
   }
 }

@@ -1,7 +1,5 @@
 package io.keelmq.broker.replica;
 
-import static java.util.concurrent.TimeUnit.SECONDS;
-import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
@@ -122,9 +120,8 @@ class SnapshotJoinTest {
     cluster.group.joinAsLearner(wiped);
     int given = cluster.group.memberRecord(wiped).orElseThrow().joining();
     // The node sends no further report, so the leader does not make it a voter.
-    await()
-        .atMost(ReplicaCluster.DEADLINE_SECONDS, SECONDS)
-        .until(() -> ReplicaCluster.metric(joiner(), "keelmq_snapshot_installs_total") == 1);
+    cluster.group.until(
+        () -> ReplicaCluster.metric(joiner(), "keelmq_snapshot_installs_total") == 1);
     cluster.group.close(wiped);
 
     cluster.group.open(wiped);
@@ -188,20 +185,16 @@ class SnapshotJoinTest {
     int given = cluster.group.memberRecord(wiped).orElseThrow().joining();
 
     cluster.group.close(dying);
-    await()
-        .atMost(ReplicaCluster.DEADLINE_SECONDS, SECONDS)
-        .until(() -> cluster.group.replica(next).leadership().leaderNode().isEmpty());
+    cluster.group.until(() -> cluster.group.replica(next).leadership().leaderNode().isEmpty());
     assertEquals(0, ReplicaCluster.metric(joiner(), "keelmq_snapshot_installs_total"));
     cluster.group.open(dying);
-    await()
-        .atMost(ReplicaCluster.DEADLINE_SECONDS, SECONDS)
-        .until(
-            () -> {
-              if (cluster.group.leaderNode().equals(dying)) {
-                cluster.group.replica(dying).transferLeadership(Optional.of(next));
-              }
-              return cluster.group.replica(next).leadership().isLeader();
-            });
+    cluster.group.until(
+        () -> {
+          if (cluster.group.leaderNode().equals(dying)) {
+            cluster.group.replica(dying).transferLeadership(Optional.of(next));
+          }
+          return cluster.group.replica(next).leadership().isLeader();
+        });
 
     assertEquals(given, cluster.group.joinUntilVoter(wiped).voting());
     assertEquals(1, ReplicaCluster.metric(joiner(), "keelmq_snapshot_installs_total"));

@@ -2,7 +2,6 @@ package io.keelmq.broker.replica;
 
 import static io.keelmq.broker.replica.SnapshotCluster.snapshot;
 import static java.util.concurrent.TimeUnit.SECONDS;
-import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
@@ -81,9 +80,7 @@ class SnapshotTest {
       cluster.send(1);
 
       assertTrue(second.index() > first.index());
-      await()
-          .atMost(ReplicaCluster.DEADLINE_SECONDS, SECONDS)
-          .until(() -> cluster.published("n1").size() == 1);
+      cluster.group.until(() -> cluster.published("n1").size() == 1);
       assertEquals(
           "snapshot_" + second.index(), cluster.published("n1").get(0).getFileName().toString());
       assertEquals(1, cluster.group.leader().status().logFirstIndex());
@@ -144,9 +141,7 @@ class SnapshotTest {
       cluster.group.awaitCommands(1);
       cluster.send(1);
       AtomicLong count = appliedCount(cluster);
-      await()
-          .atMost(ReplicaCluster.DEADLINE_SECONDS, SECONDS)
-          .until(() -> count.get() >= replica.state().applied().index());
+      cluster.group.until(() -> count.get() >= replica.state().applied().index());
       long applied = count.get();
       count.set(applied - 10);
 
@@ -191,9 +186,7 @@ class SnapshotTest {
       cluster.send(60);
 
       var replica = cluster.group.leader();
-      await()
-          .atMost(ReplicaCluster.DEADLINE_SECONDS, SECONDS)
-          .until(() -> replica.snapshotStatus().index() > 0);
+      cluster.group.until(() -> replica.snapshotStatus().index() > 0);
       assertTrue(ReplicaCluster.metric(replica, "keelmq_snapshot_grown_bytes") < 60 * 300);
     }
   }

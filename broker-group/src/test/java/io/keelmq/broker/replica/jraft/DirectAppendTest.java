@@ -3,6 +3,7 @@ package io.keelmq.broker.replica.jraft;
 import static java.util.concurrent.TimeUnit.SECONDS;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.keelmq.broker.Proposal;
 import io.keelmq.broker.ProposalOutcome;
@@ -15,6 +16,8 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.DoubleSupplier;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -37,7 +40,7 @@ class DirectAppendTest {
 
   @Test
   void aSingleCommandSkipsThreeThreadsOfTheLeader() throws Exception {
-    try (var cluster = new ReplicaCluster(folder, 3).withSteadyLeader()) {
+    try (var cluster = new ReplicaCluster(folder, 3, ReplicaCluster.PATIENT)) {
       cluster.begin();
 
       await()
@@ -47,6 +50,31 @@ class DirectAppendTest {
 
       // The follower whose entries are delayed gets them all.
       cluster.commonState();
+    }
+  }
+
+  /** A step of replication asks for the load once it has run without a gap for a while. */
+  @Test
+  void everyReplicaGetsAllEntriesWhileTheCpusAreBusy() throws Exception {
+    var asked = new AtomicInteger();
+    DoubleSupplier busy =
+        () -> {
+          asked.incrementAndGet();
+          return 1;
+        };
+    try (var cluster = new ReplicaCluster(folder, 3)) {
+      for (var member : cluster.plan().members()) {
+        cluster.set(member.node(), options -> options.withCpuLoad(busy));
+      }
+      cluster.begin().createTopic();
+
+      long last = 0;
+      while (asked.get() < COMMANDS) {
+        last = cluster.send("busy").index();
+      }
+
+      cluster.awaitApplied(last);
+      assertTrue(cluster.commonState().index() >= last);
     }
   }
 

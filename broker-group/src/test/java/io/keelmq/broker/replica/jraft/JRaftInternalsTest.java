@@ -1,7 +1,5 @@
 package io.keelmq.broker.replica.jraft;
 
-import static java.util.concurrent.TimeUnit.SECONDS;
-import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -61,9 +59,7 @@ class JRaftInternalsTest {
       JRaftInternals.append(node, new Task(entry, status -> {}));
 
       assertTrue(most.get() >= bytes, most + " of " + bytes);
-      await()
-          .atMost(ReplicaCluster.DEADLINE_SECONDS, SECONDS)
-          .until(() -> JRaftInternals.logBytesInMemory(node) < bytes);
+      cluster.until(() -> JRaftInternals.logBytesInMemory(node) < bytes);
     }
   }
 }

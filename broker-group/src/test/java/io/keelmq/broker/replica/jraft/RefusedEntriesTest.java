@@ -1,7 +1,6 @@
 package io.keelmq.broker.replica.jraft;
 
 import static java.util.concurrent.TimeUnit.SECONDS;
-import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -46,9 +45,8 @@ class RefusedEntriesTest {
         disk.stallForces();
         List<CompletableFuture<Object>> copies =
             List.of(leader.sendLater(first, TERM, TERM), leader.sendLater(first, TERM, TERM));
-        await()
-            .atMost(ReplicaCluster.DEADLINE_SECONDS, SECONDS)
-            .until(() -> ReplicaCluster.metric(follower, "keelmq_raft_append_requests_total") >= 3);
+        cluster.until(
+            () -> ReplicaCluster.metric(follower, "keelmq_raft_append_requests_total") >= 3);
         disk.failForces();
         disk.endStall();
 

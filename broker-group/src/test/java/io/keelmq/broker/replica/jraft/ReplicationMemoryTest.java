@@ -1,7 +1,5 @@
 package io.keelmq.broker.replica.jraft;
 
-import static java.util.concurrent.TimeUnit.SECONDS;
-import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.keelmq.broker.memory.MemoryBudget;
@@ -62,7 +60,7 @@ class ReplicationMemoryTest {
               "%d bytes were under way, limit %d"
                   .formatted(replication.peakBytes(), replication.limitBytes()));
       cluster.commonState();
-      await().atMost(ReplicaCluster.DEADLINE_SECONDS, SECONDS).until(() -> isFree(leader));
+      cluster.until(() -> isFree(leader));
     }
   }
 

@@ -71,7 +71,7 @@ class SharedAddressTest {
   @Test
   void aGroupContinuesWhileTheLogOfAnotherFails() throws Exception {
     var disk = new FailingDisk();
-    try (var first = new ReplicaCluster(folder, 3).withSteadyLeader().begin();
+    try (var first = new ReplicaCluster(folder, 3, ReplicaCluster.PATIENT).begin();
         var second = first.beside("g1")) {
       second.set("n1", options -> options.withDisk(disk));
       second.begin();
@@ -99,7 +99,7 @@ class SharedAddressTest {
 
   @Test
   void aGroupContinuesWhileAnotherInstallsASnapshot() throws Exception {
-    try (var first = new ReplicaCluster(folder, 3).withSteadyLeader().begin();
+    try (var first = new ReplicaCluster(folder, 3, ReplicaCluster.PATIENT).begin();
         var second = new SnapshotCluster(first.beside("g1")).begin()) {
       first.createTopic();
       var load = new Load(first);
@@ -122,7 +122,7 @@ class SharedAddressTest {
 
   @Test
   void aGroupClosesAndOpensWhileOthersRun() throws Exception {
-    try (var first = new ReplicaCluster(folder, 3).withSteadyLeader().begin();
+    try (var first = new ReplicaCluster(folder, 3, ReplicaCluster.PATIENT).begin();
         var second = first.beside("g1").begin();
         var third = first.beside("g2").begin()) {
       first.createTopic();

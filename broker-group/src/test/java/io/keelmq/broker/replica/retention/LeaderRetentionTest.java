@@ -153,9 +153,7 @@ class LeaderRetentionTest {
       }
 
       for (var replica : cluster.group.replicas()) {
-        await()
-            .atMost(ReplicaCluster.DEADLINE_SECONDS, SECONDS)
-            .until(() -> replica.status().logFirstIndex() > last - 60);
+        cluster.group.until(() -> replica.status().logFirstIndex() > last - 60);
         assertTrue(runs(replica, KEPT).get(0).logIndex() > first);
       }
       cluster.group.awaitApplied(cluster.group.leader().state().applied().index());
@@ -201,20 +199,10 @@ class LeaderRetentionTest {
         cluster.snapshotTwice(replica);
       }
       cluster.group.awaitApplied(cluster.group.leader().state().applied().index());
-      for (var member : cluster.group.plan().members()) {
-        cluster.group.set(
-            member.node(), options -> hurried(options).withStorage(MORE_THAN_ANY_DISK_HAS));
-        cluster.group.close(member.node());
-      }
-
-      for (var member : cluster.group.plan().members()) {
-        cluster.group.open(member.node());
-      }
+      restartOnLowDisks(cluster);
 
       for (var replica : cluster.group.replicas()) {
-        await()
-            .atMost(ReplicaCluster.DEADLINE_SECONDS, SECONDS)
-            .until(() -> replica.status().logFirstIndex() > last - 60);
+        cluster.group.until(() -> replica.status().logFirstIndex() > last - 60);
       }
       ByteBuffer record = ReplicaCluster.record("more");
       var refused =
@@ -232,6 +220,18 @@ class LeaderRetentionTest {
     }
   }
 
+  private static void restartOnLowDisks(SnapshotCluster cluster) throws Exception {
+    for (var member : cluster.group.plan().members()) {
+      cluster.group.set(
+          member.node(), options -> hurried(options).withStorage(MORE_THAN_ANY_DISK_HAS));
+      cluster.group.close(member.node());
+    }
+    for (var member : cluster.group.plan().members()) {
+      cluster.group.open(member.node());
+    }
+    cluster.group.elect("n3");
+  }
+
   /** No entry comes from a client, and the oldest segment has a message that stays. */
   @Test
   void aGroupThatRefusesSendsTakesTheSnapshotsThatRelocationNeeds() throws Exception {
@@ -239,18 +239,9 @@ class LeaderRetentionTest {
       fill(cluster, 10);
       long last = runs(cluster.group.leader(), KEPT).get(9).logIndex();
       cluster.group.awaitApplied(cluster.group.leader().state().applied().index());
-      for (var member : cluster.group.plan().members()) {
-        cluster.group.set(
-            member.node(), options -> hurried(options).withStorage(MORE_THAN_ANY_DISK_HAS));
-        cluster.group.close(member.node());
-      }
-      for (var member : cluster.group.plan().members()) {
-        cluster.group.open(member.node());
-      }
+      restartOnLowDisks(cluster);
 
-      await()
-          .atMost(ReplicaCluster.DEADLINE_SECONDS, SECONDS)
-          .until(() -> cluster.group.leader().status().logFirstIndex() > last - 60);
+      cluster.group.until(() -> cluster.group.leader().status().logFirstIndex() > last - 60);
       assertBodies(cluster.group.leader(), 10);
     }
   }
@@ -279,12 +270,10 @@ class LeaderRetentionTest {
       for (int i = 0; i < 3; i++) {
         String leader = cluster.group.leaderNode();
         var replica = cluster.group.replica(leader);
-        await()
-            .atMost(ReplicaCluster.DEADLINE_SECONDS, SECONDS)
-            .until(
-                () ->
-                    ReplicaCluster.metric(replica, "keelmq_relocated_rows_total") > 0
-                        || !replica.leadership().isLeader());
+        cluster.group.until(
+            () ->
+                ReplicaCluster.metric(replica, "keelmq_relocated_rows_total") > 0
+                    || !replica.leadership().isLeader());
         if (ReplicaCluster.metric(replica, "keelmq_relocated_rows_total") > 0) {
           copied.add(leader);
         }
@@ -325,9 +314,7 @@ class LeaderRetentionTest {
         cluster.snapshotTwice(replica);
       }
       int askedBefore = asked.get();
-      await()
-          .atMost(ReplicaCluster.DEADLINE_SECONDS, SECONDS)
-          .until(() -> asked.get() > askedBefore + 5);
+      cluster.group.until(() -> asked.get() > askedBefore + 5);
       for (var replica : cluster.group.replicas()) {
         assertEquals(0, ReplicaCluster.metric(replica, "keelmq_relocated_rows_total"));
         assertBodies(replica, 5);
@@ -335,11 +322,8 @@ class LeaderRetentionTest {
 
       raise(cluster);
 
-      await()
-          .atMost(ReplicaCluster.DEADLINE_SECONDS, SECONDS)
-          .until(
-              () ->
-                  ReplicaCluster.metric(cluster.group.leader(), "keelmq_relocated_rows_total") > 0);
+      cluster.group.until(
+          () -> ReplicaCluster.metric(cluster.group.leader(), "keelmq_relocated_rows_total") > 0);
     }
   }
 
@@ -365,12 +349,10 @@ class LeaderRetentionTest {
 
       for (var replica : cluster.group.replicas()) {
         long id = replica.state().topic(TOPIC).orElseThrow().id();
-        await()
-            .atMost(ReplicaCluster.DEADLINE_SECONDS, SECONDS)
-            .until(
-                () ->
-                    replica.state().bounds(id, 0).firstOffset() > 300
-                        && replica.status().logFirstIndex() > 300);
+        cluster.group.until(
+            () ->
+                replica.state().bounds(id, 0).firstOffset() > 300
+                    && replica.status().logFirstIndex() > 300);
       }
       var leader = cluster.group.leader();
       List<StoredRun> left = runs(leader, TOPIC);
@@ -419,9 +401,7 @@ class LeaderRetentionTest {
             })) {
       cluster.send(200);
       int before = asked.get();
-      await()
-          .atMost(ReplicaCluster.DEADLINE_SECONDS, SECONDS)
-          .until(() -> asked.get() > before + 5);
+      cluster.group.until(() -> asked.get() > before + 5);
 
       for (var replica : cluster.group.replicas()) {
         long id = replica.state().topic(TOPIC).orElseThrow().id();
@@ -442,9 +422,7 @@ class LeaderRetentionTest {
 
       for (var replica : cluster.group.replicas()) {
         long id = replica.state().topic(TOPIC).orElseThrow().id();
-        await()
-            .atMost(ReplicaCluster.DEADLINE_SECONDS, SECONDS)
-            .until(() -> replica.state().bounds(id, 0).equals(new QueueBounds(40, 50)));
+        cluster.group.until(() -> replica.state().bounds(id, 0).equals(new QueueBounds(40, 50)));
       }
       cluster.group.commonState();
     }

@@ -29,8 +29,8 @@ class LogRetentionTest {
 
   private static final String KEPT = "kept";
 
-  /** Longer than the one-second interval of retention. */
-  private static final Duration PAUSE = Duration.ofSeconds(3);
+  /** Longer than several rounds of retention. */
+  private static final Duration PAUSE = ReplicaCluster.TIMING.rounds(10);
 
   @TempDir Path folder;
 
@@ -72,9 +72,8 @@ class LogRetentionTest {
         assertTrue(replica.status().logFirstIndex() <= kept.logIndex());
         assertTrue(replica.log().entry(kept.logIndex()).isPresent());
         // The counter is updated after the log's first index has moved.
-        await()
-            .atMost(ReplicaCluster.DEADLINE_SECONDS, SECONDS)
-            .until(() -> ReplicaCluster.metric(replica, "keelmq_log_segments_freed_total") > 0);
+        cluster.group.until(
+            () -> ReplicaCluster.metric(replica, "keelmq_log_segments_freed_total") > 0);
       }
 
       cluster.group.apply(new Command.DeleteTopic(KEPT));
@@ -155,9 +154,7 @@ class LogRetentionTest {
       } finally {
         release.complete(null);
       }
-      await()
-          .atMost(ReplicaCluster.DEADLINE_SECONDS, SECONDS)
-          .until(() -> ReplicaCluster.metric(back, "keelmq_snapshot_installs_total") > 0);
+      cluster.group.until(() -> ReplicaCluster.metric(back, "keelmq_snapshot_installs_total") > 0);
 
       assertEquals(0, ReplicaCluster.metric(back, "keelmq_log_segments_freed_total"));
       cluster.assertAllEqual();

@@ -1,7 +1,5 @@
 package io.keelmq.broker.replica.snapshot;
 
-import static java.util.concurrent.TimeUnit.SECONDS;
-import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -199,9 +197,7 @@ class SnapshotCrashTest {
       }
       watched.record(true);
       var back = cluster.group.open("n3");
-      await()
-          .atMost(ReplicaCluster.DEADLINE_SECONDS, SECONDS)
-          .until(() -> ReplicaCluster.metric(back, "keelmq_snapshot_installs_total") > 0);
+      cluster.group.until(() -> ReplicaCluster.metric(back, "keelmq_snapshot_installs_total") > 0);
       watched.record(false);
       images = watched.images();
     }
