@@ -31,7 +31,8 @@ public interface Scheduler {
   ScheduledExecutorService timer(String name);
 
   /**
-   * Creates a pool, which has no threads while it is idle.
+   * Creates a pool, which has no threads while it is idle. A pool of one thread runs its tasks in
+   * order.
    *
    * @param queued how many tasks may wait; further ones are rejected
    */

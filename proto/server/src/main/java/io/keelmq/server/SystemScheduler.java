@@ -51,7 +51,8 @@ public record SystemScheduler(InstantSource wall, LongSupplier nanos) implements
     var started = new AtomicInteger();
     var pool =
         new ThreadPoolExecutor(
-            threads,
+            // A new core thread would run its first task before the queued ones.
+            threads == 1 ? 0 : threads,
             threads,
             IDLE_SECONDS,
             TimeUnit.SECONDS,

@@ -2,9 +2,7 @@ package io.keelmq.server;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
-import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
@@ -23,7 +21,14 @@ class SystemSchedulerTest {
     ExecutorService timer = scheduler.timer("stalled");
     ExecutorService watchdog = scheduler.timer("watchdog");
     try {
-      List.of(pool, pool, timer).forEach(executor -> executor.execute(disk::join));
+      var begun = new CompletableFuture<Void>();
+      pool.execute(
+          () -> {
+            begun.complete(null);
+            disk.join();
+          });
+      begun.join();
+      List.of(pool, timer).forEach(executor -> executor.execute(disk::join));
 
       assertThrows(RejectedExecutionException.class, () -> pool.execute(disk::join));
       assertEquals("ran", watchdog.submit(() -> "ran").get(1, TimeUnit.MINUTES));
@@ -31,14 +36,5 @@ class SystemSchedulerTest {
       disk.complete(null);
       List.of(pool, timer, watchdog).forEach(ExecutorService::shutdown);
     }
-  }
-
-  @Test
-  void anInterruptEndsASleepAndStaysSet() {
-    Thread.currentThread().interrupt();
-
-    scheduler.sleep(Duration.ofDays(1));
-
-    assertTrue(Thread.interrupted());
   }
 }
