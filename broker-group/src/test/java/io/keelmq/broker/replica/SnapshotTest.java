@@ -34,10 +34,12 @@ import java.util.List;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Snapshots that a replica takes, and how it uses them when it starts. */
+@Tag("cluster")
 class SnapshotTest {
 
   @TempDir Path folder;
