@@ -90,12 +90,16 @@ public final class NameServerMain {
    * @return stops the name server
    */
   public static Runnable embed(List<String> settings) throws IOException {
-    return embed(settings, Dialer.DIRECT, Timing.DEFAULT, new Metrics());
+    return embed(settings, Dialer.DIRECT, new Metrics());
   }
 
-  /**
-   * The same, with a dialer for its connections to brokers, a timing, and a place for its metrics.
-   */
+  /** The same, with a dialer for its connections to brokers, and a place for its metrics. */
+  public static Runnable embed(List<String> settings, Dialer dialer, Metrics metrics)
+      throws IOException {
+    return embed(settings, dialer, Timing.DEFAULT, metrics);
+  }
+
+  /** The same, with a timing. */
   public static Runnable embed(List<String> settings, Dialer dialer, Timing timing, Metrics metrics)
       throws IOException {
     NameServerOptions options =

@@ -8,8 +8,10 @@ import io.keelmq.server.Metrics;
 import io.keelmq.server.Scheduler;
 import io.keelmq.server.Settings;
 import io.keelmq.server.Shutdown;
+import io.keelmq.server.SystemScheduler;
 import io.keelmq.server.Timing;
 import java.io.IOException;
+import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CountDownLatch;
@@ -47,6 +49,11 @@ public final class EmbeddedBroker {
     this.broker =
         new Broker(
             options, shutdown, scheduler, timing, () -> 0, BrokerMain.version(), disk, dialer);
+  }
+
+  /** With real threads and the default timing. */
+  public EmbeddedBroker(List<String> settings, InstantSource wall, Disk disk, Dialer dialer) {
+    this(settings, new SystemScheduler(wall), Timing.DEFAULT, disk, dialer);
   }
 
   /**
