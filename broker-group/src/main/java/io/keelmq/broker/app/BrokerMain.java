@@ -62,7 +62,7 @@ public final class BrokerMain {
     Failpoint.armed()
         .ifPresent(
             name -> log.warn("this process exits at a failpoint, as a test requested, {}", name));
-    var scheduler = new SystemScheduler(clock);
+    Scheduler scheduler = scheduler(clock);
     var cpuLoad = new CpuLoad(scheduler::nanoTime);
     var broker =
         new Broker(
@@ -92,6 +92,10 @@ public final class BrokerMain {
             settings, Scheduler.SYSTEM, Timing.DEFAULT, new RealDisk(), Dialer.DIRECT);
     broker.start();
     return broker::stop;
+  }
+
+  static Scheduler scheduler(InstantSource wall) {
+    return new SystemScheduler(wall);
   }
 
   /** The folder may not exist yet. */

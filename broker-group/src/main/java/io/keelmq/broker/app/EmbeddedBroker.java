@@ -8,7 +8,6 @@ import io.keelmq.server.Metrics;
 import io.keelmq.server.Scheduler;
 import io.keelmq.server.Settings;
 import io.keelmq.server.Shutdown;
-import io.keelmq.server.SystemScheduler;
 import io.keelmq.server.Timing;
 import java.io.IOException;
 import java.time.InstantSource;
@@ -53,7 +52,7 @@ public final class EmbeddedBroker {
 
   /** With real threads and the default timing. */
   public EmbeddedBroker(List<String> settings, InstantSource wall, Disk disk, Dialer dialer) {
-    this(settings, new SystemScheduler(wall), Timing.DEFAULT, disk, dialer);
+    this(settings, BrokerMain.scheduler(wall), Timing.DEFAULT, disk, dialer);
   }
 
   /**
