@@ -25,7 +25,10 @@ public enum ConsumerGroupPlan {
 
   private final int number;
   private final String group;
+
+  @SuppressWarnings("ImmutableEnumChecker") // A record of numbers, a text and an enum.
   private final Lane lane;
+
   private final boolean fifo;
   private final boolean renews;
   private final long invisibleMillis;
