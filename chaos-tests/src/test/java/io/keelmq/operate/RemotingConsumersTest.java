@@ -757,6 +757,24 @@ class RemotingConsumersTest {
     }
   }
 
+  /** The consumers of one process share a connection. */
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void theLookupOfAnotherConsumerHidesNoFallback(boolean seeks) throws IOException {
+    try (var reader = new Reader(0, oldTopic(false, "c", "d"))) {
+      long start = reader.fallBack();
+      reader.produce("e");
+      long end = reader.fallBack();
+      reader.produce("f");
+      if (seeks) {
+        reader.ask(GET_FIRST_OFFSET, reader.fields());
+      }
+      reader.ask(GET_END_OFFSET, reader.fields());
+
+      assertNext(ResponseCode.NOTHING_MATCHED, start, reader.ask(PULL, reader.pull(end)));
+    }
+  }
+
   @Test
   void aSeekAndAReconnectAreNoFallbacks() throws IOException {
     String topic = oldTopic(false, "c", "d");

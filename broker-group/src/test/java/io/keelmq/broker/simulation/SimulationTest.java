@@ -91,6 +91,7 @@ class SimulationTest {
   /** Starting at the first message would miss nothing either. */
   @ParameterizedTest(name = "seed {0}")
   @MethodSource("fewSeeds")
+  @ValueSource(longs = 520405695728L)
   void remotingConsumersStartOnce(long seed) {
     Runs.pass(
         Scenario.remoting()

@@ -101,8 +101,8 @@ final class BroadcastStart {
     }
 
     private boolean hasSought() {
-      return lookup()
-          .or(() -> Sessions.of(request.connection()).lastLookup(session.at))
+      return Sessions.of(request.connection())
+          .lookupBefore(session.at, offset())
           .filter(Lookup::checksSeek)
           .isPresent();
     }

@@ -55,7 +55,9 @@ final class OffsetSource {
 
   /** Whether the next pull is the first, and nothing on this connection explains its offset. */
   boolean isBroughtAlong(Optional<Lookup> lookup) {
-    return stored == Stored.NOT_ASKED && lookup.filter(Lookup::checksSeek).isEmpty();
+    return stored == Stored.NOT_ASKED
+        && !hasGroupOffset
+        && lookup.filter(Lookup::checksSeek).isEmpty();
   }
 
   void choseElsewhere(long offset) {
@@ -82,7 +84,7 @@ final class OffsetSource {
   /**
    * Notes a pull, and returns whether its offset is a fallback.
    *
-   * @param lookup the connection's last one in this queue
+   * @param lookup see {@link Sessions#lookupBefore}
    */
   boolean pulled(Pulls.Query query, Optional<Lookup> lookup) {
     checked &= query.offset() == nextOffset && lookup.equals(lastLookup);

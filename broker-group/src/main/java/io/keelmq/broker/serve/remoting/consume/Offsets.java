@@ -200,7 +200,7 @@ final class Offsets {
 
   private CompletableFuture<Answer> setOneway(Request request, QueueSession session, long offset) {
     Connection connection = request.connection();
-    if (session.source.isBroughtAlong(Sessions.of(connection).lastLookup(session.at))
+    if (session.source.isBroughtAlong(Sessions.of(connection).lookupBefore(session.at, offset))
         && session.position().filter(position -> position.isResetBefore(offset)).isPresent()) {
       // The next commit asks again, because a client that only commits is never moved by a pull.
       session.forgetPosition();

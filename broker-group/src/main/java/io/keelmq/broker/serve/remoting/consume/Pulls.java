@@ -135,7 +135,8 @@ final class Pulls {
   /** Takes the pull's commit, and returns whether its offset is a fallback. */
   private boolean begin(
       Connection connection, QueueSession session, Query query, long commitOffset) {
-    Optional<OffsetSource.Lookup> lookup = Sessions.of(connection).lastLookup(query.at());
+    Optional<OffsetSource.Lookup> lookup =
+        Sessions.of(connection).lookupBefore(query.at(), query.offset());
     boolean isMember = query.reader() == Reader.MEMBER;
     if (isMember && session.source.isBroughtAlong(lookup)) {
       session

@@ -86,9 +86,10 @@ final class Sessions {
     trim(lookups);
   }
 
-  Optional<OffsetSource.Lookup> lastLookup(ConsumedQueue at) {
-    return Optional.ofNullable(lookups.get(new Queue(at.topic(), at.queue())))
-        .map(all -> all.get(0));
+  /** The one that has led to an offset: the latest that has found it, or else the latest of all. */
+  Optional<OffsetSource.Lookup> lookupBefore(ConsumedQueue at, long offset) {
+    return lookupOf(at, offset)
+        .or(() -> latestFirst(new Queue(at.topic(), at.queue())).findFirst());
   }
 
   /** The latest one that has found this offset. */
