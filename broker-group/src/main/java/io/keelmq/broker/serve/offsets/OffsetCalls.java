@@ -100,11 +100,8 @@ public record OffsetCalls(BrokerGroups groups) {
             .setQueue(queue)
             .setStarts(starts)
             .build();
-    return brokerGroupOf(topic, queue)
-        .map(
-            group ->
-                call(group, OffsetsGrpc.getGetPositionMethod(), request, OffsetsAtLeader::position))
-        .orElseGet(() -> noQueue(topic, queue))
+    return callAtQueue(
+            topic, queue, OffsetsGrpc.getGetPositionMethod(), request, OffsetsAtLeader::position)
         .thenApply(OffsetCalls::position);
   }
 
@@ -163,15 +160,12 @@ public record OffsetCalls(BrokerGroups groups) {
   }
 
   public CompletableFuture<Void> notePull(Command.NotePull note) {
-    return brokerGroupOf(note.topic(), note.queue())
-        .map(
-            group ->
-                call(
-                    group,
-                    OffsetsGrpc.getNoteMethod(),
-                    OffsetCodec.encode(note),
-                    OffsetsAtLeader::note))
-        .orElseGet(() -> noQueue(note.topic(), note.queue()))
+    return callAtQueue(
+            note.topic(),
+            note.queue(),
+            OffsetsGrpc.getNoteMethod(),
+            OffsetCodec.encode(note),
+            OffsetsAtLeader::note)
         .thenAccept(changed -> {});
   }
 
@@ -241,15 +235,12 @@ public record OffsetCalls(BrokerGroups groups) {
   }
 
   private CompletableFuture<Void> sendBack(Command.SendBack command) {
-    return brokerGroupOf(command.topic(), command.queue())
-        .map(
-            group ->
-                call(
-                    group,
-                    OffsetsGrpc.getReturnMessageMethod(),
-                    OffsetCodec.encode(command),
-                    OffsetsAtLeader::sendBack))
-        .orElseGet(() -> noQueue(command.topic(), command.queue()))
+    return callAtQueue(
+            command.topic(),
+            command.queue(),
+            OffsetsGrpc.getReturnMessageMethod(),
+            OffsetCodec.encode(command),
+            OffsetsAtLeader::sendBack)
         .thenAccept(changed -> {});
   }
 
@@ -326,6 +317,17 @@ public record OffsetCalls(BrokerGroups groups) {
         });
     return CompletableFuture.allOf(calls.toArray(CompletableFuture<?>[]::new))
         .thenApply(done -> calls.stream().map(CompletableFuture::join).toList());
+  }
+
+  private <Q, R> CompletableFuture<R> callAtQueue(
+      String topic,
+      int queue,
+      MethodDescriptor<Q, R> method,
+      Q request,
+      BiFunction<OffsetsAtLeader, Q, LeaderCall.AtLeader<R>> atLeader) {
+    return brokerGroupOf(topic, queue)
+        .map(group -> call(group, method, request, atLeader))
+        .orElseGet(() -> noQueue(topic, queue));
   }
 
   private <Q, R> CompletableFuture<R> call(

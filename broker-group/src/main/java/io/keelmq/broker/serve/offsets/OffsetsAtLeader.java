@@ -41,8 +41,9 @@ record OffsetsAtLeader(ServerContext context) {
   AtLeader<GetPositionResponse> position(GetPositionRequest request) {
     return atReadPoint(
         done -> {
-          Answer<GetPositionResponse> found = position(state(), request);
-          if (found instanceof Answer.Final && isStart(state(), request)) {
+          boolean isStart = isStart(state(), request);
+          Answer<GetPositionResponse> found = position(state(), request, isStart);
+          if (found instanceof Answer.Final && isStart) {
             var start =
                 new Command.StartOffsets(
                     request.getConsumerGroup(), request.getTopic(), request.getQueue());
@@ -67,7 +68,8 @@ record OffsetsAtLeader(ServerContext context) {
             .isPresent();
   }
 
-  private Answer<GetPositionResponse> position(StateView state, GetPositionRequest request) {
+  private Answer<GetPositionResponse> position(
+      StateView state, GetPositionRequest request, boolean isStart) {
     String group = request.getConsumerGroup();
     int queue = request.getQueue();
     Optional<Reply.Rejected> conflict = state.refusesOffsets(group);
@@ -99,7 +101,7 @@ record OffsetsAtLeader(ServerContext context) {
       return notYet(request);
     }
     StateRecords.QueueStart start = state.queueStart(group, topicId, queue);
-    response.setAwaitsPull(start.awaitsPull() || isStart(state, request));
+    response.setAwaitsPull(start.awaitsPull() || isStart);
     if (!response.hasCommittedOffset() && state.features().allows(Feature.OFFSET_START)) {
       response.setLowestPull(start.lowestPull());
     }

@@ -111,8 +111,7 @@ public final class PortContext {
 
   /** The deadline of a call to another broker, from now. */
   public Deadline deadline(long duration, TimeUnit unit) {
-    Duration limit = timing.callLimit(Duration.ofNanos(unit.toNanos(duration)));
-    return Deadline.after(limit.toNanos(), TimeUnit.NANOSECONDS, scheduler.ticker());
+    return timing.callDeadline(Duration.ofNanos(unit.toNanos(duration)), scheduler);
   }
 
   /** When the last of a group's voters fell silent whose machines seem dead; empty: none does. */
