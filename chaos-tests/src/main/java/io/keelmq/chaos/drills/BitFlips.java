@@ -119,8 +119,7 @@ final class BitFlips {
   }
 
   private static void start(Faults faults, Node broker) {
-    faults.note("start " + broker.id());
-    faults.cluster().startNode(broker);
+    faults.start(broker);
     faults.await(
         broker.id() + " answers",
         WITHIN,

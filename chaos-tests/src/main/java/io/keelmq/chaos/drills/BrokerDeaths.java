@@ -123,8 +123,7 @@ final class BrokerDeaths {
     boolean ended = Waiting.until(DEADLINE, () -> !armed.isRunning());
     boolean died = ended && armed.hasLoggedIt();
     if (ended) {
-      faults.note(node.id() + " starts again");
-      cluster.startNode(node);
+      faults.start(node);
     }
     cluster.awaitVoter(node, DEADLINE);
     faults.note(node.id() + " is a voter");

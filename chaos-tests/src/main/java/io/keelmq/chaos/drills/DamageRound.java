@@ -81,7 +81,7 @@ final class DamageRound {
     faults.count(how + " " + kinds);
     faults.note("damaged " + node.id() + ": " + damages);
     long began = System.nanoTime();
-    cluster.startNode(node);
+    faults.start(node);
     var wrong = new AtomicLong();
     long refused = 0;
     while (!isBack(node)) {

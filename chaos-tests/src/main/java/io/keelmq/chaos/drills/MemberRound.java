@@ -87,7 +87,7 @@ final class MemberRound {
 
     killed
         .filter(node -> cluster.brokers().contains(node) && !cluster.isRunning(node))
-        .ifPresent(cluster::startNode);
+        .ifPresent(faults::start);
     Set<String> after = new HashSet<>(before);
     leaving.ifPresent(node -> after.remove(node.raft().toString()));
     change.coming().ifPresent(node -> after.add(node.raft().toString()));

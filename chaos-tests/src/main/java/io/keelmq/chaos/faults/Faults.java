@@ -3,9 +3,11 @@ package io.keelmq.chaos.faults;
 import io.keelmq.client.KeelClient;
 import io.keelmq.client.KeelException;
 import io.keelmq.common.Durations;
+import io.keelmq.local.CatchUp;
 import io.keelmq.local.LocalCluster;
 import io.keelmq.local.Node;
 import io.keelmq.local.NodeStatus;
+import io.keelmq.local.RollingRestart;
 import io.keelmq.local.Seed;
 import io.keelmq.local.Waiting;
 import java.time.Duration;
@@ -14,6 +16,9 @@ import java.util.Collection;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalInt;
+import java.util.OptionalLong;
 import java.util.Random;
 import java.util.TreeMap;
 import java.util.function.BooleanSupplier;
@@ -105,6 +110,30 @@ public final class Faults {
     disturb();
   }
 
+  /**
+   * Restarts all nodes one after the other, as an upgrade does.
+   *
+   * @param between the pause before each stop
+   */
+  public void restartInTurn(KeelClient operator, Duration between) {
+    new RollingRestart(cluster, new CatchUp(operator)::await, RollingRestart.Limits.DEFAULT)
+        .run(
+            node -> {
+              Waiting.pause(between);
+              disturb();
+              note("restart " + node.id());
+            },
+            step -> note(step.node().id() + " is ready"));
+  }
+
+  /** Moves the queues of a topic to these broker groups. */
+  public void moveQueues(KeelClient operator, String topic, List<String> groups) {
+    note("move " + topic + " to " + String.join(",", groups));
+    operator
+        .admin()
+        .alterTopic(topic, OptionalInt.empty(), Optional.empty(), OptionalLong.empty(), groups);
+  }
+
   /** Kills a broker, deletes its data and starts it again, without waiting for it. */
   public void wipe(Node node) {
     moments.add(System.nanoTime());
@@ -149,9 +178,14 @@ public final class Faults {
     return Map.copyOf(kinds);
   }
 
-  public void startAndAwait(Node node) {
+  /** Starts a node, without waiting for it. */
+  public void start(Node node) {
     note("start " + node.id());
     cluster.startNode(node);
+  }
+
+  public void startAndAwait(Node node) {
+    start(node);
     cluster.awaitReady(List.of(node), LocalCluster.START_DEADLINE);
     note(node.id() + " is ready");
   }

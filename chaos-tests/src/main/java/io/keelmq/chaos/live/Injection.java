@@ -6,7 +6,6 @@ import io.keelmq.chaos.report.Election;
 import io.keelmq.chaos.report.Episode;
 import io.keelmq.chaos.run.Fault;
 import io.keelmq.client.KeelException;
-import io.keelmq.local.CatchUp;
 import io.keelmq.local.LocalCluster;
 import io.keelmq.local.Node;
 import io.keelmq.local.RollingRestart;
@@ -20,8 +19,6 @@ import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
-import java.util.OptionalInt;
 import java.util.OptionalLong;
 import java.util.Random;
 import java.util.Set;
@@ -181,10 +178,7 @@ final class Injection {
       }
       case KILL, KILL_FOLLOWER -> faults.kill(victim);
       case RESTART -> faults.stop(victim, GRACEFUL);
-      case ROLLING_RESTART ->
-          new RollingRestart(
-                  cluster, new CatchUp(programs.operator())::await, RollingRestart.Limits.DEFAULT)
-              .run(node -> {}, step -> {});
+      case ROLLING_RESTART -> faults.restartInTurn(programs.operator(), Duration.ZERO);
       case FREEZE -> faults.freeze(victim);
       case MOVE -> moveQueues();
       case POWER ->
@@ -222,11 +216,7 @@ final class Injection {
             spread.getHeadsCount() == 0 || spread.getHeads(0) < 0
                 ? groups.get(0)
                 : spread.getGroups(spread.getHomes(spread.getHeads(0))));
-        programs
-            .operator()
-            .admin()
-            .alterTopic(
-                topic, OptionalInt.empty(), Optional.empty(), OptionalLong.empty(), targets);
+        faults.moveQueues(programs.operator(), topic, targets);
       }
     }
   }
@@ -241,7 +231,7 @@ final class Injection {
   private void heal() {
     bed.network().ifPresent(Network::heal);
     if (!cluster.isRunning(victim)) {
-      cluster.startNode(victim);
+      faults.start(victim);
     } else if (fault == Fault.FREEZE) {
       faults.resume(victim);
     }
