@@ -23,6 +23,7 @@ public final class SdkHistory {
   private static final int SENDS_OF_A_KIND = 10;
   private static final int CALL_WORDS = 6;
   private static final int GOT_WORDS = 4;
+  private static final int EXAMPLES = 10;
 
   /** Calls and consumers. Not the recall, which some SDKs send through a name server. */
   private static final List<String> WORK =
@@ -35,16 +36,38 @@ public final class SdkHistory {
           "push",
           "ordered");
 
+  /** The messages that a consumer has received, and the acknowledged ones that it still lacks. */
+  private static final class Deliveries {
+    final Set<String> got = new HashSet<>();
+    final Set<String> owed = new HashSet<>();
+
+    /** A message may arrive before its send has returned. */
+    void expect(String key) {
+      if (!got.contains(key)) {
+        owed.add(key);
+      }
+    }
+
+    void add(String key) {
+      got.add(key);
+      owed.remove(key);
+    }
+  }
+
   private final History history;
-  private final Set<String> owed = new HashSet<>();
+
+  /** Of the push consumer and the ordered consumer together. */
+  private final Deliveries consumed = new Deliveries();
+
+  /** Further consumers that must each get all messages, such as a broadcast consumer. */
+  private final Map<String, Deliveries> readers = new TreeMap<>();
+
   private final Set<String> committed = new HashSet<>();
-  private final Set<String> got = new HashSet<>();
   private final Map<String, Long> latest = new HashMap<>();
 
   /** By kind, when the latest successful calls began. */
   private final Map<String, Queue<Long>> recent = new HashMap<>();
 
-  private final Readers readers = new Readers();
   private final Map<String, Long> restarts = new TreeMap<>();
   private long sent;
   private long failed;
@@ -72,9 +95,9 @@ public final class SdkHistory {
     } else if (words.length == GOT_WORDS && words[0].equals("got")) {
       return follow(new Got(words[1], words[2], Long.parseLong(words[3]), now));
     } else if (words.length == 2 && words[0].equals("reader")) {
-      readers.add(words[1]);
+      readers.put(words[1], new Deliveries());
     } else if (words.length == 3 && words[0].equals("read")) {
-      readers.read(words[1], words[2]);
+      readers.get(words[1]).add(words[2]);
     } else if (words.length == 2 && words[0].equals("restart")) {
       restarts.merge(words[1], 1L, Long::sum);
     } else {
@@ -94,26 +117,22 @@ public final class SdkHistory {
     }
     if (call.isSend() && call.isOk()) {
       sent++;
-      readers.acknowledged(call.key());
+      readers.values().forEach(reader -> reader.expect(call.key()));
+      // Recalled messages are delivered only if the recall failed, and much later.
+      if (!call.key().startsWith("recall-")) {
+        consumed.expect(call.key());
+      }
     } else if (call.isSend()) {
       failed++;
     } else if (call.isOk() && call.kind().equals("commit")) {
       committed.add(call.key());
-    }
-    // Recalled messages are delivered only if the recall failed, and much later.
-    if (call.isSend()
-        && call.isOk()
-        && !call.key().startsWith("recall-")
-        && !got.contains(call.key())) {
-      owed.add(call.key());
     }
     return call;
   }
 
   private Got follow(Got message) {
     latest.merge(message.isOrdered() ? "ordered" : "push", message.atMillis(), Math::max);
-    got.add(message.key());
-    owed.remove(message.key());
+    consumed.add(message.key());
     return message;
   }
 
@@ -134,7 +153,7 @@ public final class SdkHistory {
 
   /** The number of undelivered messages, without those that may wait for a transaction check. */
   synchronized long inFlight() {
-    return owed.stream()
+    return consumed.owed.stream()
         .filter(key -> !key.startsWith("transaction-") || committed.contains(key))
         .count();
   }
@@ -159,22 +178,31 @@ public final class SdkHistory {
         late.remove(message.key());
       }
     }
-    late.retainAll(got);
+    late.retainAll(consumed.got);
     return late.size();
   }
 
-  /** Messages that were sent but not delivered yet. */
-  synchronized Set<String> owed() {
-    return Set.copyOf(owed);
-  }
-
   synchronized boolean isDrained() {
-    return owed.isEmpty() && readers.haveAll();
+    return consumed.owed.isEmpty()
+        && readers.values().stream().allMatch(reader -> reader.owed.isEmpty());
   }
 
-  /** See {@link Readers#misses}. */
+  /** A sentence for each undelivered message, and for each reader that lacks messages. */
   synchronized List<String> misses() {
-    return readers.misses();
+    var misses = new ArrayList<String>();
+    consumed.owed.forEach(key -> misses.add("sent and never delivered: " + key));
+    readers.forEach(
+        (name, reader) -> {
+          if (!reader.owed.isEmpty()) {
+            misses.add(
+                "the %s consumer missed %d acknowledged messages, such as %s"
+                    .formatted(
+                        name,
+                        reader.owed.size(),
+                        reader.owed.stream().sorted().limit(EXAMPLES).toList()));
+          }
+        });
+    return misses;
   }
 
   /** How often each consumer has restarted. */

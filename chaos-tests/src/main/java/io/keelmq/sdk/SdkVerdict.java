@@ -76,7 +76,6 @@ public final class SdkVerdict {
         took(message);
       }
     }
-    history.owed().forEach(key -> broken.add("sent and never delivered: " + key));
     broken.addAll(history.misses());
     history.restarts().forEach(restarts::put);
     notFound = got.stream().filter(key -> !stored.containsKey(key)).sorted().toList();
