@@ -1,15 +1,18 @@
 package io.keelmq.sdk;
 
+import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 
+import io.keelmq.chaos.faults.Faults;
+import io.keelmq.chaos.run.ChaosRun;
+import io.keelmq.chaos.run.Clients;
 import io.keelmq.client.KeelClient;
 import io.keelmq.common.Json;
-import io.keelmq.local.CatchUp;
 import io.keelmq.local.LocalCluster;
 import io.keelmq.local.Node;
-import io.keelmq.local.RollingRestart;
 import io.keelmq.local.ScratchCluster;
+import io.keelmq.local.Seed;
 import io.keelmq.local.Waiting;
 import io.keelmq.sdk.SdkVerdict.Outage;
 import io.keelmq.testing.ManyPrograms;
@@ -21,13 +24,11 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
-import java.util.Optional;
-import java.util.OptionalInt;
-import java.util.OptionalLong;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeUnit;
+import java.util.function.LongConsumer;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
@@ -67,7 +68,6 @@ class SdkFaultsTest {
   private final long seed = Seeds.one(1);
   private final Random random = new Random(seed);
   private final List<Outage> outages = new ArrayList<>();
-  private final List<String> broken = new ArrayList<>();
   private final Json summary = new Json();
   private int seconds = Integer.getInteger("sdk.seconds", 60);
   private int groups = Integer.getInteger("sdk.groups", 1);
@@ -75,13 +75,11 @@ class SdkFaultsTest {
   private Duration drainWithin = DRAIN_WITHIN;
   private Runnable beforeDrain = () -> {};
   private int slowdown = 1;
-  private int faults;
+  private int injected;
   private LocalCluster cluster;
+  private KeelClient client;
   private SdkLoad load;
-
-  private interface Faults {
-    void inject(long endNanos);
-  }
+  private Faults faults;
 
   @Test
   @Tag("system")
@@ -148,37 +146,36 @@ class SdkFaultsTest {
 
   private void killLeaders(long endNanos) {
     while (System.nanoTime() - endNanos < 0) {
-      faults++;
+      injected++;
       killAndRestart(cluster.leader());
     }
   }
 
   private void killLeadersAndCluster(long endNanos, Runnable beforeKill) {
     long partNanos = (endNanos - System.nanoTime()) / (OUTAGES + 1);
-    try (var client = KeelClient.connect(cluster.endpoints())) {
-      while (System.nanoTime() - endNanos < 0 || outages.size() < OUTAGES) {
-        beforeKill.run();
-        faults++;
-        if (outages.size() < OUTAGES
-            && endNanos - System.nanoTime() < (OUTAGES - outages.size()) * partNanos) {
-          killCluster();
-        } else {
-          killAndRestart(someLeader(client));
-        }
+    while (System.nanoTime() - endNanos < 0 || outages.size() < OUTAGES) {
+      beforeKill.run();
+      injected++;
+      if (outages.size() < OUTAGES
+          && endNanos - System.nanoTime() < (OUTAGES - outages.size()) * partNanos) {
+        killCluster();
+      } else {
+        killAndRestart(someLeader());
       }
     }
   }
 
   private void killCluster() {
     long fromMillis = System.currentTimeMillis();
-    cluster.killAll(cluster.nodes());
-    cluster.start(OPEN_WITHIN);
+    faults.kill(cluster.nodes());
+    faults.startAll(cluster.nodes(), OPEN_WITHIN);
     // The pause of gRPC between two connects grows with the time for which they have failed.
-    pause(Duration.ofMillis(Math.max(EVERY.toMillis(), System.currentTimeMillis() - fromMillis)));
+    Waiting.pause(
+        Duration.ofMillis(Math.max(EVERY.toMillis(), System.currentTimeMillis() - fromMillis)));
     outages.add(new Outage(fromMillis, System.currentTimeMillis()));
   }
 
-  private Node someLeader(KeelClient client) {
+  private Node someLeader() {
     List<String> leaders =
         client.admin().clusterStatus().groups().stream()
             .map(group -> group.route().getLeaderNode())
@@ -190,90 +187,76 @@ class SdkFaultsTest {
   }
 
   private void killAndRestart(Node broker) {
-    cluster.kill(broker);
-    cluster.startNode(broker);
-    pause(EVERY);
+    faults.kill(broker);
+    faults.start(broker);
+    Waiting.pause(EVERY);
     cluster.awaitReady(List.of(broker), LocalCluster.START_DEADLINE);
   }
 
   private void changeGroups(long endNanos) {
-    try (var client = KeelClient.connect(cluster.endpoints())) {
-      var changes =
-          new GroupChanges(client, load.topics(), load.stored(), new Random(seed), DRAIN_WITHIN);
-      var operator = CompletableFuture.runAsync(() -> changes.run(groups, endNanos));
-      killLeadersAndCluster(endNanos, changes::awaitLateAddition);
-      try {
-        operator.join();
-      } catch (CompletionException e) {
-        broken.add("the operator failed: " + e.getCause());
-      }
-      changes.report(summary);
+    var changes =
+        new GroupChanges(client, load.topics(), load.stored(), new Random(seed), DRAIN_WITHIN);
+    var operator = CompletableFuture.runAsync(() -> changes.run(groups, endNanos));
+    killLeadersAndCluster(endNanos, changes::awaitLateAddition);
+    try {
+      operator.join();
+    } catch (CompletionException e) {
+      faults.problem("the operator failed: " + e.getCause());
     }
+    changes.report(summary);
   }
 
   private void moveQueues(long endNanos) {
-    try (var client = KeelClient.connect(cluster.endpoints())) {
-      while (System.nanoTime() - endNanos < 0) {
-        List<String> all =
-            IntStream.range(0, groups).mapToObj(group -> "g" + group).collect(Collectors.toList());
-        Collections.shuffle(all, random);
-        List<String> some = all.subList(0, 1 + random.nextInt(groups));
-        for (String topic : load.topics()) {
-          client
-              .admin()
-              .alterTopic(topic, OptionalInt.empty(), Optional.empty(), OptionalLong.empty(), some);
-        }
-        pause(EVERY);
-        faults++;
-        killAndRestart(cluster.leader());
+    while (System.nanoTime() - endNanos < 0) {
+      List<String> all =
+          IntStream.range(0, groups).mapToObj(group -> "g" + group).collect(Collectors.toList());
+      Collections.shuffle(all, random);
+      List<String> some = all.subList(0, 1 + random.nextInt(groups));
+      for (String topic : load.topics()) {
+        faults.moveQueues(client, topic, some);
       }
+      Waiting.pause(EVERY);
+      injected++;
+      killAndRestart(cluster.leader());
     }
   }
 
   private void freezeLeaders(long endNanos) {
     while (System.nanoTime() - endNanos < 0) {
       Node leader = cluster.leader();
-      faults++;
-      cluster.pause(leader);
-      pause(EVERY);
-      cluster.resume(leader);
-      pause(EVERY);
+      injected++;
+      faults.freeze(leader);
+      Waiting.pause(EVERY);
+      faults.resume(leader);
+      Waiting.pause(EVERY);
     }
   }
 
   private void killNameServers(long endNanos) {
     for (int i = 0; System.nanoTime() - endNanos < 0; i++) {
       Node one = cluster.nameServers().get(i % cluster.nameServers().size());
-      faults++;
-      cluster.kill(one);
-      pause(EVERY);
-      cluster.startNode(one);
-      cluster.awaitReady(List.of(one), LocalCluster.START_DEADLINE);
-      pause(EVERY);
+      injected++;
+      faults.kill(one);
+      Waiting.pause(EVERY);
+      faults.startAndAwait(one);
+      Waiting.pause(EVERY);
     }
   }
 
   /** Restarts all nodes, as an upgrade does. */
   private void restartAll(long endNanos) {
-    try (var client = KeelClient.connect(cluster.endpoints())) {
-      var restart =
-          new RollingRestart(cluster, new CatchUp(client)::await, RollingRestart.Limits.DEFAULT);
-      do {
-        restart.run(node -> pause(BETWEEN_RESTARTS), step -> faults++);
-      } while (System.nanoTime() - endNanos < 0);
-    }
-  }
-
-  /** Waits for the next fault of the schedule. */
-  private static void pause(Duration time) {
-    Waiting.until(time, () -> false);
+    do {
+      faults.restartInTurn(client, BETWEEN_RESTARTS);
+      injected += cluster.nodes().size();
+    } while (System.nanoTime() - endNanos < 0);
   }
 
   /**
+   * @param scenario injects faults until the given time in nanoseconds
    * @param repeated whether the retries of the SDKs must hide the faults from producers; they
    *     cannot if a producer is connected to a suspended process
    */
-  private void run(String what, Faults nemesis, boolean repeated) throws Exception {
+  private void run(String what, LongConsumer scenario, boolean repeated) throws Exception {
     // Before the cluster starts, because the first build of a program needs the processors.
     List<SdkLoad.Client> sdks = build();
     summary.put("run", what).put("seconds", seconds).put("groups", groups).put("seed", seed);
@@ -281,25 +264,20 @@ class SdkFaultsTest {
       cluster = scratch.cluster();
       cluster.start(LocalCluster.START_DEADLINE);
       cluster.addGroups(groups, LocalCluster.START_DEADLINE);
-      try (var client = KeelClient.connect(cluster.endpoints());
-          var programs = new SdkLoad(cluster, client, requestTimeout, slowdown, Toolchain.BUILD)) {
-        load = programs;
-        for (SdkLoad.Client sdk : sdks) {
-          load.start(sdk);
-        }
-        load.start(SdkLoad.Client.own());
-        load.awaitSends();
-        nemesis.inject(System.nanoTime() + Duration.ofSeconds(seconds).toNanos());
-        cluster.awaitReady(cluster.nodes(), LocalCluster.START_DEADLINE);
-        load.awaitSends();
-        load.stopSending();
-        beforeDrain.run();
-        report(
-            what,
-            load.judge(
-                drainWithin,
-                name -> repeated ? SdkLoad.mustSucceed(name) : List.of(),
-                (name, kind) -> outages));
+      try {
+        List<String> figures =
+            ChaosRun.run(
+                run -> run.test(cluster),
+                new Seed(seed),
+                new Sdks(sdks, repeated),
+                injector -> {
+                  faults = injector;
+                  scenario.accept(System.nanoTime() + Duration.ofSeconds(seconds).toNanos());
+                  // Before the runner's repair, which would hide a node that has crashed.
+                  cluster.awaitReady(cluster.nodes(), LocalCluster.START_DEADLINE);
+                  load.awaitSends();
+                });
+        report(what, figures);
       } finally {
         NodeLogs.keep(cluster, "SdkFaultsTest-" + what.replace(' ', '-'));
       }
@@ -315,25 +293,76 @@ class SdkFaultsTest {
       }
     }
     assertFalse(sdks.isEmpty(), "-Dsdk.only names none of java, node, python, go");
+    sdks.add(SdkLoad.Client.own());
     return sdks;
   }
 
-  private void report(String what, SdkLoad.Result result) throws IOException {
+  private void report(String what, List<String> figures) throws IOException {
     var lines = new ArrayList<String>();
     lines.add(
         summary
-            .put("faults", faults)
+            .put("faults", injected)
             .putNumbers(
                 "outages_ms",
                 outages.stream().map(outage -> outage.toMillis() - outage.fromMillis()).toList())
             .toString());
-    lines.addAll(result.lines());
+    lines.addAll(figures);
     lines.forEach(System.out::println);
     String file = System.getProperty("sdk.result");
     if (file != null) {
       Files.write(Path.of(file + "." + what.replace(' ', '-') + ".json"), lines);
     }
-    broken.addAll(result.broken());
-    assertEquals(List.of(), broken, () -> String.join("\n", lines) + NodeLogs.warnings(cluster));
+    assertEquals(
+        List.of(),
+        faults.problems(),
+        () -> String.join("\n", lines) + "\n" + faults.schedule() + NodeLogs.warnings(cluster));
+  }
+
+  /** The programs as the clients of a run. The result has a line of figures for each. */
+  private final class Sdks implements Clients<List<String>> {
+    private final List<SdkLoad.Client> sdks;
+    private final boolean repeated;
+
+    Sdks(List<SdkLoad.Client> sdks, boolean repeated) {
+      this.sdks = sdks;
+      this.repeated = repeated;
+    }
+
+    @Override
+    public void start(LocalCluster running, KeelClient operator) throws IOException {
+      client = operator;
+      load = new SdkLoad(running, operator, requestTimeout, slowdown, Toolchain.BUILD);
+      for (SdkLoad.Client sdk : sdks) {
+        load.start(sdk);
+      }
+      load.awaitSends();
+    }
+
+    @Override
+    public long oks() {
+      return sdks.stream().mapToLong(sdk -> load.history(sdk.name()).sent()).sum();
+    }
+
+    @Override
+    public List<String> judge(Faults findings) {
+      SdkLoad.Result result =
+          assertDoesNotThrow(
+              () -> {
+                load.stopSending();
+                beforeDrain.run();
+                return load.judge(
+                    drainWithin,
+                    name -> repeated ? SdkLoad.mustSucceed(name) : List.of(),
+                    (name, kind) -> outages);
+              },
+              () -> "the histories were not checked; earlier findings: " + findings.problems());
+      result.broken().forEach(findings::problem);
+      return result.lines();
+    }
+
+    @Override
+    public void close() {
+      load.close();
+    }
   }
 }
