@@ -142,6 +142,13 @@ final class Consuming {
     sent = traffic.aroundAMove("d", "e", "f");
     got = Scenario.listen(broadcasting(atTheEnd(scenario, "first")));
     scenario.saw("restarted", Traffic.sorted(sent, got));
+
+    // A member that has lost its file is a new one, and gets none of the earlier messages.
+    got = Scenario.listen(broadcasting(atTheEnd(scenario, "third")));
+    for (int queue = 0; queue < QUEUES; queue++) {
+      traffic.probe(queue, got);
+    }
+    scenario.saw("without a file", Traffic.sorted(traffic.round("g"), got));
   }
 
   private static DefaultMQPushConsumer broadcasting(DefaultMQPushConsumer consumer) {
