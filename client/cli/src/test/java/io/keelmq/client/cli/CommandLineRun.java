@@ -1,10 +1,14 @@
 package io.keelmq.client.cli;
 
+import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
+
 import io.keelmq.client.KeelClient;
 import io.keelmq.client.cli.base.Console;
 import io.keelmq.client.cli.base.Output;
 import io.keelmq.client.cli.base.Session;
 import io.keelmq.client.cli.base.Stop;
+import io.keelmq.client.read.ReadCursor;
+import io.keelmq.client.read.ReadOptions;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.InputStream;
@@ -15,11 +19,13 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.LongSupplier;
 import org.junit.jupiter.api.extension.AfterEachCallback;
 import org.junit.jupiter.api.extension.BeforeEachCallback;
 import org.junit.jupiter.api.extension.ExtensionContext;
+import org.junit.platform.commons.support.ReflectionSupport;
 
 /**
  * Runs command lines and keeps what they wrote. Topics, consumer groups and messages are those of
@@ -109,5 +115,21 @@ public final class CommandLineRun implements BeforeEachCallback, AfterEachCallba
 
   public List<String> errLines() {
     return err.toString(StandardCharsets.UTF_8).lines().toList();
+  }
+
+  /** The options of the running command's readers. Some of them are in no request and no output. */
+  public List<ReadOptions> openReaders() {
+    var resources = (Set<?>) field(field(client, "core"), "resources");
+    return resources.stream()
+        .filter(ReadCursor.class::isInstance)
+        .map(cursor -> (ReadOptions) field(cursor, "options"))
+        .toList();
+  }
+
+  private static Object field(Object owner, String name) {
+    return assertDoesNotThrow(
+        () ->
+            ReflectionSupport.tryToReadFieldValue(owner.getClass().getDeclaredField(name), owner)
+                .get());
   }
 }

@@ -11,8 +11,11 @@ import io.keelmq.v1.InspectGrpc;
 import io.keelmq.v1.Message;
 import io.keelmq.v1.ReadRequest;
 import io.keelmq.v1.StreamsGrpc;
+import java.io.ByteArrayOutputStream;
 import java.time.Instant;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -51,6 +54,29 @@ class MessageCommandTest {
         reads.get(0).getQueuesList().stream()
             .map(start -> start.getQueue() + "@" + start.getFrom().getOffset())
             .toList());
+  }
+
+  @Test
+  void pollsOnlyTheMessageThatItGets() {
+    // The body exceeds the output's buffer, so it is written while the reader is open.
+    keelmq.broker.store(
+        "orders",
+        Message.newBuilder()
+            .setMessageId("large")
+            .setBody(ByteString.copyFromUtf8("x".repeat(100_000)))
+            .build());
+    var maxPolls = new HashSet<Integer>();
+    keelmq.outStream =
+        new ByteArrayOutputStream() {
+          @Override
+          public synchronized void write(byte[] bytes, int from, int length) {
+            keelmq.openReaders().forEach(options -> maxPolls.add(options.maxPoll()));
+          }
+        };
+
+    assertEquals(0, keelmq.run("message get orders 0 10 -o json".split(" ")));
+
+    assertEquals(Set.of(1), maxPolls);
   }
 
   @Test
