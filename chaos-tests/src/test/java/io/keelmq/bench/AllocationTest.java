@@ -3,7 +3,6 @@ package io.keelmq.bench;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
-import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assertions.fail;
 
 import com.google.common.util.concurrent.Futures;
@@ -18,9 +17,9 @@ import io.keelmq.client.ReadMessage;
 import io.keelmq.local.LocalCluster;
 import io.keelmq.local.OpsProbe;
 import io.keelmq.local.ScratchCluster;
-import io.keelmq.local.Waiting;
 import io.keelmq.route.RouteTable;
 import io.keelmq.server.AllocatedBytes;
+import io.keelmq.testing.Progress;
 import io.keelmq.v1.ReplicaStatus;
 import io.keelmq.v1.SendRequest;
 import io.keelmq.v1.StreamsGrpc;
@@ -185,15 +184,14 @@ class AllocationTest {
 
   /** Waits until the slower follower has done its work too. */
   private long brokerBytes() {
-    assertTrue(
-        Waiting.until(
-            DEADLINE,
-            () ->
-                client.admin().clusterStatus().groups().get(0).replicas().stream()
-                        .map(replica -> replica.status().map(ReplicaStatus::getAppliedIndex))
-                        .distinct()
-                        .count()
-                    == 1));
+    Progress.untilTrue(
+        () ->
+            client.admin().clusterStatus().groups().get(0).replicas().stream()
+                    .map(replica -> replica.status().map(ReplicaStatus::getAppliedIndex))
+                    .distinct()
+                    .count()
+                == 1,
+        () -> client.admin().clusterStatus());
     return scratch.cluster().brokers().stream()
         .mapToLong(
             broker -> (long) OpsProbe.metric(broker, "keelmq_process_heap_allocated_bytes_total"))

@@ -23,6 +23,7 @@ import io.keelmq.local.OpsProbe;
 import io.keelmq.local.PortPlan;
 import io.keelmq.local.Seed;
 import io.keelmq.local.Waiting;
+import io.keelmq.testing.Progress;
 import io.keelmq.testing.Seeds;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -232,7 +233,7 @@ class DamageTest {
 
     try (var replica = new ReplicaAccess(node);
         var client = KeelClient.connect(cluster.endpoints())) {
-      assertTrue(Waiting.until(PROGRESS, () -> isReady(replica)), () -> tail(cluster, node));
+      Progress.untilTrue(() -> isReady(replica), () -> tail(cluster, node));
       client.admin().transferLeadership("g0", node.id());
       faults.disturb();
 
@@ -243,8 +244,7 @@ class DamageTest {
       note("a byte of a sealed segment is flipped, and read", refused.getMessage());
     }
 
-    boolean repaired = Waiting.until(PROGRESS, () -> isRepaired(node));
-    assertTrue(repaired, () -> tail(cluster, node));
+    Progress.untilTrue(() -> isRepaired(node), () -> tail(cluster, node));
     faults.awaitVoter(node);
     assertNotEquals(before, peerId(node));
     faults.awaitMoreOks(200, PROGRESS);

@@ -28,6 +28,7 @@ import io.keelmq.local.Node;
 import io.keelmq.local.OpsProbe;
 import io.keelmq.local.Waiting;
 import io.keelmq.rocketmq.v2.Message;
+import io.keelmq.testing.Progress;
 import io.keelmq.v1.ConsumerGroup;
 import io.keelmq.v1.ConsumerGroupKind;
 import io.keelmq.v1.TopicType;
@@ -45,12 +46,11 @@ import java.util.OptionalInt;
 import java.util.Queue;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.concurrent.Callable;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.ConcurrentSkipListSet;
 import java.util.concurrent.CountDownLatch;
-import java.util.function.BooleanSupplier;
 import java.util.stream.IntStream;
-import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.MethodOrderer;
@@ -90,8 +90,8 @@ class EverydayTest {
     }
   }
 
-  private static void await(String what, BooleanSupplier condition) {
-    assertTrue(Waiting.until(PATIENCE, condition), what);
+  private static void await(String what, Callable<Boolean> condition) {
+    Progress.untilTrue(condition, () -> what + ": " + cluster.describe());
   }
 
   private static void send(Producer producer, String topic, int from, int to) {
@@ -466,11 +466,10 @@ class EverydayTest {
   private void assertLag() {
     // Only the leader has the metric, and it can lose its role before the request arrives.
     double reported =
-        Awaitility.await()
-            .ignoreException(IllegalStateException.class)
-            .until(
-                () -> OpsProbe.metric(cluster.leader(), "keelmq_group_lag", "group=\"watched\""),
-                any -> true);
+        Progress.untilDespite(
+            IllegalStateException.class,
+            () -> OpsProbe.metric(cluster.leader(), "keelmq_group_lag", "group=\"watched\""),
+            any -> true);
     assertEquals(25, reported);
     CommandRun lag = keelmq("group", "lag", "watched", "--output", "json");
     assertEquals(0, lag.exitCode(), () -> lag.errors().toString());

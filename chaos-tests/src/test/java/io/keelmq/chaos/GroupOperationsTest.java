@@ -109,12 +109,15 @@ class GroupOperationsTest {
       client.admin().transferLeadership("g" + i, "n1");
     }
     // The command needs groups in which every replica has found the new leader.
-    Progress.until(() -> keelmq("cluster", "balance", "--dry-run"), run -> run.exitCode() == 0);
+    Progress.untilDespite(
+        Exception.class,
+        () -> keelmq("cluster", "balance", "--dry-run"),
+        run -> run.exitCode() == 0);
 
     CommandRun balance = keelmq("cluster", "balance", "-o", "json");
     assertEquals(2, balance.succeeded().size(), balance::toString);
 
-    assertTrue(Waiting.until(WITHIN, this::areBalanced), () -> "" + leaders());
+    Progress.untilTrue(this::areBalanced, this::leaders);
     assertTrue(load.sent() > 0);
   }
 
@@ -138,7 +141,7 @@ class GroupOperationsTest {
             .admin()
             .alterTopic(
                 "orders", OptionalInt.empty(), Optional.empty(), OptionalLong.empty(), groups);
-        Progress.until(this::openGroups, Set.copyOf(groups)::equals);
+        Progress.untilDespite(Exception.class, this::openGroups, Set.copyOf(groups)::equals);
       }
 
       client.admin().drainBrokerGroup("g1", true);
@@ -153,12 +156,12 @@ class GroupOperationsTest {
       assertEquals(sent - removed, stored("orders"), () -> consumer.stats().toString());
 
       var read = new ArrayList<ReadMessage>();
-      Waiting.until(
-          WITHIN,
+      Progress.until(
           () -> {
             read.addAll(reader.poll(Duration.ZERO));
-            return read.size() >= sent;
-          });
+            return read.size();
+          },
+          found -> found >= sent);
       assertEquals(sent, read.size());
 
       client.admin().seek("billing", "orders", StartAt.earliest());
@@ -174,7 +177,8 @@ class GroupOperationsTest {
   @Test
   void deadLettersOfAllGroupsAreResentAndDeleted() {
     start(Map.of());
-    Progress.until(() -> stored("orders"), messages -> messages > MESSAGE_GROUPS);
+    Progress.untilDespite(
+        Exception.class, () -> stored("orders"), messages -> messages > MESSAGE_GROUPS);
     int sent = load.sent();
     try (var consumer =
         client
@@ -183,10 +187,9 @@ class GroupOperationsTest {
             .topic("orders")
             .listener(message -> Verdict.deadLetter())
             .open()) {
-      assertTrue(
-          Waiting.until(
-              WITHIN, () -> client.admin().topics().size() == 2 && stored("%DLQ%billing") == sent),
-          () -> consumer.stats().toString());
+      Progress.untilTrue(
+          () -> client.admin().topics().size() == 2 && stored("%DLQ%billing") == sent,
+          consumer::stats);
     }
 
     keelmq("dlq", "resend", "billing", "--all").succeeded();
@@ -204,7 +207,7 @@ class GroupOperationsTest {
 
   /** Returns the number of messages that the group had. */
   private long removeGroup(String group) {
-    Progress.until(this::openGroups, open -> open.size() == GROUPS - 1);
+    Progress.untilDespite(Exception.class, this::openGroups, open -> open.size() == GROUPS - 1);
     long messages =
         client.admin().describeTopic("orders").getQueuesList().stream()
             .filter(queue -> queue.getBrokerGroup().equals(group))
@@ -218,7 +221,8 @@ class GroupOperationsTest {
 
     keelmq("cluster", "groups", "remove", group).succeeded();
 
-    Progress.until(() -> folders.stream().filter(Files::exists).toList(), List::isEmpty);
+    Progress.untilDespite(
+        Exception.class, () -> folders.stream().filter(Files::exists).toList(), List::isEmpty);
     assertEquals(GROUPS - 1, client.admin().clusterStatus().groups().size());
     return messages;
   }

@@ -11,7 +11,6 @@ import io.keelmq.client.cli.CommandRun;
 import io.keelmq.embedded.TestClusters;
 import io.keelmq.local.LocalCluster;
 import io.keelmq.local.Node;
-import io.keelmq.local.Waiting;
 import io.keelmq.testing.Progress;
 import io.keelmq.v1.ConsumerGroup;
 import io.keelmq.v1.ConsumerGroupKind;
@@ -77,8 +76,10 @@ class GroupsBackupTest {
     restore(
         List.of(set, "--without=g1"),
         client -> {
-          Progress.until(
-              () -> client.admin().removeBrokerGroup("g1", true), group -> group.getRemoved());
+          Progress.untilDespite(
+              Exception.class,
+              () -> client.admin().removeBrokerGroup("g1", true),
+              group -> group.getRemoved());
           send(client, 200, 300);
         });
   }
@@ -135,15 +136,15 @@ class GroupsBackupTest {
   private static void consume(KeelClient client, int from, int to) {
     var got = new ArrayList<Integer>();
     try (var consumer = client.consumer().group("billing").topic("orders").open()) {
-      Waiting.until(
-          WITHIN,
+      Progress.until(
           () -> {
             for (ConsumedMessage message : consumer.receive(to - from, Duration.ofSeconds(1))) {
               got.add(Integer.valueOf(message.bodyText()));
               message.ack().join();
             }
-            return got.size() >= to - from;
-          });
+            return got.size();
+          },
+          found -> found >= to - from);
     }
     assertEquals(
         List.of(),

@@ -44,7 +44,8 @@ class MovePartitionTest {
       for (String group : List.of("g1", "g2")) {
         Node broker = cluster.addNode();
         cluster.startNode(broker);
-        Progress.until(() -> cluster.status(broker), status -> isListed(client, broker));
+        Progress.untilDespite(
+            Exception.class, () -> cluster.status(broker), status -> isListed(client, broker));
         client.admin().addBrokerGroup(group, List.of(broker.id()), 1, WITHIN);
       }
       CommandRun.at(
@@ -53,19 +54,22 @@ class MovePartitionTest {
 
       try (var load = OrderedLoad.start(client, client.producer().deliveryTimeout(WITHIN).open());
           var consumer = load.consume()) {
-        Progress.until(consumer::stats, stats -> stats.acknowledgedMessages() > 0);
+        Progress.untilDespite(
+            Exception.class, consumer::stats, stats -> stats.acknowledgedMessages() > 0);
         client
             .admin()
             .alterTopic(
                 TOPIC, OptionalInt.empty(), Optional.empty(), OptionalLong.empty(), List.of("g2"));
-        Progress.until(() -> queues(client), queues -> queues > QUEUES);
+        Progress.untilDespite(Exception.class, () -> queues(client), queues -> queues > QUEUES);
         first.forEach(broker -> cluster.network().cut(Cut.around(broker)));
-        Progress.until(
+        Progress.untilDespite(
+            Exception.class,
             () -> first.stream().filter(node -> cluster.status(node).isLeader()).toList(),
             List::isEmpty);
         cluster.network().heal();
 
-        Progress.until(
+        Progress.untilDespite(
+            Exception.class,
             () -> client.admin().describeTopic(TOPIC).getTopic().getSpread(),
             spread ->
                 spread.getHeadsList().stream()

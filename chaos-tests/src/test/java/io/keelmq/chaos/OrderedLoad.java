@@ -108,8 +108,10 @@ final class OrderedLoad implements AutoCloseable {
 
   /** Waits for exactly this many messages since the last call, each message group in order. */
   void assertConsumedInOrder(long messages) {
-    Progress.until(
-        () -> consumed, all -> all.values().stream().mapToInt(Set::size).sum() == messages);
+    Progress.untilDespite(
+        Exception.class,
+        () -> consumed,
+        all -> all.values().stream().mapToInt(Set::size).sum() == messages);
     consumed.forEach(
         (key, bodies) -> assertEquals(bodies.stream().sorted().toList(), List.copyOf(bodies), key));
     consumed.clear();

@@ -7,13 +7,13 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import com.google.protobuf.ByteString;
 import io.keelmq.client.Admin;
 import io.keelmq.local.Node;
-import io.keelmq.local.Waiting;
 import io.keelmq.remoting.BrokerNames;
 import io.keelmq.remoting.MessageQueue;
 import io.keelmq.remoting.RemotingJson;
 import io.keelmq.remoting.RequestCode;
 import io.keelmq.remoting.ResponseCode;
 import io.keelmq.route.TopicLayout;
+import io.keelmq.testing.Progress;
 import io.keelmq.testing.RemotingTestClient;
 import io.keelmq.testing.RemotingTestClient.Received;
 import io.keelmq.v1.Deduplication;
@@ -46,7 +46,6 @@ final class RemotingLoad implements AutoCloseable {
 
   private static final String TOPIC = "remote";
   private static final String GROUP = "orderly";
-  private static final Duration WITHIN = Duration.ofMinutes(2);
   private static final Duration SILENCE = Duration.ofSeconds(10);
   private static final Set<Integer> ANSWERS =
       Set.of(
@@ -88,26 +87,23 @@ final class RemotingLoad implements AutoCloseable {
 
   /** Sends and consumes until a message has gone to a broker group that the test waits for. */
   void runUntil(Predicate<String> isWanted) {
-    assertTrue(
-        Waiting.until(
-            WITHIN,
-            () -> {
-              send();
-              long offset = send();
-              consume(1);
-              TopicLayout layout = layout();
-              return layout
-                  .groupOf(layout.chains().get(0).at(offset).queue())
-                  .filter(isWanted)
-                  .isPresent();
-            }));
+    Progress.untilTrue(
+        () -> {
+          send();
+          long offset = send();
+          consume(1);
+          TopicLayout layout = layout();
+          return layout
+              .groupOf(layout.chains().get(0).at(offset).queue())
+              .filter(isWanted)
+              .isPresent();
+        },
+        this::layout);
   }
 
   /** Consumes the rest. A send that was repeated comes once. */
   void assertConsumedInOrder() {
-    assertTrue(
-        Waiting.until(WITHIN, () -> consume(32) && consumed.contains(sent - 1)),
-        consumed::toString);
+    Progress.untilTrue(() -> consume(32) && consumed.contains(sent - 1), () -> consumed);
     assertEquals(IntStream.range(0, sent).boxed().toList(), consumed);
   }
 
@@ -129,14 +125,13 @@ final class RemotingLoad implements AutoCloseable {
             "properties",
             "UNIQ_KEY\1" + sent);
     var receipts = new ArrayList<Received>();
-    assertTrue(
-        Waiting.until(
-            WITHIN,
-            () -> {
-              ask(RequestCode.SEND, fields, ByteString.copyFromUtf8(Integer.toString(sent)))
-                  .ifPresent(receipts::add);
-              return !receipts.isEmpty();
-            }));
+    Progress.untilTrue(
+        () -> {
+          ask(RequestCode.SEND, fields, ByteString.copyFromUtf8(Integer.toString(sent)))
+              .ifPresent(receipts::add);
+          return !receipts.isEmpty();
+        },
+        () -> "no receipt for message " + sent);
     sent++;
     assertEquals("0", receipts.get(0).field("queueId"));
     return Long.parseLong(receipts.get(0).field("queueOffset"));

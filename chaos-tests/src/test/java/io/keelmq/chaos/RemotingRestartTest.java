@@ -8,6 +8,7 @@ import io.keelmq.embedded.TestCluster;
 import io.keelmq.embedded.TestClusters;
 import io.keelmq.local.Node;
 import io.keelmq.remoting.RequestCode;
+import io.keelmq.testing.Progress;
 import io.keelmq.testing.RemotingTestClient;
 import java.time.Duration;
 import java.util.Map;
@@ -32,7 +33,7 @@ class RemotingRestartTest {
     String address = '"' + broker.client().toString() + '"';
 
     try (var tool = RemotingTestClient.connect(cluster.nameServers().get(0).clientPort())) {
-      await().atMost(PATIENCE).until(() -> brokers(tool).contains(address));
+      Progress.until(() -> brokers(tool), found -> found.contains(address));
       CompletableFuture<Void> stopped;
       try (var client = RemotingTestClient.connect(broker.clientPort())) {
         assertEquals(0, unregister(client));
@@ -41,15 +42,17 @@ class RemotingRestartTest {
             CompletableFuture.runAsync(
                 () -> cluster.stopNode(broker, PATIENCE), task -> new Thread(task).start());
 
-        await().atMost(PATIENCE).until(() -> !brokers(tool).contains(address));
+        await("the stopping broker leaves the route")
+            .atMost(PATIENCE)
+            .until(() -> !brokers(tool).contains(address));
         assertEquals(0, unregister(client));
         assertFalse(stopped.isDone());
       }
-      await().atMost(PATIENCE).until(stopped::isDone);
+      await("the broker stops").atMost(PATIENCE).until(stopped::isDone);
       stopped.join();
 
       cluster.startNode(broker);
-      await().atMost(PATIENCE).until(() -> brokers(tool).contains(address));
+      Progress.until(() -> brokers(tool), found -> found.contains(address));
     }
   }
 

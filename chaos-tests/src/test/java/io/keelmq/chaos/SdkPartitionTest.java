@@ -240,7 +240,8 @@ class SdkPartitionTest {
   }
 
   private static void awaitReason(Node broker, String text) {
-    Progress.until(() -> cluster.status(broker), status -> status.reason().contains(text));
+    Progress.untilDespite(
+        Exception.class, () -> cluster.status(broker), status -> status.reason().contains(text));
   }
 
   private static List<Node> others(Node broker) {
@@ -248,6 +249,6 @@ class SdkPartitionTest {
   }
 
   private static void await(String what, BooleanSupplier condition) {
-    assertTrue(Waiting.until(PROGRESS, condition), what);
+    assertTrue(Waiting.until(PROGRESS, condition), () -> what + ": " + cluster.describe());
   }
 }

@@ -14,6 +14,7 @@ import io.keelmq.local.Node;
 import io.keelmq.local.OpsProbe;
 import io.keelmq.local.ScratchCluster;
 import io.keelmq.local.Waiting;
+import io.keelmq.testing.Progress;
 import io.keelmq.v1.ReplicaStatus;
 import java.time.Duration;
 import java.util.List;
@@ -75,12 +76,12 @@ class WrongCopyTest {
           "only the sums of rows may differ");
 
       trial.send(QUIET, 1);
-      assertTrue(
-          Waiting.until(
-              PROGRESS, () -> trial.digest(trial.wrong).equals(trial.digest(trial.copy))));
-      assertTrue(
-          Waiting.until(
-              PROGRESS, () -> !trial.digest(trial.sound).equals(trial.digest(trial.copy))));
+      Progress.untilTrue(
+          () -> trial.digest(trial.wrong).equals(trial.digest(trial.copy)),
+          () -> List.of(trial.digest(trial.wrong), trial.digest(trial.copy)));
+      Progress.untilTrue(
+          () -> !trial.digest(trial.sound).equals(trial.digest(trial.copy)),
+          () -> List.of(trial.digest(trial.sound), trial.digest(trial.copy)));
       trial.awaitTwoMoreChecks();
       trial.soundOneStays();
       trial.oneCommandIsEnough();
@@ -130,7 +131,7 @@ class WrongCopyTest {
       if (!cluster.leader().equals(node)) {
         client.admin().transferLeadership("g0", node.id());
       }
-      assertTrue(Waiting.until(PROGRESS, () -> cluster.leader().equals(node)));
+      Progress.until(cluster::leader, node::equals);
     }
 
     /** After the second snapshot, the log begins after the end of the first one. */
@@ -158,9 +159,8 @@ class WrongCopyTest {
     void awaitTwoMoreChecks() {
       for (Node node : cluster.brokers()) {
         double before = OpsProbe.metric(node, "keelmq_digest_looks_total");
-        assertTrue(
-            Waiting.until(
-                PROGRESS, () -> OpsProbe.metric(node, "keelmq_digest_looks_total") >= before + 2));
+        Progress.until(
+            () -> OpsProbe.metric(node, "keelmq_digest_looks_total"), found -> found >= before + 2);
       }
     }
 

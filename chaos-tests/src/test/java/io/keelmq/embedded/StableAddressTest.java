@@ -1,15 +1,14 @@
 package io.keelmq.embedded;
 
-import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.keelmq.remoting.RequestCode;
 import io.keelmq.testing.FreePorts;
+import io.keelmq.testing.Progress;
 import io.keelmq.testing.RemotingTestClient;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
@@ -51,16 +50,11 @@ class StableAddressTest {
     try (var node = new SingleNode(folder, ports, settings)) {
       node.start();
       try (var client = RemotingTestClient.connect(ports.client())) {
-        await()
-            .atMost(Duration.ofMinutes(1))
-            .pollInSameThread()
-            .until(
-                () ->
-                    client.call(
-                        RequestCode.SEND.number(),
-                        Map.of("topic", "t", "queueId", "0"),
-                        new byte[1]),
-                receipt -> receipt.code() == 0 && receipt.field("msgId").startsWith(storeHost));
+        Progress.until(
+            () ->
+                client.call(
+                    RequestCode.SEND.number(), Map.of("topic", "t", "queueId", "0"), new byte[1]),
+            receipt -> receipt.code() == 0 && receipt.field("msgId").startsWith(storeHost));
 
         byte[] message = client.call(RequestCode.PULL.number(), fields).body();
 

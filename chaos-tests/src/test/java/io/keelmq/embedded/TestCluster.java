@@ -1,13 +1,12 @@
 package io.keelmq.embedded;
 
 import io.keelmq.local.ClientBootstrap;
-import io.keelmq.local.ClusterFailure;
 import io.keelmq.local.LocalCluster;
 import io.keelmq.local.Node;
 import io.keelmq.local.OpsProbe;
-import io.keelmq.local.Waiting;
 import io.keelmq.raftlog.disk.Disk;
 import io.keelmq.server.Metrics;
+import io.keelmq.testing.Progress;
 import java.time.Duration;
 import java.util.Map;
 
@@ -32,15 +31,21 @@ public final class TestCluster extends LocalCluster {
   /** Starts the nodes that are down, and returns when the first group serves all features. */
   public TestCluster start() {
     start(START_DEADLINE);
-    if (!Waiting.until(START_DEADLINE, () -> hasAllFeatures(leader()))) {
-      throw new ClusterFailure("the feature level did not rise; see " + log.file());
-    }
+    Progress.untilTrue(
+        () -> hasAllFeatures(leader()), () -> "the feature level has not risen: " + describe());
     return this;
   }
 
   private static boolean hasAllFeatures(Node broker) {
     return OpsProbe.ifAnswered(broker, "keelmq_feature_level").orElse(0)
         == OpsProbe.ifAnswered(broker, "keelmq_feature_level_supported").orElse(-1);
+  }
+
+  /** The status of each broker, for the message of a failure. */
+  public String describe() {
+    return brokers().stream().map(broker -> broker.id() + " " + status(broker)).toList()
+        + "; see "
+        + log.file();
   }
 
   /** Of a running node. */

@@ -3,7 +3,6 @@ package io.keelmq.operate;
 import static io.keelmq.operate.Operator.DEADLINE;
 import static io.keelmq.operate.Operator.assertHas;
 import static io.keelmq.operate.Operator.eventually;
-import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -24,6 +23,7 @@ import io.keelmq.embedded.TestClusters;
 import io.keelmq.local.LocalCluster;
 import io.keelmq.local.Node;
 import io.keelmq.server.tls.Identity;
+import io.keelmq.testing.Progress;
 import io.keelmq.tls.ClientTls;
 import io.keelmq.v1.AccessRule.Action;
 import io.keelmq.v1.ChangeAccessRequest;
@@ -417,10 +417,8 @@ class AccessTest {
   }
 
   private static List<String> awaitDeadLetters(KeelClient client, int count) {
-    return await()
-        .atMost(DEADLINE)
-        .ignoreExceptionsInstanceOf(RequestRejected.class)
-        .until(() -> bodies(client, "%DLQ%hr-g"), found -> found.size() == count);
+    return Progress.untilDespite(
+        RequestRejected.class, () -> bodies(client, "%DLQ%hr-g"), found -> found.size() == count);
   }
 
   private static List<String> bodies(KeelClient client, String topic) {

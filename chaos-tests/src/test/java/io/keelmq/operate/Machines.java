@@ -1,7 +1,6 @@
 package io.keelmq.operate;
 
 import static java.nio.file.attribute.PosixFilePermission.GROUP_READ;
-import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -10,6 +9,7 @@ import io.keelmq.local.Distribution;
 import io.keelmq.local.Node;
 import io.keelmq.local.PortPlan;
 import io.keelmq.sdk.Processes;
+import io.keelmq.testing.Progress;
 import io.keelmq.testing.Tools;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -106,11 +106,8 @@ final class Machines implements AutoCloseable {
       for (String machine : machines) {
         output.append(
             block.where().endsWith("until it succeeds")
-                ? await()
-                    .pollInSameThread()
-                    .atMost(Operator.DEADLINE)
-                    .ignoreExceptionsInstanceOf(IllegalStateException.class)
-                    .until(() -> run(machine, block), printed -> true)
+                ? Progress.untilDespite(
+                    IllegalStateException.class, () -> run(machine, block), printed -> true)
                 : run(machine, block));
         obeySystemctl(machine);
       }

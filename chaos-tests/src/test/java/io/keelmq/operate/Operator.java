@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.keelmq.client.Admin;
 import io.keelmq.local.Distribution;
 import io.keelmq.sdk.Processes;
+import io.keelmq.testing.Progress;
 import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -44,7 +45,7 @@ final class Operator {
   }
 
   static void awaitHighestLevel(Admin admin, String group) {
-    await().atMost(DEADLINE).until(() -> hasHighestLevel(admin, group));
+    Progress.untilTrue(() -> hasHighestLevel(admin, group), admin::clusterStatus);
   }
 
   private static boolean hasHighestLevel(Admin admin, String group) {

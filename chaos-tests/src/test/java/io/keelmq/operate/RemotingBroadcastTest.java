@@ -7,7 +7,6 @@ import static io.keelmq.remoting.RequestCode.GET_RUNNING_INFO;
 import static io.keelmq.remoting.RequestCode.HEARTBEAT;
 import static io.keelmq.remoting.RequestCode.PULL;
 import static io.keelmq.remoting.RequestCode.REPORT_OFFSETS;
-import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import com.google.protobuf.ByteString;
@@ -20,6 +19,7 @@ import io.keelmq.remoting.MessageQueue;
 import io.keelmq.remoting.RemotingJson;
 import io.keelmq.remoting.RequestCode;
 import io.keelmq.remoting.ResponseCode;
+import io.keelmq.testing.Progress;
 import io.keelmq.testing.RemotingTestClient;
 import io.keelmq.testing.RemotingTestClient.Received;
 import io.keelmq.v1.Message;
@@ -225,7 +225,7 @@ class RemotingBroadcastTest {
 
   private static long laterMillis() {
     long now = System.currentTimeMillis();
-    return await().atMost(DEADLINE).until(System::currentTimeMillis, later -> later > now);
+    return Progress.until(System::currentTimeMillis, later -> later > now);
   }
 
   private void heartbeat() {
@@ -267,11 +267,8 @@ class RemotingBroadcastTest {
   }
 
   private Received ask(RequestCode code, Map<String, String> fields, byte[] body) {
-    return await()
-        .atMost(DEADLINE)
-        .pollInSameThread()
-        .until(
-            () -> client.call(code.number(), fields, body), it -> !TRANSIENT.contains(it.code()));
+    return Progress.until(
+        () -> client.call(code.number(), fields, body), it -> !TRANSIENT.contains(it.code()));
   }
 
   private long questions(RequestCode code) {

@@ -35,6 +35,7 @@ import io.keelmq.remoting.RemotingJson;
 import io.keelmq.remoting.RequestCode;
 import io.keelmq.remoting.ResponseCode;
 import io.keelmq.route.TopicLayout;
+import io.keelmq.testing.Progress;
 import io.keelmq.testing.RemotingTestClient;
 import io.keelmq.testing.RemotingTestClient.Received;
 import io.keelmq.v1.ConsumerGroupKind;
@@ -102,18 +103,17 @@ class RemotingConsumersTest {
     admin = keel.admin();
     near = admin.clusterStatus().groups().get(0).route().getBrokerGroup();
     admin.addBrokerGroup(FAR, List.of(cluster.brokers().get(2).id()), 1, DEADLINE);
-    await()
-        .atMost(DEADLINE)
-        .until(
-            () ->
-                admin.clusterStatus().groups().stream()
-                    .flatMap(group -> group.replicas().stream())
-                    .map(replica -> replica.status())
-                    .allMatch(
-                        status ->
-                            status.isPresent()
-                                && status.get().getFeatureLevel()
-                                    == status.get().getFeatureLevelMost()));
+    Progress.untilTrue(
+        () ->
+            admin.clusterStatus().groups().stream()
+                .flatMap(group -> group.replicas().stream())
+                .map(replica -> replica.status())
+                .allMatch(
+                    status ->
+                        status.isPresent()
+                            && status.get().getFeatureLevel()
+                                == status.get().getFeatureLevelMost()),
+        admin::clusterStatus);
   }
 
   @AfterAll
@@ -150,7 +150,10 @@ class RemotingConsumersTest {
   void aNewMessageWakesAWaitingPull(boolean relayed) throws IOException {
     String topic = topic(relayed);
     var rounds = new AtomicInteger();
-    await().atMost(DEADLINE).pollInSameThread().until(() -> wakes(topic, rounds.getAndIncrement()));
+    await("a send wakes a waiting pull")
+        .atMost(DEADLINE)
+        .pollInSameThread()
+        .until(() -> wakes(topic, rounds.getAndIncrement()));
   }
 
   private static boolean wakes(String topic, int end) throws IOException {
@@ -174,7 +177,7 @@ class RemotingConsumersTest {
     String[] tags = Collections.nCopies(33, "a").toArray(String[]::new);
     try (var reader = new Reader(0, topic(false, tags))) {
       // A follower can be behind, and then returns fewer.
-      await().atMost(DEADLINE).until(() -> reader.ask(PULL, reader.pull(32)).code() == 0);
+      Progress.untilEquals(0, () -> reader.ask(PULL, reader.pull(32)).code());
 
       Received answer = reader.ask(PULL, reader.pull(0, "maxMsgNums", "50"));
 
@@ -188,14 +191,14 @@ class RemotingConsumersTest {
   void aPausedGroupPullsNothing(boolean relayed) throws IOException {
     try (var reader = new Reader(0, topic(relayed, "a")).joined("CLUSTERING")) {
       assertEquals(0, reader.ask(SET_OFFSET, reader.fields("commitOffset", "0")).code());
-      await().atMost(DEADLINE).until(() -> reader.ask(PULL, reader.pull(0)).code() == 0);
+      Progress.untilEquals(0, () -> reader.ask(PULL, reader.pull(0)).code());
 
       admin.pauseConsumerGroup(reader.group, true);
-      await().atMost(DEADLINE).until(() -> reader.ask(PULL, reader.pull(0)).code() != 0);
+      Progress.until(() -> reader.ask(PULL, reader.pull(0)).code(), found -> found != 0);
       assertNext(ResponseCode.NOTHING_NEW, 0, reader.ask(PULL, reader.pull(0)));
 
       admin.pauseConsumerGroup(reader.group, false);
-      await().atMost(DEADLINE).until(() -> reader.ask(PULL, reader.pull(0)).code() == 0);
+      Progress.untilEquals(0, () -> reader.ask(PULL, reader.pull(0)).code());
     }
   }
 
@@ -237,7 +240,7 @@ class RemotingConsumersTest {
       assertEquals("0", first.offset());
 
       first.ask(PULL, first.pull(2, "sysFlag", "5", "commitOffset", "2"));
-      await().atMost(DEADLINE).until(() -> second.offset().equals("2"));
+      Progress.until(second::offset, "2"::equals);
       first.ask(SET_OFFSET, first.fields("commitOffset", "1"));
 
       assertEquals("1", second.offset());
@@ -259,16 +262,13 @@ class RemotingConsumersTest {
       admin.seek(push.group, topic, StartAt.earliest());
       assertNext(ResponseCode.OFFSET_OUT_OF_RANGE, 0, lite.finish(waiting, lite.longPull(3)));
       Received reset =
-          await()
-              .atMost(DEADLINE)
-              .pollInSameThread()
-              .ignoreExceptionsInstanceOf(UncheckedIOException.class)
-              .until(
-                  () -> {
-                    push.commitOneway(3);
-                    return push.client.request(OFFSETS_RESET.number());
-                  },
-                  request -> true);
+          Progress.untilDespite(
+              UncheckedIOException.class,
+              () -> {
+                push.commitOneway(3);
+                return push.client.request(OFFSETS_RESET.number());
+              },
+              request -> true);
 
       assertEquals(
           new RemotingJson().put("offsetTable", Map.of(push.queue(), 0)).toString(), reset.text());
@@ -285,9 +285,8 @@ class RemotingConsumersTest {
       assertEquals(List.of(), second.lock());
       assertEquals("0", first.offset());
       RemotingJson share = first.body().put("topic", topic);
-      await()
-          .atMost(DEADLINE)
-          .until(() -> first.ask(GET_ASSIGNMENT, Map.of(), share).text().contains("PULL"));
+      Progress.until(
+          () -> first.ask(GET_ASSIGNMENT, Map.of(), share).text(), found -> found.contains("PULL"));
 
       first.ask(PULL, first.pull(2, "sysFlag", "5", "commitOffset", "2"));
       first.ask(UNLOCK_QUEUES, Map.of(), first.body());
@@ -295,16 +294,15 @@ class RemotingConsumersTest {
       assertEquals("2", second.offset());
 
       // Each round renews the lock, so that only the unregistering can free it.
-      await()
-          .atMost(DEADLINE)
-          .until(
-              () -> {
-                second.joined("CLUSTERING").lock();
-                second.ask(UNREGISTER, second.fields("clientID", second.id));
-                // A lock is answered after the connection's earlier unlocks.
-                second.ask(LOCK_QUEUES, Map.of(), second.body().put("mqSet", List.of()));
-                return !first.lock().isEmpty();
-              });
+      Progress.until(
+          () -> {
+            second.joined("CLUSTERING").lock();
+            second.ask(UNREGISTER, second.fields("clientID", second.id));
+            // A lock is answered after the connection's earlier unlocks.
+            second.ask(LOCK_QUEUES, Map.of(), second.body().put("mqSet", List.of()));
+            return first.lock();
+          },
+          found -> !found.isEmpty());
     }
   }
 
@@ -344,16 +342,14 @@ class RemotingConsumersTest {
 
       assertEquals(0, reader.sendBack(retry).code());
       Map<String, String> dead = reader.pull(0, "topic", "%DLQ%" + reader.group, "queueId", queue);
-      await().atMost(DEADLINE).until(() -> bodies(reader.ask(PULL, dead)).equals(List.of("0a")));
+      Progress.until(() -> bodies(reader.ask(PULL, dead)), List.of("0a")::equals);
 
       CommandRun.at(
               cluster.endpoints(), "dlq", "redeliver", reader.group, "--all", "--timeout", "60s")
           .succeeded();
       retries.put("queueOffset", "1");
       Received repaired =
-          await()
-              .atMost(DEADLINE)
-              .until(() -> reader.ask(PULL, retries), answer -> answer.code() == 0);
+          Progress.until(() -> reader.ask(PULL, retries), answer -> answer.code() == 0);
       assertEquals(List.of("0a"), bodies(repaired));
       assertEquals(0, messages(repaired).get(0).reconsumeTimes());
       assertHas(repaired.text(), "RETRY_TOPIC\u0001" + reader.topic);
@@ -409,13 +405,12 @@ class RemotingConsumersTest {
       assertEquals("0", reader.offset());
 
       admin.deleteTopic(retries);
-      await()
-          .atMost(DEADLINE)
-          .until(
-              () -> {
-                reader.commitOneway(1);
-                return reader.offset().equals("1");
-              });
+      Progress.until(
+          () -> {
+            reader.commitOneway(1);
+            return reader.offset();
+          },
+          "1"::equals);
       assertEquals("0a", reader.read(0, "topic", retries).body());
     }
   }
@@ -436,13 +431,12 @@ class RemotingConsumersTest {
       assertEquals("0", first.ask(GET_OFFSET, end).field("offset"));
 
       assertEquals("0a", first.read(0, "topic", retries).body());
-      await()
-          .atMost(DEADLINE)
-          .until(
-              () -> {
-                first.ask(SET_OFFSET, end);
-                return first.ask(GET_OFFSET, end).field("offset").equals("2");
-              });
+      Progress.until(
+          () -> {
+            first.ask(SET_OFFSET, end);
+            return first.ask(GET_OFFSET, end).field("offset");
+          },
+          "2"::equals);
     }
   }
 
@@ -461,7 +455,7 @@ class RemotingConsumersTest {
 
       admin.purgeQueue(reader.topic, 0, 2);
 
-      await().atMost(DEADLINE).until(() -> lags(reader).equals(List.of(0L, 0L)));
+      Progress.until(() -> lags(reader), List.of(0L, 0L)::equals);
       await()
           .atMost(DEADLINE)
           .untilAsserted(
@@ -615,7 +609,7 @@ class RemotingConsumersTest {
       keel.heldMessages().commitSync(topic, heldId);
 
       assertEquals(List.of("plain", "half"), reader.readTo(2));
-      await().atMost(DEADLINE).until(() -> keel.heldMessages().list(topic, 1, "").isEmpty());
+      Progress.until(() -> keel.heldMessages().list(topic, 1, ""), found -> found.isEmpty());
       assertEquals("2", reader.ask(GET_END_OFFSET, reader.fields()).field("offset"));
     }
   }
@@ -862,10 +856,8 @@ class RemotingConsumersTest {
 
   private static List<Long> lags(Reader reader) {
     // The far broker group learns of a new consumer group a moment later.
-    return await()
-        .atMost(DEADLINE)
-        .ignoreExceptionsInstanceOf(RequestRejected.class)
-        .until(() -> admin.describeConsumerGroup(reader.group), any -> true)
+    return Progress.untilDespite(
+            RequestRejected.class, () -> admin.describeConsumerGroup(reader.group), any -> true)
         .getQueuesList()
         .stream()
         .map(QueueProgress::getLag)
@@ -882,10 +874,9 @@ class RemotingConsumersTest {
     CommandRun.at(
             cluster.endpoints(), "topic", "alter", topic, "--groups", group, "--timeout", "60s")
         .succeeded();
-    await()
-        .atMost(DEADLINE)
-        .until(
-            () -> !TopicLayout.of(admin.describeTopic(topic), near).openQueuesOf(group).isEmpty());
+    Progress.until(
+        () -> TopicLayout.of(admin.describeTopic(topic), near).openQueuesOf(group),
+        found -> !found.isEmpty());
   }
 
   /** Creates a topic of one queue with a message for each tag, which all brokers know. */
@@ -912,9 +903,7 @@ class RemotingConsumersTest {
     }
     for (int broker = 0; broker < 2; broker++) {
       try (var reader = new Reader(broker, name)) {
-        await()
-            .atMost(DEADLINE)
-            .until(() -> reader.ask(GET_END_OFFSET, reader.fields()).code() == 0);
+        Progress.untilEquals(0, () -> reader.ask(GET_END_OFFSET, reader.fields()).code());
       }
     }
     return name;
@@ -1029,16 +1018,14 @@ class RemotingConsumersTest {
     /** Reads from offset 0 as a client does that keeps its offset itself. */
     List<String> readTo(int end) {
       var all = new ArrayList<String>();
-      await()
-          .atMost(DEADLINE)
-          .pollInSameThread()
-          .until(
-              () -> {
-                Received answer = ask(PULL, pull(all.size()));
-                all.addAll(bodies(answer));
-                assertEquals(Integer.toString(all.size()), answer.field("nextBeginOffset"));
-                return all.size() >= end;
-              });
+      Progress.until(
+          () -> {
+            Received answer = ask(PULL, pull(all.size()));
+            all.addAll(bodies(answer));
+            assertEquals(Integer.toString(all.size()), answer.field("nextBeginOffset"));
+            return all.size();
+          },
+          found -> found >= end);
       return all;
     }
 
@@ -1074,10 +1061,8 @@ class RemotingConsumersTest {
 
     /** Waits for the message at an offset. */
     Stored read(long offset, String... more) {
-      return await()
-          .atMost(DEADLINE)
-          .pollInSameThread()
-          .until(() -> messages(ask(PULL, pull(offset, more))), found -> !found.isEmpty())
+      return Progress.until(
+              () -> messages(ask(PULL, pull(offset, more))), found -> !found.isEmpty())
           .get(0);
     }
 

@@ -25,7 +25,6 @@ import static io.keelmq.remoting.RequestCode.PUT_TOPIC;
 import static io.keelmq.remoting.RequestCode.REPORT_OFFSETS;
 import static io.keelmq.remoting.RequestCode.RESET_OFFSETS;
 import static java.nio.charset.StandardCharsets.UTF_8;
-import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -60,6 +59,7 @@ import io.keelmq.rocketmq.v2.MessageType;
 import io.keelmq.rocketmq.v2.MessagingServiceGrpc;
 import io.keelmq.rocketmq.v2.SendMessageRequest;
 import io.keelmq.rocketmq.v2.TelemetryCommand;
+import io.keelmq.testing.Progress;
 import io.keelmq.testing.RemotingTestClient;
 import io.keelmq.testing.RemotingTestClient.Received;
 import io.keelmq.v1.AccessRule.Action;
@@ -123,18 +123,17 @@ class RemotingToolsTest {
     root = setup.root(cluster);
     admin = root.admin();
     SecureSetup.createTeam(cluster, root, "shop", SHOP_SECRET);
-    await()
-        .atMost(DEADLINE)
-        .until(
-            () ->
-                admin.clusterStatus().groups().stream()
-                    .flatMap(group -> group.replicas().stream())
-                    .allMatch(
-                        replica ->
-                            replica
-                                .status()
-                                .filter(its -> its.getFeatureLevel() == its.getFeatureLevelMost())
-                                .isPresent()));
+    Progress.untilTrue(
+        () ->
+            admin.clusterStatus().groups().stream()
+                .flatMap(group -> group.replicas().stream())
+                .allMatch(
+                    replica ->
+                        replica
+                            .status()
+                            .filter(its -> its.getFeatureLevel() == its.getFeatureLevelMost())
+                            .isPresent()),
+        admin::clusterStatus);
     List<String> brokers =
         cluster.brokers().stream().map(node -> node.client().toString()).toList();
     ports =
@@ -501,7 +500,7 @@ class RemotingToolsTest {
     Supplier<Received> call = () -> client.call(code.number(), fields, body.replace('\'', '"'));
     Predicate<Received> isFinal = answer -> answer.code() != ResponseCode.NOT_AVAILABLE.number();
     Received first = call.get();
-    return isFinal.test(first) ? first : await().atMost(DEADLINE).until(call::get, isFinal);
+    return isFinal.test(first) ? first : Progress.until(call::get, isFinal);
   }
 
   /** Creates a team, and a topic in the second broker group to which it may only send. */

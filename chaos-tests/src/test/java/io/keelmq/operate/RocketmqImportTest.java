@@ -122,7 +122,7 @@ class RocketmqImportTest {
       rocketmq.getOutputStream().write('\n');
       rocketmq.getOutputStream().flush();
     }
-    Awaitility.await()
+    Awaitility.await("RocketMQ reaches the next stage")
         .atMost(Operator.DEADLINE.multipliedBy(2))
         .until(() -> !rocketmq.isAlive() || readyLines().size() == stages);
     assertTrue(rocketmq.isAlive(), Files.readString(folder.resolve("rocketmq.txt")));

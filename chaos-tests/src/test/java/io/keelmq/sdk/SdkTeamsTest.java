@@ -96,7 +96,7 @@ class SdkTeamsTest {
                                     && (line.contains(reason) || hidesTheReason(toolchain, line))),
                     () -> step + ": " + lines));
     Path audit = scratch.cluster().dataDir(scratch.cluster().leader()).resolve("audit/audit.log");
-    await()
+    await("the audit log has the refusal")
         .atMost(DEADLINE)
         .until(
             () ->

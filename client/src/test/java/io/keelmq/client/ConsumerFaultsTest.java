@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.keelmq.client.testing.FakeConsumers.Fate;
+import io.keelmq.testing.Progress;
 import io.keelmq.testing.Seeds;
 import io.keelmq.v1.Code;
 import io.keelmq.v1.LeaseRef;
@@ -57,9 +58,7 @@ class ConsumerFaultsTest extends ConsumerFixture {
                   return Verdict.ACK;
                 })
             .open()) {
-      await()
-          .atMost(Duration.ofMinutes(2))
-          .until(() -> group.consumers.leases.acknowledged() == 6_000);
+      Progress.untilEquals(6_000, () -> group.consumers.leases.acknowledged());
       System.out.println(consumer.stats());
       assertEquals(0, consumer.stats().lostMessages());
     }
@@ -78,7 +77,7 @@ class ConsumerFaultsTest extends ConsumerFixture {
         received.addAll(consumer.receive(20, LONG));
       }
       group.lead(1);
-      await().atMost(LONG).until(() -> group.consumers.opens.size() >= 2);
+      Progress.until(() -> group.consumers.opens.size(), found -> found >= 2);
       for (ConsumedMessage message : received) {
         message.ack().get(60, TimeUnit.SECONDS);
       }
@@ -103,7 +102,7 @@ class ConsumerFaultsTest extends ConsumerFixture {
       group.consumers.paused = true;
       group.consumers.leases.expireAll();
       group.breakStreams();
-      await().atMost(LONG).until(() -> consumer.stats().lostMessages() == 10);
+      Progress.until(consumer::stats, stats -> stats.lostMessages() == 10);
 
       assertLeaseLost(received.get(3).ack());
       assertLeaseLost(received.get(4).extend(Duration.ofSeconds(5)));
@@ -152,9 +151,9 @@ class ConsumerFaultsTest extends ConsumerFixture {
     try (Consumer consumer =
         consumer().renew(false).invisibleDuration(Duration.ofSeconds(1)).open()) {
       ConsumedMessage message = receiveOne(consumer);
-      await().atMost(LONG).until(() -> consumer.stats().heldMessages() == 0);
+      Progress.until(consumer::stats, stats -> stats.heldMessages() == 0);
       group.breakStreams();
-      await().atMost(LONG).until(() -> group.consumers.opens.size() >= 2);
+      Progress.until(() -> group.consumers.opens.size(), found -> found >= 2);
       var held = new ArrayList<>(group.consumers.opens.get(1).getHeldList());
       // A lease that ends before the test receives its message is released, and may be listed too.
       group.consumers.settles.stream()
@@ -164,7 +163,7 @@ class ConsumerFaultsTest extends ConsumerFixture {
 
       message.ack().get(60, TimeUnit.SECONDS);
       group.consumers.say(Deliveries.of(leaseOf(message), message.offset(), message.message()));
-      await().atMost(LONG).until(() -> consumer.stats().duplicateMessages() == 1);
+      Progress.until(consumer::stats, stats -> stats.duplicateMessages() == 1);
 
       assertEquals(List.of(), consumer.receive(1, Duration.ZERO));
     }
@@ -181,7 +180,7 @@ class ConsumerFaultsTest extends ConsumerFixture {
       }
       ConsumedMessage first = received.get(0);
       group.consumers.say(Deliveries.of(leaseOf(first), first.offset(), first.message()));
-      await().atMost(LONG).until(() -> consumer.stats().duplicateMessages() == 1);
+      Progress.until(consumer::stats, stats -> stats.duplicateMessages() == 1);
 
       assertEquals(List.of(), consumer.receive(1, Duration.ZERO));
       for (ConsumedMessage message : received) {
@@ -190,7 +189,7 @@ class ConsumerFaultsTest extends ConsumerFixture {
       assertEquals(3, group.consumers.leases.acknowledged());
       assertEquals(0, consumer.stats().heldMessages());
       // The client grants the credit of the dropped message again.
-      await().atMost(LONG).until(() -> consumer.stats().credit() == 10);
+      Progress.until(consumer::stats, stats -> stats.credit() == 10);
     }
   }
 
@@ -217,8 +216,8 @@ class ConsumerFaultsTest extends ConsumerFixture {
     try (Consumer consumer = consumer().maxInFlight(4).open()) {
       int streams = 1;
       for (var event : wrong) {
-        await().atMost(LONG).until(() -> group.consumers.openStreams() == 1);
-        await().atMost(LONG).until(() -> consumer.stats().credit() == 4);
+        Progress.untilEquals(1, () -> group.consumers.openStreams());
+        Progress.until(consumer::stats, stats -> stats.credit() == 4);
         group.consumers.say(event);
         int opened = ++streams;
         await("after " + event).atMost(LONG).until(() -> group.consumers.opens.size() == opened);

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.keelmq.testing.Progress;
 import io.keelmq.testing.UncaughtExceptions;
 import io.keelmq.v1.SettlementKind;
 import java.time.Duration;
@@ -64,13 +65,12 @@ class ConsumerListenerTest extends ConsumerFixture {
                   }
                 })
             .open()) {
-      await()
-          .atMost(LONG)
-          .until(
-              () -> {
-                group.consumers.deliver();
-                return group.consumers.leases.acknowledged() == groups * each;
-              });
+      Progress.untilEquals(
+          (long) groups * each,
+          () -> {
+            group.consumers.deliver();
+            return group.consumers.leases.acknowledged();
+          });
       assertEquals(failures.get(), consumer.stats().nackedMessages());
       assertEquals(failures.get(), consumer.stats().listenerFailures());
     }
@@ -155,13 +155,12 @@ class ConsumerListenerTest extends ConsumerFixture {
                   return Verdict.ACK;
                 })
             .open()) {
-      await()
-          .atMost(LONG)
-          .until(
-              () -> {
-                group.consumers.deliver();
-                return group.consumers.leases.acknowledged() == groups * 5;
-              });
+      Progress.untilEquals(
+          groups * 5L,
+          () -> {
+            group.consumers.deliver();
+            return group.consumers.leases.acknowledged();
+          });
       assertEquals(0, outOfOrder.get());
       assertEquals(0, consumer.stats().heldMessages());
     }
@@ -213,13 +212,12 @@ class ConsumerListenerTest extends ConsumerFixture {
                   };
                 })
             .open()) {
-      await()
-          .atMost(LONG)
-          .until(
-              () -> {
-                group.consumers.deliver();
-                return group.consumers.leases.acknowledged() == 4;
-              });
+      Progress.untilEquals(
+          4,
+          () -> {
+            group.consumers.deliver();
+            return group.consumers.leases.acknowledged();
+          });
 
       assertEquals(List.of("dead"), group.consumers.leases.deadLetters());
       var delays = new ArrayList<>(group.consumers.leases.nackMillis());
@@ -227,7 +225,7 @@ class ConsumerListenerTest extends ConsumerFixture {
       // Two attempts each: the backoff is 2 s, then 3 s at the most.
       assertEquals(List.of(2_000L, 2_000L, 3_000L, 3_000L, 7_000L, 7_000L), delays);
       assertEquals(4, consumer.stats().listenerFailures());
-      await().atMost(LONG).until(() -> consumer.stats().deadLetteredMessages() == 1);
+      Progress.until(consumer::stats, stats -> stats.deadLetteredMessages() == 1);
     }
   }
 
@@ -246,15 +244,14 @@ class ConsumerListenerTest extends ConsumerFixture {
                 })
             .open()) {
       // The error ends the listener's thread, which this test is about.
-      await()
-          .atMost(LONG)
-          .until(
-              () -> {
-                group.consumers.deliver();
-                return group.consumers.leases.acknowledged() == 2;
-              });
+      Progress.untilEquals(
+          2,
+          () -> {
+            group.consumers.deliver();
+            return group.consumers.leases.acknowledged();
+          });
       assertEquals(1, consumer.stats().nackedMessages());
-      List<Throwable> uncaught = await().until(UncaughtExceptions::take, all -> !all.isEmpty());
+      List<Throwable> uncaught = Progress.until(UncaughtExceptions::take, all -> !all.isEmpty());
       assertEquals(List.of("on purpose"), uncaught.stream().map(Throwable::getMessage).toList());
     }
   }
@@ -275,12 +272,12 @@ class ConsumerListenerTest extends ConsumerFixture {
                 })
             .open();
     began.get(60, TimeUnit.SECONDS);
-    await().atMost(LONG).until(() -> consumer.stats().heldMessages() == 50);
+    Progress.until(consumer::stats, stats -> stats.heldMessages() == 50);
 
     var closing = new Thread(consumer::close);
     closing.start();
     // It waits for the listener, and passes it no other message.
-    await().atMost(LONG).until(() -> closing.getState() == Thread.State.TIMED_WAITING);
+    Progress.until(closing::getState, Thread.State.TIMED_WAITING::equals);
     mayEnd.complete(null);
     closing.join(60_000);
 
@@ -341,30 +338,28 @@ class ConsumerListenerTest extends ConsumerFixture {
                   group.consumers.paused = true;
                   // Longer than the lease of b, which waits for the listener.
                   long began = System.nanoTime();
-                  await()
+                  await("the lease of b ends")
                       .atMost(LONG)
                       .until(
                           () -> System.nanoTime() - began > TimeUnit.MILLISECONDS.toNanos(1_100));
                   return Verdict.ACK;
                 })
             .open()) {
-      await()
-          .atMost(LONG)
-          .until(
-              () ->
-                  group.consumers.settles.stream()
-                      .flatMap(settle -> settle.getSettlementsList().stream())
-                      .anyMatch(each -> each.getKind() == SettlementKind.RELEASE));
+      Progress.untilTrue(
+          () ->
+              group.consumers.settles.stream()
+                  .flatMap(settle -> settle.getSettlementsList().stream())
+                  .anyMatch(each -> each.getKind() == SettlementKind.RELEASE),
+          consumer::stats);
       assertEquals(0, second.get());
-      await().atMost(LONG).until(() -> consumer.stats().acknowledgedMessages() == 1);
+      Progress.until(consumer::stats, stats -> stats.acknowledgedMessages() == 1);
       group.consumers.paused = false;
-      await()
-          .atMost(LONG)
-          .until(
-              () -> {
-                group.consumers.deliver();
-                return second.get() == 1;
-              });
+      Progress.untilEquals(
+          1,
+          () -> {
+            group.consumers.deliver();
+            return second.get();
+          });
     }
   }
 
@@ -402,10 +397,10 @@ class ConsumerListenerTest extends ConsumerFixture {
         };
 
     try (Consumer consumer = consumer().listener(listener).open()) {
-      await().atMost(LONG).until(() -> consumer.stats().acknowledgedMessages() == 1);
+      Progress.until(consumer::stats, stats -> stats.acknowledgedMessages() == 1);
       finished.countDown();
 
-      await().atMost(LONG).until(() -> group.consumers.leases.acknowledged() == 2);
+      Progress.untilEquals(2, () -> group.consumers.leases.acknowledged());
     }
   }
 

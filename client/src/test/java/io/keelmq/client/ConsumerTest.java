@@ -1,6 +1,5 @@
 package io.keelmq.client;
 
-import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
@@ -9,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.keelmq.client.testing.FakeConsumers.Fate;
+import io.keelmq.testing.Progress;
 import io.keelmq.v1.Code;
 import io.keelmq.v1.LeaseRef;
 import io.keelmq.v1.SettlementKind;
@@ -104,16 +104,16 @@ class ConsumerTest extends ConsumerFixture {
     fill(500);
     group.consumers.limit = 40;
     try (Consumer consumer = consumer().maxInFlight(40).open()) {
-      await().atMost(LONG).until(() -> consumer.stats().heldMessages() == 40);
+      Progress.until(consumer::stats, stats -> stats.heldMessages() == 40);
       assertEquals(0, consumer.stats().credit());
       for (int received = 0; received < 500; ) {
         List<ConsumedMessage> batch = consumer.receive(7, LONG);
         received += batch.size();
         batch.forEach(ConsumedMessage::ack);
       }
-      await().atMost(LONG).until(() -> group.consumers.leases.acknowledged() == 500);
+      Progress.untilEquals(500, () -> group.consumers.leases.acknowledged());
       // The client grants credit in steps of an eighth of the limit.
-      await().atMost(LONG).until(() -> consumer.stats().credit() > 35);
+      Progress.until(consumer::stats, stats -> stats.credit() > 35);
     }
 
     // The broker's count: the client's two figures are not read at the same moment.
@@ -136,8 +136,8 @@ class ConsumerTest extends ConsumerFixture {
       assertTrue(producer.flush(LONG));
     }
     try (Consumer consumer = consumer().maxInFlight(messages).maxInFlightBytes(limit).open()) {
-      await().atMost(LONG).until(() -> group.consumers.mostOutstanding == messages);
-      await().atMost(LONG).until(() -> consumer.stats().heldBytes() >= limit);
+      Progress.untilEquals(messages, () -> group.consumers.mostOutstanding);
+      Progress.until(consumer::stats, stats -> stats.heldBytes() >= limit);
       long most = 0;
       for (int received = 0; received < messages; ) {
         List<ConsumedMessage> batch = consumer.receive(5, LONG);
@@ -212,7 +212,7 @@ class ConsumerTest extends ConsumerFixture {
     }
     group.consumers.fates = (replica, settle) -> Fate.FROZEN;
     CompletableFuture<Void> sent = received.get(0).ack();
-    await().atMost(LONG).until(() -> !group.consumers.settles.isEmpty());
+    Progress.until(() -> group.consumers.settles, found -> !found.isEmpty());
 
     consumer.close();
 
@@ -278,7 +278,7 @@ class ConsumerTest extends ConsumerFixture {
       }
       assertTrue(
           group.consumers.leases.leased(consumer.clientId()) <= 40, "the broker counts them all");
-      await().atMost(LONG).until(() -> consumer.stats().heldMessages() == 0);
+      Progress.until(consumer::stats, stats -> stats.heldMessages() == 0);
 
       // No other consumer has received the message, so the late decision is valid.
       received.get(0).ack().get(60, TimeUnit.SECONDS);
@@ -300,7 +300,7 @@ class ConsumerTest extends ConsumerFixture {
 
     consumer.abandon();
 
-    await().atMost(LONG).until(() -> group.consumers.openStreams() == 0);
+    Progress.untilEquals(0, () -> group.consumers.openStreams());
     assertEquals(List.of(), group.consumers.closed);
     assertEquals(1, group.consumers.leases.leased(consumer.clientId()));
   }
@@ -314,7 +314,7 @@ class ConsumerTest extends ConsumerFixture {
 
       try (Consumer third = builder.clientId("third").open()) {
         group.breakStreams();
-        await().atMost(LONG).until(() -> group.consumers.opens.size() == 6);
+        Progress.untilEquals(6, () -> group.consumers.opens.size());
 
         for (Consumer each : List.of(first, second, third)) {
           assertEquals(

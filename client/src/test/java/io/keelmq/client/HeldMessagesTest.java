@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.keelmq.client.testing.FakeGroup;
 import io.keelmq.client.testing.FakeGroup.Fate;
+import io.keelmq.testing.Progress;
 import io.keelmq.v1.Code;
 import io.keelmq.v1.Message;
 import io.keelmq.v1.Run;
@@ -24,7 +25,6 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
-import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -196,7 +196,7 @@ class HeldMessagesTest {
     try (Producer sender = client.producer().open();
         Producer answering = answering(asked, TransactionDecision.COMMIT)) {
       Receipt half = sender.sendHalfSync(deal("m").build());
-      Awaitility.await().atMost(PATIENCE).until(() -> group.checked("deals") == 1);
+      Progress.untilEquals(1, () -> group.checked("deals"));
 
       group.check(half.heldId(), 3);
 
@@ -204,12 +204,12 @@ class HeldMessagesTest {
       assertEquals(half.heldId(), check.heldId());
       assertEquals(3, check.check());
       assertEquals("m", check.message().bodyText());
-      Awaitility.await().atMost(PATIENCE).until(() -> group.log.held.ids().isEmpty());
+      Progress.until(() -> group.log.held.ids(), found -> found.isEmpty());
       assertEquals(List.of("m"), group.log.bodies("deals", 0));
       // It can also send.
       assertEquals(0, answering.sendSync(OutgoingMessage.of("plain", "x")).offset());
     }
-    Awaitility.await().atMost(PATIENCE).until(() -> group.checked("deals") == 0);
+    Progress.untilEquals(0, () -> group.checked("deals"));
   }
 
   @Test
@@ -219,22 +219,21 @@ class HeldMessagesTest {
         Producer answering = answering(asked, TransactionDecision.ROLLBACK)) {
       Receipt half = sender.sendHalfSync(deal("m").build());
       for (int round = 0; round < 3; round++) {
-        Awaitility.await().atMost(PATIENCE).until(() -> group.checked("deals") == 1);
+        Progress.untilEquals(1, () -> group.checked("deals"));
         int before = group.openedStreams.get();
         group.breakStreams();
         group.lead((group.leader() + 1) % 3);
-        Awaitility.await().atMost(PATIENCE).until(() -> group.openedStreams.get() > before);
+        Progress.until(() -> group.openedStreams.get(), found -> found > before);
       }
-      Awaitility.await()
-          .atMost(PATIENCE)
-          .until(
-              () -> {
-                if (group.log.held.ids().contains(half.heldId())) {
-                  group.check(half.heldId(), 1);
-                  return false;
-                }
-                return true;
-              });
+      Progress.untilTrue(
+          () -> {
+            if (group.log.held.ids().contains(half.heldId())) {
+              group.check(half.heldId(), 1);
+              return false;
+            }
+            return true;
+          },
+          () -> group.log.held.ids());
       assertEquals(List.of(), group.log.allBodies("deals"));
       assertEquals(0, answering.sendSync(OutgoingMessage.of("plain", "x")).offset());
     }
@@ -259,7 +258,7 @@ class HeldMessagesTest {
                     })
                 .open()) {
       Receipt half = sender.sendHalfSync(deal("m").build());
-      Awaitility.await().atMost(PATIENCE).until(() -> group.checked("deals") == 1);
+      Progress.untilEquals(1, () -> group.checked("deals"));
 
       group.check(half.heldId(), 1);
       asked.poll(60, TimeUnit.SECONDS);

@@ -1,6 +1,5 @@
 package io.keelmq.client;
 
-import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
@@ -10,6 +9,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.keelmq.client.testing.FakeGroup;
 import io.keelmq.client.testing.FakeGroup.Fate;
 import io.keelmq.client.testing.MovingTopic;
+import io.keelmq.testing.Progress;
 import io.keelmq.testing.Seeds;
 import io.keelmq.v1.Code;
 import io.keelmq.v1.TopicType;
@@ -25,7 +25,6 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
-import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
@@ -156,7 +155,7 @@ class MovingQueuesTest {
 
     try (Producer producer = client.producer().open()) {
       for (int i = 0; i < 3; i++) {
-        Awaitility.await().atMost(PATIENCE).until(() -> producer.sendSync(message).queue() == 1);
+        Progress.untilEquals(1, () -> producer.sendSync(message).queue());
         topic.groups.get(1).breakStreams();
       }
     }
@@ -356,12 +355,12 @@ class MovingQueuesTest {
     start(1, TopicType.TRANSACTION);
     try (Producer producer =
         client.producer().onCheck(Set.of("orders"), check -> TransactionDecision.UNKNOWN).open()) {
-      await().atMost(PATIENCE).until(() -> topic.groups.get(0).checked("orders") == 1);
+      Progress.untilEquals(1, () -> topic.groups.get(0).checked("orders"));
       assertEquals(0, topic.groups.get(1).checked("orders"));
 
       topic.move(0);
 
-      await().atMost(PATIENCE).until(() -> topic.groups.get(1).checked("orders") == 1);
+      Progress.untilEquals(1, () -> topic.groups.get(1).checked("orders"));
       assertEquals(0, producer.stats().acceptedMessages());
     }
   }

@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.keelmq.client.testing.FakeGroup;
 import io.keelmq.client.testing.FakeGroup.Fate;
+import io.keelmq.testing.Progress;
 import io.keelmq.testing.Seeds;
 import io.keelmq.v1.Code;
 import java.time.Duration;
@@ -236,7 +237,7 @@ class ProducerTest {
     try (Producer producer = client.producer().deliveryTimeout(timeout).open()) {
       for (int i = 0; i < 3; i++) {
         var result = producer.send(keyed("a", "" + i));
-        await().until(() -> group.openedStreams.get() > 0);
+        Progress.until(() -> group.openedStreams.get(), found -> found > 0);
 
         nanos.addAndGet(timeout.toNanos());
 

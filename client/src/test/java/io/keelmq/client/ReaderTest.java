@@ -1,11 +1,11 @@
 package io.keelmq.client;
 
-import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.keelmq.client.testing.FakeGroup;
+import io.keelmq.testing.Progress;
 import io.keelmq.v1.Code;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -62,17 +62,16 @@ class ReaderTest {
       for (int read = 0, polls = 0; read < 2_000; polls++) {
         if (polls % 5 == 1) {
           int opened = group.openedReads.get();
-          await()
-              .atMost(Duration.ofSeconds(60))
-              .until(
-                  () -> {
-                    // Repeated, because a stream that is still opening cannot be broken. A reader
-                    // with a full buffer sees the break only when it reads on, so the leader must
-                    // also move away from the replica that serves it.
-                    group.lead((group.leader() + 1) % 3);
-                    group.breakStreams();
-                    return group.openedReads.get() > opened;
-                  });
+          Progress.until(
+              () -> {
+                // Repeated, because a stream that is still opening cannot be broken. A reader
+                // with a full buffer sees the break only when it reads on, so the leader must
+                // also move away from the replica that serves it.
+                group.lead((group.leader() + 1) % 3);
+                group.breakStreams();
+                return group.openedReads.get();
+              },
+              found -> found > opened);
         }
         for (ReadMessage message : reader.poll(Duration.ofSeconds(20))) {
           assertEquals(next.getOrDefault(message.queue(), 0L), message.offset());
@@ -90,7 +89,7 @@ class ReaderTest {
     try (Reader reader = client.reader("orders").follow(true).prefetchBytes(64 << 10).open()) {
       fill(2_000, 8 << 10);
       group.breakStreams();
-      await().atMost(Duration.ofSeconds(60)).until(() -> reader.fetchedBytes() >= 64 << 10);
+      Progress.until(reader::fetchedBytes, found -> found >= 64 << 10);
       removeGroup();
 
       var lost =
@@ -201,18 +200,16 @@ class ReaderTest {
   @Test
   void reportsAGroupThatWasRemovedWhileItWasDisconnectedAtTheEnd() {
     try (Reader reader = client.reader("orders").queues(0).follow(true).open()) {
-      await()
-          .atMost(Duration.ofSeconds(60))
-          .until(() -> reader.poll(Duration.ZERO).isEmpty() && reader.caughtUp());
+      Progress.untilTrue(
+          () -> reader.poll(Duration.ZERO).isEmpty() && reader.caughtUp(), reader::fetchedBytes);
       group.openNothing();
       int opened = group.openedReads.get();
-      await()
-          .atMost(Duration.ofSeconds(60))
-          .until(
-              () -> {
-                group.breakStreams();
-                return group.openedReads.get() > opened;
-              });
+      Progress.until(
+          () -> {
+            group.breakStreams();
+            return group.openedReads.get();
+          },
+          found -> found > opened);
 
       removeGroup();
 

@@ -1,11 +1,11 @@
 package io.keelmq.client;
 
-import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import io.keelmq.client.otel.OpenTelemetryTracing;
+import io.keelmq.testing.Progress;
 import io.keelmq.v1.Code;
 import io.opentelemetry.api.baggage.Baggage;
 import io.opentelemetry.api.baggage.propagation.W3CBaggagePropagator;
@@ -107,7 +107,7 @@ class TracingTest extends ConsumerFixture {
                   return Verdict.ACK;
                 })
             .open()) {
-      await().atMost(LONG).until(() -> consumer.stats().acknowledgedMessages() == 1);
+      Progress.until(consumer::stats, stats -> stats.acknowledgedMessages() == 1);
     }
 
     SpanData send = span("send orders");
@@ -138,7 +138,7 @@ class TracingTest extends ConsumerFixture {
                 .open()) {
       var blankKey = OutgoingMessage.builder("orders").key(" ").build();
       assertThrows(RequestRejected.class, () -> producer.send(blankKey));
-      await().atMost(LONG).until(() -> consumer.stats().listenerFailures() > 0);
+      Progress.until(consumer::stats, stats -> stats.listenerFailures() > 0);
     }
     var late = new CompletableFuture<Receipt>();
     tracing.send(OutgoingMessage.of("late", "m"), message -> late);
@@ -201,7 +201,8 @@ class TracingTest extends ConsumerFixture {
   }
 
   private SpanData span(String name) {
-    await().atMost(LONG).until(() -> ended.stream().anyMatch(span -> span.getName().equals(name)));
+    Progress.until(
+        () -> ended, found -> found.stream().anyMatch(span -> span.getName().equals(name)));
     return ended.stream().filter(span -> span.getName().equals(name)).findFirst().orElseThrow();
   }
 }

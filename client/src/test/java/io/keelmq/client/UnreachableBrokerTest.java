@@ -4,6 +4,7 @@ import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.keelmq.client.ClusterStatus.ReplicaState;
+import io.keelmq.testing.Progress;
 import io.keelmq.v1.BrokerGroupRoute;
 import io.keelmq.v1.ReplicaRoute;
 import io.keelmq.v1.Voter;
@@ -24,9 +25,9 @@ class UnreachableBrokerTest extends ConsumerFixture {
       Receipt receipt = producer.sendSync(OutgoingMessage.builder("orders").body("m").build());
 
       // Only replicas that answer count the streams that open.
-      await().atMost(LONG).until(() -> group.openedReads.get() > reads);
+      Progress.until(() -> group.openedReads.get(), found -> found > reads);
 
-      await().atMost(LONG).until(() -> group.consumers.opens.size() > 1);
+      Progress.until(() -> group.consumers.opens.size(), found -> found > 1);
       group.consumers.deliver();
       assertEquals(receipt.messageId(), receiveOne(consumer).messageId());
       // The fake sends a reader new messages only when its stream opens.

@@ -25,6 +25,7 @@ import io.keelmq.edge.guard.SecurityOptions;
 import io.keelmq.server.Metrics;
 import io.keelmq.server.SystemScheduler;
 import io.keelmq.server.Timing;
+import io.keelmq.testing.Progress;
 import io.keelmq.testing.Seeds;
 import io.keelmq.v1.Code;
 import io.keelmq.v1.GetRoutesRequest;
@@ -205,7 +206,7 @@ class NameServerTest {
     call.sendMessage(WatchRoutesRequest.getDefaultInstance());
     call.halfClose();
     call.request(1);
-    await().atMost(DEADLINE).until(() -> slow.size() == 1);
+    Progress.untilEquals(1, slow::size);
     var replica = new ReplicaStream();
     var random = Seeds.random(1);
     var fat = leader("n1", 1).setHasTopics(true);
@@ -219,12 +220,11 @@ class NameServerTest {
     }
     call.request(changes);
 
-    await()
-        .atMost(DEADLINE)
-        .until(
-            () ->
-                slow.get(slow.size() - 1).getGroupsList().stream()
-                    .anyMatch(group -> group.getTopicsCount() == 5_000 + changes));
+    Progress.untilTrue(
+        () ->
+            slow.get(slow.size() - 1).getGroupsList().stream()
+                .anyMatch(group -> group.getTopicsCount() == 5_000 + changes),
+        slow::size);
     assertTrue(slow.size() < changes / 4, () -> "got " + slow.size() + " of " + changes);
     call.cancel("done", null);
   }
@@ -264,11 +264,11 @@ class NameServerTest {
     ManagedChannel channel = connect();
     NameServerGrpc.newStub(channel)
         .watchRoutes(WatchRoutesRequest.getDefaultInstance(), new Recorder<>());
-    await().atMost(DEADLINE).until(() -> metrics.text().contains("keelmq_nameserver_watchers 1.0"));
+    Progress.until(metrics::text, found -> found.contains("keelmq_nameserver_watchers 1.0"));
 
     channel.shutdownNow();
 
-    await().atMost(DEADLINE).until(() -> metrics.text().contains("keelmq_nameserver_watchers 0.0"));
+    Progress.until(metrics::text, found -> found.contains("keelmq_nameserver_watchers 0.0"));
   }
 
   @Test
@@ -371,9 +371,7 @@ class NameServerTest {
   private void awaitRoutes(Predicate<Routes> condition) {
     ManagedChannel own = connect();
     var stub = NameServerGrpc.newBlockingStub(own);
-    await()
-        .atMost(DEADLINE)
-        .until(() -> condition.test(stub.getRoutes(GetRoutesRequest.getDefaultInstance())));
+    Progress.until(() -> stub.getRoutes(GetRoutesRequest.getDefaultInstance()), condition);
   }
 
   private static boolean leads(Routes routes, String node) {
@@ -418,7 +416,7 @@ class NameServerTest {
     }
 
     void awaitLast(Predicate<T> condition) {
-      await().atMost(DEADLINE).until(() -> !values.isEmpty() && condition.test(last()));
+      Progress.untilTrue(() -> !values.isEmpty() && condition.test(last()), this::last);
     }
 
     void awaitCount(int count) {
@@ -429,7 +427,7 @@ class NameServerTest {
     }
 
     void awaitFailure() {
-      await().atMost(DEADLINE).until(() -> failure != null);
+      Progress.until(() -> failure, found -> found != null);
     }
   }
 }

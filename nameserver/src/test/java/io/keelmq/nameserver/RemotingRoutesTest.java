@@ -1,6 +1,5 @@
 package io.keelmq.nameserver;
 
-import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -21,6 +20,7 @@ import io.keelmq.server.Metrics;
 import io.keelmq.server.Settings;
 import io.keelmq.server.SystemScheduler;
 import io.keelmq.server.Timing;
+import io.keelmq.testing.Progress;
 import io.keelmq.testing.RemotingTestClient;
 import io.keelmq.testing.RemotingTestClient.Received;
 import io.keelmq.v1.AdminGrpc;
@@ -144,12 +144,11 @@ class RemotingRoutesTest {
     report(leader(startBroker(), Reports.topic("orders")));
 
     // The name server waits only briefly for the broker.
-    await().until(() -> route("fresh").code() == 0);
+    Progress.untilEquals(0, () -> route("fresh").code());
     assertEquals(ResponseCode.NO_TOPIC.number(), route("missing").code());
-    await()
-        .until(
-            () -> call(RequestCode.LIST_TOPICS, Map.of()).text(),
-            "{\"topicList\":[\"%RETRY%billing\",\"orders\"]}"::equals);
+    Progress.until(
+        () -> call(RequestCode.LIST_TOPICS, Map.of()).text(),
+        "{\"topicList\":[\"%RETRY%billing\",\"orders\"]}"::equals);
     assertEquals(
         List.of(),
         json(call(RequestCode.LIST_CLUSTER_TOPICS, Map.of("cluster", "other"))).texts("topicList"));
@@ -172,7 +171,7 @@ class RemotingRoutesTest {
     start("warm.up=0s", "sdk.resolve.names=always");
     report(leader("localhost:8081", Reports.topic("orders")));
 
-    await().until(() -> addresses(route("orders")), List.of("127.0.0.1:8081")::equals);
+    Progress.until(() -> addresses(route("orders")), List.of("127.0.0.1:8081")::equals);
   }
 
   @Test

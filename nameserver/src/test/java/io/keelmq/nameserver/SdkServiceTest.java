@@ -43,6 +43,7 @@ import io.keelmq.server.Metrics;
 import io.keelmq.server.SystemScheduler;
 import io.keelmq.server.Timing;
 import io.keelmq.testing.FreePorts;
+import io.keelmq.testing.Progress;
 import io.keelmq.v1.AdminGrpc;
 import io.keelmq.v1.DescribeTopicRequest;
 import io.keelmq.v1.GetRoutesRequest;
@@ -115,7 +116,7 @@ class SdkServiceTest {
     report(leader("n2", 5).setClientAddress("127.0.0.1:8082"), "orders");
     report(follower("n1", 5, "n2").setClientAddress("127.0.0.1:8081"));
 
-    await().atMost(DEADLINE).until(() -> addresses(route(sdk("CPP"), "orders")).size() == 2);
+    Progress.untilEquals(2, () -> addresses(route(sdk("CPP"), "orders")).size());
     QueryRouteResponse response = route(sdk("CPP"), "orders");
 
     assertEquals(Code.OK, response.getStatus().getCode());
@@ -182,7 +183,7 @@ class SdkServiceTest {
                 .addVoters(voter("n3", "127.0.0.1:8083")),
             "orders");
 
-    await().atMost(DEADLINE).until(() -> !addresses(route(sdk("CPP"), "orders")).isEmpty());
+    Progress.until(() -> addresses(route(sdk("CPP"), "orders")), found -> !found.isEmpty());
     assertEquals(
         List.of("127.0.0.1:8081", "127.0.0.1:9082", "127.0.0.1:8083"),
         addresses(route(sdk("CPP"), "orders")));
@@ -200,19 +201,16 @@ class SdkServiceTest {
             .addVoters(voter("n1", "127.0.0.1:8081"))
             .addVoters(voter("n2", "127.0.0.1:8082")));
     awaitReplicas(3);
-    await()
-        .atMost(DEADLINE)
-        .until(
-            () ->
-                addresses(route(sdk("CPP"), "orders"))
-                    .equals(List.of("127.0.0.1:8081", "127.0.0.1:9082")));
+    Progress.until(
+        () -> addresses(route(sdk("CPP"), "orders")),
+        List.of("127.0.0.1:8081", "127.0.0.1:9082")::equals);
   }
 
   @Test
   void keepsTheAddressOfARestartingReplicaForAWhile() {
     ReplicaStream living = report(leader("n2", 5).setClientAddress("127.0.0.1:8082"), "orders");
     ReplicaStream dying = report(follower("n1", 5, "n2").setClientAddress("127.0.0.1:8081"));
-    await().atMost(DEADLINE).until(() -> addresses(route(sdk("CPP"), "orders")).size() == 2);
+    Progress.untilEquals(2, () -> addresses(route(sdk("CPP"), "orders")).size());
 
     dying.requests.onCompleted();
     awaitReplicas(1);
@@ -239,14 +237,13 @@ class SdkServiceTest {
   @Test
   void aQueryFailsIfNoReportArrives() throws Exception {
     ListenableFuture<QueryRouteResponse> early = askAsync("orders");
-    await()
-        .atMost(DEADLINE)
-        .until(
-            () -> {
-              // The request may arrive after the first change of the clock.
-              clockMillis.addAndGet(Timing.DEFAULT.leaderWait().toMillis() / 2);
-              return early.isDone();
-            });
+    Progress.untilTrue(
+        () -> {
+          // The request may arrive after the first change of the clock.
+          clockMillis.addAndGet(Timing.DEFAULT.leaderWait().toMillis() / 2);
+          return early.isDone();
+        },
+        () -> early);
 
     Code code = early.get().getStatus().getCode();
     assertTrue(code == Code.HA_NOT_AVAILABLE || code == Code.TOPIC_NOT_FOUND, code::name);
@@ -285,16 +282,15 @@ class SdkServiceTest {
 
     // The first question opens the connection to the broker, and may time out.
     ListenableFuture<QueryRouteResponse> early =
-        await().atMost(DEADLINE).until(() -> askAsync("fresh"), query -> asked.isDone());
+        await("the name server asks for the topic")
+            .atMost(DEADLINE)
+            .until(() -> askAsync("fresh"), query -> asked.isDone());
     assertFalse(early.isDone());
     // The clock stands still, so only the broker's answer can end such a query.
     var absent = new CopyOnWriteArrayList<ListenableFuture<QueryRouteResponse>>();
-    await()
-        .atMost(DEADLINE)
-        .until(
-            () ->
-                absent.add(askAsync("absent"))
-                    && absent.stream().anyMatch(ListenableFuture::isDone));
+    Progress.untilTrue(
+        () -> absent.add(askAsync("absent")) && absent.stream().anyMatch(ListenableFuture::isDone),
+        () -> "all queries wait");
     assertFalse(early.isDone());
 
     leader.send(
@@ -333,14 +329,13 @@ class SdkServiceTest {
         MessagingServiceGrpc.newFutureStub(connect())
             .withInterceptors(MetadataUtils.newAttachHeadersInterceptor(headers("JAVA")))
             .queryRoute(request);
-    await()
-        .atMost(DEADLINE)
-        .until(
-            () -> {
-              clockMillis.addAndGet(Timing.DEFAULT.leaderWait().toMillis() / 5);
-              nameServer.tick();
-              return early.isDone();
-            });
+    Progress.untilTrue(
+        () -> {
+          clockMillis.addAndGet(Timing.DEFAULT.leaderWait().toMillis() / 5);
+          nameServer.tick();
+          return early.isDone();
+        },
+        () -> early);
 
     assertEquals(Code.OK, early.get().getStatus().getCode());
     assertEquals(request.getTopic(), early.get().getMessageQueues(0).getTopic());
@@ -527,22 +522,15 @@ class SdkServiceTest {
 
   private void awaitGroups(int count) {
     var stub = NameServerGrpc.newBlockingStub(connect());
-    await()
-        .atMost(DEADLINE)
-        .until(
-            () -> stub.getRoutes(GetRoutesRequest.getDefaultInstance()).getGroupsCount() == count);
+    Progress.untilEquals(
+        count, () -> stub.getRoutes(GetRoutesRequest.getDefaultInstance()).getGroupsCount());
   }
 
   private void awaitReplicas(int count) {
     var stub = NameServerGrpc.newBlockingStub(connect());
-    await()
-        .atMost(DEADLINE)
-        .until(
-            () -> {
-              var routes = stub.getRoutes(GetRoutesRequest.getDefaultInstance());
-              return routes.getGroupsCount() == 1
-                  && routes.getGroups(0).getReplicasCount() == count;
-            });
+    Progress.until(
+        () -> stub.getRoutes(GetRoutesRequest.getDefaultInstance()),
+        routes -> routes.getGroupsCount() == 1 && routes.getGroups(0).getReplicasCount() == count);
   }
 
   private ListenableFuture<QueryRouteResponse> askAsync(String topic) {

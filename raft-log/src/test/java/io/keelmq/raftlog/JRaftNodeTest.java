@@ -1,6 +1,5 @@
 package io.keelmq.raftlog;
 
-import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -18,10 +17,10 @@ import com.alipay.sofa.jraft.option.NodeOptions;
 import com.alipay.sofa.jraft.option.RaftOptions;
 import com.alipay.sofa.jraft.storage.LogStorage;
 import io.keelmq.raftlog.disk.RealDisk;
+import io.keelmq.testing.Progress;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import org.junit.jupiter.api.Test;
@@ -32,8 +31,6 @@ import org.junit.jupiter.api.io.TempDir;
  * them after a restart.
  */
 class JRaftNodeTest {
-
-  private static final Duration PATIENCE = Duration.ofSeconds(30);
 
   /** There is no server at this address, because the node has no other peer. */
   private static final PeerId SELF = PeerId.parsePeer("127.0.0.1:1");
@@ -46,11 +43,11 @@ class JRaftNodeTest {
     try (var log = open()) {
       var applied = new Applied();
       Node node = start(log, applied);
-      await().atMost(PATIENCE).until(node::isLeader);
+      Progress.untilTrue(node::isLeader, node::getNodeState);
       for (int i = 0; i < 20; i++) {
         node.apply(new Task(bytes("value " + i), null));
       }
-      await().atMost(PATIENCE).until(() -> applied.values.size() == 20);
+      Progress.untilEquals(20, () -> applied.values.size());
       stop(node);
       assertEquals(log.last(), log.durableLast());
       assertTrue(log.sealedSegments().size() > 1, "the entries must fill more than one segment");
@@ -59,7 +56,7 @@ class JRaftNodeTest {
     try (var log = open()) {
       var applied = new Applied();
       Node node = start(log, applied);
-      await().atMost(PATIENCE).until(() -> applied.values.size() == 20);
+      Progress.untilEquals(20, () -> applied.values.size());
       assertTrue(applied.values.get(19).startsWith("value 19"));
       assertEquals(List.of(SELF), node.listPeers());
       stop(node);

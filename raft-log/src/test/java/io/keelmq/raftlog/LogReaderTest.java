@@ -3,11 +3,11 @@ package io.keelmq.raftlog;
 import static io.keelmq.raftlog.TestLogs.record;
 import static io.keelmq.raftlog.TestLogs.records;
 import static io.keelmq.raftlog.TestLogs.same;
-import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.keelmq.raftlog.disk.RealDisk;
+import io.keelmq.testing.Progress;
 import io.keelmq.testing.Seeds;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -54,7 +54,7 @@ class LogReaderTest {
         readers.add(pool.submit(readUntil(done, log.reader(), random, interrupted, read)));
       }
       log.append(records(1, 20, 1));
-      await("the first read").until(() -> read.get() > 0);
+      Progress.until(read::get, found -> found > 0);
       change(log, new Random(SEED));
       done.set(true);
       for (Future<?> reader : readers) {

@@ -1,6 +1,5 @@
 package io.keelmq.raftlog;
 
-import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -17,6 +16,7 @@ import com.alipay.sofa.jraft.option.RaftOptions;
 import com.alipay.sofa.jraft.storage.LogStorage;
 import io.keelmq.raftlog.disk.RealDisk;
 import io.keelmq.testing.FreePorts;
+import io.keelmq.testing.Progress;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -58,11 +58,7 @@ class ReplicatedContentTest {
         proposeUntil(nodes, log, otherLog, 40);
         moveLeadership(nodes);
         proposeUntil(nodes, log, otherLog, 60);
-        end =
-            await()
-                .atMost(PATIENCE)
-                .until(() -> commonEnd(log, otherLog), OptionalLong::isPresent)
-                .orElseThrow();
+        end = Progress.until(() -> commonEnd(log, otherLog), OptionalLong::isPresent).orElseThrow();
       } finally {
         for (RaftGroupService service : services) {
           service.shutdown();
@@ -108,51 +104,47 @@ class ReplicatedContentTest {
   /** Proposes entries at the current leader until both logs reach {@code least}. */
   private static void proposeUntil(
       List<Node> nodes, SegmentedLog log, SegmentedLog otherLog, long least) {
-    await()
-        .atMost(PATIENCE)
-        .pollInterval(Duration.ofMillis(10))
-        .until(
-            () -> {
-              for (Node node : nodes) {
-                if (node.isLeader()) {
-                  node.apply(new Task(ByteBuffer.allocate(700), null));
-                }
-              }
-              return log.last() >= least && otherLog.last() >= least;
-            });
+    Progress.untilTrue(
+        () -> {
+          for (Node node : nodes) {
+            if (node.isLeader()) {
+              node.apply(new Task(ByteBuffer.allocate(700), null));
+            }
+          }
+          return log.last() >= least && otherLog.last() >= least;
+        },
+        () -> List.of(log.last(), otherLog.last()));
   }
 
   /** The learner does not run. It has no vote, so the group does not need it. */
   private static void addLearner(List<Node> nodes, PeerId learner) {
-    await()
-        .atMost(PATIENCE)
-        .until(
-            () -> {
-              var added = new CompletableFuture<Boolean>();
-              leader(nodes).addLearners(List.of(learner), status -> added.complete(status.isOk()));
-              return added.get(PATIENCE.toSeconds(), TimeUnit.SECONDS);
-            });
+    Progress.untilTrue(
+        () -> {
+          var added = new CompletableFuture<Boolean>();
+          leader(nodes).addLearners(List.of(learner), status -> added.complete(status.isOk()));
+          return added.get(PATIENCE.toSeconds(), TimeUnit.SECONDS);
+        },
+        () -> nodes.stream().map(Node::getNodeState).toList());
   }
 
   private static void moveLeadership(List<Node> nodes) {
     Node old = leader(nodes);
     Node next = old == nodes.get(0) ? nodes.get(1) : nodes.get(0);
-    await()
-        .atMost(PATIENCE)
-        .until(
-            () -> {
-              if (old.isLeader()) {
-                old.transferLeadershipTo(next.getNodeId().getPeerId());
-              }
-              return next.isLeader();
-            });
+    Progress.untilTrue(
+        () -> {
+          if (old.isLeader()) {
+            old.transferLeadershipTo(next.getNodeId().getPeerId());
+          }
+          return next.isLeader();
+        },
+        () -> List.of(old.getNodeState(), next.getNodeState()));
   }
 
   private static Node leader(List<Node> nodes) {
     List<Node> leaders = new ArrayList<>();
-    await()
-        .atMost(PATIENCE)
-        .until(() -> leaders.addAll(nodes.stream().filter(Node::isLeader).toList()));
+    Progress.untilTrue(
+        () -> leaders.addAll(nodes.stream().filter(Node::isLeader).toList()),
+        () -> nodes.stream().map(Node::getNodeState).toList());
     return leaders.get(0);
   }
 

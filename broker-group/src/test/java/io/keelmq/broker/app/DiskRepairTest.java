@@ -1,19 +1,18 @@
 package io.keelmq.broker.app;
 
-import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 
 import io.keelmq.broker.replica.datadir.StorageLimits;
 import io.keelmq.server.Scheduler;
 import io.keelmq.server.Shutdown;
+import io.keelmq.testing.Progress;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
-import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -44,7 +43,7 @@ class DiskRepairTest {
   }
 
   private void awaitDone(String... steps) {
-    await().atMost(30, TimeUnit.SECONDS).until(() -> done.equals(List.of(steps)));
+    Progress.until(() -> done, List.of(steps)::equals);
   }
 
   @Test

@@ -1,7 +1,6 @@
 package io.keelmq.broker.app;
 
 import static java.util.stream.Collectors.toSet;
-import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -19,6 +18,7 @@ import io.keelmq.server.Dialer;
 import io.keelmq.server.Scheduler;
 import io.keelmq.server.Shutdown;
 import io.keelmq.server.Timing;
+import io.keelmq.testing.Progress;
 import io.keelmq.v1.Code;
 import io.keelmq.v1.ErrorDetail;
 import io.keelmq.v1.GetReplicaStatusRequest;
@@ -33,8 +33,6 @@ import java.net.ServerSocket;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Set;
-import java.util.concurrent.Callable;
-import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -45,10 +43,6 @@ class HostedReplicasTest {
       GetReplicaStatusRequest.getDefaultInstance();
 
   @TempDir Path folder;
-
-  private static void eventually(Callable<Boolean> condition) {
-    await().atMost(60, TimeUnit.SECONDS).until(condition);
-  }
 
   private static HostGroupRequest host(String group) {
     return HostGroupRequest.newBuilder().setBrokerGroup(group).build();
@@ -101,7 +95,8 @@ class HostedReplicasTest {
       }
     }
     try (var broker = TestBroker.start(options, new RealDisk())) {
-      eventually(() -> is(broker, "g1", ReplicaRole.UNINITIALIZED));
+      Progress.untilTrue(
+          () -> is(broker, "g1", ReplicaRole.UNINITIALIZED), () -> broker.page("/ready"));
     }
   }
 
@@ -151,10 +146,14 @@ class HostedReplicasTest {
       BrokerOptions options = TestBroker.options(folder, "name.servers=" + nameServer.address());
       prepare(options, "g1");
       try (var broker = TestBroker.start(options, new RealDisk())) {
-        eventually(() -> nameServer.reports.stream().anyMatch(HostedReplicasTest::isOfOther));
+        Progress.untilTrue(
+            () -> nameServer.reports.stream().anyMatch(HostedReplicasTest::isOfOther),
+            () -> broker.page("/ready"));
         broker.start("g1");
 
-        eventually(() -> broker.page("/ready").startsWith("{\"ready\":true,\"role\":\"LEADER\""));
+        Progress.until(
+            () -> broker.page("/ready"),
+            found -> found.startsWith("{\"ready\":true,\"role\":\"LEADER\""));
         assertEquals(
             0,
             broker.admin("g1").listTopics(ListTopicsRequest.getDefaultInstance()).getTopicsCount());
@@ -178,12 +177,12 @@ class HostedReplicasTest {
       broker.initialize("g0");
       broker.admin().hostGroup(host("g1"));
       broker.initialize("g1");
-      eventually(() -> bothLead(broker));
+      Progress.untilTrue(() -> bothLead(broker), () -> broker.page("/ready"));
     }
     try (var broker = TestBroker.start(options, new RealDisk())) {
-      eventually(() -> bothLead(broker));
+      Progress.untilTrue(() -> bothLead(broker), () -> broker.page("/ready"));
 
-      eventually(() -> broker.page("/ready").contains("\"ready\":true"));
+      Progress.until(() -> broker.page("/ready"), found -> found.contains("\"ready\":true"));
       String metrics = broker.page("/metrics");
       assertTrue(metrics.contains("keelmq_leader{broker_group=\"g1\"} 1.0"), metrics);
       assertTrue(metrics.contains("keelmq_leader 1.0"), metrics);
@@ -214,8 +213,11 @@ class HostedReplicasTest {
     prepare(TestBroker.options(folder, "node=n2"), "g1");
 
     try (var broker = TestBroker.start(options, new RealDisk())) {
-      eventually(() -> broker.page("/ready").contains("belongs to node n2, this is node n1"));
-      eventually(() -> broker.admin().getReplicaStatus(STATUS).getRole() == ReplicaRole.LEADER);
+      Progress.until(
+          () -> broker.page("/ready"),
+          found -> found.contains("belongs to node n2, this is node n1"));
+      Progress.until(
+          () -> broker.admin().getReplicaStatus(STATUS).getRole(), ReplicaRole.LEADER::equals);
       String health = broker.page("/health");
       assertTrue(health.contains("\"sound\":true"), health);
       assertTrue(health.contains("group g1 was given up"), health);
@@ -229,20 +231,21 @@ class HostedReplicasTest {
     BrokerOptions options = TestBroker.options(folder.resolve("data"));
     prepare(options, "g1");
     try (var broker = TestBroker.start(options, disk)) {
-      eventually(() -> is(broker, "g1", ReplicaRole.UNINITIALIZED));
+      Progress.untilTrue(
+          () -> is(broker, "g1", ReplicaRole.UNINITIALIZED), () -> broker.page("/ready"));
       broker.start("g1");
-      eventually(() -> broker.admin("g1").getReplicaStatus(STATUS).getReady());
+      Progress.untilTrue(
+          () -> broker.admin("g1").getReplicaStatus(STATUS).getReady(),
+          () -> broker.page("/ready"));
 
       disk.failNextForce();
 
-      eventually(
-          () ->
-              broker
-                  .page("/metrics")
-                  .contains("keelmq_disk_repairs_total{broker_group=\"g1\"} 1.0"));
+      Progress.until(
+          () -> broker.page("/metrics"),
+          found -> found.contains("keelmq_disk_repairs_total{broker_group=\"g1\"} 1.0"));
       // The port has stayed open.
       assertEquals("g0", broker.admin().getReplicaStatus(STATUS).getBrokerGroup());
-      eventually(() -> broker.page("/ready").contains("\"ready\":true"));
+      Progress.until(() -> broker.page("/ready"), found -> found.contains("\"ready\":true"));
     }
   }
 }

@@ -1,11 +1,11 @@
 package io.keelmq.broker.app;
 
-import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import io.grpc.StatusRuntimeException;
 import io.keelmq.raftlog.disk.RealDisk;
+import io.keelmq.testing.Progress;
 import io.keelmq.v1.AdminGrpc;
 import io.keelmq.v1.CommitOffsetsRequest;
 import io.keelmq.v1.CreateTopicRequest;
@@ -16,7 +16,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.TreeMap;
-import java.util.concurrent.TimeUnit;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
@@ -48,9 +47,8 @@ class MetricNamesTest {
 
       String found =
           described(
-              await()
-                  .atMost(60, TimeUnit.SECONDS)
-                  .until(() -> broker.page("/metrics"), page -> page.contains("_lag_messages{")));
+              Progress.until(
+                  () -> broker.page("/metrics"), page -> page.contains("_lag_messages{")));
       Files.writeString(FOUND, found);
       assertEquals(Files.readString(GOLDEN), found, "see " + FOUND);
     }
@@ -58,18 +56,16 @@ class MetricNamesTest {
 
   /** A metric with labels is only shown with a value: the lag of a group, and a refused call. */
   private static void use(AdminGrpc.AdminBlockingStub admin) {
-    await()
-        .atMost(30, TimeUnit.SECONDS)
-        .ignoreExceptionsInstanceOf(StatusRuntimeException.class)
-        .until(
-            () ->
-                admin
-                    .createTopic(
-                        CreateTopicRequest.newBuilder()
-                            .setTopic(Topic.newBuilder().setTopic("orders").setQueues(1))
-                            .build())
-                    .getQueues(),
-            queues -> queues == 1);
+    Progress.untilDespite(
+        StatusRuntimeException.class,
+        () ->
+            admin
+                .createTopic(
+                    CreateTopicRequest.newBuilder()
+                        .setTopic(Topic.newBuilder().setTopic("orders").setQueues(1))
+                        .build())
+                .getQueues(),
+        queues -> queues == 1);
     admin.commitOffsets(
         CommitOffsetsRequest.newBuilder()
             .setConsumerGroup("billing")

@@ -11,6 +11,7 @@ import com.alipay.sofa.jraft.Node;
 import com.alipay.sofa.jraft.NodeManager;
 import com.alipay.sofa.jraft.core.State;
 import com.alipay.sofa.jraft.entity.PeerId;
+import io.keelmq.testing.Progress;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.List;
@@ -66,9 +67,8 @@ class LeadershipTransferTest {
       cluster.open(absent);
 
       long index = cluster.send("after").index();
-      await()
-          .atMost(60, SECONDS)
-          .until(() -> cluster.replica(absent).state().applied().index() >= index);
+      Progress.until(
+          () -> cluster.replica(absent).state().applied().index(), found -> found >= index);
     }
   }
 

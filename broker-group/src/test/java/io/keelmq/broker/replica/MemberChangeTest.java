@@ -2,7 +2,6 @@ package io.keelmq.broker.replica;
 
 import static io.keelmq.broker.replica.ReplicaCluster.TOPIC;
 import static java.util.concurrent.TimeUnit.SECONDS;
-import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
@@ -17,6 +16,7 @@ import io.keelmq.broker.ReplicaControl.Peer;
 import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.CommandOrigin;
 import io.keelmq.broker.state.model.Reply;
+import io.keelmq.testing.Progress;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
@@ -197,8 +197,6 @@ class MemberChangeTest {
   }
 
   private static void awaitRole(RaftReplica replica, Leadership.Role... roles) {
-    await()
-        .atMost(ReplicaCluster.DEADLINE_SECONDS, SECONDS)
-        .until(() -> List.of(roles).contains(replica.leadership().role()));
+    Progress.until(replica::leadership, found -> List.of(roles).contains(found.role()));
   }
 }

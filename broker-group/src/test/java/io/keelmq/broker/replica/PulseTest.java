@@ -1,10 +1,9 @@
 package io.keelmq.broker.replica;
 
-import static java.util.concurrent.TimeUnit.SECONDS;
-import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.keelmq.server.Scheduler;
+import io.keelmq.testing.Progress;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 
@@ -23,7 +22,7 @@ class PulseTest {
     pulse.add(broken);
     pulse.add(check);
 
-    await().atMost(60, SECONDS).until(() -> calls.get() >= 3);
+    Progress.until(calls::get, found -> found >= 3);
 
     pulse.remove(broken);
     pulse.remove(check);
@@ -35,7 +34,7 @@ class PulseTest {
     for (int round = 0; round < 3; round++) {
       int before = calls.get();
       pulse.add(check);
-      await().atMost(60, SECONDS).until(() -> calls.get() > before);
+      Progress.until(calls::get, found -> found > before);
 
       pulse.remove(check);
       int after = calls.get();
@@ -49,7 +48,7 @@ class PulseTest {
     var beats = new AtomicInteger();
     Runnable counter = beats::incrementAndGet;
     pulse.add(counter);
-    await().until(() -> beats.get() >= count);
+    Progress.until(beats::get, found -> found >= count);
     pulse.remove(counter);
   }
 }

@@ -3,7 +3,6 @@ package io.keelmq.broker.replica;
 import static io.keelmq.broker.replica.ReplicaCluster.TOPIC;
 import static io.keelmq.broker.replica.ReplicaCluster.readPoint;
 import static java.util.concurrent.TimeUnit.SECONDS;
-import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
@@ -17,6 +16,7 @@ import io.keelmq.broker.ReplicaControl.Refused;
 import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.Reply;
 import io.keelmq.broker.state.model.TopicType;
+import io.keelmq.testing.Progress;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
@@ -238,13 +238,12 @@ class RaftReplicaTest {
     var topic = replica.state().topic(TOPIC).orElseThrow();
     var run = replica.state().runs(topic.id(), 0, offset, 1).get(0);
     var entry = new CompletableFuture<ByteBuffer>();
-    await()
-        .atMost(ReplicaCluster.DEADLINE_SECONDS, SECONDS)
-        .until(
-            () -> {
-              replica.log().entry(run.logIndex()).ifPresent(entry::complete);
-              return entry.isDone();
-            });
+    Progress.untilTrue(
+        () -> {
+          replica.log().entry(run.logIndex()).ifPresent(entry::complete);
+          return entry.isDone();
+        },
+        replica::status);
     byte[] record = new byte[run.bytes()];
     entry.join().slice(run.position(), run.bytes()).get(record);
     return new String(record, 1, record.length - 1, StandardCharsets.UTF_8);

@@ -1,7 +1,6 @@
 package io.keelmq.broker.replica;
 
 import static java.util.concurrent.TimeUnit.SECONDS;
-import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 
 import com.alipay.sofa.jraft.Node;
 import com.alipay.sofa.jraft.NodeManager;
@@ -472,9 +471,7 @@ public final class ReplicaCluster implements AutoCloseable {
    */
   public void until(Callable<Boolean> condition) {
     try {
-      Progress.until(
-          () -> assertDoesNotThrow(condition::call) ? "" : "applied " + appliedIndexes(),
-          String::isEmpty);
+      Progress.untilTrue(condition, () -> "applied " + appliedIndexes());
     } catch (AssertionError e) {
       throw new AssertionError(e.getMessage() + describe(), e);
     }

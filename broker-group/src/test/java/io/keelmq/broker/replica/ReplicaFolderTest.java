@@ -1,6 +1,5 @@
 package io.keelmq.broker.replica;
 
-import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -17,13 +16,13 @@ import io.keelmq.broker.replica.datadir.ReplicaIdentity.Stage;
 import io.keelmq.broker.replica.datadir.UnusableFolderException;
 import io.keelmq.broker.replica.datadir.VoteFile;
 import io.keelmq.common.HostPort;
+import io.keelmq.testing.Progress;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.Comparator;
 import java.util.List;
-import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -359,9 +358,8 @@ class ReplicaFolderTest {
   }
 
   private void awaitJoined() {
-    await()
-        .atMost(ReplicaCluster.DEADLINE_SECONDS, TimeUnit.SECONDS)
-        .until(() -> new IdentityFile(data()).read().orElseThrow().stage() == Stage.JOINED);
+    Progress.until(
+        () -> new IdentityFile(data()).read().orElseThrow().stage(), Stage.JOINED::equals);
   }
 
   private static String refusal(RaftReplicaOptions options) {

@@ -1,7 +1,5 @@
 package io.keelmq.broker.replica;
 
-import static java.util.concurrent.TimeUnit.SECONDS;
-import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
@@ -13,6 +11,7 @@ import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.Reply;
 import io.keelmq.broker.state.store.RocksTables;
 import io.keelmq.broker.state.table.Table;
+import io.keelmq.testing.Progress;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.HashMap;
@@ -70,9 +69,9 @@ class SnapshotCanaryTest {
 
   /** The states of both replicas at the same index. */
   private static List<Applied> compared(RaftReplica one, RaftReplica other) {
-    await()
-        .atMost(ReplicaCluster.DEADLINE_SECONDS, SECONDS)
-        .until(() -> one.state().applied().index() == other.state().applied().index());
+    Progress.untilTrue(
+        () -> one.state().applied().index() == other.state().applied().index(),
+        () -> List.of(one.status(), other.status()));
     return List.of(one.state().applied(), other.state().applied());
   }
 

@@ -134,7 +134,7 @@ class SnapshotInstallTest {
               away,
               (store, checkpoint) -> {
                 begun.countDown();
-                await()
+                await("the test lets the replica proceed")
                     .atMost(ReplicaCluster.DEADLINE_SECONDS, SECONDS)
                     .until(() -> proceed.getCount() == 0);
                 store.restore(checkpoint);
@@ -158,7 +158,7 @@ class SnapshotInstallTest {
     return cluster.group.open(
         node,
         (store, checkpoint) -> {
-          await()
+          await("the latch opens")
               .atMost(ReplicaCluster.DEADLINE_SECONDS, SECONDS)
               .until(() -> latch.getCount() == 0);
           store.restore(checkpoint);

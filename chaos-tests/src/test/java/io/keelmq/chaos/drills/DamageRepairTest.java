@@ -18,7 +18,7 @@ import io.keelmq.local.LocalCluster;
 import io.keelmq.local.Node;
 import io.keelmq.local.OpsProbe;
 import io.keelmq.local.Seed;
-import io.keelmq.local.Waiting;
+import io.keelmq.testing.Progress;
 import io.keelmq.testing.Seeds;
 import java.nio.file.Files;
 import java.time.Duration;
@@ -97,7 +97,7 @@ class DamageRepairTest {
     cluster.brokers().forEach(cluster::startNode);
 
     for (Node node : damaged) {
-      assertTrue(Waiting.until(PROGRESS, () -> shows(node, "keelmq_damage_waiting")));
+      Progress.untilTrue(() -> shows(node, "keelmq_damage_waiting"), () -> cluster.status(node));
       assertEquals(folders.get(node), new DataFolder(cluster.dataDir(node)).contents());
     }
     Node restored = damaged.get(0);

@@ -1,10 +1,8 @@
 package io.keelmq.client.publish;
 
-import static org.awaitility.Awaitility.await;
-
 import com.google.protobuf.ByteString;
+import io.keelmq.testing.Progress;
 import io.keelmq.v1.TransactionCheck;
-import java.time.Duration;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -12,8 +10,6 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
 class TransactionChecksTest {
-
-  private static final Duration PATIENCE = Duration.ofSeconds(60);
 
   private final CompletableFuture<Void> listenerMayEnd = new CompletableFuture<>();
   private final AtomicInteger answered = new AtomicInteger();
@@ -39,9 +35,9 @@ class TransactionChecksTest {
 
     listenerMayEnd.complete(null);
 
-    await().atMost(PATIENCE).until(() -> answered.get() == TransactionChecks.MAX_WAITING);
+    Progress.untilEquals(TransactionChecks.MAX_WAITING, answered::get);
     checks.arrived(TransactionCheck.getDefaultInstance());
-    await().atMost(PATIENCE).until(() -> answered.get() == TransactionChecks.MAX_WAITING + 1);
+    Progress.untilEquals(TransactionChecks.MAX_WAITING + 1, answered::get);
   }
 
   @Test
@@ -55,6 +51,6 @@ class TransactionChecksTest {
     listenerMayEnd.complete(null);
 
     // The third is missing; the last one is empty.
-    await().atMost(PATIENCE).until(() -> answered.get() == 3);
+    Progress.untilEquals(3, answered::get);
   }
 }

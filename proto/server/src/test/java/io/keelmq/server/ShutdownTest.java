@@ -1,10 +1,10 @@
 package io.keelmq.server;
 
-import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.keelmq.testing.Progress;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.io.PrintStream;
@@ -126,7 +126,7 @@ class ShutdownTest {
 
     assertTrue(ran.contains("next"));
     assertEquals(List.of(0), halts);
-    await().atMost(LONG).until(() -> ran.contains("interrupted"));
+    Progress.until(() -> ran, found -> found.contains("interrupted"));
   }
 
   @Test
@@ -135,7 +135,7 @@ class ShutdownTest {
 
     shutdown.exitLater(1, "test");
 
-    await().atMost(LONG).until(() -> !halts.isEmpty());
+    Progress.until(() -> halts, found -> !found.isEmpty());
     assertEquals(List.of(1), halts);
   }
 
@@ -163,7 +163,7 @@ class ShutdownTest {
 
       new Shutdown(halts::add, Duration.ofMillis(20)).exitLater(4, "test");
 
-      await().atMost(LONG).until(() -> halts.equals(List.of(4)));
+      Progress.until(() -> halts, List.of(4)::equals);
     } finally {
       System.setOut(before);
       never.countDown();

@@ -1,12 +1,11 @@
 package io.keelmq.broker.operate.peers;
 
-import static org.awaitility.Awaitility.await;
-
 import io.grpc.Server;
 import io.grpc.netty.shaded.io.grpc.netty.NettyServerBuilder;
 import io.grpc.stub.StreamObserver;
 import io.keelmq.common.HostPort;
 import io.keelmq.common.StatusDetails;
+import io.keelmq.testing.Progress;
 import io.keelmq.v1.Code;
 import io.keelmq.v1.NameServerGrpc;
 import io.keelmq.v1.ReplicaReport;
@@ -20,7 +19,6 @@ import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.function.BooleanSupplier;
 
 /**
  * A name server that records the reports it receives and can be made to misbehave. Its routes are
@@ -71,11 +69,7 @@ public final class FakeNameServer implements AutoCloseable {
   }
 
   public void awaitReports(int count) {
-    eventually(() -> reports.size() >= count);
-  }
-
-  static void eventually(BooleanSupplier condition) {
-    await().atMost(DEADLINE).until(condition::getAsBoolean);
+    Progress.until(reports::size, found -> found >= count);
   }
 
   /** Ends the server as a killed process does, without closing its calls in order. */

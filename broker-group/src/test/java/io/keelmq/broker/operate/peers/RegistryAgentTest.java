@@ -1,6 +1,5 @@
 package io.keelmq.broker.operate.peers;
 
-import static io.keelmq.broker.operate.peers.FakeNameServer.eventually;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -10,6 +9,7 @@ import io.keelmq.edge.guard.MemberCalls;
 import io.keelmq.server.Scheduler;
 import io.keelmq.server.Timing;
 import io.keelmq.testing.FreePorts;
+import io.keelmq.testing.Progress;
 import io.keelmq.v1.ReplicaReport;
 import io.keelmq.v1.ReplicaRole;
 import io.keelmq.v1.TopicRoute;
@@ -53,7 +53,7 @@ class RegistryAgentTest {
       assertTrue(each.reports.get(0).getHasTopics());
       assertEquals("orders", each.reports.get(0).getTopics(0).getTopic());
     }
-    eventually(() -> agent.reachedNameServers() == 2);
+    Progress.untilEquals(2, agent::reachedNameServers);
   }
 
   @Test
@@ -77,7 +77,7 @@ class RegistryAgentTest {
     term.set(7);
     agent.changed();
 
-    eventually(() -> nameServer.last().getTerm() == 7);
+    Progress.untilEquals(7, () -> nameServer.last().getTerm());
   }
 
   /**
@@ -110,7 +110,9 @@ class RegistryAgentTest {
     }
     release.countDown();
 
-    eventually(() -> !nameServer.reports.isEmpty() && nameServer.last().getTerm() == 10_001);
+    Progress.untilTrue(
+        () -> !nameServer.reports.isEmpty() && nameServer.last().getTerm() == 10_001,
+        nameServer::last);
     assertTrue(calls.get() < 20, () -> calls.get() + " times asked for facts");
   }
 
@@ -123,10 +125,11 @@ class RegistryAgentTest {
     topicsVersion.set(9);
     agent.changed();
 
-    eventually(
+    Progress.untilTrue(
         () ->
             nameServer.reports.stream()
-                .anyMatch(r -> r.getTopicsVersion() == 9 && r.getHasTopics()));
+                .anyMatch(r -> r.getTopicsVersion() == 9 && r.getHasTopics()),
+        nameServer::last);
   }
 
   @Test
@@ -139,12 +142,14 @@ class RegistryAgentTest {
     topicsVersion.set(9);
     agent.changed();
 
-    eventually(() -> nameServer.last().getTopicsVersion() == 9);
+    Progress.untilEquals(9, () -> nameServer.last().getTopicsVersion());
     assertEquals(1, nameServer.reports.stream().filter(ReplicaReport::getHasTopics).count());
     nameServer.wantTopics = true;
     term.set(7);
     agent.changed();
-    eventually(() -> nameServer.last().getHasTopics());
+    Progress.until(
+        () -> nameServer.reports.stream().filter(ReplicaReport::getHasTopics).count(),
+        found -> found > 1);
   }
 
   @Test
@@ -157,13 +162,16 @@ class RegistryAgentTest {
       topicsVersion.incrementAndGet();
       term.incrementAndGet();
       agent.changed();
-      eventually(() -> !nameServer.reports.isEmpty() && nameServer.last().getTerm() == term.get());
+      Progress.untilTrue(
+          () -> !nameServer.reports.isEmpty() && nameServer.last().getTerm() == term.get(),
+          nameServer::last);
     }
 
-    eventually(
+    Progress.untilTrue(
         () ->
             nameServer.reports.stream()
-                .anyMatch(r -> r.getHasTopics() && r.getTopicsVersion() == topicsVersion.get()));
+                .anyMatch(r -> r.getHasTopics() && r.getTopicsVersion() == topicsVersion.get()),
+        nameServer::last);
   }
 
   @Test
@@ -175,10 +183,9 @@ class RegistryAgentTest {
     nameServer.wantTopics = true;
     int before = nameServer.reports.size();
 
-    eventually(
-        () ->
-            nameServer.reports.stream().skip(before).filter(ReplicaReport::getHasTopics).count()
-                >= 2);
+    Progress.until(
+        () -> nameServer.reports.stream().skip(before).filter(ReplicaReport::getHasTopics).count(),
+        found -> found >= 2);
     // An agent that answered each request immediately would have read its facts thousands of times
     // by now.
     assertTrue(factsRead.get() < 100, () -> factsRead.get() + " times asked for facts");
@@ -193,7 +200,7 @@ class RegistryAgentTest {
     other.awaitReports(1);
 
     first.close();
-    eventually(() -> agent.reachedNameServers() == 1);
+    Progress.untilEquals(1, agent::reachedNameServers);
     other.awaitReports(other.reports.size() + 2);
     var restarted = nameServer(first.address().port());
 
@@ -218,12 +225,12 @@ class RegistryAgentTest {
     var nameServer = nameServer(0);
     nameServer.refusing = true;
     var agent = agent(nameServer);
-    eventually(() -> nameServer.streams.get() >= 2);
+    Progress.until(() -> nameServer.streams.get(), found -> found >= 2);
     assertEquals(0, agent.reachedNameServers());
 
     nameServer.refusing = false;
 
-    eventually(() -> agent.reachedNameServers() == 1);
+    Progress.untilEquals(1, agent::reachedNameServers);
   }
 
   @Test
@@ -231,11 +238,11 @@ class RegistryAgentTest {
     var nameServer = nameServer(0);
     nameServer.mute = true;
     var agent = agent(nameServer);
-    eventually(() -> nameServer.streams.get() >= 2);
+    Progress.until(() -> nameServer.streams.get(), found -> found >= 2);
 
     nameServer.mute = false;
 
-    eventually(() -> agent.reachedNameServers() == 1);
+    Progress.untilEquals(1, agent::reachedNameServers);
   }
 
   @Test
@@ -248,7 +255,9 @@ class RegistryAgentTest {
 
     agent.close();
 
-    eventually(() -> one.goodbyes.get() == 1 && two.goodbyes.get() == 1);
+    Progress.untilTrue(
+        () -> one.goodbyes.get() == 1 && two.goodbyes.get() == 1,
+        () -> List.of(one.goodbyes, two.goodbyes));
     agent.changed();
     agent.close();
     assertEquals(0, agent.reachedNameServers());

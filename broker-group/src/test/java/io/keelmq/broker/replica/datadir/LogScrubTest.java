@@ -1,6 +1,5 @@
 package io.keelmq.broker.replica.datadir;
 
-import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -11,13 +10,13 @@ import io.keelmq.raftlog.SegmentedLog;
 import io.keelmq.raftlog.SegmentedLogOptions;
 import io.keelmq.raftlog.disk.RealDisk;
 import io.keelmq.server.Scheduler;
+import io.keelmq.testing.Progress;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
-import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -73,7 +72,7 @@ class LogScrubTest {
   }
 
   private static void awaitPasses(LogScrub scrub, long passes) {
-    await().atMost(60, TimeUnit.SECONDS).until(() -> scrub.passes() >= passes);
+    Progress.until(scrub::passes, found -> found >= passes);
   }
 
   @Test

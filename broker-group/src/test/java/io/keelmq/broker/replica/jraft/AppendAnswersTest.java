@@ -1,6 +1,5 @@
 package io.keelmq.broker.replica.jraft;
 
-import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -29,13 +28,13 @@ import io.keelmq.broker.replica.snapshot.Snapshots.Published;
 import io.keelmq.raftlog.SegmentedLog;
 import io.keelmq.raftlog.SegmentedLogOptions;
 import io.keelmq.raftlog.SegmentedLogStorage;
+import io.keelmq.testing.Progress;
 import java.lang.reflect.Proxy;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
-import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -142,7 +141,7 @@ class AppendAnswersTest {
   }
 
   private void awaitAnswers(int count) {
-    await().atMost(60, TimeUnit.SECONDS).until(() -> answers.size() == count);
+    Progress.untilEquals(count, answers::size);
   }
 
   private static boolean confirms(Object answer) {

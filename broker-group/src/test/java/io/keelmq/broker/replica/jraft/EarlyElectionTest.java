@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.keelmq.broker.ReplicaControl.Member;
 import io.keelmq.broker.replica.RaftReplica;
 import io.keelmq.broker.replica.ReplicaCluster;
+import io.keelmq.testing.Progress;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -50,7 +51,7 @@ class EarlyElectionTest {
     }
     // Only the connection of the latest heartbeat counts, so the real leader must not send that.
     RaftReplica real = cluster.replica(leader.node());
-    Awaitility.await().until(() -> !real.leadership().isLeader());
+    Progress.until(real::leadership, found -> !found.isLeader());
     for (FakeLeader connection : connections) {
       assertTrue(connection.probeWithin(30_000).getSuccess());
     }
@@ -61,7 +62,7 @@ class EarlyElectionTest {
 
     connections.get(0).close();
     RaftReplica alone = cluster.replica(cluster.plan().members().get(1).node());
-    Awaitility.await()
+    Awaitility.await("the follower drops its leader before its election timeout")
         .atMost(Duration.ofSeconds(30))
         .until(() -> alone.leadership().leaderNode().isEmpty());
     assertTrue(connections.get(1).probeWithin(30_000).getSuccess(), "one follower ends no term");

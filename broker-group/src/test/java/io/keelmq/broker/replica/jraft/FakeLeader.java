@@ -1,8 +1,5 @@
 package io.keelmq.broker.replica.jraft;
 
-import static java.util.concurrent.TimeUnit.SECONDS;
-import static org.awaitility.Awaitility.await;
-
 import com.alipay.sofa.jraft.JRaftUtils;
 import com.alipay.sofa.jraft.entity.EnumOutter.EntryType;
 import com.alipay.sofa.jraft.entity.RaftOutter.EntryMeta;
@@ -18,6 +15,7 @@ import com.alipay.sofa.jraft.util.RpcFactoryHelper;
 import com.google.protobuf.ByteString;
 import io.keelmq.broker.ReplicaControl.Member;
 import io.keelmq.broker.replica.RaftReplica;
+import io.keelmq.testing.Progress;
 import java.util.concurrent.CompletableFuture;
 
 /** Sends requests to a follower as a leader elected in a later term does. Not thread-safe. */
@@ -41,7 +39,8 @@ final class FakeLeader implements AutoCloseable {
     if (!client.init(new RpcOptions())) {
       throw new IllegalStateException("no client");
     }
-    await().atMost(60, SECONDS).until(() -> client.checkConnection(endpoint, true));
+    Progress.untilTrue(
+        () -> client.checkConnection(endpoint, true), () -> "no connection to " + endpoint);
   }
 
   /**

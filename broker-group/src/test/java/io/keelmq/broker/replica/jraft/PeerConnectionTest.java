@@ -1,6 +1,5 @@
 package io.keelmq.broker.replica.jraft;
 
-import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -14,6 +13,7 @@ import com.alipay.sofa.jraft.rpc.RpcRequests.PingRequest;
 import com.alipay.sofa.jraft.rpc.impl.BoltRpcServer;
 import com.alipay.sofa.jraft.rpc.impl.PingRequestProcessor;
 import io.keelmq.testing.FreePorts;
+import io.keelmq.testing.Progress;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
@@ -97,10 +97,10 @@ class PeerConnectionTest {
 
     silent = true;
     assertFalse(send(100).join());
-    await().until(() -> connection.isUnreachable() && !connection.check());
+    Progress.untilTrue(() -> connection.isUnreachable() && !connection.check(), () -> connections);
     silent = false;
 
-    await().until(() -> send(60_000).join());
+    Progress.untilTrue(() -> send(60_000).join(), () -> connections);
     assertFalse(connection.isUnreachable());
     assertTrue(connections.size() > 1);
   }

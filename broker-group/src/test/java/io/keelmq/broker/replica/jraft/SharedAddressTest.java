@@ -1,7 +1,6 @@
 package io.keelmq.broker.replica.jraft;
 
 import static java.util.concurrent.TimeUnit.SECONDS;
-import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -13,6 +12,7 @@ import io.keelmq.broker.replica.ReplicaCluster;
 import io.keelmq.broker.replica.SnapshotCluster;
 import io.keelmq.common.HostPort;
 import io.keelmq.server.tls.Certificates;
+import io.keelmq.testing.Progress;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
@@ -81,13 +81,12 @@ class SharedAddressTest {
 
       var load = new Load(first);
       disk.failForces();
-      await()
-          .atMost(ReplicaCluster.DEADLINE_SECONDS, SECONDS)
-          .until(
-              () -> {
-                second.send("during");
-                return second.fatal.containsKey("n1");
-              });
+      Progress.untilTrue(
+          () -> {
+            second.send("during");
+            return second.fatal.containsKey("n1");
+          },
+          () -> second.fatal);
       second.close("n1");
       second.send("without n1");
       second.set("n1", UnaryOperator.identity());

@@ -1,7 +1,6 @@
 package io.keelmq.broker.replica.replication;
 
 import static java.util.concurrent.TimeUnit.SECONDS;
-import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -25,6 +24,7 @@ import io.keelmq.raftlog.SegmentedLog;
 import io.keelmq.raftlog.SegmentedLogOptions;
 import io.keelmq.raftlog.disk.RealDisk;
 import io.keelmq.server.Scheduler;
+import io.keelmq.testing.Progress;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.time.Instant;
@@ -97,7 +97,7 @@ class ApplyLoopTest {
 
     assertEquals(2, view.applied().index());
     assertTrue(view.topic("b").isPresent());
-    await().atMost(30, SECONDS).until(() -> reported.contains(new Effect.TopicsChanged()));
+    Progress.until(() -> reported, found -> found.contains(new Effect.TopicsChanged()));
     assertEquals(2, loop.entriesApplied());
   }
 
@@ -120,7 +120,7 @@ class ApplyLoopTest {
     flushing.start();
     // The leader's log does not have the entry yet: two followers may have stored it before the
     // leader's disk.
-    await().atMost(30, SECONDS).until(() -> flushing.getState() == Thread.State.TIMED_WAITING);
+    Progress.until(flushing::getState, Thread.State.TIMED_WAITING::equals);
     assertEquals(0, store.stats().flushes());
 
     log.append(List.of(new LogRecord(1, 1, LogRecord.Type.DATA, createTopic("a"))));
@@ -182,7 +182,7 @@ class ApplyLoopTest {
 
     loop.apply(entries(1, entries));
 
-    await().atMost(30, SECONDS).until(() -> rowSums.taken() == 1);
+    Progress.untilEquals(1, rowSums::taken);
     assertEquals(3, loop.committedIndex());
     try (var other = RocksTables.open(folder.resolve("other"))) {
       var sums = new RowSums(other, "other", Scheduler.SYSTEM);
@@ -190,7 +190,7 @@ class ApplyLoopTest {
       for (int i = 0; i < entries.size(); i++) {
         stepwise.apply(entries(i + 1, List.of(entries.get(i))));
       }
-      await().atMost(30, SECONDS).until(() -> sums.taken() == 1);
+      Progress.untilEquals(1, sums::taken);
       assertEquals(2, sums.sums().get(0).index());
       assertEquals(rowSums.sums(), sums.sums());
     }

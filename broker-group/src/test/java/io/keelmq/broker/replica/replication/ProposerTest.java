@@ -25,6 +25,7 @@ import io.keelmq.broker.state.model.OffsetSet;
 import io.keelmq.broker.state.model.Reply;
 import io.keelmq.broker.state.testing.MapTables;
 import io.keelmq.server.Scheduler;
+import io.keelmq.testing.Progress;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.time.Instant;
@@ -239,7 +240,7 @@ class ProposerTest {
     proposer.lead(8);
     applied(0);
 
-    await().atMost(30, SECONDS).until(() -> outcomes.size() == 3);
+    Progress.untilEquals(3, outcomes::size);
     assertTrue(
         outcomes.stream()
             .anyMatch(
@@ -265,7 +266,7 @@ class ProposerTest {
     proposer.lead(7);
     raftFails = true;
     propose(10);
-    await().atMost(30, SECONDS).until(() -> outcomes.size() == 1);
+    Progress.untilEquals(1, outcomes::size);
     assertInstanceOf(ProposalOutcome.Unknown.class, outcomes.get(0));
 
     raftFails = false;
@@ -325,7 +326,7 @@ class ProposerTest {
     awaitEntries(fit);
     applied(0);
     // The reply thread releases the bytes after it has delivered the answer.
-    await().atMost(30, SECONDS).until(() -> proposer.bytesInFlight() + size <= LIMIT);
+    Progress.until(() -> proposer.bytesInFlight() + size, found -> found <= LIMIT);
     propose(size);
     awaitEntries(fit + 1);
   }
@@ -376,7 +377,7 @@ class ProposerTest {
 
     awaitOutcomes(1);
     assertInstanceOf(ProposalOutcome.Applied.class, outcomes.get(0));
-    await().atMost(30, SECONDS).until(() -> proposer.bytesInFlight() == 0);
+    Progress.untilEquals(0, proposer::bytesInFlight);
     assertEquals(1, outcomes.size());
   }
 
@@ -493,11 +494,11 @@ class ProposerTest {
   }
 
   private void awaitEntries(int count) {
-    await().atMost(30, SECONDS).until(() -> raft.size() >= count);
+    Progress.until(raft::size, found -> found >= count);
   }
 
   private void awaitOutcomes(int count) {
-    await().atMost(30, SECONDS).until(() -> outcomes.size() >= count);
+    Progress.until(outcomes::size, found -> found >= count);
   }
 
   private Reason refused(int outcome) {

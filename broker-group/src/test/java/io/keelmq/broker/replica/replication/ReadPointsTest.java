@@ -1,7 +1,6 @@
 package io.keelmq.broker.replica.replication;
 
 import static java.util.concurrent.TimeUnit.SECONDS;
-import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 
@@ -9,6 +8,7 @@ import com.alipay.sofa.jraft.Status;
 import com.alipay.sofa.jraft.closure.ReadIndexClosure;
 import io.keelmq.broker.ReadPoint;
 import io.keelmq.server.Scheduler;
+import io.keelmq.testing.Progress;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -38,7 +38,8 @@ class ReadPointsTest {
   }
 
   private void ask() {
-    points.ask(60_000, answers::add);
+    // JRaft ends the round after this much real time, which must not end a wait of the test.
+    points.ask(600_000, answers::add);
   }
 
   private void confirm(int round, long index) {
@@ -57,7 +58,7 @@ class ReadPointsTest {
 
     assertEquals(ReadPoints.MAX_ROUNDS + 1, rounds.size());
     confirm(ReadPoints.MAX_ROUNDS, 9);
-    await().atMost(30, SECONDS).until(() -> answers.size() == 101);
+    Progress.untilEquals(101, answers::size);
     assertEquals(new ReadPoint.Reached(7), answers.get(0));
     assertEquals(new ReadPoint.Reached(9), answers.get(100));
   }
@@ -68,9 +69,9 @@ class ReadPointsTest {
 
     rounds.get(0).run(new Status(1, "no leader"));
 
-    await().atMost(30, SECONDS).until(() -> rounds.size() == 2);
+    Progress.untilEquals(2, rounds::size);
     confirm(1, 3);
-    await().atMost(30, SECONDS).until(() -> answers.equals(List.of(new ReadPoint.Reached(3))));
+    Progress.until(() -> List.copyOf(answers), List.of(new ReadPoint.Reached(3))::equals);
   }
 
   /**
@@ -81,16 +82,16 @@ class ReadPointsTest {
   void takesTheAnswerOfARoundThatWasSlowAndAsksAgainMeanwhile() {
     ask();
     nanos.addAndGet(SECONDS.toNanos(1));
-    await().atMost(30, SECONDS).until(() -> rounds.size() > 1);
+    Progress.until(rounds::size, found -> found > 1);
     assertEquals(List.of(), answers);
 
     confirm(0, 7);
 
-    await().atMost(30, SECONDS).until(() -> answers.equals(List.of(new ReadPoint.Reached(7))));
+    Progress.until(() -> List.copyOf(answers), List.of(new ReadPoint.Reached(7))::equals);
     confirm(1, 9);
     ask();
     confirm(rounds.size() - 1, 11);
-    await().atMost(30, SECONDS).until(() -> answers.size() > 1);
+    Progress.until(answers::size, found -> found > 1);
     assertEquals(List.of(new ReadPoint.Reached(7), new ReadPoint.Reached(11)), answers);
   }
 
@@ -100,7 +101,7 @@ class ReadPointsTest {
     nanos.addAndGet(SECONDS.toNanos(1));
 
     // The round has the same time limit as the request and ends by itself.
-    await().atMost(30, SECONDS).until(() -> answers.size() == 1);
+    Progress.untilEquals(1, answers::size);
 
     assertInstanceOf(ReadPoint.NotReached.class, answers.get(0));
   }
@@ -116,6 +117,6 @@ class ReadPointsTest {
     assertEquals(1, answers.size());
     assertInstanceOf(ReadPoint.NotReached.class, answers.get(0));
     points.stop();
-    await().atMost(30, SECONDS).until(() -> answers.size() == 1 + ReadPoints.MAX_WAITING);
+    Progress.untilEquals(1 + ReadPoints.MAX_WAITING, answers::size);
   }
 }

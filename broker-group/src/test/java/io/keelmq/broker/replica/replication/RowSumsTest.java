@@ -1,7 +1,6 @@
 package io.keelmq.broker.replica.replication;
 
 import static java.util.concurrent.TimeUnit.SECONDS;
-import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
@@ -18,6 +17,7 @@ import io.keelmq.broker.state.table.Table;
 import io.keelmq.broker.state.table.TableReads.Row;
 import io.keelmq.server.Scheduler;
 import io.keelmq.server.SystemScheduler;
+import io.keelmq.testing.Progress;
 import java.nio.file.Path;
 import java.time.InstantSource;
 import java.util.List;
@@ -56,7 +56,7 @@ class RowSumsTest {
   private static List<DigestAt> sumOf(RowSums sums, Applied applied) {
     long before = sums.taken();
     sums.begin(applied);
-    await().atMost(60, SECONDS).until(() -> sums.taken() == before + 1);
+    Progress.untilEquals(before + 1, sums::taken);
     return sums.sums();
   }
 
@@ -138,7 +138,7 @@ class RowSumsTest {
       store.put(Table.CATALOG, new byte[] {'Z'}, new byte[] {1});
       store.commit();
 
-      await().atMost(60, SECONDS).until(() -> sums.taken() == 2);
+      Progress.untilEquals(2, sums::taken);
       assertEquals(sound, sums.sums().get(1).digest());
     }
   }
@@ -155,7 +155,7 @@ class RowSumsTest {
       sums.clear();
       store.restore(folder.resolve("checkpoint"));
 
-      await().atMost(60, SECONDS).until(() -> sums.isDue(at(MINUTE - 1), at(64 * MINUTE)));
+      Progress.untilTrue(() -> sums.isDue(at(MINUTE - 1), at(64 * MINUTE)), sums::taken);
       assertEquals(List.of(), sums.sums());
       assertEquals(1, sumOf(sums, applied).size());
     }
@@ -170,7 +170,7 @@ class RowSumsTest {
       sums.begin(applied);
       sums.clear();
 
-      await().atMost(60, SECONDS).until(() -> sums.isDue(at(MINUTE - 1), at(64 * MINUTE)));
+      Progress.untilTrue(() -> sums.isDue(at(MINUTE - 1), at(64 * MINUTE)), sums::taken);
       assertEquals(1, sums.taken(), "it came to its end");
       assertEquals(List.of(), sums.sums());
     }
@@ -205,14 +205,14 @@ class RowSumsTest {
       assertFalse(sums.isDue(at(MINUTE), at(2 * MINUTE - 1)));
 
       sumOf(sums, at(MINUTE));
-      await().atMost(60, SECONDS).until(() -> sums.lastMillis() > 0);
+      Progress.until(sums::lastMillis, found -> found > 0);
 
       assertFalse(sums.isDue(at(4 * MINUTE - 1), at(4 * MINUTE)), "it has to rest");
       now.addAndGet(SECONDS.toNanos(3_600));
       assertTrue(sums.lastMillis() > 7_500 && sums.lastMillis() <= 15_000, "" + sums.lastMillis());
       assertFalse(sums.isDue(at(MINUTE - 1), at(MINUTE)));
       assertFalse(sums.isDue(at(2 * MINUTE - 1), at(2 * MINUTE)));
-      await().atMost(60, SECONDS).until(() -> sums.isDue(at(4 * MINUTE - 1), at(4 * MINUTE)));
+      Progress.untilTrue(() -> sums.isDue(at(4 * MINUTE - 1), at(4 * MINUTE)), sums::taken);
       assertTrue(sums.isDue(at(3 * MINUTE), at(64 * MINUTE)), "a minute without entries");
     }
   }

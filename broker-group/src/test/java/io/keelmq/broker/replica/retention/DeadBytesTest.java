@@ -1,13 +1,10 @@
 package io.keelmq.broker.replica.retention;
 
 import static io.keelmq.broker.replica.ReplicaCluster.TOPIC;
-import static java.util.concurrent.TimeUnit.SECONDS;
-import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.keelmq.broker.replica.ReplicaCluster;
 import io.keelmq.broker.replica.SnapshotCluster;
 import io.keelmq.broker.replica.snapshot.SnapshotCounters;
 import io.keelmq.broker.state.model.Command;
@@ -16,6 +13,7 @@ import io.keelmq.raftlog.LogRecord;
 import io.keelmq.raftlog.SegmentedLog;
 import io.keelmq.raftlog.SegmentedLogOptions;
 import io.keelmq.raftlog.disk.RealDisk;
+import io.keelmq.testing.Progress;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
@@ -63,11 +61,8 @@ class DeadBytesTest {
 
       cluster.group.apply(new Command.DeleteTopic("large"));
 
-      await()
-          .atMost(ReplicaCluster.DEADLINE_SECONDS, SECONDS)
-          // A folder may be deleted during the walk.
-          .ignoreExceptionsInstanceOf(UncheckedIOException.class)
-          .until(() -> segmentBytes() < MIB);
+      // A folder may be deleted during the walk.
+      Progress.untilDespite(UncheckedIOException.class, () -> segmentBytes(), found -> found < MIB);
       cluster.assertAllEqual();
       assertTrue(cluster.group.leader().state().topic(TOPIC).isPresent());
       assertEquals(List.of(), List.copyOf(cluster.group.fatal.values()));

@@ -1,8 +1,6 @@
 package io.keelmq.broker.replica.retention;
 
 import static io.keelmq.broker.replica.ReplicaCluster.TOPIC;
-import static java.util.concurrent.TimeUnit.SECONDS;
-import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -19,6 +17,7 @@ import io.keelmq.broker.state.model.StateRecords.HeldRun;
 import io.keelmq.broker.state.model.StateRecords.QueueBounds;
 import io.keelmq.broker.state.model.StateRecords.StoredRun;
 import io.keelmq.broker.state.model.TopicType;
+import io.keelmq.testing.Progress;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -97,12 +96,11 @@ class LeaderRetentionTest {
 
   private static Optional<String> body(RaftReplica replica, StoredRun run) {
     // A replica can apply an entry before it is on its own disk.
-    await()
-        .atMost(ReplicaCluster.DEADLINE_SECONDS, SECONDS)
-        .until(
-            () ->
-                replica.log().entry(run.logIndex()).isPresent()
-                    || replica.status().logFirstIndex() > run.logIndex());
+    Progress.untilTrue(
+        () ->
+            replica.log().entry(run.logIndex()).isPresent()
+                || replica.status().logFirstIndex() > run.logIndex(),
+        replica::status);
     return replica
         .log()
         .entry(run.logIndex())

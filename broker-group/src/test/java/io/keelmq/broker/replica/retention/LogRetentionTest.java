@@ -12,6 +12,7 @@ import io.keelmq.broker.replica.SnapshotCluster;
 import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.StateRecords.StoredRun;
 import io.keelmq.broker.state.model.TopicType;
+import io.keelmq.testing.Progress;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -49,9 +50,7 @@ class LogRetentionTest {
   }
 
   private static void awaitFirstIndex(RaftReplica replica, long atLeast) {
-    await()
-        .atMost(ReplicaCluster.DEADLINE_SECONDS, SECONDS)
-        .until(() -> replica.status().logFirstIndex() >= atLeast);
+    Progress.until(() -> replica.status().logFirstIndex(), found -> found >= atLeast);
   }
 
   @Test

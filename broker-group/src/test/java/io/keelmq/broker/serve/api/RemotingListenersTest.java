@@ -1,6 +1,5 @@
 package io.keelmq.broker.serve.api;
 
-import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -21,11 +20,13 @@ import io.keelmq.remoting.transport.RemotingPort;
 import io.keelmq.server.Scheduler;
 import io.keelmq.server.Timing;
 import io.keelmq.testing.FreePorts;
+import io.keelmq.testing.Progress;
 import io.keelmq.testing.RemotingTestClient;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterEach;
@@ -81,8 +82,10 @@ class RemotingListenersTest {
 
       servers.stop(Duration.ofSeconds(1));
 
-      await().until(() -> remoting.connections() == 0);
-      await().until(() -> requests.usedBytes() == 0 && deliveries.usedBytes() == 0);
+      Progress.untilEquals(0, remoting::connections);
+      Progress.untilTrue(
+          () -> requests.usedBytes() == 0 && deliveries.usedBytes() == 0,
+          () -> List.of(requests.usedBytes(), deliveries.usedBytes()));
     }
   }
 

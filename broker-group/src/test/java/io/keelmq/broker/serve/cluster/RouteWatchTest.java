@@ -1,6 +1,5 @@
 package io.keelmq.broker.serve.cluster;
 
-import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -10,6 +9,7 @@ import io.keelmq.edge.guard.MemberCalls;
 import io.keelmq.server.Scheduler;
 import io.keelmq.server.Timing;
 import io.keelmq.testing.FreePorts;
+import io.keelmq.testing.Progress;
 import io.keelmq.v1.BrokerGroupRoute;
 import io.keelmq.v1.Routes;
 import java.util.List;
@@ -49,9 +49,9 @@ class RouteWatchTest {
       watch.start();
 
       one.setRoutes(routes("n1", 3));
-      await().until(() -> leader(watch).equals("n1"));
+      Progress.until(() -> leader(watch), "n1"::equals);
       other.setRoutes(routes("n2", 4));
-      await().until(() -> leader(watch).equals("n2"));
+      Progress.until(() -> leader(watch), "n2"::equals);
       // It has not heard of the election yet.
       one.setRoutes(routes("n3", 3));
 
@@ -60,7 +60,8 @@ class RouteWatchTest {
           Routes.newBuilder()
               .addGroups(BrokerGroupRoute.newBuilder().setClusterId("c").setBrokerGroup("g2"))
               .build());
-      await().until(() -> changes.stream().anyMatch(change -> change.endsWith(" of 2")));
+      Progress.until(
+          () -> changes, found -> found.stream().anyMatch(change -> change.endsWith(" of 2")));
 
       assertTrue(watch.isComplete());
       assertEquals(List.of("n1 of 1", "n2 of 1", "n2 of 2"), changes);
@@ -79,14 +80,14 @@ class RouteWatchTest {
             Scheduler.SYSTEM,
             Timing.DEFAULT)) {
       watch.start();
-      await().until(() -> leader(watch).equals("n1"));
+      Progress.until(() -> leader(watch), "n1"::equals);
 
       before.close();
       try (var after = new FakeNameServer(before.address().port())) {
         after.setRoutes(routes("n2", 4));
 
         assertFalse(leader(watch).isEmpty());
-        await().until(() -> leader(watch).equals("n2"));
+        Progress.until(() -> leader(watch), "n2"::equals);
       }
     }
   }

@@ -1,6 +1,5 @@
 package io.keelmq.broker.state.store;
 
-import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -8,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.keelmq.broker.state.table.Table;
+import io.keelmq.testing.Progress;
 import io.keelmq.testing.Seeds;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -196,9 +196,9 @@ class RocksCheckpointTest {
         long before = reads.get();
         store.restore(checkpoint);
         fill(store, "b" + round, 500);
-        await()
-            .until(
-                () -> reads.get() > before || readers.stream().anyMatch(CompletableFuture::isDone));
+        Progress.untilTrue(
+            () -> reads.get() > before || readers.stream().anyMatch(CompletableFuture::isDone),
+            reads::get);
       }
       stop.set(true);
 

@@ -1,10 +1,10 @@
 package io.keelmq.client.cli;
 
-import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.grpc.Status;
+import io.keelmq.testing.Progress;
 import io.keelmq.v1.InspectGrpc;
 import io.keelmq.v1.Message;
 import io.keelmq.v1.Topic;
@@ -81,10 +81,10 @@ class SeveralBrokerGroupsTest {
       createTopic(consumerGroup + group, List.of("g" + group));
       keelmq.broker.deadLetter(consumerGroup, consumerGroup + group, Message.getDefaultInstance());
     }
-    await()
-        .atMost(SharedBroker.DEADLINE)
-        .ignoreExceptions()
-        .until(() -> keelmq.broker.stored("%DLQ%" + consumerGroup).size() == brokerGroups.length);
+    Progress.untilDespite(
+        Exception.class,
+        () -> keelmq.broker.stored("%DLQ%" + consumerGroup).size(),
+        found -> found == brokerGroups.length);
   }
 
   private void createTopic(String name, List<String> groups) {

@@ -1,7 +1,6 @@
 package io.keelmq.edge.connections;
 
 import static java.util.concurrent.TimeUnit.SECONDS;
-import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -20,6 +19,7 @@ import io.grpc.stub.StreamObserver;
 import io.keelmq.common.HostPort;
 import io.keelmq.common.StatusDetails;
 import io.keelmq.server.Scheduler;
+import io.keelmq.testing.Progress;
 import io.keelmq.v1.Code;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -92,7 +92,7 @@ class ReplicaConnectionsTest {
   }
 
   private void awaitWatching(int count) {
-    await().atMost(DEADLINE_SECONDS, SECONDS).until(() -> watching.get() == count);
+    Progress.untilEquals(count, watching::get);
   }
 
   private ServingStatus check() {

@@ -18,7 +18,6 @@ import static io.keelmq.remoting.RequestCode.REPORT_OFFSETS;
 import static io.keelmq.remoting.RequestCode.SEND;
 import static io.keelmq.remoting.RequestCode.SEND_SHORT;
 import static java.nio.charset.StandardCharsets.UTF_8;
-import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -50,6 +49,7 @@ import io.keelmq.server.Scheduler;
 import io.keelmq.server.tls.Certificates;
 import io.keelmq.server.tls.Identity;
 import io.keelmq.server.tls.NewCertificate;
+import io.keelmq.testing.Progress;
 import io.keelmq.v1.AccessList;
 import io.keelmq.v1.AccessRule;
 import io.keelmq.v1.ClientRefusal;
@@ -76,7 +76,6 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import javax.net.ssl.SSLSession;
@@ -765,12 +764,10 @@ class FrameGuardTest {
 
   /** The audit log, when it has a line with this text. */
   private String auditedUpTo(String text) {
-    return await()
-        .atMost(2, TimeUnit.MINUTES)
-        .ignoreExceptionsInstanceOf(NoSuchFileException.class)
-        .until(
-            () -> Files.readString(folder.resolve("audit")),
-            log -> log.contains(text) && log.endsWith("\n"));
+    return Progress.untilDespite(
+        NoSuchFileException.class,
+        () -> Files.readString(folder.resolve("audit")),
+        log -> log.contains(text) && log.endsWith("\n"));
   }
 
   private List<String> refusals() {

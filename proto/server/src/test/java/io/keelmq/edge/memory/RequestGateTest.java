@@ -1,6 +1,5 @@
 package io.keelmq.edge.memory;
 
-import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -27,6 +26,7 @@ import io.grpc.stub.ClientResponseObserver;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.ServerCalls;
 import io.grpc.stub.StreamObserver;
+import io.keelmq.testing.Progress;
 import io.keelmq.testing.Seeds;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
@@ -161,7 +161,7 @@ class RequestGateTest {
     server.shutdownNow();
     server.awaitTermination(60, TimeUnit.SECONDS);
     // Some calls end after the server, on the event loops.
-    await().atMost(PATIENCE).until(() -> memory.used.get() == 0);
+    Progress.untilEquals(0, () -> memory.used.get());
   }
 
   private static final class Refuses implements ServerInterceptor {
@@ -249,12 +249,12 @@ class RequestGateTest {
   @Test
   void aLargeRequestWaitsUntilAnotherOneHasEnded() throws Exception {
     var first = hold(900_000);
-    await().atMost(PATIENCE).until(() -> held.size() == 1);
+    Progress.untilEquals(1, held::size);
     var second = hold(900_000);
 
     // The server reads only the prefix of the second request before the first one has released its
     // memory.
-    await().atMost(PATIENCE).until(() -> memory.used.get() == 1_800_000);
+    Progress.untilEquals(1_800_000, () -> memory.used.get());
     answerOne();
     answerOne();
 
@@ -268,7 +268,7 @@ class RequestGateTest {
     server.shutdownNow();
     start(Duration.ofMillis(200));
     var first = hold(900_000);
-    await().atMost(PATIENCE).until(() -> held.size() == 1);
+    Progress.untilEquals(1, held::size);
 
     var second = hold(900_000);
 
@@ -286,7 +286,7 @@ class RequestGateTest {
     server.shutdownNow();
     start(Duration.ofMillis(10));
     var first = hold(900_000);
-    await().atMost(PATIENCE).until(() -> held.size() == 1);
+    Progress.untilEquals(1, held::size);
     ManagedChannel channel = channel();
 
     for (int i = 0; i < 2 * MAX_CALLS; i++) {
@@ -301,35 +301,35 @@ class RequestGateTest {
   @Test
   void smallRequestsPassWhileLargeOnesWait() throws Exception {
     hold(900_000);
-    await().atMost(PATIENCE).until(() -> held.size() == 1);
+    Progress.untilEquals(1, held::size);
     hold(900_000);
 
     hold(1_000);
 
-    await().atMost(PATIENCE).until(() -> held.size() == 2);
+    Progress.untilEquals(2, held::size);
   }
 
   @Test
   void smallRequestsUseNoMemoryWhileTheirCallsWait() throws Exception {
     hold(1_000);
     hold(RequestGate.SMALL_BYTES);
-    await().atMost(PATIENCE).until(() -> held.size() == 2);
+    Progress.untilEquals(2, held::size);
 
-    await().atMost(PATIENCE).until(() -> memory.used.get() == 0);
+    Progress.untilEquals(0, () -> memory.used.get());
   }
 
   @Test
   void aCompressedRequestCountsWithItsUncompressedSize() throws Exception {
     hold(100_000, CallOptions.DEFAULT.withCompression("gzip"));
-    await().atMost(PATIENCE).until(() -> held.size() == 1);
+    Progress.untilEquals(1, held::size);
 
-    await().atMost(PATIENCE).until(() -> memory.used.get() == 200_000);
+    Progress.untilEquals(200_000, () -> memory.used.get());
   }
 
   @Test
   void aCancelledCallDoesNotBlockLaterOnes() throws Exception {
     var first = hold(900_000);
-    await().atMost(PATIENCE).until(() -> held.size() == 1);
+    Progress.untilEquals(1, held::size);
     hold(900_000);
     channels.get(1).shutdownNow();
     var third = hold(900_000);

@@ -2,7 +2,6 @@ package io.keelmq.remoting.transport;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.concurrent.TimeUnit.MINUTES;
-import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -37,6 +36,7 @@ import io.keelmq.remoting.RequestCode;
 import io.keelmq.remoting.ResponseCode;
 import io.keelmq.server.tls.ServerCertificate;
 import io.keelmq.server.tls.TlsOrPlaintext;
+import io.keelmq.testing.Progress;
 import io.keelmq.testing.RemotingTestClient;
 import io.keelmq.testing.RemotingTestClient.Received;
 import io.keelmq.testing.Seeds;
@@ -125,9 +125,11 @@ class RemotingPortTest {
       socket.close();
     }
     port.stop(Duration.ZERO);
-    await().until(() -> port.connections() == 0);
+    Progress.untilEquals(0, port::connections);
     held.forEach(request -> request.answer().complete(Answer.OK));
-    await().until(() -> memory.usedBytes() == 0 && unsent.get() == 0);
+    Progress.untilTrue(
+        () -> memory.usedBytes() == 0 && unsent.get() == 0,
+        () -> List.of(memory.usedBytes(), unsent.get()));
     assertTrue(server.shutdownNow().awaitTermination(1, MINUTES));
   }
 
@@ -272,11 +274,11 @@ class RemotingPortTest {
     Held request = next();
 
     ((SocketConnection) request.connection()).closeWhenAnswered(LONG);
-    await().until(() -> !request.connection().isWritable());
+    Progress.untilTrue(() -> !request.connection().isWritable(), this::describe);
     request.answer().complete(Answer.of(ResponseCode.SUCCESS, "last"));
 
     assertEquals("last", client.response(number).remark());
-    await().until(() -> port.connections() == 0);
+    Progress.untilEquals(0, port::connections);
   }
 
   @Test
@@ -341,12 +343,12 @@ class RemotingPortTest {
       flood.send(HOLD, Map.of(), new byte[2_019]);
     }
 
-    await().until(() -> isPaused(ofLarge) && isPaused(ofFlood));
+    Progress.untilTrue(() -> isPaused(ofLarge) && isPaused(ofFlood), this::describe);
     assertEquals(free, held.size());
     assertEquals(MEMORY_BYTES + 2 * FrameReader.FREE_BYTES, memory.usedBytes());
     assertEquals("beat", client().call(ECHO, Map.of(), "beat").text());
     gate.release(MEMORY_BYTES);
-    await().until(() -> held.size() == free + 2);
+    Progress.untilEquals(free + 2, held::size);
   }
 
   @Test
@@ -358,11 +360,11 @@ class RemotingPortTest {
     socket.getOutputStream().write(ByteString.copyFrom(pulls).toByteArray());
 
     Held first = next();
-    await().until(() -> isPaused(first.connection()));
+    Progress.untilTrue(() -> isPaused(first.connection()), this::describe);
     assertEquals(SocketConnection.MAX_OPEN_REQUESTS - 1, held.size());
     assertEquals(0, memory.usedBytes());
     first.answer().complete(Answer.OK);
-    await().until(() -> held.size() == SocketConnection.MAX_OPEN_REQUESTS);
+    Progress.untilEquals(SocketConnection.MAX_OPEN_REQUESTS, held::size);
   }
 
   @Test
@@ -375,13 +377,13 @@ class RemotingPortTest {
         .write(ByteString.copyFrom(Collections.nCopies(free + 1, pull)).toByteArray());
 
     Held first = next();
-    await().until(() -> isPaused(first.connection()));
+    Progress.untilTrue(() -> isPaused(first.connection()), this::describe);
     assertEquals(free - 1, held.size());
     assertEquals(0, client().call(ECHO, Map.of()).code());
 
     first.answer().complete(Answer.OK);
     port.bodiless().release(RemotingPort.MAX_BODILESS_BYTES);
-    await().until(() -> held.size() == free);
+    Progress.untilEquals(free, held::size);
   }
 
   @Test
@@ -393,17 +395,17 @@ class RemotingPortTest {
     Socket first = socket();
     first.getOutputStream().write(head);
     long ofOne = 2L * (head.length + (4 << 20));
-    await().until(() -> memory.usedBytes() == ofOne);
+    Progress.untilEquals(ofOne, memory::usedBytes);
 
     second.write(head);
 
-    await().until(() -> isPaused(ofSecond));
+    Progress.untilTrue(() -> isPaused(ofSecond), this::describe);
     assertEquals(ofOne, memory.usedBytes());
     Socket greedy = socket();
     greedy.getOutputStream().write(announcing(RemotingPort.MAX_STRANGERS_BYTES));
     assertTrue(read(greedy).remark().startsWith("before the first signed request"));
     first.close();
-    await().until(() -> !isPaused(ofSecond));
+    Progress.untilTrue(() -> !isPaused(ofSecond), this::describe);
   }
 
   @Test
@@ -413,17 +415,17 @@ class RemotingPortTest {
     RemotingTestClient halfSent = client();
     Connection connection = connectionOf(halfSent);
     halfSent.write(announcing(10_000));
-    await().until(() -> memory.usedBytes() > 0);
+    Progress.until(memory::usedBytes, found -> found > 0);
     // The loop sets the deadline after it has reserved the memory.
     connection.loop().submit(() -> {}).get(1, MINUTES);
 
     nanos.addAndGet(SocketConnection.PATIENCE.toNanos() + 1);
-    await().until(() -> port.connections() == 1);
+    Progress.untilEquals(1, port::connections);
     assertEquals(0, idle.call(ECHO, Map.of()).code());
     assertEquals(0, memory.usedBytes());
     nanos.addAndGet(SocketConnection.MAX_SILENCE.toNanos() + 1);
 
-    await().until(() -> port.connections() == 0);
+    Progress.untilEquals(0, port::connections);
   }
 
   @Test
@@ -434,7 +436,7 @@ class RemotingPortTest {
 
     assertFalse(request.connection().isWritable());
     assertFails(call(request.connection(), LONG), "does not keep up");
-    await().until(() -> unsent.get() < LARGE.body().size());
+    Progress.until(unsent::get, found -> found < LARGE.body().size());
     // Bytes that the kernel still takes count as progress. All steps are shorter than MAX_SILENCE.
     Connection connection = request.connection();
     for (int i = 0; i < 10 && port.connections() > 0; i++) {
@@ -446,7 +448,7 @@ class RemotingPortTest {
           };
       connection.loop().submit(step).get(1, MINUTES);
     }
-    await().until(() -> port.connections() == 0);
+    Progress.untilEquals(0, port::connections);
   }
 
   @Test
@@ -457,7 +459,7 @@ class RemotingPortTest {
 
     requests.forEach(request -> request.answer().complete(LARGE));
 
-    await().until(() -> port.connections() < 4);
+    Progress.until(port::connections, found -> found < 4);
     assertEquals(0, healthy.call(ECHO, Map.of()).code());
   }
 
@@ -576,5 +578,10 @@ class RemotingPortTest {
     } finally {
       channel.shutdownNow();
     }
+  }
+
+  private String describe() {
+    return "%d connections, %d held requests, %d bytes used, %d bytes unsent"
+        .formatted(port.connections(), held.size(), memory.usedBytes(), unsent.get());
   }
 }

@@ -81,7 +81,8 @@ class ServerCostTest {
     void readsTheFiguresAtTheClientPort() {
       try (Session cluster = Session.connect(keel.endpoints(), Duration.ofMinutes(1))) {
         var brokers =
-            Progress.until(
+            Progress.untilDespite(
+                Exception.class,
                 () -> ServerCost.readings(cluster, InstantSource.system()).get().brokers(),
                 found -> !found.isEmpty());
 

@@ -1,6 +1,5 @@
 package io.keelmq.client.cli.messages;
 
-import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -8,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import com.google.common.collect.Iterators;
 import io.keelmq.client.ReadMessage;
 import io.keelmq.client.cli.CommandLineRun;
+import io.keelmq.testing.Progress;
 import io.keelmq.v1.PublishRequest;
 import io.keelmq.v1.StreamsGrpc;
 import java.io.ByteArrayInputStream;
@@ -230,7 +230,7 @@ class SendCommandTest {
         IntStream.range(0, 3)
             .mapToObj(
                 line -> {
-                  await().until(() -> batches.get() >= line);
+                  Progress.until(batches::get, found -> found >= line);
                   return new ByteArrayInputStream((line + "\n").getBytes(StandardCharsets.UTF_8));
                 })
             .iterator();
