@@ -1,6 +1,7 @@
 package io.keelmq.house;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.keelmq.house.Sources.Source;
 import java.util.ArrayList;
@@ -53,6 +54,10 @@ class TidyTest {
   private static final Set<String> MAY_SLEEP =
       Set.of("Bench.java", "/SlowApply.java", "/RollingRestartTest.java");
 
+  /** A wait with a fixed limit that neither has a name nor needs an option of Awaitility. */
+  private static final Pattern BARE_WAIT =
+      Pattern.compile("\\bawait\\(\\)(\\.atMost\\(([^()]|\\([^()]*\\))*\\))?\\.until\\(");
+
   /** Random input that the build does not fix. The choice of free ports is not an input. */
   private static final Pattern OWN_SEED =
       Pattern.compile(
@@ -78,6 +83,26 @@ class TidyTest {
   @Test
   void testsDoNotSleep() {
     assertEquals(List.of(), inTests(SLEEP, MAY_SLEEP), "wait for a condition instead");
+  }
+
+  @Test
+  void testsHaveNoBareWaits() {
+    assertEquals(
+        List.of(),
+        Sources.of("src/test/java").stream()
+            .filter(TidyTest::hasBareWait)
+            .map(Source::name)
+            .filter(
+                name -> !name.contains("/house/") && !name.endsWith("/AwaitilityDefaultsTest.java"))
+            .toList(),
+        "use Progress, or await(\"what must happen\") if the time limit is the assertion");
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {"await().until(done);", "await()\n  .atMost(ofSeconds(5))\n  .until(done);"})
+  void detectsABareWait(String code) {
+    assertTrue(hasBareWait(new Source("Planted.java", code.lines().toList())));
   }
 
   @Test
@@ -160,6 +185,12 @@ class TidyTest {
     assertEquals(1, banned(planted).size());
     assertEquals(
         0, banned(new Source("Planted.java", List.of("  // never Thread.sleep(1)"))).size());
+  }
+
+  private static boolean hasBareWait(Source source) {
+    return BARE_WAIT
+        .matcher(source.lines().stream().map(String::strip).collect(Collectors.joining()))
+        .find();
   }
 
   private static List<String> banned(Source source) {
