@@ -36,11 +36,12 @@ final class LeaseDeliveries {
 
   private static final Logger LOG = LoggerFactory.getLogger(LeaseDeliveries.class);
 
-  /** A lease whose records cannot be read yet. */
+  /** A lease that cannot be delivered yet. */
   private static final class Stalled {
     private final Attachment to;
     private Leased leased;
     private int tries;
+    private boolean awaitsRelease;
 
     Stalled(Attachment to, Leased leased) {
       this.to = to;
@@ -58,6 +59,10 @@ final class LeaseDeliveries {
       int attempt,
       long deadlineMillis,
       boolean again) {
+
+    Leased only(OffsetSet part) {
+      return new Leased(lease, part, runs, attempt, deadlineMillis, again);
+    }
 
     Leased with(List<StoredRun> lookedUp) {
       return new Leased(lease, offsets, lookedUp, attempt, deadlineMillis, again);
@@ -103,12 +108,33 @@ final class LeaseDeliveries {
     Batch batch = found.get();
     OffsetSet offsets = batch.offsets().lowest((int) Math.min(Integer.MAX_VALUE, to.credit));
     OffsetSet rest = batch.offsets().minus(offsets);
-    if (!rest.isEmpty()) {
-      clients.release(lease, rest);
-    }
+
     to.credit -= offsets.size();
     List<StoredRun> runs = runsOf(lease, offsets);
-    deliver(to, new Leased(lease, offsets, runs, batch.attempt(), batch.deadlineMillis(), true));
+    var leased = new Leased(lease, offsets, runs, batch.attempt(), batch.deadlineMillis(), true);
+    if (!waitsForRelease(to, leased, rest)) {
+      deliver(to, leased);
+    }
+  }
+
+  /**
+   * Releases the rest of a lease of which only a part is delivered. A stream can acknowledge a
+   * whole lease, so it gets its part when that release is stored. A poll settles single messages,
+   * and does not wait.
+   */
+  private boolean waitsForRelease(Attachment to, Leased part, OffsetSet rest) {
+    if (rest.isEmpty()) {
+      return false;
+    }
+    if (to.isPoll() || part.offsets().isEmpty()) {
+      clients.release(part.lease(), rest);
+      return false;
+    }
+    var waiting = new Stalled(to, part);
+    waiting.awaitsRelease = true;
+    stalled.add(waiting);
+    clients.release(part.lease(), rest, () -> waiting.awaitsRelease = false);
+    return true;
   }
 
   private List<StoredRun> runsOf(LeaseKey lease, OffsetSet offsets) {
@@ -123,13 +149,15 @@ final class LeaseDeliveries {
     return stalled.stream().anyMatch(one -> one.to == to);
   }
 
-  /**
-   * Retries what could not be read. Returns the consumers whose leases were delivered or released.
-   */
+  /** Retries what has stalled. Returns the consumers whose leases were delivered or released. */
   Set<Attachment> retry() {
     var decided = new LinkedHashSet<Attachment>();
     for (int left = stalled.size(); left > 0; left--) {
       Stalled one = stalled.remove();
+      if (one.awaitsRelease && !one.to.gone) {
+        stalled.add(one);
+        continue;
+      }
       // The records may have been relocated since the runs were looked up.
       one.leased = one.leased.with(runsOf(one.leased.lease(), one.leased.offsets()));
       if (tryToDeliver(one.to, one.leased)) {
@@ -175,11 +203,8 @@ final class LeaseDeliveries {
                   .setFirstOffset(firstOffset)
                   .build());
     }
-    OffsetSet tooMuch = left.minus(trimmed);
-    if (!tooMuch.isEmpty()) {
-      clients.release(lease, tooMuch);
-    }
-    if (!found.offsets().isEmpty()) {
+    boolean waits = waitsForRelease(to, leased.only(found.offsets()), left.minus(trimmed));
+    if (!waits && !found.offsets().isEmpty()) {
       hand(to, leased, found);
     }
     return true;

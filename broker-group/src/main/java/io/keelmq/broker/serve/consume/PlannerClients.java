@@ -287,7 +287,14 @@ final class PlannerClients {
 
   /** Releases what could not be delivered. It does not count as an attempt. */
   void release(LeaseKey lease, OffsetSet offsets) {
-    settles.add(lease, Command.SettlementKind.RELEASE, offsets, 0, messages -> {});
+    release(lease, offsets, () -> {});
+  }
+
+  /**
+   * @param done called when the lease does not have these offsets any more
+   */
+  void release(LeaseKey lease, OffsetSet offsets, Runnable done) {
+    settles.add(lease, Command.SettlementKind.RELEASE, offsets, 0, messages -> done.run());
   }
 
   /** Acknowledges messages that retention has removed. */

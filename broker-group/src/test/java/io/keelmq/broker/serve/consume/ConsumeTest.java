@@ -310,6 +310,26 @@ class ConsumeTest {
     assertEquals(delivery.getLease(), reopened.delivery().getLease());
   }
 
+  /** An acknowledgement of the whole lease would consume the message that was not delivered. */
+  @Test
+  void deliversAPartOfALeaseOnlyWhenTheRestIsReleased() throws Exception {
+    publishMany("t", 0, 0, 2);
+    var consumer = open(0, "c", 10);
+    assertEquals(List.of("m0", "m1"), bodies(consumer.delivery()));
+    var reopened = open(0, "c", 0);
+    cluster.group.overload(true);
+
+    reopened.credit(1);
+    cluster.advance(Duration.ofSeconds(5));
+    assertEquals(0, reopened.waitingEvents());
+
+    cluster.group.overload(false);
+    reopened.ack(reopened.delivery());
+    assertEquals(1, reopened.receipt().getResults(0).getMessages());
+    reopened.credit(1);
+    assertEquals(List.of("m1"), bodies(reopened.delivery()));
+  }
+
   @Test
   void whatAStreamWasStillOwedIsOwedToTheOneThatTakesOver() throws Exception {
     publishMany("t", 0, 0, 2);

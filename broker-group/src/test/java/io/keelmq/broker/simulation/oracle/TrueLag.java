@@ -1,6 +1,7 @@
 package io.keelmq.broker.simulation.oracle;
 
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
@@ -16,10 +17,11 @@ final class TrueLag implements Check {
   @Override
   public Optional<String> lagReported(Subscription group, long askedAt, long lag) {
     lastLags.put(group, lag);
-    long least =
+    List<Sent> open =
         group.startedAt < askedAt && !group.topic().changing
-            ? group.open().filter(message -> message.acknowledgedAt < askedAt).count()
-            : 0;
+            ? group.open().filter(message -> message.acknowledgedAt < askedAt).toList()
+            : List.of();
+    long least = open.size();
     long most =
         group.topic().messages.stream()
             .filter(message -> message.place.isPresent() && !group.isBeforeStart(message))
@@ -27,7 +29,9 @@ final class TrueLag implements Check {
             .count();
     return lag >= least && lag <= most
         ? Optional.empty()
-        : Optional.of("%s has lag %d, expected %d to %d".formatted(group, lag, least, most));
+        : Optional.of(
+            "%s has lag %d, expected %d to %d; the first open messages are %s"
+                .formatted(group, lag, least, most, open.stream().limit(5).toList()));
   }
 
   @Override
