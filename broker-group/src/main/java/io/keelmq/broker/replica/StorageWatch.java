@@ -6,6 +6,7 @@ import com.alipay.sofa.jraft.entity.PeerId;
 import io.keelmq.broker.Leadership;
 import io.keelmq.broker.ReplicaControl.DiskTrouble;
 import io.keelmq.broker.ReplicaControl.Member;
+import io.keelmq.broker.memory.MemoryUse;
 import io.keelmq.broker.replica.datadir.BrokerGroupDisks;
 import io.keelmq.broker.replica.datadir.LogScrub;
 import io.keelmq.broker.replica.datadir.ReserveFile;
@@ -44,6 +45,11 @@ final class StorageWatch {
 
   private static final int SPARE_SHARE = 8;
 
+  /**
+   * @param appendedBytes the log's count just before the disk had this much free space
+   */
+  private record Measurement(long appendedBytes, long freeBytes) {}
+
   private final RaftReplicaOptions options;
   private final ReplicaFolder folder;
   private final PeerId self;
@@ -62,7 +68,11 @@ final class StorageWatch {
   /** Null until it is found. */
   private volatile SharedDisk disk;
 
-  private volatile long freeBytes;
+  private volatile Measurement measured = new Measurement(0, 0);
+
+  /** The one that {@link #health} has. */
+  private volatile Measurement evaluated = measured;
+
   private volatile long diskBytes;
   private volatile boolean measuring;
 
@@ -218,9 +228,10 @@ final class StorageWatch {
     return Math.max(SPARE_SHARE, 2 * (shared == null ? 1 : shared.replicas()));
   }
 
-  /** See {@link BrokerGroupDisks#refusal}. */
+  /** See {@link BrokerGroupDisks#refusal}. A burst can fill the disk between two measurements. */
   Optional<String> refusal() {
-    return disks.refusal();
+    long appendedSince = folder.log().stats().appendedBytes() - evaluated.appendedBytes();
+    return disks.refusal(appendedSince + options.memory().share(MemoryUse.PROPOSALS).usedBytes());
   }
 
   private void beat() {
@@ -244,19 +255,21 @@ final class StorageWatch {
       return;
     }
     Leadership now = leadership.get();
+    Measurement last = measured;
     health.evaluate(
         new StorageHealth.Sample(
             now.isLeader(),
             now.isLeader() || now.leaderAddress().isPresent(),
             folder.log().stats().runningForceNanos(),
-            freeBytes,
+            last.freeBytes(),
             diskBytes));
+    evaluated = last;
   }
 
   private void measure() {
     try {
       diskBytes = disk().totalBytes();
-      freeBytes = disk().freeBytes();
+      measured = new Measurement(folder.log().stats().appendedBytes(), disk().freeBytes());
     } catch (IOException | RuntimeException e) {
       // The root of a thread: the next measurement may succeed.
       LOG.warn("the disk could not be checked", e);

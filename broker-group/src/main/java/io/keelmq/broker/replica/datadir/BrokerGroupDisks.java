@@ -40,12 +40,17 @@ public final class BrokerGroupDisks {
     }
   }
 
-  /** Why no message bodies may be stored at the moment; empty in normal operation. Fast. */
-  public Optional<String> refusal() {
-    if (own.isLow()) {
+  /**
+   * Why no message bodies may be stored at the moment; empty in normal operation. Fast.
+   *
+   * @param comingBytes accepted for the log, but missing from the last measurement of the disk
+   */
+  public Optional<String> refusal(long comingBytes) {
+    long freeBytes = Math.max(0, own.freeBytes() - comingBytes);
+    if (own.isLow() || freeBytes < own.lowBelow()) {
       return Optional.of(
           "the disk of the leader has %s free, disk.min.free is %s: free space; sends then resume automatically"
-              .formatted(Sizes.text(own.freeBytes()), Sizes.text(own.lowBelow())));
+              .formatted(Sizes.text(freeBytes), Sizes.text(own.lowBelow())));
     }
     if (heard.isEmpty()) {
       return Optional.empty();

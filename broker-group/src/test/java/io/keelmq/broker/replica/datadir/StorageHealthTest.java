@@ -142,18 +142,28 @@ class StorageHealthTest {
     var disks =
         new BrokerGroupDisks(health, () -> List.of("n2", "n3"), () -> seconds * 1_000_000_000);
     probe(true, 0, FREE_BYTES);
-    assertTrue(disks.refusal().isEmpty());
+    assertTrue(disks.refusal(0).isEmpty());
 
     disks.isLow("n2");
     disks.isLow("stranger");
-    assertTrue(disks.refusal().isEmpty());
+    assertTrue(disks.refusal(0).isEmpty());
     disks.isLow("n3");
-    assertTrue(disks.refusal().orElseThrow().contains("2 of 3 replicas"));
+    assertTrue(disks.refusal(0).orElseThrow().contains("2 of 3 replicas"));
 
     seconds += 3;
     disks.isLow("n3");
-    assertTrue(disks.refusal().isEmpty());
+    assertTrue(disks.refusal(0).isEmpty());
     probe(true, 0, 1);
-    assertTrue(disks.refusal().orElseThrow().contains("the disk of the leader"));
+    assertTrue(disks.refusal(0).orElseThrow().contains("the disk of the leader"));
+  }
+
+  @Test
+  void refusesABurstBeforeTheDiskIsMeasuredAgain() {
+    var disks = new BrokerGroupDisks(health, List::of, () -> 0);
+    probe(true, 0, FREE_BYTES);
+    long room = FREE_BYTES - health.lowBelow();
+
+    assertTrue(disks.refusal(room).isEmpty());
+    assertTrue(disks.refusal(room + 1).orElseThrow().contains("the disk of the leader"));
   }
 }
