@@ -17,6 +17,7 @@ import io.keelmq.broker.replica.datadir.UnusableFolderException;
 import io.keelmq.broker.state.codec.LogEntryBytes;
 import io.keelmq.broker.state.codec.LogEntryBytes.Placed;
 import io.keelmq.broker.state.model.Command;
+import io.keelmq.broker.state.model.ConsumptionKind;
 import io.keelmq.broker.state.model.Deduplication;
 import io.keelmq.broker.state.model.LevelRange;
 import io.keelmq.broker.state.model.Reply;
@@ -169,16 +170,26 @@ class MixedLevelsTest {
                 .get(ReplicaCluster.DEADLINE_SECONDS, SECONDS));
       }
 
+      assertEquals(ConsumptionKind.LEASE, kindAfterAMove(cluster, "before"));
+
       cluster.close("n3");
       cluster.set("n3", options -> options.withVersion(level6));
       cluster.open("n3");
       hearUntil(cluster, () -> cluster.leader().state().features().level() == 6);
       commands.forEach(cluster::apply);
+      assertEquals(ConsumptionKind.OFFSET, kindAfterAMove(cluster, "after"));
 
       cluster.commonState();
       assertTrue(cluster.replica("n3").state().topic("t").orElseThrow().isSealed(0));
       assertTrue(cluster.fatal.isEmpty(), cluster.fatal::toString);
     }
+  }
+
+  private static ConsumptionKind kindAfterAMove(ReplicaCluster cluster, String name)
+      throws Exception {
+    Spreads.conversionDuringAMove(name).forEach(cluster::apply);
+    cluster.commonState();
+    return cluster.replica("n3").state().consumerGroup(name).orElseThrow().kind();
   }
 
   /** A replica that has just lost its leadership refuses for another reason. */

@@ -64,6 +64,7 @@ class SimulationTest {
 
   @ParameterizedTest(name = "seed {0}")
   @MethodSource("growthSeeds")
+  @ValueSource(longs = 568668159786L)
   void storesASendOnceWhileItsTopicGrows(long seed) {
     Runs.pass(
         Scenario.everything().with(Scenario.Habit.ANY_QUEUE_WHILE_GROWING),
@@ -84,6 +85,7 @@ class SimulationTest {
 
   @ParameterizedTest(name = "seed {0}")
   @MethodSource("manySeeds")
+  @ValueSource(longs = 568668159766L)
   void remotingConsumersMissNothing(long seed) {
     Runs.pass(Scenario.remoting(), seed, "remotingConsumersMissNothing");
   }

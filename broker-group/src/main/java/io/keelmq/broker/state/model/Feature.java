@@ -78,6 +78,9 @@ public enum Feature {
   /** A queue that replaces another continues its offsets for Remoting clients. */
   CONTINUED_QUEUES(6),
 
+  /** The conversion of a consumer group includes a queue that a move is about to open. */
+  CONVERTED_OPENING_QUEUES(6),
+
   /**
    * A consumer group of kind offset has one start time in a topic and a {@link
    * StateRecords.QueueStart} in each queue, and its commits can name the topic by id.

@@ -6,6 +6,7 @@ import io.keelmq.broker.state.model.Command.QueueOffset;
 import io.keelmq.broker.state.model.ConsumerGroupSettings;
 import io.keelmq.broker.state.model.ConsumptionKind;
 import io.keelmq.broker.state.model.Effect;
+import io.keelmq.broker.state.model.Feature;
 import io.keelmq.broker.state.model.Limits;
 import io.keelmq.broker.state.model.LogEntryInfo;
 import io.keelmq.broker.state.model.Outcome;
@@ -16,6 +17,7 @@ import io.keelmq.broker.state.model.StateRecords.Cursor;
 import io.keelmq.broker.state.model.Subscription;
 import io.keelmq.broker.state.model.Topic;
 import io.keelmq.broker.state.rows.Deadlines;
+import io.keelmq.broker.state.rows.FeatureLevels;
 import io.keelmq.broker.state.rows.Rows;
 import io.keelmq.broker.state.table.Keys;
 import io.keelmq.broker.state.table.Table;
@@ -141,7 +143,7 @@ public final class Conversions {
         .distinct()
         .flatMap(name -> Topics.find(tables, name).stream())
         .filter(topic -> !Subscriptions.exists(tables, before.id(), topic.id()))
-        .filter(topic -> !topic.readableQueues().isEmpty())
+        .filter(topic -> !queues(topic).isEmpty())
         .forEach(topics::add);
     return checkSize(before, topics)
         .map(Conversions::refused)
@@ -174,9 +176,18 @@ public final class Conversions {
     return new Outcome(new Reply.Done(), effects);
   }
 
+  /**
+   * A move may be about to subscribe the group with its old kind, which an unused group would take.
+   */
+  private List<Integer> queues(Topic topic) {
+    return FeatureLevels.read(tables).allows(Feature.CONVERTED_OPENING_QUEUES)
+        ? topic.ownQueues()
+        : topic.readableQueues();
+  }
+
   private List<QueueOffset> positions(Topic topic, ConsumerGroup group) {
     var positions = new ArrayList<QueueOffset>();
-    for (int queue : topic.readableQueues()) {
+    for (int queue : queues(topic)) {
       long first = Queues.find(tables, topic.id(), queue).firstOffset();
       long consumed = consumed(new Subscription(topic.id(), group.id(), queue), group.kind());
       positions.add(new QueueOffset(queue, Math.max(first, consumed)));

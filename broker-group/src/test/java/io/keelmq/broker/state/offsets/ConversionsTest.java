@@ -16,11 +16,14 @@ import io.keelmq.broker.state.model.Rejection;
 import io.keelmq.broker.state.model.Reply;
 import io.keelmq.broker.state.model.StateRecords;
 import io.keelmq.broker.state.testing.LeaseScript;
+import io.keelmq.broker.state.testing.Spreads;
 import io.keelmq.broker.state.testing.StateScript;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 class ConversionsTest {
   private final LeaseScript story = new LeaseScript(new StateScript().raised(), false, 3);
@@ -84,6 +87,15 @@ class ConversionsTest {
     assertEquals(
         OptionalLong.of(0),
         script.view.committed("billing", script.view.topic("elsewhere").orElseThrow().id(), 0));
+  }
+
+  @ParameterizedTest
+  @CsvSource({"5, LEASE", "6, OFFSET"})
+  void aMoveThatIsUnderWayDoesNotUndoItFromLevelSixOn(int level, ConsumptionKind expected) {
+    StateScript target = new StateScript().raisedTo(level);
+    Spreads.conversionDuringAMove("billing").forEach(target::apply);
+
+    assertEquals(expected, target.view.consumerGroup("billing").orElseThrow().kind());
   }
 
   @Test

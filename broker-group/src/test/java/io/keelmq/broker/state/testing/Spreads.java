@@ -3,6 +3,8 @@ package io.keelmq.broker.state.testing;
 import static io.keelmq.broker.state.testing.StateScript.expect;
 
 import io.keelmq.broker.state.model.Command;
+import io.keelmq.broker.state.model.ConsumerGroupSettings;
+import io.keelmq.broker.state.model.ConsumptionKind;
 import io.keelmq.broker.state.model.Reply;
 import io.keelmq.broker.state.model.Spread;
 import io.keelmq.broker.state.model.Topic;
@@ -41,5 +43,17 @@ public final class Spreads {
 
   public static Topic placed(Reply reply) {
     return expect(Reply.TopicSettings.class, reply).topic();
+  }
+
+  /** At the target of a move, which subscribes a lease group just after its conversion. */
+  public static List<Command> conversionDuringAMove(String name) {
+    var opening = new Spread.Moves(List.of(-1, 0), List.of(1), 1, false);
+    return List.of(
+        new Command.PutBrokerGroups(GROUPS, 0),
+        place(name, new Spread(0, List.of("g1", "g0"), List.of(0, 1), List.of(-1), 1, opening), 0),
+        new Command.CreateConsumerGroup(name, ConsumerGroupSettings.of(ConsumptionKind.LEASE)),
+        new Command.ConvertConsumerGroup(
+            name, ConsumerGroupSettings.of(ConsumptionKind.OFFSET), List.of(name)),
+        new Command.SubscribeGroup(name, name));
   }
 }
