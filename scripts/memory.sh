@@ -4,17 +4,19 @@
 #
 #   keelmq_memory ARGUMENT ...
 #
-# 256 MiB are for all that is neither heap nor direct memory: indexes, code, threads. Three quarters of
-# the rest are heap. Without the setting conf/broker.jvm counts, which is the same as memory=768MiB.
+# 256 MiB are for all that is neither heap nor direct memory: indexes, code, threads. The block cache
+# also gets an eighth of what exceeds 768 MiB, as in MemoryBudget. Three quarters of the rest are heap.
+# Without the setting conf/broker.jvm counts, which is the same as memory=768MiB.
 
 keelmq_memory() {
-  local value mebibytes heap direct options
+  local value mebibytes rest heap direct options
   value=$(keelmq_memory_setting "$@")
   # What is not a size, or too small, the broker refuses, and names what it expects.
   mebibytes=$(keelmq_mebibytes "$value")
   ((mebibytes >= 512)) || return 0
-  heap=$(((mebibytes - 256) * 3 / 4))
-  direct=$(((mebibytes - 256) / 4))
+  rest=$((mebibytes - 256 - (mebibytes > 768 ? (mebibytes - 768) / 8 : 0)))
+  heap=$((rest * 3 / 4))
+  direct=$((rest / 4))
   options="-Xmx${heap}m -XX:MaxDirectMemorySize=${direct}m"
   # The young generation of conf/broker.jvm would be half of a smaller heap.
   ((heap >= 384)) || options+=" -XX:NewSize=$((heap / 4))m"

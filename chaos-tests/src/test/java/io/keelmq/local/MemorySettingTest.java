@@ -17,7 +17,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** Checks the JVM options that {@code scripts/memory.sh} computes for a broker. */
 class MemorySettingTest {
 
-  private static final String SIZES_2_GIB = "-Xmx1344m -XX:MaxDirectMemorySize=448m";
+  private static final String SIZES_2_GIB = "-Xmx1224m -XX:MaxDirectMemorySize=408m";
 
   @TempDir private Path folder;
 

@@ -315,7 +315,12 @@ final class Broker {
     var removed =
         new RemovedReplicas(serving.servers().groups(), routes, groups::has, groups::delete);
     var balancer = new LeaderBalancer(routes, () -> groups.first().isLed(), peers, scheduler);
-    BrokerMetrics.memory(metrics, memory, groups::indexBytes, memoryGuard);
+    BrokerMetrics.memory(
+        metrics,
+        memory,
+        groups::indexBytes,
+        MemoryBudget.indexBytesOf(options.memoryBytes()),
+        memoryGuard);
     BrokerMetrics.process(metrics, wall);
     ScheduledExecutorService timer = scheduler.timer("readiness");
     return new Background(

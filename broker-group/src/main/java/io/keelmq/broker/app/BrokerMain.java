@@ -1,7 +1,9 @@
 package io.keelmq.broker.app;
 
+import io.keelmq.broker.memory.MemoryBudget;
 import io.keelmq.broker.replica.datadir.UnusableFolderException;
 import io.keelmq.broker.replica.jraft.CpuLoad;
+import io.keelmq.broker.state.store.RocksTables;
 import io.keelmq.common.ConfigurationException;
 import io.keelmq.failpoint.Failpoint;
 import io.keelmq.raftlog.disk.Disk;
@@ -52,6 +54,7 @@ public final class BrokerMain {
       Settings settings = Settings.parse(BrokerOptions.KEYS, arguments);
       options = BrokerOptions.of(settings, BrokerMain::diskBytes);
       JvmMemory.check(options.memoryBytes());
+      RocksTables.useCache(MemoryBudget.cacheBytesOf(options.memoryBytes()));
       log.info("broker starting {}", settings.describe());
     } catch (ConfigurationException e) {
       log.error("bad configuration: {}", e.getMessage());

@@ -120,7 +120,11 @@ final class BrokerMetrics {
    * @param indexBytes of all broker groups
    */
   static void memory(
-      Metrics metrics, MemoryBudget memory, LongSupplier indexBytes, MemoryGuard guard) {
+      Metrics metrics,
+      MemoryBudget memory,
+      LongSupplier indexBytes,
+      long indexLimitBytes,
+      MemoryGuard guard) {
     String indexes = "indexes";
     metrics.gauges(
         "keelmq_memory_used_bytes",
@@ -135,7 +139,7 @@ final class BrokerMetrics {
         "bytes at which senders are throttled or refused",
         callback -> {
           shares(memory, MemoryShare::limitBytes, callback);
-          callback.call(MemoryBudget.INDEX_BYTES, indexes);
+          callback.call((double) indexLimitBytes, indexes);
         },
         SHARE);
     metrics.gauges(

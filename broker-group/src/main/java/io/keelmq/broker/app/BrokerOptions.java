@@ -90,7 +90,8 @@ record BrokerOptions(
           Settings.key("ops.advertised", "", "address for operators, if it differs"),
           Settings.key("console", ON, "on: the web console, at ops.listen; or off"),
           Settings.key("name.servers", "127.0.0.1:9876", "all name servers, separated by commas"),
-          Settings.key("memory", "768MiB", "of the whole process; determines heap and buffers"),
+          Settings.key(
+              "memory", "768MiB", "of the whole process; determines heap, buffers and caches"),
           Settings.key(
               "raft.election.timeout", "1000ms", "time without heartbeats until an election"),
           Settings.key(

@@ -21,14 +21,13 @@ public final class MemoryBudget {
   /** Heap, direct memory, and {@link #OTHER_BYTES}. */
   public static final long PROCESS_BYTES = 768L << 20;
 
-  /** For indexes, code and threads. Does not depend on the size of the process. */
+  /** For indexes, code and threads, with a block cache of {@link #LEAST_CACHE_BYTES}. */
   private static final long OTHER_BYTES = 256L << 20;
 
-  /**
-   * Memory outside the heap and direct buffers: RocksDB's block cache of 32 MiB, and two
-   * generations of 16 MiB of rows, which take up to three times as much in memory.
-   */
-  public static final long INDEX_BYTES = 128L << 20;
+  private static final long LEAST_CACHE_BYTES = 32L << 20;
+
+  /** Two generations of 16 MiB of rows, which take up to three times as much in memory. */
+  private static final long UNFLUSHED_BYTES = 96L << 20;
 
   /** With less, a share cannot hold the largest message and its copies. */
   static final long LEAST_HEAP_BYTES = 160L << 20;
@@ -126,7 +125,17 @@ public final class MemoryBudget {
 
   /** The heap of a process with this memory limit, as {@code scripts/memory.sh} sets it. */
   public static long heapBytesOf(long processBytes) {
-    return (processBytes - OTHER_BYTES) / 4 * 3;
+    return (processBytes - OTHER_BYTES - (cacheBytesOf(processBytes) - LEAST_CACHE_BYTES)) / 4 * 3;
+  }
+
+  /** RocksDB's block cache gets an eighth of the memory that a process has beyond the default. */
+  public static long cacheBytesOf(long processBytes) {
+    return LEAST_CACHE_BYTES + Math.max(0, processBytes - PROCESS_BYTES) / 8;
+  }
+
+  /** RocksDB's memory, which is outside the heap and the direct buffers. */
+  public static long indexBytesOf(long processBytes) {
+    return cacheBytesOf(processBytes) + UNFLUSHED_BYTES;
   }
 
   public MemoryShare share(MemoryUse use) {

@@ -149,10 +149,7 @@ public final class StateView {
    */
   public List<StoredRun> runs(long topicId, int queue, long fromOffset, int limit) {
     byte[] queuePrefix = Keys.runs(topicId, queue);
-    long from =
-        Queues.runAt(tables, topicId, queue, fromOffset)
-            .map(StoredRun::firstOffset)
-            .orElse(fromOffset);
+    long from = Queues.runStart(tables, topicId, queue, fromOffset);
     var runs = new ArrayList<StoredRun>();
     for (var row :
         tables.range(Table.RUNS, Keys.run(topicId, queue, from), Keys.after(queuePrefix), limit)) {

@@ -10,9 +10,12 @@ import java.util.Optional;
 import java.util.concurrent.locks.ReadWriteLock;
 import java.util.concurrent.locks.ReentrantReadWriteLock;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.function.Predicate;
+import org.rocksdb.ReadOptions;
 import org.rocksdb.RocksDBException;
 import org.rocksdb.RocksIterator;
+import org.rocksdb.Slice;
 
 /**
  * The rows of all committed batches. Thread-safe. Each result is from one moment, and includes each
@@ -54,41 +57,71 @@ final class CommittedRows implements TableReads {
   }
 
   @Override
-  public Optional<Row> floor(Table table, byte[] key) {
-    return floor(table, key, below -> true);
+  public Optional<Row> floor(Table table, byte[] fromKey, byte[] key) {
+    return floor(table, fromKey, key, below -> true);
   }
 
-  /** The greatest row not above {@code key} whose key is wanted. */
-  Optional<Row> floor(Table table, byte[] key, Predicate<byte[]> wanted) {
-    return reading(
-        rocks -> {
-          try (RocksIterator rows = rocks.iterator(table)) {
-            for (rows.seekForPrev(key); rows.isValid(); rows.prev()) {
-              byte[] found = rows.key();
-              if (wanted.test(found)) {
-                return Optional.of(new Row(found, rows.value()));
-              }
+  /** The same among the rows whose keys are wanted. */
+  Optional<Row> floor(Table table, byte[] fromKey, byte[] key, Predicate<byte[]> wanted) {
+    if (KeyOrder.compare(fromKey, key) > 0) {
+      return Optional.empty();
+    }
+    byte[] nextKey = Arrays.copyOf(key, key.length + 1);
+    return within(
+        table,
+        fromKey,
+        nextKey,
+        rows -> {
+          for (rows.seekForPrev(key); rows.isValid(); rows.prev()) {
+            byte[] found = rows.key();
+            if (wanted.test(found)) {
+              return Optional.of(new Row(found, rows.value()));
             }
-            rows.status();
-            return Optional.empty();
           }
+          return Optional.empty();
         });
   }
 
   @Override
   public List<Row> range(Table table, byte[] fromKey, byte[] toKey, int limit) {
     checkLimit(limit);
+    if (KeyOrder.compare(fromKey, toKey) >= 0) {
+      return List.of();
+    }
+    return within(
+        table,
+        fromKey,
+        toKey,
+        rows -> {
+          var found = new ArrayList<Row>();
+          for (rows.seek(fromKey); rows.isValid(); rows.next()) {
+            found.add(new Row(rows.key(), rows.value()));
+            if (found.size() == limit) {
+              // One more step would cross all deleted rows before the next one.
+              break;
+            }
+          }
+          return found;
+        });
+  }
+
+  /**
+   * Reads with an iterator that has bounds. Without them, RocksDB would step over the deleted rows
+   * outside the range until it finds a row that exists.
+   *
+   * @param toKey exclusive
+   */
+  private <T> T within(Table table, byte[] fromKey, byte[] toKey, Function<RocksIterator, T> read) {
     return reading(
         rocks -> {
-          var found = new ArrayList<Row>();
-          try (RocksIterator rows = rocks.iterator(table)) {
-            for (rows.seek(fromKey); rows.isValid() && found.size() < limit; rows.next()) {
-              byte[] key = rows.key();
-              if (Arrays.compareUnsigned(key, toKey) >= 0) {
-                break;
-              }
-              found.add(new Row(key, rows.value()));
-            }
+          try (var lower = new Slice(fromKey);
+              var upper = new Slice(toKey);
+              var options =
+                  new ReadOptions(rocks.readOptions())
+                      .setIterateLowerBound(lower)
+                      .setIterateUpperBound(upper);
+              RocksIterator rows = rocks.db().newIterator(rocks.family(table), options)) {
+            T found = read.apply(rows);
             rows.status();
             return found;
           }

@@ -9,9 +9,12 @@ import org.rocksdb.ColumnFamilyOptions;
 import org.rocksdb.CompressionType;
 import org.rocksdb.DBOptions;
 import org.rocksdb.FlushOptions;
+import org.rocksdb.IndexType;
 import org.rocksdb.InfoLogLevel;
+import org.rocksdb.Options;
 import org.rocksdb.ReadOptions;
 import org.rocksdb.RocksObject;
+import org.rocksdb.TablePropertiesCollectorFactory;
 import org.rocksdb.WriteOptions;
 
 /**
@@ -53,8 +56,23 @@ final class RocksOptions implements AutoCloseable {
   static final int MOST_NEW_FILES = SLOWING_FILES - 1;
 
   private static final int BLOOM_BITS_PER_KEY = 10;
-  private static final int OPEN_FILES = 256;
 
+  /** A lookup reads one such part of a file's filter, and one of its index. */
+  private static final long PARTITION_BYTES = 4L << 10;
+
+  /**
+   * A file is compacted early if nine tenths of this many consecutive keys are deletions. For
+   * tables whose readers start at a prefix, and step over its deleted rows.
+   */
+  static final int FEW_DELETIONS = 1 << 10;
+
+  /**
+   * The same for tables that grow with the messages. A compaction rewrites whole files, so it has
+   * to remove much. At a steady rate half of the new keys are deletions, which must not start one.
+   */
+  private static final int MANY_DELETIONS = 1 << 16;
+
+  private final StoreMemory memory = StoreMemory.ofProcess();
   private final List<RocksObject> owned = new ArrayList<>();
   private final BloomFilter bloom = own(new BloomFilter(BLOOM_BITS_PER_KEY));
 
@@ -69,8 +87,9 @@ final class RocksOptions implements AutoCloseable {
         .setAtomicFlush(true)
         .setAvoidFlushDuringShutdown(true)
         .setParanoidChecks(true)
-        .setMaxBackgroundJobs(2)
-        .setMaxOpenFiles(OPEN_FILES)
+        .setMaxBackgroundJobs(memory.jobs())
+        .setMaxOpenFiles(memory.openFiles())
+        .setTableCacheNumshardbits(memory.shardBits())
         // RocksDB's reports and old log files do not help operators. Errors are thrown as
         // exceptions.
         .setInfoLogLevel(InfoLogLevel.WARN_LEVEL)
@@ -86,24 +105,36 @@ final class RocksOptions implements AutoCloseable {
   ColumnFamilyOptions table(Table table) {
     var blocks =
         new BlockBasedTableConfig()
-            .setBlockCache(StoreMemory.OF_PROCESS.cache())
+            .setBlockCache(memory.cache())
             .setBlockSize(8L << 10)
+            .setIndexType(IndexType.kTwoLevelIndexSearch)
+            .setMetadataBlockSize(PARTITION_BYTES)
+            .setPinTopLevelIndexAndFilter(true)
             .setCacheIndexAndFilterBlocks(true)
             .setCacheIndexAndFilterBlocksWithHighPriority(true)
             .setPinL0FilterAndIndexBlocksInCache(true);
     if (table != Table.RUNS) {
       // Most ids that are looked up in DEDUP do not exist. RUNS is read by floor and range only,
       // for which a filter on whole keys is useless.
-      blocks.setFilterPolicy(bloom).setWholeKeyFiltering(true);
+      blocks.setFilterPolicy(bloom).setWholeKeyFiltering(true).setPartitionFilters(true);
     }
-    return family()
+    int deletions =
+        switch (table) {
+          case RUNS, HELD, DEADLINES, DEDUP -> MANY_DELETIONS;
+          default -> FEW_DELETIONS;
+        };
+    return family(deletions)
         .setCompressionType(CompressionType.LZ4_COMPRESSION)
         .setTableFormatConfig(blocks);
   }
 
   /** RocksDB requires a family named "default". It contains the store's own format row. */
   ColumnFamilyOptions family() {
-    return own(new ColumnFamilyOptions())
+    return family(FEW_DELETIONS);
+  }
+
+  private ColumnFamilyOptions family(int deletions) {
+    return own(compactingAfter(deletions))
         .setWriteBufferSize(WRITE_BUFFER_BYTES)
         .setArenaBlockSize(256L << 10)
         .setMaxWriteBufferNumber(GENERATIONS)
@@ -111,6 +142,17 @@ final class RocksOptions implements AutoCloseable {
         .setTargetFileSizeBase(16L << 20)
         .setMaxBytesForLevelBase(64L << 20)
         .setForceConsistencyChecks(true);
+  }
+
+  /** In RocksDB's Java API only {@link Options} takes a collector. The copy shares it. */
+  private static ColumnFamilyOptions compactingAfter(int deletions) {
+    try (var options = new Options();
+        var collector =
+            TablePropertiesCollectorFactory.NewCompactOnDeletionCollectorFactory(
+                deletions, deletions * 9L / 10, 0)) {
+      options.setTablePropertiesCollectorFactory(List.of(collector));
+      return new ColumnFamilyOptions(options);
+    }
   }
 
   WriteOptions write() {

@@ -29,13 +29,14 @@ public final class RocksTables implements Tables, AutoCloseable {
   private final CommittedRows committed;
   private final RowBatch batch = new RowBatch();
   private final RecentRows recent = new RecentRows();
+  private final EmptyRanges empty = new EmptyRanges();
   private final LongAdder commits = new LongAdder();
   private final LongAdder flushes = new LongAdder();
 
   /** Whether the next commit marks the rows as those of a raised group. */
   private boolean raised;
 
-  private final StoreMemory memory = StoreMemory.OF_PROCESS;
+  private final StoreMemory memory = StoreMemory.ofProcess();
 
   /** Written by the apply thread, read by the threads that decide to flush. */
   private volatile long unflushedBytes;
@@ -46,6 +47,15 @@ public final class RocksTables implements Tables, AutoCloseable {
     this.folder = folder;
     this.committed = new CommittedRows(folder, database);
     memory.opened();
+  }
+
+  /**
+   * Sets the size of the block cache that all stores of this process share.
+   *
+   * @throws IllegalStateException if a store was opened with another size
+   */
+  public static void useCache(long bytes) {
+    StoreMemory.useCache(bytes);
   }
 
   /**
@@ -73,10 +83,14 @@ public final class RocksTables implements Tables, AutoCloseable {
   }
 
   @Override
-  public Optional<Row> floor(Table table, byte[] key) {
+  public Optional<Row> floor(Table table, byte[] fromKey, byte[] key) {
+    if (KeyOrder.compare(fromKey, key) > 0) {
+      return Optional.empty();
+    }
     var changes = batch.changes(table);
-    Optional<Row> below = committed.floor(table, key, found -> !changes.containsKey(found));
-    for (var change : changes.headMap(key, true).descendingMap().entrySet()) {
+    Optional<Row> below =
+        committed.floor(table, fromKey, key, found -> !changes.containsKey(found));
+    for (var change : changes.subMap(fromKey, true, key, true).descendingMap().entrySet()) {
       if (change.getValue().isPresent()) {
         var row = new Row(change.getKey(), change.getValue().get());
         return below.isPresent() && KeyOrder.above(below.get(), row) ? below : Optional.of(row);
@@ -88,9 +102,16 @@ public final class RocksTables implements Tables, AutoCloseable {
   @Override
   public List<Row> range(Table table, byte[] fromKey, byte[] toKey, int limit) {
     CommittedRows.checkLimit(limit);
-    if (KeyOrder.compare(fromKey, toKey) >= 0) {
+    byte[] startKey = empty.skip(table, fromKey);
+    if (KeyOrder.compare(startKey, toKey) >= 0) {
       return List.of();
     }
+    List<Row> rows = withBatch(table, startKey, toKey, limit);
+    empty.add(table, startKey, rows.isEmpty() ? toKey : rows.get(0).key());
+    return rows;
+  }
+
+  private List<Row> withBatch(Table table, byte[] fromKey, byte[] toKey, int limit) {
     var changes = batch.changes(table).subMap(fromKey, true, toKey, false);
     // Each deletion hides at most one row, so this many committed rows are enough.
     long hidden = changes.values().stream().filter(Optional::isEmpty).count();
@@ -102,6 +123,7 @@ public final class RocksTables implements Tables, AutoCloseable {
   @Override
   public void put(Table table, byte[] key, byte[] value) {
     batch.put(table, key, value);
+    empty.written(table, key);
     recent.set(table, key, Optional.of(value));
   }
 
@@ -312,6 +334,7 @@ public final class RocksTables implements Tables, AutoCloseable {
     raised = false;
     batch.clear();
     recent.clear();
+    empty.clear();
     committed.settings.change(
         () ->
             committed.replace(

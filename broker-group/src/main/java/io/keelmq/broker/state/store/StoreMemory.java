@@ -13,27 +13,86 @@ import org.rocksdb.Priority;
  */
 final class StoreMemory {
 
-  static final long BLOCK_CACHE_BYTES = 32L << 20;
+  /** Unless the process sets a size, as a broker does. */
+  static final long DEFAULT_CACHE_BYTES = 32L << 20;
+
+  /**
+   * A block that is larger than its shard is read again for each lookup. Files of earlier versions
+   * have their whole filter in one block, of up to a few MiB.
+   */
+  private static final long LEAST_SHARD_BYTES = 8L << 20;
+
+  private static final int SHARDS_PER_CORE = 4;
+
+  /** The part of the cache in which rows do not displace indexes and filters. */
+  private static final double INDEX_SHARE = 0.5;
+
+  /** An open file pins the top level of its index and filter in the cache. */
+  private static final long CACHE_BYTES_PER_FILE = 128L << 10;
+
+  /** Two dozen stores stay below the 65,536 files that the systemd unit allows. */
+  private static final int MOST_OPEN_FILES = 2_048;
+
+  /** Of one store: a flush and three compactions. */
+  private static final int MOST_JOBS = 4;
+
+  /** Guarded by the class, like {@link #ofProcess}. */
+  private static long cacheBytesOfProcess = DEFAULT_CACHE_BYTES;
 
   /** Created with the first store, and never closed. */
-  static final StoreMemory OF_PROCESS = new StoreMemory();
+  private static StoreMemory ofProcess;
 
-  private final Cache cache = new LRUCache(BLOCK_CACHE_BYTES);
+  private final long cacheBytes;
+  private final int cores;
+  private final Cache cache;
   private final AtomicInteger stores = new AtomicInteger();
   private final AtomicLong unflushedBytes = new AtomicLong();
 
-  /**
-   * RocksDB would start one thread of each kind, and the long compaction of one store would delay
-   * those of the others. Each store still uses only one of them at a time.
-   */
-  StoreMemory() {
-    int threads = Math.max(2, Runtime.getRuntime().availableProcessors());
-    Env.getDefault().setBackgroundThreads(threads, Priority.HIGH);
-    Env.getDefault().setBackgroundThreads(threads, Priority.LOW);
+  StoreMemory(long cacheBytes, int cores) {
+    this.cacheBytes = cacheBytes;
+    this.cores = cores;
+    this.cache = new LRUCache(cacheBytes, shardBits(), false, INDEX_SHARE);
+  }
+
+  static synchronized void useCache(long bytes) {
+    if (ofProcess != null && bytes != cacheBytesOfProcess) {
+      throw new IllegalStateException(
+          "a block cache of %d bytes is in use: set %d before the first store opens"
+              .formatted(cacheBytesOfProcess, bytes));
+    }
+    cacheBytesOfProcess = bytes;
+  }
+
+  static synchronized StoreMemory ofProcess() {
+    if (ofProcess == null) {
+      int cores = Math.max(2, Runtime.getRuntime().availableProcessors());
+      // RocksDB would start the threads for one store, whose long compaction would delay those of
+      // the others.
+      Env.getDefault().setBackgroundThreads(cores, Priority.HIGH);
+      Env.getDefault().setBackgroundThreads(cores, Priority.LOW);
+      ofProcess = new StoreMemory(cacheBytesOfProcess, cores);
+    }
+    return ofProcess;
   }
 
   Cache cache() {
     return cache;
+  }
+
+  /** A cache has 2 to this power of shards, each with its own lock and an equal capacity. */
+  int shardBits() {
+    long shards = Math.min((long) cores * SHARDS_PER_CORE, cacheBytes / LEAST_SHARD_BYTES);
+    return Long.numberOfTrailingZeros(Long.highestOneBit(Math.max(1, shards)));
+  }
+
+  /** How many files one store keeps open. */
+  int openFiles() {
+    return (int) Math.min(MOST_OPEN_FILES, cacheBytes / CACHE_BYTES_PER_FILE);
+  }
+
+  /** How many flushes and compactions one store runs at a time. */
+  int jobs() {
+    return Math.max(2, Math.min(MOST_JOBS, cores / 2));
   }
 
   void opened() {

@@ -55,8 +55,8 @@ public final class Digest implements Tables {
   }
 
   @Override
-  public Optional<Row> floor(Table table, byte[] key) {
-    return tables.floor(table, key);
+  public Optional<Row> floor(Table table, byte[] fromKey, byte[] key) {
+    return tables.floor(table, fromKey, key);
   }
 
   @Override

@@ -15,8 +15,8 @@ public interface TableReads {
 
   Optional<byte[]> get(Table table, byte[] key);
 
-  /** The row with the greatest key that is not above {@code key}. */
-  Optional<Row> floor(Table table, byte[] key);
+  /** The row with the greatest key from {@code fromKey} to {@code key}, both inclusive. */
+  Optional<Row> floor(Table table, byte[] fromKey, byte[] key);
 
   /**
    * Rows in ascending order.

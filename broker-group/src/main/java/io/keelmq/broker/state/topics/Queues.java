@@ -51,11 +51,30 @@ public final class Queues {
 
   /** The run that contains {@code offset}; empty if the offset is trimmed or beyond the end. */
   public static Optional<StoredRun> runAt(TableReads tables, long topicId, int queue, long offset) {
+    return runAt(tables, topicId, queue, find(tables, topicId, queue), offset);
+  }
+
+  /** The bounds keep the store from stepping over the runs that were trimmed. */
+  private static Optional<StoredRun> runAt(
+      TableReads tables, long topicId, int queue, QueueRow bounds, long offset) {
+    if (offset < bounds.firstOffset()) {
+      return Optional.empty();
+    }
     return tables
-        .floor(Table.RUNS, Keys.run(topicId, queue, offset))
-        .filter(row -> Keys.startsWith(row.key(), Keys.runs(topicId, queue)))
+        .floor(
+            Table.RUNS,
+            Keys.run(topicId, queue, bounds.firstOffset()),
+            Keys.run(topicId, queue, offset))
         .map(Queues::read)
         .filter(run -> offset < run.firstOffset() + run.count());
+  }
+
+  /** The offset under which the first run that ends after {@code offset} is, or will be, stored. */
+  public static long runStart(TableReads tables, long topicId, int queue, long offset) {
+    QueueRow bounds = find(tables, topicId, queue);
+    return offset <= bounds.firstOffset()
+        ? bounds.firstOffset()
+        : runAt(tables, topicId, queue, bounds, offset).map(StoredRun::firstOffset).orElse(offset);
   }
 
   /** The first offset whose log time is {@code timeMillis} or later; the end if there is none. */
@@ -66,7 +85,7 @@ public final class Queues {
     // Log time never goes back, so the runs are ordered by time as well as by offset.
     while (low < high) {
       long middle = low + (high - low) / 2;
-      Optional<StoredRun> run = runAt(tables, topicId, queue, middle);
+      Optional<StoredRun> run = runAt(tables, topicId, queue, bounds, middle);
       if (run.isEmpty()) {
         // Trimmed since the bounds were read.
         low = middle + 1;

@@ -124,9 +124,9 @@ class PlannedQueueTest {
           }
 
           @Override
-          public Optional<Row> floor(Table table, byte[] key) {
+          public Optional<Row> floor(Table table, byte[] fromKey, byte[] key) {
             trim(table);
-            return rows.floor(table, key);
+            return rows.floor(table, fromKey, key);
           }
 
           @Override

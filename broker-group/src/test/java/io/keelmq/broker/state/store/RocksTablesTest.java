@@ -325,8 +325,11 @@ class RocksTablesTest {
     assertEquals(text(Optional.ofNullable(model.get(key))), text(tables.get(Table.RUNS, key)));
     assertEquals(
         Optional.ofNullable(model.floorEntry(key)).map(RocksTablesTest::text),
-        tables.floor(Table.RUNS, key).map(RocksTablesTest::text));
+        tables.floor(Table.RUNS, new byte[0], key).map(RocksTablesTest::text));
     byte[] to = randomKey(random);
+    assertEquals(
+        Optional.ofNullable(model.tailMap(key, true).floorEntry(to)).map(RocksTablesTest::text),
+        tables.floor(Table.RUNS, key, to).map(RocksTablesTest::text));
     int limit = 1 + random.nextInt(8);
     List<String> expected = new ArrayList<>();
     if (Arrays.compareUnsigned(key, to) < 0) {
@@ -357,7 +360,7 @@ class RocksTablesTest {
       tables.put(Table.RUNS, key(5), value("x"));
       tables.commit();
 
-      assertTrue(tables.floor(Table.DEDUP, key(9)).isEmpty());
+      assertTrue(tables.floor(Table.DEDUP, key(0), key(9)).isEmpty());
       assertTrue(tables.range(Table.CATALOG, key(0), key(9), 10).isEmpty());
       assertThrows(
           IllegalArgumentException.class, () -> tables.range(Table.META, key(0), key(9), 0));

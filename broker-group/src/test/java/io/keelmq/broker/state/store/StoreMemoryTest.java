@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.nio.file.Path;
+import java.util.List;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -18,7 +19,7 @@ class StoreMemoryTest {
   @BeforeAll
   static void create() {
     RocksLibrary.load();
-    memory = new StoreMemory();
+    memory = new StoreMemory(StoreMemory.DEFAULT_CACHE_BYTES, 2);
   }
 
   private static void open(int stores, long unflushedBytes) {
@@ -62,10 +63,24 @@ class StoreMemoryTest {
   void storesReportTheirCacheOnce(@TempDir Path folder) {
     try (var one = RocksTables.open(folder.resolve("one"));
         var other = RocksTables.open(folder.resolve("other"))) {
-      long usage = StoreMemory.OF_PROCESS.cache().getUsage();
+      long usage = StoreMemory.ofProcess().cache().getUsage();
 
       assertEquals(one.stats().blockCacheBytes(), other.stats().blockCacheBytes());
       assertTrue(one.stats().blockCacheBytes() + other.stats().blockCacheBytes() <= usage);
     }
+  }
+
+  @Test
+  void shardsFilesAndJobsFollowTheCacheAndTheCores() {
+    assertEquals(List.of(4, 256, 2), shardsFilesAndJobs(32, 2));
+    assertEquals(List.of(4, 256, 4), shardsFilesAndJobs(32, 64));
+    assertEquals(List.of(8, 1_536, 2), shardsFilesAndJobs(192, 2));
+    assertEquals(List.of(64, 2_048, 4), shardsFilesAndJobs(960, 64));
+  }
+
+  private static List<Integer> shardsFilesAndJobs(long cacheMebibytes, int cores) {
+    var sized = new StoreMemory(cacheMebibytes << 20, cores);
+    sized.cache().close();
+    return List.of(1 << sized.shardBits(), sized.openFiles(), sized.jobs());
   }
 }

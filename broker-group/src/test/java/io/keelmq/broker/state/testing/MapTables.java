@@ -90,8 +90,9 @@ public final class MapTables implements Tables {
   }
 
   @Override
-  public Optional<Row> floor(Table table, byte[] key) {
+  public Optional<Row> floor(Table table, byte[] fromKey, byte[] key) {
     return Optional.ofNullable(tables.get(table).floorEntry(key))
+        .filter(entry -> Arrays.compareUnsigned(entry.getKey(), fromKey) >= 0)
         .map(entry -> new Row(entry.getKey(), entry.getValue()));
   }
 

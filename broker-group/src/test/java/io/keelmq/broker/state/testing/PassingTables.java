@@ -30,8 +30,8 @@ public interface PassingTables extends Tables {
   }
 
   @Override
-  default Optional<Row> floor(Table table, byte[] key) {
-    return tables().floor(table, key);
+  default Optional<Row> floor(Table table, byte[] fromKey, byte[] key) {
+    return tables().floor(table, fromKey, key);
   }
 
   @Override
