@@ -1,5 +1,6 @@
 package io.keelmq.broker;
 
+import io.keelmq.broker.state.model.StateRecords.StoredRun;
 import java.nio.ByteBuffer;
 import java.util.Optional;
 
@@ -16,4 +17,9 @@ public interface MessageLog {
    *     retry shortly
    */
   Optional<ByteBuffer> entry(long index);
+
+  /** The bytes of a run from byte 0 on, skipped records included. Otherwise like {@link #entry}. */
+  default Optional<ByteBuffer> records(StoredRun run) {
+    return entry(run.logIndex()).map(run::in);
+  }
 }

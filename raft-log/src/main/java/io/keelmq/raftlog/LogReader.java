@@ -41,6 +41,19 @@ public final class LogReader {
     return tryLookup(index, segment -> segment.read(index));
   }
 
+  /**
+   * Reads some bytes of an entry's data, and no others.
+   *
+   * @param checksum the CRC32C that these bytes had when they were written
+   * @return a record with only these bytes. Empty as in {@link #read}, or if the entry does not
+   *     have such bytes; {@link #read} then shows whether it is damaged
+   * @throws DiskException if they cannot be read
+   */
+  public Optional<LogRecord> readPart(long index, int from, int length, int checksum) {
+    return tryLookup(index, segment -> segment.readPart(index, from, length, checksum))
+        .flatMap(part -> part);
+  }
+
   /** The term of an entry, without reading it; empty below the first or beyond the last index. */
   public OptionalLong term(long index) {
     var term = tryLookup(index, segment -> segment.index().term(index));

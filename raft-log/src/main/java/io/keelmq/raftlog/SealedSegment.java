@@ -36,4 +36,11 @@ final class SealedSegment extends Segment {
     files.read(path(), bytes, position);
     return bytes.flip();
   }
+
+  @Override
+  ByteBuffer bytesAlone(int position, int length) throws IOException {
+    var bytes = ByteBuffer.allocate(length);
+    files.readAlone(path(), bytes, position);
+    return bytes.flip();
+  }
 }

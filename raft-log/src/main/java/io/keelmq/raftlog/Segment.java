@@ -3,6 +3,7 @@ package io.keelmq.raftlog;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
+import java.util.Optional;
 
 /** A file of consecutive records. Any thread may read records that the log has published. */
 abstract class Segment {
@@ -74,9 +75,29 @@ abstract class Segment {
     return RecordCodec.decode(bytes);
   }
 
+  /** See {@link LogReader#readPart}. */
+  final Optional<LogRecord> readPart(long recordIndex, int from, int length, int checksum)
+      throws IOException {
+    int dataBytes = index.recordBytes(recordIndex) - RecordCodec.HEADER_BYTES;
+    if (from < 0 || length < 0 || length > dataBytes - from) {
+      return Optional.empty();
+    }
+    ByteBuffer part =
+        bytesAlone(index.position(recordIndex) + RecordCodec.HEADER_BYTES + from, length);
+    return part.remaining() == length && Crc.of(part, 0, length) == checksum
+        ? Optional.of(
+            new LogRecord(recordIndex, index.term(recordIndex), index.type(recordIndex), part))
+        : Optional.empty();
+  }
+
   /**
    * The bytes of the file from {@code position} on; fewer than {@code length} at the end of the
    * file.
    */
   abstract ByteBuffer bytes(int position, int length) throws IOException;
+
+  /** Like {@link #bytes}, and never reads ahead. */
+  ByteBuffer bytesAlone(int position, int length) throws IOException {
+    return bytes(position, length);
+  }
 }

@@ -45,12 +45,11 @@ public final class QueueSizes {
     if (!isPart(run)) {
       return OptionalInt.of(run.bytes());
     }
-    Optional<ByteBuffer> entry = log.entry(run.logIndex());
-    if (entry.isEmpty()) {
+    Optional<ByteBuffer> stored = log.records(run);
+    if (stored.isEmpty()) {
       return OptionalInt.empty();
     }
-    CodedInputStream records =
-        CodedInputStream.newInstance(entry.get().slice(run.position(), run.bytes()));
+    CodedInputStream records = CodedInputStream.newInstance(stored.get());
     int from = skip(records, run.skip());
     return OptionalInt.of(skip(records, run.count()) - from);
   }

@@ -11,6 +11,7 @@ import java.util.List;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
 
 /**
@@ -26,6 +27,7 @@ public final class FailingDisk implements Disk {
   private final AtomicInteger linksLeft = new AtomicInteger(Integer.MAX_VALUE);
   private final AtomicInteger failingReads = new AtomicInteger();
   private volatile String failingFile = "";
+  private final AtomicLong bytesRead = new AtomicLong();
   private final AtomicBoolean failsOnce = new AtomicBoolean();
 
   /** Fails the next force of a file, and no other. */
@@ -64,6 +66,11 @@ public final class FailingDisk implements Disk {
   /** Fails the next {@code count} reads of segments. */
   void failReads(int count) {
     failingReads.set(count);
+  }
+
+  /** The bytes that reads have asked for. */
+  public long bytesRead() {
+    return bytesRead.get();
   }
 
   private void failRead() throws IOException {
@@ -152,6 +159,7 @@ public final class FailingDisk implements Disk {
     @Override
     public int read(ByteBuffer target, long position) throws IOException {
       failRead();
+      bytesRead.addAndGet(target.remaining());
       return file.read(target, position);
     }
 

@@ -26,6 +26,7 @@ import io.keelmq.broker.state.model.StateRecords;
 import io.keelmq.broker.state.model.TopicType;
 import io.keelmq.broker.state.testing.LevelFive;
 import io.keelmq.broker.state.testing.Spreads;
+import io.keelmq.broker.state.testing.StateScript;
 import io.keelmq.raftlog.LogRecord;
 import io.keelmq.raftlog.SegmentedLog;
 import io.keelmq.raftlog.SegmentedLogOptions;
@@ -172,12 +173,14 @@ class MixedLevelsTest {
 
       assertEquals(ConsumptionKind.LEASE, kindAfterAMove(cluster, "before"));
 
+      assertFalse(storesAChecksum(cluster, "unsummed"));
       cluster.close("n3");
       cluster.set("n3", options -> options.withVersion(level6));
       cluster.open("n3");
       hearUntil(cluster, () -> cluster.leader().state().features().level() == 6);
       commands.forEach(cluster::apply);
       assertEquals(ConsumptionKind.OFFSET, kindAfterAMove(cluster, "after"));
+      assertTrue(storesAChecksum(cluster, "summed"));
 
       cluster.commonState();
       assertTrue(cluster.replica("n3").state().topic("t").orElseThrow().isSealed(0));
@@ -190,6 +193,14 @@ class MixedLevelsTest {
     Spreads.conversionDuringAMove(name).forEach(cluster::apply);
     cluster.commonState();
     return cluster.replica("n3").state().consumerGroup(name).orElseThrow().kind();
+  }
+
+  private static boolean storesAChecksum(ReplicaCluster cluster, String topic) throws Exception {
+    cluster.apply(new Command.CreateTopic(topic, TopicType.NORMAL, 1, 0));
+    cluster.apply(StateScript.byId("c", topic, 0, "m"), ByteBuffer.allocate(10));
+    cluster.commonState();
+    var state = cluster.replica("n3").state();
+    return state.runs(state.topic(topic).orElseThrow().id(), 0, 0, 1).get(0).checksum().isPresent();
   }
 
   /** A replica that has just lost its leadership refuses for another reason. */

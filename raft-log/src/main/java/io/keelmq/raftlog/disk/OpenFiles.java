@@ -64,6 +64,16 @@ public final class OpenFiles {
     }
   }
 
+  /** Like {@link #read}, and never reads ahead. */
+  public void readAlone(Path path, ByteBuffer target, long position) throws IOException {
+    Open open = take(path);
+    try {
+      open.file.readAlone(target, position);
+    } finally {
+      release(open);
+    }
+  }
+
   /** Closes a file that was deleted or replaced, as soon as its last reader is done. */
   public void gone(Path path) {
     close(letGo(path::equals));

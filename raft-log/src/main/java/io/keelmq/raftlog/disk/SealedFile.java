@@ -60,6 +60,11 @@ final class SealedFile implements Closeable {
     }
   }
 
+  /** The same without the buffer, which stays with the reader that has filled it. */
+  void readAlone(ByteBuffer target, long position) throws IOException {
+    file.read(target, position);
+  }
+
   private Ahead readAhead(long position) {
     var bytes = ByteBuffer.allocate(AHEAD_BYTES);
     try {

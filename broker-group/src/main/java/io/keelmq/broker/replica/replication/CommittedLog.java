@@ -1,6 +1,7 @@
 package io.keelmq.broker.replica.replication;
 
 import io.keelmq.broker.MessageLog;
+import io.keelmq.broker.state.model.StateRecords.StoredRun;
 import io.keelmq.raftlog.LogReader;
 import io.keelmq.raftlog.LogRecord;
 import java.lang.ref.WeakReference;
@@ -8,22 +9,33 @@ import java.nio.ByteBuffer;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.atomic.AtomicReferenceArray;
+import java.util.function.Supplier;
 
 /**
  * Reads the bytes at the addresses that the state refers to. Thread-safe. An address comes from an
  * applied entry. If this disk still has another entry at that index, the result is empty.
  *
- * <p>Readers and consumers take a large entry in many parts, and several may take the same one. So
- * entries are cached until the next garbage collection, which takes no memory from anything else.
+ * <p>Readers and consumers take a large run in many parts, and several may take the same one. So
+ * what was read is cached until the next garbage collection, which takes no memory from anything
+ * else.
  */
 public final class CommittedLog implements MessageLog {
 
-  static final int CACHED_ENTRIES = 1_024;
+  /** A larger heap is collected less often. Each collection has to visit the references. */
+  static final int CACHE_SLOTS =
+      (int) Math.min(16_384, Runtime.getRuntime().maxMemory() / (128 << 10));
+
+  /** In place of a position or a size. */
+  private static final int WHOLE_ENTRY = -1;
+
+  private record Part(long index, int position, int bytes) {}
+
+  private record Cached(Part part, LogRecord record) {}
 
   private final LogReader reader;
   private final AppliedTerms terms;
-  private final AtomicReferenceArray<WeakReference<LogRecord>> cache =
-      new AtomicReferenceArray<>(CACHED_ENTRIES);
+  private final AtomicReferenceArray<WeakReference<Cached>> cache =
+      new AtomicReferenceArray<>(CACHE_SLOTS);
 
   public CommittedLog(LogReader reader, AppliedTerms terms) {
     this.reader = reader;
@@ -32,28 +44,54 @@ public final class CommittedLog implements MessageLog {
 
   @Override
   public Optional<ByteBuffer> entry(long index) {
-    return cached(index)
-        .or(() -> read(index))
+    return find(new Part(index, WHOLE_ENTRY, WHOLE_ENTRY), () -> reader.read(index));
+  }
+
+  /**
+   * Reads only the run if its checksum confirms the bytes. Otherwise the whole entry is read, which
+   * distinguishes damage from an entry of another term, and reports it.
+   */
+  @Override
+  public Optional<ByteBuffer> records(StoredRun run) {
+    return alone(run).or(() -> MessageLog.super.records(run));
+  }
+
+  private Optional<ByteBuffer> alone(StoredRun run) {
+    if (run.checksum().isEmpty()) {
+      return Optional.empty();
+    }
+    return find(
+        new Part(run.logIndex(), run.position(), run.bytes()),
+        () ->
+            reader.readPart(
+                run.logIndex(), run.position(), run.bytes(), run.checksum().getAsInt()));
+  }
+
+  private Optional<ByteBuffer> find(Part part, Supplier<Optional<LogRecord>> read) {
+    return cached(part)
+        .or(() -> read.get().map(record -> keep(part, record)))
         .filter(record -> record.type() == LogRecord.Type.DATA)
-        .filter(record -> terms.fits(index, record.term()))
+        .filter(record -> terms.fits(part.index(), record.term()))
         .map(record -> record.data().slice());
   }
 
   /** Index and term identify an entry, so one that was truncated or deleted is not returned. */
-  private Optional<LogRecord> cached(long index) {
-    return Optional.ofNullable(cache.get(slot(index)))
+  private Optional<LogRecord> cached(Part part) {
+    return Optional.ofNullable(cache.get(slot(part)))
         .map(WeakReference::get)
-        .filter(record -> record.index() == index)
-        .filter(record -> reader.term(index).equals(OptionalLong.of(record.term())));
+        .filter(cached -> cached.part().equals(part))
+        .map(Cached::record)
+        .filter(record -> reader.term(part.index()).equals(OptionalLong.of(record.term())));
   }
 
-  private Optional<LogRecord> read(long index) {
-    Optional<LogRecord> found = reader.read(index);
-    found.ifPresent(record -> cache.set(slot(index), new WeakReference<>(record)));
-    return found;
+  private LogRecord keep(Part part, LogRecord record) {
+    cache.set(slot(part), new WeakReference<>(new Cached(part, record)));
+    return record;
   }
 
-  private static int slot(long index) {
-    return Math.floorMod(index, CACHED_ENTRIES);
+  private static int slot(Part part) {
+    // The runs of an entry often have one size, so their positions are scattered.
+    return Math.floorMod(
+        part.index() + Long.hashCode(part.position() * 0x9e3779b97f4a7c15L), CACHE_SLOTS);
   }
 }

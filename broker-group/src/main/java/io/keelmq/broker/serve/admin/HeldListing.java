@@ -38,7 +38,7 @@ public final class HeldListing {
   /** Record bytes in one response. The first run may be larger. */
   static final int MAX_RECORD_BYTES = 2 << 20;
 
-  /** Size of the entries read for one response: a small run may be in a large entry. */
+  /** Size of the entries read for one response: a run without a checksum needs its whole entry. */
   static final int MAX_ENTRY_BYTES = 32 << 20;
 
   /** Listings that are running or waiting for a reader thread. */
@@ -108,7 +108,7 @@ public final class HeldListing {
     long bytes = 0;
     long entryBytes = 0;
     long entryIndex = 0;
-    Optional<ByteBuffer> entry = Optional.empty();
+
     for (HeldRun listed :
         state.held(topic.id(), HeldName.parse(request.getAfterHeldId()).map(HeldName::id), max)) {
       HeldRun held = listed;
@@ -117,20 +117,19 @@ public final class HeldListing {
       if (full && response.getMessagesCount() > 0) {
         break;
       }
-      if (held.run().logIndex() != entryIndex) {
-        Optional<TransactionChecks.Found> found =
-            TransactionChecks.entry(state, log, topic.id(), held);
-        held = found.map(TransactionChecks.Found::held).orElse(held);
-        entry = found.map(TransactionChecks.Found::entry);
+      Optional<TransactionChecks.Found> found =
+          TransactionChecks.read(state, log, topic.id(), held);
+      held = found.map(TransactionChecks.Found::held).orElse(held);
+      if (held.run().checksum().isEmpty() && held.run().logIndex() != entryIndex) {
         entryIndex = held.run().logIndex();
-        entryBytes += entry.map(ByteBuffer::remaining).orElse(0);
+        entryBytes += log.entry(entryIndex).map(ByteBuffer::remaining).orElse(0);
       }
-      response.addMessages(message(held, entry));
+      response.addMessages(message(held, found.map(TransactionChecks.Found::records)));
     }
     return response.build();
   }
 
-  private HeldMessage.Builder message(HeldRun held, Optional<ByteBuffer> entry) {
+  private HeldMessage.Builder message(HeldRun held, Optional<ByteBuffer> stored) {
     var message =
         HeldMessage.newBuilder()
             .setHeldId(context.heldName(held.id()))
@@ -141,16 +140,16 @@ public final class HeldListing {
             .setChecks(held.checks())
             .setHeardChecks(held.heard())
             .setStoredMillis(held.run().timeMillis());
-    entry.ifPresent(bytes -> message.setRecords(records(held, bytes)));
+    stored.ifPresent(bytes -> message.setRecords(records(held, bytes)));
     return message;
   }
 
   /** A retry is one of the records of the batch in which it was sent. */
-  private static ByteString records(HeldRun held, ByteBuffer entry) {
+  private static ByteString records(HeldRun held, ByteBuffer stored) {
     StateRecords.StoredRun run = held.run();
-    int end = run.position() + run.bytes();
-    int from = RecordCut.skip(entry, run.position(), end, run.skip());
-    int to = run.source().isPresent() ? RecordCut.skip(entry, from, end, run.count()) : end;
-    return ByteString.copyFrom(entry.slice(from, to - from));
+    int end = run.bytes();
+    int from = RecordCut.skip(stored, 0, end, run.skip());
+    int to = run.source().isPresent() ? RecordCut.skip(stored, from, end, run.count()) : end;
+    return ByteString.copyFrom(stored.slice(from, to - from));
   }
 }

@@ -406,18 +406,18 @@ final class PlannedQueue {
       if (others || !draft.hasCapacity() || inspected >= MAX_INSPECTED_BYTES) {
         break;
       }
-      Optional<ByteBuffer> entry = in.records().entry(run.logIndex());
-      if (entry.isEmpty()) {
+      Optional<ByteBuffer> records = in.records().of(run);
+      if (records.isEmpty()) {
         missingEntry = Optional.of(run.logIndex());
         break;
       }
       inspected += run.bytes();
-      int end = run.position() + run.bytes();
-      int at = skip(entry.get(), run, of.first(), end);
+      int end = run.bytes();
+      int at = skip(records.get(), run, of.first());
       for (long offset = of.first();
           offset <= of.last() && draft.hasCapacity() && !others;
           offset++) {
-        int behind = in.head().read(entry.get(), at, end);
+        int behind = in.head().read(records.get(), at, end);
         if (of.contains(offset)) {
           boolean mine = in.head().isTakenBy(filter);
           long wanting = mine ? 0 : in.filters().wanting(in.head());
@@ -446,9 +446,8 @@ final class PlannedQueue {
     return true;
   }
 
-  private static int skip(ByteBuffer entry, StoredRun run, long toOffset, int end) {
-    int records = (int) (run.skip() + toOffset - run.firstOffset());
-    return records == 0 ? run.position() : RecordCut.skip(entry, run.position(), end, records);
+  private static int skip(ByteBuffer records, StoredRun run, long toOffset) {
+    return RecordCut.skip(records, 0, run.bytes(), run.skip() + toOffset - run.firstOffset());
   }
 
   private static long bytesEach(StoredRun run) {
@@ -537,19 +536,19 @@ final class PlannedQueue {
       if (run.isEmpty()) {
         return;
       }
-      Optional<ByteBuffer> entry = in.records().entry(run.get().logIndex());
-      if (entry.isEmpty()) {
+      Optional<ByteBuffer> records = in.records().of(run.get());
+      if (records.isEmpty()) {
         missingEntry = Optional.of(run.get().logIndex());
         // The records may have been relocated. The next lookup finds their new location.
         runs.clear();
         return;
       }
-      int runEnd = run.get().position() + run.get().bytes();
-      int at = skip(entry.get(), run.get(), next, runEnd);
+      int runEnd = run.get().bytes();
+      int at = skip(records.get(), run.get(), next);
       long end = Math.min(RecordSource.endOf(run.get()), from + Limits.MAX_GRANT_SPAN);
       boolean taken = false;
       while (next < end && draft.hasCapacity()) {
-        int behind = in.head().read(entry.get(), at, runEnd);
+        int behind = in.head().read(records.get(), at, runEnd);
         if (in.head().isTakenBy(filter)) {
           taken |= addNext(in, draft, behind - at);
         } else {

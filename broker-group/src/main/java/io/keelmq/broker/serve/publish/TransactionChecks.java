@@ -254,26 +254,25 @@ public final class TransactionChecks {
   }
 
   private Optional<ByteString> records(long topicId, HeldRun held) {
-    return entry(replica.state(), replica.log(), topicId, held)
-        .map(found -> ByteString.copyFrom(found.held().run().in(found.entry())));
+    return read(replica.state(), replica.log(), topicId, held)
+        .map(found -> ByteString.copyFrom(found.records()));
   }
 
-  /** A pending run with the log entry that contains it. */
-  public record Found(HeldRun held, ByteBuffer entry) {}
+  /** A pending run with its bytes. */
+  public record Found(HeldRun held, ByteBuffer records) {}
 
   /**
-   * Reads the entry of a run. If it is missing, looks the run up again, because it may have been
+   * Reads the bytes of a run. If they are missing, looks the run up again, because it may have been
    * relocated meanwhile.
    */
-  public static Optional<Found> entry(StateView state, MessageLog log, long topicId, HeldRun held) {
-    return log.entry(held.run().logIndex())
-        .map(entry -> new Found(held, entry))
+  public static Optional<Found> read(StateView state, MessageLog log, long topicId, HeldRun held) {
+    return log.records(held.run())
+        .map(records -> new Found(held, records))
         .or(
             () ->
                 state
                     .held(topicId, held.id())
                     .flatMap(
-                        now ->
-                            log.entry(now.run().logIndex()).map(entry -> new Found(now, entry))));
+                        now -> log.records(now.run()).map(records -> new Found(now, records))));
   }
 }

@@ -66,17 +66,21 @@ final class QueueScan {
         int most = (int) Math.min(RUNS_PER_LOOKUP, end - cursor.next);
         cursor.runs.addAll(state.runs(queue.topicId(), queue.queue(), cursor.next, most));
       }
-      StoredRun run = cursor.runs.peek();
-      Optional<ByteBuffer> entry =
-          run == null || run.firstOffset() > cursor.next
-              ? Optional.empty()
-              : log.entry(run.logIndex());
-      if (entry.isEmpty()) {
+      if (cursor.runs.isEmpty() || cursor.runs.peek().firstOffset() > cursor.next) {
+        return nextOffset > from;
+      }
+      StoredRun run = ReadEvents.nextRun(cursor, maxBytes);
+      Optional<ByteBuffer> records = log.records(run);
+      if (records.isEmpty()) {
         return nextOffset > from;
       }
       ReadBatch batch =
           ReadEvents.batch(
-              cursor, entry.get(), MAX_BYTES, id -> state.topic(id).map(Topic::name).orElse(""));
+              cursor,
+              run,
+              records.get(),
+              MAX_BYTES,
+              id -> state.topic(id).map(Topic::name).orElse(""));
       select(batch);
       scannedBytes += batch.getRecords().size();
       cursor.moveTo(nextOffset);

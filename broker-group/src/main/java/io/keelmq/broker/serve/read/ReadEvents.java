@@ -46,47 +46,58 @@ final class ReadEvents {
   }
 
   /**
-   * Builds a batch from the cursor's first run and the runs that directly follow it in the same
-   * entry. The records are a view of the entry, not a copy.
+   * The cursor's first run, joined with the runs that directly follow it in the same entry.
    *
-   * @param entry the entry of the cursor's first run
+   * @param maxBytes no run is added once the result has this size
+   */
+  static StoredRun nextRun(ReadCursor cursor, int maxBytes) {
+    Iterator<StoredRun> runs = cursor.runs.iterator();
+    StoredRun joined = runs.next();
+    while (runs.hasNext() && joined.bytes() < maxBytes) {
+      StoredRun run = runs.next();
+      if (run.logIndex() != joined.logIndex()
+          || run.position() != joined.position() + joined.bytes()
+          || run.firstOffset() != RecordSource.endOf(joined)
+          || run.firstOffset() >= cursor.end
+          || isPart(joined)
+          || isPart(run)) {
+        break;
+      }
+      joined = joined.followedBy(run);
+    }
+    return joined;
+  }
+
+  /**
+   * Builds a batch from the cursor's position on. Its records are a view, not a copy.
+   *
+   * @param first the result of {@link #nextRun}
+   * @param records the bytes of that run
    * @param maxBytes maximum size of the records; a single message may be larger
    * @param topicNames topic names by id; empty if the topic does not exist any more
    */
   static ReadBatch batch(
-      ReadCursor cursor, ByteBuffer entry, int maxBytes, LongFunction<String> topicNames) {
-    StoredRun first = cursor.runs.peek();
-    int to = first.position() + first.bytes();
-    long endOffset = first.firstOffset() + first.count();
-    Iterator<StoredRun> following = cursor.runs.iterator();
-    following.next();
-    while (following.hasNext() && to - first.position() < maxBytes) {
-      StoredRun run = following.next();
-      if (run.logIndex() != first.logIndex()
-          || run.position() != to
-          || run.firstOffset() != endOffset
-          || isPart(first)
-          || isPart(run)) {
-        break;
-      }
-      to += run.bytes();
-      endOffset += run.count();
-    }
+      ReadCursor cursor,
+      StoredRun first,
+      ByteBuffer records,
+      int maxBytes,
+      LongFunction<String> topicNames) {
+    long endOffset = RecordSource.endOf(first);
     long skip = first.skip() + cursor.next - first.firstOffset();
     long most = Math.min(endOffset, cursor.end) - cursor.next;
     boolean asItLies =
-        skip == 0 && !isPart(first) && endOffset <= cursor.end && to - first.position() <= maxBytes;
+        skip == 0 && !isPart(first) && endOffset <= cursor.end && first.bytes() <= maxBytes;
     RecordCut cut =
         asItLies
-            ? new RecordCut(first.position(), to, (int) most)
-            : RecordCut.of(entry, first.position(), to, skip, most, maxBytes);
+            ? new RecordCut(0, first.bytes(), (int) most)
+            : RecordCut.of(records, 0, first.bytes(), skip, most, maxBytes);
     var batch =
         ReadBatch.newBuilder()
             .setQueue(cursor.queue())
             .setFirstOffset(cursor.next)
             .setCount(cut.count())
             .setRecords(
-                UnsafeByteOperations.unsafeWrap(entry.slice(cut.from(), cut.to() - cut.from())))
+                UnsafeByteOperations.unsafeWrap(records.slice(cut.from(), cut.to() - cut.from())))
             .setStoreTimeMillis(first.timeMillis());
     first
         .source()

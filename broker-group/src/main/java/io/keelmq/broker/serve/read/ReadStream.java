@@ -350,14 +350,14 @@ public final class ReadStream implements UnreadBytes.Reader {
     if (cursor.runs.isEmpty() && !lookUp(cursor)) {
       return;
     }
-    StoredRun run = cursor.runs.peek();
-    Optional<ByteBuffer> bytes = context.replica().log().entry(run.logIndex());
+    StoredRun run = ReadEvents.nextRun(cursor, MAX_EVENT_BYTES);
+    Optional<ByteBuffer> bytes = context.replica().log().records(run);
     if (bytes.isEmpty()) {
       entryIsMissing(cursor, run);
       return;
     }
     cursor.tries = 0;
-    send(cursor, bytes.get());
+    send(cursor, run, bytes.get());
     if (!cursor.runs.isEmpty() && cursor.runs.peek().logIndex() == run.logIndex()) {
       // After the turns of all other queues, the entry might have to be read from disk again.
       ready.addFirst(cursor);
@@ -439,10 +439,11 @@ public final class ReadStream implements UnreadBytes.Reader {
   }
 
   /** Sends the records from the cursor on that are contiguous in the entry. */
-  private void send(ReadCursor cursor, ByteBuffer bytes) {
+  private void send(ReadCursor cursor, StoredRun run, ByteBuffer bytes) {
     ReadBatch batch =
         ReadEvents.batch(
             cursor,
+            run,
             bytes,
             MAX_EVENT_BYTES,
             id -> context.replica().state().topic(id).map(Topic::name).orElse(""));

@@ -5,7 +5,7 @@ import java.nio.ByteBuffer;
 /**
  * A part of a run's records that starts and ends at message boundaries. Immutable.
  *
- * @param from byte offset of the first record in the entry
+ * @param from byte offset of the first record in the run
  * @param to byte offset after the last record
  * @param count number of messages
  */
@@ -35,7 +35,7 @@ public record RecordCut(int from, int to, int count) {
     }
     if (count == 0) {
       throw new IllegalStateException(
-          "expected a record at byte " + start + " of the entry, found the end of the run");
+          "expected a record at byte " + start + " of the run, found the end of the run");
     }
     return new RecordCut(start, end, count);
   }

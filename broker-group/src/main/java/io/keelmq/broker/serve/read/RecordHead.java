@@ -32,7 +32,7 @@ public final class RecordHead {
   private int groupLength;
 
   /**
-   * @param lengthAt position of the record's length in the entry
+   * @param lengthAt position of the record's length in the run
    * @param to the record ends there or earlier
    * @return the position after the record
    * @throws IllegalStateException if there is no valid record
@@ -115,7 +115,7 @@ public final class RecordHead {
   }
 
   /**
-   * @param bytes a view of the entry
+   * @param bytes a view of the run
    */
   public record Body(ByteBuffer bytes, boolean gzip) {}
 
@@ -183,6 +183,6 @@ public final class RecordHead {
 
   private IllegalStateException noRecord(String found) {
     return new IllegalStateException(
-        "byte " + at + " of the entry: expected a record, found " + found);
+        "byte " + at + " of the run: expected a record, found " + found);
   }
 }

@@ -37,14 +37,14 @@ public final class RecordSource {
     this.log = log;
   }
 
-  /** Returns an entry. Empty if it cannot be read now; see {@link MessageLog#entry}. */
-  public Optional<ByteBuffer> entry(long index) {
-    return log.entry(index);
+  /** The bytes of a run. Empty if they cannot be read now; see {@link MessageLog#records}. */
+  public Optional<ByteBuffer> of(StoredRun run) {
+    return log.records(run);
   }
 
-  /** Returns all records of a run that a producer has sent. Empty as in {@link #entry}. */
+  /** Returns all records of a run that a producer has sent. Empty as in {@link #of}. */
   public Optional<ByteString> whole(StoredRun run) {
-    return entry(run.logIndex()).map(bytes -> ByteString.copyFrom(run.in(bytes)));
+    return of(run).map(ByteString::copyFrom);
   }
 
   /**
@@ -105,13 +105,13 @@ public final class RecordSource {
           timed = false;
           continue;
         }
-        Optional<ByteBuffer> entry = entry(run.logIndex());
-        if (entry.isEmpty()) {
+        Optional<ByteBuffer> records = of(run);
+        if (records.isEmpty()) {
           return new Found(
               OffsetSet.EMPTY, ByteString.EMPTY, List.of(), Optional.of(run.logIndex()));
         }
         long most = Math.min(end, endOf(run)) - next;
-        int count = pieces.add(run, entry.get(), next, most, maxBytes);
+        int count = pieces.add(run, records.get(), next, most, maxBytes);
         if (count == 0) {
           break;
         }
@@ -123,37 +123,33 @@ public final class RecordSource {
         next += count;
       }
     }
-    return new Found(found.build(), pieces.records(), times, Optional.empty());
+    return new Found(found.build(), pieces.records, times, Optional.empty());
   }
 
   public static long endOf(StoredRun run) {
     return run.firstOffset() + run.count();
   }
 
-  /** Joins slices of entries into one ByteString without copying them. */
+  /** Joins slices of runs into one ByteString without copying them. */
   private static final class Pieces {
     private ByteString records = ByteString.EMPTY;
-    private ByteBuffer entry;
-    private long index;
-    private int from;
-    private int to;
     private long bytes;
     private boolean full;
 
     /** Adds at most {@code most} records and returns their number. */
-    int add(StoredRun run, ByteBuffer inEntry, long next, long most, int maxBytes) {
-      int runEnd = run.position() + run.bytes();
+    int add(StoredRun run, ByteBuffer ofRun, long next, long most, int maxBytes) {
+
       boolean whole = run.skip() == 0 && next == run.firstOffset() && most == run.count();
       long capacity = maxBytes - bytes;
       RecordCut cut;
       if (whole && run.bytes() <= capacity) {
-        cut = new RecordCut(run.position(), runEnd, run.count());
+        cut = new RecordCut(0, run.bytes(), run.count());
       } else {
         cut =
             RecordCut.of(
-                inEntry,
-                run.position(),
-                runEnd,
+                ofRun,
+                0,
+                run.bytes(),
                 run.skip() + next - run.firstOffset(),
                 most,
                 (int) Math.max(0, capacity));
@@ -164,28 +160,10 @@ public final class RecordSource {
         full = cut.count() < most;
       }
       bytes += cut.to() - cut.from();
-      if (entry != null && run.logIndex() == index && cut.from() == to) {
-        to = cut.to();
-      } else {
-        finish();
-        entry = inEntry;
-        index = run.logIndex();
-        from = cut.from();
-        to = cut.to();
-      }
+      records =
+          records.concat(
+              UnsafeByteOperations.unsafeWrap(ofRun.slice(cut.from(), cut.to() - cut.from())));
       return cut.count();
-    }
-
-    private void finish() {
-      if (entry != null) {
-        records = records.concat(UnsafeByteOperations.unsafeWrap(entry.slice(from, to - from)));
-      }
-    }
-
-    ByteString records() {
-      finish();
-      entry = null;
-      return records;
     }
   }
 }

@@ -19,7 +19,7 @@ public final class RunRecords {
 
   private final MessageLog log;
   private final RecordHead head = new RecordHead();
-  private ByteBuffer entry;
+  private ByteBuffer records;
   private int at;
   private int end;
 
@@ -29,14 +29,14 @@ public final class RunRecords {
 
   /** Goes to before the message with this offset. */
   public void seek(StoredRun run, long offset) throws NotReadable {
-    entry = log.entry(run.logIndex()).orElseThrow(() -> new NotReadable(run.logIndex()));
-    end = run.position() + run.bytes();
-    at = RecordCut.skip(entry, run.position(), end, run.skip() + offset - run.firstOffset());
+    records = log.records(run).orElseThrow(() -> new NotReadable(run.logIndex()));
+    end = run.bytes();
+    at = RecordCut.skip(records, 0, end, run.skip() + offset - run.firstOffset());
   }
 
   /** Valid until the next call. */
   public RecordHead next() {
-    at = head.read(entry, at, end);
+    at = head.read(records, at, end);
     return head;
   }
 

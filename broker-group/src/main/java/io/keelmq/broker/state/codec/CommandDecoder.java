@@ -11,6 +11,7 @@ import io.keelmq.broker.state.model.Deduplication;
 import io.keelmq.broker.state.model.FilterText;
 import io.keelmq.broker.state.model.HeldId;
 import io.keelmq.broker.state.model.LevelRange;
+import io.keelmq.broker.state.model.RunChecksum;
 import io.keelmq.broker.state.model.TopicType;
 import io.keelmq.v1.log.AlterConsumerGroup;
 import io.keelmq.v1.log.CommitOffsets;
@@ -36,6 +37,7 @@ import io.keelmq.v1.log.RunHeader;
 import io.keelmq.v1.log.SeekOffsets;
 import io.keelmq.v1.log.SendMessages;
 import io.keelmq.v1.log.UpdateFilters;
+import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -44,21 +46,23 @@ import java.util.OptionalLong;
 
 /**
  * Converts the commands of one log entry to those of the state machine. Keeps a position in the
- * payload, so that each run gets its address. Used by one thread.
+ * payload, so that each run gets its address and checksum. Used by one thread.
  *
  * <p>Rejects anything unknown: a field that a newer version added may change what a command does.
  */
 final class CommandDecoder {
 
   private final long index;
+  private final ByteBuffer entry;
   private final LeaseCommands leases;
   private int position;
 
   /**
    * @param position of the first payload byte
    */
-  CommandDecoder(long index, int position) {
+  CommandDecoder(long index, ByteBuffer entry, int position) {
     this.index = index;
+    this.entry = entry.slice();
     this.leases = new LeaseCommands(index);
     this.position = position;
   }
@@ -174,10 +178,18 @@ final class CommandDecoder {
               run.getRecordBytes(),
               run.getMessageIdsList(),
               new Command.Placing(
-                  run.getDeliverAtMillis(), run.getHalf(), run.getFirstCheckMillis())));
+                  run.getDeliverAtMillis(), run.getHalf(), run.getFirstCheckMillis()),
+              checksum(run.getRecordBytes())));
       position += run.getRecordBytes();
     }
     return new Command.SendMessages(dedup(log), runs);
+  }
+
+  /** Empty if the entry is too short, which the caller finds by the final {@link #position}. */
+  private OptionalInt checksum(int recordBytes) {
+    return position + recordBytes > entry.limit()
+        ? OptionalInt.empty()
+        : OptionalInt.of(RunChecksum.of(entry.slice(position, recordBytes)));
   }
 
   private void requireSpace(int recordBytes) {

@@ -75,7 +75,7 @@ public final class LogEntryBytes {
   }
 
   /**
-   * Decodes the header of an entry and locates its runs. Does not read the payload.
+   * Decodes the header of an entry, locates its runs and computes their checksums.
    *
    * @throws UnreadableEntryException if anything in it is unknown or invalid
    */
@@ -99,7 +99,7 @@ public final class LogEntryBytes {
               .formatted(index, headerBytes, capacity));
     }
     LogEntryHeader header = parse(index, entry.slice(entry.position() + PREFIX_BYTES, headerBytes));
-    var decoder = new CommandDecoder(index, PREFIX_BYTES + headerBytes);
+    var decoder = new CommandDecoder(index, entry, PREFIX_BYTES + headerBytes);
     var commands = new ArrayList<Placed>(header.getCommandsCount());
     for (LogCommand command : header.getCommandsList()) {
       commands.add(new Placed(decoder.origin(command), decoder.command(command)));

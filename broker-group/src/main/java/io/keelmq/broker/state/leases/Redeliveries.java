@@ -185,7 +185,8 @@ public final class Redeliveries {
         run.skip(),
         run.source()
             .map(source -> source.withReconsumeTimes(0))
-            .or(() -> Optional.of(own).filter(any -> RetryIndex.isKept(tables))));
+            .or(() -> Optional.of(own).filter(any -> RetryIndex.isKept(tables))),
+        run.checksum());
   }
 
   private static OffsetSet offsets(List<Letter> ascending) {

@@ -197,6 +197,7 @@ public sealed interface Command {
    * @param bytes size of all records, including the length in front of each
    * @param messageIds one id for the whole run with {@link ClientMessageIds}; otherwise empty
    * @param placing when the run gets its offsets
+   * @param checksum the {@link RunChecksum}; computed when the entry is decoded, like the position
    */
   record Run(
       String topic,
@@ -205,16 +206,32 @@ public sealed interface Command {
       int position,
       int bytes,
       List<String> messageIds,
-      Placing placing) {
+      Placing placing,
+      OptionalInt checksum) {
 
     public Run {
       messageIds = List.copyOf(messageIds);
+    }
+
+    public Run(
+        String topic,
+        int queue,
+        int count,
+        int position,
+        int bytes,
+        List<String> messageIds,
+        Placing placing) {
+      this(topic, queue, count, position, bytes, messageIds, placing, OptionalInt.empty());
     }
 
     /** A run that gets its offsets when it is stored. */
     public Run(
         String topic, int queue, int count, int position, int bytes, List<String> messageIds) {
       this(topic, queue, count, position, bytes, messageIds, Placing.AT_ONCE);
+    }
+
+    public Run withoutChecksum() {
+      return new Run(topic, queue, count, position, bytes, messageIds, placing);
     }
   }
 

@@ -75,6 +75,9 @@ public enum Feature {
   /** Retries are found by their original messages, and can be dropped, closed and reserved. */
   OPEN_RETRIES(6),
 
+  /** The row of a run has the {@link RunChecksum} of its records. */
+  RUN_CHECKSUMS(6),
+
   /** A queue that replaces another continues its offsets for Remoting clients. */
   CONTINUED_QUEUES(6),
 

@@ -4,6 +4,7 @@ import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalInt;
 
 /** What the rows of the state contain, as queries return it. Immutable. */
 public final class StateRecords {
@@ -20,6 +21,8 @@ public final class StateRecords {
    * @param timeMillis log time at which the messages got their offsets
    * @param skip number of records at {@code position} to skip before the first message
    * @param source the original position of a dead letter or a retry
+   * @param checksum of all {@code bytes}; empty if they were stored without {@link
+   *     Feature#RUN_CHECKSUMS}
    */
   public record StoredRun(
       long firstOffset,
@@ -29,7 +32,29 @@ public final class StateRecords {
       int bytes,
       long timeMillis,
       int skip,
-      Optional<Source> source) {
+      Optional<Source> source,
+      OptionalInt checksum) {
+
+    public StoredRun(
+        long firstOffset,
+        int count,
+        long logIndex,
+        int position,
+        int bytes,
+        long timeMillis,
+        int skip,
+        Optional<Source> source) {
+      this(
+          firstOffset,
+          count,
+          logIndex,
+          position,
+          bytes,
+          timeMillis,
+          skip,
+          source,
+          OptionalInt.empty());
+    }
 
     public StoredRun(
         long firstOffset, int count, long logIndex, int position, int bytes, long timeMillis) {
@@ -55,7 +80,8 @@ public final class StateRecords {
           bytes,
           timeMillis,
           skip + (int) (first - firstOffset),
-          Optional.of(from));
+          Optional.of(from),
+          checksum);
     }
 
     /** The messages from an offset on. */
@@ -69,12 +95,40 @@ public final class StateRecords {
           bytes,
           timeMillis,
           skip + cut,
-          source.map(first -> first.plus(cut)));
+          source.map(first -> first.plus(cut)),
+          checksum);
     }
 
     public StoredRun movedTo(BodyAddress to) {
       return new StoredRun(
-          firstOffset, count, to.logIndex(), to.position(), bytes, timeMillis, skip, source);
+          firstOffset,
+          count,
+          to.logIndex(),
+          to.position(),
+          bytes,
+          timeMillis,
+          skip,
+          source,
+          checksum);
+    }
+
+    /** This run and the one whose offsets and bytes directly follow it, as one. */
+    public StoredRun followedBy(StoredRun next) {
+      OptionalInt both =
+          checksum.isPresent() && next.checksum.isPresent()
+              ? OptionalInt.of(
+                  RunChecksum.joined(checksum.getAsInt(), next.checksum.getAsInt(), next.bytes))
+              : OptionalInt.empty();
+      return new StoredRun(
+          firstOffset,
+          count + next.count,
+          logIndex,
+          position,
+          bytes + next.bytes,
+          timeMillis,
+          skip,
+          source,
+          both);
     }
   }
 

@@ -73,8 +73,8 @@ public final class Rows {
    * @param dueMillis log time of its delivery, or of its next transaction check
    * @param checks the transaction checks so far
    * @param moved address of the records after a relocation; if empty, the run's id contains it
-   * @param skip as in {@link StoredRun}, like {@code source}. A run with a source is a retry, and
-   *     has {@code moved} from the start
+   * @param skip as in {@link StoredRun}, like {@code source} and {@code checksum}. A run with a
+   *     source is a retry, and has {@code moved} from the start
    */
   public record HeldRow(
       int queue,
@@ -86,19 +86,8 @@ public final class Rows {
       Checks checks,
       Optional<BodyAddress> moved,
       int skip,
-      Optional<Source> source) {
-
-    public HeldRow(
-        int queue,
-        int count,
-        int bytes,
-        long storedMillis,
-        long dueMillis,
-        boolean half,
-        Checks checks,
-        Optional<BodyAddress> moved) {
-      this(queue, count, bytes, storedMillis, dueMillis, half, checks, moved, 0, Optional.empty());
-    }
+      Optional<Source> source,
+      OptionalInt checksum) {
 
     public BodyAddress address(HeldId name) {
       return moved.orElseGet(() -> new BodyAddress(name.logIndex(), name.position()));
@@ -106,13 +95,23 @@ public final class Rows {
 
     public HeldRow dueAt(long nextMillis, Checks now) {
       return new HeldRow(
-          queue, count, bytes, storedMillis, nextMillis, half, now, moved, skip, source);
+          queue, count, bytes, storedMillis, nextMillis, half, now, moved, skip, source, checksum);
     }
 
     /** A half run after its commit, as long as it has no offset. */
     public HeldRow committedAt(long timeMillis) {
       return new HeldRow(
-          queue, count, bytes, storedMillis, timeMillis, false, checks, moved, skip, source);
+          queue,
+          count,
+          bytes,
+          storedMillis,
+          timeMillis,
+          false,
+          checks,
+          moved,
+          skip,
+          source,
+          checksum);
     }
 
     public HeldRow movedTo(BodyAddress address) {
@@ -126,7 +125,8 @@ public final class Rows {
           checks,
           Optional.of(address),
           skip,
-          source);
+          source,
+          checksum);
     }
   }
 
@@ -298,11 +298,23 @@ public final class Rows {
             .int64(run.logIndex())
             .int64(run.timeMillis())
             .int32(run.position())
-            .int32(run.bytes())
-            .int32(run.count());
+            .int32(run.bytes());
+    count(out, run.count(), run.checksum());
     // Omitted in most rows, as in those of versions without the field.
     source(out, run.skip(), run.source());
     return out.done();
+  }
+
+  /** Added to the count of a run if a checksum follows it. The end of the row is taken. */
+  private static final int HAS_CHECKSUM = 1 << 31;
+
+  private static void count(RowWriter out, int count, OptionalInt checksum) {
+    out.int32(checksum.isPresent() ? count | HAS_CHECKSUM : count);
+    checksum.ifPresent(out::int32);
+  }
+
+  private static OptionalInt checksum(RowReader in, int count) {
+    return (count & HAS_CHECKSUM) == 0 ? OptionalInt.empty() : OptionalInt.of(in.int32());
   }
 
   private static void source(RowWriter out, int skip, Optional<Source> source) {
@@ -341,9 +353,18 @@ public final class Rows {
     int position = in.int32();
     int bytes = in.int32();
     int count = in.int32();
+    OptionalInt checksum = checksum(in, count);
     int skip = in.hasMore() ? in.int32() : 0;
     return new StoredRun(
-        firstOffset, count, logIndex, position, bytes, timeMillis, skip, source(in));
+        firstOffset,
+        count & ~HAS_CHECKSUM,
+        logIndex,
+        position,
+        bytes,
+        timeMillis,
+        skip,
+        source(in),
+        checksum);
   }
 
   /** Added to the code of a group's kind, because the end of its row is taken by the delays. */
@@ -434,13 +455,9 @@ public final class Rows {
   private static final int HALF_WITH_CHECKS = 2;
 
   public static byte[] held(HeldRow held) {
-    var out =
-        new RowWriter(48)
-            .int32(held.queue())
-            .int32(held.count())
-            .int32(held.bytes())
-            .int64(held.storedMillis())
-            .int64(held.dueMillis());
+    var out = new RowWriter(48).int32(held.queue());
+    count(out, held.count(), held.checksum());
+    out.int32(held.bytes()).int64(held.storedMillis()).int64(held.dueMillis());
     Checks checks = held.checks();
     if (checks.asked() == checks.heard()) {
       out.int8(held.half() ? HALF : DELAYED).int8(checks.asked());
@@ -456,6 +473,7 @@ public final class Rows {
     var in = new RowReader(row);
     int queue = in.int32();
     int count = in.int32();
+    OptionalInt checksum = checksum(in, count);
     int bytes = in.int32();
     long storedMillis = in.int64();
     long dueMillis = in.int64();
@@ -470,7 +488,7 @@ public final class Rows {
     int skip = in.hasMore() ? in.int32() : 0;
     return new HeldRow(
         queue,
-        count,
+        count & ~HAS_CHECKSUM,
         bytes,
         storedMillis,
         dueMillis,
@@ -478,7 +496,8 @@ public final class Rows {
         checks,
         moved,
         skip,
-        source(in));
+        source(in),
+        checksum);
   }
 
   public static byte[] decision(DecisionRow decision) {

@@ -2,6 +2,7 @@ package io.keelmq.broker.state.sends;
 
 import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.Effect;
+import io.keelmq.broker.state.model.Feature;
 import io.keelmq.broker.state.model.HeldId;
 import io.keelmq.broker.state.model.Limits;
 import io.keelmq.broker.state.model.LogEntryInfo;
@@ -9,6 +10,7 @@ import io.keelmq.broker.state.model.Outcome;
 import io.keelmq.broker.state.model.Rejection;
 import io.keelmq.broker.state.model.Reply;
 import io.keelmq.broker.state.model.Topic;
+import io.keelmq.broker.state.rows.FeatureLevels;
 import io.keelmq.broker.state.table.Tables;
 import io.keelmq.broker.state.topics.ConsumerGroups;
 import io.keelmq.broker.state.topics.HeldMessages;
@@ -169,7 +171,9 @@ public final class Sends {
 
   /** Assigns offsets to a run, or stores it as pending. */
   private MessageIds.Place store(
-      LogEntryInfo entry, Topic topic, Command.Run run, List<Effect> effects) {
+      LogEntryInfo entry, Topic topic, Command.Run sent, List<Effect> effects) {
+    Command.Run run =
+        FeatureLevels.read(tables).allows(Feature.RUN_CHECKSUMS) ? sent : sent.withoutChecksum();
     return HeldMessages.waits(entry, run.placing())
         ? new MessageIds.Place(
             run.queue(), Reply.Stored.HELD, Optional.of(held.hold(entry, topic, run, effects)))

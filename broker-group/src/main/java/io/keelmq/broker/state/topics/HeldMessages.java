@@ -143,7 +143,10 @@ public final class HeldMessages {
             due,
             placing.half(),
             Checks.NONE,
-            Optional.empty()),
+            Optional.empty(),
+            0,
+            Optional.empty(),
+            run.checksum()),
         effects);
     if (!placing.half()) {
       RetryIndex.held(tables, topic, id);
@@ -179,7 +182,8 @@ public final class HeldMessages {
             Checks.NONE,
             Optional.of(message.address()),
             message.skip(),
-            message.source()),
+            message.source(),
+            message.checksum()),
         effects);
     RetryIndex.held(tables, topic, id);
     counters.add(Counters.HELD, 1);
@@ -403,7 +407,8 @@ public final class HeldMessages {
         row.bytes(),
         row.storedMillis(),
         row.skip(),
-        row.source());
+        row.source(),
+        row.checksum());
   }
 
   public static Optional<HeldRow> find(TableReads tables, long topicId, HeldId id) {

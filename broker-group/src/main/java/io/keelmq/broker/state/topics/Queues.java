@@ -111,27 +111,19 @@ public final class Queues {
   public long append(LogEntryInfo entry, Topic topic, Command.Run run, List<Effect> effects) {
     QueueRow queue = find(tables, topic.id(), run.queue());
     long first = queue.endOffset();
-    Optional<StoredRun> before = adjacent(entry, topic, run, queue);
+    var added =
+        new StoredRun(
+            first,
+            run.count(),
+            entry.index(),
+            run.position(),
+            run.bytes(),
+            entry.timeMillis(),
+            0,
+            Optional.empty(),
+            run.checksum());
     StoredRun stored =
-        before
-            .map(
-                last ->
-                    new StoredRun(
-                        last.firstOffset(),
-                        last.count() + run.count(),
-                        last.logIndex(),
-                        last.position(),
-                        last.bytes() + run.bytes(),
-                        last.timeMillis()))
-            .orElseGet(
-                () ->
-                    new StoredRun(
-                        first,
-                        run.count(),
-                        entry.index(),
-                        run.position(),
-                        run.bytes(),
-                        entry.timeMillis()));
+        adjacent(entry, topic, run, queue).map(last -> last.followedBy(added)).orElse(added);
     long end = first + run.count();
     tables.put(
         Table.RUNS, Keys.run(topic.id(), run.queue(), stored.firstOffset()), Rows.run(stored));
@@ -173,7 +165,8 @@ public final class Queues {
                   run.bytes(),
                   entry.timeMillis(),
                   run.skip(),
-                  run.source())));
+                  run.source(),
+                  run.checksum())));
       RetryIndex.placed(tables, entry, topic, number, end, run);
       end += run.count();
     }

@@ -12,6 +12,7 @@ import io.keelmq.v1.ReadBatch;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.Optional;
+import java.util.function.LongFunction;
 import org.junit.jupiter.api.Test;
 
 class ReadEventsTest {
@@ -25,7 +26,7 @@ class ReadEventsTest {
     // Of four messages, the second and third are dead: offsets 7 and 8 of the dead letter topic.
     ReadCursor cursor = cursor(7, letter(7, 2, 1, new Source(5, 1, 41)));
 
-    ReadBatch batch = ReadEvents.batch(cursor, entry, 1_000, id -> "orders" + id);
+    ReadBatch batch = batch(cursor, id -> "orders" + id);
 
     assertEquals(7, batch.getFirstOffset());
     assertEquals(2, batch.getCount());
@@ -37,7 +38,7 @@ class ReadEventsTest {
   void movesTheSourceWithTheCursor() throws IOException {
     ReadCursor cursor = cursor(8, letter(7, 2, 1, new Source(5, 1, 41)));
 
-    ReadBatch batch = ReadEvents.batch(cursor, entry, 1_000, id -> "");
+    ReadBatch batch = batch(cursor, id -> "");
 
     assertEquals("c", bodies(batch));
     assertEquals(source("", 1, 42), batch.getSource());
@@ -47,10 +48,15 @@ class ReadEventsTest {
   void hasNoSourceElsewhere() throws IOException {
     var run = new StoredRun(7, 4, 1, POSITION, entry.capacity() - POSITION, 99);
 
-    ReadBatch batch = ReadEvents.batch(cursor(7, run), entry, 1_000, id -> "");
+    ReadBatch batch = batch(cursor(7, run), id -> "");
 
     assertEquals("abcd", bodies(batch));
     assertFalse(batch.hasSource());
+  }
+
+  private ReadBatch batch(ReadCursor cursor, LongFunction<String> topicNames) {
+    StoredRun run = ReadEvents.nextRun(cursor, 1_000);
+    return ReadEvents.batch(cursor, run, run.in(entry), 1_000, topicNames);
   }
 
   private StoredRun letter(long first, int count, int skip, Source source) {

@@ -19,6 +19,8 @@ import io.keelmq.broker.state.machine.StateView;
 import io.keelmq.broker.state.model.Effect;
 import io.keelmq.broker.state.model.LevelRange;
 import io.keelmq.broker.state.model.StateRecords.DigestAt;
+import io.keelmq.broker.state.model.StateRecords.StoredRun;
+import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -65,7 +67,17 @@ public final class ScriptedReplica implements Replica, ReplicaControl {
 
   @Override
   public MessageLog log() {
-    return index -> group.isMissing(index) ? Optional.empty() : replica.log().entry(index);
+    return new MessageLog() {
+      @Override
+      public Optional<ByteBuffer> entry(long index) {
+        return group.isMissing(index) ? Optional.empty() : replica.log().entry(index);
+      }
+
+      @Override
+      public Optional<ByteBuffer> records(StoredRun run) {
+        return group.isMissing(run.logIndex()) ? Optional.empty() : replica.log().records(run);
+      }
+    };
   }
 
   @Override

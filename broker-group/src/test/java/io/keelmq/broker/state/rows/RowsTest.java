@@ -3,6 +3,7 @@ package io.keelmq.broker.state.rows;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import io.keelmq.broker.state.model.Checks;
 import io.keelmq.broker.state.model.ConsumerGroupSettings;
 import io.keelmq.broker.state.model.ConsumptionKind;
 import io.keelmq.broker.state.model.LeaseId;
@@ -28,6 +29,7 @@ import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalInt;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -160,6 +162,24 @@ class RowsTest {
 
     assertEquals(run, Rows.run(3, bytes));
     assertArrayEquals(bytes, Rows.run(run));
+  }
+
+  @Test
+  void writesAChecksumAfterTheMarkedCount() {
+    byte[] ofRun =
+        hex("0000000000000009 00000000000f4240 00000064 00000032 80000005 cafe0001 00000002");
+    byte[] ofHeld =
+        hex("00000001 80000005 cafe0001 00000032 0000000000000007 0000000000000008 00 00");
+    var checksum = OptionalInt.of(0xcafe0001);
+    var run = new StoredRun(3, 5, 9, 100, 50, 1_000_000, 2, Optional.empty(), checksum);
+    var held =
+        new Rows.HeldRow(
+            1, 5, 50, 7, 8, false, Checks.NONE, Optional.empty(), 0, Optional.empty(), checksum);
+
+    assertArrayEquals(ofRun, Rows.run(run));
+    assertEquals(run, Rows.run(3, ofRun));
+    assertArrayEquals(ofHeld, Rows.held(held));
+    assertEquals(held, Rows.held(ofHeld));
   }
 
   @Test
