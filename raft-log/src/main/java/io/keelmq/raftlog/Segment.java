@@ -78,15 +78,15 @@ abstract class Segment {
   /** See {@link LogReader#readPart}. */
   final Optional<LogRecord> readPart(long recordIndex, int from, int length, int checksum)
       throws IOException {
-    int dataBytes = index.recordBytes(recordIndex) - RecordCodec.HEADER_BYTES;
+    int dataBytes = index().recordBytes(recordIndex) - RecordCodec.HEADER_BYTES;
     if (from < 0 || length < 0 || length > dataBytes - from) {
       return Optional.empty();
     }
     ByteBuffer part =
-        bytesAlone(index.position(recordIndex) + RecordCodec.HEADER_BYTES + from, length);
+        bytesAlone(index().position(recordIndex) + RecordCodec.HEADER_BYTES + from, length);
     return part.remaining() == length && Crc.of(part, 0, length) == checksum
         ? Optional.of(
-            new LogRecord(recordIndex, index.term(recordIndex), index.type(recordIndex), part))
+            new LogRecord(recordIndex, index().term(recordIndex), index().type(recordIndex), part))
         : Optional.empty();
   }
 

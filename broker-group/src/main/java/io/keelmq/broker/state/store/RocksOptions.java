@@ -130,7 +130,7 @@ final class RocksOptions implements AutoCloseable {
 
   /** RocksDB requires a family named "default". It contains the store's own format row. */
   ColumnFamilyOptions family() {
-    return family(FEW_DELETIONS);
+    return table(Table.CATALOG);
   }
 
   private ColumnFamilyOptions family(int deletions) {

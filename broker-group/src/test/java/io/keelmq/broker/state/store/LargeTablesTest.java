@@ -1,6 +1,5 @@
 package io.keelmq.broker.state.store;
 
-import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
@@ -11,9 +10,9 @@ import io.keelmq.broker.state.model.StateRecords.StoredRun;
 import io.keelmq.broker.state.rows.Rows;
 import io.keelmq.broker.state.table.Keys;
 import io.keelmq.broker.state.table.Table;
+import io.keelmq.testing.Progress;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.ToLongFunction;
@@ -115,7 +114,7 @@ class LargeTablesTest {
 
     tables.flushAndWait();
 
-    await().atMost(Duration.ofMinutes(1)).until(() -> steps(read) == 0);
+    Progress.until(() -> steps(read), steps -> steps == 0);
   }
 
   @Test
