@@ -228,7 +228,7 @@ class DamageTest {
     String before = peerId(node);
     cluster.stopNode(node, STOP);
     Path segment = new DataFolder(cluster.dataDir(node)).sealedSegments().get(1);
-    DataFolder.flip(segment, segment.toFile().length() / 2);
+    DataFolder.flipMessage(segment);
     faults.startAndAwait(node);
 
     try (var replica = new ReplicaAccess(node);

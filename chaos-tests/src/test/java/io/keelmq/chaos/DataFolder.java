@@ -133,6 +133,23 @@ public record DataFolder(Path path) {
         });
   }
 
+  /**
+   * Flips the last byte of the entry in the middle of a segment. Readers skip an entry's header.
+   */
+  static void flipMessage(Path segment) {
+    change(
+        segment,
+        all -> {
+          // FORMAT.md has the sizes of both headers, and the position of a record's length.
+          int end = 32;
+          while (end <= all.length / 2) {
+            end += 44 + ByteBuffer.wrap(all).getInt(end + 12);
+          }
+          all[end - 1] ^= 0x10;
+          return all;
+        });
+  }
+
   /** Writes a newer format number into the head of a log file. */
   public static void makeNewer(Path file, int checksummedBytes) {
     change(
