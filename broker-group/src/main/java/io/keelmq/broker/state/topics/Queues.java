@@ -16,6 +16,7 @@ import io.keelmq.broker.state.table.RowReader;
 import io.keelmq.broker.state.table.Table;
 import io.keelmq.broker.state.table.TableReads;
 import io.keelmq.broker.state.table.Tables;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 
@@ -33,6 +34,8 @@ public final class Queues {
   private static final long MIN_TRIM_INTERVAL_MILLIS = 1_000;
 
   private static final long MAX_TRIM_INTERVAL_MILLIS = 60_000;
+
+  private static final int RUNS_OF_FIRST_READ = 8;
 
   private final Tables tables;
   private final Deadlines deadlines;
@@ -194,14 +197,10 @@ public final class Queues {
     if ((topic.retentionMillis() == 0 && !isOfRetries) || row.firstOffset() == row.endOffset()) {
       return Optional.empty();
     }
-    byte[] prefix = Keys.runs(topic.id(), queue);
-    // Not from the prefix: the store skips over deleted rows until a compaction has removed them.
-    byte[] first = Keys.run(topic.id(), queue, row.firstOffset());
-    var rows = tables.range(Table.RUNS, first, Keys.after(prefix), Limits.SWEEP_ROWS);
     long firstOffset = row.firstOffset();
     Optional<Deadline> next = Optional.empty();
     long toOffset = isOfRetries ? RetryTopics.consumed(tables, topic) : row.endOffset();
-    for (var candidate : rows) {
+    for (var candidate : oldestRuns(entry, topic, queue, firstOffset, toOffset)) {
       StoredRun run = read(candidate);
       if (run.firstOffset() + run.count() > toOffset) {
         toOffset = firstOffset;
@@ -221,6 +220,28 @@ public final class Queues {
       return Optional.of(new Deadline(entry.timeMillis(), Kind.QUEUE_RETENTION, topic.id(), queue));
     }
     return next;
+  }
+
+  /** The runs for one step of {@link #trim}. Reading ends soon after the first run that stays. */
+  private List<TableReads.Row> oldestRuns(
+      LogEntryInfo entry, Topic topic, int queue, long fromOffset, long toOffset) {
+    var rows = new ArrayList<TableReads.Row>();
+    byte[] end = Keys.after(Keys.runs(topic.id(), queue));
+    // Not from the prefix: the store skips over deleted rows until a compaction has removed them.
+    for (long next = fromOffset; next <= toOffset && rows.size() < Limits.SWEEP_ROWS; ) {
+      int wanted = Math.min(Limits.SWEEP_ROWS, Math.max(RUNS_OF_FIRST_READ, 4 * rows.size()));
+      rows.addAll(
+          tables.range(Table.RUNS, Keys.run(topic.id(), queue, next), end, wanted - rows.size()));
+      if (rows.size() < wanted) {
+        break;
+      }
+      StoredRun last = read(rows.get(wanted - 1));
+      if (last.timeMillis() + topic.retentionMillis() > entry.timeMillis()) {
+        break;
+      }
+      next = last.firstOffset() + last.count();
+    }
+    return rows;
   }
 
   /** The queue's last run, if {@code run} directly follows it in the same entry. */

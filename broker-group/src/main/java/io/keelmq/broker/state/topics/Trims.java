@@ -59,7 +59,8 @@ public final class Trims {
   public int trim(LogEntryInfo entry, Command.Trim trim, int most) {
     QueueRow row = Queues.find(tables, trim.topicId(), trim.queue());
     byte[] first = Keys.run(trim.topicId(), trim.queue(), row.firstOffset());
-    byte[] end = Keys.after(Keys.runs(trim.topicId(), trim.queue()));
+    byte[] end =
+        Keys.run(trim.topicId(), trim.queue(), Math.max(row.firstOffset(), trim.toOffset()));
     long firstOffset = row.firstOffset();
     int gone = 0;
     for (var candidate : tables.range(Table.RUNS, first, end, most)) {
