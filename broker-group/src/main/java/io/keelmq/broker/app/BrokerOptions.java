@@ -142,11 +142,13 @@ record BrokerOptions(
    * @throws io.keelmq.common.ConfigurationException naming the key, what was expected and found
    */
   static BrokerOptions of(Settings settings, ToLongFunction<Path> diskBytes) {
-    BrokerOptions options = of(settings);
+    BrokerOptions options = read(settings, storage(settings));
     if (options.retention().trimsForWantOfDisk()) {
       long size = diskBytes.applyAsLong(options.dataFolder());
       long trimBelow = options.retention().trimBelow(size);
-      requireAbove(settings, trimBelow, options.storage().lowBelow(size), size);
+      StorageLimits storage = options.storage().below(trimBelow, size);
+      requireAbove(settings, trimBelow, storage.lowBelow(size), size);
+      return read(settings, storage);
     }
     return options;
   }
@@ -165,7 +167,7 @@ record BrokerOptions(
     }
   }
 
-  private static BrokerOptions of(Settings settings) {
+  private static BrokerOptions read(Settings settings, StorageLimits storage) {
     HostPort clientListen = settings.hostPort("client.listen");
     HostPort raftListen = settings.raftHostPort("raft.listen");
     HostPort opsListen = settings.hostPort("ops.listen");
@@ -188,7 +190,7 @@ record BrokerOptions(
             settings.bytes("snapshot.bytes", 1 << 20, 1L << 50),
             settings.duration("snapshot.age", Duration.ofSeconds(1), Duration.ofDays(365)),
             settings.bytes("snapshot.age.bytes", 1 << 20, 1L << 50)),
-        storage(settings),
+        storage,
         new ScrubPolicy(
             settings.bytes("scrub.bytes.per.second", 0, 1L << 40),
             settings.duration("scrub.pause", Duration.ZERO, Duration.ofDays(365))),

@@ -67,7 +67,8 @@ class BrokerOptionsTest {
     assertTrue(of(DISK, "disk.trim.free=6 %").retention().trimsForWantOfDisk());
     assertTrue(of(DISK, "disk.trim.free=6%").retention().trimsForWantOfDisk());
     assertTrue(of(DISK, "disk.trim.free=500000001").retention().trimsForWantOfDisk());
-    // The percentage for a low disk is capped at 1 GiB.
+    // The percentage for a low disk is capped, and gives way down to 1 GiB.
+    assertEquals(1L << 30, of(100 * DISK, "disk.trim.free=2GiB").storage().lowBelow(100 * DISK));
     assertTrue(of(100 * DISK, "disk.trim.free=2%").retention().trimsForWantOfDisk());
   }
 

@@ -7,14 +7,15 @@ import java.time.Duration;
  *
  * @param stall if a force takes longer, the disk is considered broken and the replica does not lead
  * @param minFreeBytes below this the replica is low on disk; 0 to use {@link #minFreePercent}
- * @param minFreePercent of the whole disk, and at most {@link #MOST_BY_PERCENT}
+ * @param minFreePercent of the whole disk, and at most {@link #CAP_BYTES} or a hundredth of the
+ *     disk, whichever is more
  * @param standAfter how long after its start the replica does not stand for election
  */
 public record StorageLimits(
     Duration stall, long minFreeBytes, double minFreePercent, Duration standAfter) {
 
   /** On a large disk, a percentage would reserve more space than recovery needs. */
-  static final long MOST_BY_PERCENT = 1L << 30;
+  private static final long CAP_BYTES = 1L << 30;
 
   public static final StorageLimits DEFAULT =
       new StorageLimits(Duration.ofSeconds(5), 0, 5, Duration.ZERO);
@@ -32,7 +33,8 @@ public record StorageLimits(
   public long lowBelow(long diskBytes) {
     return minFreeBytes > 0
         ? minFreeBytes
-        : Math.min(MOST_BY_PERCENT, (long) (diskBytes / 100.0 * minFreePercent));
+        : Math.min(
+            Math.max(CAP_BYTES, diskBytes / 100), (long) (diskBytes / 100.0 * minFreePercent));
   }
 
   /**
@@ -42,6 +44,19 @@ public record StorageLimits(
   public long enoughFrom(long diskBytes) {
     long low = lowBelow(diskBytes);
     return low + low / 4;
+  }
+
+  /**
+   * These limits on a disk whose oldest messages are deleted below {@code trimBytes}. That has to
+   * begin before sends are refused, so a percentage gives way down to {@link #CAP_BYTES}.
+   */
+  public StorageLimits below(long trimBytes, long diskBytes) {
+    return minFreeBytes == 0
+            && trimBytes > CAP_BYTES
+            && trimBytes <= enoughFrom(diskBytes)
+            && lowBelow(diskBytes) > CAP_BYTES
+        ? new StorageLimits(stall, CAP_BYTES, 0, standAfter)
+        : this;
   }
 
   public StorageLimits withStandAfter(Duration value) {

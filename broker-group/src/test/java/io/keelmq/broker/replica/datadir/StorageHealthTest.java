@@ -120,9 +120,10 @@ class StorageHealthTest {
   }
 
   @Test
-  void aPercentageOfALargeDiskIsAGibibyte() {
+  void aPercentageOfALargeDiskIsAGibibyteOrAHundredth() {
     assertEquals(5L << 20, StorageLimits.DEFAULT.lowBelow(100L << 20));
-    assertEquals(1L << 30, StorageLimits.DEFAULT.lowBelow(4L << 40));
+    assertEquals(1L << 30, StorageLimits.DEFAULT.lowBelow(50L << 30));
+    assertEquals(40L << 30, StorageLimits.DEFAULT.lowBelow(4_000L << 30));
   }
 
   @Test
