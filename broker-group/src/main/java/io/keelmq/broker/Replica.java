@@ -43,6 +43,14 @@ public interface Replica {
   MessageLog log();
 
   /**
+   * The bytes of a queue's retained messages, if they are known without reading its runs. Those of
+   * dead letters, retries and a run that a purge has cut are not. May read from disk.
+   */
+  default Optional<Long> queueBytes(long topicId, int queue) {
+    return Optional.empty();
+  }
+
+  /**
    * Registers a listener for the effects of applied entries. It is called after the rows can be
    * read, and with an empty list when leadership changes. Listeners are called on one thread, in
    * log order, and must return quickly.

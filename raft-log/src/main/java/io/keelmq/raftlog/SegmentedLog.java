@@ -329,6 +329,17 @@ public final class SegmentedLog implements Closeable {
     return physicalFirst();
   }
 
+  /**
+   * The first index of the segment that contains {@code index}: 0 if that segment is deleted, empty
+   * if the entry is not appended yet. Never blocks.
+   */
+  public OptionalLong segmentStart(long index) {
+    LogView view = writer.view();
+    return index > view.last()
+        ? OptionalLong.empty()
+        : OptionalLong.of(view.segmentOf(index).map(Segment::baseIndex).orElse(0L));
+  }
+
   /** The number of segments that end before {@code index}, not counting the last segment. */
   public int segmentsBefore(long index) {
     return writer.view().segmentsBefore(index);

@@ -207,6 +207,11 @@ public final class RaftReplica implements Replica, ReplicaControl {
   }
 
   @Override
+  public Optional<Long> queueBytes(long topicId, int queue) {
+    return running().flatMap(now -> now.snapshots().ledger.queueBytes(topicId, queue));
+  }
+
+  @Override
   public void onApplied(Consumer<List<Effect>> listener) {
     listeners.add(listener);
   }

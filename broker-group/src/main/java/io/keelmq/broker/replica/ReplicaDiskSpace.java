@@ -4,6 +4,7 @@ import io.keelmq.broker.Proposal;
 import io.keelmq.broker.replica.membership.LeadershipView;
 import io.keelmq.broker.replica.retention.DeadBytes;
 import io.keelmq.broker.replica.retention.LeaderRetention;
+import io.keelmq.broker.replica.retention.RowLedger;
 import io.keelmq.broker.replica.snapshot.SnapshotCounters;
 import io.keelmq.broker.replica.snapshot.Snapshots;
 import java.util.OptionalLong;
@@ -38,12 +39,17 @@ final class ReplicaDiskSpace implements LeaderRetention.Host {
   }
 
   LeaderRetention retention(
-      ReplicaFolder folder, DeadBytes dead, Consumer<Proposal> proposer, Executor background) {
+      ReplicaFolder folder,
+      RowLedger ledger,
+      DeadBytes dead,
+      Consumer<Proposal> proposer,
+      Executor background) {
     return new LeaderRetention(
         options.retention(),
         folder.log(),
         options.segmentBytes(),
-        folder.store(),
+        folder.store().committed(),
+        ledger,
         parts.view(),
         parts.messages(),
         dead,

@@ -265,7 +265,7 @@ final class ReplicaMetrics {
         member -> member.snapshots().retention.counters().trimsByDisk.sum());
     gauge(
         "keelmq_log_live_bytes",
-        "bytes of the log that rows refer to, when this leader last read all rows",
+        "bytes of the log that rows refer to, when this leader last checked",
         member -> member.snapshots().retention.counters().liveBytes);
     gauge(
         "keelmq_log_dead_bytes",

@@ -9,6 +9,7 @@ import io.keelmq.broker.replica.replication.ApplyLoop;
 import io.keelmq.broker.replica.retention.DeadBytes;
 import io.keelmq.broker.replica.retention.LeaderRetention;
 import io.keelmq.broker.replica.retention.LogRetention;
+import io.keelmq.broker.replica.retention.RowLedger;
 import io.keelmq.broker.replica.snapshot.OpenSnapshot;
 import io.keelmq.broker.replica.snapshot.RaftSnapshotStorage;
 import io.keelmq.broker.replica.snapshot.SnapshotCounters;
@@ -29,6 +30,7 @@ final class ReplicaSnapshots {
   final Snapshots group;
   final SnapshotTrigger trigger;
   final LeaderRetention retention;
+  final RowLedger ledger;
   private final ApplyLoop applyLoop;
   private final DeadBytes dead;
 
@@ -65,10 +67,13 @@ final class ReplicaSnapshots {
             counters,
             thread);
     this.dead = new DeadBytes(folder.log(), counters, options.retention().rest(), options.nanos());
+    this.ledger = RowLedger.observing(folder.store(), folder.log()::segmentStart);
     var logRetention =
         new LogRetention(
             folder.log(),
             folder.store(),
+            ledger,
+            applyLoop::flush,
             parts.view(),
             group,
             thread,
@@ -92,7 +97,7 @@ final class ReplicaSnapshots {
             options.scheduler());
     this.retention =
         new ReplicaDiskSpace(options, parts, leadership, disk, group, counters)
-            .retention(folder, dead, commands.proposer::propose, thread);
+            .retention(folder, ledger, dead, commands.proposer::propose, thread);
   }
 
   SnapshotStatus status() {

@@ -25,6 +25,7 @@ import java.util.function.Predicate;
  */
 public final class QueueSizes {
 
+  private static final int RUNS_OF_FIRST_READ = 16;
   private static final int RUNS_PER_READ = 1_000;
 
   /**
@@ -36,7 +37,7 @@ public final class QueueSizes {
   private QueueSizes() {}
 
   /** Whether a run may have only some of the records at its address. */
-  static boolean isPart(StoredRun run) {
+  public static boolean isPart(StoredRun run) {
     return run.source().isPresent() || run.skip() > 0;
   }
 
@@ -69,6 +70,24 @@ public final class QueueSizes {
               excess[0] += run.bytes();
               return !stopped.getAsBoolean();
             });
+    return new Excess(
+        endOfOldest(state, topicId, queue, bounds, excess[0], () -> false), isComplete);
+  }
+
+  /**
+   * The offset after the oldest runs that together have this many bytes. The last run is never
+   * among them.
+   *
+   * @param stopped asked after each run
+   */
+  public static long endOfOldest(
+      StateView state,
+      long topicId,
+      int queue,
+      StateRecords.QueueBounds bounds,
+      long bytes,
+      BooleanSupplier stopped) {
+    long[] excess = {bytes};
     long[] to = {bounds.firstOffset()};
     if (excess[0] > 0) {
       walk(
@@ -84,10 +103,10 @@ public final class QueueSizes {
             }
             excess[0] -= run.bytes();
             to[0] = endOf(run);
-            return excess[0] > 0;
+            return !stopped.getAsBoolean() && excess[0] > 0;
           });
     }
-    return new Excess(to[0], isComplete);
+    return to[0];
   }
 
   /** Returns false if the visitor did. */
@@ -97,17 +116,19 @@ public final class QueueSizes {
       int queue,
       StateRecords.QueueBounds bounds,
       Predicate<StoredRun> visitor) {
+    int limit = RUNS_OF_FIRST_READ;
     for (long next = bounds.firstOffset(); next < bounds.endOffset(); ) {
-      List<StoredRun> runs = state.runs(topicId, queue, next, RUNS_PER_READ);
+      List<StoredRun> runs = state.runs(topicId, queue, next, limit);
       for (StoredRun run : runs) {
         if (!visitor.test(run)) {
           return false;
         }
         next = endOf(run);
       }
-      if (runs.size() < RUNS_PER_READ) {
+      if (runs.size() < limit) {
         break;
       }
+      limit = Math.min(RUNS_PER_READ, 2 * limit);
     }
     return true;
   }

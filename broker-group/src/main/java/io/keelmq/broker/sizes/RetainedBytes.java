@@ -8,6 +8,7 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.Set;
 
@@ -46,6 +47,10 @@ public final class RetainedBytes {
       StateRecords.QueueBounds bounds) {
     if (bounds.firstOffset() == bounds.endOffset()) {
       return new Size(0, 0);
+    }
+    Optional<Long> known = replica.queueBytes(topicId, number);
+    if (known.isPresent()) {
+      return new Size(known.get(), 0);
     }
     var queue = new Queue(brokerGroup, topicId, number);
     seen.add(queue);

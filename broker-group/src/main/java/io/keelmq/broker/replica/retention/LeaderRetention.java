@@ -5,7 +5,7 @@ import io.keelmq.broker.Proposal;
 import io.keelmq.broker.ProposalOutcome;
 import io.keelmq.broker.state.machine.StateView;
 import io.keelmq.broker.state.model.Command;
-import io.keelmq.broker.state.store.RocksTables;
+import io.keelmq.broker.state.table.TableReads;
 import io.keelmq.failpoint.Failpoint;
 import io.keelmq.raftlog.SegmentedLog;
 import java.util.List;
@@ -53,6 +53,9 @@ public final class LeaderRetention {
   /** Messages may be deleted every second because of low disk space. */
   private static final long WARN_NANOS = TimeUnit.MINUTES.toNanos(1);
 
+  /** The copies of a trim command that are in flight together. */
+  private static final int MAX_TRIM_COPIES = 8;
+
   /** The required information about the replica. */
   public interface Host {
 
@@ -80,7 +83,7 @@ public final class LeaderRetention {
   private final RetentionPolicy policy;
   private final SegmentedLog log;
   private final long segmentBytes;
-  private final RocksTables store;
+  private final RowLedger ledger;
   private final StateView state;
   private final DeadBytes dead;
   private final Host host;
@@ -92,9 +95,13 @@ public final class LeaderRetention {
   private final Relocation relocation;
   private final AtomicBoolean busy = new AtomicBoolean();
 
-  private final ScanPause resting;
-  private volatile long readNotBefore;
-  private volatile long sizesNotBefore;
+  /** When the use of the log, and the sizes of queues, were last checked. */
+  private long readNanos;
+
+  private long sizesNanos;
+
+  /** Trims by size and for disk space take turns, because either may always have work. */
+  private boolean isTurnOfSizes;
 
   /** Bytes that may be copied now. */
   private long credit;
@@ -108,9 +115,6 @@ public final class LeaderRetention {
   private long moveNotBefore;
   private long movesUntil;
 
-  /** The length of the last pause after a read. */
-  private long restNanos;
-
   /** The last applied index at the previous check of a nearly full disk. */
   private long seenIndex = -1;
 
@@ -118,7 +122,8 @@ public final class LeaderRetention {
       RetentionPolicy policy,
       SegmentedLog log,
       long segmentBytes,
-      RocksTables store,
+      TableReads rows,
+      RowLedger ledger,
       StateView state,
       MessageLog messages,
       DeadBytes dead,
@@ -129,22 +134,22 @@ public final class LeaderRetention {
     this.policy = policy;
     this.log = log;
     this.segmentBytes = segmentBytes;
-    this.store = store;
+    this.ledger = ledger;
     this.state = state;
     this.dead = dead;
     this.host = host;
     this.proposer = proposer;
     this.background = background;
     this.nanos = nanos;
-    this.trims = new QueueTrims(store, state);
-    this.relocation = new Relocation(store, messages, proposer, counters);
-    this.resting = new ScanPause(nanos);
-    this.readNotBefore = nanos.getAsLong();
-    this.sizesNotBefore = readNotBefore;
-    this.creditedNanos = readNotBefore;
-    this.warnNotBefore = readNotBefore;
-    this.moveNotBefore = readNotBefore;
-    this.movesUntil = readNotBefore;
+    this.trims = new QueueTrims(ledger, rows);
+    this.relocation = new Relocation(new OldRows(ledger, rows), messages, proposer, counters);
+    long now = nanos.getAsLong();
+    this.readNanos = now - policy.rest().toNanos();
+    this.sizesNanos = readNanos;
+    this.creditedNanos = now;
+    this.warnNotBefore = now;
+    this.moveNotBefore = now;
+    this.movesUntil = now;
   }
 
   public RetentionCounters counters() {
@@ -167,7 +172,6 @@ public final class LeaderRetention {
             } catch (RuntimeException e) {
               // A store or log that fails has already notified its owner.
               LOG.warn("no disk space was freed: {}", e.toString());
-              relocation.forget();
               rest();
             }
           });
@@ -176,22 +180,36 @@ public final class LeaderRetention {
     }
   }
 
+  /** Gives up the work in progress. The next check finds what is left of it. */
   private void rest() {
-    readNotBefore = nanos.getAsLong() + policy.rest().toNanos();
-    sizesNotBefore = readNotBefore;
+    readNanos = nanos.getAsLong();
+    sizesNanos = readNanos;
+    forget();
+  }
+
+  private void forget() {
+    relocation.forget();
+    trims.forget();
     busy.set(false);
   }
 
   private void step() {
-    if (!host.mayPropose() || host.isStopped()) {
-      relocation.forget();
-      busy.set(false);
-    } else if (isDue(sizesNotBefore)) {
+    if (!host.mayPropose() || host.isStopped() || !ledger.isComplete()) {
+      forget();
+      return;
+    }
+    if (hasRested(sizesNanos)) {
+      trims.noteChanges();
+      sizesNanos = nanos.getAsLong();
+    }
+    boolean isReadDue = hasRested(readNanos);
+    isTurnOfSizes = trims.hasUncheckedSizes() && !(isTurnOfSizes && isReadDue);
+    if (isTurnOfSizes) {
       trimBySize();
+    } else if (isReadDue) {
+      read();
     } else if (relocation.isPlanned()) {
       relocate();
-    } else if (isDue(readNotBefore)) {
-      read();
     } else {
       moveIfDue();
     }
@@ -200,8 +218,8 @@ public final class LeaderRetention {
   private void moveIfDue() {
     long now = nanos.getAsLong();
     if (dead.areWorthSnapshots()) {
-      // Followers rest between two reads of their rows as long as the leader does.
-      movesUntil = now + RESTS_OF_MOVES * Math.max(restNanos, LEAST_REST_OF_MOVES_NANOS);
+      // Followers rest between two checks as long as the leader does.
+      movesUntil = now + RESTS_OF_MOVES * Math.max(restNanos(), LEAST_REST_OF_MOVES_NANOS);
     }
     if (isDue(movesUntil) || !isDue(moveNotBefore)) {
       busy.set(false);
@@ -215,53 +233,54 @@ public final class LeaderRetention {
     return nanos.getAsLong() - notBefore >= 0;
   }
 
-  private void trimBySize() {
-    resting.begin();
-    List<Command.Trim> tooLarge = trims.hasSizes() ? trims.bySize(host::isStopped) : List.of();
-    sizesNotBefore = afterRest();
-    if (tooLarge.isEmpty()) {
-      step();
-    } else {
-      counters.trimsBySize.add(tooLarge.size());
-      trim(tooLarge, Long.MIN_VALUE);
-    }
+  /** A disk that becomes low shortens a rest that has begun. */
+  private boolean hasRested(long sinceNanos) {
+    return isDue(sinceNanos + restNanos());
   }
 
-  private long afterRest() {
-    boolean pressed = host.isMissingBytes() || dead.isGrowingFast();
-    long notBefore = resting.nextNotBefore(policy.rest(pressed).toNanos());
-    restNanos = notBefore - nanos.getAsLong();
-    return notBefore;
+  private long restNanos() {
+    return policy.rest(host.isMissingBytes() || dead.isGrowingFast()).toNanos();
+  }
+
+  private void trimBySize() {
+    List<Command.Trim> tooLarge = trims.bySize();
+    counters.trimsBySize.add(tooLarge.size());
+    trim(tooLarge, Long.MIN_VALUE, 1);
   }
 
   /**
    * One command deletes a limited number of rows, so it is repeated until it deletes none.
    *
    * @param before sum of the queues' first offsets before the last command
+   * @param copies how many repeats to propose at once; doubles while rows are left
    */
-  private void trim(List<Command.Trim> which, long before) {
+  private void trim(List<Command.Trim> which, long before, int copies) {
     List<Command.Trim> left =
         which.stream().filter(trim -> firstOffset(trim) < trim.toOffset()).toList();
     long now = which.stream().mapToLong(this::firstOffset).sum();
     if (left.isEmpty()) {
-      step();
+      later(this::step);
     } else if (now == before || !host.mayPropose()) {
       // The topics were changed or deleted meanwhile. The next read decides again.
       rest();
     } else {
       Failpoint.QUEUE_TRIM_DECIDED.hit();
+      var command = new Command.TrimQueues(left);
+      for (int i = 1; i < copies; i++) {
+        proposer.accept(new Proposal(Optional.empty(), command, List.of(), outcome -> {}));
+      }
       proposer.accept(
           new Proposal(
               Optional.empty(),
-              new Command.TrimQueues(left),
+              command,
               List.of(),
-              outcome -> later(() -> ended(outcome, () -> trimmed(which, now)))));
+              outcome -> later(() -> ended(outcome, () -> trimmed(which, now, copies)))));
     }
   }
 
-  private void trimmed(List<Command.Trim> which, long before) {
+  private void trimmed(List<Command.Trim> which, long before, int copies) {
     Failpoint.QUEUES_TRIMMED.hit();
-    trim(which, before);
+    trim(which, before, Math.min(MAX_TRIM_COPIES, 2 * copies));
   }
 
   private long firstOffset(Command.Trim trim) {
@@ -273,14 +292,12 @@ public final class LeaderRetention {
       proceed.run();
     } else {
       // The new leader reads the rows itself and finds the remaining work.
-      relocation.forget();
       rest();
     }
   }
 
-  /** Reads all rows and decides what to do about the oldest segments. */
+  /** Reads the use of the log and decides what to do about the oldest segments. */
   private void read() {
-    resting.begin();
     boolean pressed = host.isLowOnSpace();
     OptionalLong spare = host.spareBytes();
     boolean urgent = pressed || spare.isPresent();
@@ -288,19 +305,17 @@ public final class LeaderRetention {
         Math.min(
             SLACK_SEGMENTS * segmentBytes, dead.isQuiet() ? DeadBytes.LEAST_BYTES : Long.MAX_VALUE);
     LogSpace space = LogSpace.of(log, slack);
-    if (!space.isWorthReading(urgent)) {
-      readNotBefore = afterRest();
-      moveIfDue();
-      return;
-    }
-    Optional<LogUse> use = LogUse.read(store, space.sealed(), host::isStopped);
+    Optional<LogUse> use = ledger.bodies().map(bodies -> LogUse.of(space.sealed(), bodies));
     use.ifPresent(read -> count(space, read, urgent));
     if (pressed && use.isPresent() && trimByDisk(use.get())) {
       return;
     }
-    Optional<Command> entry = use.flatMap(read -> plan(space, read, urgent, spare));
-    readNotBefore = afterRest();
-    entry.ifPresentOrElse(this::move, this::step);
+    Optional<Command> entry =
+        relocation.isPlanned() || !space.mayFreeSpace(urgent)
+            ? Optional.empty()
+            : use.flatMap(read -> plan(space, read, urgent, spare));
+    readNanos = nanos.getAsLong();
+    entry.ifPresentOrElse(this::move, () -> later(this::step));
   }
 
   private void count(LogSpace space, LogUse use, boolean urgent) {
@@ -336,7 +351,7 @@ public final class LeaderRetention {
             : use.relocateUpTo(space.freeableBefore(), space.slack(), atAnyPrice, mostBytes);
     if (policy.relocateBytesPerSecond() > 0 && upTo.isPresent()) {
       plannedToFit = spare.isPresent();
-      relocation.plan(upTo.getAsLong(), host::isStopped);
+      relocation.plan(upTo.getAsLong());
     } else if (atAnyPrice && space.waitsForSnapshot() && isStandingStill()) {
       // After the next snapshots, there may be segments that are worth copying from.
       return Optional.of(new Command.AdvanceTime());
@@ -372,7 +387,7 @@ public final class LeaderRetention {
       return false;
     }
     long keepMillis = policy.trimKeep().toMillis();
-    List<Command.Trim> old = trims.byDisk(tooMuch.getAsLong(), keepMillis, host::isStopped);
+    List<Command.Trim> old = trims.byDisk(tooMuch.getAsLong(), keepMillis);
     if (old.isEmpty()) {
       return false;
     }
@@ -385,14 +400,13 @@ public final class LeaderRetention {
           keepMillis);
     }
     counters.trimsByDisk.add(old.size());
-    trim(old, Long.MIN_VALUE);
+    trim(old, Long.MIN_VALUE, 1);
     return true;
   }
 
   private void relocate() {
     if (host.spareBytes().isPresent() != plannedToFit) {
       // The plan may copy more than fits now, or less than possible. The next read plans again.
-      relocation.forget();
       rest();
       return;
     }
@@ -410,7 +424,7 @@ public final class LeaderRetention {
                       ended(outcome, this::relocated);
                     }));
     if (!proposed) {
-      step();
+      later(this::step);
     }
   }
 

@@ -3,22 +3,18 @@ package io.keelmq.broker.replica.retention;
 import io.keelmq.broker.replica.snapshot.SnapshotCounters;
 import io.keelmq.broker.replica.snapshot.SnapshotTrigger;
 import io.keelmq.broker.replica.snapshot.Snapshots;
-import io.keelmq.broker.state.machine.BodyAddresses;
 import io.keelmq.broker.state.machine.StateView;
-import io.keelmq.broker.state.store.PinnedRows;
 import io.keelmq.broker.state.store.RocksTables;
-import io.keelmq.broker.state.store.RowVisitor;
-import io.keelmq.broker.state.table.Table;
 import io.keelmq.failpoint.Failpoint;
 import io.keelmq.raftlog.SegmentSummary;
 import io.keelmq.raftlog.SegmentedLog;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
@@ -28,10 +24,10 @@ import org.slf4j.LoggerFactory;
  * Deletes log segments that contain no live message: those before the oldest entry that a row
  * refers to, and before the logical first index, which the last snapshot moved.
  *
- * <p>The needed entries are read from the rows instead of being counted, because a wrong count
- * would stay wrong forever. If a row is deleted meanwhile, fewer segments are freed than possible.
- * After a restart the rows may be older than those that were read, and refer to deleted entries.
- * Applying the following entries deletes these rows before the replica serves clients.
+ * <p>The {@link RowLedger} knows that entry. Before a deletion, the next rows of a continuing pass
+ * are compared with its answer. After a restart the rows may be older than those that were read,
+ * and refer to deleted entries. Applying the following entries deletes these rows before the
+ * replica serves clients.
  *
  * <p>One thread calls {@link #check}; the work runs on another one.
  */
@@ -41,8 +37,18 @@ public final class LogRetention implements SnapshotTrigger.LogCleaner {
 
   private static final Duration DURABLE_LIMIT = Duration.ofSeconds(10);
 
+  /** A commit waits until at most this many rows are counted. */
+  private static final int ROWS_PER_COUNT = 1_024;
+
+  /** After this many counts, the other tasks of the thread get their turn. */
+  private static final int COUNTS_PER_TURN = 64;
+
+  private static final int AUDITED_ROWS = 16_384;
+
   private final SegmentedLog log;
   private final RocksTables store;
+  private final RowLedger ledger;
+  private final Runnable flush;
   private final StateView state;
   private final Snapshots snapshots;
   private final Executor background;
@@ -51,12 +57,17 @@ public final class LogRetention implements SnapshotTrigger.LogCleaner {
   private final AtomicBoolean busy = new AtomicBoolean();
   private final SnapshotCounters counters;
   private final DeadBytes dead;
-  private final ScanPause resting;
-  private volatile long notBeforeNanos;
+  private RowPass audit = new RowPass();
+  private volatile OptionalLong lastRoundNanos = OptionalLong.empty();
 
+  /**
+   * @param flush flushes the store, if the log allows that
+   */
   public LogRetention(
       SegmentedLog log,
       RocksTables store,
+      RowLedger ledger,
+      Runnable flush,
       StateView state,
       Snapshots snapshots,
       Executor background,
@@ -66,6 +77,8 @@ public final class LogRetention implements SnapshotTrigger.LogCleaner {
       DeadBytes dead) {
     this.log = log;
     this.store = store;
+    this.ledger = ledger;
+    this.flush = flush;
     this.state = state;
     this.snapshots = snapshots;
     this.background = background;
@@ -73,8 +86,6 @@ public final class LogRetention implements SnapshotTrigger.LogCleaner {
     this.rest = rest;
     this.counters = counters;
     this.dead = dead;
-    this.resting = new ScanPause(nanos);
-    this.notBeforeNanos = nanos.getAsLong();
   }
 
   /** The minimum time between two rounds; shorter while this disk is nearly full or fills fast. */
@@ -90,9 +101,7 @@ public final class LogRetention implements SnapshotTrigger.LogCleaner {
 
   @Override
   public void check() {
-    if (nanos.getAsLong() - notBeforeNanos < 0
-        || log.segmentsBefore(Long.MAX_VALUE) == 0
-        || !busy.compareAndSet(false, true)) {
+    if ((ledger.isComplete() && !isDue()) || !busy.compareAndSet(false, true)) {
       return;
     }
     try {
@@ -102,18 +111,43 @@ public final class LogRetention implements SnapshotTrigger.LogCleaner {
     }
   }
 
+  private boolean isDue() {
+    return log.segmentsBefore(Long.MAX_VALUE) > 0
+        && lastRoundNanos.stream().allMatch(last -> nanos.getAsLong() - last >= restNanos());
+  }
+
   private void run() {
-    resting.begin();
+    boolean hasMoreToCount = false;
     try {
-      free();
+      hasMoreToCount = count();
+      if (ledger.isComplete() && isDue()) {
+        lastRoundNanos = OptionalLong.of(nanos.getAsLong());
+        free();
+      }
     } catch (RuntimeException e) {
       // A store that cannot be read, or a log that cannot be written, has already notified its
       // owner.
       LOG.warn("no segments were freed: {}", e.toString());
     } finally {
-      notBeforeNanos = resting.nextNotBefore(restNanos());
       busy.set(false);
     }
+    if (hasMoreToCount) {
+      check();
+    }
+  }
+
+  /** Counts rows that the ledger lacks. Returns whether to continue without a pause. */
+  private boolean count() {
+    for (int i = 0; i < COUNTS_PER_TURN && !ledger.isComplete(); i++) {
+      if (store.local().flushDue()) {
+        flush.run();
+      }
+      if (store.local().flushDue() || snapshots.isStopped()) {
+        return false;
+      }
+      ledger.countMore(ROWS_PER_COUNT);
+    }
+    return !ledger.isComplete();
   }
 
   private void free() {
@@ -123,14 +157,13 @@ public final class LogRetention implements SnapshotTrigger.LogCleaner {
     if (loads.isEmpty()) {
       return;
     }
-    // Rows that were not read may refer to entries that are applied from now on.
-    long unread = state.applied().index() + 1;
-    long needed = Math.min(oldestNeeded(), unread);
+    long needed = ledger.neededFrom().orElse(0L);
     if (snapshots.isStopped()) {
       return;
     }
     dead.neededFrom(needed);
-    if (log.segmentsBefore(log.logicalFirst()) == 0) {
+    if (log.segmentsBefore(Math.min(needed, log.logicalFirst())) == 0
+        || !passesAudit(needed, loads)) {
       return;
     }
     Failpoint.TRIM_DECIDED.hit();
@@ -170,32 +203,17 @@ public final class LogRetention implements SnapshotTrigger.LogCleaner {
     }
   }
 
-  /**
-   * The oldest entry that a row refers to; {@code Long.MAX_VALUE} if there is no message. Stops at
-   * an entry in the first segment: then nothing can be freed, and the other rows need not be read.
-   */
-  private long oldestNeeded() {
-    var oldest = new AtomicLong(Long.MAX_VALUE);
-    long lastOfFirst =
-        log.sealedSegments().stream().findFirst().map(SegmentSummary::lastIndex).orElse(0L);
-    // Both tables at one moment: an address moves from one to the other when a message gets its
-    // offset, and back when it is retried.
-    try (PinnedRows rows = store.pin()) {
-      for (Table table : List.of(Table.HELD, Table.RUNS)) {
-        RowVisitor visitor =
-            (key, value) -> {
-              long index =
-                  table == Table.HELD
-                      ? BodyAddresses.ofHeld(key, value)
-                      : BodyAddresses.ofRun(value);
-              return oldest.accumulateAndGet(index, Math::min) > lastOfFirst
-                  && !snapshots.isStopped();
-            };
-        if (rows.read(table, new byte[0], visitor).isPresent()) {
-          break;
-        }
-      }
+  private boolean passesAudit(long needed, OptionalLong loads) {
+    if (audit.isOver()) {
+      audit = new RowPass();
     }
-    return oldest.get();
+    Optional<BodyRow> missed =
+        audit.next(store, AUDITED_ROWS).stream()
+            .filter(row -> row.address().logIndex() < needed)
+            .findFirst();
+    if (missed.isPresent() && snapshots.loads().equals(loads)) {
+      ledger.distrust("expected no row before entry " + needed + ", found " + missed.get());
+    }
+    return missed.isEmpty();
   }
 }

@@ -5,8 +5,7 @@ import io.keelmq.raftlog.SegmentedLog;
 import java.util.List;
 
 /**
- * The sizes of a log's segments at one moment. They are known without reading rows; {@link LogUse}
- * tells how much of them is live.
+ * The sizes of a log's segments at one moment. {@link LogUse} tells how much of them is live.
  *
  * @param freeableBefore segments that end before this index need no further snapshot
  * @param slack dead bytes that are tolerated, however few live bytes there are
@@ -27,8 +26,8 @@ record LogSpace(List<SegmentSummary> sealed, long freeableBefore, long activeByt
     return Math.max(slack, DeadBytes.LEAST_BYTES);
   }
 
-  /** Whether the rows could show something to free. */
-  boolean isWorthReading(boolean urgent) {
+  /** Whether the log is large enough for a relocation or a new segment to help. */
+  boolean mayFreeSpace(boolean urgent) {
     if (activeBytes + bytesBefore(Long.MAX_VALUE) > worthBytes()) {
       return true;
     }

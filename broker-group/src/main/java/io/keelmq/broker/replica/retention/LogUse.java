@@ -1,20 +1,11 @@
 package io.keelmq.broker.replica.retention;
 
-import io.keelmq.broker.state.machine.BodyAddresses;
-import io.keelmq.broker.state.model.BodyAddress;
-import io.keelmq.broker.state.store.RocksTables;
-import io.keelmq.broker.state.table.Table;
 import io.keelmq.raftlog.SegmentSummary;
 import java.util.Arrays;
 import java.util.List;
-import java.util.Optional;
 import java.util.OptionalLong;
-import java.util.function.BooleanSupplier;
 
-/**
- * The live bytes of each sealed segment: those that a row refers to. Computed by one read of all
- * rows; rows that were deleted meanwhile count as live. Immutable.
- */
+/** The live bytes of each sealed segment: those that a row refers to. Immutable. */
 final class LogUse {
 
   private static final int HEADER_BYTES_OF_COPY = 48;
@@ -37,55 +28,25 @@ final class LogUse {
     this.bodies = bodies;
   }
 
-  /** Reads all rows; empty if stopped. Takes about a second per million rows. */
-  static Optional<LogUse> read(
-      RocksTables store, List<SegmentSummary> segments, BooleanSupplier stopped) {
-    var count = new Count(segments);
-    store.scan(
-        Table.HELD,
-        (key, value) -> {
-          var held = BodyAddresses.held(key, value);
-          count.add(held.address(), held.bytes());
-          return !stopped.getAsBoolean();
-        });
-    store.scan(
-        Table.RUNS,
-        (key, value) -> {
-          var run = BodyAddresses.run(key, value).run();
-          count.add(run.address(), run.bytes());
-          return !stopped.getAsBoolean();
-        });
-    return stopped.getAsBoolean()
-        ? Optional.empty()
-        : Optional.of(new LogUse(segments, count.live, count.total, count.bodies));
-  }
-
-  private static final class Count {
-    private final long[] lastIndexes;
-    private final long[] live;
-    private long total;
-    private long bodies;
-    private BodyAddress before = new BodyAddress(-1, -1);
-
-    Count(List<SegmentSummary> segments) {
-      lastIndexes = segments.stream().mapToLong(SegmentSummary::lastIndex).toArray();
-      live = new long[segments.size()];
-    }
-
-    void add(BodyAddress address, int bytes) {
-      // Dead letters of one run are adjacent rows, and each has the address of the whole run.
-      if (address.equals(before)) {
-        return;
+  /**
+   * @param bodies see {@link RowLedger#bodies}
+   */
+  static LogUse of(List<SegmentSummary> segments, List<Tally> bodies) {
+    long[] live = new long[segments.size()];
+    int segment = 0;
+    for (Tally tally : bodies) {
+      while (segment < live.length && segments.get(segment).lastIndex() < tally.low()) {
+        segment++;
       }
-      before = address;
-      total += bytes;
-      bodies++;
-      int found = Arrays.binarySearch(lastIndexes, address.logIndex());
-      int segment = found >= 0 ? found : -found - 1;
       if (segment < live.length) {
-        live[segment] += bytes;
+        live[segment] += tally.bytes();
       }
     }
+    return new LogUse(
+        segments,
+        live,
+        bodies.stream().mapToLong(Tally::bytes).sum(),
+        bodies.stream().mapToLong(Tally::rows).sum());
   }
 
   /** The dead bytes that copies of all bodies would have, in the headers of their entries. */
@@ -159,8 +120,7 @@ final class LogUse {
    *
    * <p>Empty if that limit is not exceeded, because earlier relocation would copy long-lived
    * messages again and again. So the log stays below twice the live bytes, and each byte that is
-   * sent causes at most one copied byte. One read plans all of it: the next read may be far off,
-   * and the log must not grow faster than reads follow each other.
+   * sent causes at most one copied byte.
    *
    * @param beforeIndex segments that do not end before it cannot be freed
    * @param pressed disk space is needed even if the limit is not exceeded, but relocation must free

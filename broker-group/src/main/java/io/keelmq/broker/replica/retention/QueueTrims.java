@@ -6,84 +6,163 @@ import io.keelmq.broker.state.machine.StateView;
 import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.Limits;
 import io.keelmq.broker.state.model.Topic;
-import io.keelmq.broker.state.store.RocksTables;
 import io.keelmq.broker.state.table.Table;
+import io.keelmq.broker.state.table.TableReads;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.function.BooleanSupplier;
+import java.util.Optional;
+import java.util.Set;
 
 /**
- * Finds the messages by which queues exceed their limits. Sizes are read from the rows instead of
- * being counted, so that they cannot become wrong. Only topics with a size limit are read for it.
- * Keeps no state. The result is checked again when it is applied.
+ * Finds the messages by which queues exceed their limits, in steps of bounded work. Each step
+ * continues where the last one ended. The result is checked again when it is applied.
+ *
+ * <p>Owned by the retention thread.
  */
 final class QueueTrims {
 
+  private static final int ROWS_PER_STEP = 131_072;
+
+  /** Looking up the size of a queue counts as this many rows. */
+  private static final int ROWS_PER_LOOKUP = 16;
+
   private record Queue(long topicId, int number) {}
 
-  private final RocksTables store;
+  private final RowLedger ledger;
   private final StateView state;
+  private final OldRows old;
 
-  QueueTrims(RocksTables store, StateView state) {
-    this.store = store;
-    this.state = state;
+  /** The size limit of each topic that has one, as of {@link #topicsVersion}. */
+  private Map<Long, Long> limits = Map.of();
+
+  private long topicsVersion = -1;
+
+  /** The topics that may exceed their limits, in turn. */
+  private final Set<Long> topics = new LinkedHashSet<>();
+
+  /** The unchecked queues of the topic whose turn it is. */
+  private final ArrayDeque<Queue> queues = new ArrayDeque<>();
+
+  private int rowsLeft;
+
+  QueueTrims(RowLedger ledger, TableReads rows) {
+    this.ledger = ledger;
+    this.state = new StateView(rows);
+    this.old = new OldRows(ledger, rows);
   }
 
-  boolean hasSizes() {
-    return state.topics().stream().anyMatch(topic -> topic.retentionBytes() > 0);
+  /** Starts over, because results may not have been applied. */
+  void forget() {
+    ledger.takeChangedTopics();
+    limits = Map.of();
+    topicsVersion = -1;
+    topics.clear();
+    queues.clear();
+    old.forget();
   }
 
-  /** Queues that exceed their topic's size limit, with the messages to delete. */
-  List<Command.Trim> bySize(BooleanSupplier stopped) {
+  /** Notes the topics whose messages or size limits have changed, for {@link #bySize}. */
+  void noteChanges() {
+    long version = state.topicsVersion();
+    if (version != topicsVersion) {
+      Map<Long, Long> before = limits;
+      limits = new HashMap<>();
+      for (Topic topic : state.topics()) {
+        if (topic.retentionBytes() > 0) {
+          limits.put(topic.id(), topic.retentionBytes());
+          if (before.getOrDefault(topic.id(), 0L) != topic.retentionBytes()) {
+            topics.add(topic.id());
+          }
+        }
+      }
+      topicsVersion = version;
+    }
+    ledger.takeChangedTopics().stream().filter(limits::containsKey).forEach(topics::add);
+  }
+
+  boolean hasUncheckedSizes() {
+    return !queues.isEmpty() || !topics.isEmpty();
+  }
+
+  /** The next queues that exceed their topic's size limit, with the messages to delete. */
+  List<Command.Trim> bySize() {
     var trims = new ArrayList<Command.Trim>();
-    for (Topic topic : state.topics()) {
-      for (int queue : topic.retentionBytes() > 0 ? topic.ownQueues() : List.<Integer>of()) {
-        if (trims.size() == Limits.MAX_TRIMS || stopped.getAsBoolean()) {
-          return trims;
-        }
-        long to =
-            QueueSizes.excess(state, topic.id(), queue, topic.retentionBytes(), stopped).toOffset();
-        if (to > state.bounds(topic.id(), queue).firstOffset()) {
-          trims.add(
-              new Command.Trim(topic.id(), queue, to, new Command.BySize(topic.retentionBytes())));
-        }
+    rowsLeft = ROWS_PER_STEP;
+    while (hasUncheckedSizes() && rowsLeft > 0 && trims.size() < Limits.MAX_TRIMS) {
+      rowsLeft -= ROWS_PER_LOOKUP;
+      if (queues.isEmpty()) {
+        long topicId = topics.iterator().next();
+        topics.remove(topicId);
+        state
+            .topic(topicId)
+            .map(Topic::ownQueues)
+            .orElse(List.of())
+            .forEach(number -> queues.add(new Queue(topicId, number)));
+      } else {
+        excessOf(queues.remove()).ifPresent(trims::add);
       }
     }
     return trims;
   }
 
+  private Optional<Command.Trim> excessOf(Queue queue) {
+    long limit = limits.getOrDefault(queue.topicId(), Long.MAX_VALUE);
+    // Before the size, so that a deletion in between cannot make the trim too large.
+    var bounds = state.bounds(queue.topicId(), queue.number());
+    long bytes = ledger.queue(queue.topicId(), queue.number()).orElse(Tally.EMPTY).bytes();
+    long to =
+        QueueSizes.endOfOldest(
+            state, queue.topicId(), queue.number(), bounds, bytes - limit, () -> --rowsLeft <= 0);
+    if (to == bounds.firstOffset()) {
+      return Optional.empty();
+    }
+    if (rowsLeft <= 0) {
+      topics.add(queue.topicId());
+    }
+    return Optional.of(
+        new Command.Trim(queue.topicId(), queue.number(), to, new Command.BySize(limit)));
+  }
+
   /**
-   * The messages to delete so that no message that is old enough remains at or below a log index.
+   * The next messages to delete so that none that is old enough remains in the segments up to a log
+   * index.
    *
    * @param keepMillis younger messages stay
    */
-  List<Command.Trim> byDisk(long lastIndex, long keepMillis, BooleanSupplier stopped) {
+  List<Command.Trim> byDisk(long lastIndex, long keepMillis) {
     long oldEnough = state.applied().timeMillis() - keepMillis;
     Map<Queue, Long> ends = new LinkedHashMap<>();
-    store.scan(
-        Table.RUNS,
-        (key, value) -> {
-          var run = BodyAddresses.run(key, value);
-          if (run.run().logIndex() <= lastIndex && run.run().timeMillis() <= oldEnough) {
-            ends.put(
-                new Queue(run.key().topicId(), run.key().queue()),
-                run.run().firstOffset() + run.run().count());
-          }
-          return ends.size() < Limits.MAX_TRIMS && !stopped.getAsBoolean();
-        });
-    var trims = new ArrayList<Command.Trim>();
+    old.searchUpTo(lastIndex);
+    rowsLeft = ROWS_PER_STEP;
+    while (old.isSearching() && rowsLeft > 0 && ends.size() < Limits.MAX_TRIMS) {
+      rowsLeft -= old.step((table, row) -> table == Table.RUNS && addIfOld(row, oldEnough, ends));
+    }
     // The rows of a topic that is being deleted are deleted anyway.
+    ends.keySet().removeIf(queue -> state.topic(queue.topicId()).isEmpty());
+    var trims = new ArrayList<Command.Trim>();
     ends.forEach(
         (queue, end) ->
-            state
-                .topic(queue.topicId())
-                .ifPresent(
-                    topic ->
-                        trims.add(
-                            new Command.Trim(
-                                topic.id(), queue.number(), end, new Command.ByDisk(keepMillis)))));
+            trims.add(
+                new Command.Trim(
+                    queue.topicId(), queue.number(), end, new Command.ByDisk(keepMillis))));
     return trims;
+  }
+
+  /** Returns false if the run is too young. Then the later runs of its queue are too. */
+  private static boolean addIfOld(TableReads.Row row, long oldEnough, Map<Queue, Long> ends) {
+    var found = BodyAddresses.run(row.key(), row.value());
+    if (found.run().timeMillis() > oldEnough) {
+      return false;
+    }
+    ends.merge(
+        new Queue(found.key().topicId(), found.key().queue()),
+        found.run().firstOffset() + found.run().count(),
+        Math::max);
+    return true;
   }
 }

@@ -9,7 +9,6 @@ import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.Command.HeldKey;
 import io.keelmq.broker.state.model.Command.RunKey;
 import io.keelmq.broker.state.model.Limits;
-import io.keelmq.broker.state.store.RocksTables;
 import io.keelmq.broker.state.table.Table;
 import io.keelmq.failpoint.Failpoint;
 import java.nio.ByteBuffer;
@@ -20,14 +19,13 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 
 /**
- * Copies live bodies from the oldest segments to the head of the log, in log order, so that each
- * entry is read once. Only a leader does this, and it keeps no durable state: the next leader reads
- * the rows and continues with the remaining bodies. A body is written once for all rows that have
- * its address.
+ * Copies live bodies from the oldest segments to the head of the log, in parts. Each part is in log
+ * order, so that it reads an entry once. Only a leader does this, and it keeps no durable state:
+ * the next leader reads the rows and continues with the remaining bodies. A body is written once
+ * for all rows that have its address.
  *
  * <p>Owned by the retention thread.
  */
@@ -36,7 +34,7 @@ final class Relocation {
   /** Maximum size of the records in one command, except for a single larger run. */
   static final int BATCH_BYTES = 1 << 20;
 
-  /** Maximum number of rows planned by one read. The next read plans the others. */
+  /** Maximum number of rows that are read to plan one part of a relocation. */
   private static final int MAX_PLANNED_ROWS = 65_536;
 
   /** Maximum number of rows that share one copy; further rows get another one. */
@@ -51,15 +49,14 @@ final class Relocation {
     }
   }
 
-  private final RocksTables store;
+  private final OldRows old;
   private final MessageLog log;
   private final Consumer<Proposal> proposer;
   private final RetentionCounters counters;
   private final ArrayDeque<Planned> planned = new ArrayDeque<>();
 
-  Relocation(
-      RocksTables store, MessageLog log, Consumer<Proposal> proposer, RetentionCounters counters) {
-    this.store = store;
+  Relocation(OldRows old, MessageLog log, Consumer<Proposal> proposer, RetentionCounters counters) {
+    this.old = old;
     this.log = log;
     this.proposer = proposer;
     this.counters = counters;
@@ -67,38 +64,37 @@ final class Relocation {
 
   /** Whether planned bodies remain to be copied. */
   boolean isPlanned() {
-    return !planned.isEmpty();
+    return !planned.isEmpty() || old.isSearching();
   }
 
   void forget() {
     planned.clear();
+    old.forget();
   }
 
-  /** Plans the relocation of bodies at or below {@code lastIndex}, or of the first part of them. */
-  void plan(long lastIndex, BooleanSupplier stopped) {
+  /** Plans the relocation of the bodies in the segments up to {@code lastIndex}. */
+  void plan(long lastIndex) {
+    old.searchUpTo(lastIndex);
+  }
+
+  private void planNextPart() {
     var places = new HashMap<Place, Planned>();
-    var rows = new int[1];
-    store.scan(
-        Table.HELD,
-        (key, value) -> {
-          var held = BodyAddresses.held(key, value);
-          if (held.address().logIndex() <= lastIndex) {
-            of(places, new Place(held.address(), held.bytes())).held().add(held.key());
-            rows[0]++;
-          }
-          return rows[0] < MAX_PLANNED_ROWS && !stopped.getAsBoolean();
-        });
-    store.scan(
-        Table.RUNS,
-        (key, value) -> {
-          var run = BodyAddresses.run(key, value);
-          if (run.run().logIndex() <= lastIndex) {
-            of(places, new Place(run.run().address(), run.run().bytes())).runs().add(run.key());
-            rows[0]++;
-          }
-          return rows[0] < MAX_PLANNED_ROWS && !stopped.getAsBoolean();
-        });
-    planned.clear();
+    for (int rows = 0; rows < MAX_PLANNED_ROWS && old.isSearching(); ) {
+      rows +=
+          old.step(
+              (table, row) -> {
+                if (table == Table.HELD) {
+                  var held = BodyAddresses.held(row.key(), row.value());
+                  of(places, new Place(held.address(), held.bytes())).held().add(held.key());
+                } else {
+                  var run = BodyAddresses.run(row.key(), row.value());
+                  of(places, new Place(run.run().address(), run.run().bytes()))
+                      .runs()
+                      .add(run.key());
+                }
+                return true;
+              });
+    }
     places.values().stream()
         .sorted(
             Comparator.comparingLong((Planned one) -> one.place().address().logIndex())
@@ -131,9 +127,12 @@ final class Relocation {
    *
    * @param mostBytes maximum size, except for a single larger run
    * @param done called with the outcome and the size of the batch
-   * @return false if nothing was left; {@code done} is not called then
+   * @return false if this part had nothing to copy; {@code done} is not called then
    */
   boolean next(long mostBytes, Ended done) {
+    if (planned.isEmpty()) {
+      planNextPart();
+    }
     var bodies = new ArrayList<Command.Body>();
     var records = new ArrayList<ByteBuffer>();
     int rows = 0;

@@ -13,7 +13,7 @@ public final class RetentionCounters {
 
   public final LongAdder trimsByDisk = new LongAdder();
 
-  /** Bytes of the log according to the last read of all rows; 0 before the first one. */
+  /** Bytes of the log at the last check as leader; 0 before the first one. */
   public volatile long liveBytes;
 
   public volatile long deadBytes;

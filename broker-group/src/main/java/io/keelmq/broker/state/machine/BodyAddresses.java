@@ -24,22 +24,9 @@ public final class BodyAddresses {
   public record OfRun(RunKey key, StoredRun run) {}
 
   /** A row of {@link Table#HELD}. */
-  public record OfHeld(HeldKey key, BodyAddress address, int bytes) {}
+  public record OfHeld(HeldKey key, BodyAddress address, int bytes, boolean isRetry) {}
 
   private BodyAddresses() {}
-
-  /** The log index in a row of {@link Table#RUNS}. */
-  public static long ofRun(byte[] value) {
-    return new RowReader(value).int64();
-  }
-
-  /**
-   * The log index in a row of {@link Table#HELD}: that of the message's id, unless the body was
-   * relocated.
-   */
-  public static long ofHeld(byte[] key, byte[] value) {
-    return held(key, value).address().logIndex();
-  }
 
   public static OfRun run(byte[] key, byte[] value) {
     var in = new RowReader(key);
@@ -51,6 +38,6 @@ public final class BodyAddresses {
     var in = new RowReader(key);
     var name = new HeldKey(in.int64(), new HeldId(in.int64(), in.int32()));
     var row = Rows.held(value);
-    return new OfHeld(name, row.address(name.held()), row.bytes());
+    return new OfHeld(name, row.address(name.held()), row.bytes(), row.source().isPresent());
   }
 }

@@ -43,9 +43,13 @@ public final class RocksTables implements Tables, AutoCloseable {
 
   private boolean closed;
 
+  private final LocalRows local;
+  private volatile RowObserver observer = new RowObserver() {};
+
   RocksTables(Path folder, RocksDatabase database) {
     this.folder = folder;
     this.committed = new CommittedRows(folder, database);
+    this.local = new LocalRows(committed);
     memory.opened();
   }
 
@@ -158,11 +162,11 @@ public final class RocksTables implements Tables, AutoCloseable {
           "store %s has %d unflushed bytes, at most %d are allowed: the log did not become durable in time"
               .formatted(folder, unflushed, RocksOptions.FLUSH_LIMIT_BYTES));
     }
-    if (batch.changesSettings()) {
-      committed.settings.change(this::writeBatch);
-    } else {
-      writeBatch();
-    }
+    observer.commit(
+        batch::changes,
+        batch.changesSettings()
+            ? () -> committed.settings.change(this::writeBatch)
+            : this::writeBatch);
     Failpoint.ROWS_COMMITTED.hit();
     setUnflushed(unflushed);
     raised = false;
@@ -249,6 +253,15 @@ public final class RocksTables implements Tables, AutoCloseable {
     return new PinnedRows(committed);
   }
 
+  public LocalRows local() {
+    return local;
+  }
+
+  /** Replaces the observer. No commit, flush or restore may run meanwhile. */
+  public void observe(RowObserver next) {
+    observer = next;
+  }
+
   private void setUnflushed(long bytes) {
     memory.unflushedChanged(bytes - unflushedBytes);
     unflushedBytes = bytes;
@@ -256,17 +269,18 @@ public final class RocksTables implements Tables, AutoCloseable {
 
   /** Returns true when enough was committed for a flush, here or in all stores. Any thread. */
   public boolean flushDue() {
-    return memory.isReached(RocksOptions.FLUSH_BYTES, unflushedBytes);
+    return memory.isReached(RocksOptions.FLUSH_BYTES, unflushedBytes) || local.flushDue();
   }
 
   /** Returns true when the next commits may be refused unless a flush comes first. */
   public boolean flushOverdue() {
-    return memory.isReached(RocksOptions.FLUSH_LIMIT_BYTES / 2, unflushedBytes);
+    return memory.isReached(RocksOptions.FLUSH_LIMIT_BYTES / 2, unflushedBytes)
+        || local.flushOverdue();
   }
 
   /** Returns true if something was committed since the last flush. Any thread. */
   public boolean dirty() {
-    return unflushedBytes > 0;
+    return unflushedBytes > 0 || local.unflushedBytes.get() > 0;
   }
 
   /**
@@ -290,6 +304,8 @@ public final class RocksTables implements Tables, AutoCloseable {
   }
 
   private void flush(boolean wait) {
+    observer.beforeFlush();
+    local.unflushedBytes.set(0);
     committed.reading(
         rocks -> {
           rocks.flush(wait);
@@ -331,6 +347,10 @@ public final class RocksTables implements Tables, AutoCloseable {
    */
   public void restore(Path checkpoint) {
     RocksFolder.prepare(folder, checkpoint);
+    observer.restore(this::swapInPrepared);
+  }
+
+  private void swapInPrepared() {
     raised = false;
     batch.clear();
     recent.clear();

@@ -15,11 +15,17 @@ import io.keelmq.broker.replica.datadir.SnapshotListing;
 import io.keelmq.broker.replica.jraft.RaftMemory;
 import io.keelmq.broker.replica.retention.DeadBytes;
 import io.keelmq.broker.replica.retention.LogRetention;
+import io.keelmq.broker.replica.retention.RowLedger;
 import io.keelmq.broker.state.machine.BrokerState;
 import io.keelmq.broker.state.machine.StateView;
 import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.LogEntryInfo;
+import io.keelmq.broker.state.model.StateRecords.StoredRun;
+import io.keelmq.broker.state.rows.Rows;
 import io.keelmq.broker.state.store.RocksTables;
+import io.keelmq.broker.state.store.RowObserver;
+import io.keelmq.broker.state.table.Keys;
+import io.keelmq.broker.state.table.Table;
 import io.keelmq.raftlog.LinkedSegment;
 import io.keelmq.raftlog.LogRecord;
 import io.keelmq.raftlog.SegmentSummary;
@@ -55,6 +61,7 @@ class LogRetentionRacesTest {
   private final SnapshotCounters counters = new SnapshotCounters();
   private SegmentedLog log;
   private RocksTables store;
+  private RowLedger ledger;
   private BrokerState state;
   private Snapshots snapshots;
   private LogRetention retention;
@@ -70,12 +77,15 @@ class LogRetentionRacesTest {
                 .withSync(SegmentedLogOptions.Sync.OS),
             disk);
     store = RocksTables.open(folder.resolve("store"));
+    ledger = RowLedger.observing(store, log::segmentStart);
     state = new BrokerState(store);
     snapshots = new Snapshots(null, null, log, null, null, null, counters, Runnable::run);
     retention =
         new LogRetention(
             log,
             store,
+            ledger,
+            store::flush,
             new StateView(store.committed()),
             snapshots,
             Runnable::run,
@@ -112,6 +122,24 @@ class LogRetentionRacesTest {
 
     assertEquals(ENTRIES + 1, log.durableLast());
     assertTrue(log.physicalFirst() > 1);
+  }
+
+  @Test
+  void freesNothingIfARowContradictsTheLedger() {
+    retention.check();
+    long first = log.physicalFirst();
+    store.observe(new RowObserver() {});
+    store.put(Table.RUNS, Keys.run(1, 0, 0), Rows.run(new StoredRun(0, 1, first, 0, 10, 0)));
+    store.commit();
+    store.observe(ledger);
+    log.truncatePrefix(ENTRIES);
+
+    retention.check();
+    assertEquals(Optional.empty(), ledger.queueBytes(1, 0));
+    retention.check();
+
+    assertEquals(Optional.of(10L), ledger.queueBytes(1, 0));
+    assertEquals(first, log.physicalFirst());
   }
 
   @Test

@@ -32,7 +32,7 @@ import java.util.TreeMap;
  * trims at random, including late and repeated commands. The old log is deleted as soon as no row
  * refers to it, so a stale address points to nothing.
  */
-final class RelocationPlay {
+public final class RelocationPlay {
 
   private static final int RECORD_BYTES = 10;
   private static final String[] TOPICS = {"kept", "short", "later", "deals"};
@@ -58,7 +58,7 @@ final class RelocationPlay {
   private int moot;
   private int freed;
 
-  RelocationPlay(StateScript script, long seed) {
+  public RelocationPlay(StateScript script, long seed) {
     this.script = script;
     this.random = new Random(seed);
     this.seed = "seed " + seed;
@@ -90,7 +90,7 @@ final class RelocationPlay {
         .orElse(0L);
   }
 
-  void begin() {
+  public void begin() {
     script.topic("kept", 2);
     script.topic("short", 1, 60_000);
     script.topic("later", 1, TopicType.DELAY);
@@ -101,7 +101,7 @@ final class RelocationPlay {
     script.apply(new Command.SubscribeGroup("g", "short"));
   }
 
-  void step() {
+  public void step() {
     nowMillis += random.nextInt(20) == 0 ? random.nextInt(20_000) : random.nextInt(200);
     script.at(nowMillis);
     if (random.nextInt(60) == 0) {
@@ -316,7 +316,7 @@ final class RelocationPlay {
   }
 
   /** Every row must refer to existing records, and to those of its offsets. */
-  void check() {
+  public void check() {
     var oldest = new long[] {Long.MAX_VALUE};
     eachRun(
         (key, run) -> {
@@ -334,6 +334,14 @@ final class RelocationPlay {
         if (!records.equals(waiting.get(one.id()))) {
           throw new AssertionError(seed + ": " + one + " names " + records);
         }
+      }
+    }
+    for (Topic topic : script.view.topics()) {
+      if (script.view.isRetryTopic(topic)) {
+        script
+            .view
+            .held(topic.id(), Optional.empty(), 1_000)
+            .forEach(retry -> oldest[0] = Math.min(oldest[0], retry.run().logIndex()));
       }
     }
     // Deletes entries without a reference immediately, because retention may delete them at any

@@ -1,0 +1,145 @@
+package io.keelmq.broker.replica.retention;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.keelmq.broker.state.model.Command;
+import io.keelmq.broker.state.model.Limits;
+import io.keelmq.broker.state.table.Table;
+import io.keelmq.broker.state.table.Tables;
+import io.keelmq.broker.state.testing.PassingTables;
+import io.keelmq.broker.state.testing.StateScript;
+import java.nio.file.Path;
+import java.util.HashSet;
+import java.util.List;
+import java.util.OptionalInt;
+import java.util.OptionalLong;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Trims reach every queue, and read about the rows that they delete. */
+class QueueTrimsTest {
+
+  @TempDir Path folder;
+
+  private final StateScript script = new StateScript(Counting::new).raised();
+  private LedgerStore replica;
+  private QueueTrims trims;
+  private long sequence;
+  private int runsRead;
+
+  private final class Counting implements PassingTables {
+    private final Tables tables;
+
+    Counting(Tables tables) {
+      this.tables = tables;
+    }
+
+    @Override
+    public Tables tables() {
+      return tables;
+    }
+
+    @Override
+    public List<Row> range(Table table, byte[] fromKey, byte[] toKey, int limit) {
+      List<Row> rows = tables.range(table, fromKey, toKey, limit);
+      runsRead += table == Table.RUNS ? rows.size() : 0;
+      return rows;
+    }
+  }
+
+  @BeforeEach
+  void open() {
+    replica = new LedgerStore(folder.resolve("store"), script);
+    trims = new QueueTrims(replica.ledger, new Counting(script.tables));
+  }
+
+  @AfterEach
+  void close() {
+    replica.close();
+  }
+
+  /** Each message has 10 bytes and its own entry. */
+  private void send(int queues, int messagesOfEach) {
+    for (int i = 0; i < queues * messagesOfEach; i++) {
+      script.apply(StateScript.batch("p", ++sequence, StateScript.run("t", i % queues, 1)));
+    }
+    replica.catchUp();
+  }
+
+  private void limit(long bytes) {
+    script.apply(
+        new Command.AlterTopic(
+            "t", OptionalInt.empty(), OptionalLong.empty(), OptionalLong.of(bytes)));
+    trims.noteChanges();
+  }
+
+  private static List<Long> ends(List<Command.Trim> found) {
+    return found.stream().map(Command.Trim::toOffset).toList();
+  }
+
+  @Test
+  void eachStepContinuesWithTheQueuesThatTheLastOneLeft() {
+    int queues = Limits.MAX_TRIMS + 10;
+    script.topic("t", queues);
+    send(queues, 2);
+    limit(10);
+    var bySize = new HashSet<Integer>();
+    var byDisk = new HashSet<Integer>();
+
+    for (int step = 0; step < 2; step++) {
+      trims.bySize().forEach(trim -> bySize.add(trim.queue()));
+      trims.byDisk(script.log.size(), 0).forEach(trim -> byDisk.add(trim.queue()));
+      send(1, 1);
+      trims.noteChanges();
+    }
+
+    assertEquals(queues, bySize.size());
+    assertEquals(queues, byDisk.size());
+  }
+
+  @Test
+  void aSizeLimitCostsWhatHasChanged() {
+    script.topic("t", 1);
+    send(1, 300);
+    limit(3_000);
+    assertEquals(List.of(), trims.bySize());
+    trims.noteChanges();
+    assertFalse(trims.hasUncheckedSizes());
+
+    send(1, 3);
+    trims.noteChanges();
+    List<Command.Trim> found = trims.bySize();
+    script.apply(new Command.TrimQueues(found));
+
+    assertEquals(List.of(3L), ends(found));
+    assertTrue(runsRead <= 20, runsRead + " rows");
+  }
+
+  @Test
+  void aFullDiskCostsTheRowsOfTheOldestSegments() {
+    script.topic("t", 1);
+    long inThem = 29 - script.log.size();
+    send(1, 300);
+
+    assertEquals(List.of(inThem), ends(trims.byDisk(29, 0)));
+    assertEquals(inThem, runsRead);
+    assertEquals(List.of(), trims.byDisk(29, 1));
+  }
+
+  @Test
+  void expiryCostsTheExpiredRows() {
+    script.topic("t", 1, 60_000);
+    send(1, 3);
+    script.at(50_000);
+    send(1, 300);
+
+    script.at(70_000).apply(new Command.AdvanceTime());
+
+    assertEquals(3, script.view.bounds(1, 0).firstOffset());
+    assertTrue(runsRead <= 10, runsRead + " rows");
+  }
+}
