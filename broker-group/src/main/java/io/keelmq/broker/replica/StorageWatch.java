@@ -118,6 +118,7 @@ final class StorageWatch {
         new LogScrub(
             options.scrub(),
             folder.log(),
+            options.dataFolder().resolve(ReplicaFolder.LOG_FOLDER),
             folder.store(),
             options.name(),
             () -> roster.voters().size() > 1,

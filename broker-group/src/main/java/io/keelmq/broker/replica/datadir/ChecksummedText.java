@@ -43,13 +43,22 @@ final class ChecksummedText {
   private final Path file;
   private final String magic;
   private final String format;
-  private final Publication steps;
+  private final Optional<Publication> steps;
 
   /**
    * @param magic the first word of the file, followed by its format
    * @param steps where a test may kill the process during a write
    */
   ChecksummedText(Path file, String magic, String format, Publication steps) {
+    this(file, magic, format, Optional.of(steps));
+  }
+
+  /** For a file whose loss does no harm, so that it needs no failpoints. */
+  ChecksummedText(Path file, String magic, String format) {
+    this(file, magic, format, Optional.empty());
+  }
+
+  private ChecksummedText(Path file, String magic, String format, Optional<Publication> steps) {
     this.file = file;
     this.steps = steps;
     this.magic = magic + " ";
@@ -112,14 +121,14 @@ final class ChecksummedText {
     disk.delete(next);
     try (DiskFile written = disk.create(next)) {
       written.write(StandardCharsets.UTF_8.encode(text), 0);
-      steps.written().hit();
+      steps.ifPresent(step -> step.written().hit());
       written.force(true);
-      steps.forced().hit();
+      steps.ifPresent(step -> step.forced().hit());
     }
     disk.rename(next, file);
-    steps.renamed().hit();
+    steps.ifPresent(step -> step.renamed().hit());
     disk.forceDirectory(file.toAbsolutePath().getParent());
-    steps.published().hit();
+    steps.ifPresent(step -> step.published().hit());
   }
 
   private static String checksum(String body) {

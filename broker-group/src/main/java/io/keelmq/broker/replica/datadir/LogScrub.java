@@ -5,7 +5,10 @@ import io.keelmq.raftlog.Scrub;
 import io.keelmq.raftlog.SegmentedLog;
 import io.keelmq.raftlog.disk.DiskException;
 import io.keelmq.server.Scheduler;
+import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Comparator;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.LongAdder;
@@ -17,8 +20,7 @@ import org.slf4j.LoggerFactory;
 /**
  * Rereads the sealed segments and the row files of a running replica, one pass after the other, on
  * its own thread. All scrubs of the process together read at most at the rate of their {@link
- * ScrubPolicy}. The progress does not survive a restart: the next pass starts at the beginning of
- * the log.
+ * ScrubPolicy}. After a restart, a pass continues from its {@link ScrubPosition}.
  */
 public final class LogScrub {
 
@@ -26,10 +28,18 @@ public final class LogScrub {
 
   private static final Duration MOMENT = Duration.ofMillis(100);
 
+  /** The file with the position, in the log's folder. */
+  static final String POSITION = "scrub";
+
+  /** The position is stored after as many bytes as the rate permits in this time. */
+  private static final long STORE_SECONDS = 30;
+
   /** The number of passes that are running in this process. */
   private static final AtomicInteger RUNNING = new AtomicInteger();
 
   private final ScrubPolicy policy;
+  private final SegmentedLog log;
+  private final Path positionFile;
   private final Scrub scrub;
   private final RocksTables rows;
   private final BooleanSupplier hasOthers;
@@ -45,6 +55,9 @@ public final class LogScrub {
   /** When the configured rate permits the next read. Used by the thread only. */
   private long dueNanos;
 
+  /** The bytes that were read since the position was stored. Used by the thread only. */
+  private long unstoredBytes;
+
   /**
    * @param hasOthers whether the group has other voters, from which damaged data can be restored
    * @param onDamage receives damage if the group has other voters
@@ -52,12 +65,15 @@ public final class LogScrub {
   public LogScrub(
       ScrubPolicy policy,
       SegmentedLog log,
+      Path logFolder,
       RocksTables rows,
       String node,
       BooleanSupplier hasOthers,
       Consumer<Throwable> onDamage,
       Scheduler scheduler) {
     this.policy = policy;
+    this.log = log;
+    this.positionFile = logFolder.resolve(POSITION);
     this.scrub = log.scrub(this::found);
     this.rows = rows;
     this.hasOthers = hasOthers;
@@ -95,8 +111,11 @@ public final class LogScrub {
 
   private void run() {
     try {
+      Optional<ScrubPosition> stored = ScrubPosition.read(positionFile);
       while (!stopped && !Thread.currentThread().isInterrupted()) {
-        tryPass();
+        // A pass has a fixed end, because the log may grow faster than it is read.
+        tryPass(stored.orElseGet(() -> new ScrubPosition(0, log.last() + 1, 0)));
+        stored = Optional.empty();
         // A minimum pause, because reading an empty log takes no time.
         sleep(Math.max(policy.pause().toNanos(), MOMENT.toNanos()));
       }
@@ -105,10 +124,10 @@ public final class LogScrub {
     }
   }
 
-  private void tryPass() throws InterruptedException {
+  private void tryPass(ScrubPosition from) throws InterruptedException {
     RUNNING.incrementAndGet();
     try {
-      pass();
+      pass(from);
       passes.increment();
     } catch (RuntimeException e) {
       if (stopped) {
@@ -123,15 +142,40 @@ public final class LogScrub {
     }
   }
 
-  private void pass() throws InterruptedException {
+  private void pass(ScrubPosition from) throws InterruptedException {
     dueNanos = scheduler.nanoTime();
-    Optional<Long> from = Optional.of(0L);
-    while (from.isPresent()) {
-      from = next(from.get());
+    unstoredBytes = 0;
+    long end = from.toIndex();
+    long index = from.fromIndex();
+    while (index < end) {
+      index = next(index).orElse(end);
+      reached(new ScrubPosition(index, end, 0));
     }
-    for (RocksTables.TableFile file : rows.files()) {
+    for (RocksTables.TableFile file : rowFilesFrom(from.fromRowFile())) {
       rows.damage(file).ifPresent(this::found);
       read(file.bytes());
+      reached(new ScrubPosition(end, end, number(file) + 1));
+    }
+    ScrubPosition.delete(positionFile);
+  }
+
+  private List<RocksTables.TableFile> rowFilesFrom(long first) {
+    return rows.files().stream()
+        .filter(file -> number(file) >= first)
+        .sorted(Comparator.comparingLong(LogScrub::number))
+        .toList();
+  }
+
+  private static long number(RocksTables.TableFile file) {
+    return Long.parseLong(file.path().getFileName().toString().replace(".sst", ""));
+  }
+
+  private void reached(ScrubPosition position) {
+    // Damage that waits for its repair must be found again soon after a restart.
+    boolean awaitsRepair = damaged() > 0 && hasOthers.getAsBoolean();
+    if (unstoredBytes / STORE_SECONDS >= policy.bytesPerSecond() && !awaitsRepair && !stopped) {
+      position.write(positionFile);
+      unstoredBytes = 0;
     }
   }
 
@@ -147,6 +191,7 @@ public final class LogScrub {
 
   private void read(long count) throws InterruptedException {
     bytes.add(count);
+    unstoredBytes += count;
     long now = scheduler.nanoTime();
     // In floating point: a high rate and a long pass must not overflow.
     double seconds = (double) count / policy.bytesPerSecond() * RUNNING.get();

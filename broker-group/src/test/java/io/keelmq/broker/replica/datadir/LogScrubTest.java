@@ -11,12 +11,18 @@ import io.keelmq.raftlog.SegmentedLogOptions;
 import io.keelmq.raftlog.disk.RealDisk;
 import io.keelmq.server.Scheduler;
 import io.keelmq.testing.Progress;
+import java.lang.reflect.InvocationHandler;
+import java.lang.reflect.Proxy;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Predicate;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -56,7 +62,15 @@ class LogScrubTest {
 
   private LogScrub scrub(ScrubPolicy policy, boolean hasOthers) {
     var scrub =
-        new LogScrub(policy, log, rows, "n1", () -> hasOthers, reported::add, Scheduler.SYSTEM);
+        new LogScrub(
+            policy,
+            log,
+            folder.resolve("log"),
+            rows,
+            "n1",
+            () -> hasOthers,
+            reported::add,
+            Scheduler.SYSTEM);
     scrub.start();
     return scrub;
   }
@@ -82,6 +96,7 @@ class LogScrubTest {
         new LogScrub(
             FAST,
             log,
+            folder.resolve("log"),
             rows,
             "n1",
             () -> true,
@@ -174,5 +189,86 @@ class LogScrubTest {
     scrub.stop();
 
     assertEquals(0, scrub.bytes());
+  }
+
+  /**
+   * Reads a byte a second in no time, on this thread, and calls the listener instead of sleeping.
+   */
+  private LogScrub runUntil(Predicate<LogScrub> stops) {
+    var scrub = new AtomicReference<LogScrub>();
+    var task = new AtomicReference<Runnable>();
+    InvocationHandler calls =
+        (proxy, method, arguments) -> {
+          if (method.getName().equals("thread")) {
+            task.set((Runnable) arguments[1]);
+          } else if (method.getName().equals("sleep")) {
+            if (stops.test(scrub.get())) {
+              Thread.currentThread().interrupt();
+            }
+            return null;
+          }
+          return method.invoke(Scheduler.SYSTEM, arguments);
+        };
+    var scheduler =
+        (Scheduler)
+            Proxy.newProxyInstance(
+                getClass().getClassLoader(), new Class<?>[] {Scheduler.class}, calls);
+    scrub.set(
+        new LogScrub(
+            new ScrubPolicy(1, Duration.ZERO),
+            log,
+            folder.resolve("log"),
+            rows,
+            "n1",
+            () -> true,
+            reported::add,
+            scheduler));
+    task.get().run();
+    return scrub.get();
+  }
+
+  private long bytesOfAPass() {
+    return runUntil(scrub -> scrub.passes() == 1).bytes();
+  }
+
+  @Test
+  void continuesAfterARestart() {
+    long whole = bytesOfAPass();
+    long segment = log.sealedSegments().get(0).bytes();
+
+    for (long before : List.of(whole / 2, whole)) {
+      runUntil(scrub -> scrub.bytes() >= before);
+      long again = before + bytesOfAPass() - whole;
+
+      assertTrue(again > 0 && again < 2 * segment, again + " bytes were read twice");
+    }
+    assertEquals(whole, bytesOfAPass());
+  }
+
+  @Test
+  void endsAPassWhileTheLogGrowsFasterThanItIsRead() {
+    LogScrub ended =
+        runUntil(
+            scrub -> {
+              log.append(
+                  List.of(
+                      new LogRecord(
+                          log.last() + 1, 1, LogRecord.Type.DATA, ByteBuffer.allocate(3_000))));
+              return scrub.passes() == 1 || log.last() == 100;
+            });
+
+    assertEquals(1, ended.passes());
+  }
+
+  @Test
+  void readsAPositionOfFormatOneAndIgnoresADamagedOne() throws Exception {
+    long whole = bytesOfAPass();
+    Path file = folder.resolve("log").resolve(LogScrub.POSITION);
+    Files.writeString(file, "keelmq-scrub 1\nlog 7 21\nrows 3\ncrc32c 0c09e8ea\n");
+    assertEquals(Optional.of(new ScrubPosition(7, 21, 3)), ScrubPosition.read(file));
+
+    flip(file);
+
+    assertEquals(whole, bytesOfAPass());
   }
 }
