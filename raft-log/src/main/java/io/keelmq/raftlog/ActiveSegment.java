@@ -18,6 +18,7 @@ import java.util.zip.CRC32C;
 final class ActiveSegment extends Segment {
 
   private final DiskFile file;
+  private final SegmentIndex index;
   private final CRC32C checksum;
   private final ContentChecksum content;
 
@@ -25,7 +26,8 @@ final class ActiveSegment extends Segment {
   private long writtenBytes;
 
   ActiveSegment(DiskFile file, SegmentScan scan) {
-    super(scan.path(), scan.header(), scan.index());
+    super(scan.path(), scan.header());
+    this.index = scan.index();
     this.file = file;
     this.checksum = scan.checksum();
     this.content = scan.content();
@@ -39,6 +41,11 @@ final class ActiveSegment extends Segment {
     return new ActiveSegment(
         file,
         new SegmentScan(path, header, index, checksum, new ContentChecksum(), Optional.empty()));
+  }
+
+  @Override
+  SegmentIndex index() {
+    return index;
   }
 
   /** Whether {@code record} fits into this segment; the first record always does. */

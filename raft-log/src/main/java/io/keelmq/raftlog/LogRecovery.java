@@ -28,11 +28,12 @@ final class LogRecovery {
 
   private final SegmentFiles files;
   private final long appliedFloor;
-  private int damagedSidecars;
+  private final LogStats stats;
 
-  LogRecovery(SegmentFiles files, long appliedFloor) {
+  LogRecovery(SegmentFiles files, long appliedFloor, LogStats stats) {
     this.files = files;
     this.appliedFloor = appliedFloor;
+    this.stats = stats;
   }
 
   /**
@@ -116,7 +117,10 @@ final class LogRecovery {
     NavigableSet<Long> sidecars = files.sidecars();
     for (long base : bases) {
       checkFollows(segments, base);
-      if (base != bases.last() || sidecars.contains(base)) {
+      Long next = bases.higher(base);
+      if (next != null && next < bounds.logicalFirst() && sidecars.contains(base)) {
+        segments.add(openOld(base, next - base));
+      } else if (next != null || sidecars.contains(base)) {
         segments.add(openSealed(base, sidecars.contains(base)));
       } else {
         ActiveSegment active = openActive(base, leastLast(bounds));
@@ -141,6 +145,24 @@ final class LogRecovery {
     }
   }
 
+  /**
+   * Opens a segment that Raft does not need. It reads only the headers, unless they contradict the
+   * files.
+   */
+  private SealedSegment openOld(long base, long records) throws IOException {
+    Path path = files.segment(base);
+    try (DiskFile file = files.open(path);
+        DiskFile sidecar = files.open(files.sidecar(base))) {
+      var header = SegmentHeader.read(file, path, base);
+      Optional<Sidecar.Head> head = Sidecar.peek(sidecar, base, records, file.size());
+      if (head.isPresent()) {
+        var unverified = new UnverifiedSidecar(files, header, sidecar.map(), stats);
+        return new SealedSegment(path, header, head.get(), unverified::verify, files.readers());
+      }
+    }
+    return openSealed(base, true);
+  }
+
   private SealedSegment openSealed(long base, boolean hasSidecar) throws IOException {
     Path path = files.segment(base);
     try (DiskFile file = files.open(path)) {
@@ -162,14 +184,9 @@ final class LogRecovery {
       return files.readSidecar(base);
     } catch (CorruptLogException e) {
       LOG.warn("rebuilding a damaged sidecar: {}", e.getMessage());
-      damagedSidecars++;
+      stats.rebuiltSidecar();
       return rebuild(file, path, base);
     }
-  }
-
-  /** The number of damaged sidecars; each was rebuilt from its intact segment. */
-  int damagedSidecars() {
-    return damagedSidecars;
   }
 
   private Sidecar rebuild(DiskFile file, Path path, long base) throws IOException {

@@ -12,7 +12,7 @@ public final class LogStats {
   private final LongAdder records = new LongAdder();
   private final LongAdder bytes = new LongAdder();
   private final LongAdder rolls = new LongAdder();
-  private volatile int rebuiltSidecars;
+  private final LongAdder rebuiltSidecars = new LongAdder();
   private volatile boolean forcing;
   private volatile long forceBegan;
 
@@ -47,13 +47,13 @@ public final class LogStats {
     return rolls.sum();
   }
 
-  /** Sidecars that were damaged when the log was opened, and were rebuilt. */
+  /** Sidecars that were damaged, and were rebuilt. */
   public long rebuiltSidecars() {
-    return rebuiltSidecars;
+    return rebuiltSidecars.sum();
   }
 
-  void rebuiltSidecars(int count) {
-    rebuiltSidecars = count;
+  void rebuiltSidecar() {
+    rebuiltSidecars.increment();
   }
 
   void appended(long recordCount, long byteCount) {

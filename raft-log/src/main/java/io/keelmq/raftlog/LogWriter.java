@@ -212,7 +212,7 @@ final class LogWriter {
   void dropBelow(long limit) throws IOException {
     while (view.segments().size() > 1
         && view.segments().get(1).baseIndex() <= limit
-        && view.segments().get(1).index().count() > 0) {
+        && view.segments().get(1).lastIndex() >= view.segments().get(1).baseIndex()) {
       Segment oldest = view.segments().get(0);
       view = view.withSegments(view.segments().subList(1, view.segments().size()));
       Failpoint.TRIM_BEGUN.hit();

@@ -54,4 +54,9 @@ enum Preamble {
       throw new UnsupportedFormatException(file, bytes.getInt(8), version);
     }
   }
+
+  /** Whether the bytes have these letters and this version. Does not verify the checksum. */
+  boolean begins(ByteBuffer bytes) {
+    return bytes.getLong(0) == letters && bytes.getInt(8) == version;
+  }
 }

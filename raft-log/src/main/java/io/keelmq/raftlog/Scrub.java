@@ -44,45 +44,47 @@ public final class Scrub {
    * @throws DiskException if it cannot be read; this does not mean that it is damaged
    */
   public Optional<Long> next(long fromIndex, Pace pace) throws InterruptedException {
-    LogView before = log.get();
-    for (Segment segment : before.segments()) {
+    for (Segment segment : log.get().segments()) {
       if (segment.baseIndex() >= fromIndex && segment instanceof SealedSegment sealed) {
-        scrubSegment(before, sealed, pace);
+        scrubSegment(sealed, pace);
         return Optional.of(sealed.lastIndex() + 1);
       }
     }
     return Optional.empty();
   }
 
-  private void scrubSegment(LogView before, SealedSegment sealed, Pace pace)
-      throws InterruptedException {
+  private void scrubSegment(SealedSegment sealed, Pace pace) throws InterruptedException {
     try {
       compare(sealed, pace);
     } catch (CorruptLogException e) {
-      if (isThere(before)) {
+      if (isThere(sealed)) {
         damaged.accept(e);
       }
     } catch (InterruptedIOException e) {
       throw new InterruptedException(e.getMessage());
     } catch (NoSuchFileException e) {
-      if (isThere(before)) {
+      if (isThere(sealed)) {
         damaged.accept(
             new CorruptLogException(
                 Path.of(e.getFile()), 0, "a file of the segment at " + sealed.baseIndex(), "none"));
       }
     } catch (IOException e) {
-      if (isThere(before)) {
+      if (isThere(sealed)) {
         throw new DiskException("reading " + sealed.path() + " again", e);
       }
     }
   }
 
-  /** If false, files were removed during the read, and neither damage nor a failure is valid. */
-  private boolean isThere(LogView before) {
-    return log.get().generation() == before.generation();
+  /**
+   * If false, it was removed or truncated during the read, and neither damage nor a failure is
+   * valid.
+   */
+  private boolean isThere(SealedSegment sealed) {
+    return log.get().segmentOf(sealed.lastIndex()).equals(Optional.of(sealed));
   }
 
   private void compare(SealedSegment sealed, Pace pace) throws IOException {
+    sealed.verifySidecar();
     Path path = sealed.path();
     SegmentSummary expected = sealed.summary(files.sidecar(sealed.baseIndex()));
     Sidecar stored = files.readSidecar(sealed.baseIndex());

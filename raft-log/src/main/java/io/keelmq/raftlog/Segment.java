@@ -10,12 +10,10 @@ abstract class Segment {
 
   private final Path path;
   private final SegmentHeader header;
-  private final SegmentIndex index;
 
-  Segment(Path path, SegmentHeader header, SegmentIndex index) {
+  Segment(Path path, SegmentHeader header) {
     this.path = path;
     this.header = header;
-    this.index = index;
   }
 
   final Path path() {
@@ -26,22 +24,20 @@ abstract class Segment {
     return header;
   }
 
-  final SegmentIndex index() {
-    return index;
-  }
+  abstract SegmentIndex index();
 
   final long baseIndex() {
     return header.baseIndex();
   }
 
   /** Less than {@link #baseIndex} if the segment has no record. */
-  final long lastIndex() {
-    return index.lastIndex();
+  long lastIndex() {
+    return index().lastIndex();
   }
 
   /** Where the record ends, in bytes from the start of the file. */
-  final int endOf(long recordIndex) {
-    return index.position(recordIndex) + index.recordBytes(recordIndex);
+  int endOf(long recordIndex) {
+    return index().position(recordIndex + 1);
   }
 
   /**
@@ -50,8 +46,8 @@ abstract class Segment {
    * @throws CorruptLogException if the record is damaged or missing
    */
   final LogRecord read(long recordIndex) throws IOException {
-    int position = index.position(recordIndex);
-    int length = index.recordBytes(recordIndex);
+    int position = index().position(recordIndex);
+    int length = index().recordBytes(recordIndex);
     ByteBuffer bytes = bytes(position, length);
     if (bytes.remaining() < length) {
       throw new CorruptLogException(

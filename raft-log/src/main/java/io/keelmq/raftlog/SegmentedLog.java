@@ -50,13 +50,14 @@ public final class SegmentedLog implements Closeable {
       SegmentFiles files,
       Disk disk,
       Closeable folderLock,
+      LogStats stats,
       LogRecovery.Recovered found) {
     this.options = options;
     this.files = files;
     this.disk = disk;
     this.lock = new LogLock(options.folder(), options.nanos());
     this.folderLock = folderLock;
-    this.stats = new LogStats(options.nanos());
+    this.stats = stats;
     this.writer = new LogWriter(options, files, stats, found);
     this.reader = new LogReader(writer::view, options.failureListener());
   }
@@ -77,10 +78,9 @@ public final class SegmentedLog implements Closeable {
     try {
       Closeable folderLock = files.lockFolder();
       try {
-        var recovery = new LogRecovery(files, options.durableAppliedFloor());
-        var opened = new SegmentedLog(options, files, disk, folderLock, recovery.run());
-        opened.stats.rebuiltSidecars(recovery.damagedSidecars());
-        return opened;
+        var stats = new LogStats(options.nanos());
+        var recovery = new LogRecovery(files, options.durableAppliedFloor(), stats);
+        return new SegmentedLog(options, files, disk, folderLock, stats, recovery.run());
       } catch (IOException | RuntimeException e) {
         folderLock.close();
         throw e;
@@ -162,6 +162,7 @@ public final class SegmentedLog implements Closeable {
   public LongStream configurations() {
     LogView now = writer.view();
     return now.segments().stream()
+        .filter(segment -> segment.lastIndex() >= now.logicalFirst())
         .flatMapToLong(segment -> segment.index().configurations())
         .filter(index -> index >= now.logicalFirst() && index <= now.last());
   }
@@ -296,7 +297,8 @@ public final class SegmentedLog implements Closeable {
           files.requireLinkable(snapshot.oneFile());
           Optional<LogReader.EntryHead> before = reader.head(last);
           lock.change(
-              "adopt to " + last, () -> writer.adopt(snapshot, new LogRecovery(files, 0), last));
+              "adopt to " + last,
+              () -> writer.adopt(snapshot, new LogRecovery(files, 0, stats), last));
           long term = reader.term(last).orElseThrow();
           replaced = before.filter(head -> head.term() != term);
         });

@@ -1,5 +1,7 @@
 package io.keelmq.raftlog;
 
+import io.keelmq.raftlog.disk.DiskFile;
+import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.IntBuffer;
 import java.nio.file.Path;
@@ -21,6 +23,38 @@ record Sidecar(SegmentIndex index, int checksum, int contentChecksum) {
   private static final int CHECKSUM = 36;
   private static final int SEGMENT_BYTES = 40;
   private static final int CONTENT_CHECKSUM = 64;
+
+  /** What a sidecar says about its segment as a whole. */
+  record Head(int records, int segmentBytes, int checksum, int contentChecksum) {}
+
+  Head head() {
+    return new Head(index.count(), index.bytes(), checksum, contentChecksum);
+  }
+
+  /**
+   * Reads the fixed part only. Its two checksums cannot be verified without the rest.
+   *
+   * @return empty unless the format, the length and the counts are those of such a segment
+   */
+  static Optional<Head> peek(DiskFile file, long baseIndex, long records, long segmentBytes)
+      throws IOException {
+    var fixed = ByteBuffer.allocate(FIXED_BYTES);
+    file.read(fixed, 0);
+    boolean fits =
+        Preamble.INDEX.begins(fixed)
+            && fixed.getLong(BASE_INDEX) == baseIndex
+            && fixed.getInt(RECORDS) == records
+            && fixed.getLong(SEGMENT_BYTES) == segmentBytes
+            && bytes((int) records, fixed.getInt(TERM_RUNS), fixed.getInt(SPECIALS)) == file.size();
+    return fits
+        ? Optional.of(
+            new Head(
+                (int) records,
+                (int) segmentBytes,
+                fixed.getInt(CHECKSUM),
+                fixed.getInt(CONTENT_CHECKSUM)))
+        : Optional.empty();
+  }
 
   ByteBuffer encode() {
     long[] runs = index.termRuns();

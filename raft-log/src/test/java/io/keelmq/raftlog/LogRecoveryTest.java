@@ -309,4 +309,46 @@ class LogRecoveryTest {
   private static int position(long index) {
     return (int) (SegmentHeader.BYTES + (index - 1) * RECORD_BYTES);
   }
+
+  @Test
+  void readsAnOldSidecarAtItsFirstUseAndRebuildsIt() {
+    var written = TestLogs.open(fs);
+    written.append(records(1, 11, 1));
+    written.truncatePrefix(9);
+    byte[] sound = fs.bytes(sidecar(1)).clone();
+    int foundAtOpen = 0;
+    for (int at = 0; at < sound.length; at++) {
+      fs.put(sidecar(1), sound.clone());
+      flip(sidecar(1), at);
+      var killed = fs.kill();
+
+      var log = TestLogs.open(killed);
+      assertEquals(0, log.configurations().count());
+      assertEquals(written.bytesAfter(0), log.bytesAfter(0));
+      assertEquals(3, log.sealedSegments().size());
+      foundAtOpen += (int) log.stats().rebuiltSidecars();
+
+      assertTrue(holds(log, 2, 1));
+      assertEquals(1, log.stats().rebuiltSidecars());
+      assertArrayEquals(sound, killed.bytes(sidecar(1)));
+      assertEquals(written.sealedSegments(), log.sealedSegments());
+    }
+    assertEquals(40, foundAtOpen, "the bytes of format, base index, counts and length");
+  }
+
+  @Test
+  void reportsAnOldSegmentThatIsDamagedLikeItsSidecar() throws InterruptedException {
+    var written = TestLogs.open(fs);
+    written.append(records(1, 11, 1));
+    written.truncatePrefix(9);
+    flip(sidecar(1), 70);
+    flip(segment(1), position(3) + 60);
+    var log = TestLogs.open(fs.kill());
+    var found = new ArrayList<CorruptLogException>();
+
+    log.scrub(found::add).next(0, bytes -> {});
+
+    assertEquals(1, found.size());
+    assertThrows(CorruptLogException.class, () -> log.reader().read(1));
+  }
 }

@@ -114,4 +114,15 @@ class ScrubTest {
                   throw new InterruptedException();
                 }));
   }
+
+  @Test
+  void reportsDamageWhileTheLogBeginsNewSegments() throws InterruptedException {
+    byte[] flipped = fs.bytes(segment(4)).clone();
+    flipped[500] ^= 1;
+    fs.put(segment(4), flipped);
+
+    scrub.next(4, bytes -> log.append(records(log.last() + 1, log.last() + 3, 1)));
+
+    assertEquals(1, found.size());
+  }
 }

@@ -242,7 +242,7 @@ final class ReplicaMetrics {
         member -> member.storage().scrub().damaged());
     metrics.counter(
         "keelmq_rebuilt_sidecars_total",
-        "damaged index files of segments that were rebuilt at startup",
+        "damaged index files of segments that were rebuilt",
         log::rebuiltSidecars);
   }
 
