@@ -10,6 +10,7 @@ import io.keelmq.broker.state.codec.LogEntryBytes.Placed;
 import io.keelmq.broker.state.machine.BrokerState;
 import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.Effect;
+import io.keelmq.broker.state.model.Feature;
 import io.keelmq.broker.state.model.Features;
 import io.keelmq.broker.state.model.LevelRange;
 import io.keelmq.broker.state.model.LogEntryInfo;
@@ -182,7 +183,7 @@ public final class ApplyLoop {
     }
     if (rowSums.isDue(before, state.applied())) {
       commit();
-      rowSums.begin(state.applied());
+      rowSums.advance(before, state.applied(), state.features().allows(Feature.ROW_SUMS_IN_STEPS));
     }
   }
 

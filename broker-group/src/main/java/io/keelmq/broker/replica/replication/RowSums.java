@@ -5,14 +5,13 @@ import io.keelmq.broker.state.model.StateRecords.DigestAt;
 import io.keelmq.broker.state.store.PinnedRows;
 import io.keelmq.broker.state.store.RocksTables;
 import io.keelmq.broker.state.store.StoreException;
-import io.keelmq.broker.state.table.RowHash;
-import io.keelmq.broker.state.table.Table;
 import io.keelmq.server.Scheduler;
 import java.time.Duration;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.OptionalLong;
+import java.util.Queue;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.LongAdder;
@@ -31,8 +30,14 @@ import org.slf4j.LoggerFactory;
  * that limit permits, and it pauses for as long as it reads. Several readings in one process
  * together take no more time than one.
  *
- * <p>{@link #isDue}, {@link #begin} and {@link #clear} are for the apply thread, all other methods
- * for any thread.
+ * <p>A pass over many rows has a step in each minute, which continues at the key where the last one
+ * ended, in the rows of that minute's first entry. The sum is named after the entry of the first
+ * step; the log determines the rest. A pass that began at an odd multiple of 2^n minutes begins
+ * again if it has not ended at the next multiple. So replicas come to begin together, whenever they
+ * started.
+ *
+ * <p>{@link #isDue}, {@link #advance} and {@link #clear} are for the apply thread, all other
+ * methods for any thread.
  */
 public final class RowSums {
 
@@ -50,13 +55,47 @@ public final class RowSums {
   private static final long MOST_REST_NANOS =
       TimeUnit.MILLISECONDS.toNanos(PERIOD_MILLIS << (MOST_DOUBLINGS - 1));
 
+  /** A thread that wants to replace the rows waits for one piece. */
   private static final int PIECE_ROWS = 2_048;
+
+  /** For each minute of log time. Sums depend on it, so another value needs a feature level. */
+  private static final long STEP_ROWS = 1 << 21;
+
+  /** A step makes up for at most so many minutes without entries. Sums depend on it too. */
+  private static final long MOST_STEP_MINUTES = 16;
+
+  /** Each pins its rows. A replica that applies minutes faster than it reads gives up the pass. */
+  private static final int MOST_OPEN_STEPS = 8;
 
   /** The number of readings that are running in this process. */
   private static final AtomicInteger RUNNING = new AtomicInteger();
 
   private static final Logger LOG = LoggerFactory.getLogger(RowSums.class);
 
+  private record Step(Applied after, PinnedRows rows, long mostRows) {}
+
+  /** One reading of all rows. */
+  private final class Pass {
+    final Applied first;
+    final int rank;
+    final boolean inSteps;
+    final long ofGeneration = generation;
+    final RowCursor cursor = new RowCursor();
+
+    /** A thread runs while there is any, and reads the first one. Guarded by the outer lock. */
+    final Queue<Step> steps = new ArrayDeque<>();
+
+    long readingNanos;
+    long beganNanos;
+
+    Pass(Applied first, int rank, boolean inSteps) {
+      this.first = first;
+      this.rank = rank;
+      this.inSteps = inSteps;
+    }
+  }
+
+  private final long stepRows;
   private final RocksTables store;
   private final String node;
   private final Scheduler scheduler;
@@ -68,12 +107,22 @@ public final class RowSums {
   /** Incremented when the rows are replaced. Guarded by this. */
   private long generation;
 
-  private volatile boolean reading;
+  /** Null between passes. Written under the lock. */
+  private volatile Pass current;
+
+  /** From the first to the last step of the last pass. */
+  private volatile long lastMinutes;
+
   private volatile boolean stopped;
   private volatile long lastNanos;
   private volatile long restedAtNanos;
 
   public RowSums(RocksTables store, String node, Scheduler scheduler) {
+    this(store, node, scheduler, STEP_ROWS);
+  }
+
+  RowSums(RocksTables store, String node, Scheduler scheduler, long stepRows) {
+    this.stepRows = stepRows;
     this.store = store;
     this.node = node;
     this.scheduler = scheduler;
@@ -82,15 +131,34 @@ public final class RowSums {
 
   /** Whether the rows must be committed after this entry, to compute their checksum. */
   boolean isDue(Applied before, Applied now) {
-    long period = PERIOD_MILLIS << doublings();
-    return before.timeMillis() / period != now.timeMillis() / period
-        && !reading
-        && !stopped
-        && scheduler.nanoTime() - restedAtNanos >= 0;
+    int rank = rank(before, now);
+    if (rank < 0 || stopped) {
+      return false;
+    }
+    Pass pass = current;
+    return pass != null
+        ? pass.inSteps
+        : rank >= doublings() && scheduler.nanoTime() - restedAtNanos >= 0;
+  }
+
+  /**
+   * The greatest n for which a multiple of 2^n minutes lies between two entries; -1 within a
+   * minute.
+   */
+  private static int rank(Applied before, Applied now) {
+    return bits(minute(before) ^ minute(now)) - 1;
+  }
+
+  private static long minute(Applied entry) {
+    return entry.timeMillis() / PERIOD_MILLIS;
+  }
+
+  private static int bits(long value) {
+    return Long.SIZE - Long.numberOfLeadingZeros(value);
   }
 
   private int doublings() {
-    int doublings = 0;
+    int doublings = bits(lastMinutes);
     while (doublings < MOST_DOUBLINGS
         && lastNanos * SHARE > TimeUnit.MILLISECONDS.toNanos(PERIOD_MILLIS << doublings)) {
       doublings++;
@@ -98,84 +166,104 @@ public final class RowSums {
     return doublings;
   }
 
-  /** Call this when all rows of {@code now}, and none of later entries, are committed. */
-  void begin(Applied now) {
-    long of;
-    synchronized (this) {
-      of = generation;
+  /**
+   * Begins or continues a pass. Call this when all rows of {@code now}, and none of later entries,
+   * are committed.
+   *
+   * @param inSteps whether all replicas of the group read in steps
+   */
+  synchronized void advance(Applied before, Applied now, boolean inSteps) {
+    int rank = rank(before, now);
+    if (current == null || rank > current.rank) {
+      current = new Pass(now, rank, inSteps);
     }
-    PinnedRows rows = store.pin();
-    reading = true;
-    // This happens rarely enough to start a thread each time.
-    scheduler.thread("row-sum-" + node, () -> tryRead(now.index(), rows, of)).start();
+    Pass pass = current;
+    if (pass.steps.size() == MOST_OPEN_STEPS) {
+      current = null;
+      return;
+    }
+    long minutes = Math.min(minute(now) - minute(before), MOST_STEP_MINUTES);
+    var step = new Step(now, store.pin(), pass.inSteps ? minutes * stepRows : Long.MAX_VALUE);
+    pass.steps.add(step);
+    if (pass.steps.size() == 1) {
+      // This happens rarely enough to start a thread each time.
+      scheduler.thread("row-sum-" + node, () -> run(pass, step)).start();
+    }
   }
 
-  private void tryRead(long index, PinnedRows rows, long of) {
+  private void run(Pass pass, Step first) {
+    for (Optional<Step> step = Optional.of(first); step.isPresent(); ) {
+      boolean read = tryRead(pass, step.get());
+      step = next(pass, read);
+    }
+  }
+
+  private boolean tryRead(Pass pass, Step step) {
     long began = scheduler.nanoTime();
+    if (step.after().equals(pass.first)) {
+      pass.beganNanos = began;
+    } else {
+      // A wrong row may have been used and deleted before the pass came to it.
+      pass.cursor.hash.addDigest(step.after().digest());
+    }
     RUNNING.incrementAndGet();
-    try (rows) {
-      OptionalLong sum = read(rows);
-      if (sum.isPresent()) {
-        add(new DigestAt(index, sum.getAsLong()), of);
-        taken.increment();
-      }
+    try (PinnedRows rows = step.rows()) {
+      return read(pass, rows, step.mostRows());
     } catch (StoreException e) {
       // Damage was reported by the store; a store that was closed or replaced has no checksum.
-      LOG.debug("the rows after entry {} have no sum", index, e);
+      LOG.debug("the rows after entry {} have no sum", pass.first.index(), e);
+      return false;
     } catch (RuntimeException e) {
       // The root of a thread: the next reading may succeed.
-      LOG.error("the rows after entry {} could not be hashed", index, e);
+      LOG.error("the rows after entry {} could not be hashed", pass.first.index(), e);
+      return false;
     } finally {
       RUNNING.decrementAndGet();
-      lastNanos = scheduler.nanoTime() - began;
-      restedAtNanos = began + lastNanos + Math.min(lastNanos * (SHARE / 2), MOST_REST_NANOS);
-      reading = false;
+      pass.readingNanos += scheduler.nanoTime() - began;
     }
   }
 
-  /** Empty if the replica stops meanwhile. */
-  private OptionalLong read(PinnedRows rows) {
-    var hash = new RowHash();
-    var piece = new Piece(hash);
-    for (Table table : Table.values()) {
-      Optional<byte[]> from = Optional.of(new byte[0]);
-      while (from.isPresent()) {
-        if (stopped) {
-          return OptionalLong.empty();
-        }
-        long began = scheduler.nanoTime();
-        from = piece.read(rows, table, from.get());
+  /** Returns false if the pass is given up, or the replica stops. */
+  private boolean read(Pass pass, PinnedRows rows, long mostRows) {
+    RowCursor cursor = pass.cursor;
+    long end = cursor.count() + mostRows;
+    while (!cursor.isAtEnd() && cursor.count() < end) {
+      if (stopped || !pass.equals(current)) {
+        return false;
+      }
+      long began = scheduler.nanoTime();
+      cursor.read(rows, Math.min(PIECE_ROWS, end - cursor.count()));
+      // No pause while the next step waits.
+      if (openSteps() == 1) {
         scheduler.sleep(
             Duration.ofNanos((scheduler.nanoTime() - began) * (2L * RUNNING.get() - 1)));
       }
     }
-    return OptionalLong.of(hash.value());
+    return true;
   }
 
-  /**
-   * Reads a limited number of rows, so that a thread that wants to replace them does not wait long.
-   */
-  private static final class Piece {
-    private final RowHash hash;
-    private int left;
+  /** The steps of the current pass that are not read yet. */
+  synchronized int openSteps() {
+    return current == null ? 0 : current.steps.size();
+  }
 
-    Piece(RowHash hash) {
-      this.hash = hash;
+  /** Ends a step, and the pass if it was the last one or was not read. */
+  private synchronized Optional<Step> next(Pass pass, boolean read) {
+    Step step = pass.steps.remove();
+    if (pass.equals(current) && (!read || pass.cursor.isAtEnd())) {
+      lastNanos = pass.readingNanos;
+      restedAtNanos =
+          pass.beganNanos + lastNanos + Math.min(lastNanos * (SHARE / 2), MOST_REST_NANOS);
+      if (read) {
+        // Bounded by the rows, so that a long time without entries does not delay the next pass.
+        lastMinutes =
+            Math.min(minute(step.after()) - minute(pass.first), pass.cursor.count() / stepRows);
+        add(new DigestAt(pass.first.index(), pass.cursor.hash.value()), pass.ofGeneration);
+        taken.increment();
+      }
+      current = null;
     }
-
-    Optional<byte[]> read(PinnedRows rows, Table table, byte[] from) {
-      left = PIECE_ROWS;
-      return rows.read(
-          table,
-          from,
-          (key, row) -> {
-            if (left-- == 0) {
-              return false;
-            }
-            hash.add(table, key, row);
-            return true;
-          });
-    }
+    return Optional.ofNullable(pass.steps.peek());
   }
 
   private synchronized void add(DigestAt sum, long of) {
@@ -191,6 +279,9 @@ public final class RowSums {
   /** All rows are replaced, so their checksums are discarded. */
   synchronized void clear() {
     generation++;
+    if (current != null && current.inSteps) {
+      current = null;
+    }
     sums.clear();
   }
 

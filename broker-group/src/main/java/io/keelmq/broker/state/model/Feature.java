@@ -74,6 +74,8 @@ public enum Feature {
 
   /** Retries are found by their original messages, and can be dropped, closed and reserved. */
   OPEN_RETRIES(6),
+  /** The sum of many rows is read in steps, each after another entry. */
+  ROW_SUMS_IN_STEPS(6),
 
   /** The row of a run has the {@link RunChecksum} of its records. */
   RUN_CHECKSUMS(6),

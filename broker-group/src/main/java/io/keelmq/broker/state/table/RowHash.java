@@ -23,15 +23,25 @@ public final class RowHash {
     return value;
   }
 
+  /** Whether all replicas that applied the same entries have this row. */
+  public static boolean covers(Table table, byte[] key) {
+    // The number of digests that are kept does not follow from the entries.
+    return !Keys.isDigest(table, key);
+  }
+
   /** Adds a row as it is stored, if all replicas have it that applied the same entries. */
   public void add(Table table, byte[] key, byte[] row) {
-    if (Keys.isDigest(table, key)) {
-      // The number of digests that are kept does not follow from the entries.
+    if (!covers(table, key)) {
       return;
     }
     mix(table.code());
     mix(key);
     mix(row);
+  }
+
+  /** Adds the digest of all changes up to an entry. */
+  public void addDigest(long digest) {
+    mix(digest);
   }
 
   void mix(byte[] bytes) {

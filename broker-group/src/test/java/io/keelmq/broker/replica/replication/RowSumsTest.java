@@ -13,12 +13,14 @@ import io.keelmq.broker.state.model.LogEntryInfo;
 import io.keelmq.broker.state.model.StateRecords.DigestAt;
 import io.keelmq.broker.state.model.TopicType;
 import io.keelmq.broker.state.store.RocksTables;
+import io.keelmq.broker.state.table.Keys;
 import io.keelmq.broker.state.table.Table;
 import io.keelmq.broker.state.table.TableReads.Row;
 import io.keelmq.server.Scheduler;
 import io.keelmq.server.SystemScheduler;
 import io.keelmq.testing.Progress;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.Optional;
@@ -55,7 +57,7 @@ class RowSumsTest {
 
   private static List<DigestAt> sumOf(RowSums sums, Applied applied) {
     long before = sums.taken();
-    sums.begin(applied);
+    sums.advance(applied, applied, false);
     Progress.untilEquals(before + 1, sums::taken);
     return sums.sums();
   }
@@ -134,7 +136,7 @@ class RowSumsTest {
       var sums = new RowSums(store, "n", noTime());
       long sound = sumOf(sums, applied).get(0).digest();
 
-      sums.begin(applied);
+      sums.advance(applied, applied, false);
       store.put(Table.CATALOG, new byte[] {'Z'}, new byte[] {1});
       store.commit();
 
@@ -151,7 +153,7 @@ class RowSumsTest {
       var sums = new RowSums(store, "n", noTime());
       sumOf(sums, applied);
 
-      sums.begin(applied);
+      sums.advance(applied, applied, false);
       sums.clear();
       store.restore(folder.resolve("checkpoint"));
 
@@ -167,7 +169,7 @@ class RowSumsTest {
       Applied applied = withTopics(store, 20_000).applied();
       var sums = new RowSums(store, "n", noTime());
 
-      sums.begin(applied);
+      sums.advance(applied, applied, false);
       sums.clear();
 
       Progress.untilTrue(() -> sums.isDue(at(MINUTE - 1), at(64 * MINUTE)), sums::taken);
@@ -214,6 +216,72 @@ class RowSumsTest {
       assertFalse(sums.isDue(at(2 * MINUTE - 1), at(2 * MINUTE)));
       Progress.untilTrue(() -> sums.isDue(at(4 * MINUTE - 1), at(4 * MINUTE)), sums::taken);
       assertTrue(sums.isDue(at(3 * MINUTE), at(64 * MINUTE)), "a minute without entries");
+    }
+  }
+
+  /** Applies the first entry of each of these minutes, and waits for its step. */
+  private static void minutes(RowSums sums, int from, int to) {
+    for (int minute = from; minute <= to; minute++) {
+      Applied before = at(minute * MINUTE - 1);
+      if (sums.isDue(before, at(minute * MINUTE))) {
+        sums.advance(before, at(minute * MINUTE), true);
+        Progress.untilEquals(0, sums::openSteps);
+      }
+    }
+  }
+
+  private RocksTables with35Rows() {
+    var store = RocksTables.open(folder.resolve("store"));
+    for (byte key = 0; key < 35; key++) {
+      store.put(Table.RUNS, new byte[] {key}, new byte[1]);
+    }
+    store.commit();
+    return store;
+  }
+
+  @Test
+  void readsABoundedNumberOfRowsEachMinuteAndMissesNone() {
+    try (var store = with35Rows()) {
+      var sound = new RowSums(store, "n", noTime(), 10);
+      minutes(sound, 4, 6);
+      assertEquals(0, sound.taken());
+      minutes(sound, 7, 7);
+      assertEquals(4 * MINUTE, sound.sums().get(0).index());
+
+      for (byte key : new byte[] {0, 9, 10, 34}) {
+        store.put(Table.RUNS, new byte[] {key}, new byte[] {1});
+        store.commit();
+        var wrong = new RowSums(store, "n", noTime(), 10);
+        minutes(wrong, 4, 7);
+        assertNotEquals(sound.sums().get(0).digest(), wrong.sums().get(0).digest());
+        store.put(Table.RUNS, new byte[] {key}, new byte[1]);
+      }
+    }
+  }
+
+  @Test
+  void replicasBeginTogetherWheneverTheyStarted() {
+    try (var store = with35Rows()) {
+      var first = new RowSums(store, "n", noTime(), 10);
+      minutes(first, 4, 11);
+      store.put(Table.META, Keys.digest(1), new byte[1]);
+      store.commit();
+
+      for (int start = 5; start <= 8; start++) {
+        var later = new RowSums(store, "n", noTime(), 10);
+        minutes(later, start, 11);
+        assertEquals(first.sums().subList(1, 2), later.sums());
+      }
+    }
+  }
+
+  @Test
+  void readsAllRowsAtOnceBelowTheLevelOfSteps() {
+    try (var store = with35Rows()) {
+      var oneStep = new RowSums(store, "n", noTime());
+      minutes(oneStep, 1, 1);
+
+      assertEquals(oneStep.sums(), sumOf(new RowSums(store, "n", noTime(), 10), at(MINUTE)));
     }
   }
 }
