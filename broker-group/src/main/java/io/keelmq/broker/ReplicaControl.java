@@ -148,7 +148,7 @@ public interface ReplicaControl {
 
   /**
    * Takes a snapshot of this replica. Completes when it is published. Fails with {@link Refused} if
-   * nothing was applied since the last snapshot, or if this replica is sending or installing one.
+   * nothing was applied since the last snapshot, or if this replica is installing one.
    */
   CompletableFuture<Snapshot> snapshotNow();
 

@@ -82,7 +82,7 @@ final class ReplicaDiskSpace implements LeaderRetention.Host {
   @Override
   public long bytesToTrim() {
     // Read in this order, so that space freed by a snapshot in between is not counted as missing.
-    long waiting = counters.freedBytes.get();
+    long waiting = counters.freedBytes.get() + counters.lentBytes;
     long missing = storage.missingBytes();
     if (missing > 0) {
       return Math.max(0, missing - waiting);

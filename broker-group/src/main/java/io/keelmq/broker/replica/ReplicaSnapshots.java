@@ -3,6 +3,7 @@ package io.keelmq.broker.replica;
 import io.keelmq.broker.ReplicaControl.SnapshotStatus;
 import io.keelmq.broker.SnapshotCopy;
 import io.keelmq.broker.replica.datadir.ReplicaIdentity;
+import io.keelmq.broker.replica.jraft.KeptEntries;
 import io.keelmq.broker.replica.jraft.RaftMemory;
 import io.keelmq.broker.replica.membership.LeadershipView;
 import io.keelmq.broker.replica.replication.ApplyLoop;
@@ -17,6 +18,7 @@ import io.keelmq.broker.replica.snapshot.SnapshotTrigger;
 import io.keelmq.broker.replica.snapshot.Snapshots;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
+import java.util.stream.LongStream;
 
 /**
  * The snapshots of a running replica, and the retention that frees disk space with them. Both work
@@ -31,6 +33,7 @@ final class ReplicaSnapshots {
   final SnapshotTrigger trigger;
   final LeaderRetention retention;
   final RowLedger ledger;
+  final KeptEntries keptEntries;
   private final ApplyLoop applyLoop;
   private final DeadBytes dead;
 
@@ -92,9 +95,18 @@ final class ReplicaSnapshots {
             view,
             logRetention,
             disk::wantsSnapshot,
-            raft.followers::isAnyCatchingUp,
+            disk.health()::isLow,
             thread,
             options.scheduler());
+    this.keptEntries =
+        new KeptEntries(
+            folder.log(),
+            group::isOwn,
+            () ->
+                LongStream.concat(
+                        storage.oldestSent().stream(), raft.followers.catchingUpAfter().stream())
+                    .min(),
+            disk::wantsSnapshot);
     this.retention =
         new ReplicaDiskSpace(options, parts, leadership, disk, group, counters)
             .retention(folder, ledger, dead, commands.proposer::propose, thread);

@@ -7,16 +7,17 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import com.alipay.sofa.jraft.Node;
 import com.alipay.sofa.jraft.NodeManager;
-import com.alipay.sofa.jraft.storage.snapshot.SnapshotReader;
 import io.keelmq.broker.ReplicaControl.Member;
 import io.keelmq.broker.ReplicaControl.Plan;
 import io.keelmq.broker.replica.datadir.ReplicaIdentity;
+import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.Effect;
 import io.keelmq.common.HostPort;
 import io.keelmq.raftlog.PoisonedLogException;
 import io.keelmq.server.Scheduler;
+import java.nio.ByteBuffer;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -381,42 +382,39 @@ class SnapshotInstallTest {
   }
 
   @Test
-  void takesNoSnapshotWhileItSendsOne() throws Exception {
-    try (var cluster = new SnapshotCluster(folder, 1).begin()) {
-      RaftReplica only = cluster.group.leader();
-      cluster.send(10);
-      cluster.awaitApplied(only);
-      cluster.snapshotTwice(only);
-      Node node =
-          NodeManager.getInstance()
-              .get(
-                  cluster.group.plan().brokerGroup(),
-                  ReplicaIdentity.peerId(cluster.group.plan().members().get(0)));
-      var storage = node.getOptions().getServiceFactory().createSnapshotStorage(node.getOptions());
+  void freesSpaceWhileAFollowerInstallsAndKeepsTheLogThatItNeeds() throws Exception {
+    try (var cluster = new SnapshotCluster(folder, 3).begin()) {
+      String away = leaveBehind(cluster, 10);
+      RaftReplica leader = cluster.group.leader();
+      String node = cluster.group.leaderNode();
+      Path oldest = cluster.fileOfSnapshot(node, "log", ".seg");
+      var mayRestore = new CountDownLatch(1);
+      var back = openHeld(cluster, away, mayRestore);
+      cluster.group.until(() -> !cluster.published(away).isEmpty());
+      long sent = leader.snapshotStatus().index();
+      long topic = leader.state().topic(ReplicaCluster.TOPIC).orElseThrow().id();
 
-      // JRaft does this for a follower that is far behind. A sender that is silent for too long
-      // does not count, so a slow machine repeats it.
-      cluster.group.until(
-          () -> {
-            try (SnapshotReader reader = storage.open()) {
-              reader.generateURIForCopy();
-              cluster.send(1);
-              cluster.awaitApplied(only);
-              return outcome(only).contains("is receiving");
-            }
-          });
+      cluster.send(40);
+      cluster.group.apply(
+          new Command.TrimQueues(
+              List.of(new Command.Trim(topic, 0, cluster.sent(), new Command.ByDisk(0)))),
+          ByteBuffer.allocate(0));
+      cluster.snapshotTwice(leader);
+      cluster.group.until(() -> leader.status().logFirstIndex() > 1);
+      cluster.snapshotTwice(leader);
 
-      cluster.send(1);
-      cluster.awaitApplied(only);
-      assertEquals("taken", outcome(only));
+      assertTrue(leader.snapshotStatus().sending());
+      assertFalse(Files.exists(oldest));
+      assertTrue(leader.status().logFirstIndex() <= sent);
+      mayRestore.countDown();
+      cluster.awaitApplied(back);
+      cluster.group.commonState();
+      assertEquals(1, ReplicaCluster.metric(back, "keelmq_snapshot_installs_total"));
+
+      cluster.snapshotTwice(leader);
+      cluster.group.until(() -> leader.status().logFirstIndex() > sent);
+      assertEquals(1, cluster.published(node).size());
     }
-  }
-
-  private static String outcome(RaftReplica replica) throws Exception {
-    return replica
-        .snapshotNow()
-        .handle((taken, failure) -> failure == null ? "taken" : failure.getMessage())
-        .get(ReplicaCluster.DEADLINE_SECONDS, SECONDS);
   }
 
   private static String followerBeside(SnapshotCluster cluster, String away) {

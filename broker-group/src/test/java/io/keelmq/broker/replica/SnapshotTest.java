@@ -13,13 +13,17 @@ import com.alipay.sofa.jraft.Node;
 import com.alipay.sofa.jraft.NodeManager;
 import com.alipay.sofa.jraft.core.FSMCallerImpl;
 import com.alipay.sofa.jraft.core.NodeImpl;
+import com.alipay.sofa.jraft.option.RaftOptions;
 import com.alipay.sofa.jraft.storage.snapshot.Snapshot;
+import com.alipay.sofa.jraft.storage.snapshot.local.LocalSnapshotMetaTable;
 import io.keelmq.broker.ReplicaControl.Member;
 import io.keelmq.broker.ReplicaControl.Plan;
 import io.keelmq.broker.ReplicaControl.Refused;
 import io.keelmq.broker.replica.datadir.DamagedFolderException;
 import io.keelmq.broker.replica.datadir.IdentityFile;
 import io.keelmq.broker.replica.datadir.ReplicaIdentity;
+import io.keelmq.broker.replica.datadir.SnapshotFiles;
+import io.keelmq.broker.replica.datadir.SnapshotListing;
 import io.keelmq.broker.replica.datadir.SnapshotSeal;
 import io.keelmq.broker.replica.datadir.UnusableFolderException;
 import io.keelmq.broker.replica.snapshot.SnapshotPolicy;
@@ -27,9 +31,11 @@ import java.io.IOException;
 import java.lang.reflect.Field;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.List;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.atomic.AtomicLong;
@@ -102,6 +108,37 @@ class SnapshotTest {
           Files.getAttribute(
               cluster.group.dataFolder("n1").resolve("log").resolve(segment.getFileName()),
               "unix:ino"));
+    }
+  }
+
+  /** A file that was read again would be listed with the checksum of its changed bytes. */
+  @Test
+  void readsNoFileThatThePreviousSnapshotHas() throws Exception {
+    try (var cluster = new SnapshotCluster(folder, 1).beginQuiet()) {
+      cluster.send(30);
+      snapshot(cluster.group.leader());
+      Path first = cluster.published("n1").get(0);
+      var sound = new HashMap<String, Integer>();
+      for (Path file :
+          List.of(
+              cluster.fileOfSnapshot("n1", "db", ".sst"),
+              cluster.fileOfSnapshot("n1", "log", ".idx"))) {
+        byte[] bytes = Files.readAllBytes(file);
+        sound.put(
+            first.relativize(file).toString(),
+            SnapshotFiles.checksum(file, bytes.length, () -> false));
+        bytes[0] ^= 1;
+        Files.write(file, bytes, StandardOpenOption.WRITE);
+      }
+      cluster.send(1);
+
+      snapshot(cluster.group.leader());
+
+      var table = new LocalSnapshotMetaTable(new RaftOptions());
+      table.loadFromFile(cluster.published("n1").get(0).resolve("__raft_snapshot_meta").toString());
+      var listing = SnapshotListing.of(table.listFiles(), table::getFileMeta);
+      sound.forEach(
+          (name, checksum) -> assertEquals(checksum, listing.file(name).orElseThrow().checksum()));
     }
   }
 

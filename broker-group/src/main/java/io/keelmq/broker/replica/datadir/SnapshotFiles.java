@@ -14,7 +14,7 @@ import java.util.zip.CRC32C;
 /** Reads and forces the files of snapshots. Stateless. */
 public final class SnapshotFiles {
 
-  private static final int CHUNK_BYTES = 1 << 20;
+  private static final int CHUNK_BYTES = 64 << 10;
 
   private SnapshotFiles() {}
 
@@ -28,7 +28,7 @@ public final class SnapshotFiles {
   public static int checksum(Path file, long bytes, BooleanSupplier stopped) throws IOException {
     var crc = new CRC32C();
     try (var channel = FileChannel.open(file, StandardOpenOption.READ)) {
-      var chunk = ByteBuffer.allocateDirect((int) Math.max(1, Math.min(CHUNK_BYTES, bytes)));
+      var chunk = ByteBuffer.allocate((int) Math.max(1, Math.min(CHUNK_BYTES, bytes)));
       for (long at = 0; at < bytes; ) {
         if (stopped.getAsBoolean()) {
           throw new IOException("stopped while reading " + file);

@@ -10,11 +10,13 @@ import com.alipay.sofa.jraft.core.Replicator;
 import com.alipay.sofa.jraft.core.ReplicatorGroupImpl;
 import com.alipay.sofa.jraft.entity.LogEntry;
 import com.alipay.sofa.jraft.entity.PeerId;
+import com.alipay.sofa.jraft.entity.RaftOutter.SnapshotMeta;
 import com.alipay.sofa.jraft.entity.Task;
 import com.alipay.sofa.jraft.option.ReplicatorOptions;
 import com.alipay.sofa.jraft.rpc.RaftClientService;
 import com.alipay.sofa.jraft.storage.LogManager;
 import com.alipay.sofa.jraft.storage.impl.LogManagerImpl;
+import com.alipay.sofa.jraft.storage.snapshot.SnapshotExecutorImpl;
 import com.alipay.sofa.jraft.util.SegmentList;
 import com.alipay.sofa.jraft.util.ThreadId;
 import io.netty.util.HashedWheelTimer;
@@ -24,8 +26,10 @@ import java.io.UncheckedIOException;
 import java.lang.reflect.AccessibleObject;
 import java.lang.reflect.Constructor;
 import java.lang.reflect.Field;
+import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Method;
+import java.lang.reflect.Proxy;
 import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
@@ -34,6 +38,7 @@ import java.util.Properties;
 import java.util.Set;
 import java.util.concurrent.locks.Lock;
 import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.Consumer;
 import java.util.stream.Collectors;
 
 /**
@@ -55,6 +60,8 @@ final class JRaftInternals {
   private static final Field NODE_LOCK = field(NodeImpl.class, "writeLock");
   private static final Field CLIENT = field(NodeImpl.class, "rpcService");
   private static final Field LEADER_HEARD_AT = field(NodeImpl.class, "lastLeaderTimestamp");
+  private static final Field SNAPSHOTS = field(NodeImpl.class, "snapshotExecutor");
+  private static final Field LOG_OF_SNAPSHOTS = field(SnapshotExecutorImpl.class, "logManager");
   private static final Field REPLICATOR_OPTIONS = field(ReplicatorGroupImpl.class, "commonOptions");
   private static final Field REPLICATOR_LOCK = field(ThreadId.class, "lock");
   private static final Field EARLY_ANSWERS = field(Replicator.class, "pendingResponses");
@@ -103,6 +110,24 @@ final class JRaftInternals {
 
   static LogManager log(Node node) {
     return (LogManager) read(LOG, node);
+  }
+
+  /** From now on an initialized node reports its snapshots to the listener instead of its log. */
+  static void divertSnapshots(Node node, Consumer<SnapshotMeta> listener) {
+    LogManager log = log(node);
+    InvocationHandler calls =
+        (proxy, method, arguments) -> {
+          if (!method.getName().equals("setSnapshot")) {
+            return method.invoke(log, arguments);
+          }
+          listener.accept((SnapshotMeta) arguments[0]);
+          return null;
+        };
+    write(
+        LOG_OF_SNAPSHOTS,
+        read(SNAPSHOTS, node),
+        Proxy.newProxyInstance(
+            LogManager.class.getClassLoader(), new Class<?>[] {LogManager.class}, calls));
   }
 
   static ReplicatorGroup replicators(Node node) {

@@ -1,6 +1,7 @@
 package io.keelmq.broker.replica.replication;
 
 import java.util.Map;
+import java.util.OptionalLong;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.LongUnaryOperator;
 
@@ -24,6 +25,9 @@ public final class FollowerLag {
 
   private boolean behind;
 
+  /** The last entry of the slowest follower, at the last check that found it behind. */
+  private volatile long slowestIndex;
+
   /** The number of checks since a follower was behind, up to {@link #REMEMBERED_CHECKS}. */
   private volatile int checksSinceBehind = REMEMBERED_CHECKS;
 
@@ -38,14 +42,20 @@ public final class FollowerLag {
    */
   public boolean isAnyBehind(LongUnaryOperator bytesAfter) {
     long limit = behind ? CAUGHT_UP_BYTES : BEHIND_BYTES;
-    behind = stored.values().stream().anyMatch(index -> bytesAfter.applyAsLong(index) > limit);
+    OptionalLong slowest = stored.values().stream().mapToLong(Long::longValue).min();
+    behind = slowest.isPresent() && bytesAfter.applyAsLong(slowest.getAsLong()) > limit;
+    if (behind) {
+      slowestIndex = slowest.getAsLong();
+    }
     stored.clear();
     checksSinceBehind = behind ? 0 : Math.min(REMEMBERED_CHECKS, checksSinceBehind + 1);
     return behind;
   }
 
-  /** Whether a follower was behind at one of the last checks. */
-  public boolean isAnyCatchingUp() {
-    return checksSinceBehind < REMEMBERED_CHECKS;
+  /** The last entry of the slowest follower, if it was behind at one of the last checks. */
+  public OptionalLong catchingUpAfter() {
+    return checksSinceBehind < REMEMBERED_CHECKS
+        ? OptionalLong.of(slowestIndex)
+        : OptionalLong.empty();
   }
 }

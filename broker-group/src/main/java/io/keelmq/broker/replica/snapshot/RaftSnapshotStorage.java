@@ -19,15 +19,15 @@ import io.keelmq.server.Timing;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
  * JRaft's folder of snapshots, which keeps the newest one, with its own download (see {@link
- * SnapshotDownload}) and a count of the replicas to which a snapshot is being sent. Thread-safe.
+ * SnapshotDownload}) and a record of its readers (see {@link SnapshotLoans}). Thread-safe.
  *
  * <p>A snapshot appears by a rename when it is complete and durable. The next start removes what a
  * crash left unfinished.
@@ -35,12 +35,6 @@ import org.slf4j.LoggerFactory;
 public final class RaftSnapshotStorage extends LocalSnapshotStorage {
 
   private static final Logger LOG = LoggerFactory.getLogger(RaftSnapshotStorage.class);
-
-  /**
-   * A receiver that has requested nothing for this long is gone, or is verifying the files. The
-   * call that would report its end stays open for hours.
-   */
-  private static final long SERVING_NANOS = TimeUnit.MINUTES.toNanos(30);
 
   /** A folder that is never created. */
   private static final String UNUSABLE = "unusable";
@@ -57,7 +51,11 @@ public final class RaftSnapshotStorage extends LocalSnapshotStorage {
   /** JRaft's numbers for the objects that answer receivers' requests. */
   private final Set<Long> senders = ConcurrentHashMap.newKeySet();
 
-  private volatile long lastSentNanos;
+  private final SnapshotLoans loans;
+
+  /** Guards that a reader has its loan as soon as it is open. */
+  private final Object opening = new Object();
+
   private volatile SnapshotDownload download;
   private volatile long verifiedIndex;
   private volatile long failedNanos;
@@ -80,6 +78,7 @@ public final class RaftSnapshotStorage extends LocalSnapshotStorage {
     this.counters = counters;
     this.scheduler = scheduler;
     this.node = node;
+    this.loans = new SnapshotLoans(scheduler::nanoTime);
     this.retryNanos = timing.rounds(SnapshotDownload.RETRY_ROUNDS).toNanos();
   }
 
@@ -135,14 +134,38 @@ public final class RaftSnapshotStorage extends LocalSnapshotStorage {
 
   /** Keeps the newest snapshot from being deleted until the result is closed. */
   Optional<SnapshotReader> hold() {
-    return getLastSnapshotIndex() == 0 ? Optional.empty() : Optional.ofNullable(super.open());
+    return Optional.ofNullable(open());
   }
 
   @Override
   public SnapshotReader open() {
-    // JRaft calls this at each start, and would log a warning for a normal condition.
-    SnapshotReader reader = getLastSnapshotIndex() == 0 ? null : super.open();
-    return reader == null ? null : new OpenSnapshot(reader);
+    synchronized (opening) {
+      // JRaft calls this at each start, and would log a warning for a normal condition.
+      SnapshotReader reader = getLastSnapshotIndex() == 0 ? null : super.open();
+      return reader == null ? null : new OpenSnapshot(reader);
+    }
+  }
+
+  Path folderOf(long index) {
+    return folder.resolve(Snapshot.JRAFT_SNAPSHOT_PREFIX + index);
+  }
+
+  /** Whether {@link #releaseLent} may have work. */
+  boolean hasLent() {
+    return !loans.isEmpty() || counters.lentBytes > 0;
+  }
+
+  /** See {@link SnapshotLoans#release}. Blocks on the disk. */
+  synchronized void releaseLent(boolean diskLow) {
+    long newest;
+    synchronized (opening) {
+      newest = getLastSnapshotIndex();
+    }
+    try {
+      counters.lentBytes = loans.release(newest, log.physicalFirst(), diskLow);
+    } catch (IOException e) {
+      LOG.warn("the files of a replaced snapshot stay until it is closed: {}", e.toString());
+    }
   }
 
   @Override
@@ -176,7 +199,7 @@ public final class RaftSnapshotStorage extends LocalSnapshotStorage {
   /** Writes the seal over JRaft's listing of a published snapshot. */
   void seal(long index) {
     try {
-      SnapshotSeal.write(disk, folder.resolve(Snapshot.JRAFT_SNAPSHOT_PREFIX + index));
+      SnapshotSeal.write(disk, folderOf(index));
     } catch (IOException e) {
       LOG.warn("the snapshot at {} has no seal", index, e);
     }
@@ -197,9 +220,14 @@ public final class RaftSnapshotStorage extends LocalSnapshotStorage {
     return last != null && last.isRunning();
   }
 
-  /** Whether a snapshot is being sent to another replica; a newer snapshot would cancel that. */
+  /** Whether a snapshot is being sent to another replica. */
   public boolean isSending() {
-    return !senders.isEmpty() && scheduler.nanoTime() - lastSentNanos < SERVING_NANOS;
+    return oldestSent().isPresent();
+  }
+
+  /** The index of the oldest snapshot that is being sent. Its receiver needs the log after it. */
+  public OptionalLong oldestSent() {
+    return loans.oldestSent();
   }
 
   /** Whether JRaft's number of a file reader belongs to a snapshot of this replica. */
@@ -211,12 +239,16 @@ public final class RaftSnapshotStorage extends LocalSnapshotStorage {
   private final class OpenSnapshot extends SnapshotReader {
 
     private final SnapshotReader reader;
+    private final SnapshotLoans.Loan loan;
 
     /** Its number in {@link #senders}; 0 while nothing is sent. */
     private long sender;
 
     OpenSnapshot(SnapshotReader reader) {
       this.reader = reader;
+      Path path = Path.of(reader.getPath());
+      String index = path.getFileName().toString().substring(JRAFT_SNAPSHOT_PREFIX.length());
+      this.loan = loans.begin(Long.parseLong(index), path);
     }
 
     @Override
@@ -234,16 +266,12 @@ public final class RaftSnapshotStorage extends LocalSnapshotStorage {
       try {
         sender =
             FileService.getInstance()
-                .addReader(
-                    new SnapshotSender(
-                        Path.of(getPath()),
-                        raftOptions,
-                        () -> lastSentNanos = scheduler.nanoTime()));
+                .addReader(new SnapshotSender(Path.of(getPath()), raftOptions, loan::sendsFrom));
       } catch (IOException e) {
         LOG.error("the snapshot in {} cannot be sent", getPath(), e);
         return null;
       }
-      lastSentNanos = scheduler.nanoTime();
+      loan.sendsFrom("");
       senders.add(sender);
       return addressed(uri);
     }
@@ -274,6 +302,7 @@ public final class RaftSnapshotStorage extends LocalSnapshotStorage {
 
     @Override
     public void shutdown() {
+      loan.end();
       reader.shutdown();
     }
 
@@ -284,6 +313,7 @@ public final class RaftSnapshotStorage extends LocalSnapshotStorage {
         senders.remove(sender);
         sender = 0;
       }
+      loan.end();
       reader.close();
     }
   }

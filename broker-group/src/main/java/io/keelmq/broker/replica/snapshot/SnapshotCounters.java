@@ -33,4 +33,9 @@ public final class SnapshotCounters {
 
   /** Bytes of segments that were deleted since the last snapshot, which still links to them. */
   public final AtomicLong freedBytes = new AtomicLong();
+
+  /**
+   * Bytes of deleted segments that a replaced snapshot still links to, for a receiver or a backup.
+   */
+  public volatile long lentBytes;
 }

@@ -1,16 +1,13 @@
 package io.keelmq.broker.replica.snapshot;
 
-import com.alipay.sofa.jraft.Status;
 import com.alipay.sofa.jraft.error.RaftError;
 import com.alipay.sofa.jraft.option.RaftOptions;
 import com.alipay.sofa.jraft.option.SnapshotCopierOptions;
-import com.alipay.sofa.jraft.storage.snapshot.Snapshot;
+import com.alipay.sofa.jraft.rpc.RaftClientService;
 import com.alipay.sofa.jraft.storage.snapshot.SnapshotCopier;
 import com.alipay.sofa.jraft.storage.snapshot.SnapshotReader;
 import com.alipay.sofa.jraft.storage.snapshot.local.LocalSnapshotMetaTable;
-import com.alipay.sofa.jraft.storage.snapshot.remote.RemoteFileCopier;
-import com.alipay.sofa.jraft.storage.snapshot.remote.Session;
-import com.alipay.sofa.jraft.util.ByteBufferCollector;
+import com.alipay.sofa.jraft.util.Endpoint;
 import io.keelmq.broker.replica.datadir.BadSnapshotException;
 import io.keelmq.broker.replica.datadir.SnapshotFile;
 import io.keelmq.broker.replica.datadir.SnapshotListing;
@@ -18,9 +15,14 @@ import io.keelmq.failpoint.Failpoint;
 import io.keelmq.raftlog.SegmentedLog;
 import io.keelmq.server.Scheduler;
 import java.io.IOException;
+import java.io.OutputStream;
+import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -43,11 +45,18 @@ final class SnapshotDownload extends SnapshotCopier {
    */
   static final int RETRY_ROUNDS = 2;
 
+  /** A piece may wait for those before it. */
+  private static final int PIECE_LIMIT_MILLIS = 10_000 * RemoteFiles.PIECES_IN_FLIGHT;
+
+  /** The leader's host and port, and the number of its reader. */
+  private static final Pattern ADDRESS =
+      Pattern.compile("remote://(.+):([0-9]{1,5})/([0-9]{1,19})");
+
   private final RaftSnapshotStorage storage;
   private final SegmentedLog log;
   private final SnapshotCounters counters;
   private final SeedFolder seeds;
-  private final RemoteFileCopier leader = new RemoteFileCopier();
+  private final Scheduler scheduler;
   private final CountDownLatch cancelled = new CountDownLatch(1);
   private final Thread thread;
 
@@ -56,8 +65,7 @@ final class SnapshotDownload extends SnapshotCopier {
 
   private long waitNanos;
 
-  /** Guarded by this. Null while nothing is being copied. */
-  private Session session;
+  private RemoteFiles leader;
 
   private volatile SnapshotReader reader;
 
@@ -72,13 +80,30 @@ final class SnapshotDownload extends SnapshotCopier {
     this.log = log;
     this.seeds = seeds;
     this.counters = counters;
+    this.scheduler = scheduler;
     this.thread = scheduler.thread("snapshot-download-" + node, this::run);
   }
 
   /** Returns false if the leader cannot be reached. */
   boolean connect(String uri, SnapshotCopierOptions options) {
     raftOptions = options.getRaftOptions();
-    return leader.init(uri, null, options);
+    Matcher address = ADDRESS.matcher(uri);
+    if (!address.matches()) {
+      return false;
+    }
+    long readerId = Long.parseUnsignedLong(address.group(3));
+    var endpoint = new Endpoint(address.group(1), Integer.parseInt(address.group(2)));
+    RaftClientService client = options.getRaftClientService();
+    leader =
+        new RemoteFiles(
+            (request, done) -> {
+              // The closure gets the result, and every failure.
+              var unused = client.getFile(endpoint, request, PIECE_LIMIT_MILLIS, done);
+            },
+            readerId,
+            raftOptions.getMaxByteCountPerRpc(),
+            scheduler);
+    return client.connect(endpoint);
   }
 
   @Override
@@ -173,42 +198,19 @@ final class SnapshotDownload extends SnapshotCopier {
   }
 
   private LocalSnapshotMetaTable fetchListing() throws IOException, InterruptedException {
-    var bytes = ByteBufferCollector.allocate(0);
-    await(leader.startCopy2IoBuffer(Snapshot.JRAFT_SNAPSHOT_META_FILE, bytes, null), "listing");
+
     var table = new LocalSnapshotMetaTable(raftOptions);
-    if (!table.loadFromIoBufferAsRemote(bytes.getBuffer()) || !table.hasMeta()) {
+    if (!table.loadFromIoBufferAsRemote(leader.listing()) || !table.hasMeta()) {
       throw new BadSnapshotException("the leader's listing of its snapshot cannot be read");
     }
     return table;
   }
 
   private void copy(SnapshotFile file, Path target) throws IOException, InterruptedException {
-    Session copying = leader.startCopyToFile(file.name(), target.toString(), null);
-    if (copying == null) {
-      throw new IOException("cannot write " + target);
-    }
-    await(copying, file.name());
-  }
-
-  private void await(Session begun, String what) throws IOException, InterruptedException {
-    try {
-      synchronized (this) {
-        session = begun;
-      }
-      if (isCancelled()) {
-        begun.cancel();
-      }
-      begun.join();
-      Status status = begun.status();
-      if (!status.isOk()) {
-        throw new IOException(
-            "copying %s failed: %s (%d)".formatted(what, status.getErrorMsg(), status.getCode()));
-      }
-    } finally {
-      synchronized (this) {
-        session = null;
-      }
-      begun.close();
+    // An existing file may be a link to one of the log.
+    Files.deleteIfExists(target);
+    try (OutputStream written = Files.newOutputStream(target, StandardOpenOption.CREATE_NEW)) {
+      leader.copy(file, written);
     }
   }
 
@@ -219,14 +221,8 @@ final class SnapshotDownload extends SnapshotCopier {
   /** Returns at once; use {@link #join} to wait until the thread has ended. */
   @Override
   public void cancel() {
-    Session copying;
     cancelled.countDown();
-    synchronized (this) {
-      copying = session;
-    }
-    if (copying != null) {
-      copying.cancel();
-    }
+    leader.cancel();
   }
 
   @Override

@@ -14,6 +14,7 @@ import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
+import java.util.function.Consumer;
 
 /**
  * Serves the requests of a receiver for pieces of a published snapshot: only listed files, and only
@@ -28,15 +29,15 @@ final class SnapshotSender implements FileReader {
   private static final int MAX_PIECE_BYTES = 4 << 20;
 
   private final Path folder;
-  private final Runnable onRead;
+  private final Consumer<String> onRead;
   private final LocalSnapshotMetaTable table;
   private final SnapshotListing listing;
 
   /**
-   * @param onRead called for each piece
+   * @param onRead called for each piece of a listed file, with its name
    * @throws IOException if the listing cannot be read
    */
-  SnapshotSender(Path folder, RaftOptions options, Runnable onRead) throws IOException {
+  SnapshotSender(Path folder, RaftOptions options, Consumer<String> onRead) throws IOException {
     this.folder = folder;
     this.onRead = onRead;
     this.table = new LocalSnapshotMetaTable(options);
@@ -57,7 +58,7 @@ final class SnapshotSender implements FileReader {
   @Override
   public int readFile(ByteBufferCollector target, String name, long offset, long most)
       throws IOException {
-    onRead.run();
+
     if (name.equals(Snapshot.JRAFT_SNAPSHOT_META_FILE)) {
       ByteBuffer all = table.saveToByteBufferAsRemote();
       target.setBuffer(all.position(all.limit()));
@@ -67,6 +68,7 @@ final class SnapshotSender implements FileReader {
         listing
             .file(name)
             .orElseThrow(() -> new FileNotFoundException("the snapshot has no file " + name));
+    onRead.accept(name);
     long left = Math.max(0, file.bytes() - offset);
     var piece = ByteBuffer.allocate((int) Math.min(Math.min(left, most), MAX_PIECE_BYTES));
     try (var channel = FileChannel.open(folder.resolve(name), StandardOpenOption.READ)) {

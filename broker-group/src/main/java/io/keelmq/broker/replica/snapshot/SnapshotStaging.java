@@ -149,7 +149,10 @@ final class SnapshotStaging {
       if (own != null
           && wanted.content().isPresent()
           && wanted.content().get().equals(Content.of(own))) {
-        link(wanted.name(), own);
+        // The first use of a segment verifies its sidecar, and rebuilds a damaged one.
+        if (log.term(own.baseIndex()).isPresent()) {
+          link(wanted.name(), own);
+        }
       }
     }
   }
@@ -223,7 +226,7 @@ final class SnapshotStaging {
     missing.remove(file.name());
   }
 
-  /** The files to be copied, in a stable order. */
+  /** The files to be copied, by name: {@link SnapshotLoans} of the sender relies on that order. */
   List<SnapshotFile> missing() {
     return new ArrayList<>(missing.values());
   }
@@ -260,10 +263,7 @@ final class SnapshotStaging {
   void add(SnapshotFile file) throws IOException {
     Path path = path(file);
     try (DiskFile written = disk.open(path)) {
-      if (written.size() > file.bytes()) {
-        // The last segment of the snapshot has grown at the leader since.
-        written.truncate(file.bytes());
-      }
+
       written.force(true);
     }
     expect(expectedBytes - file.bytes());

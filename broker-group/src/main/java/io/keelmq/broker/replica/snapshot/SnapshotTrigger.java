@@ -24,7 +24,6 @@ import org.slf4j.LoggerFactory;
  *
  * <p>If nothing was applied since the last snapshot, JRaft responds to a request by truncating the
  * whole log before it. After that, each follower that lags by one entry would need a full snapshot.
- * A new snapshot also cancels the sending of the previous one.
  */
 public final class SnapshotTrigger {
 
@@ -70,10 +69,11 @@ public final class SnapshotTrigger {
   private final Raft raft;
   private final LogCleaner cleaner;
   private final BooleanSupplier lowOnSpace;
-  private final BooleanSupplier followerCatchesUp;
+  private final BooleanSupplier diskLow;
   private final ExecutorService thread;
   private final Scheduler scheduler;
   private final AtomicBoolean busy = new AtomicBoolean();
+  private final AtomicBoolean releasing = new AtomicBoolean();
 
   /** Time of the last snapshot taken here, or of the opening of this replica. */
   private volatile long lastNanos;
@@ -94,7 +94,7 @@ public final class SnapshotTrigger {
       Raft raft,
       LogCleaner cleaner,
       BooleanSupplier lowOnSpace,
-      BooleanSupplier followerCatchesUp,
+      BooleanSupplier diskLow,
       ExecutorService thread,
       Scheduler scheduler) {
     this.policy = policy;
@@ -106,7 +106,7 @@ public final class SnapshotTrigger {
     this.raft = raft;
     this.cleaner = cleaner;
     this.lowOnSpace = lowOnSpace;
-    this.followerCatchesUp = followerCatchesUp;
+    this.diskLow = diskLow;
     this.thread = thread;
     this.scheduler = scheduler;
     this.lastNanos = scheduler.nanoTime();
@@ -120,13 +120,12 @@ public final class SnapshotTrigger {
 
   /** Called about once a second by the timer. */
   public void check() {
+    releaseLent();
     // After a snapshot, the log may begin at a later entry.
     cleaner.check();
     long now = scheduler.nanoTime();
     boolean freesSpace = freesSpace();
-    // A follower that catches up from the log would need a snapshot, again and again.
-    boolean freesDeadBytes =
-        cleaner.wantsSnapshot(grownBytes(), now - lastNanos) && !followerCatchesUp.getAsBoolean();
+    boolean freesDeadBytes = cleaner.wantsSnapshot(grownBytes(), now - lastNanos);
     boolean rested =
         now - notBeforeNanos >= 0
             || (succeeded
@@ -162,6 +161,21 @@ public final class SnapshotTrigger {
     return counters.freedBytes.get() > 0
         || log.segmentsBefore(last) > log.segmentsBefore(log.logicalFirst() - 1)
         || log.segmentsBefore(Long.MAX_VALUE) > log.segmentsBefore(last);
+  }
+
+  private void releaseLent() {
+    if (!storage.hasLent() || !releasing.compareAndSet(false, true)) {
+      return;
+    }
+    try {
+      thread.execute(
+          () -> {
+            releasing.set(false);
+            storage.releaseLent(diskLow.getAsBoolean());
+          });
+    } catch (RejectedExecutionException e) {
+      LOG.debug("the replica is closing", e);
+    }
   }
 
   private static void report(Throwable failure) {
@@ -235,6 +249,8 @@ public final class SnapshotTrigger {
 
   private Snapshot taken(long began, long unlinkedBytes) {
     Snapshots.Published now = snapshots.publishedSaved();
+    // First, so that space which a reader still keeps never looks as if it had been freed.
+    storage.releaseLent(diskLow.getAsBoolean());
     counters.freedBytes.updateAndGet(bytes -> Math.max(0, bytes - unlinkedBytes));
     lastNanos = scheduler.nanoTime();
     counters.lastMillis = TimeUnit.NANOSECONDS.toMillis(lastNanos - began);
@@ -266,9 +282,7 @@ public final class SnapshotTrigger {
     if (snapshots.isInstalling()) {
       return Optional.of(refused("this replica is installing one from the leader"));
     }
-    if (storage.isSending()) {
-      return Optional.of(refused("another replica is receiving the one at entry " + last.index()));
-    }
+
     return Optional.empty();
   }
 }

@@ -36,9 +36,10 @@ import org.slf4j.LoggerFactory;
  * Takes snapshots of a replica, and installs them.
  *
  * <p>A snapshot is a checkpoint of the rows and hard links to the segments. The apply thread
- * creates these; the snapshot thread adds the checksums. {@link #load} runs on the apply thread, at
- * each start and after a download, and can be repeated: after a crash in the middle, the next start
- * calls it again with the same snapshot.
+ * creates these; the snapshot thread adds the checksums of the files that the previous snapshot
+ * does not have. {@link #load} runs on the apply thread, at each start and after a download, and
+ * can be repeated: after a crash in the middle, the next start calls it again with the same
+ * snapshot.
  */
 public final class Snapshots {
 
@@ -57,6 +58,8 @@ public final class Snapshots {
     public static final Published NONE = new Published(0, 0, 0, 0);
   }
 
+  private record Listed(Path folder, SnapshotListing listing) {}
+
   private final ReplicaIdentity identity;
   private final ReplicaVersion version;
   private final SegmentedLog log;
@@ -73,6 +76,9 @@ public final class Snapshots {
   private long loads;
 
   private volatile Published published = Published.NONE;
+
+  /** The files of the last snapshot that was saved or loaded. Its folder may not exist. */
+  private volatile Optional<Listed> previous = Optional.empty();
 
   /** Saved but not yet published; one at a time. */
   private volatile Published saved = Published.NONE;
@@ -102,6 +108,11 @@ public final class Snapshots {
   /** The published snapshot. */
   public Published published() {
     return published;
+  }
+
+  /** Whether this is the index of the last snapshot that this replica has taken itself. */
+  public boolean isOwn(long index) {
+    return saved.index() == index;
   }
 
   public boolean isInstalling() {
@@ -212,17 +223,21 @@ public final class Snapshots {
       try (DirectoryStream<Path> rows =
           Files.newDirectoryStream(folder.resolve(SnapshotFile.ROWS))) {
         for (Path file : rows) {
-          SnapshotFiles.force(storage.disk(), file);
-          files.add(whole(folder, file));
+          Optional<SnapshotFile> known = unchanged(folder, file);
+          if (known.isEmpty()) {
+            SnapshotFiles.force(storage.disk(), file);
+          }
+          files.add(known.isPresent() ? known.get() : whole(folder, file));
         }
       }
       Failpoint.SNAPSHOT_FILES_WRITTEN.hit();
       SnapshotFiles.forceFolders(storage.disk(), folder);
       for (SnapshotFile file : files) {
-        // Every receiver parses the listing in the same way.
-        SnapshotFile.of(file.name(), file.listed());
         writer.addFile(file.name(), file.listed());
       }
+      // Every receiver parses the listing in the same way.
+      previous =
+          Optional.of(new Listed(storage.folderOf(about.index()), SnapshotListing.of(writer)));
       ((DurableSnapshotWriter) writer).list();
       saved =
           new Published(
@@ -245,13 +260,40 @@ public final class Snapshots {
       files.add(new SnapshotFile(name, segment.bytes(), checksum, Optional.empty()));
       return;
     }
+    Path sidecar = folder.resolve(SnapshotFile.sidecarOf(name));
+    Optional<SnapshotFile> knownSidecar = unchanged(folder, sidecar);
+    Optional<SnapshotFile> known = unchanged(folder, segment.file());
+    if (known.isPresent() && knownSidecar.isPresent()) {
+      files.add(known.get());
+      files.add(knownSidecar.get());
+      return;
+    }
     // Uses the checksums from when the segment was sealed, so that a snapshot does not read the
     // whole log. The receiver detects later damage.
     var sealed = segment.sealed().get();
     files.add(
         new SnapshotFile(
             name, sealed.bytes(), sealed.checksum(), Optional.of(SnapshotFile.Content.of(sealed))));
-    files.add(whole(folder, folder.resolve(SnapshotFile.sidecarOf(name))));
+    files.add(whole(folder, sidecar));
+  }
+
+  /**
+   * The entry of the previous snapshot, if that has a link to the same file. The name alone proves
+   * nothing: RocksDB uses names again after a restore.
+   */
+  private Optional<SnapshotFile> unchanged(Path folder, Path file) throws IOException {
+    String name = folder.relativize(file).toString();
+    Optional<Listed> before = previous;
+    Optional<SnapshotFile> listed = before.flatMap(snapshot -> snapshot.listing().file(name));
+    if (listed.isEmpty()) {
+      return listed;
+    }
+    Path earlier = before.orElseThrow().folder().resolve(name);
+    return Files.exists(earlier)
+            && Files.isSameFile(earlier, file)
+            && Files.size(file) == listed.get().bytes()
+        ? listed
+        : Optional.empty();
   }
 
   private SnapshotFile whole(Path folder, Path file) throws IOException {
@@ -347,6 +389,7 @@ public final class Snapshots {
           applyLoop.appliedIndex());
     }
     published = new Published(index, meta.getLastIncludedTerm(), about.applied(), listing.bytes());
+    previous = Optional.of(new Listed(folder, listing));
   }
 
   private SnapshotInfo readAbout(Path folder, SnapshotListing listing, long index)

@@ -1,5 +1,6 @@
 package io.keelmq.broker.replica.replication;
 
+import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -29,5 +30,13 @@ class FollowerLagTest {
   void doesNotWaitForAFollowerThatStoresNothing() {
     assertTrue(slowsAt(END));
     assertFalse(lag.isAnyBehind(index -> END - index));
+  }
+
+  @Test
+  void namesTheEntryAfterWhichTheSlowestFollowerContinues() {
+    slowsAt(1);
+    assertTrue(lag.catchingUpAfter().isEmpty());
+    slowsAt(END - 7);
+    assertEquals(7, lag.catchingUpAfter().orElseThrow());
   }
 }

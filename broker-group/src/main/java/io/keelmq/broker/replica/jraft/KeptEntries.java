@@ -1,0 +1,84 @@
+package io.keelmq.broker.replica.jraft;
+
+import com.alipay.sofa.jraft.Node;
+import com.alipay.sofa.jraft.entity.RaftOutter.SnapshotMeta;
+import com.alipay.sofa.jraft.storage.LogManager;
+import io.keelmq.raftlog.SegmentedLog;
+import java.util.OptionalLong;
+import java.util.function.BooleanSupplier;
+import java.util.function.LongPredicate;
+import java.util.function.Supplier;
+
+/**
+ * Keeps the entries that a returning follower needs, while the leader takes snapshots.
+ *
+ * <p>When JRaft's log learns of a snapshot, it forgets the entries up to the previous one, and the
+ * term of the last of them (LogManagerImpl.setSnapshot, seen in 1.4.1). A follower that receives
+ * that snapshot would need the next one, again and again. So the log does not learn of new
+ * snapshots until the follower is beyond the one that it knows. It only stays longer than it has to
+ * be.
+ *
+ * <p>JRaft reports one snapshot at a time, on any thread.
+ */
+public final class KeptEntries {
+
+  /** The most log that is kept for a follower once retention has deleted everything before it. */
+  private static final long MAX_BYTES = 4L << 30;
+
+  private final SegmentedLog log;
+  private final LongPredicate isOwn;
+  private final Supplier<OptionalLong> neededAfter;
+  private final BooleanSupplier lowOnSpace;
+
+  /** The last snapshot that JRaft's log knows. */
+  private volatile long knownIndex;
+
+  /**
+   * @param isOwn whether the snapshot at an index was taken here; the log must learn of all others
+   * @param neededAfter the entry after which the slowest returning follower continues
+   */
+  public KeptEntries(
+      SegmentedLog log,
+      LongPredicate isOwn,
+      Supplier<OptionalLong> neededAfter,
+      BooleanSupplier lowOnSpace) {
+    this.log = log;
+    this.isOwn = isOwn;
+    this.neededAfter = neededAfter;
+    this.lowOnSpace = lowOnSpace;
+  }
+
+  /**
+   * @param snapshotIndex of the snapshot with which the node was initialized; 0 if there is none
+   */
+  public void install(Node node, long snapshotIndex) {
+    knownIndex = snapshotIndex;
+    LogManager raft = JRaftInternals.log(node);
+    JRaftInternals.divertSnapshots(node, snapshot -> published(snapshot, raft));
+  }
+
+  private void published(SnapshotMeta snapshot, LogManager raft) {
+    long needed = neededAfter.get().orElse(Long.MAX_VALUE);
+    if (!isOwn.test(snapshot.getLastIncludedIndex())
+        || !keepsAfter(needed, raft.getFirstLogIndex())) {
+      knownIndex = snapshot.getLastIncludedIndex();
+      raft.setSnapshot(snapshot);
+    } else if (needed == knownIndex) {
+      // Forgets the entries up to the known snapshot, but not its term.
+      raft.clearBufferedLogs();
+    }
+  }
+
+  private boolean keepsAfter(long needed, long firstIndex) {
+    if (needed == knownIndex) {
+      return isAffordable(needed);
+    }
+    return needed >= firstIndex && needed < knownIndex && isAffordable(firstIndex - 1);
+  }
+
+  /** Segments are deleted in order, so entries cost no space while an earlier segment exists. */
+  private boolean isAffordable(long afterIndex) {
+    return log.segmentsBefore(afterIndex) > 0
+        || (!lowOnSpace.getAsBoolean() && log.bytesAfter(afterIndex) <= MAX_BYTES);
+  }
+}
