@@ -20,7 +20,6 @@ import io.keelmq.server.Scheduler;
 import io.keelmq.server.SystemScheduler;
 import io.keelmq.testing.Progress;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.Optional;
