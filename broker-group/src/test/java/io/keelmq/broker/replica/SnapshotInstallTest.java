@@ -16,7 +16,6 @@ import io.keelmq.broker.state.model.Effect;
 import io.keelmq.common.HostPort;
 import io.keelmq.raftlog.PoisonedLogException;
 import io.keelmq.server.Scheduler;
-import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -395,10 +394,11 @@ class SnapshotInstallTest {
       long topic = leader.state().topic(ReplicaCluster.TOPIC).orElseThrow().id();
 
       cluster.send(40);
+      cluster.group.apply(new Command.RaiseLevel(2, "test"));
       cluster.group.apply(
           new Command.TrimQueues(
-              List.of(new Command.Trim(topic, 0, cluster.sent(), new Command.ByDisk(0)))),
-          ByteBuffer.allocate(0));
+              List.of(new Command.Trim(topic, 0, cluster.sent(), new Command.ByDisk(0)))));
+      assertEquals(List.of(), leader.state().runs(topic, 0, 0, 1));
       cluster.snapshotTwice(leader);
       cluster.group.until(() -> leader.status().logFirstIndex() > 1);
       cluster.snapshotTwice(leader);
