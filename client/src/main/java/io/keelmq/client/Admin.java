@@ -52,6 +52,7 @@ import io.keelmq.v1.SecurityGrpc;
 import io.keelmq.v1.SeekOffsetsRequest;
 import io.keelmq.v1.SendRequest;
 import io.keelmq.v1.ServerDescription;
+import io.keelmq.v1.SetLimitRequest;
 import io.keelmq.v1.StreamsGrpc;
 import io.keelmq.v1.Topic;
 import io.keelmq.v1.TopicDescription;
@@ -674,6 +675,20 @@ public final class Admin {
   public BrokerGroup addBrokerGroup(
       String group, List<String> nodes, int replicas, Duration timeout) {
     return new BrokerGroupCreation(core, group, timeout).run(nodes, replicas);
+  }
+
+  /**
+   * Sets a limit, such as {@code topics}, for all broker groups. The leaders in {@link
+   * #clusterStatus} report the limits and their use.
+   */
+  public void setLimit(String name, long value) {
+    change(
+        AdminGrpc.getSetLimitMethod(),
+        SetLimitRequest.newBuilder()
+            .setOrigin(core.calls().newOrigin())
+            .setName(name)
+            .setValue(value)
+            .build());
   }
 
   /**

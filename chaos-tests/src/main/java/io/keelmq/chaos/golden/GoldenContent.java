@@ -113,6 +113,7 @@ final class GoldenContent {
     continuedQueue();
     startedOffsets();
     deduplicatedTopic();
+    apply(new Command.SetLimits("topics", 300_000));
     send(TopicType.NORMAL, 0, 30);
     sendByMessageId(TopicType.FIFO, 1, 5);
   }

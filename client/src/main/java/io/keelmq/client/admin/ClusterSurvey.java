@@ -228,7 +228,7 @@ public final class ClusterSurvey {
             group,
             address,
             AdminGrpc.getGetReplicaStatusMethod(),
-            GetReplicaStatusRequest.getDefaultInstance(),
+            GetReplicaStatusRequest.newBuilder().setWithLimits(true).build(),
             step);
   }
 }

@@ -192,7 +192,7 @@ final class SequenceLine {
         yield Next.CONTINUE;
       }
       case QUEUE_MOVED -> queueMoved(batch, receipt);
-      case FORBIDDEN -> forbidden(batch, receipt);
+      case FORBIDDEN, PRECONDITION_FAILED -> forbidden(batch, receipt);
       case TOO_MANY_REQUESTS -> tooMany(batch, receipt);
       default -> {
         if (!Failures.isDefinite(code)) {
@@ -215,14 +215,16 @@ final class SequenceLine {
   }
 
   /**
-   * The broker has not compared the batch with what is stored, so no part of a repeated one may be
-   * sent again.
+   * A right or a limit forbids the batch. An earlier copy may be stored, or may fit in a moment, so
+   * no part of a repeated batch may be sent again.
    */
   private Next forbidden(Batch batch, BatchReceipt receipt) {
     leaveGap(batch);
     if (batch.copies > 1) {
       gapMayClose = true;
-      fail(batch, unknown(Code.FORBIDDEN, "forbidden, but an earlier copy may be stored", receipt));
+      fail(
+          batch,
+          unknown(receipt.getCode(), "forbidden, but an earlier copy may be stored", receipt));
     } else {
       rejected(batch, receipt);
     }
@@ -458,7 +460,10 @@ final class SequenceLine {
       return;
     }
     boolean wholeRun =
-        code == Code.TOPIC_NOT_FOUND || code == Code.QUEUE_NOT_FOUND || code == Code.FORBIDDEN;
+        code == Code.TOPIC_NOT_FOUND
+            || code == Code.QUEUE_NOT_FOUND
+            || code == Code.FORBIDDEN
+            || code == Code.PRECONDITION_FAILED;
     if (left.size() > 1 && !wholeRun) {
       regrouped.add(unnumbered(left.subList(0, left.size() / 2)));
       regrouped.add(unnumbered(left.subList(left.size() / 2, left.size())));

@@ -17,6 +17,8 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 
 class SequenceLineTest {
 
@@ -48,8 +50,9 @@ class SequenceLineTest {
     assertFalse(behind.settled);
   }
 
-  @Test
-  void sendsNothingAgainThatMayBeStoredBeforeARightWasLost() {
+  @ParameterizedTest
+  @EnumSource(names = {"FORBIDDEN", "PRECONDITION_FAILED"})
+  void sendsNothingAgainThatMayBeStoredDespiteARightOrLimit(Code refusal) {
     BufferedMessage forbidden = message("a", 1, 1_000);
     BufferedMessage beside = message("b", 2, 1_000);
     BufferedMessage repeated = message("c", 2, 1_000);
@@ -60,7 +63,7 @@ class SequenceLineTest {
     first.copies = 2;
     second.copies = 2;
 
-    line.onReceipt(first, receipt(first, Code.FORBIDDEN));
+    line.onReceipt(first, receipt(first, refusal));
     line.onReceipt(second, receipt(second, Code.SEQUENCE_GAP));
     line.onReceipt(third, receipt(third, Code.SEQUENCE_GAP));
 

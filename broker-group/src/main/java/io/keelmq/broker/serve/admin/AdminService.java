@@ -8,6 +8,7 @@ import io.keelmq.broker.ReadPoint;
 import io.keelmq.broker.ReplicaControl;
 import io.keelmq.broker.serve.access.AccessCalls;
 import io.keelmq.broker.serve.catalogue.ConsumerGroupConversion;
+import io.keelmq.broker.serve.catalogue.SharedLimits;
 import io.keelmq.broker.serve.read.ReadStarts;
 import io.keelmq.broker.serve.rpc.LeaderCall;
 import io.keelmq.broker.serve.rpc.LeaderForwarder;
@@ -16,6 +17,7 @@ import io.keelmq.broker.serve.rpc.RequestChecks;
 import io.keelmq.broker.serve.rpc.RpcError;
 import io.keelmq.broker.serve.rpc.ServerContext;
 import io.keelmq.broker.state.machine.StateView;
+import io.keelmq.broker.state.model.Capacity;
 import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.Feature;
 import io.keelmq.server.WaitBudget;
@@ -81,6 +83,8 @@ import io.keelmq.v1.RemoveReplicaResponse;
 import io.keelmq.v1.ReplicaPlan;
 import io.keelmq.v1.ReplicaStatus;
 import io.keelmq.v1.SeekOffsetsRequest;
+import io.keelmq.v1.SetLimitRequest;
+import io.keelmq.v1.SetLimitResponse;
 import io.keelmq.v1.StartReplicaRequest;
 import io.keelmq.v1.StartReplicaResponse;
 import io.keelmq.v1.TakeSnapshotRequest;
@@ -123,6 +127,7 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
   private final CatalogueChanges catalogue;
   private final MembershipCalls membershipCalls;
   private final OwnStatus ownStatus;
+  private final SharedLimits limits;
   private final ReplicaCalls replicaCalls;
   private final SnapshotSending snapshotSending;
   private final HeldListing heldListing;
@@ -144,6 +149,7 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
     this.catalogue = new CatalogueChanges(context, changes);
     this.membershipCalls = new MembershipCalls(control.membership());
     this.ownStatus = new OwnStatus(identity, context.replica(), control);
+    this.limits = new SharedLimits(context);
     this.replicaCalls = new ReplicaCalls(context, control);
     this.snapshotSending = new SnapshotSending(context, identity, control);
     this.heldListing = heldListing;
@@ -504,7 +510,30 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
   @Override
   public void getReplicaStatus(
       GetReplicaStatusRequest request, StreamObserver<ReplicaStatus> caller) {
-    here(caller, ownStatus::get);
+    here(
+        caller,
+        () ->
+            request.getWithLimits()
+                ? ownStatus.get().toBuilder().addAllLimits(limits.uses()).build()
+                : ownStatus.get());
+  }
+
+  @Override
+  public void setLimit(SetLimitRequest request, StreamObserver<SetLimitResponse> caller) {
+    Origin origin = changes.name(request.getOrigin());
+    change(
+        caller,
+        Capacity.check(request.getName(), request.getValue())
+            .map(RpcError::invalid)
+            .or(catalogue::checkIsFirst),
+        AdminGrpc.getSetLimitMethod(),
+        request.toBuilder().setOrigin(origin).build(),
+        () ->
+            limits.everywhere(
+                changes.propose(
+                    origin,
+                    new Command.SetLimits(request.getName(), request.getValue()),
+                    CatalogueChanges.done(SetLimitResponse.getDefaultInstance()))));
   }
 
   @Override

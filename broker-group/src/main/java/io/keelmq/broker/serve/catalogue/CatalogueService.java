@@ -93,6 +93,7 @@ public final class CatalogueService extends CatalogueGrpc.CatalogueImplBase {
             .addAllConsumerGroups(changes.groups().stream().map(ReplyMapper::group).toList())
             .addAllDeletedTopics(deletions(changes.deletedTopics()))
             .addAllDeletedConsumerGroups(deletions(changes.deletedGroups()))
+            .putAllLimits(SharedLimits.list(state))
             .setMissesDeletions(changes.missesDeletions())
             .setComplete(changes.version() == state.catalogueVersion());
     SharedDeadLetterTopics.list(state).ifPresent(response::setDeadLetterTopics);

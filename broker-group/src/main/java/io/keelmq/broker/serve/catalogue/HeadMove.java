@@ -1,6 +1,7 @@
 package io.keelmq.broker.serve.catalogue;
 
 import io.keelmq.broker.serve.catalogue.SpreadChanges.Move;
+import io.keelmq.broker.state.model.Capacity;
 import io.keelmq.broker.state.model.Limits;
 import io.keelmq.broker.state.model.Spread;
 import io.keelmq.v1.ListMessageIdsRequest;
@@ -71,7 +72,7 @@ final class HeadMove {
    * Pages of message ids up to which the old group is asked while its queue is open. More than it
    * can remember: then clients send faster than ids are copied, and the move is tried again later.
    */
-  static final int MAX_OPEN_PAGES = 2 * Limits.MAX_MESSAGE_IDS / Limits.MAX_ADOPTED_IDS;
+  static final long MAX_OPEN_PAGES = 2 * Capacity.MESSAGE_IDS.most() / Limits.MAX_ADOPTED_IDS;
 
   private final Cluster cluster;
   private final String topic;

@@ -72,7 +72,10 @@ record OffsetsAtLeader(ServerContext context) {
       StateView state, GetPositionRequest request, boolean isStart) {
     String group = request.getConsumerGroup();
     int queue = request.getQueue();
-    Optional<Reply.Rejected> conflict = state.refusesOffsets(group);
+    Optional<Reply.Rejected> conflict =
+        state
+            .refusesOffsets(group)
+            .or(() -> request.getStarts() ? state.refusesNewGroup(group) : Optional.empty());
     if (conflict.isPresent()) {
       return new Answer.Refused<>(ReplyMapper.refusal(conflict.get()));
     }

@@ -65,7 +65,9 @@ record ConsumerGroupCreator(
       return;
     }
 
+    // A start is refused at the limit. A creation is not, in a group that copies the catalogue.
     if (group.isPresent()
+        || state.refusesNewGroup(groupName).isPresent()
         || settings(topic).equals(ConsumerGroupSettings.of(ConsumptionKind.LEASE))) {
       start(groupName, topic, done);
       return;

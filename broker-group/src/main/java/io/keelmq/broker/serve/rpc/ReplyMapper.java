@@ -52,7 +52,12 @@ public final class ReplyMapper {
       case HELD_NOT_FOUND -> Code.HELD_NOT_FOUND;
       case TRANSACTION_DECIDED -> Code.PRECONDITION_FAILED;
       case QUEUE_MOVED -> Code.QUEUE_MOVED;
-      case TOPIC_CHANGED, ACCESS_CHANGED, NOT_CONVERTIBLE, MEMBERSHIP, FEATURE_LEVEL ->
+      case TOPIC_CHANGED,
+          ACCESS_CHANGED,
+          NOT_CONVERTIBLE,
+          LIMIT_REACHED,
+          MEMBERSHIP,
+          FEATURE_LEVEL ->
           Code.PRECONDITION_FAILED;
     };
   }

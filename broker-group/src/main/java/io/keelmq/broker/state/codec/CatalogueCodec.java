@@ -21,6 +21,7 @@ import io.keelmq.v1.log.PlaceTopic;
 import io.keelmq.v1.log.PutAccess;
 import io.keelmq.v1.log.PutBrokerGroups;
 import io.keelmq.v1.log.RemoveBrokerGroup;
+import io.keelmq.v1.log.SetLimits;
 import io.keelmq.v1.log.StartSubscription;
 import io.keelmq.v1.log.StoredMessageId;
 import io.keelmq.v1.log.SubscriptionAnnounced;
@@ -100,6 +101,22 @@ public final class CatalogueCodec {
   static Command decode(long index, DrainBrokerGroup log) {
     CommandDecoder.refuseUnknownFields(index, log);
     return new Command.DrainBrokerGroup(log.getBrokerGroup(), log.getDrained());
+  }
+
+  static SetLimits encode(Command.SetLimits set) {
+    var log = SetLimits.newBuilder();
+    set.limits()
+        .forEach(limit -> log.addLimitsBuilder().setName(limit.name()).setValue(limit.value()));
+    return log.build();
+  }
+
+  static Command decode(long index, SetLimits log) {
+    CommandDecoder.refuseUnknownFields(index, log);
+    log.getLimitsList().forEach(limit -> CommandDecoder.refuseUnknownFields(index, limit));
+    return new Command.SetLimits(
+        log.getLimitsList().stream()
+            .map(limit -> new Command.LimitValue(limit.getName(), limit.getValue()))
+            .toList());
   }
 
   static PutAccess encode(Command.PutAccess put) {

@@ -120,6 +120,7 @@ final class CommandDecoder {
       case PLACE_TOPIC -> CatalogueCodec.decode(index, log.getPlaceTopic());
       case PUT_BROKER_GROUPS -> CatalogueCodec.decode(index, log.getPutBrokerGroups());
       case CATALOGUE_FOLLOWED -> CatalogueCodec.decode(index, log.getCatalogueFollowed());
+      case SET_LIMITS -> CatalogueCodec.decode(index, log.getSetLimits());
       case DRAIN_BROKER_GROUP -> CatalogueCodec.decode(index, log.getDrainBrokerGroup());
       case PUT_ACCESS -> CatalogueCodec.decode(index, log.getPutAccess());
       case REMOVE_BROKER_GROUP -> CatalogueCodec.decode(index, log.getRemoveBrokerGroup());

@@ -97,6 +97,11 @@ public final class CommandEncoder {
     }
 
     @Override
+    public LogCommand.Builder visit(Command.SetLimits set) {
+      return log.setSetLimits(CatalogueCodec.encode(set));
+    }
+
+    @Override
     public LogCommand.Builder visit(Command.PutAccess put) {
       return log.setPutAccess(CatalogueCodec.encode(put));
     }

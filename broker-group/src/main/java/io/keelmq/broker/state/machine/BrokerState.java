@@ -8,6 +8,7 @@ import io.keelmq.broker.state.leases.Leases;
 import io.keelmq.broker.state.leases.Redeliveries;
 import io.keelmq.broker.state.leases.Settlements;
 import io.keelmq.broker.state.model.Applied;
+import io.keelmq.broker.state.model.Capacity;
 import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.CommandOrigin;
 import io.keelmq.broker.state.model.Effect;
@@ -21,12 +22,14 @@ import io.keelmq.broker.state.model.Topic;
 import io.keelmq.broker.state.offsets.Conversions;
 import io.keelmq.broker.state.offsets.QueueLocks;
 import io.keelmq.broker.state.offsets.Retries;
+import io.keelmq.broker.state.rows.Capacities;
 import io.keelmq.broker.state.rows.Counters;
 import io.keelmq.broker.state.rows.Deadlines;
 import io.keelmq.broker.state.rows.Deadlines.Deadline;
 import io.keelmq.broker.state.rows.FeatureLevels;
 import io.keelmq.broker.state.rows.LeaseSweeps;
 import io.keelmq.broker.state.rows.Rows;
+import io.keelmq.broker.state.rows.Timers;
 import io.keelmq.broker.state.sends.MessageIds;
 import io.keelmq.broker.state.sends.Producers;
 import io.keelmq.broker.state.sends.Sends;
@@ -55,6 +58,8 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
 
 /**
  * The state machine of a broker group. It makes every decision that clients can observe.
@@ -68,6 +73,7 @@ public final class BrokerState {
   private final Tables raw;
   private final Digest tables;
   private final Deadlines deadlines;
+  private final Timers timers;
   private final Catalogue catalogue;
   private final AccessRows access;
   private final Topics topics;
@@ -111,7 +117,8 @@ public final class BrokerState {
     this.deadlines = new Deadlines(this.tables);
     this.leaseSweeps = new LeaseSweeps(this.tables, deadlines);
     this.queues = new Queues(this.tables, deadlines);
-    this.held = new HeldMessages(this.tables, counters, deadlines, queues);
+    this.timers = new Timers(this.tables, deadlines);
+    this.held = new HeldMessages(this.tables, counters, timers, queues);
     this.catalogue = new Catalogue(this.tables);
     this.access = new AccessRows(this.tables, counters, catalogue);
     this.topics = new Topics(this.tables, counters, deadlines, leaseSweeps, held, catalogue);
@@ -168,9 +175,10 @@ public final class BrokerState {
       return Outcome.of(given.get());
     }
     if (!replies.hasCapacity(stamped)) {
-      return Outcome.rejected(
-          Rejection.TOO_MANY,
-          Limits.MAX_REPLIES
+      return Capacities.reached(
+          tables,
+          Capacity.RECENT_CHANGES,
+          Capacities.limit(tables, Capacity.RECENT_CHANGES)
               + " commands of the last "
               + Limits.REPLY_MILLIS / 1_000
               + " s are remembered, more do not fit: try again later");
@@ -276,6 +284,13 @@ public final class BrokerState {
     @Override
     public Outcome visit(Command.PutAccess put) {
       return access.put(put);
+    }
+
+    @Override
+    public Outcome visit(Command.SetLimits set) {
+      Outcome outcome = Capacities.set(tables, set);
+      messageIds.readLimit();
+      return outcome;
     }
 
     @Override
@@ -465,7 +480,9 @@ public final class BrokerState {
 
     @Override
     public Outcome visit(Command.RaiseLevel raise) {
-      return levels.raise(entry, raise);
+      Outcome outcome = levels.raise(entry, raise);
+      messageIds.readLimit();
+      return outcome;
     }
   }
 
@@ -474,14 +491,21 @@ public final class BrokerState {
     HeldStep heldStep = held.begin(entry, features());
     // Only what is due now. Deadlines that this step adds are left for the next one.
     List<Deadline> due = deadlines.due(entry.timeMillis(), Limits.DEADLINES_PER_STEP);
-    long changesBefore = tables.changes();
+    List<Deadline> retention =
+        deadlines.dueRetention(entry.timeMillis(), Limits.DEADLINES_PER_STEP);
+    var share = Timers.Share.of(due, entry.timeMillis());
     var unlocked = new LinkedHashSet<Effect>();
-    for (Deadline deadline : due) {
-      if (tables.changes() - changesBefore > Limits.STEP_ROWS) {
-        break;
+    for (List<Deadline> line : List.of(due, retention)) {
+      long changesBefore = tables.changes();
+      BooleanSupplier mayChange = () -> tables.changes() - changesBefore <= Limits.STEP_ROWS;
+      Consumer<Deadline> timer = each -> timers.serve(each, share, mayChange, heldStep::serve);
+      for (Deadline deadline : line) {
+        if (!mayChange.getAsBoolean()) {
+          break;
+        }
+        deadlines.remove(deadline);
+        serve(entry, step, timer, unlocked, deadline).ifPresent(deadlines::add);
       }
-      deadlines.remove(deadline);
-      serve(entry, step, heldStep, unlocked, deadline).ifPresent(deadlines::add);
     }
     var effects = new ArrayList<Effect>(step.end());
     effects.addAll(heldStep.end());
@@ -497,7 +521,7 @@ public final class BrokerState {
   private Optional<Deadline> serve(
       LogEntryInfo entry,
       LeaseStep step,
-      HeldStep heldStep,
+      Consumer<Deadline> timer,
       Set<Effect> unlocked,
       Deadline deadline) {
     boolean done =
@@ -512,8 +536,8 @@ public final class BrokerState {
           case SWEEP_TOPIC -> topics.sweep(deadline.id(), Limits.SWEEP_ROWS);
           case SWEEP_CONSUMER_GROUP -> groups.sweep(deadline.id(), Limits.SWEEP_ROWS);
           case DROP_RETRIES -> retryDrops.step(deadline.id());
-          case HELD -> {
-            heldStep.serve(deadline);
+          case HELD, TURN -> {
+            timer.accept(deadline);
             yield true;
           }
           case LEASE -> {

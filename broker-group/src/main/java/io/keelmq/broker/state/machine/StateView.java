@@ -4,6 +4,7 @@ import io.keelmq.broker.state.leases.AwaitedMessageGroups;
 import io.keelmq.broker.state.leases.FinishedLetters;
 import io.keelmq.broker.state.leases.LeaseQueries;
 import io.keelmq.broker.state.model.Applied;
+import io.keelmq.broker.state.model.Capacity;
 import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.CommandOrigin;
 import io.keelmq.broker.state.model.ConsumerGroupSettings;
@@ -41,6 +42,7 @@ import io.keelmq.broker.state.model.Topic;
 import io.keelmq.broker.state.model.WantedBy;
 import io.keelmq.broker.state.offsets.Conversions;
 import io.keelmq.broker.state.offsets.QueueLocks;
+import io.keelmq.broker.state.rows.Capacities;
 import io.keelmq.broker.state.rows.CatalogueRows;
 import io.keelmq.broker.state.rows.Counters;
 import io.keelmq.broker.state.rows.Deadlines;
@@ -575,6 +577,20 @@ public final class StateView {
   /** The log time at which the next {@link Command.AdvanceTime} has something to do. */
   public OptionalLong nextDueMillis() {
     return Deadlines.earliest(tables);
+  }
+
+  public long limit(Capacity capacity) {
+    return Capacities.limit(tables, capacity);
+  }
+
+  /** For operators: it may read a row for each producer, recent change or topic with timers. */
+  public CapacityUse use(Capacity capacity, long logTimeMillis) {
+    return CapacityUse.of(tables, capacity, logTimeMillis);
+  }
+
+  /** See {@link ConsumerGroups#refusesNew}. */
+  public Optional<Reply.Rejected> refusesNewGroup(String name) {
+    return ConsumerGroups.refusesNew(tables, name);
   }
 
   /** The number of changes of users and quotas. */

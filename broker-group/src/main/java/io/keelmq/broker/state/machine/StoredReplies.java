@@ -1,9 +1,11 @@
 package io.keelmq.broker.state.machine;
 
+import io.keelmq.broker.state.model.Capacity;
 import io.keelmq.broker.state.model.CommandOrigin;
 import io.keelmq.broker.state.model.Limits;
 import io.keelmq.broker.state.model.LogEntryInfo;
 import io.keelmq.broker.state.model.Reply;
+import io.keelmq.broker.state.rows.Capacities;
 import io.keelmq.broker.state.rows.Counters;
 import io.keelmq.broker.state.rows.Rows;
 import io.keelmq.broker.state.table.Keys;
@@ -38,7 +40,7 @@ final class StoredReplies {
   }
 
   boolean hasCapacity(LogEntryInfo entry) {
-    if (counters.get(Counters.REPLIES) < Limits.MAX_REPLIES) {
+    if (counters.get(Counters.REPLIES) < Capacities.limit(tables, Capacity.RECENT_CHANGES)) {
       return true;
     }
     return byAge.first(1).stream().anyMatch(oldest -> isOld(entry, oldest));

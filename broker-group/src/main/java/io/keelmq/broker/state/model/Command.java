@@ -36,6 +36,8 @@ public sealed interface Command {
 
     R visit(DrainBrokerGroup drain);
 
+    R visit(SetLimits set);
+
     R visit(RemoveBrokerGroup remove);
 
     R visit(PutAccess put);
@@ -515,6 +517,36 @@ public sealed interface Command {
     @Override
     public int neededLevel() {
       return Feature.SPREAD_TOPICS.level();
+    }
+
+    @Override
+    public <R> R accept(Visitor<R> visitor) {
+      return visitor.visit(this);
+    }
+  }
+
+  /**
+   * @param name the label of a {@link Capacity}
+   */
+  record LimitValue(String name, long value) {}
+
+  /**
+   * Sets limits of this broker group, all or none. A limit below the present use deletes nothing.
+   * Reply: {@link Reply.Done}.
+   */
+  record SetLimits(List<LimitValue> limits) implements Command {
+
+    public SetLimits {
+      limits = List.copyOf(limits);
+    }
+
+    public SetLimits(String name, long value) {
+      this(List.of(new LimitValue(name, value)));
+    }
+
+    @Override
+    public int neededLevel() {
+      return Feature.SET_LIMITS.level();
     }
 
     @Override

@@ -80,6 +80,12 @@ public enum Feature {
   /** The row of a run has the {@link RunChecksum} of its records. */
   RUN_CHECKSUMS(6),
 
+  /** An operator sets each {@link Capacity}. */
+  SET_LIMITS(6),
+
+  /** The timers of each topic have a line of their own, and so have the deadlines of retention. */
+  TOPIC_TIMERS(6),
+
   /** A queue that replaces another continues its offsets for Remoting clients. */
   CONTINUED_QUEUES(6),
 

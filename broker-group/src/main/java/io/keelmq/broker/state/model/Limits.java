@@ -1,8 +1,9 @@
 package io.keelmq.broker.state.model;
 
 /**
- * The limits of the state machine. All replicas must have the same limits: changing one changes the
- * behaviour of the state machine and needs a feature level.
+ * The fixed limits of the state machine. All replicas must have the same limits: changing one
+ * changes the behaviour of the state machine and needs a feature level. {@link Capacity} has those
+ * that an operator sets.
  */
 public final class Limits {
 
@@ -15,7 +16,9 @@ public final class Limits {
   public static final int MAX_WIDE_GROUP_NAME = 255;
 
   public static final int MAX_QUEUES = 1_024;
-  public static final int MAX_TOPICS = 10_000;
+
+  /** The highest value of {@link Capacity#TOPICS}. */
+  public static final int MAX_TOPICS = 500_000;
 
   /** A thousand years. Keeps sums with log time within the range of a long. */
   public static final long MAX_RETENTION_MILLIS = 1_000L * 366 * 24 * 3_600_000;
@@ -32,7 +35,8 @@ public final class Limits {
   /** The length of the name of a user's or quota's row. */
   public static final int MAX_ACCESS_NAME = 512;
 
-  public static final int MAX_CONSUMER_GROUPS = 10_000;
+  /** The highest value of {@link Capacity#CONSUMER_GROUPS}. */
+  public static final int MAX_CONSUMER_GROUPS = 250_000;
 
   /**
    * The maximum number of broker groups in a cluster. Below {@link #MAX_QUEUES}, because the number
@@ -61,23 +65,15 @@ public final class Limits {
   /** Batches of a producer whose receipts are kept. This is also the maximum number in flight. */
   public static final int PRODUCER_WINDOW = 64;
 
-  public static final int MAX_PRODUCERS = 10_000;
   public static final long PRODUCER_IDLE_MILLIS = 24 * 3_600_000L;
-
-  /**
-   * The maximum number of message ids that are kept for deduplication. Ids younger than {@link
-   * #DEDUP_MIN_MILLIS} are never removed.
-   */
-  public static final int MAX_MESSAGE_IDS = 2_000_000;
 
   /** The maximum number of ids in one {@link Command.AdoptMessageIds}. */
   public static final int MAX_ADOPTED_IDS = 2_048;
 
   public static final long MESSAGE_ID_MILLIS = 600_000L;
-  public static final long DEDUP_MIN_MILLIS = 60_000L;
 
-  /** The maximum number of replies that are kept, each for {@link #REPLY_MILLIS}. */
-  public static final int MAX_REPLIES = 100_000;
+  /** A message id is kept for this long even if {@link Capacity#MESSAGE_IDS} is reached. */
+  public static final long DEDUP_MIN_MILLIS = 60_000L;
 
   public static final long REPLY_MILLIS = 60_000L;
 
@@ -111,9 +107,6 @@ public final class Limits {
   /** The longest time from storing a half message to its first transaction check. */
   public static final long MAX_FIRST_CHECK_MILLIS = 24 * 3_600_000L;
 
-  /** The maximum number of delayed and half runs of all topics together. */
-  public static final int MAX_HELD = 10_000_000;
-
   /** How long the outcome of a half message is kept. */
   public static final long DECISION_MILLIS = 600_000L;
 
@@ -122,9 +115,6 @@ public final class Limits {
 
   /** How long a queue stays locked. Clients renew a lock every 20 s, and trust it for 30 s. */
   public static final long LOCK_MILLIS = 60_000L;
-
-  /** The maximum number of locks of all consumer groups together. */
-  public static final int MAX_LOCKS = 1_000_000;
 
   /** The maximum number of queues in one command that locks or unlocks them. */
   public static final int MAX_LOCKED_QUEUES = 256;
@@ -263,12 +253,16 @@ public final class Limits {
   public static final int SWEEP_ROWS = 400;
 
   /**
-   * An {@link Command.AdvanceTime} that has changed more rows than this starts no further deadline.
+   * An {@link Command.AdvanceTime} that has changed more rows than this for one line of deadlines
+   * starts no further one of it.
    */
   public static final int STEP_ROWS = 600;
 
-  /** The maximum number of deadlines that one {@link Command.AdvanceTime} processes. */
+  /** The maximum number of deadlines of a line that one {@link Command.AdvanceTime} processes. */
   public static final int DEADLINES_PER_STEP = 300;
+
+  /** The timers that a topic may fire in its turn, however many other deadlines are due. */
+  public static final int MIN_TIMERS_PER_TURN = 16;
 
   /**
    * The maximum number of old entries that an insert removes. More than one, so that a backlog

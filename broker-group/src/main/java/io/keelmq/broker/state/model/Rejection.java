@@ -37,6 +37,8 @@ public enum Rejection {
   ACCESS_CHANGED(25),
   /** The consumer group cannot change its kind as it is. */
   NOT_CONVERTIBLE(26),
+  /** A {@link Capacity} is used up, and waiting a moment does not help. */
+  LIMIT_REACHED(27),
   /** The state of the group's members does not allow the change. */
   MEMBERSHIP(40),
   /** The group has not reached the feature level that the command needs. */
@@ -61,6 +63,6 @@ public enum Rejection {
         return rejection;
       }
     }
-    throw new IllegalArgumentException("rejection " + code + ": expected 1 to 26, 40 or 41");
+    throw new IllegalArgumentException("rejection " + code + ": expected 1 to 27, 40 or 41");
   }
 }

@@ -1,5 +1,6 @@
 package io.keelmq.broker.state.offsets;
 
+import io.keelmq.broker.state.model.Capacity;
 import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.Effect;
 import io.keelmq.broker.state.model.Limits;
@@ -13,6 +14,7 @@ import io.keelmq.broker.state.model.StateRecords.ConsumerGroup;
 import io.keelmq.broker.state.model.StateRecords.QueueLock;
 import io.keelmq.broker.state.model.Subscription;
 import io.keelmq.broker.state.model.Topic;
+import io.keelmq.broker.state.rows.Capacities;
 import io.keelmq.broker.state.rows.Counters;
 import io.keelmq.broker.state.rows.Deadlines;
 import io.keelmq.broker.state.rows.Deadlines.Deadline;
@@ -113,7 +115,7 @@ public final class QueueLocks {
         return false;
       }
       deadlines.remove(Deadline.ofLock(present.get().deadlineMillis(), at));
-    } else if (counters.get(Counters.LOCKS) >= Limits.MAX_LOCKS) {
+    } else if (counters.get(Counters.LOCKS) >= Capacities.limit(tables, Capacity.QUEUE_LOCKS)) {
       return false;
     } else {
       counters.add(Counters.LOCKS, 1);

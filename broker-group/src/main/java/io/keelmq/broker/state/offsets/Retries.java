@@ -25,6 +25,7 @@ import io.keelmq.broker.state.topics.RetryTopics;
 import io.keelmq.broker.state.topics.Subscriptions;
 import io.keelmq.broker.state.topics.Topics;
 import java.util.ArrayList;
+import java.util.List;
 import java.util.Optional;
 
 /**
@@ -86,7 +87,7 @@ public final class Retries {
     Optional<Outcome> refusal =
         check(command, run)
             .or(() -> checkOpen(name, isDead))
-            .or(() -> held.checkCapacity(isDead ? 0 : 1))
+            .or(() -> held.checkCapacity(isDead ? List.of() : List.of(Names.RETRIES + name)))
             .or(() -> messageIds.checkCapacity(entry, 1))
             .or(() -> groups.takeForOffsets(entry, name));
     if (refusal.isPresent()) {

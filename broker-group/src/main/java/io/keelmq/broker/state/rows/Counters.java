@@ -2,6 +2,7 @@ package io.keelmq.broker.state.rows;
 
 import io.keelmq.broker.state.table.Keys;
 import io.keelmq.broker.state.table.Table;
+import io.keelmq.broker.state.table.TableReads;
 import io.keelmq.broker.state.table.Tables;
 
 /**
@@ -51,6 +52,10 @@ public final class Counters {
   }
 
   public long get(String name) {
+    return get(tables, name);
+  }
+
+  public static long get(TableReads tables, String name) {
     return Rows.int64(tables.get(Table.META, Keys.counter(name)), 0);
   }
 

@@ -1,6 +1,7 @@
 package io.keelmq.broker.state.rows;
 
 import io.keelmq.broker.state.model.Effect;
+import io.keelmq.broker.state.model.Feature;
 import io.keelmq.broker.state.model.HeldId;
 import io.keelmq.broker.state.model.LeaseId;
 import io.keelmq.broker.state.model.Subscription;
@@ -10,14 +11,17 @@ import io.keelmq.broker.state.table.RowWriter;
 import io.keelmq.broker.state.table.Table;
 import io.keelmq.broker.state.table.TableReads;
 import io.keelmq.broker.state.table.Tables;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.stream.Stream;
 
 /**
  * Deadlines, ordered by log time. A row only names what to check. The state at the due time decides
  * what happens, so an outdated row does no harm.
+ *
+ * <p>All queues can be due for retention at once. So from the level of {@link Feature#TOPIC_TIMERS}
+ * on, these deadlines have a line of their own, which delays no other.
  *
  * <p>Owned by the apply thread.
  */
@@ -28,11 +32,14 @@ public final class Deadlines {
     QUEUE_RETENTION(1),
     SWEEP_TOPIC(2),
     SWEEP_CONSUMER_GROUP(3),
+    /** The timer of a pending run. From its feature level on, {@link Timers} has these. */
     HELD(4),
     LEASE(5),
     SWEEP_LEASES(6),
     LOCK(7),
-    DROP_RETRIES(8);
+    DROP_RETRIES(8),
+    /** The next turn of a topic's {@link Timers}. */
+    TURN(9);
 
     private final int code;
 
@@ -46,7 +53,7 @@ public final class Deadlines {
           return kind;
         }
       }
-      throw new IllegalStateException("stored deadline of kind " + code + ", expected 1 to 8");
+      throw new IllegalStateException("stored deadline of kind " + code + ", expected 1 to 9");
     }
   }
 
@@ -118,37 +125,48 @@ public final class Deadlines {
 
   private static final byte[] END = new RowWriter(8).int64(Long.MAX_VALUE).done();
 
+  /** Before the keys of that line. */
+  private static final byte[] RETENTION = {(byte) 0x82};
+
   private final Tables tables;
   private final OldestRows oldest;
+  private final OldestRows oldestRetention;
 
   public Deadlines(Tables tables) {
     this.tables = tables;
     this.oldest = new OldestRows(tables, Table.DEADLINES, new byte[0], END);
+    this.oldestRetention = new OldestRows(tables, Table.DEADLINES, RETENTION);
   }
 
   public Effect add(Deadline deadline) {
-    byte[] key = key(deadline);
+    boolean apart = isApart(deadline);
+    byte[] key = apart ? ofRetention(key(deadline)) : key(deadline);
     tables.put(Table.DEADLINES, key, new byte[0]);
-    oldest.added(key);
+    (apart ? oldestRetention : oldest).added(key);
     return new Effect.DueAt(deadline.timeMillis());
   }
 
   public void remove(Deadline deadline) {
-    tables.delete(Table.DEADLINES, key(deadline));
+    byte[] key = key(deadline);
+    // One from before the feature level is among the others, and is served first.
+    boolean apart = isApart(deadline) && tables.get(Table.DEADLINES, key).isEmpty();
+    tables.delete(Table.DEADLINES, apart ? ofRetention(key) : key);
   }
 
   /** The earliest deadlines that are not after {@code nowMillis}. */
   public List<Deadline> due(long nowMillis, int limit) {
-    var due = new ArrayList<Deadline>();
-    byte[] end = new RowWriter(8).int64(nowMillis + 1).done();
-    for (var row : oldest.below(end, limit)) {
-      due.add(read(row.key()));
-    }
-    return due;
+    return oldest.below(Rows.int64(nowMillis + 1), limit).stream().map(Deadlines::read).toList();
+  }
+
+  /** The same in the line of retention. */
+  public List<Deadline> dueRetention(long nowMillis, int limit) {
+    return oldestRetention.below(ofRetention(Rows.int64(nowMillis + 1)), limit).stream()
+        .map(Deadlines::read)
+        .toList();
   }
 
   public OptionalLong earliest() {
-    return timeOfFirst(oldest.first(1));
+    return earlier(oldest.first(1), oldestRetention.first(1));
   }
 
   /**
@@ -156,13 +174,24 @@ public final class Deadlines {
    * that were deleted before the first one.
    */
   public static OptionalLong earliest(TableReads tables) {
-    return timeOfFirst(tables.range(Table.DEADLINES, new byte[0], END, 1));
+    return earlier(
+        tables.range(Table.DEADLINES, new byte[0], END, 1),
+        tables.range(Table.DEADLINES, RETENTION, ofRetention(END), 1));
   }
 
-  private static OptionalLong timeOfFirst(List<TableReads.Row> rows) {
-    return rows.isEmpty()
-        ? OptionalLong.empty()
-        : OptionalLong.of(read(rows.get(0).key()).timeMillis());
+  private static OptionalLong earlier(List<TableReads.Row> one, List<TableReads.Row> other) {
+    return Stream.concat(one.stream(), other.stream())
+        .mapToLong(row -> read(row).timeMillis())
+        .min();
+  }
+
+  private boolean isApart(Deadline deadline) {
+    return deadline.kind() == Kind.QUEUE_RETENTION
+        && FeatureLevels.read(tables).allows(Feature.TOPIC_TIMERS);
+  }
+
+  private static byte[] ofRetention(byte[] key) {
+    return new RowWriter(1 + key.length).raw(RETENTION).raw(key).done();
   }
 
   private static byte[] key(Deadline deadline) {
@@ -185,8 +214,8 @@ public final class Deadlines {
     return key.done();
   }
 
-  private static Deadline read(byte[] key) {
-    var in = new RowReader(key);
+  private static Deadline read(TableReads.Row row) {
+    var in = new RowReader(row.key()).skip(row.key()[0] == RETENTION[0] ? 1 : 0);
     long timeMillis = in.int64();
     Kind kind = Kind.ofCode(in.int8());
     long id = in.int64();

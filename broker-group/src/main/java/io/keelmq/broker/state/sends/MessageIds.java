@@ -1,5 +1,6 @@
 package io.keelmq.broker.state.sends;
 
+import io.keelmq.broker.state.model.Capacity;
 import io.keelmq.broker.state.model.Command.StoredId;
 import io.keelmq.broker.state.model.Feature;
 import io.keelmq.broker.state.model.HeldId;
@@ -7,10 +8,10 @@ import io.keelmq.broker.state.model.Limits;
 import io.keelmq.broker.state.model.LogEntryInfo;
 import io.keelmq.broker.state.model.Names;
 import io.keelmq.broker.state.model.Outcome;
-import io.keelmq.broker.state.model.Rejection;
 import io.keelmq.broker.state.model.Reply;
 import io.keelmq.broker.state.model.StateRecords.MessageIdPage;
 import io.keelmq.broker.state.model.StateRecords.MessageIdPosition;
+import io.keelmq.broker.state.rows.Capacities;
 import io.keelmq.broker.state.rows.Counters;
 import io.keelmq.broker.state.rows.FeatureLevels;
 import io.keelmq.broker.state.table.Digest;
@@ -64,6 +65,7 @@ public final class MessageIds {
   private long count;
 
   private long storedCount;
+  private long maxCount;
 
   public MessageIds(Digest tables, Counters counters) {
     this.tables = tables;
@@ -72,6 +74,12 @@ public final class MessageIds {
     this.blocks = new IdBlocks(tables);
     this.count = counters.get(Counters.MESSAGE_IDS);
     this.storedCount = count;
+    readLimit();
+  }
+
+  /** Must be called when the limit may have changed. Every entry needs it, so it is kept here. */
+  public void readLimit() {
+    maxCount = Capacities.limit(tables, Capacity.MESSAGE_IDS);
   }
 
   public Optional<Place> find(long topicId, String clientId, String messageId) {
@@ -107,9 +115,10 @@ public final class MessageIds {
     return hasCapacity(entry, more)
         ? Optional.empty()
         : Optional.of(
-            Outcome.rejected(
-                Rejection.TOO_MANY,
-                Limits.MAX_MESSAGE_IDS
+            Capacities.reached(
+                tables,
+                Capacity.MESSAGE_IDS,
+                maxCount
                     + " message ids of the last "
                     + Limits.DEDUP_MIN_MILLIS / 1_000
                     + " s are remembered, more do not fit: send more slowly"));
@@ -121,7 +130,7 @@ public final class MessageIds {
    */
   private boolean hasCapacity(LogEntryInfo entry, int more) {
     long oldMillis = entry.timeMillis() - Limits.DEDUP_MIN_MILLIS;
-    return count + more <= Limits.MAX_MESSAGE_IDS
+    return count + more <= maxCount
         || rows.countUpTo(oldMillis, more) + blocks.countUpTo(oldMillis, more) >= more;
   }
 
@@ -162,7 +171,7 @@ public final class MessageIds {
   /** A block is as young as its entry. Old ids in it could fill the table for a minute. */
   private boolean isCrowdedOut(LogEntryInfo entry, StoredId id) {
     return writesBlocks()
-        && count >= Limits.MAX_MESSAGE_IDS / 2
+        && count >= maxCount / 2
         && entry.timeMillis() - id.timeMillis() >= Limits.DEDUP_MIN_MILLIS;
   }
 
@@ -192,7 +201,7 @@ public final class MessageIds {
   }
 
   private void forget(LogEntryInfo entry) {
-    boolean full = count >= Limits.MAX_MESSAGE_IDS;
+    boolean full = count >= maxCount;
     long oldMillis =
         entry.timeMillis() - (full ? Limits.DEDUP_MIN_MILLIS : Limits.MESSAGE_ID_MILLIS);
     count -= rows.forgetUpTo(oldMillis) + blocks.forgetUpTo(oldMillis);
@@ -236,5 +245,20 @@ public final class MessageIds {
     }
     return new MessageIdPage(
         found, positions.stream().reduce((earlier, later) -> later), inspected < limit);
+  }
+
+  /**
+   * The mean number of ids for each {@link Limits#DEDUP_MIN_MILLIS} since the oldest one. Sends are
+   * refused when this reaches the limit; a table that is full of older ids refuses none.
+   */
+  public static long recent(TableReads tables, long nowMillis) {
+    long ageMillis =
+        page(tables, 0, Optional.empty(), 1)
+            .last()
+            .map(oldest -> nowMillis - oldest.timeMillis())
+            .orElse(0L);
+    return Counters.get(tables, Counters.MESSAGE_IDS)
+        * Limits.DEDUP_MIN_MILLIS
+        / Math.max(ageMillis, Limits.DEDUP_MIN_MILLIS);
   }
 }

@@ -1,5 +1,6 @@
 package io.keelmq.broker.state.sends;
 
+import io.keelmq.broker.state.model.Capacity;
 import io.keelmq.broker.state.model.Command.ProducerSequence;
 import io.keelmq.broker.state.model.Limits;
 import io.keelmq.broker.state.model.LogEntryInfo;
@@ -7,6 +8,7 @@ import io.keelmq.broker.state.model.Names;
 import io.keelmq.broker.state.model.Outcome;
 import io.keelmq.broker.state.model.Rejection;
 import io.keelmq.broker.state.model.Reply;
+import io.keelmq.broker.state.rows.Capacities;
 import io.keelmq.broker.state.rows.Counters;
 import io.keelmq.broker.state.rows.Rows;
 import io.keelmq.broker.state.rows.Rows.BatchRow;
@@ -44,6 +46,11 @@ public final class Producers {
     return tables.get(Table.DEDUP, Keys.producer(producerId)).map(Rows::producer);
   }
 
+  /** The first key, by use, of the producers that cannot be removed at this time. */
+  public static byte[] firstInUse(long nowMillis) {
+    return Keys.producerByUse(Math.max(0, nowMillis - Limits.DEDUP_MIN_MILLIS) / MINUTE_MILLIS, "");
+  }
+
   /**
    * Checks the sequence number of a batch.
    *
@@ -71,10 +78,15 @@ public final class Producers {
       }
       return ensureCapacity(entry)
           ? Optional.empty()
-          : reject(
-              Rejection.TOO_MANY,
-              batch,
-              "there are " + Limits.MAX_PRODUCERS + " producers, all in use: try again later");
+          : Optional.of(
+              Capacities.reached(
+                  tables,
+                  Capacity.PRODUCERS,
+                  text(
+                      batch,
+                      "there are "
+                          + Capacities.limit(tables, Capacity.PRODUCERS)
+                          + " producers, all in use: try again later")));
     }
     ProducerRow producer = known.get();
     if (batch.epoch() < producer.epoch()) {
@@ -147,7 +159,7 @@ public final class Producers {
    * @return false if there is no space for another producer
    */
   private boolean ensureCapacity(LogEntryInfo entry) {
-    boolean full = counters.get(Counters.PRODUCERS) >= Limits.MAX_PRODUCERS;
+    boolean full = counters.get(Counters.PRODUCERS) >= Capacities.limit(tables, Capacity.PRODUCERS);
     var oldest = byUse.first(1);
     if (oldest.isEmpty()) {
       return true;

@@ -148,9 +148,11 @@ public final class Sends {
       Command.SendMessages send,
       Command.ProducerSequence batch,
       Map<String, Topic> topics) {
-    int waiting = 0;
+    var waiting = new ArrayList<String>();
     for (var run : send.runs()) {
-      waiting += HeldMessages.waits(entry, run.placing()) ? 1 : 0;
+      if (HeldMessages.waits(entry, run.placing())) {
+        waiting.add(run.topic());
+      }
     }
     Optional<Outcome> full = held.checkCapacity(waiting);
     if (full.isPresent()) {
@@ -229,18 +231,18 @@ public final class Sends {
     return messageIds.findAt(entry.timeMillis(), topic.id(), clientId, run.messageIds().get(0));
   }
 
-  /** The number of pending runs that the command adds. */
-  private int newWaiting(
+  /** The topic of each pending run that the command adds. */
+  private List<String> newWaiting(
       LogEntryInfo entry,
       Command.SendMessages send,
       Command.ClientMessageIds ids,
       Map<String, Topic> topics) {
-    int waiting = 0;
+    var waiting = new ArrayList<String>();
     for (int i = 0; i < send.runs().size(); i++) {
       var run = send.runs().get(i);
       if (HeldMessages.waits(entry, run.placing())
           && firstCopy(entry, topics.get(run.topic()), ids.clientOf(i), run).isEmpty()) {
-        waiting++;
+        waiting.add(run.topic());
       }
     }
     return waiting;

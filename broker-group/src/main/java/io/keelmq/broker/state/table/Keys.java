@@ -15,6 +15,7 @@ import java.util.Arrays;
  *            V                                log index of the last change of topics
  *            L                                feature level, version that raised it, log index
  *            C name                           a counter
+ *            M name                           a limit that an operator has set
  * CATALOG    T topic name                     topic
  *            t topic id                       topic name
  *            Q topic id, queue                first offset, end offset, last run
@@ -58,6 +59,9 @@ import java.util.Arrays;
  *            d topic id, index, position      outcome of a half message
  *            e time, topic, index, position   outcomes by age
  * DEADLINES  time, kind, subject              deadline, without a value
+ *            0x80 topic id                    timers of a topic: number, time of its turn, first key
+ *            0x81 topic id, time, held id     one of them, without a value
+ *            0x82 time, kind, subject         deadline of retention, from level 6 on
  * LEASES     topic id, group id, queue, followed by:
  *            C                                cursor: generation, next offset, counts
  *            E                                generation in which the earlier queues are consumed
@@ -117,6 +121,28 @@ public final class Keys {
 
   public static byte[] counter(String name) {
     return new RowWriter(24).int8('C').text(name).done();
+  }
+
+  public static byte[] limit(String name) {
+    return new RowWriter(3 + name.length()).int8('M').text(name).done();
+  }
+
+  /** Sorts after all deadlines, whose times are not negative. */
+  public static byte[] timerLine(long topicId) {
+    return new RowWriter(9).int8(0x80).int64(topicId).done();
+  }
+
+  /** The first possible key of a topic's timers with this time or a later one. */
+  public static byte[] timersFrom(long topicId, long timeMillis) {
+    return new RowWriter(17).int8(0x81).int64(topicId).int64(timeMillis).done();
+  }
+
+  public static byte[] timer(long topicId, long timeMillis, HeldId held) {
+    return new RowWriter(29)
+        .raw(timersFrom(topicId, timeMillis))
+        .int64(held.logIndex())
+        .int32(held.position())
+        .done();
   }
 
   public static byte[] topic(String name) {
@@ -248,6 +274,10 @@ public final class Keys {
         .int64(origin.id())
         .int64(origin.sequence())
         .done();
+  }
+
+  public static byte[] repliesFrom(long timeMillis) {
+    return new RowWriter(9).int8('r').int64(timeMillis).done();
   }
 
   public static byte[] decision(long topicId, HeldId held) {

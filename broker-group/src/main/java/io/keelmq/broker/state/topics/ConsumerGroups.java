@@ -1,5 +1,6 @@
 package io.keelmq.broker.state.topics;
 
+import io.keelmq.broker.state.model.Capacity;
 import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.ConsumerGroupSettings;
 import io.keelmq.broker.state.model.ConsumptionKind;
@@ -14,6 +15,7 @@ import io.keelmq.broker.state.model.Reply;
 import io.keelmq.broker.state.model.StateRecords.ConsumerGroup;
 import io.keelmq.broker.state.model.Subscription;
 import io.keelmq.broker.state.model.Topic;
+import io.keelmq.broker.state.rows.Capacities;
 import io.keelmq.broker.state.rows.CatalogueRows;
 import io.keelmq.broker.state.rows.Counters;
 import io.keelmq.broker.state.rows.Deadlines;
@@ -108,7 +110,11 @@ public final class ConsumerGroups {
     }
     Optional<GroupRow> present = find(tables, command.consumerGroup());
     if (present.isEmpty()) {
-      return make(entry, command.consumerGroup(), command.settings())
+      return make(
+              entry,
+              command.consumerGroup(),
+              command.settings(),
+              Capacities.limitOfShared(tables, Capacity.CONSUMER_GROUPS))
           .orElseGet(() -> Outcome.of(new Reply.Done()));
     }
     if (kindFollowsUse()) {
@@ -633,6 +639,11 @@ public final class ConsumerGroups {
 
   /** Creates a consumer group. Returns the rejection if that is not possible, otherwise empty. */
   private Optional<Outcome> make(LogEntryInfo entry, String name, ConsumerGroupSettings settings) {
+    return make(entry, name, settings, Capacities.limit(tables, Capacity.CONSUMER_GROUPS));
+  }
+
+  private Optional<Outcome> make(
+      LogEntryInfo entry, String name, ConsumerGroupSettings settings, long limit) {
     if (!Names.isConsumerGroup(name)) {
       return Optional.of(
           Outcome.rejected(
@@ -643,11 +654,9 @@ public final class ConsumerGroups {
                   + Limits.MAX_CONSUMER_GROUP_NAME
                   + " of letters, digits, %, _ and -"));
     }
-    if (counters.get(Counters.CONSUMER_GROUPS) >= Limits.MAX_CONSUMER_GROUPS) {
-      return Optional.of(
-          Outcome.rejected(
-              Rejection.TOO_MANY,
-              "there are " + Limits.MAX_CONSUMER_GROUPS + " consumer groups: delete one first"));
+    Optional<Outcome> full = checkCapacity(tables, limit);
+    if (full.isPresent()) {
+      return full;
     }
     long id = counters.nextId();
     tables.put(Table.CATALOG, Keys.group(name), Rows.group(new GroupRow(id, settings)));
@@ -656,6 +665,25 @@ public final class ConsumerGroups {
     counters.add(Counters.CONSUMER_GROUPS, 1);
     catalogue.changed(entry, CatalogueRows.Kind.CONSUMER_GROUP, id);
     return Optional.empty();
+  }
+
+  /** Why the first use of a consumer group would not create it; empty if it exists or fits. */
+  public static Optional<Reply.Rejected> refusesNew(TableReads tables, String name) {
+    return find(tables, name).isPresent()
+        ? Optional.empty()
+        : checkCapacity(tables, Capacities.limit(tables, Capacity.CONSUMER_GROUPS))
+            .map(full -> (Reply.Rejected) full.reply());
+  }
+
+  private static Optional<Outcome> checkCapacity(TableReads tables, long limit) {
+    long count = Counters.get(tables, Counters.CONSUMER_GROUPS);
+    return count < limit
+        ? Optional.empty()
+        : Optional.of(
+            Capacities.reached(
+                tables,
+                Capacity.CONSUMER_GROUPS,
+                "there are " + count + " consumer groups: delete one first"));
   }
 
   private Optional<Outcome> check(Topic topic, List<Command.QueueOffset> offsets) {

@@ -1,5 +1,6 @@
 package io.keelmq.broker.state.topics;
 
+import io.keelmq.broker.state.model.Capacity;
 import io.keelmq.broker.state.model.DeadLetterSettings;
 import io.keelmq.broker.state.model.Effect;
 import io.keelmq.broker.state.model.Limits;
@@ -12,6 +13,7 @@ import io.keelmq.broker.state.model.Spread;
 import io.keelmq.broker.state.model.StateRecords.BrokerGroups;
 import io.keelmq.broker.state.model.Topic;
 import io.keelmq.broker.state.model.TopicType;
+import io.keelmq.broker.state.rows.Capacities;
 import io.keelmq.broker.state.rows.CatalogueRows;
 import io.keelmq.broker.state.rows.Counters;
 import io.keelmq.broker.state.table.Keys;
@@ -106,12 +108,12 @@ public final class DeadLetterTopics {
     byte[] key = Keys.deadLetterSettings(name);
     boolean isStored = tables.get(Table.CATALOG, key).isPresent();
     boolean isDefault = wanted.equals(DeadLetterSettings.defaults(name));
-    if (!isStored
-        && !isDefault
-        && counters.get(Counters.DEAD_LETTER_SETTINGS) >= Limits.MAX_CONSUMER_GROUPS) {
-      return Outcome.rejected(
-          Rejection.TOO_MANY,
-          Limits.MAX_CONSUMER_GROUPS + " dead letter topics have settings: delete one first");
+    long limit = Capacities.limitOfShared(tables, Capacity.CONSUMER_GROUPS);
+    if (!isStored && !isDefault && counters.get(Counters.DEAD_LETTER_SETTINGS) >= limit) {
+      return Capacities.reached(
+          tables,
+          Capacity.CONSUMER_GROUPS,
+          limit + " dead letter topics have settings: delete one first");
     }
     if (isDefault) {
       tables.delete(Table.CATALOG, key);

@@ -1,6 +1,7 @@
 package io.keelmq.broker.state.topics;
 
 import io.keelmq.broker.state.model.BodyAddress;
+import io.keelmq.broker.state.model.Capacity;
 import io.keelmq.broker.state.model.Checks;
 import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.Effect;
@@ -16,12 +17,13 @@ import io.keelmq.broker.state.model.StateRecords.HeldRun;
 import io.keelmq.broker.state.model.StateRecords.StoredRun;
 import io.keelmq.broker.state.model.Topic;
 import io.keelmq.broker.state.model.TopicType;
+import io.keelmq.broker.state.rows.Capacities;
 import io.keelmq.broker.state.rows.Counters;
-import io.keelmq.broker.state.rows.Deadlines;
 import io.keelmq.broker.state.rows.Deadlines.Deadline;
 import io.keelmq.broker.state.rows.Rows;
 import io.keelmq.broker.state.rows.Rows.DecisionRow;
 import io.keelmq.broker.state.rows.Rows.HeldRow;
+import io.keelmq.broker.state.rows.Timers;
 import io.keelmq.broker.state.table.Keys;
 import io.keelmq.broker.state.table.OldestRows;
 import io.keelmq.broker.state.table.RowReader;
@@ -29,6 +31,7 @@ import io.keelmq.broker.state.table.Table;
 import io.keelmq.broker.state.table.TableReads;
 import io.keelmq.broker.state.table.Tables;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Optional;
 
@@ -39,8 +42,8 @@ import java.util.Optional;
  * gets its offset, a run row with that address is written; nothing is copied. The messages of a
  * sealed queue go through the {@link Outbox} instead.
  *
- * <p>Owned by the apply thread. Every row has one deadline: the delivery of a delayed run, or the
- * next transaction check of a half run. The outcome of a half message is kept for a while, to
+ * <p>Owned by the apply thread. Every row has one timer: the delivery of a delayed run, or the next
+ * transaction check of a half run. The outcome of a half message is kept for a while, to
  * distinguish a repeated decision from a contradictory one.
  */
 public final class HeldMessages {
@@ -48,14 +51,14 @@ public final class HeldMessages {
 
   private final Tables tables;
   private final Counters counters;
-  private final Deadlines deadlines;
+  private final Timers timers;
   private final Queues queues;
   private final OldestRows decisionsByAge;
 
-  public HeldMessages(Tables tables, Counters counters, Deadlines deadlines, Queues queues) {
+  public HeldMessages(Tables tables, Counters counters, Timers timers, Queues queues) {
     this.tables = tables;
     this.counters = counters;
-    this.deadlines = deadlines;
+    this.timers = timers;
     this.queues = queues;
     this.decisionsByAge = new OldestRows(tables, Table.DEDUP, Keys.prefix('e'));
   }
@@ -105,15 +108,43 @@ public final class HeldMessages {
     return Optional.empty();
   }
 
-  /** The rejection if {@code more} pending runs do not fit; otherwise empty. */
-  public Optional<Outcome> checkCapacity(int more) {
-    return more == 0 || counters.get(Counters.HELD) + more <= Limits.MAX_HELD
-        ? Optional.empty()
-        : reject(
-            Rejection.TOO_MANY,
-            Limits.MAX_HELD
-                + " delayed and half messages wait, more do not fit: try again when some are"
-                + " delivered or decided");
+  /**
+   * The rejection if more pending runs do not fit; otherwise empty.
+   *
+   * @param topics the name of each run's topic, which need not exist yet
+   */
+  public Optional<Outcome> checkCapacity(List<String> topics) {
+    if (topics.isEmpty()) {
+      return Optional.empty();
+    }
+    long ofAll = Capacities.limit(tables, Capacity.PENDING);
+    if (counters.get(Counters.HELD) + topics.size() > ofAll) {
+      return Optional.of(
+          Capacities.reached(
+              tables,
+              Capacity.PENDING,
+              ofAll
+                  + " delayed and half messages wait, more do not fit: try again when some are"
+                  + " delivered or decided"));
+    }
+    long ofOne = Capacities.limit(tables, Capacity.PENDING_PER_TOPIC);
+    var counts = new HashMap<String, Long>();
+    for (String name : topics) {
+      long count = counts.computeIfAbsent(name, this::countOf);
+      if (count >= ofOne) {
+        return Optional.of(
+            Capacities.reached(
+                tables,
+                Capacity.PENDING_PER_TOPIC,
+                "too many messages wait in topic " + name + ": try again when some are due"));
+      }
+      counts.put(name, count + 1);
+    }
+    return Optional.empty();
+  }
+
+  private long countOf(String topic) {
+    return Topics.find(tables, topic).map(found -> timers.count(found.id())).orElse(0L);
   }
 
   /**
@@ -258,7 +289,7 @@ public final class HeldMessages {
   }
 
   private Outcome commitToOutbox(LogEntryInfo entry, long topicId, HeldId id, HeldRow half) {
-    deadlines.remove(Deadline.ofHeld(half.dueMillis(), topicId, id));
+    timers.remove(Deadline.ofHeld(half.dueMillis(), topicId, id));
     HeldRow due = half.committedAt(entry.timeMillis());
     tables.put(Table.HELD, Keys.held(topicId, id), Rows.held(due));
     var decision = new DecisionRow(due.queue(), DecisionRow.FORWARDED);
@@ -338,7 +369,7 @@ public final class HeldMessages {
   private void heard(
       LogEntryInfo entry, Command.HeardCheck check, HeldRow row, List<Effect> effects) {
     Checks heard = row.checks().hear();
-    deadlines.remove(Deadline.ofHeld(row.dueMillis(), check.topicId(), check.held()));
+    timers.remove(Deadline.ofHeld(row.dueMillis(), check.topicId(), check.held()));
     // A producer is available again, so a longer interval for missed checks does not apply.
     long next = Math.min(row.dueMillis(), entry.timeMillis() + heard.pauseMillis());
     put(check.topicId(), check.held(), row.dueAt(next, heard), effects);
@@ -362,7 +393,7 @@ public final class HeldMessages {
     var rows = tables.range(Table.HELD, prefix, Keys.after(prefix), limit);
     for (var row : rows) {
       // The deadline may be weeks ahead, so it is deleted too.
-      deadlines.remove(Deadline.ofHeld(Rows.held(row.value()).dueMillis(), topicId, idOf(row)));
+      timers.remove(Deadline.ofHeld(Rows.held(row.value()).dueMillis(), topicId, idOf(row)));
       Outbox.remove(tables, topicId, idOf(row), Rows.held(row.value()));
       tables.delete(Table.HELD, row.key());
     }
@@ -422,12 +453,12 @@ public final class HeldMessages {
 
   void put(long topicId, HeldId id, HeldRow held, List<Effect> effects) {
     tables.put(Table.HELD, Keys.held(topicId, id), Rows.held(held));
-    effects.add(deadlines.add(Deadline.ofHeld(held.dueMillis(), topicId, id)));
+    effects.add(timers.add(Deadline.ofHeld(held.dueMillis(), topicId, id)));
   }
 
   private void remove(long topicId, HeldId id, HeldRow held) {
     tables.delete(Table.HELD, Keys.held(topicId, id));
-    deadlines.remove(Deadline.ofHeld(held.dueMillis(), topicId, id));
+    timers.remove(Deadline.ofHeld(held.dueMillis(), topicId, id));
     counters.add(Counters.HELD, -1);
   }
 

@@ -202,7 +202,7 @@ public final class Placements {
       }
       return topics.checkInternalCapacity().isEmpty()
           ? topics.make(entry, wanted)
-          : Outcome.rejected(Rejection.TOO_MANY, "there are " + Topics.MOST + " topics");
+          : Outcome.rejected(Rejection.TOO_MANY, "there are " + Topics.most(tables) + " topics");
     }
     if (!present.get().isInCatalogue()) {
       return Outcome.rejected(

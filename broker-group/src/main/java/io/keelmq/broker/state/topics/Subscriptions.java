@@ -63,7 +63,7 @@ public final class Subscriptions {
   /** The existing topics to which a group is subscribed, by id. */
   public static List<Topic> topics(TableReads tables, long groupId) {
     byte[] epochs = Keys.epochs(groupId);
-    return tables.range(Table.CATALOG, epochs, Keys.after(epochs), Topics.MOST).stream()
+    return tables.range(Table.CATALOG, epochs, Keys.after(epochs), Topics.most(tables)).stream()
         .filter(row -> new RowReader(row.value()).int64() >= 0)
         .flatMap(row -> Topics.find(tables, new RowReader(row.key()).skip(9).int64()).stream())
         .toList();

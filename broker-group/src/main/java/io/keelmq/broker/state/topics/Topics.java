@@ -1,5 +1,6 @@
 package io.keelmq.broker.state.topics;
 
+import io.keelmq.broker.state.model.Capacity;
 import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.Effect;
 import io.keelmq.broker.state.model.Limits;
@@ -9,6 +10,7 @@ import io.keelmq.broker.state.model.Outcome;
 import io.keelmq.broker.state.model.Rejection;
 import io.keelmq.broker.state.model.Reply;
 import io.keelmq.broker.state.model.Topic;
+import io.keelmq.broker.state.rows.Capacities;
 import io.keelmq.broker.state.rows.CatalogueRows;
 import io.keelmq.broker.state.rows.Counters;
 import io.keelmq.broker.state.rows.Deadlines;
@@ -36,7 +38,10 @@ import java.util.Optional;
 public final class Topics {
 
   /** The maximum number of topics, including those that the state machine creates itself. */
-  public static final int MOST = Limits.MAX_TOPICS + Limits.MAX_CONSUMER_GROUPS;
+  public static final int MOST = Limits.MAX_TOPICS + 2 * Limits.MAX_CONSUMER_GROUPS;
+
+  /** The same below the feature level at which limits can be set. */
+  private static final int FIXED_MOST = 20_000;
 
   private final Tables tables;
   private final Counters counters;
@@ -129,17 +134,23 @@ public final class Topics {
 
   /** The rejection if clients cannot create another topic; otherwise empty. */
   Optional<Outcome> checkCapacity() {
-    return counters.get(Counters.TOPICS) < Limits.MAX_TOPICS
+    long limit = Capacities.limit(tables, Capacity.TOPICS);
+    return counters.get(Counters.TOPICS) < limit
         ? Optional.empty()
-        : reject(
-            Rejection.TOO_MANY, "there are " + Limits.MAX_TOPICS + " topics: delete one first");
+        : Optional.of(
+            Capacities.reached(
+                tables, Capacity.TOPICS, "there are " + limit + " topics: delete one first"));
+  }
+
+  static int most(TableReads tables) {
+    return Capacities.canBeSet(tables) ? MOST : FIXED_MOST;
   }
 
   /** The same for a topic that the state machine creates itself, for which there is more space. */
   Optional<Outcome> checkInternalCapacity() {
-    return counters.get(Counters.TOPICS) < MOST
+    return counters.get(Counters.TOPICS) < most(tables)
         ? Optional.empty()
-        : reject(Rejection.TOO_MANY, "there are " + MOST + " topics: delete one first");
+        : reject(Rejection.TOO_MANY, "there are " + most(tables) + " topics: delete one first");
   }
 
   /**

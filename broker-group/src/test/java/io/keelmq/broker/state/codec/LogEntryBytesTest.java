@@ -96,6 +96,7 @@ class LogEntryBytesTest {
           new Command.HeldForwarded(3, List.of(new HeldId(4, 5))),
           new Command.CatalogueFollowed(Long.MAX_VALUE),
           new Command.DrainBrokerGroup("g1", true),
+          new Command.SetLimits("topics", 7),
           new Command.PutAccess(0, "user anna", ByteBuffer.wrap(new byte[] {1, 2, 3})),
           new Command.RemoveBrokerGroup("g1", 77),
           new Command.EarlierQueuesConsumed(new Subscription(3, 4, 5), 6),

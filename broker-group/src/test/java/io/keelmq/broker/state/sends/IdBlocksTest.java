@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.keelmq.broker.state.model.Capacity;
 import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.HeldId;
 import io.keelmq.broker.state.model.Limits;
@@ -95,7 +96,7 @@ class IdBlocksTest {
   void aFullTableKeepsEachIdForAMinute() {
     script.raised();
     send("a", "b");
-    new Counters(script.tables).add(Counters.MESSAGE_IDS, Limits.MAX_MESSAGE_IDS - 2);
+    new Counters(script.tables).add(Counters.MESSAGE_IDS, Capacity.MESSAGE_IDS.fixed() - 2);
     script.restart();
 
     script.at(Limits.DEDUP_MIN_MILLIS - 1);
@@ -146,7 +147,7 @@ class IdBlocksTest {
   @Test
   void aHalfFullTableAdoptsOnlyTheIdsOfTheLastMinute() {
     script.raised();
-    new Counters(script.tables).add(Counters.MESSAGE_IDS, Limits.MAX_MESSAGE_IDS / 2);
+    new Counters(script.tables).add(Counters.MESSAGE_IDS, Capacity.MESSAGE_IDS.fixed() / 2);
     long oldMillis = script.restart().nowMillis() - Limits.DEDUP_MIN_MILLIS;
     var old = new Command.StoredId("c", "old", oldMillis, 0, 1, Optional.empty());
     var young = new Command.StoredId("c", "young", oldMillis + 1, 0, 2, Optional.empty());

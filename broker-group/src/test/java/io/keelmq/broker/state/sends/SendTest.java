@@ -10,6 +10,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.keelmq.broker.state.model.Capacity;
 import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.Limits;
 import io.keelmq.broker.state.model.Rejection;
@@ -270,7 +271,7 @@ class SendTest {
 
   @Test
   void keepsAsManyProducersAsItMayAndNoMore() {
-    for (int i = 0; i < Limits.MAX_PRODUCERS; i++) {
+    for (int i = 0; i < Capacity.PRODUCERS.fixed(); i++) {
       offsets(script.apply(batch("p" + i, 1, run("orders", 0, 1))));
     }
 
@@ -278,8 +279,8 @@ class SendTest {
     offsets(script.apply(batch("p7", 2, run("orders", 0, 1))));
     script.at(200_000);
     offsets(script.apply(batch("x", 1, run("orders", 0, 1))));
-    assertEquals(Limits.MAX_PRODUCERS, rows('p'));
-    assertEquals(Limits.MAX_PRODUCERS, rows('u'));
+    assertEquals(Capacity.PRODUCERS.fixed(), rows('p'));
+    assertEquals(Capacity.PRODUCERS.fixed(), rows('u'));
   }
 
   private int rows(char letter) {

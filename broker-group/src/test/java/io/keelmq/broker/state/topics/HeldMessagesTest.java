@@ -10,6 +10,7 @@ import static io.keelmq.broker.state.testing.StateScript.time;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.keelmq.broker.state.model.Capacity;
 import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.Command.Placing;
 import io.keelmq.broker.state.model.CommandOrigin;
@@ -335,7 +336,8 @@ class HeldMessagesTest {
 
   @Test
   void keepsNoMoreThanItHasSpaceFor() {
-    script.tables.put(Table.META, Keys.counter(Counters.HELD), Rows.int64(Limits.MAX_HELD - 1));
+    script.tables.put(
+        Table.META, Keys.counter(Counters.HELD), Rows.int64(Capacity.PENDING.fixed() - 1));
     var one = held("later", 0, 100, Placing.at(time(50)));
     var other = held("later", 0, 110, Placing.at(time(50)));
 

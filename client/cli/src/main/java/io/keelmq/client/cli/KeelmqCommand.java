@@ -17,6 +17,7 @@ import io.keelmq.client.cli.cluster.BackupCommand;
 import io.keelmq.client.cli.cluster.BrokerCommand;
 import io.keelmq.client.cli.cluster.ClusterCommand;
 import io.keelmq.client.cli.cluster.DoctorCommand;
+import io.keelmq.client.cli.cluster.LimitCommand;
 import io.keelmq.client.cli.messages.DlqCommand;
 import io.keelmq.client.cli.messages.MessageCommand;
 import io.keelmq.client.cli.messages.ReadCommand;
@@ -76,6 +77,7 @@ final class KeelmqCommand extends SharedOptions implements Runnable {
           ClusterCommand.class,
           BrokerCommand.class,
           DoctorCommand.class,
+          LimitCommand.class,
           BackupCommand.class,
           ImportCommand.class,
           DefinitionsCommand.class,

@@ -60,6 +60,7 @@ public record Examination(Observation observation, List<Finding> findings, int p
     findings.addAll(NameServerExamination.of(observation));
     findings.addAll(BrokerGroupExamination.of(observation));
     findings.addAll(LevelExamination.of(observation));
+    findings.addAll(LimitExamination.of(observation));
     findings.addAll(AddressExamination.of(observation));
     findings.addAll(MachineExamination.of(observation));
     findings.addAll(FlowExamination.of(observation, topic -> true));

@@ -90,7 +90,9 @@ public record Finding(Severity severity, Kind kind, String subject, String found
     NOT_SUPPORTED,
     CLIENT_ID_TAKEN,
     NOT_SERVED,
-    REQUEST_REFUSED
+    REQUEST_REFUSED,
+    LIMIT_NEAR,
+    LIMIT_REACHED
   }
 
   static Finding critical(Kind kind, String subject, String found, String action) {

@@ -246,6 +246,7 @@ public final class AccessRules {
         CHANGES_CLUSTER,
         AdminGrpc.getTransferLeadershipMethod(),
         AdminGrpc.getTakeSnapshotMethod(),
+        AdminGrpc.getSetLimitMethod(),
         AdminGrpc.getDrainBrokerGroupMethod());
     add(SUPER_QUERY, AdminGrpc.getListAccessMethod());
     // Each of these can reveal or destroy the messages of all users.

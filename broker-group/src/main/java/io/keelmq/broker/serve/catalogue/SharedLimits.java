@@ -1,0 +1,80 @@
+package io.keelmq.broker.serve.catalogue;
+
+import io.keelmq.broker.serve.rpc.LeaderCall.Answer;
+import io.keelmq.broker.serve.rpc.LeaderCall.AtLeader;
+import io.keelmq.broker.serve.rpc.ServerContext;
+import io.keelmq.broker.state.machine.CapacityUse;
+import io.keelmq.broker.state.machine.StateView;
+import io.keelmq.broker.state.model.Capacity;
+import io.keelmq.broker.state.model.Command;
+import io.keelmq.broker.state.model.Feature;
+import io.keelmq.v1.LimitUse;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Collectors;
+
+/**
+ * Makes the limits that an operator sets hold in all broker groups. The others compare theirs with
+ * those of the first group whenever they follow the catalogue. Immutable.
+ */
+public record SharedLimits(ServerContext context) {
+
+  /** In the first group: answers a change when the groups that can be reached have copied it. */
+  public <R> AtLeader<R> everywhere(AtLeader<R> change) {
+    return done ->
+        change.run(
+            answer -> {
+              if (answer instanceof Answer.Final) {
+                new FollowingBrokerGroups(context)
+                    .follow(0, FollowingBrokerGroups.all(context), pending -> done.accept(answer));
+              } else {
+                done.accept(answer);
+              }
+            });
+  }
+
+  /**
+   * The limits of this broker group with their use; empty unless this replica leads. Reads rows.
+   */
+  public List<LimitUse> uses() {
+    return context.replica().leadership().isLeader()
+        ? Arrays.stream(Capacity.values()).map(this::use).toList()
+        : List.of();
+  }
+
+  private LimitUse use(Capacity capacity) {
+    StateView state = context.replica().state();
+    CapacityUse use = state.use(capacity, context.replica().logTimeMillis());
+    return LimitUse.newBuilder()
+        .setName(capacity.label())
+        .setLimit(state.limit(capacity))
+        .setUsed(use.used())
+        .setTopic(use.topic())
+        .build();
+  }
+
+  /** What the first group sends to the others. */
+  static Map<String, Long> list(StateView first) {
+    if (!first.features().allows(Feature.SET_LIMITS)) {
+      return Map.of();
+    }
+    return Arrays.stream(Capacity.values())
+        .collect(Collectors.toMap(Capacity::label, first::limit));
+  }
+
+  /** The command, if any, after which a group has those limits of the list that it knows. */
+  static List<Command> copy(StateView state, Map<String, Long> list) {
+    if (!state.features().allows(Feature.SET_LIMITS)) {
+      return List.of();
+    }
+    List<Command.LimitValue> changed =
+        Arrays.stream(Capacity.values())
+            .filter(
+                each ->
+                    list.containsKey(each.label()) && list.get(each.label()) != state.limit(each))
+            .map(each -> new Command.LimitValue(each.label(), list.get(each.label())))
+            .toList();
+    return changed.isEmpty() ? List.of() : List.of(new Command.SetLimits(changed));
+  }
+}

@@ -1,0 +1,78 @@
+package io.keelmq.broker.state.machine;
+
+import io.keelmq.broker.state.model.Capacity;
+import io.keelmq.broker.state.model.Limits;
+import io.keelmq.broker.state.model.Topic;
+import io.keelmq.broker.state.rows.Counters;
+import io.keelmq.broker.state.rows.Timers;
+import io.keelmq.broker.state.sends.MessageIds;
+import io.keelmq.broker.state.sends.Producers;
+import io.keelmq.broker.state.table.Keys;
+import io.keelmq.broker.state.table.RowReader;
+import io.keelmq.broker.state.table.Table;
+import io.keelmq.broker.state.table.TableReads;
+import io.keelmq.broker.state.table.TableReads.Row;
+import io.keelmq.broker.state.topics.Topics;
+import java.util.Comparator;
+import java.util.List;
+import java.util.stream.Stream;
+
+/**
+ * How much of a limit a broker group uses. Rows that new ones may replace do not count. Immutable.
+ *
+ * @param topic for a limit of each topic, the one that uses most; otherwise empty
+ */
+public record CapacityUse(long used, String topic) {
+
+  private static final int PAGE_ROWS = 1_024;
+
+  private CapacityUse(long used) {
+    this(used, "");
+  }
+
+  static CapacityUse of(TableReads tables, Capacity capacity, long nowMillis) {
+    return switch (capacity) {
+      case TOPICS -> counted(tables, Counters.TOPICS);
+      case CONSUMER_GROUPS -> counted(tables, Counters.CONSUMER_GROUPS);
+      case PENDING -> counted(tables, Counters.HELD);
+      case QUEUE_LOCKS -> counted(tables, Counters.LOCKS);
+      case PENDING_PER_TOPIC -> fullestTopic(tables);
+      case MESSAGE_IDS -> new CapacityUse(MessageIds.recent(tables, nowMillis));
+      case PRODUCERS -> recent(tables, Producers.firstInUse(nowMillis));
+      case RECENT_CHANGES ->
+          recent(tables, Keys.repliesFrom(Math.max(0, nowMillis - Limits.REPLY_MILLIS)));
+    };
+  }
+
+  private static CapacityUse counted(TableReads tables, String counter) {
+    return new CapacityUse(Counters.get(tables, counter));
+  }
+
+  private static CapacityUse fullestTopic(TableReads tables) {
+    return rows(tables, Table.DEADLINES, Keys.timerLine(0))
+        .max(Comparator.comparingLong(line -> Timers.count(line)))
+        .map(
+            line ->
+                new CapacityUse(
+                    Timers.count(line),
+                    Topics.find(tables, new RowReader(line.key()).skip(1).int64())
+                        .map(Topic::name)
+                        .orElse("")))
+        .orElse(new CapacityUse(0));
+  }
+
+  private static CapacityUse recent(TableReads tables, byte[] fromKey) {
+    return new CapacityUse(rows(tables, Table.DEDUP, fromKey).count());
+  }
+
+  /** The rows from a key on that have its first byte. */
+  private static Stream<Row> rows(TableReads tables, Table table, byte[] fromKey) {
+    byte[] toKey = Keys.after(new byte[] {fromKey[0]});
+    return Stream.iterate(
+            tables.range(table, fromKey, toKey, PAGE_ROWS),
+            page -> !page.isEmpty(),
+            page ->
+                tables.range(table, Keys.after(page.get(page.size() - 1).key()), toKey, PAGE_ROWS))
+        .flatMap(List::stream);
+  }
+}
