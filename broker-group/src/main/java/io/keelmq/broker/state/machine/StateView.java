@@ -50,6 +50,7 @@ import io.keelmq.broker.state.rows.FeatureLevels;
 import io.keelmq.broker.state.rows.Rows;
 import io.keelmq.broker.state.sends.MessageIds;
 import io.keelmq.broker.state.sends.Producers;
+import io.keelmq.broker.state.table.CachedReads;
 import io.keelmq.broker.state.table.Keys;
 import io.keelmq.broker.state.table.RowReader;
 import io.keelmq.broker.state.table.Table;
@@ -74,6 +75,7 @@ import java.util.OptionalInt;
 import java.util.OptionalLong;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.function.Function;
 import java.util.function.Predicate;
 
 /**
@@ -88,6 +90,24 @@ public final class StateView {
 
   public StateView(TableReads tables) {
     this.tables = tables;
+  }
+
+  /** The same state. The rows that it reads by key stay available to {@link #fromMemory}. */
+  public StateView caching() {
+    return new StateView(new CachedReads(tables, true));
+  }
+
+  /**
+   * Runs a query without blocking, so on any thread. It sees the same rows as any other query.
+   *
+   * @return empty if it was abandoned at a row that is not in memory
+   */
+  public <T> Optional<T> fromMemory(Function<StateView, T> query) {
+    try {
+      return Optional.of(query.apply(new StateView(new CachedReads(tables, false))));
+    } catch (CachedReads.Miss miss) {
+      return Optional.empty();
+    }
   }
 
   public Applied applied() {

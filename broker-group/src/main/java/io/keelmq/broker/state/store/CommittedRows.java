@@ -1,5 +1,6 @@
 package io.keelmq.broker.state.store;
 
+import io.keelmq.broker.state.table.Keys;
 import io.keelmq.broker.state.table.Table;
 import io.keelmq.broker.state.table.TableReads;
 import java.nio.file.Path;
@@ -25,7 +26,7 @@ final class CommittedRows implements TableReads {
 
   private final Path folder;
 
-  final SettingsRows settings = new SettingsRows();
+  final RowCache cache;
 
   /**
    * Every read takes the read lock, because a read of a closed database would crash the process.
@@ -39,21 +40,31 @@ final class CommittedRows implements TableReads {
   /** Null when closed. Guarded by {@link #open}. */
   private RocksDatabase database;
 
-  CommittedRows(Path folder, RocksDatabase database) {
+  CommittedRows(Path folder, RocksDatabase database, RowCache cache) {
+    this.cache = cache;
     this.folder = folder;
     this.database = database;
   }
 
   @Override
   public Optional<byte[]> get(Table table, byte[] key) {
-    return settings.get(
-        table,
-        key,
-        () ->
-            reading(
-                rocks ->
-                    Optional.ofNullable(
-                        rocks.db().get(rocks.family(table), rocks.readOptions(), key))));
+    return Keys.isOfSettings(table, key) ? getAndCache(table, key) : read(table, key);
+  }
+
+  @Override
+  public Optional<byte[]> getAndCache(Table table, byte[] key) {
+    return cache.get(table, key, () -> read(table, key));
+  }
+
+  @Override
+  public Optional<byte[]> getCached(Table table, byte[] key) {
+    return cache.get(table, key);
+  }
+
+  private Optional<byte[]> read(Table table, byte[] key) {
+    return reading(
+        rocks ->
+            Optional.ofNullable(rocks.db().get(rocks.family(table), rocks.readOptions(), key)));
   }
 
   @Override

@@ -48,7 +48,7 @@ public final class RocksTables implements Tables, AutoCloseable {
 
   RocksTables(Path folder, RocksDatabase database) {
     this.folder = folder;
-    this.committed = new CommittedRows(folder, database);
+    this.committed = new CommittedRows(folder, database, new RowCache(memory::rowCacheBytes));
     this.local = new LocalRows(committed);
     memory.opened();
   }
@@ -162,11 +162,7 @@ public final class RocksTables implements Tables, AutoCloseable {
           "store %s has %d unflushed bytes, at most %d are allowed: the log did not become durable in time"
               .formatted(folder, unflushed, RocksOptions.FLUSH_LIMIT_BYTES));
     }
-    observer.commit(
-        batch::changes,
-        batch.changesSettings()
-            ? () -> committed.settings.change(this::writeBatch)
-            : this::writeBatch);
+    observer.commit(batch::changes, () -> committed.cache.change(batch, this::writeBatch));
     Failpoint.ROWS_COMMITTED.hit();
     setUnflushed(unflushed);
     raised = false;
@@ -355,7 +351,7 @@ public final class RocksTables implements Tables, AutoCloseable {
     batch.clear();
     recent.clear();
     empty.clear();
-    committed.settings.change(
+    committed.cache.change(
         () ->
             committed.replace(
                 old -> {
@@ -381,7 +377,7 @@ public final class RocksTables implements Tables, AutoCloseable {
   /** Waits for running reads, then closes the files. Rows that were not flushed are lost. */
   @Override
   public synchronized void close() {
-    committed.settings.turnOff();
+    committed.cache.turnOff();
     committed.close();
     recent.clear();
     if (!closed) {

@@ -1,6 +1,5 @@
 package io.keelmq.broker.state.store;
 
-import io.keelmq.broker.state.table.Keys;
 import io.keelmq.broker.state.table.Table;
 import io.keelmq.broker.state.table.TableReads.Row;
 import java.util.ArrayList;
@@ -23,7 +22,6 @@ final class RowBatch {
       new EnumMap<>(Table.class);
 
   private long bytes;
-  private boolean changesSettings;
 
   RowBatch() {
     for (Table table : Table.values()) {
@@ -33,13 +31,11 @@ final class RowBatch {
 
   void put(Table table, byte[] key, byte[] value) {
     bytes += key.length + value.length;
-    changesSettings |= Keys.isOfSettings(table, key);
     tables.get(table).put(key, Optional.of(value));
   }
 
   void delete(Table table, byte[] key) {
     bytes += key.length;
-    changesSettings |= Keys.isOfSettings(table, key);
     tables.get(table).put(key, Optional.empty());
   }
 
@@ -52,13 +48,7 @@ final class RowBatch {
     return bytes;
   }
 
-  /** See {@link SettingsRows}. */
-  boolean changesSettings() {
-    return changesSettings;
-  }
-
   void clear() {
-    changesSettings = false;
     tables.values().forEach(Map::clear);
     bytes = 0;
   }

@@ -118,6 +118,11 @@ final class StoreMemory {
             && ownBytes >= limitBytes / Math.max(1, stores.get()));
   }
 
+  /** The stores divide a sixteenth of the heap for their {@link RowCache}s. */
+  long rowCacheBytes() {
+    return Runtime.getRuntime().maxMemory() / 16 / Math.max(1, stores.get());
+  }
+
   /** An equal part of the cache for each store, so that their sum is the size of the cache. */
   long cacheBytesOfStore() {
     return cache.getUsage() / Math.max(1, stores.get());

@@ -111,12 +111,19 @@ public final class Keys {
     return table == Table.META && key[0] == 'D';
   }
 
-  /** Whether the row is a topic, a consumer group or the feature level. Their letters differ. */
+  /** Whether the row is a topic, a consumer group or the feature level. */
   public static boolean isOfSettings(Table table, byte[] key) {
     return key.length > 0
         && (table == Table.CATALOG
             ? key[0] == 'T' || key[0] == 't' || key[0] == 'G' || key[0] == 'g'
             : table == Table.META && key[0] == 'L');
+  }
+
+  /** Whether a pull without messages may read the row. Of the leases, that is only row B. */
+  public static boolean isCacheable(Table table, byte[] key) {
+    return table == Table.CATALOG
+        || (table == Table.LEASES && key.length == 21 && key[20] == 'B')
+        || isOfSettings(table, key);
   }
 
   public static byte[] counter(String name) {

@@ -15,6 +15,22 @@ public interface TableReads {
 
   Optional<byte[]> get(Table table, byte[] key);
 
+  /**
+   * Like {@link #get}, for a row that is read often. A store may keep it for {@link #getCached}.
+   */
+  default Optional<byte[]> getAndCache(Table table, byte[] key) {
+    return get(table, key);
+  }
+
+  /**
+   * Returns the same as {@link #get}, and never blocks.
+   *
+   * @throws CachedReads.Miss if that is not possible
+   */
+  default Optional<byte[]> getCached(Table table, byte[] key) {
+    throw new CachedReads.Miss();
+  }
+
   /** The row with the greatest key from {@code fromKey} to {@code key}, both inclusive. */
   Optional<Row> floor(Table table, byte[] fromKey, byte[] key);
 

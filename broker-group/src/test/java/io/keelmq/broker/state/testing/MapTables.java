@@ -1,5 +1,7 @@
 package io.keelmq.broker.state.testing;
 
+import io.keelmq.broker.state.table.CachedReads;
+import io.keelmq.broker.state.table.Keys;
 import io.keelmq.broker.state.table.Table;
 import io.keelmq.broker.state.table.Tables;
 import java.util.ArrayList;
@@ -8,6 +10,7 @@ import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.ConcurrentSkipListSet;
 
@@ -18,6 +21,10 @@ public final class MapTables implements Tables {
       new EnumMap<>(Table.class);
 
   private final Map<Table, ConcurrentSkipListSet<byte[]>> deleted = new EnumMap<>(Table.class);
+
+  /** Of the rows that a real store would have in memory. Keys of these kinds differ by table. */
+  private final Set<byte[]> cached = new ConcurrentSkipListSet<>(Arrays::compareUnsigned);
+
   private int changes;
   private int reads;
   private int deletedRowsWalked;
@@ -41,7 +48,7 @@ public final class MapTables implements Tables {
     return changes;
   }
 
-  /** The number of rows that were asked for by their key. */
+  /** The number of rows that were asked for by their key, in reads that may block. */
   public int reads() {
     return reads;
   }
@@ -72,6 +79,7 @@ public final class MapTables implements Tables {
   @Override
   public void put(Table table, byte[] key, byte[] value) {
     changes++;
+    cached.remove(key);
     tables.get(table).put(key.clone(), value.clone());
     deleted.get(table).remove(key);
   }
@@ -79,6 +87,7 @@ public final class MapTables implements Tables {
   @Override
   public void delete(Table table, byte[] key) {
     changes++;
+    cached.remove(key);
     tables.get(table).remove(key);
     deleted.get(table).add(key.clone());
   }
@@ -86,6 +95,22 @@ public final class MapTables implements Tables {
   @Override
   public Optional<byte[]> get(Table table, byte[] key) {
     reads++;
+    return Optional.ofNullable(tables.get(table).get(key));
+  }
+
+  @Override
+  public Optional<byte[]> getAndCache(Table table, byte[] key) {
+    if (Keys.isCacheable(table, key)) {
+      cached.add(key);
+    }
+    return get(table, key);
+  }
+
+  @Override
+  public Optional<byte[]> getCached(Table table, byte[] key) {
+    if (!cached.contains(key)) {
+      throw new CachedReads.Miss();
+    }
     return Optional.ofNullable(tables.get(table).get(key));
   }
 

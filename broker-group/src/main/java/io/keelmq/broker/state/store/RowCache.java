@@ -1,0 +1,159 @@
+package io.keelmq.broker.state.store;
+
+import io.keelmq.broker.state.table.CachedReads;
+import io.keelmq.broker.state.table.Keys;
+import io.keelmq.broker.state.table.Table;
+import java.util.Arrays;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.LongSupplier;
+import java.util.function.Supplier;
+
+/**
+ * Committed rows that calls read again and again, and the absence of such rows. It is never older
+ * than the store: a row leaves it before it changes, and a read that overlaps a change adds
+ * nothing.
+ *
+ * <p>Any thread reads; the apply thread changes. The lock guards the writes of all fields.
+ */
+final class RowCache {
+
+  /** What the objects of a row take besides its key and value. */
+  static final int OVERHEAD_BYTES = 128;
+
+  /**
+   * Clients choose names, and can make their hashes collide. The order keeps a lookup short then.
+   */
+  private static final class Key implements Comparable<Key> {
+    private final Table table;
+    private final byte[] bytes;
+
+    Key(Table table, byte[] bytes) {
+      this.table = table;
+      this.bytes = bytes;
+    }
+
+    @Override
+    public int hashCode() {
+      // With the factor 31 of Arrays.hashCode, many small ids would have the same hash.
+      int hash = 0;
+      for (byte each : bytes) {
+        hash = hash * 1_000_003 + each;
+      }
+      return hash;
+    }
+
+    @Override
+    public boolean equals(Object other) {
+      return other instanceof Key key && table == key.table && Arrays.equals(bytes, key.bytes);
+    }
+
+    @Override
+    public int compareTo(Key other) {
+      return table == other.table
+          ? Arrays.compare(bytes, other.bytes)
+          : table.compareTo(other.table);
+    }
+  }
+
+  private final LongSupplier limitBytes;
+  private volatile Map<Key, Optional<byte[]>> rows = new ConcurrentHashMap<>();
+
+  /** Rises at the end of each change. */
+  private volatile long changes;
+
+  private boolean isOff;
+  private long bytes;
+
+  /**
+   * @param limitBytes a full cache starts again
+   */
+  RowCache(LongSupplier limitBytes) {
+    this.limitBytes = limitBytes;
+  }
+
+  /** Reads a row from the store unless it is here, and keeps it. */
+  Optional<byte[]> get(Table table, byte[] key, Supplier<Optional<byte[]>> store) {
+    if (!Keys.isCacheable(table, key)) {
+      return store.get();
+    }
+    var wanted = new Key(table, key);
+    Optional<byte[]> row = rows.get(wanted);
+    if (row == null) {
+      long changesBefore = changes;
+      row = store.get();
+      add(wanted, row, changesBefore);
+    }
+    return row;
+  }
+
+  /**
+   * @throws CachedReads.Miss if the row is not here
+   */
+  Optional<byte[]> get(Table table, byte[] key) {
+    Optional<byte[]> row = rows.get(new Key(table, key));
+    if (row == null) {
+      throw new CachedReads.Miss();
+    }
+    return row;
+  }
+
+  /** Runs the write of a batch. If it fails, no row is added any more. */
+  void change(RowBatch batch, Runnable write) {
+    remove(batch);
+    write.run();
+    turnOn();
+  }
+
+  /** The same for a change of all rows. */
+  void change(Runnable write) {
+    turnOff();
+    write.run();
+    turnOn();
+  }
+
+  synchronized void turnOff() {
+    isOff = true;
+    clear();
+  }
+
+  private synchronized void turnOn() {
+    changes++;
+    isOff = false;
+  }
+
+  private synchronized void add(Key key, Optional<byte[]> row, long changesBefore) {
+    if (isOff || changes != changesBefore) {
+      return;
+    }
+    if (bytes + size(key, row) > limitBytes.getAsLong()) {
+      clear();
+    }
+    if (rows.put(key, row) == null) {
+      bytes += size(key, row);
+    }
+  }
+
+  private synchronized void remove(RowBatch batch) {
+    isOff = true;
+    for (Table table : Table.values()) {
+      for (byte[] changed : batch.changes(table).keySet()) {
+        if (Keys.isCacheable(table, changed)) {
+          var key = new Key(table, changed);
+          Optional<byte[]> row = rows.remove(key);
+          bytes -= row == null ? 0 : size(key, row);
+        }
+      }
+    }
+  }
+
+  private void clear() {
+    rows = new ConcurrentHashMap<>();
+    bytes = 0;
+  }
+
+  private static int size(Key key, Optional<byte[]> row) {
+    return OVERHEAD_BYTES + key.bytes.length + row.map(value -> value.length).orElse(0);
+  }
+}

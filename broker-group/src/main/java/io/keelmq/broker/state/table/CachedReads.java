@@ -1,0 +1,44 @@
+package io.keelmq.broker.state.table;
+
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * Reads through the cache of a store. Immutable.
+ *
+ * @param mayBlock whether a row that the cache lacks is read and added; otherwise it is a {@link
+ *     Miss}
+ */
+public record CachedReads(TableReads store, boolean mayBlock) implements TableReads {
+
+  /** A read would have to block. */
+  public static final class Miss extends RuntimeException {
+    private static final long serialVersionUID = 1L;
+
+    public Miss() {
+      super("the row is not in memory", null, false, false);
+    }
+  }
+
+  @Override
+  public Optional<byte[]> get(Table table, byte[] key) {
+    return mayBlock ? store.getAndCache(table, key) : store.getCached(table, key);
+  }
+
+  @Override
+  public Optional<Row> floor(Table table, byte[] fromKey, byte[] key) {
+    return blocking().floor(table, fromKey, key);
+  }
+
+  @Override
+  public List<Row> range(Table table, byte[] fromKey, byte[] toKey, int limit) {
+    return blocking().range(table, fromKey, toKey, limit);
+  }
+
+  private TableReads blocking() {
+    if (!mayBlock) {
+      throw new Miss();
+    }
+    return store;
+  }
+}
