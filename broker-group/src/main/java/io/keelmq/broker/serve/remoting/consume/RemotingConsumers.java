@@ -54,7 +54,7 @@ public final class RemotingConsumers implements Function<GrpcServers.Shared, Grp
             members);
     this.locks =
         new Locks(calls, queues, offsets, members, context.options().stableAddress().isPresent());
-    this.sendBacks = new SendBacks(context, calls, queues, members, owed);
+    this.sendBacks = new SendBacks(context, calls, queues, members, owed, new AddressedTopics());
     // Some consumers send failed messages to the IP address that a pull gave them.
     context.options().stableAddress().ifPresent(context.port().hostNames()::keep);
     context.routes().onChange(queues::layoutsChanged);

@@ -45,7 +45,8 @@ record SendBacks(
     OffsetCalls calls,
     QueueLookup queues,
     ClientDirectory members,
-    OwedSendBacks owed) {
+    OwedSendBacks owed,
+    AddressedTopics addressed) {
 
   private static final int DEFAULT_MAX_RECONSUME_TIMES = 16;
 
@@ -172,7 +173,7 @@ record SendBacks(
     List<String> topics =
         (address.retry()
                 ? List.of(ResourceNames.RETRIES + wish.group())
-                : context.groups().topicNames())
+                : addressed.find(address, context.groups().topicNames()))
             .stream()
                 .filter(address::isOf)
                 .filter(topic -> calls.brokerGroupOf(topic, address.queue()).isPresent())
