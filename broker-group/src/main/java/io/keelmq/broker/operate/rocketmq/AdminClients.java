@@ -113,8 +113,9 @@ record AdminClients(AdminCluster cluster, AdminMessages messages, RocketmqProtoc
             .collect(
                 Collectors.partitioningBy(TelemetrySession::isOfProducer, Collectors.counting()));
     PortContext port = cluster.context().port();
-    long producers = sdks.get(true) + port.producers().get();
-    long consumers = sdks.get(false) + port.consumers().get() + port.readers().get();
+    long producers = sdks.get(true) + port.clientLimits().producers.used();
+    long consumers =
+        sdks.get(false) + port.clientLimits().consumers.used() + port.clientLimits().readers.used();
     return GetProxyRuntimeStatsResponse.newBuilder()
         .setProxyName(identity.node())
         .setVersion(identity.softwareVersion())

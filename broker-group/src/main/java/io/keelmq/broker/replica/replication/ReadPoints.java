@@ -120,8 +120,11 @@ public final class ReadPoints {
     Round round;
     boolean watch;
     synchronized (this) {
+      if (rounds.size() >= MAX_ROUNDS || retryPending) {
+        return;
+      }
       waiting.removeIf(question -> question.answered);
-      if (waiting.isEmpty() || rounds.size() >= MAX_ROUNDS || retryPending) {
+      if (waiting.isEmpty()) {
         return;
       }
       round = new Round(waiting, now + TimeUnit.MILLISECONDS.toNanos(ROUND_MILLIS));

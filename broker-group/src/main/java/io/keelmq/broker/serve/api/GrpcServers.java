@@ -73,6 +73,10 @@ import org.slf4j.LoggerFactory;
 public final class GrpcServers {
 
   static final int MAX_INBOUND_BYTES = 16 << 20;
+
+  /**
+   * With the default memory. A follower forwards the polls of all its clients on one connection.
+   */
   static final int MAX_CALLS_PER_CONNECTION = 8_192;
 
   /** What another protocol on this port can use, for one broker group. Immutable. */
@@ -113,7 +117,6 @@ public final class GrpcServers {
 
   private static final Duration KEEP_ALIVE_TIMEOUT = Duration.ofSeconds(5);
   private static final int CHANNELZ_PAGE = 100;
-  private static final int READ_THREADS = 3;
   private static final Duration CUT_OFF_CHECK_EVERY = Duration.ofSeconds(2);
 
   /** How far below the advertised port RocketMQ's clients expect its VIP channel. */
@@ -170,7 +173,7 @@ public final class GrpcServers {
     this.security = security;
     // Unbounded, but each read stream, planner and opening consumer is in the queue at most once,
     // and their number is limited.
-    this.readers = scheduler.pool("keelmq-read", READ_THREADS, Integer.MAX_VALUE);
+    this.readers = scheduler.pool("keelmq-read", PortContext.READ_THREADS, Integer.MAX_VALUE);
     this.port = new PortContext(scheduler, timing, memory);
     this.gate = requestGate(streamingMethods::contains);
     this.channels = LeaderForwarder.channels(security.memberCalls(), scheduler);
@@ -215,6 +218,7 @@ public final class GrpcServers {
             FrameCodec.MAX_FRAME_BYTES,
             Math.max(
                 port.memory().share(MemoryUse.DELIVERIES).limitBytes(), FrameCodec.MAX_FRAME_BYTES),
+            port.clientLimits().scaled(RemotingPort.MAX_BODILESS_BYTES),
             bytes -> {
               if (bytes > 0) {
                 deliveries.add(bytes);
@@ -362,7 +366,7 @@ public final class GrpcServers {
                     (method, headers) ->
                         stickyCalls.test(method, headers)
                             && !LeaderForwarder.isFromBroker(headers)))
-            .maxConcurrentCallsPerConnection(MAX_CALLS_PER_CONNECTION)
+            .maxConcurrentCallsPerConnection(port.clientLimits().scaled(MAX_CALLS_PER_CONNECTION))
             .handshakeTimeout(TlsOrPlaintext.GREETING_WITHIN.toMillis(), TimeUnit.MILLISECONDS)
             .permitKeepAliveTime(PINGS_PERMITTED_EVERY.toMillis(), TimeUnit.MILLISECONDS)
             .permitKeepAliveWithoutCalls(true)

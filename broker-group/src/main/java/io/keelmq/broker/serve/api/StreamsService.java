@@ -16,13 +16,13 @@ import io.keelmq.broker.serve.publish.TransactionChecks;
 import io.keelmq.broker.serve.read.MergedRead;
 import io.keelmq.broker.serve.read.ParkedReads;
 import io.keelmq.broker.serve.read.ReadStream;
+import io.keelmq.broker.serve.rpc.ClientLimits;
 import io.keelmq.broker.serve.rpc.HeldName;
 import io.keelmq.broker.serve.rpc.InFlightBytes;
 import io.keelmq.broker.serve.rpc.LeaderCall;
 import io.keelmq.broker.serve.rpc.RequestChecks;
 import io.keelmq.broker.serve.rpc.RpcError;
 import io.keelmq.broker.serve.rpc.ServerContext;
-import io.keelmq.v1.Code;
 import io.keelmq.v1.ConsumeRequest;
 import io.keelmq.v1.ConsumeResponse;
 import io.keelmq.v1.EndTransactionRequest;
@@ -42,7 +42,6 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
-import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BiConsumer;
 
 /**
@@ -51,12 +50,8 @@ import java.util.function.BiConsumer;
  */
 final class StreamsService extends StreamsGrpc.StreamsImplBase {
 
-  /** Of all broker groups on the port, like the next one. */
-  static final int MAX_READ_STREAMS = 20_000;
-
-  static final int MAX_PUBLISH_STREAMS = 10_000;
-
   private final ServerContext context;
+  private final ClientLimits limits;
   private final ParkedReads parked;
   private final DeliveryPlanners planners;
   private final SharedConsumerGroups consumerGroups;
@@ -85,6 +80,7 @@ final class StreamsService extends StreamsGrpc.StreamsImplBase {
     this.changes = changes;
     this.checks = checks;
     this.context = context;
+    this.limits = context.port().clientLimits();
     this.parked = parked;
     this.planners = planners;
     this.consumerGroups = consumerGroups;
@@ -107,10 +103,10 @@ final class StreamsService extends StreamsGrpc.StreamsImplBase {
             inFlight,
             checks,
             producerSide,
-            () -> remove(session[0], sessions, context.port().producers()));
+            () -> remove(session[0], sessions, limits.producers));
     sessions.add(session[0]);
     busy.watch();
-    session[0].start(context.port().producers().incrementAndGet() > MAX_PUBLISH_STREAMS);
+    session[0].start(!limits.producers.add(1));
     if (stopping) {
       session[0].stop();
     }
@@ -138,10 +134,9 @@ final class StreamsService extends StreamsGrpc.StreamsImplBase {
             planners,
             consumerGroups,
             consumerSide,
-            () -> remove(session[0], consumers, context.port().consumers()));
+            () -> remove(session[0], consumers, limits.consumers));
     consumers.add(session[0]);
-    session[0].start(
-        context.port().consumers().incrementAndGet() > ConsumeSession.MAX_CONSUME_STREAMS);
+    session[0].start(!limits.consumers.add(1));
     if (stopping) {
       session[0].stop();
     }
@@ -222,12 +217,8 @@ final class StreamsService extends StreamsGrpc.StreamsImplBase {
       refusal = Optional.of(RpcError.shuttingDown());
     } else if (refusal.isEmpty() && !context.initialized()) {
       refusal = Optional.of(RpcError.notInitialized());
-    } else if (refusal.isEmpty() && context.port().readers().get() >= MAX_READ_STREAMS) {
-      refusal =
-          Optional.of(
-              new RpcError(
-                  Code.TOO_MANY_REQUESTS,
-                  MAX_READ_STREAMS + " read streams are connected here: use another replica"));
+    } else if (refusal.isEmpty() && !limits.readers.allows(1)) {
+      refusal = Optional.of(limits.readers.refusal());
     }
     if (refusal.isPresent()) {
       caller.onError(context.refuse(refusal.get()));
@@ -246,9 +237,9 @@ final class StreamsService extends StreamsGrpc.StreamsImplBase {
             readers,
             request,
             caller,
-            () -> remove(read[0], reads, context.port().readers()));
+            () -> remove(read[0], reads, limits.readers));
     reads.add(read[0]);
-    context.port().readers().incrementAndGet();
+    limits.readers.add(1);
     read[0].start();
     if (stopping) {
       read[0].stop();
@@ -259,9 +250,9 @@ final class StreamsService extends StreamsGrpc.StreamsImplBase {
     var read = new MergedRead[1];
     read[0] =
         new MergedRead(
-            context, request, caller, () -> remove(read[0], mergedReads, context.port().readers()));
+            context, request, caller, () -> remove(read[0], mergedReads, limits.readers));
     mergedReads.add(read[0]);
-    context.port().readers().incrementAndGet();
+    limits.readers.add(1);
     read[0].start();
     if (stopping) {
       read[0].stop();
@@ -271,9 +262,9 @@ final class StreamsService extends StreamsGrpc.StreamsImplBase {
   /**
    * @param all counts the streams of all groups
    */
-  private static <S> void remove(S stream, Set<S> open, AtomicInteger all) {
+  private static <S> void remove(S stream, Set<S> open, ClientLimits.Limit all) {
     if (open.remove(stream)) {
-      all.decrementAndGet();
+      all.release(1);
     }
   }
 

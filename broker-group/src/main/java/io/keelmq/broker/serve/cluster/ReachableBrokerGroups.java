@@ -160,6 +160,12 @@ public final class ReachableBrokerGroups implements BrokerGroups {
   }
 
   @Override
+  public boolean hosts(ServerContext group) {
+    Hosted here = hosted.get(group.group());
+    return here != null && here.context().replica().equals(group.replica()) && group.initialized();
+  }
+
+  @Override
   public Collection<String> hosted() {
     return hosted.values().stream()
         .map(Hosted::context)

@@ -34,8 +34,6 @@ import org.slf4j.LoggerFactory;
  */
 public final class ConsumeSession implements StreamObserver<ConsumeRequest>, ConsumeTarget.Events {
 
-  public static final int MAX_CONSUME_STREAMS = 20_000;
-
   static final int MAX_SETTLES_IN_FLIGHT = 1_024;
 
   /** Settlements and offset ranges that wait for receipts. A single request may be larger. */
@@ -94,10 +92,7 @@ public final class ConsumeSession implements StreamObserver<ConsumeRequest>, Con
     context.stats().openConsumers.increment();
     consumerSide.setOnCancelHandler(() -> serial.execute(this::end));
     if (full) {
-      refuse(
-          new RpcError(
-              Code.TOO_MANY_REQUESTS,
-              MAX_CONSUME_STREAMS + " consumers are connected here: use another replica"));
+      refuse(context.port().clientLimits().consumers.refusal());
       return;
     }
     consumerSide.disableAutoRequest();

@@ -71,6 +71,12 @@ final class DeliveryPlanner {
   /** Whether the planner must be woken when a queue grows. */
   private volatile boolean hungry;
 
+  /** Whether it must be woken when a client is gone. */
+  private volatile boolean mayHavePolledLeases = true;
+
+  /** Whether it must be woken while the memory for deliveries is full. */
+  private volatile boolean mayHaveUnsent = true;
+
   private volatile long dueNanos;
 
   private boolean started;
@@ -195,7 +201,9 @@ final class DeliveryPlanner {
 
   /** A client that polls is gone. */
   void gone(String clientId) {
-    mail.post(() -> polled.gone(clientId));
+    if (mayHavePolledLeases) {
+      mail.post(() -> polled.gone(clientId));
+    }
   }
 
   /** Called on the listener thread when a queue has grown. */
@@ -231,7 +239,7 @@ final class DeliveryPlanner {
     mail.post(filters::enable);
   }
 
-  void topicsChanged() {
+  void topicChanged() {
     mail.post(this::refresh);
   }
 
@@ -245,7 +253,7 @@ final class DeliveryPlanner {
    * deliveries is full.
    */
   void tick() {
-    if (dueNanos - context.now() <= 0 || unsent.isFull()) {
+    if (dueNanos - context.now() <= 0 || (mayHaveUnsent && unsent.isFull())) {
       mail.call();
     }
   }
@@ -269,6 +277,7 @@ final class DeliveryPlanner {
   /** Runs one pass. Returns true if another one must follow immediately. */
   private boolean work() {
     hungry = false;
+    mayHavePolledLeases = true;
     if (!started) {
       started = true;
       refresh();
@@ -314,6 +323,8 @@ final class DeliveryPlanner {
           earlier(
               earlier(filters.nextDueNanos(), streams.nextDueNanos()),
               earlier(clients.nextDueNanos(), queues.nextDueNanos()));
+      mayHavePolledLeases = !polled.isEmpty() || !grants.isIdle();
+      mayHaveUnsent = !unsent.isFull() || streams.haveUnsent();
       hungry = streams.anybodyWaits();
       more = hungry && mail.hasNotes();
     }

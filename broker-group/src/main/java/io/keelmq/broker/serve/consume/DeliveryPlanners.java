@@ -217,8 +217,10 @@ public final class DeliveryPlanners {
             });
       } else if (effect instanceof Effect.LevelRaised) {
         planners.values().forEach(DeliveryPlanner::levelRaised);
-      } else if (effect instanceof Effect.TopicsChanged) {
-        planners.values().forEach(DeliveryPlanner::topicsChanged);
+      } else if (effect instanceof Effect.TopicChanged changed) {
+        ofTopic.getOrDefault(changed.topicId(), Set.of()).forEach(DeliveryPlanner::topicChanged);
+      } else if (effect instanceof Effect.StateReplaced) {
+        planners.values().forEach(DeliveryPlanner::topicChanged);
       }
     }
   }

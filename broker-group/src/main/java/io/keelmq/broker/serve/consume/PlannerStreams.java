@@ -87,6 +87,10 @@ final class PlannerStreams {
     return waiting > 0;
   }
 
+  boolean haveUnsent() {
+    return open.stream().anyMatch(stream -> stream.unsentBytes > 0);
+  }
+
   boolean anybodyIsOwed() {
     return !owed.isEmpty();
   }

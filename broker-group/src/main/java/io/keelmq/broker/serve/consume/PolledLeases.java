@@ -290,6 +290,10 @@ public final class PolledLeases {
     return leases.all().stream().noneMatch(owned -> isKept(owned.owner));
   }
 
+  boolean isEmpty() {
+    return leases.all().isEmpty();
+  }
+
   /** When {@link #tick} has something to do, but at most {@code latestNanos}. */
   long nextDueNanos(long latestNanos) {
     return leases.nextCheckNanos(latestNanos);

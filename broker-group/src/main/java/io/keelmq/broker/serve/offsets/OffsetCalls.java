@@ -75,8 +75,8 @@ public record OffsetCalls(BrokerGroups groups) {
     return groups.hosted().stream()
         .flatMap(name -> groups.context(name).stream())
         // A replica that has left meanwhile has a context without a state.
-        .filter(context -> groups.hosted().contains(context.group()))
-        .map(context -> context.replica().state().brokerGroups())
+        .filter(groups::hosts)
+        .map(context -> context.replica().state().caching().brokerGroups())
         .filter(all -> queue < all.names().size() && all.stage(all.names().get(queue)).stays())
         .map(all -> all.names().get(queue))
         .filter(name -> groups.context(name).isPresent())
@@ -93,13 +93,7 @@ public record OffsetCalls(BrokerGroups groups) {
    */
   public CompletableFuture<Position> position(
       String consumerGroup, String topic, int queue, boolean starts) {
-    var request =
-        GetPositionRequest.newBuilder()
-            .setConsumerGroup(consumerGroup)
-            .setTopic(topic)
-            .setQueue(queue)
-            .setStarts(starts)
-            .build();
+    var request = positionRequest(consumerGroup, topic, queue).setStarts(starts).build();
     return callAtQueue(
             topic, queue, OffsetsGrpc.getGetPositionMethod(), request, OffsetsAtLeader::position)
         .thenApply(OffsetCalls::position);
@@ -118,6 +112,30 @@ public record OffsetCalls(BrokerGroups groups) {
             : OptionalLong.empty(),
         found.hasLowestPull() ? OptionalLong.of(found.getLowestPull()) : OptionalLong.empty(),
         found.getAwaitsPull());
+  }
+
+  /**
+   * The position as far as the replica on this broker has applied the log. Unlike the other calls,
+   * this one reads rows on the caller's thread.
+   *
+   * @return empty if there is none; the leader then has it, or the reason
+   */
+  public static Optional<Position> appliedPosition(
+      ServerContext home, String consumerGroup, String topic, int queue) {
+    var answer =
+        new OffsetsAtLeader(home)
+            .appliedPosition(positionRequest(consumerGroup, topic, queue).build());
+    return answer instanceof LeaderCall.Answer.Final<GetPositionResponse> found
+        ? Optional.of(position(found.response()))
+        : Optional.empty();
+  }
+
+  private static GetPositionRequest.Builder positionRequest(
+      String consumerGroup, String topic, int queue) {
+    return GetPositionRequest.newBuilder()
+        .setConsumerGroup(consumerGroup)
+        .setTopic(topic)
+        .setQueue(queue);
   }
 
   /**

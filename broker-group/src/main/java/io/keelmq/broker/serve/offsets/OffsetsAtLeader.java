@@ -55,6 +55,11 @@ record OffsetsAtLeader(ServerContext context) {
         });
   }
 
+  /** Any replica has the leader's answer after a read point, if the request starts nothing. */
+  Answer<GetPositionResponse> appliedPosition(GetPositionRequest request) {
+    return position(state().caching(), request, false);
+  }
+
   private static boolean isStart(StateView state, GetPositionRequest request) {
     String group = request.getConsumerGroup();
     int queue = request.getQueue();

@@ -95,7 +95,7 @@ public final class PublishSession implements StreamObserver<PublishRequest>, Pub
   public void start(boolean full) {
     context.stats().openProducers.increment();
     if (full) {
-      refuse(new RpcError(Code.TOO_MANY_REQUESTS, "too many producers are open here"));
+      refuse(context.port().clientLimits().producers.refusal());
       return;
     }
     producerSide.disableAutoRequest();

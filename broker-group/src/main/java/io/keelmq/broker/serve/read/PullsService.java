@@ -2,12 +2,12 @@ package io.keelmq.broker.serve.read;
 
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
+import io.keelmq.broker.serve.rpc.ClientLimits;
 import io.keelmq.broker.serve.rpc.LeaderCall;
 import io.keelmq.broker.serve.rpc.RpcError;
 import io.keelmq.broker.serve.rpc.ServerContext;
 import io.keelmq.v1.AwaitChangeRequest;
 import io.keelmq.v1.AwaitChangeResponse;
-import io.keelmq.v1.Code;
 import io.keelmq.v1.FetchRequest;
 import io.keelmq.v1.FetchResponse;
 import io.keelmq.v1.LocateRequest;
@@ -22,7 +22,6 @@ import java.util.concurrent.TimeUnit;
 /** {@code keelmq.v1.Pulls} of one broker group: the reads that other brokers relay. Thread-safe. */
 public final class PullsService extends PullsGrpc.PullsImplBase {
 
-  private static final int MAX_WAITS = 20_000;
   private static final long MAX_WAIT_MILLIS = 30_000;
 
   private final ServerContext context;
@@ -61,10 +60,9 @@ public final class PullsService extends PullsGrpc.PullsImplBase {
           context.refuse(stopping ? RpcError.shuttingDown() : RpcError.notInitialized()));
       return;
     }
-    if (open.size() >= MAX_WAITS) {
-      caller.onError(
-          context.refuse(
-              new RpcError(Code.TOO_MANY_REQUESTS, MAX_WAITS + " relayed pulls wait here")));
+    ClientLimits.Limit limit = context.port().clientLimits().relayedPulls;
+    if (!limit.allows(1)) {
+      caller.onError(context.refuse(limit.refusal()));
       return;
     }
     var changed = new CompletableFuture<Void>();
@@ -76,10 +74,12 @@ public final class PullsService extends PullsGrpc.PullsImplBase {
             .schedule(
                 end, Math.min(request.getWaitMillis(), MAX_WAIT_MILLIS), TimeUnit.MILLISECONDS);
     open.add(changed);
+    limit.add(1);
     var unused =
         changed.thenRun(
             () -> {
               open.remove(changed);
+              limit.release(1);
               timeout.cancel(false);
               caller.onNext(AwaitChangeResponse.getDefaultInstance());
               caller.onCompleted();

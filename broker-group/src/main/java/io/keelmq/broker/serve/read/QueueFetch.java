@@ -19,14 +19,15 @@ import io.keelmq.v1.ReadBatch;
 import java.util.Optional;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
  * One Fetch at the replica on this broker. Applied messages are final, so returning them needs no
- * read point. Only the claim that there are none does. Its steps run on the read executor, one at a
- * time.
+ * read point. Only the claim that there are none does. Its steps run one at a time: on the calling
+ * thread if they need neither messages nor the disk, and otherwise on the read executor.
  */
 final class QueueFetch {
 
@@ -39,20 +40,63 @@ final class QueueFetch {
 
   private final ServerContext context;
   private final FetchRequest request;
+  private final MessageFilter filter;
+  private final QueueReads.Confirmation confirmation;
   private final Consumer<Answer<FetchResponse>> done;
 
   private boolean confirmed;
   private int tries;
 
   private QueueFetch(
-      ServerContext context, FetchRequest request, Consumer<Answer<FetchResponse>> done) {
+      ServerContext context,
+      FetchRequest request,
+      QueueReads.Confirmation confirmation,
+      Consumer<Answer<FetchResponse>> done)
+      throws ReadStarts.InvalidRequest {
     this.context = context;
     this.request = request;
+    this.filter =
+        MessageFilter.of(
+            new FilterText(
+                request.getSql() ? FilterText.Kind.SQL : FilterText.Kind.TAG, request.getFilter()));
+    this.confirmation = confirmation;
     this.done = done;
   }
 
   static AtLeader<FetchResponse> of(ServerContext context, FetchRequest request) {
-    return done -> new QueueFetch(context, request, done).queueStep();
+    return of(
+        context,
+        request,
+        done -> context.replica().readPoint(context.leaderWait().toMillis(), done));
+  }
+
+  static AtLeader<FetchResponse> of(
+      ServerContext context, FetchRequest request, QueueReads.Confirmation confirmation) {
+    return done -> {
+      try {
+        new QueueFetch(context, request, confirmation, done).nextStep();
+      } catch (ReadStarts.InvalidRequest invalid) {
+        done.accept(new Answer.Refused<>(invalid.why()));
+      }
+    };
+  }
+
+  /** See {@link QueueReads#atEnd}. */
+  static Optional<FetchResponse> atEnd(ServerContext context, FetchRequest request) {
+    try {
+      // An offset after the end gets no confirmation, and so no answer.
+      var fetch = new QueueFetch(context, request, never -> {}, never -> {});
+      return context
+          .replica()
+          .state()
+          .fromMemory(fetch::step)
+          .flatMap(answer -> answer)
+          .map(answer -> ((Answer.Final<FetchResponse>) answer).response())
+          .filter(found -> found.getEndOffset() == request.getOffset());
+    } catch (ReadStarts.InvalidRequest | RuntimeException failure) {
+      // The caller's Fetch meets it too, and handles it.
+      return Optional.empty();
+    }
   }
 
   /** Turns a failure of this replica into an answer that lets another one try. */
@@ -69,31 +113,46 @@ final class QueueFetch {
     return new Answer.NotDone<>(RpcError.internal(failure));
   }
 
+  private void nextStep() {
+    if (request.getMaxMessages() > 0) {
+      queueStep();
+    } else {
+      attempt(this::stepInMemory).ifPresent(done);
+    }
+  }
+
+  private Optional<Answer<FetchResponse>> stepInMemory(StateView state) {
+    return state
+        .fromMemory(this::step)
+        .orElseGet(
+            () -> {
+              queueStep();
+              return Optional.empty();
+            });
+  }
+
   private void queueStep() {
     try {
-      context.port().bodyReads().execute(() -> attempt().ifPresent(done));
+      context
+          .port()
+          .bodyReads()
+          .execute(() -> attempt(state -> step(state.caching())).ifPresent(done));
     } catch (RejectedExecutionException e) {
       done.accept(new Answer.Refused<>(RpcError.shuttingDown()));
     }
   }
 
-  private Optional<Answer<FetchResponse>> attempt() {
+  private Optional<Answer<FetchResponse>> attempt(
+      Function<StateView, Optional<Answer<FetchResponse>>> step) {
     try {
-      return step();
-    } catch (ReadStarts.InvalidRequest invalid) {
-      return Optional.of(new Answer.Refused<>(invalid.why()));
+      return step.apply(context.replica().state());
     } catch (RuntimeException e) {
       return Optional.of(failed(e));
     }
   }
 
   /** Returns empty if another step follows. */
-  private Optional<Answer<FetchResponse>> step() throws ReadStarts.InvalidRequest {
-    MessageFilter filter =
-        MessageFilter.of(
-            new FilterText(
-                request.getSql() ? FilterText.Kind.SQL : FilterText.Kind.TAG, request.getFilter()));
-    StateView state = context.replica().state();
+  private Optional<Answer<FetchResponse>> step(StateView state) {
     int queue = request.getQueue();
     long offset = request.getOffset();
     Optional<Topic> topic = state.topic(request.getTopic()).filter(found -> found.has(queue));
@@ -102,7 +161,7 @@ final class QueueFetch {
     if (!confirmed
         && (offset > bounds.endOffset()
             || (offset == bounds.endOffset() && request.getConfirmEnd()))) {
-      context.replica().readPoint(context.leaderWait().toMillis(), this::confirmed);
+      confirmation.ask(this::confirmed);
       return Optional.empty();
     }
     if (topic.isEmpty()) {
@@ -154,7 +213,7 @@ final class QueueFetch {
       done.accept(new Answer.NotDone<>(RpcError.noLeader(notReached.message())));
     } else {
       confirmed = true;
-      queueStep();
+      nextStep();
     }
   }
 

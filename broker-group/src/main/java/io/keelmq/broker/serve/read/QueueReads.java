@@ -2,6 +2,7 @@ package io.keelmq.broker.serve.read;
 
 import io.grpc.MethodDescriptor;
 import io.grpc.stub.StreamObserver;
+import io.keelmq.broker.ReadPoint;
 import io.keelmq.broker.Replica;
 import io.keelmq.broker.serve.rpc.LeaderCall;
 import io.keelmq.broker.serve.rpc.LeaderCall.Answer;
@@ -15,6 +16,8 @@ import io.keelmq.v1.FetchResponse;
 import io.keelmq.v1.LocateRequest;
 import io.keelmq.v1.LocateResponse;
 import io.keelmq.v1.PullsGrpc;
+import java.util.Optional;
+import java.util.function.Consumer;
 
 /**
  * Single reads of a queue in any broker group. The replica on this broker serves them. If there is
@@ -23,12 +26,43 @@ import io.keelmq.v1.PullsGrpc;
  */
 public final class QueueReads {
 
+  /** Gets a {@linkplain Replica#readPoint read point} of the replica on this broker. */
+  @FunctionalInterface
+  public interface Confirmation {
+    void ask(Consumer<ReadPoint> done);
+  }
+
   private QueueReads() {}
+
+  /**
+   * Answers a Fetch at once if the queue ends at its offset, as far as the replica on this broker
+   * has applied the log. Any number of messages would give the same response then.
+   *
+   * @param request for no messages
+   * @return empty if that takes a {@link #fetch}
+   */
+  public static Optional<FetchResponse> atEnd(ServerContext group, FetchRequest request) {
+    return group.groups().hosts(group) ? QueueFetch.atEnd(group, request) : Optional.empty();
+  }
 
   /** Reads messages from an offset on, within the bounds that {@link FetchRequest} describes. */
   public static void fetch(
       ServerContext group, FetchRequest request, StreamObserver<FetchResponse> caller) {
     serve(group, PullsGrpc.getFetchMethod(), request, QueueFetch.of(group, request), caller);
+  }
+
+  /** The same with the caller's way to a read point. */
+  public static void fetch(
+      ServerContext group,
+      FetchRequest request,
+      Confirmation confirmation,
+      StreamObserver<FetchResponse> caller) {
+    serve(
+        group,
+        PullsGrpc.getFetchMethod(),
+        request,
+        QueueFetch.of(group, request, confirmation),
+        caller);
   }
 
   /** Finds the bounds of a queue, and an offset by time. Sees every acknowledged message. */
@@ -43,7 +77,7 @@ public final class QueueReads {
       Q request,
       AtLeader<R> atReplica,
       StreamObserver<R> caller) {
-    if (!group.groups().hosted().contains(group.group())) {
+    if (!group.groups().hosts(group)) {
       LeaderCall.start(group, method, request, atReplica, caller);
       return;
     }

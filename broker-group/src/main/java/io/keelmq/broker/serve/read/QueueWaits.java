@@ -9,6 +9,8 @@ import io.keelmq.v1.PullsGrpc;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.function.Consumer;
 
 /**
  * Waits at one replica until a Fetch may have another result. A wait is a future: the replica
@@ -35,12 +37,37 @@ public final class QueueWaits {
 
   /** Ends all waits, because the replica leaves this broker. */
   public void stop() {
-    parked.applied(List.of(new Effect.StateReplaced(), new Effect.TopicsChanged()));
+    parked.wakeAll();
   }
 
   /** Waits at this replica. The owner ends the wait after {@code wait_millis}. */
   public void await(AwaitChangeRequest request, CompletableFuture<Void> changed) {
-    context.call(() -> park(request, changed), full -> changed.complete(null));
+    context.stats().parkedReaders.increment();
+    var unused = changed.thenRun(context.stats().parkedReaders::decrement);
+    // Each change is watched before it is checked, so that none falls between the two.
+    park(new ParkedReads.TopicChange(request.getTopic()), changed);
+    park(new ParkedReads.Reset(request.getConsumerGroup(), request.getTopic()), changed);
+    StateView state = context.replica().state();
+    Consumer<Boolean> checked =
+        hasChanged -> {
+          if (hasChanged) {
+            changed.complete(null);
+          }
+        };
+    try {
+      state
+          .fromMemory(cached -> parkAtQueue(cached, request, changed))
+          .ifPresentOrElse(
+              checked,
+              () ->
+                  context
+                      .port()
+                      .bodyReads()
+                      .execute(
+                          () -> checked.accept(parkAtQueue(state.caching(), request, changed))));
+    } catch (RejectedExecutionException stopped) {
+      changed.complete(null);
+    }
   }
 
   /** Waits at the leader of a group that has no replica here, and follows its elections. */
@@ -75,27 +102,18 @@ public final class QueueWaits {
         });
   }
 
-  private void park(AwaitChangeRequest request, CompletableFuture<Void> changed) {
-    Runnable wake = () -> changed.complete(null);
-    ParkedReads.Waiter waiter = wake::run;
-    // Each change is watched before it is checked, so that none falls between the two.
-    parked.watchTopics(wake);
-    StateView state = context.replica().state();
+  /** Returns whether the change has already happened. */
+  private boolean parkAtQueue(
+      StateView state, AwaitChangeRequest request, CompletableFuture<Void> changed) {
     Optional<Topic> topic = state.topic(request.getTopic());
-    Optional<ParkedReads.Key> queue =
-        topic.map(found -> new ParkedReads.Key(found.id(), request.getQueue()));
-    queue.ifPresent(key -> parked.park(key, waiter));
-    context.stats().parkedReaders.increment();
-    var unused =
-        changed.thenRun(
-            () -> {
-              context.stats().parkedReaders.decrement();
-              parked.unwatchTopics(wake);
-              queue.ifPresent(key -> parked.unpark(key, waiter));
-            });
-    if (topic.filter(found -> hasChanged(state, found, request)).isPresent()) {
-      wake.run();
-    }
+    topic.ifPresent(found -> park(new ParkedReads.Key(found.id(), request.getQueue()), changed));
+    return topic.filter(found -> hasChanged(state, found, request)).isPresent();
+  }
+
+  private void park(ParkedReads.Subject subject, CompletableFuture<Void> changed) {
+    ParkedReads.Waiter waiter = () -> changed.complete(null);
+    parked.park(subject, waiter);
+    var unused = changed.thenRun(() -> parked.unpark(subject, waiter));
   }
 
   private static boolean hasChanged(StateView state, Topic topic, AwaitChangeRequest request) {

@@ -63,7 +63,7 @@ public final class ReadStream implements UnreadBytes.Reader {
   private final ServerCallStreamObserver<ReadResponse> caller;
   private final Runnable onEnd;
   private final boolean namesGroup = LeaderForwarder.namesGroup();
-  private final Runnable topicsChanged = this::topicsChanged;
+  private final ParkedReads.Waiter topicChanged = this::topicChanged;
   private final Runnable capacityFreed = this::call;
 
   /**
@@ -276,8 +276,7 @@ public final class ReadStream implements UnreadBytes.Reader {
     opened = true;
     caller.onNext(ReadEvents.opened(starts));
     if (request.getFollow()) {
-      parked.watchTopics(topicsChanged);
-      // The topic may have changed since it was looked up.
+      // Begins to watch the topic, which may have changed since it was looked up.
       checkTopic = true;
     }
     return true;
@@ -301,13 +300,14 @@ public final class ReadStream implements UnreadBytes.Reader {
     }
   }
 
-  private void topicsChanged() {
+  private void topicChanged() {
     checkTopic = true;
     call();
   }
 
   /** Ends the stream if its topic was deleted or spread, and adds new queues. */
   private void refresh() {
+    parked.park(new ParkedReads.TopicChange(request.getTopic()), topicChanged);
     Optional<Topic> topic = context.replica().state().topic(topicId);
     if (topic.isEmpty()) {
       refuseDeleted();
@@ -477,7 +477,7 @@ public final class ReadStream implements UnreadBytes.Reader {
     unread.forget(capacityFreed);
     countAsParked(false);
     context.stats().openReaders.decrement();
-    parked.unwatchTopics(topicsChanged);
+    parked.unpark(new ParkedReads.TopicChange(request.getTopic()), topicChanged);
     for (ReadCursor cursor : cursors) {
       if (cursor.parked) {
         parked.unpark(cursor.key, cursor.waiter);

@@ -68,7 +68,7 @@ public record RemotingContext(
 
   /** Whether a group has a replica on this broker, so that its state and log can be read. */
   public boolean hosts(ServerContext group) {
-    return groups.hosted().contains(group.group());
+    return groups.hosts(group);
   }
 
   /**

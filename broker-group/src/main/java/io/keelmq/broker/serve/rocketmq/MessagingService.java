@@ -6,6 +6,7 @@ import io.grpc.stub.StreamObserver;
 import io.keelmq.broker.serve.api.GrpcServers;
 import io.keelmq.broker.serve.rocketmq.wire.CallerChecks;
 import io.keelmq.broker.serve.rocketmq.wire.Statuses;
+import io.keelmq.broker.serve.rpc.ClientLimits;
 import io.keelmq.broker.serve.rpc.LeaderForwarder;
 import io.keelmq.broker.serve.rpc.RocketmqOptions;
 import io.keelmq.edge.guard.CallQuotas;
@@ -59,15 +60,13 @@ import java.util.concurrent.ConcurrentHashMap;
  */
 final class MessagingService extends MessagingServiceGrpc.MessagingServiceImplBase {
 
-  static final int MAX_POLLS = 50_000;
-  static final int MAX_TELEMETRY_STREAMS = 50_000;
-
   private static final Status NOT_IMPLEMENTED =
       Statuses.of(
           Code.NOT_IMPLEMENTED,
           "not served here: use SimpleConsumer or PushConsumer, or keelmq.v1");
 
   private final ServiceContext served;
+  private final ClientLimits limits;
   private final ServedBrokerGroups groups;
   private final InstantSource wall;
   private final SendHandler sends;
@@ -89,6 +88,7 @@ final class MessagingService extends MessagingServiceGrpc.MessagingServiceImplBa
       RocketmqOptions options,
       InstantSource wall) {
     this.served = served;
+    this.limits = served.context().port().clientLimits();
     this.groups = groups;
     this.wall = wall;
     this.sends = new SendHandler(shared.context(), served.topics(), options, wall);
@@ -218,12 +218,24 @@ final class MessagingService extends MessagingServiceGrpc.MessagingServiceImplBa
     var call = new ReceiveCall[1];
     call[0] =
         new ReceiveCall(
-            group, settles, wall, caller, request, wanted, client, () -> polls.remove(call[0]));
+            group,
+            settles,
+            wall,
+            caller,
+            request,
+            wanted,
+            client,
+            () -> {
+              if (polls.remove(call[0])) {
+                limits.polls.release(1);
+              }
+            });
     return call[0];
   }
 
   private void start(ReceiveCall poll) {
     polls.add(poll);
+    limits.polls.add(1);
     poll.start();
     if (stopping) {
       poll.stop();
@@ -231,11 +243,9 @@ final class MessagingService extends MessagingServiceGrpc.MessagingServiceImplBa
   }
 
   private Optional<Status> full() {
-    return polls.size() >= MAX_POLLS
-        ? Optional.of(
-            Statuses.of(
-                Code.TOO_MANY_REQUESTS, MAX_POLLS + " polls wait at this replica: use another one"))
-        : Optional.empty();
+    return limits.polls.allows(1)
+        ? Optional.empty()
+        : Optional.of(Statuses.of(limits.polls.refusal()));
   }
 
   @Override
@@ -251,12 +261,17 @@ final class MessagingService extends MessagingServiceGrpc.MessagingServiceImplBa
             caller,
             client,
             () -> {
-              streams.remove(session[0]);
+              if (streams.remove(session[0])) {
+                limits.sdkClients.release(1);
+              }
               messageState.streamEnded(caller);
             });
     streams.add(session[0]);
+    boolean fits = limits.sdkClients.add(1);
     session[0].start();
-    if (stopping || streams.size() > MAX_TELEMETRY_STREAMS) {
+    if (!fits) {
+      session[0].turnAway(limits.sdkClients.refusal());
+    } else if (stopping) {
       session[0].stop();
     }
     return session[0];

@@ -2,6 +2,7 @@ package io.keelmq.broker.serve.rocketmq;
 
 import io.grpc.SynchronizationContext;
 import io.grpc.stub.ServerCallStreamObserver;
+import io.keelmq.broker.Leadership;
 import io.keelmq.broker.serve.rocketmq.wire.Statuses;
 import io.keelmq.broker.serve.rocketmq.wire.Times;
 import io.keelmq.broker.serve.rpc.LeaderRoute;
@@ -42,6 +43,9 @@ final class ReceiveCall implements LeaderPoll.Events, RemotePoll.Events {
    */
   private static final long RELEASE_MILLIS = PollRequest.MIN_INVISIBLE_MILLIS;
 
+  /** Thousands of polls wait through an election, and its end wakes them anyway. */
+  private static final long MAX_PAUSE_MILLIS = 640;
+
   private static final Logger LOG = LoggerFactory.getLogger(ReceiveCall.class);
 
   private final ServiceContext served;
@@ -62,6 +66,8 @@ final class ReceiveCall implements LeaderPoll.Events, RemotePoll.Events {
 
   private boolean answered;
   private boolean over;
+  private Leadership failedUnder = Leadership.UNINITIALIZED;
+  private long pauseMillis = ServerContext.RETRY_EVERY.toMillis();
   private Optional<LeaderPoll> local = Optional.empty();
   private Optional<RemotePoll> remote = Optional.empty();
   // Receipt handles in a response that has not reached the client yet.
@@ -168,7 +174,13 @@ final class ReceiveCall implements LeaderPoll.Events, RemotePoll.Events {
     } else if (context().now() - endNanos >= 0) {
       nothing();
     } else {
-      later(this::attempt, ServerContext.RETRY_EVERY.toMillis());
+      Leadership now = context().replica().leadership();
+      pauseMillis =
+          now.equals(failedUnder)
+              ? Math.min(2 * pauseMillis, MAX_PAUSE_MILLIS)
+              : ServerContext.RETRY_EVERY.toMillis();
+      failedUnder = now;
+      later(this::attempt, pauseMillis);
     }
   }
 

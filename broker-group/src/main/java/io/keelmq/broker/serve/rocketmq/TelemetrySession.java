@@ -11,6 +11,7 @@ import io.keelmq.broker.serve.rocketmq.wire.ResourceChecks;
 import io.keelmq.broker.serve.rocketmq.wire.Statuses;
 import io.keelmq.broker.serve.rocketmq.wire.StoredMessages;
 import io.keelmq.broker.serve.rpc.HeldName;
+import io.keelmq.broker.serve.rpc.RpcError;
 import io.keelmq.broker.serve.rpc.StoredRecord;
 import io.keelmq.edge.guard.CallGuard;
 import io.keelmq.rocketmq.Caller;
@@ -132,6 +133,17 @@ public final class TelemetrySession
           if (!ended) {
             end();
             client.onCompleted();
+          }
+        });
+  }
+
+  /** Ends the stream with a reason. The client opens another one. */
+  void turnAway(RpcError why) {
+    serial.execute(
+        () -> {
+          if (!ended) {
+            end();
+            client.onError(served.context().refuse(why));
           }
         });
   }

@@ -23,6 +23,9 @@ public interface BrokerGroups {
   /** The groups that have an initialized replica on this broker. */
   Collection<String> hosted();
 
+  /** Whether a context is that of an initialized replica on this broker. Cheap. */
+  boolean hosts(ServerContext group);
+
   /**
    * The queues of a topic over all groups, from the states of the replicas on this broker, and from
    * the name servers' routes for other groups. Cheap.

@@ -19,7 +19,6 @@ import java.util.concurrent.Future;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
@@ -31,7 +30,13 @@ import java.util.function.LongSupplier;
  */
 public final class PortContext {
 
-  private static final int CALL_THREADS = 4;
+  private static final int CORES = Math.min(Runtime.getRuntime().availableProcessors(), 64);
+  private static final int CALL_THREADS = Math.max(4, CORES);
+
+  /** More than the cores, because they also wait for the disk. */
+  public static final int READ_THREADS = Math.max(3, CORES + CORES / 2);
+
+  /** With the default memory. */
   private static final int CALLS_WAITING = 4_096;
 
   private final Scheduler scheduler;
@@ -48,9 +53,7 @@ public final class PortContext {
   private final HostNames hostNames;
   private final Incidents incidents;
   private final QuietSenders quietSenders;
-  private final AtomicInteger producers = new AtomicInteger();
-  private final AtomicInteger readers = new AtomicInteger();
-  private final AtomicInteger consumers = new AtomicInteger();
+  private final ClientLimits clientLimits;
   private final Map<String, OptionalLong> deadBrokersSince = new ConcurrentHashMap<>();
   private final Set<Runnable> expiries = ConcurrentHashMap.newKeySet();
 
@@ -59,9 +62,10 @@ public final class PortContext {
   public PortContext(Scheduler scheduler, Timing timing, MemoryBudget memory) {
     this.scheduler = scheduler;
     this.timing = timing;
+    this.clientLimits = new ClientLimits(memory);
     // Executors start their threads with their first task.
     this.timer = scheduler.timer("keelmq-timer");
-    this.calls = scheduler.pool("keelmq-call", CALL_THREADS, CALLS_WAITING);
+    this.calls = scheduler.pool("keelmq-call", CALL_THREADS, clientLimits.scaled(CALLS_WAITING));
     this.bodyReads = calls;
     this.nanoClock = scheduler::nanoTime;
     this.memory = memory;
@@ -162,19 +166,8 @@ public final class PortContext {
     return unread;
   }
 
-  /** The number of open Publish streams. */
-  public AtomicInteger producers() {
-    return producers;
-  }
-
-  /** The number of open Read streams. */
-  public AtomicInteger readers() {
-    return readers;
-  }
-
-  /** The number of open Consume streams. */
-  public AtomicInteger consumers() {
-    return consumers;
+  public ClientLimits clientLimits() {
+    return clientLimits;
   }
 
   /**

@@ -61,13 +61,16 @@ public sealed interface Effect {
   /**
    * The offsets of a consumer group of kind offset were reset at a topic, and its epoch has risen.
    */
-  record OffsetsReset(long groupId, long topicId) implements Effect {}
+  record OffsetsReset(String consumerGroup, String topic) implements Effect {}
 
   /** A consumer group that was paused gets messages again. */
   record GroupResumed(long groupId) implements Effect {}
 
   /** Topics were created, altered or deleted; the routes must be updated. */
   record TopicsChanged() implements Effect {}
+
+  /** Names the topic of a {@link TopicsChanged}, unless that comes with {@link StateReplaced}. */
+  record TopicChanged(long topicId, String topic) implements Effect {}
 
   /** A user or a quota was created, changed or deleted. */
   record AccessChanged() implements Effect {}

@@ -157,7 +157,7 @@ public final class Conversions {
     for (Topic topic : topics) {
       positions.put(topic, positions(topic, before));
       effects.addAll(subscriptions.end(entry, topic, before));
-      effects.add(new Effect.OffsetsReset(before.id(), topic.id()));
+      effects.add(new Effect.OffsetsReset(before.name(), topic.name()));
     }
     if (!ConsumerGroups.isSame(before.settings(), wanted)) {
       effects.addAll(retryTopics.delete(entry, before.name()));

@@ -604,7 +604,7 @@ public final class ConsumerGroups {
         starts.reset(new Subscription(topic.get().id(), groupId, target.queue()));
       }
       effects = new ArrayList<>(retryTopics.committed(entry, topic.get(), groupId));
-      effects.add(new Effect.OffsetsReset(groupId, topic.get().id()));
+      effects.add(new Effect.OffsetsReset(command.consumerGroup(), command.topic()));
     }
     return new Outcome(new Reply.Epoch(epoch), effects);
   }

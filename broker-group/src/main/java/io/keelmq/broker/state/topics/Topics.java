@@ -238,7 +238,8 @@ public final class Topics {
       deadlines.add(new Deadline(entry.timeMillis(), Kind.QUEUE_RETENTION, before.id(), queue));
     }
     return new Outcome(
-        outcome.reply(), List.of(new Effect.TopicsChanged(), new Effect.DueAt(entry.timeMillis())));
+        outcome.reply(),
+        List.of(new Effect.TopicsChanged(), changeOf(after), new Effect.DueAt(entry.timeMillis())));
   }
 
   public Outcome delete(LogEntryInfo entry, Command.DeleteTopic command) {
@@ -282,7 +283,7 @@ public final class Topics {
     counters.add(Counters.TOPICS, -1);
     added.deleted(topic.id());
     Effect due = deadlines.add(new Deadline(entry.timeMillis(), Kind.SWEEP_TOPIC, topic.id(), 0));
-    return Outcome.of(new Reply.Done(), new Effect.TopicsChanged(), due);
+    return Outcome.of(new Reply.Done(), new Effect.TopicsChanged(), changeOf(topic), due);
   }
 
   /**
@@ -313,7 +314,11 @@ public final class Topics {
   private Outcome changed(LogEntryInfo entry, Topic topic) {
     tables.put(Table.CATALOG, Keys.topic(topic.name()), Rows.topic(topic));
     tables.put(Table.META, Keys.topicsVersion(), Rows.int64(entry.index()));
-    return Outcome.of(new Reply.TopicSettings(topic), new Effect.TopicsChanged());
+    return Outcome.of(new Reply.TopicSettings(topic), new Effect.TopicsChanged(), changeOf(topic));
+  }
+
+  private static Effect changeOf(Topic topic) {
+    return new Effect.TopicChanged(topic.id(), topic.name());
   }
 
   private int deleteRange(Table table, byte[] prefix, int limit) {

@@ -33,7 +33,7 @@ public final class RemotingSocket extends MemoryConnection {
 
   private boolean open = true;
 
-  RemotingSocket(Host client, Host broker, Handlers handlers) {
+  public RemotingSocket(Host client, Host broker, Handlers handlers) {
     super(broker);
     this.client = client;
     this.broker = broker;

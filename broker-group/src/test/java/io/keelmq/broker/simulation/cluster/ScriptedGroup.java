@@ -48,6 +48,7 @@ public final class ScriptedGroup {
   private Runnable atLastMiss = () -> {};
   private int missesLeft;
   private int mostQueued;
+  private int readPoints;
   private int overloadedPercent;
   private boolean uninitialized;
   private boolean readPointsPaused;
@@ -241,6 +242,16 @@ public final class ScriptedGroup {
     return mostQueued;
   }
 
+  /** The number of read points that were requested. */
+  public int readPoints() {
+    return readPoints;
+  }
+
+  /** The number of rows that a node has read by their key, in reads that may block. */
+  public int rowsRead(int node) {
+    return raft.replicas().get(node).rowsRead();
+  }
+
   /** The number of read points that wait for the end of their pause. */
   public int waitingReadPoints() {
     return pausedReadPoints.size();
@@ -291,6 +302,7 @@ public final class ScriptedGroup {
   }
 
   void readPoint(Runnable request) {
+    readPoints++;
     inWorld.execute(readPointsPaused ? () -> pausedReadPoints.add(request) : request);
   }
 

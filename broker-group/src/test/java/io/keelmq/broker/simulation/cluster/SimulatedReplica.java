@@ -273,6 +273,10 @@ final class SimulatedReplica implements Replica {
     listeners.add(listener);
   }
 
+  int rowsRead() {
+    return tables.reads();
+  }
+
   boolean isUp() {
     return host.isAlive();
   }

@@ -22,15 +22,19 @@ public final class RemotingPort {
    *
    * @param maxFrameBytes a larger frame is refused
    * @param maxUnsentBytes of all connections together
+   * @param maxBodilessBytes of their open requests without a body
    * @param unsentChanged gets each change of that sum, on any thread; must not block
    */
-  public record Limits(int maxFrameBytes, long maxUnsentBytes, LongConsumer unsentChanged) {}
+  public record Limits(
+      int maxFrameBytes, long maxUnsentBytes, long maxBodilessBytes, LongConsumer unsentChanged) {}
 
   /** Holds the largest message, which may be the first request of a connection. */
   static final int MAX_STRANGERS_BYTES = 5 << 20;
 
-  /** Holds the waiting pulls of a broker, which have about 600 bytes each. */
-  static final int MAX_BODILESS_BYTES = 32 << 20;
+  /**
+   * Holds the waiting pulls of a broker with the default memory, which have about 600 bytes each.
+   */
+  public static final int MAX_BODILESS_BYTES = 32 << 20;
 
   /** The longest time for which a connection that is being closed can still send. */
   static final Duration CLOSE_WITHIN = Duration.ofSeconds(1);
@@ -38,7 +42,7 @@ public final class RemotingPort {
   private final FrameService service;
   private final RequestGate gate;
   private final RequestGate strangers;
-  private final RequestGate bodiless = RequestGate.of(new LimitedMemory(MAX_BODILESS_BYTES));
+  private final RequestGate bodiless;
   private final Limits limits;
   private final LongSupplier nanos;
   private final Set<SocketConnection> connections = ConcurrentHashMap.newKeySet();
@@ -55,6 +59,7 @@ public final class RemotingPort {
     this.strangers =
         RequestGate.of(
             new LimitedMemory(Math.min(MAX_STRANGERS_BYTES, 4L * limits.maxFrameBytes())));
+    this.bodiless = RequestGate.of(new LimitedMemory(limits.maxBodilessBytes()));
     this.limits = limits;
     this.nanos = nanos;
   }

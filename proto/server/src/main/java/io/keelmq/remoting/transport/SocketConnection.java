@@ -65,6 +65,9 @@ final class SocketConnection implements Connection {
   private static final Logger LOG = LoggerFactory.getLogger(SocketConnection.class);
   private static final long CHECK_MILLIS = 1_000;
 
+  /** Checks are due at multiples of this time, so that many connections wake their loop once. */
+  private static final long CHECK_GRID_MILLIS = 50;
+
   /** A reset discards what the kernel has not sent yet. */
   private static final long LAST_BYTES_MILLIS = 50;
 
@@ -109,10 +112,13 @@ final class SocketConnection implements Connection {
 
   void start() {
     heardNanos = port.now();
+    long everyNanos = TimeUnit.MILLISECONDS.toNanos(CHECK_MILLIS);
+    long firstNanos =
+        everyNanos - Math.floorMod(heardNanos, TimeUnit.MILLISECONDS.toNanos(CHECK_GRID_MILLIS));
     timers.add(
         loop()
-            .scheduleWithFixedDelay(
-                this::checkDeadlines, CHECK_MILLIS, CHECK_MILLIS, TimeUnit.MILLISECONDS));
+            .scheduleAtFixedRate(
+                this::checkDeadlines, firstNanos, everyNanos, TimeUnit.NANOSECONDS));
     // As a task, because a socket can close in the middle of a read or a write.
     channel.closeFuture().addListener(done -> onLoop(this::ended, this::ended));
     channel.pipeline().addLast(new Events());

@@ -109,7 +109,11 @@ class RemotingPortTest {
   @BeforeEach
   void start() throws IOException {
     var limits =
-        new RemotingPort.Limits(FrameCodec.MAX_FRAME_BYTES, MAX_UNSENT_BYTES, unsent::addAndGet);
+        new RemotingPort.Limits(
+            FrameCodec.MAX_FRAME_BYTES,
+            MAX_UNSENT_BYTES,
+            RemotingPort.MAX_BODILESS_BYTES,
+            unsent::addAndGet);
     port = new RemotingPort(new Service(), gate, limits, nanos::get);
     server =
         NettyServerBuilder.forAddress(

@@ -185,7 +185,7 @@ final class Offsets {
   CompletableFuture<Void> arrive(Connection connection, QueueSession session) {
     return queues
         .known(session.at.topic())
-        .thenCompose(known -> queues.position(session.at))
+        .thenCompose(known -> queues.positionOnArrival(session.at))
         .handleAsync(
             (position, failure) -> {
               if (failure == null) {

@@ -1,5 +1,6 @@
 package io.keelmq.broker.serve.remoting.consume;
 
+import io.keelmq.broker.serve.read.QueueReads;
 import io.keelmq.broker.serve.remoting.RemotingContext;
 import io.keelmq.broker.serve.remoting.RemotingErrors;
 import io.keelmq.broker.serve.remoting.message.MessageWriter;
@@ -129,6 +130,11 @@ final class Pull {
     if (home.isEmpty()) {
       return afterLink(FetchResponse.getDefaultInstance());
     }
+    // Most pulls find nothing. That takes no permit, quota or memory, and no other thread.
+    Optional<FetchResponse> atEnd = QueueReads.atEnd(home.get(), filteredFetch().build());
+    if (atEnd.isPresent()) {
+      return decide(home.get(), Pulled.of(request, query, atEnd.get(), this::writer));
+    }
     ReadPermits permits = queues.permitsOf(home.get());
     return permits
         .take()
@@ -171,12 +177,7 @@ final class Pull {
       return CompletableFuture.completedFuture(Optional.empty());
     }
     FetchRequest.Builder fetch =
-        fetch()
-            .setMaxMessages((int) allowed)
-            .setMaxBytes(query.maxBytes())
-            .setFilter(filter.expression())
-            .setSql(filter.kind() == FilterText.Kind.SQL)
-            .setConfirmEnd(replicaIsBehind);
+        filteredFetch().setMaxMessages((int) allowed).setMaxBytes(query.maxBytes());
     return queues
         .fetchFor(request.connection(), at, home, fetch)
         .thenApplyAsync(
@@ -192,6 +193,13 @@ final class Pull {
         context.options().cluster(),
         query.maxBytes(),
         placement -> placement.at(chain.id(), link.start() + placement.offset()));
+  }
+
+  private FetchRequest.Builder filteredFetch() {
+    return fetch()
+        .setFilter(filter.expression())
+        .setSql(filter.kind() == FilterText.Kind.SQL)
+        .setConfirmEnd(replicaIsBehind);
   }
 
   private FetchRequest.Builder fetch() {
@@ -337,7 +345,10 @@ final class Pull {
       return nothingNew(found);
     }
     // A replica that is cut off has nothing new either. This read has no bodies, and needs no turn.
-    return QueueLookup.fetch(home, fetch().setConfirmEnd(true))
+    FetchRequest.Builder end = fetch().setConfirmEnd(true);
+    return (query.waitMillis() > 0
+            ? queues.fetchUnhurried(home, end, loop)
+            : QueueLookup.fetch(home, end))
         .thenComposeAsync(
             confirmed -> {
               replicaIsBehind =

@@ -3,6 +3,7 @@ package io.keelmq.broker.serve.remoting.consume;
 import io.keelmq.broker.serve.remoting.RemotingContext;
 import io.keelmq.broker.serve.remoting.members.ClientDirectory;
 import io.keelmq.broker.serve.remoting.members.Member;
+import io.keelmq.broker.serve.rpc.ClientLimits;
 import io.keelmq.broker.state.model.FilterText;
 import io.keelmq.remoting.Answer;
 import io.keelmq.remoting.Connection;
@@ -12,13 +13,9 @@ import io.keelmq.remoting.ResponseCode;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.atomic.AtomicInteger;
 
 /** Accepts pulls, and has what all of them share. Runs on the loops of the connections. */
 final class Pulls {
-
-  /** Of all connections together. Most of them wait, which costs a few objects. */
-  private static final int MAX_OPEN = 50_000;
 
   /** Clients give up after 30 s. A pull also needs time to confirm that the queue has ended. */
   private static final long MAX_WAIT_MILLIS = 20_000;
@@ -70,7 +67,7 @@ final class Pulls {
   private final Starts starts;
   private final Broadcasts broadcasts;
   private final ClientDirectory members;
-  private final AtomicInteger open = new AtomicInteger();
+  private final ClientLimits.Limit open;
 
   Pulls(
       RemotingContext context,
@@ -86,6 +83,7 @@ final class Pulls {
     this.starts = starts;
     this.broadcasts = new Broadcasts(starts.bounds(), members);
     this.members = members;
+    this.open = context.port().clientLimits().pulls;
   }
 
   CompletionStage<Answer> pull(Request request) {
@@ -108,12 +106,9 @@ final class Pulls {
     CompletableFuture<FilterText> filter = filter(request, at, flags);
     var pull = new Pull(context, queues, resets, starts, request, query, session);
     CompletableFuture<?> known = queues.known(at.topic());
-    if (open.incrementAndGet() > MAX_OPEN) {
-      open.decrementAndGet();
-      throw new RemotingException(
-          ResponseCode.BUSY, MAX_OPEN + " pulls are open at this broker: try again");
+    if (!open.allows(1)) {
+      throw new RemotingException(ResponseCode.BUSY, open.refusal().message());
     }
-    sessions.pulls.add(pull);
     // At once if possible, so that the commits of a connection keep their order.
     CompletableFuture<Boolean> isFallback =
         query.reader() == Reader.MEMBER && session.isNew()
@@ -121,13 +116,15 @@ final class Pulls {
                 .arrive(connection, session)
                 .thenApply(arrived -> begin(connection, session, query, commitOffset))
             : CompletableFuture.completedFuture(begin(connection, session, query, commitOffset));
+    open.add(1);
+    sessions.pulls.add(pull);
     return CompletableFuture.allOf(known, filter, isFallback)
         .thenComposeAsync(
             all -> isFallback.join() ? pull.startChecked(filter.join()) : pull.start(filter.join()),
             connection.loop())
         .whenComplete(
             (answer, failure) -> {
-              open.decrementAndGet();
+              open.release(1);
               connection.loop().execute(() -> sessions.pulls.remove(pull));
             });
   }

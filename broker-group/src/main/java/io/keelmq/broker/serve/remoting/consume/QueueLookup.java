@@ -3,6 +3,7 @@ package io.keelmq.broker.serve.remoting.consume;
 import io.keelmq.broker.serve.offsets.OffsetCalls;
 import io.keelmq.broker.serve.read.QueueReads;
 import io.keelmq.broker.serve.read.QueueWaits;
+import io.keelmq.broker.serve.read.SharedReadPoints;
 import io.keelmq.broker.serve.remoting.RemotingContext;
 import io.keelmq.broker.serve.remoting.RemotingErrors;
 import io.keelmq.broker.serve.rpc.RpcError;
@@ -27,7 +28,9 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Executor;
 import java.util.function.BooleanSupplier;
+import java.util.function.IntFunction;
 import java.util.stream.IntStream;
 
 /** Finds the broker group of a queue, reads it there, and waits for it to change. Thread-safe. */
@@ -35,9 +38,17 @@ final class QueueLookup {
 
   private static final int NO_QUEUE = -1;
 
+  /**
+   * Reads of bodies under way for one broker group, with the default memory. The size of a read is
+   * known only afterwards, so this bounds what all of them add to a budget that is nearly full.
+   */
+  private static final int BODY_READS = 16;
+
   private final RemotingContext context;
   private final OffsetCalls calls;
   private final RetryReaders retries;
+  private final SharedReadPoints readPoints = new SharedReadPoints();
+  private final Arrivals arrivals;
 
   /** Of the groups with a replica on this broker. */
   private final Map<String, QueueWaits> waits = new ConcurrentHashMap<>();
@@ -57,6 +68,7 @@ final class QueueLookup {
     this.context = context;
     this.calls = calls;
     this.retries = retries;
+    this.arrivals = new Arrivals(calls, readPoints);
   }
 
   void add(String brokerGroup, QueueWaits itsWaits) {
@@ -154,6 +166,21 @@ final class QueueLookup {
    * @param starts whether a consumer asks, so that its group starts in the topic
    */
   CompletableFuture<ChainPosition> position(ConsumedQueue at, boolean starts) {
+    return inLinks(at, queue -> calls.position(at.group(), at.topic(), queue, starts));
+  }
+
+  /** The same result for a queue that a consumer brings along; see {@link Arrivals}. */
+  CompletableFuture<ChainPosition> positionOnArrival(ConsumedQueue at) {
+    return inLinks(
+        at,
+        queue ->
+            homeOf(at.topic(), queue)
+                .map(home -> arrivals.position(home, at, queue))
+                .orElseGet(() -> calls.position(at.group(), at.topic(), queue)));
+  }
+
+  private CompletableFuture<ChainPosition> inLinks(
+      ConsumedQueue at, IntFunction<CompletableFuture<OffsetCalls.Position>> read) {
     QueueChain chain = chain(at);
     var asked = new TreeMap<Integer, CompletableFuture<OffsetCalls.Position>>();
     if (chain.last().queue() == NO_QUEUE) {
@@ -164,7 +191,7 @@ final class QueueLookup {
     // Fails for a queue that does not exist.
     var unused = homeOf(at.topic(), chain.last().queue());
     for (QueueChain.Link link : stored(at.topic(), chain)) {
-      asked.put(link.queue(), calls.position(at.group(), at.topic(), link.queue(), starts));
+      asked.put(link.queue(), read.apply(link.queue()));
     }
     return CompletableFuture.allOf(asked.values().toArray(CompletableFuture<?>[]::new))
         .thenApply(
@@ -207,6 +234,13 @@ final class QueueLookup {
     return RemotingErrors.future(caller -> QueueReads.fetch(home, request.build(), caller));
   }
 
+  /** A Fetch that shares its read point with others, and then continues on a loop. */
+  CompletableFuture<FetchResponse> fetchUnhurried(
+      ServerContext home, FetchRequest.Builder request, Executor loop) {
+    QueueReads.Confirmation shared = readPoints.confirmation(home, loop);
+    return RemotingErrors.future(caller -> QueueReads.fetch(home, request.build(), shared, caller));
+  }
+
   /** Leaves out the retries of other members. */
   CompletableFuture<FetchResponse> fetchFor(
       Connection member, ConsumedQueue at, ServerContext home, FetchRequest.Builder request) {
@@ -215,7 +249,8 @@ final class QueueLookup {
 
   /** Each read of bodies needs one. */
   ReadPermits permitsOf(ServerContext home) {
-    return permits.computeIfAbsent(home.group(), first -> new ReadPermits());
+    return permits.computeIfAbsent(
+        home.group(), first -> new ReadPermits(context.port().clientLimits().scaled(BODY_READS)));
   }
 
   /** See {@link QueueWaits}. */

@@ -5,18 +5,19 @@ import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * Limits the reads of bodies that are under way for one broker group. The size of a read is known
- * only afterwards, so this bounds what all of them add to a memory budget that is nearly full.
+ * Limits the reads of one kind that are under way for one broker group.
  *
  * <p>Thread-safe: the lock guards both fields, and no future is completed under it. Each waiting
  * read is an open request, and their number is limited.
  */
 final class ReadPermits {
 
-  static final int PERMITS = 16;
-
   private final Queue<CompletableFuture<Void>> waiting = new ArrayDeque<>();
-  private int free = PERMITS;
+  private int free;
+
+  ReadPermits(int permits) {
+    this.free = permits;
+  }
 
   /** Completes when it is the caller's turn, which then must call {@link #release} once. */
   synchronized CompletableFuture<Void> take() {

@@ -34,7 +34,9 @@ import java.util.stream.Collectors;
  */
 final class ClientRoster {
 
+  /** With the default memory. */
   static final int MAX_BYTES = 32 << 20;
+
   private static final int MAX_RUNS = 4_096;
 
   /** A broker reports every second. After this time it may be dead. */
@@ -77,6 +79,7 @@ final class ClientRoster {
   }
 
   private final LongSupplier nanos;
+  private final int maxBytes;
   private final ClientIdOwners owners;
   private final Map<Long, Run> runs = new HashMap<>();
   private final Map<String, Set<Entry>> byClientId = new HashMap<>();
@@ -92,7 +95,8 @@ final class ClientRoster {
 
   private long bytes;
 
-  ClientRoster(LongSupplier nanos) {
+  ClientRoster(LongSupplier nanos, int maxBytes) {
+    this.maxBytes = maxBytes;
     this.nanos = nanos;
     this.owners =
         new ClientIdOwners(
@@ -134,7 +138,7 @@ final class ClientRoster {
       Entry old = run.entries.get(connection.getId());
       int growth =
           connection.getSerializedSize() - (old == null ? 0 : old.connection.getSerializedSize());
-      if (bytes + growth > MAX_BYTES) {
+      if (bytes + growth > maxBytes) {
         fits = false;
         continue;
       }

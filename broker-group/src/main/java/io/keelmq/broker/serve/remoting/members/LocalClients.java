@@ -1,6 +1,7 @@
 package io.keelmq.broker.serve.remoting.members;
 
 import io.keelmq.broker.serve.remoting.members.Session.Announced;
+import io.keelmq.broker.serve.rpc.ClientLimits;
 import io.keelmq.remoting.Answer;
 import io.keelmq.remoting.Connection;
 import io.keelmq.remoting.RemotingException;
@@ -36,8 +37,9 @@ final class LocalClients {
   static final Duration RECONNECT = Duration.ofSeconds(40);
 
   static final int MAX_CONNECTION_BYTES = 256 << 10;
-  static final int MAX_BYTES = 8 << 20;
   static final int MAX_SENDER_GROUPS = 64;
+
+  /** With the default memory. */
   private static final int MAX_NOTED_QUEUES = 100_000;
 
   /** A client sends a heartbeat every 30 s. */
@@ -65,12 +67,12 @@ final class LocalClients {
   private final Reporter reporter;
   private final Listener listener;
   private final AtomicLong ids = new AtomicLong();
-  private final Semaphore notedQueues = new Semaphore(MAX_NOTED_QUEUES);
+  private final Semaphore notedQueues;
   private final Set<Session> sessions = new LinkedHashSet<>();
   private final Index byClientId = new Index();
   private final Index byConsumerGroup = new Index();
   private final Index byProducerGroup = new Index();
-  private int bytes;
+  private final ClientLimits.Limit bytes;
 
   /**
    * @param heldAfter how long an offset may stay the same
@@ -79,11 +81,14 @@ final class LocalClients {
       LongSupplier nanos,
       InstantSource wall,
       Duration heldAfter,
+      ClientLimits limits,
       Reporter reporter,
       Listener listener) {
     this.nanos = nanos;
     this.wall = wall;
     this.heldAfter = heldAfter;
+    this.bytes = limits.memberBytes;
+    this.notedQueues = new Semaphore(limits.scaled(MAX_NOTED_QUEUES));
     this.reporter = reporter;
     this.listener = listener;
   }
@@ -136,11 +141,8 @@ final class LocalClients {
           "the groups and subscriptions of this client take %d bytes: expected at most %d"
               .formatted(needed, MAX_CONNECTION_BYTES));
     }
-    if (bytes - session.bytes + needed > MAX_BYTES) {
-      throw new RemotingException(
-          ResponseCode.BUSY,
-          "the clients of this broker have %d bytes of groups and subscriptions, which is its limit"
-              .formatted(MAX_BYTES));
+    if (!bytes.allows(needed - session.bytes)) {
+      throw new RemotingException(ResponseCode.BUSY, bytes.refusal().message());
     }
   }
 
@@ -222,7 +224,7 @@ final class LocalClients {
               remove(session);
             } else if (now - session.heartbeatNanos >= SILENCE.toNanos()) {
               announce(session, Optional.empty());
-            } else {
+            } else if (session.hasNews(isQuiet(session))) {
               report(session);
             }
           });
@@ -276,17 +278,19 @@ final class LocalClients {
     session.orderlyGroups.retainAll(groups);
     session.rebalancingGroups.retainAll(groups);
     session.announced = announced;
-    bytes -= session.bytes;
+    bytes.release(session.bytes);
     session.bytes = announced.map(session::bytesOf).orElse(0);
-    bytes += session.bytes;
+    bytes.add(session.bytes);
     report(session);
   }
 
+  private boolean isQuiet(Session session) {
+    return session.isClosed || nanos.getAsLong() - session.heartbeatNanos > QUIET.toNanos();
+  }
+
   private void report(Session session) {
-    boolean quiet =
-        session.isClosed || nanos.getAsLong() - session.heartbeatNanos > QUIET.toNanos();
     session.announced.ifPresentOrElse(
-        announced -> reporter.put(session.report(announced, quiet)),
+        announced -> reporter.put(session.report(announced, isQuiet(session))),
         () -> reporter.remove(session.id));
   }
 

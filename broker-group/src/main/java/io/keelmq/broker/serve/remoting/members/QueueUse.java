@@ -45,6 +45,7 @@ final class QueueUse {
   private final Map<Source, TreeMap<Integer, Use>> uses = new HashMap<>();
   private boolean hasGaps;
   private boolean isClosed;
+  private long changes;
 
   /**
    * @param capacity one permit for each queue, shared by all connections
@@ -59,6 +60,7 @@ final class QueueUse {
     use(new Source(group, topic), queue)
         .ifPresent(
             use -> {
+              changedIf(!use.isPulled || use.pulledOffset != offset);
               use.isPulled = true;
               use.pulledOffset = offset;
               use.pulledNanos = nowNanos;
@@ -69,6 +71,7 @@ final class QueueUse {
     use(new Source(group, topic), queue)
         .ifPresent(
             use -> {
+              changedIf(use.isBehind || use.committedOffset != offset);
               if (use.committedOffset != NONE && offset > use.committedOffset) {
                 // A slow client pulls only when it has worked off some of what it has.
                 use.isPulled = true;
@@ -89,6 +92,7 @@ final class QueueUse {
       return known;
     }
     if (!capacity.tryAcquire()) {
+      changedIf(!hasGaps);
       hasGaps = true;
       return Optional.empty();
     }
@@ -102,8 +106,12 @@ final class QueueUse {
     for (TreeMap<Integer, Use> queues : uses.values()) {
       int before = queues.size();
       for (Use use : queues.values()) {
-        use.isPulled &= nowNanos - use.pulledNanos < PULLS_WITHIN.toNanos();
+        if (nowNanos - use.pulledNanos >= PULLS_WITHIN.toNanos()) {
+          changedIf(use.isPulled);
+          use.isPulled = false;
+        }
         if (nowNanos - use.committedNanos >= COMMITS_WITHIN.toNanos()) {
+          changedIf(use.committedOffset != NONE);
           use.committedOffset = NONE;
           use.isBehind = false;
         }
@@ -112,6 +120,15 @@ final class QueueUse {
       capacity.release(before - queues.size());
     }
     uses.values().removeIf(Map::isEmpty);
+  }
+
+  private void changedIf(boolean hasChanged) {
+    changes += hasChanged ? 1 : 0;
+  }
+
+  /** Rises when a description may have changed. Requests of an idle consumer do not raise it. */
+  synchronized long changes() {
+    return changes;
   }
 
   /** Whether a queue was not noted, so that its absence means nothing. */

@@ -79,7 +79,13 @@ public final class RemotingMembers implements ClientDirectory {
     this.reporter =
         new Reporter(context.address().toString(), new SecureRandom()::nextLong, this::send);
     this.local =
-        new LocalClients(context.port().nanoClock(), context.wall(), problemAge, reporter, events);
+        new LocalClients(
+            context.port().nanoClock(),
+            context.wall(),
+            problemAge,
+            context.port().clientLimits(),
+            reporter,
+            events);
     this.leader = new RosterLeader(context, problemAge, events);
     this.requests = new ClientRequests(local, this::find, this::deliver);
     this.filters =

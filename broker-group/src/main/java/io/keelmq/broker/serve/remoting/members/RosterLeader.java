@@ -90,7 +90,10 @@ final class RosterLeader implements PullingMembers {
     if (!now.isLeader()) {
       term = Optional.empty();
     } else if (term.isEmpty() || term.get().number() != now.term()) {
-      var roster = new ClientRoster(context.port().nanoClock());
+      var roster =
+          new ClientRoster(
+              context.port().nanoClock(),
+              context.port().clientLimits().scaled(ClientRoster.MAX_BYTES));
       term =
           Optional.of(
               new Term(
@@ -134,7 +137,8 @@ final class RosterLeader implements PullingMembers {
           now.start().check();
           notifyMembers(now);
           return outcome == ClientRoster.Outcome.FULL
-              ? refusal("the leader has reached its limit on Remoting clients")
+              ? refusal(
+                  "the leader has reached its limit on Remoting clients: raise its setting memory")
               : new Answer.Final<>(
                   ClientReportResponse.newBuilder()
                       .setStartOver(outcome == ClientRoster.Outcome.START_OVER)

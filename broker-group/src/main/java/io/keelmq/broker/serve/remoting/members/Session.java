@@ -58,6 +58,11 @@ final class Session {
     }
   }
 
+  /**
+   * Changes with all that a report has besides the heartbeat. Only a heartbeat shrinks the sets.
+   */
+  private record Stamp(boolean quiet, int orderlyGroups, int rebalancingGroups, long queues) {}
+
   final Connection connection;
   final long id;
   final QueueUse queues;
@@ -91,6 +96,8 @@ final class Session {
   boolean wasUnanswered;
   long unansweredNanos;
 
+  private Stamp reported = new Stamp(false, 0, 0, 0);
+
   Session(Connection connection, long id, QueueUse queues) {
     this.connection = connection;
     this.id = id;
@@ -121,8 +128,18 @@ final class Session {
     return OVERHEAD_BYTES + describe(heartbeat, false).getSerializedSize();
   }
 
+  /** Whether a report of the same heartbeat may differ from the last one. */
+  boolean hasNews(boolean quiet) {
+    return !stamp(quiet).equals(reported);
+  }
+
+  private Stamp stamp(boolean quiet) {
+    return new Stamp(quiet, orderlyGroups.size(), rebalancingGroups.size(), queues.changes());
+  }
+
   /** Equal facts give equal messages, so that only changes are reported. */
   ReportedConnection report(Announced heartbeat, boolean quiet) {
+    reported = stamp(quiet);
     ReportedConnection.Builder report = describe(heartbeat, quiet).toBuilder();
     for (ReportedConsumer.Builder consumer : report.getConsumersBuilderList()) {
       String group = consumer.getGroup();

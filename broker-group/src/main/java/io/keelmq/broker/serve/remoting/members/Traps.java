@@ -44,6 +44,7 @@ final class Traps {
   private final Function<String, Optional<TopicLayout>> layouts;
   private final long ageNanos;
   private Map<Case, Long> sinceNanos = Map.of();
+  private Map<String, GroupCheck> lastChecks = Map.of();
   private volatile List<Problem> problems = List.of();
 
   Traps(Function<String, Optional<TopicLayout>> layouts, Duration age) {
@@ -59,8 +60,18 @@ final class Traps {
   void check(ClientRoster roster, long nowNanos) {
     var since = new HashMap<Case, Long>();
     var lasting = new LinkedHashMap<Case, List<Sighting>>();
+    var checks = new HashMap<String, GroupCheck>();
     for (String group : roster.groups()) {
-      for (Sighting seen : new GroupCheck(group, roster.presences(group)).run()) {
+      List<Presence> presences = roster.presences(group);
+      GroupCheck check = lastChecks.get(group);
+      if (check == null || !check.holdsFor(presences)) {
+        check = new GroupCheck(group, presences);
+        check.run();
+      }
+      if (since.size() < MAX_CASES) {
+        checks.put(group, check);
+      }
+      for (Sighting seen : check.sightings) {
         if (since.size() >= MAX_CASES) {
           break;
         }
@@ -75,6 +86,7 @@ final class Traps {
       }
     }
     sinceNanos = since;
+    lastChecks = checks;
     problems = lasting.values().stream().map(Traps::problem).toList();
   }
 
@@ -116,6 +128,8 @@ final class Traps {
   /** One check of one consumer group. */
   private final class GroupCheck {
     private final String group;
+    private final List<Presence> presences;
+    private final Map<String, Optional<TopicLayout>> usedLayouts = new HashMap<>();
 
     /** The open connections of each client, the latest first. */
     private final Map<String, List<Presence>> clients = new TreeMap<>();
@@ -124,6 +138,7 @@ final class Traps {
 
     GroupCheck(String group, List<Presence> presences) {
       this.group = group;
+      this.presences = presences;
       for (Presence each : presences) {
         if (!each.isQuiet()) {
           clients.computeIfAbsent(each.clientId(), first -> new ArrayList<>()).add(each);
@@ -131,7 +146,14 @@ final class Traps {
       }
     }
 
-    List<Sighting> run() {
+    /** Whether another check would have the same input. */
+    boolean holdsFor(List<Presence> now) {
+      return presences.equals(now)
+          && usedLayouts.entrySet().stream()
+              .allMatch(used -> used.getValue().equals(layouts.apply(used.getKey())));
+    }
+
+    void run() {
       checkModels();
       // The others do not depend on each other: each reads all queues, or those that it chooses.
       clients
@@ -152,8 +174,9 @@ final class Traps {
       topics.forEach(this::checkSubscriptions);
       topics.forEach(
           (topic, members) ->
-              layouts.apply(topic).ifPresent(layout -> checkQueues(layout, members.keySet())));
-      return sightings;
+              usedLayouts
+                  .computeIfAbsent(topic, layouts)
+                  .ifPresent(layout -> checkQueues(layout, members.keySet())));
     }
 
     private void checkModels() {

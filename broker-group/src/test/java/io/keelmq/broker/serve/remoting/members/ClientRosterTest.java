@@ -190,7 +190,7 @@ class ClientRosterTest {
     cluster.hasLeader = false;
     b.connection.close();
     Peer c = cluster.two.join("c", "orders");
-    cluster.roster = new ClientRoster(() -> cluster.nanos);
+    cluster.roster = new ClientRoster(() -> cluster.nanos, ClientRoster.MAX_BYTES);
     cluster.hasLeader = true;
     assertEquals(List.of("c"), c.members());
 
@@ -259,7 +259,7 @@ class ClientRosterTest {
   void refusesHeartbeatsBeyondTheLimitsAndReportsTheOthersInParts() {
     cluster.hasLeader = false;
     String large = "t".repeat(LocalClients.MAX_CONNECTION_BYTES - 1_000);
-    int fitting = LocalClients.MAX_BYTES / LocalClients.MAX_CONNECTION_BYTES;
+    int fitting = cluster.one.limits.memberBytes.most() / LocalClients.MAX_CONNECTION_BYTES;
     var last = new Peer(cluster.one, "last", "127.0.0.1");
     last.filters.put("orders", large + large);
     assertEquals(
@@ -322,7 +322,7 @@ class ClientRosterTest {
     Peer elsewhere = announce(cluster.one, "eve", "other");
 
     assertFalse(ask("a").isDone());
-    cluster.roster = new ClientRoster(() -> cluster.nanos);
+    cluster.roster = new ClientRoster(() -> cluster.nanos, ClientRoster.MAX_BYTES);
     cluster.pass(1);
     assertFalse(ask("a").isDone());
 

@@ -4,6 +4,8 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 import static java.util.concurrent.CompletableFuture.failedFuture;
 
 import com.google.protobuf.ByteString;
+import io.keelmq.broker.memory.MemoryBudget;
+import io.keelmq.broker.serve.rpc.ClientLimits;
 import io.keelmq.remoting.Answer;
 import io.keelmq.remoting.Frame;
 import io.keelmq.remoting.Permit;
@@ -39,7 +41,7 @@ final class FakeBrokers {
 
   long nanos;
   long runs;
-  ClientRoster roster = new ClientRoster(() -> nanos);
+  ClientRoster roster = new ClientRoster(() -> nanos, ClientRoster.MAX_BYTES);
   boolean hasLeader = true;
 
   /** Reports wait for it. */
@@ -54,6 +56,7 @@ final class FakeBrokers {
   final class Broker implements LocalClients.Listener {
     final List<ClientReport> reports = new ArrayList<>();
     final List<String> events = new ArrayList<>();
+    final ClientLimits limits = new ClientLimits(MemoryBudget.standard());
     final Reporter reporter;
     final LocalClients local;
     final MemberHandlers handlers;
@@ -63,7 +66,8 @@ final class FakeBrokers {
     Broker(String name) {
       reporter = new Reporter(name, () -> ++runs, this::send);
       local =
-          new LocalClients(() -> nanos, () -> Instant.EPOCH.plusNanos(nanos), AGE, reporter, this);
+          new LocalClients(
+              () -> nanos, () -> Instant.EPOCH.plusNanos(nanos), AGE, limits, reporter, this);
       handlers =
           new MemberHandlers(
               local,

@@ -1,0 +1,174 @@
+package io.keelmq.broker.serve.remoting.consume;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.keelmq.broker.serve.api.GrpcServers;
+import io.keelmq.broker.serve.api.testing.ApiCluster;
+import io.keelmq.broker.serve.remoting.RemotingContext;
+import io.keelmq.broker.serve.remoting.members.RemotingMembers;
+import io.keelmq.broker.serve.rpc.ClientLimits;
+import io.keelmq.broker.serve.rpc.RocketmqOptions;
+import io.keelmq.broker.simulation.cluster.RemotingSocket;
+import io.keelmq.broker.state.model.Command;
+import io.keelmq.common.HostPort;
+import io.keelmq.remoting.Answer;
+import io.keelmq.remoting.Handlers;
+import io.keelmq.remoting.RemotingOptions;
+import io.keelmq.remoting.RequestCode;
+import io.keelmq.remoting.ResponseCode;
+import io.keelmq.server.Settings;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.OptionalLong;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/** What a consumer without messages costs the follower to which it is connected. */
+class IdleConsumersTest {
+
+  private static final int QUEUES = 80;
+  private static final int FOLLOWER = 1;
+
+  private final Handlers handlers = new Handlers();
+  private final ApiCluster cluster = new ApiCluster(1, 2, this::serve);
+  private RemotingSocket socket;
+
+  private void serve(ApiCluster starting, int node, GrpcServers server) {
+    var context =
+        new RemotingContext(
+            RemotingOptions.of(Settings.parse(RemotingOptions.KEYS)),
+            RocketmqOptions.DEFAULTS,
+            starting.logTime(),
+            server.groups(),
+            server.port(),
+            starting.routes(),
+            "n" + node,
+            HostPort.parse("127.0.0.1:1"));
+    var consumers =
+        new RemotingConsumers(context, new RemotingMembers(context, Duration.ofMinutes(1)));
+    consumers.addTo(node == FOLLOWER ? handlers : new Handlers());
+    server.add(consumers);
+  }
+
+  @BeforeEach
+  void startConsumer() {
+    cluster.group.raised();
+    cluster.createTopic("t", QUEUES);
+    connect();
+    commit();
+    pull();
+  }
+
+  @AfterEach
+  void stop() {
+    cluster.close();
+  }
+
+  @Test
+  void unchangedCommitsAndEmptyPullsReadNoRowsAndShareAReadPoint() {
+    int rows = cluster.group.rowsRead(FOLLOWER);
+    int readPoints = cluster.group.readPoints();
+
+    commit();
+    assertAll(ResponseCode.NOTHING_NEW, pull());
+
+    assertEquals(rows, cluster.group.rowsRead(FOLLOWER));
+    assertEquals(readPoints + 1, cluster.group.readPoints());
+  }
+
+  @Test
+  void anUnchangedCommitRepairsALostOffset() {
+    cluster.group.apply(new Command.DeleteConsumerGroup("g"));
+
+    commit();
+
+    long topicId = cluster.group.state().topic("t").orElseThrow().id();
+    assertEquals(OptionalLong.of(0), cluster.group.state().committed("g", topicId, 0));
+  }
+
+  @Test
+  void aReconnectCostsNoCallToTheLeader() {
+    long forwards = cluster.stats(FOLLOWER).forwards();
+    int readPoints = cluster.group.readPoints();
+
+    connect();
+    assertAll(ResponseCode.NOTHING_NEW, pull());
+
+    assertEquals(forwards, cluster.stats(FOLLOWER).forwards());
+    assertEquals(readPoints + 2, cluster.group.readPoints(), "the arrival and the end");
+  }
+
+  @Test
+  void aReplicaWithoutALeaderConfirmsNeitherAnEndNorAPosition() {
+    cluster.group.elect(-1);
+
+    assertAll(ResponseCode.NOT_AVAILABLE, pull());
+    connect();
+    assertAll(ResponseCode.NOT_AVAILABLE, pull());
+
+    cluster.group.elect(FOLLOWER);
+    assertAll(ResponseCode.NOTHING_NEW, pull());
+  }
+
+  @Test
+  void aPullBeyondTheLimitIsRefusedAtOnce() {
+    ClientLimits.Limit pulls = cluster.context(FOLLOWER).port().clientLimits().pulls;
+    int others = pulls.most() - QUEUES + 1;
+    pulls.add(others);
+
+    List<Answer> answers = pull();
+
+    assertTrue(
+        answers.get(0).remark().contains("limit of 50000 Remoting pulls"), answers::toString);
+    assertAll(ResponseCode.NOTHING_NEW, answers.subList(1, QUEUES));
+    assertEquals(others, pulls.used());
+  }
+
+  private void connect() {
+    socket = new RemotingSocket(cluster.process(FOLLOWER), cluster.process(FOLLOWER), handlers);
+  }
+
+  private void commit() {
+    for (int queue = 0; queue < QUEUES; queue++) {
+      socket.tell(RequestCode.SET_OFFSET, fields(queue));
+    }
+    cluster.advance(Duration.ofSeconds(1));
+  }
+
+  private List<Answer> pull() {
+    var answers = new ArrayList<Answer>();
+    for (int queue = 0; queue < QUEUES; queue++) {
+      socket.ask(RequestCode.PULL, fields(queue), Duration.ofSeconds(30), answers::add);
+    }
+    cluster.runUntil(() -> answers.size() == QUEUES);
+    return answers;
+  }
+
+  private static Map<String, String> fields(int queue) {
+    return Map.of(
+        "consumerGroup",
+        "g",
+        "topic",
+        "t",
+        "queueId",
+        Integer.toString(queue),
+        "commitOffset",
+        "0",
+        "queueOffset",
+        "0",
+        "maxMsgNums",
+        "32",
+        "sysFlag",
+        "6",
+        "suspendTimeoutMillis",
+        "1000");
+  }
+
+  private static void assertAll(ResponseCode code, List<Answer> answers) {
+    answers.forEach(answer -> assertTrue(answer.is(code), answer::toString));
+  }
+}
