@@ -5,6 +5,7 @@ import java.util.concurrent.AbstractExecutorService;
 import java.util.concurrent.Callable;
 import java.util.concurrent.Delayed;
 import java.util.concurrent.Executor;
+import java.util.concurrent.Executors;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.ScheduledFuture;
@@ -28,14 +29,14 @@ final class HostTimer extends AbstractExecutorService implements ScheduledExecut
 
   @Override
   public ScheduledFuture<?> schedule(Runnable task, long delay, TimeUnit unit) {
-    var scheduled = new Scheduled(task, host.world().nowNanos() + unit.toNanos(delay));
-    host.after(unit.toNanos(delay), scheduled);
-    return scheduled;
+    return schedule(Executors.callable(task), delay, unit);
   }
 
   @Override
   public <V> ScheduledFuture<V> schedule(Callable<V> task, long delay, TimeUnit unit) {
-    throw new UnsupportedOperationException("no thread could wait for the result");
+    var scheduled = new Scheduled<>(task, host.world().nowNanos() + unit.toNanos(delay));
+    host.after(unit.toNanos(delay), scheduled);
+    return scheduled;
   }
 
   @Override
@@ -75,12 +76,12 @@ final class HostTimer extends AbstractExecutorService implements ScheduledExecut
     throw new UnsupportedOperationException("the only thread cannot wait");
   }
 
-  private final class Scheduled extends FutureTask<Void> implements ScheduledFuture<Void> {
+  private final class Scheduled<V> extends FutureTask<V> implements ScheduledFuture<V> {
 
     private final long dueNanos;
 
-    Scheduled(Runnable task, long dueNanos) {
-      super(task, null);
+    Scheduled(Callable<V> task, long dueNanos) {
+      super(task);
       this.dueNanos = dueNanos;
     }
 
