@@ -124,7 +124,7 @@ public final class RaftReplica implements Replica, ReplicaControl {
     var terms = new AppliedTerms();
     var parts =
         new ReplicaParts(
-            new StateView(folder.store().committed()),
+            new StateView(folder.store().committed(), folder.state().changes()),
             new LogClock(folder.state().applied().timeMillis(), options.wall(), options.nanos()),
             new Replies(options.name(), options.scheduler()),
             terms,

@@ -4,19 +4,23 @@ import io.keelmq.broker.Replica;
 import io.keelmq.broker.serve.read.MessageGroupHash;
 import io.keelmq.broker.serve.read.RecordSource;
 import io.keelmq.broker.serve.read.RunRecords;
+import io.keelmq.broker.state.machine.ChangedRows;
 import io.keelmq.broker.state.machine.StateView;
 import io.keelmq.broker.state.model.OffsetSet;
 import io.keelmq.broker.state.model.StateRecords;
 import io.keelmq.broker.state.model.StateRecords.StoredRun;
+import io.keelmq.broker.state.model.Topic;
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
 import java.util.Arrays;
 import java.util.BitSet;
 import java.util.Deque;
 import java.util.HashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.function.Consumer;
 import java.util.regex.Matcher;
@@ -51,8 +55,14 @@ final class KeyIndex {
   private final Replica replica;
   private final BlockFolder files;
   private final Map<QueueId, Long> nextBlocks = new HashMap<>();
-  private final Deque<QueueId> round = new ArrayDeque<>();
-  private long roundIndex;
+
+  /** The topics that have changed and are not examined yet. */
+  private final Deque<Long> topics = new ArrayDeque<>();
+
+  /** The queues that have a block to index. They take turns. */
+  private final Set<QueueId> round = new LinkedHashSet<>();
+
+  private long changesPosition = ChangedRows.NOTHING_READ;
 
   KeyIndex(Replica replica, BlockFolder files) {
     this.replica = replica;
@@ -70,39 +80,56 @@ final class KeyIndex {
   /** Indexes at most one block. Returns false if there is nothing to do. */
   boolean advance() throws RunRecords.NotReadable {
     StateView state = replica.state();
-    if (round.isEmpty()) {
-      long applied = state.applied().index();
-      if (applied == roundIndex) {
-        return false;
-      }
-      roundIndex = applied;
-      state
-          .topics()
-          .forEach(
-              topic ->
-                  topic.ownQueues().forEach(queue -> round.add(new QueueId(topic.id(), queue))));
-      nextBlocks.keySet().retainAll(Set.copyOf(round));
-      return true;
+    if (topics.isEmpty()) {
+      findChangedTopics(state);
     }
-    QueueId queue = round.remove();
+    if (!topics.isEmpty()) {
+      long topicId = topics.remove();
+      state.topic(topicId).map(Topic::ownQueues).orElse(List.of()).stream()
+          .map(number -> new QueueId(topicId, number))
+          .filter(queue -> nextBlock(state, queue).isPresent())
+          .forEach(round::add);
+    }
+    if (!round.isEmpty()) {
+      QueueId queue = round.iterator().next();
+      OptionalLong block = nextBlock(state, queue);
+      round.remove(queue);
+      if (block.isPresent()) {
+        round.add(queue);
+        filter(queue, block.getAsLong(), Long.MAX_VALUE);
+        nextBlocks.put(queue, block.getAsLong() + 1);
+      }
+    }
+    return !topics.isEmpty() || !round.isEmpty();
+  }
+
+  private void findChangedTopics(StateView state) {
+    long next = state.changes().position();
+    state
+        .changes()
+        .subjectsAfter(changesPosition)
+        .map(
+            all ->
+                all.stream().filter(each -> each.groupId() == 0).map(ChangedRows.Subject::topicId))
+        .orElseGet(() -> state.topics().stream().map(Topic::id))
+        .forEach(topics::add);
+    changesPosition = next;
+  }
+
+  /** The first complete block that is not indexed. */
+  private OptionalLong nextBlock(StateView state, QueueId queue) {
     StateRecords.QueueBounds bounds = state.bounds(queue.topicId(), queue.queue());
     long block =
         Math.max(nextBlocks.getOrDefault(queue, 0L), bounds.firstOffset() / BLOCK_MESSAGES);
-    if (block < bounds.endOffset() / BLOCK_MESSAGES) {
-      // A busy queue leaves the round after each file, so that the others get their turn.
-      if ((block + 1) % BLOCKS_PER_FILE != 0) {
-        round.add(queue);
-      }
-      roundIndex = 0;
-      filter(queue, block, Long.MAX_VALUE);
-      nextBlocks.put(queue, block + 1);
-    }
-    return true;
+    return block < bounds.endOffset() / BLOCK_MESSAGES
+        ? OptionalLong.of(block)
+        : OptionalLong.empty();
   }
 
   /** Deletes the files of messages that are not retained. */
   void sweep() {
     StateView state = replica.state();
+    nextBlocks.keySet().removeIf(queue -> state.topic(queue.topicId()).isEmpty());
     for (String name : files.names()) {
       Matcher parts = FILE.matcher(name);
       if (parts.matches()) {

@@ -214,6 +214,7 @@ public final class ApplyLoop {
     commitLock.lock();
     try {
       store.commit();
+      state.changes().committed();
       committedIndex = state.applied().index();
       if (store.flushDue()) {
         flushHoldingLock();
@@ -304,8 +305,10 @@ public final class ApplyLoop {
     commitLock.lock();
     try {
       rowSums.clear();
+      state.changes().everythingChanges();
       restorer.restore(store, checkpoint);
-      state = new BrokerState(store);
+      state = new BrokerState(store, state.changes());
+      state.changes().committed();
       UnsupportedLevelException.require(
           version, state.features(), "the snapshot up to entry " + lastIndex);
       markLevel();

@@ -7,8 +7,10 @@ import io.keelmq.access.Quotas;
 import io.keelmq.broker.Replica;
 import io.keelmq.broker.sizes.RetainedBytes;
 import io.keelmq.broker.state.machine.StateView;
+import io.keelmq.broker.state.machine.TopicSelection;
 import io.keelmq.broker.state.model.Topic;
 import io.keelmq.edge.guard.Accounts;
+import io.keelmq.v1.AccessList;
 import io.keelmq.v1.AccessRule.Action;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -29,6 +31,12 @@ final class StorageUse {
   private final RetainedBytes queues = new RetainedBytes();
   private final Map<Pending, PendingBytes> pending = new HashMap<>();
 
+  /** The topics that count for a quota, by broker group. Valid for these meters and users. */
+  private final Map<String, TopicSelection> metered = new HashMap<>();
+
+  private List<Meter> metersBefore = List.of();
+  private AccessList usersBefore = AccessList.getDefaultInstance();
+
   StorageUse(Quotas quotas, Accounts accounts) {
     this.quotas = quotas;
     this.accounts = accounts;
@@ -40,15 +48,24 @@ final class StorageUse {
   void measure(Map<String, Replica> replicas) {
     List<Meter> meters =
         quotas.all().filter(meter -> meter.kind() == QuotaKind.STORAGE_BYTES).toList();
+    AccessList users = accounts.list();
+    if (!meters.equals(metersBefore) || !users.equals(usersBefore)) {
+      metered.clear();
+    }
+    metersBefore = meters;
+    usersBefore = users;
+    metered.keySet().retainAll(replicas.keySet());
     var totals = new HashMap<Meter, Long>();
     var seen = new HashSet<Pending>();
     replicas.forEach(
         (group, replica) -> {
           StateView state = replica.state();
-          for (Topic topic : meters.isEmpty() ? List.<Topic>of() : state.topics()) {
-            List<Meter> paying =
-                meters.stream().filter(meter -> pays(meter.subject(), topic.name())).toList();
-            if (!paying.isEmpty() && (topic.type().takesDelayed() || topic.type().takesHalf())) {
+          TopicSelection topics =
+              metered.computeIfAbsent(
+                  group, first -> new TopicSelection(topic -> !paying(meters, topic).isEmpty()));
+          for (Topic topic : meters.isEmpty() ? List.<Topic>of() : topics.in(state)) {
+            List<Meter> paying = paying(meters, topic);
+            if (topic.type().takesDelayed() || topic.type().takesHalf()) {
               var key = new Pending(group, topic.id());
               seen.add(key);
               long bytes =
@@ -57,7 +74,7 @@ final class StorageUse {
                       .advance(state, topic.id());
               paying.forEach(meter -> totals.merge(meter, bytes, Long::sum));
             }
-            for (int number : paying.isEmpty() ? List.<Integer>of() : topic.ownQueues()) {
+            for (int number : topic.ownQueues()) {
               long bytes =
                   queues
                       .of(group, replica, topic.id(), number, state.bounds(topic.id(), number))
@@ -69,6 +86,10 @@ final class StorageUse {
     queues.endRound();
     pending.keySet().retainAll(seen);
     meters.forEach(meter -> meter.setStored(totals.getOrDefault(meter, 0L)));
+  }
+
+  private List<Meter> paying(List<Meter> meters, Topic topic) {
+    return meters.stream().filter(meter -> pays(meter.subject(), topic.name())).toList();
   }
 
   private boolean pays(String subject, String topic) {

@@ -6,6 +6,7 @@ import io.keelmq.broker.serve.rpc.Peers;
 import io.keelmq.broker.serve.rpc.RpcError;
 import io.keelmq.broker.serve.rpc.ServerContext;
 import io.keelmq.broker.state.machine.StateView;
+import io.keelmq.broker.state.machine.TopicSelection;
 import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.Feature;
 import io.keelmq.broker.state.model.RemovalStage;
@@ -69,6 +70,7 @@ public final class TopicMoves {
   private final LeaderTask task;
   private final AtomicLong pages = new AtomicLong();
   private BrokerGroups knownBefore = BrokerGroups.NONE;
+  private TopicSelection unsettled = unsettled(BrokerGroups.NONE);
   private long pausedUntilNanos;
 
   /** The pause holds only in this term, and for this version of the catalogue. */
@@ -136,10 +138,10 @@ public final class TopicMoves {
     if (!known.equals(knownBefore)) {
       // The operator may have drained or removed the group because of which moves were cancelled.
       knownBefore = known;
+      unsettled = unsettled(known);
       pauses.clear();
     }
-    List<Topic> topics =
-        context.replica().state().topics().stream().filter(Topic::isInCatalogue).toList();
+    List<Topic> topics = unsettled.in(context.replica().state());
     Optional<String> unnamed =
         known.at(RemovalStage.LEAVING).stream()
             .filter(
@@ -201,6 +203,16 @@ public final class TopicMoves {
           }
         },
         STUCK_MILLIS);
+  }
+
+  /** The topics that have a step left, or keep a broker group from leaving. */
+  private static TopicSelection unsettled(BrokerGroups known) {
+    return new TopicSelection(
+        topic ->
+            topic.isInCatalogue()
+                && (isUnfinished(topic, known)
+                    || !Collections.disjoint(
+                        spread(topic).groups(), known.at(RemovalStage.LEAVING))));
   }
 
   private static Spread spread(Topic topic) {

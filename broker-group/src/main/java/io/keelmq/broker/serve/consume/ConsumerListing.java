@@ -11,6 +11,7 @@ import io.keelmq.broker.state.model.Topic;
 import io.keelmq.v1.Code;
 import io.keelmq.v1.GroupMember;
 import io.keelmq.v1.ListConsumersResponse;
+import java.util.Comparator;
 import java.util.Optional;
 import java.util.function.Consumer;
 
@@ -62,7 +63,10 @@ public record ConsumerListing(
               "consumer group " + consumerGroup + " does not exist"));
     }
     var response = ListConsumersResponse.newBuilder();
-    for (Topic topic : state.topics()) {
+    for (Topic topic :
+        state.topicsOf(group.get().id()).stream()
+            .sorted(Comparator.comparing(Topic::name))
+            .toList()) {
       for (ConsumerGroupMembers.Member member : planners.members(group.get().id(), topic.id())) {
         response.addMembers(
             GroupMember.newBuilder()

@@ -71,6 +71,7 @@ import java.util.function.Consumer;
 public final class BrokerState {
 
   private final Tables raw;
+  private final ChangedRows changes;
   private final Digest tables;
   private final Deadlines deadlines;
   private final Timers timers;
@@ -109,10 +110,18 @@ public final class BrokerState {
   private int ordinal;
 
   public BrokerState(Tables tables) {
+    this(tables, new ChangedRows());
+  }
+
+  /**
+   * @param changes records the writes; the caller reports their commits to it
+   */
+  public BrokerState(Tables tables, ChangedRows changes) {
+    this.changes = changes;
     this.raw = tables;
     this.applied =
         tables.get(Table.META, Keys.applied()).map(Rows::applied).orElse(Applied.NOTHING);
-    this.tables = new Digest(tables, applied.digest());
+    this.tables = new Digest(changes.observe(tables), applied.digest());
     var counters = new Counters(this.tables);
     this.deadlines = new Deadlines(this.tables);
     this.leaseSweeps = new LeaseSweeps(this.tables, deadlines);
@@ -207,6 +216,10 @@ public final class BrokerState {
   /** The last log entry that the rows include. */
   public Applied applied() {
     return applied;
+  }
+
+  public ChangedRows changes() {
+    return changes;
   }
 
   /** The group's feature level after the last applied command. */

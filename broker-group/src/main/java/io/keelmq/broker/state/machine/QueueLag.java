@@ -101,8 +101,7 @@ public final class QueueLag {
 
   /** Of the queues of one topic; empty if the group does not consume it. */
   public static List<QueueLag> of(StateView state, ConsumerGroup group, Topic topic) {
-    List<Progress> rows =
-        state.progress(group.name()).stream().filter(at -> at.topicId() == topic.id()).toList();
+    List<Progress> rows = state.progress(group, topic.id());
     return rows.isEmpty() ? List.of() : of(state, group, topic, rows);
   }
 

@@ -87,9 +87,22 @@ import java.util.function.Predicate;
 public final class StateView {
 
   private final TableReads tables;
+  private final ChangedRows changes;
 
   public StateView(TableReads tables) {
+    this(tables, ChangedRows.unknown());
+  }
+
+  /**
+   * @param changes of the state machine that writes these tables
+   */
+  public StateView(TableReads tables, ChangedRows changes) {
     this.tables = tables;
+    this.changes = changes;
+  }
+
+  public ChangedRows changes() {
+    return changes;
   }
 
   /** The same state. The rows that it reads by key stay available to {@link #fromMemory}. */
@@ -236,23 +249,33 @@ public final class StateView {
     for (var row : tables.range(Table.CATALOG, epochs, Keys.after(epochs), Topics.MOST)) {
       long topicId = new RowReader(row.key()).skip(9).int64();
       long epoch = Rows.int64(Optional.of(row.value()), 0);
-      if (epoch < 0) {
-        // The subscription has ended.
-        continue;
+      // A negative epoch: the subscription has ended.
+      if (epoch >= 0) {
+        progress.addAll(progress(group.get().named(consumerGroup), topicId, epoch));
       }
-      if (group.get().kind() == ConsumptionKind.LEASE) {
-        List<Integer> queues = Topics.find(tables, topicId).map(Topic::ownQueues).orElse(List.of());
-        for (int queue : queues) {
-          progress.add(
-              new Progress(
-                  topicId, queue, epoch, lowestOutstanding(group.get().id(), topicId, queue)));
-        }
-        continue;
-      }
-      committed(group.get().id(), topicId)
-          .forEach((queue, offset) -> progress.add(new Progress(topicId, queue, epoch, offset)));
     }
     return progress;
+  }
+
+  /** The same at one topic. */
+  public List<Progress> progress(ConsumerGroup group, long topicId) {
+    return isSubscribed(group.id(), topicId)
+        ? progress(group, topicId, Subscriptions.epoch(tables, group.id(), topicId))
+        : List.of();
+  }
+
+  private List<Progress> progress(ConsumerGroup group, long topicId, long epoch) {
+    if (group.kind() == ConsumptionKind.LEASE) {
+      return topic(topicId).map(Topic::ownQueues).orElse(List.of()).stream()
+          .map(
+              queue ->
+                  new Progress(
+                      topicId, queue, epoch, lowestOutstanding(group.id(), topicId, queue)))
+          .toList();
+    }
+    return committed(group.id(), topicId).entrySet().stream()
+        .map(at -> new Progress(topicId, at.getKey(), epoch, at.getValue()))
+        .toList();
   }
 
   /** The topics to which a consumer group is subscribed. */

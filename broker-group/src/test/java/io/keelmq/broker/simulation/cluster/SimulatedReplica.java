@@ -13,6 +13,7 @@ import io.keelmq.broker.simulation.world.Lane;
 import io.keelmq.broker.simulation.world.Network;
 import io.keelmq.broker.simulation.world.World;
 import io.keelmq.broker.state.machine.BrokerState;
+import io.keelmq.broker.state.machine.ChangedRows;
 import io.keelmq.broker.state.machine.StateView;
 import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.Effect;
@@ -42,7 +43,8 @@ final class SimulatedReplica implements Replica {
   private final Optional<StoredMessages> stored;
   private final Tampering tampering;
   private final MapTables tables = new MapTables();
-  private final StateView view = new StateView(tables);
+  private final ChangedRows changes = new ChangedRows();
+  private final StateView view = new StateView(tables, changes);
   private final List<Consumer<List<Effect>>> listeners = new CopyOnWriteArrayList<>();
 
   /** The proposals without an outcome. */
@@ -71,7 +73,7 @@ final class SimulatedReplica implements Replica {
   void start(Host life) {
     host = life;
     world = life.world();
-    state = new BrokerState(tables);
+    state = new BrokerState(tables, changes);
     applies = new Lane(life);
     replies = new Lane(life);
     var clock = new LogClock(world.wallClock().toEpochMilli(), world::wallClock, world::nowNanos);
@@ -188,6 +190,7 @@ final class SimulatedReplica implements Replica {
     var info = new LogEntryInfo(appliedIndex, entry.term(), entry.timeMillis());
     Outcome outcome = state.apply(info, entry.proposal().origin(), entry.content().command());
     state.finish(info);
+    changes.committed();
     stored.ifPresent(model -> model.applied(info.index(), entry.content(), outcome.reply()));
 
     var callbacks = new ArrayList<Runnable>();

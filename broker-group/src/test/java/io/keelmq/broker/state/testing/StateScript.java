@@ -1,6 +1,7 @@
 package io.keelmq.broker.state.testing;
 
 import io.keelmq.broker.state.machine.BrokerState;
+import io.keelmq.broker.state.machine.ChangedRows;
 import io.keelmq.broker.state.machine.StateView;
 import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.CommandOrigin;
@@ -26,7 +27,7 @@ public final class StateScript {
   public record FedCommand(Optional<CommandOrigin> origin, Command command) {}
 
   public final MapTables tables = new MapTables();
-  public final StateView view = new StateView(tables);
+  public final StateView view = new StateView(tables, new ChangedRows());
   public final List<Fed> log = new ArrayList<>();
 
   private final UnaryOperator<Tables> between;
@@ -43,7 +44,7 @@ public final class StateScript {
    */
   public StateScript(UnaryOperator<Tables> between) {
     this.between = between;
-    this.state = new BrokerState(between.apply(tables));
+    this.state = new BrokerState(between.apply(tables), view.changes());
   }
 
   /** Raises the group to the newest feature level. */
@@ -66,7 +67,7 @@ public final class StateScript {
 
   /** Continues with a new state machine over the same rows, as after a restart. */
   public StateScript restart() {
-    state = new BrokerState(between.apply(tables));
+    state = new BrokerState(between.apply(tables), view.changes());
     return this;
   }
 
@@ -93,6 +94,7 @@ public final class StateScript {
       outcomes.add(state.apply(entry, fed.origin(), fed.command()));
     }
     state.finish(entry);
+    view.changes().committed();
     return outcomes;
   }
 
