@@ -13,6 +13,13 @@ export const session = {
   needsLogin: false,
 };
 
+const ROWS_PER_MILLI = 5;
+let restsUntil = 0;
+addEventListener("hashchange", () => (restsUntil = 0));
+
+/** Long lists take the broker's time, so the periodic refresh pauses after them. */
+export const isResting = () => performance.now() < restsUntil;
+
 /** Draws the page again from the data that it has. */
 export const redraw = () => dispatchEvent(new Event("redraw"));
 
@@ -31,6 +38,10 @@ export async function call(name, given) {
   const answer = await response.json();
   session.needsLogin ||= response.status === 401;
   if (!response.ok) throw new Error(answer.error);
+  if (name === "activity" && !("once" in given)) {
+    const rows = answer.topics.length + answer.consumerGroups.length + answer.backlogs.length;
+    restsUntil = performance.now() + rows / ROWS_PER_MILLI;
+  }
   return answer;
 }
 

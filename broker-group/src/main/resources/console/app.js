@@ -1,6 +1,6 @@
 // The frame of the console: login, navigation, and the refresh of the open page.
 import { html, render } from "./lib/lit-html.js";
-import { ask, reason, session } from "./api.js";
+import { ask, isResting, reason, session } from "./api.js";
 import { field, onSubmit } from "./forms.js";
 import { jobCards, loadJobs } from "./jobs.js";
 import { DEAD_LETTERS } from "./format.js";
@@ -176,6 +176,6 @@ addEventListener("keydown", (event) => {
   }
 });
 setInterval(() => {
-  if (!paused && !document.hidden && !session.needsLogin && !open.loading) load();
+  if (!paused && !document.hidden && !session.needsLogin && !open.loading && !isResting()) load();
 }, REFRESH_MILLIS);
 navigate();

@@ -52,6 +52,6 @@ spec:
           startupProbe: { httpGet: { path: /health, port: ops }, periodSeconds: 2, failureThreshold: 300 }
           livenessProbe: { httpGet: { path: /health, port: ops }, timeoutSeconds: 5, failureThreshold: 6 }
           readinessProbe: { httpGet: { path: /ready, port: ops }, periodSeconds: 2, timeoutSeconds: 2 }
-          resources: { requests: { cpu: 100m }, limits: { memory: 384Mi } }
+          resources: { requests: { cpu: 100m }, limits: { memory: 512Mi } }
           volumeMounts: [{ name: tmp, mountPath: /tmp }]
           args: [nameserver, "listen=0.0.0.0:9876", "ops.listen=0.0.0.0:9877", sdk.resolve.names=always]

@@ -20,7 +20,7 @@ const CALLS_PER_SEARCH = 10;
 
 /** @type {Page} */
 export function messages(params) {
-  const names = later(async () => (await ask("activity")).topics.map((row) => row.topic));
+  const names = later(async () => (await ask("activity", { once: true })).topics.map((row) => row.topic));
   const browses = !["key", "id", "tags", "text", "sql", "from", "offset", "pending"].some((name) => params[name]);
   const isDead = params.topic?.startsWith(DEAD_LETTERS);
   /** @type {Found[]} */

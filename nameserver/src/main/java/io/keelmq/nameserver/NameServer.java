@@ -64,7 +64,10 @@ final class NameServer implements AutoCloseable {
 
   private static final int TICKS_PER_ROUND = 4;
   private static final int RELOAD_ROUNDS = 5;
-  private static final int MAX_MESSAGE_BYTES = 4 << 20;
+
+  /** One broker group may report all topics. */
+  private static final int MAX_MESSAGE_BYTES = TopicRoutes.MAX_BYTES + (1 << 20);
+
   private static final int EXTRA_WINDOW_BYTES = 8 << 20;
 
   /**
@@ -138,6 +141,7 @@ final class NameServer implements AutoCloseable {
     this.routesThread = new RoutesThread(scheduler);
     this.directory = new RouteDirectory(options, clockMillis, this::routesChanged);
     this.routeService = new RouteService(directory, routesThread, clockMillis, metrics);
+    security.accounts().onChange(routeService::rightsChanged);
     this.registryService = new RegistryService(directory, clockMillis, metrics);
     this.channels = new BrokerChannels(security.memberCalls(), scheduler);
     this.brokerQueries = new BrokerQueries(directory, channels, deadlines);
@@ -380,12 +384,12 @@ final class NameServer implements AutoCloseable {
 
     @Override
     public void watchRoutes(WatchRoutesRequest request, StreamObserver<Routes> routes) {
-      routeService.watch(routes);
+      routeService.watch(request, routes);
     }
 
     @Override
     public void getRoutes(GetRoutesRequest request, StreamObserver<Routes> routes) {
-      routeService.get(routes);
+      routeService.get(request, routes);
     }
   }
 }

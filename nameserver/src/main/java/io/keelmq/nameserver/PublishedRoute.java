@@ -1,8 +1,8 @@
 package io.keelmq.nameserver;
 
+import io.keelmq.route.TopicList;
 import io.keelmq.v1.BrokerGroupRoute;
-import io.keelmq.v1.TopicRoute;
-import java.util.List;
+import io.keelmq.v1.TopicChanges;
 
 /**
  * The route of a group, as clients that watch get it. Immutable.
@@ -11,11 +11,11 @@ import java.util.List;
  * @param topicsVersion of the group's topics
  * @param topics the same object until they change
  */
-record PublishedRoute(BrokerGroupRoute replicas, long topicsVersion, List<TopicRoute> topics) {
+record PublishedRoute(BrokerGroupRoute replicas, long topicsVersion, TopicList topics) {
 
   /** What a client knows before it gets the first route. */
   static final PublishedRoute NONE =
-      new PublishedRoute(BrokerGroupRoute.getDefaultInstance(), 0, List.of());
+      new PublishedRoute(BrokerGroupRoute.getDefaultInstance(), 0, TopicList.EMPTY);
 
   String name() {
     return replicas.getBrokerGroup();
@@ -28,6 +28,22 @@ record PublishedRoute(BrokerGroupRoute replicas, long topicsVersion, List<TopicR
 
   /** The complete route. */
   BrokerGroupRoute whole() {
-    return replicas.toBuilder().setTopicsVersion(topicsVersion).addAllTopics(topics).build();
+    return replicas.toBuilder()
+        .setTopicsVersion(topicsVersion)
+        .addAllTopics(topics.sorted())
+        .build();
+  }
+
+  /**
+   * The route for a client that has an earlier one: its changes, unless the whole list is as short.
+   */
+  BrokerGroupRoute since(PublishedRoute known) {
+    if (known.topics.size() == 0) {
+      return whole();
+    }
+    TopicChanges changes = topics.changesSince(known.topics);
+    return changes.getChangedCount() + changes.getDeletedCount() >= topics.size()
+        ? whole()
+        : replicas.toBuilder().setTopicsVersion(topicsVersion).setTopicChanges(changes).build();
   }
 }

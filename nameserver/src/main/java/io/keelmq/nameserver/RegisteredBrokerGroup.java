@@ -133,15 +133,21 @@ final class RegisteredBrokerGroup {
         initialized
             && report.getTopicsVersion() > topicsVersion
             && report.getTopicsVersion() != refusedTopicsVersion;
-    return new ReportOutcome.Accepted(refresh(nowMillis), wantTopics, fits);
+    return new ReportOutcome.Accepted(refresh(nowMillis), wantTopics, fits, topicsVersion);
   }
 
   /** Returns false if the topics are newer, but exceed the limit. Then the older ones stay. */
   private boolean offerTopics(ReplicaReport report) {
-    if (!report.getHasTopics() || report.getTopicsVersion() <= topicsVersion) {
+    boolean continues =
+        report.hasTopicChanges() && report.getChangesAfterVersion() <= topicsVersion;
+    if (!(continues || report.getHasTopics()) || report.getTopicsVersion() <= topicsVersion) {
       return true;
     }
-    if (!topics.replace(name, report.getTopicsList())) {
+    boolean fits =
+        continues
+            ? topics.change(name, report.getTopicChanges())
+            : topics.replace(name, report.getTopicsList());
+    if (!fits) {
       refusedTopicsVersion = report.getTopicsVersion();
       return false;
     }
@@ -210,7 +216,10 @@ final class RegisteredBrokerGroup {
 
   /** The complete route, with the latest applied indexes and all topics that are listed here. */
   BrokerGroupRoute route() {
-    return build(true).setTopicsVersion(topicsVersion).addAllTopics(topics.listedAt(name)).build();
+    return build(true)
+        .setTopicsVersion(topicsVersion)
+        .addAllTopics(topics.listedAt(name).sorted())
+        .build();
   }
 
   /** The route for watchers. The applied indexes are missing: they change all the time. */

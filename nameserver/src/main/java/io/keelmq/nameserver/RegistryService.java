@@ -117,13 +117,13 @@ final class RegistryService {
             ignored.reason(),
             "report ignored reason=%s %s".formatted(ignored.reason(), ignored.message()));
       }
-      boolean wantTopics = false;
+      var reply = ReportReply.newBuilder();
       if (outcome instanceof ReportOutcome.Accepted accepted) {
         reports.inc();
-        wantTopics = accepted.wantTopics();
+        reply.setWantTopics(accepted.wantTopics()).setTopicsVersion(accepted.topicsVersion());
         warnOfOddities(report, accepted);
       }
-      replies.onNext(ReportReply.newBuilder().setWantTopics(wantTopics).build());
+      replies.onNext(reply.build());
       readNext();
     }
 
@@ -176,7 +176,10 @@ final class RegistryService {
           Level.ERROR,
           TOO_MANY_TOPICS,
           "topics refused group=%s topics=%d: the topics of all groups would exceed %s; the routes keep the older list, delete topics"
-              .formatted(group, report.getTopicsCount(), Sizes.text(TopicRoutes.MAX_BYTES)));
+              .formatted(
+                  group,
+                  report.getTopicsCount() + report.getTopicChanges().getChangedCount(),
+                  Sizes.text(TopicRoutes.MAX_BYTES)));
     }
     if (accepted.changed() && directory.leadersClaimed(group) > 1) {
       rationed.write(

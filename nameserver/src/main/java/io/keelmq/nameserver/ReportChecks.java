@@ -7,6 +7,7 @@ import io.keelmq.v1.RemotingOffer;
 import io.keelmq.v1.ReplicaReport;
 import io.keelmq.v1.ReplicaRole;
 import io.keelmq.v1.Spread;
+import io.keelmq.v1.TopicChanges;
 import io.keelmq.v1.TopicRoute;
 import io.keelmq.v1.Voter;
 import java.util.HashSet;
@@ -128,9 +129,16 @@ final class ReportChecks {
     if (!report.getHasTopics() && report.getTopicsCount() > 0) {
       return Optional.of("topics without has_topics: expected both or neither");
     }
-    var seen = new HashSet<String>();
+    if (report.hasTopicChanges()
+        && (report.getHasTopics() || report.getChangesAfterVersion() < 0)) {
+      return Optional.of(
+          "topic_changes: expected no has_topics, and a changes_after_version of 0 or more");
+    }
+    TopicChanges changes = report.getTopicChanges();
+    var seen = new HashSet<>(changes.getDeletedList());
     var groups = new HashSet<String>();
-    for (TopicRoute topic : report.getTopicsList()) {
+    for (TopicRoute topic :
+        report.getHasTopics() ? report.getTopicsList() : changes.getChangedList()) {
       if (!ResourceNames.isTopic(topic.getTopic()) || !seen.add(topic.getTopic())) {
         return Optional.of(
             "topic \"%s\": expected no duplicates, and names of %s"

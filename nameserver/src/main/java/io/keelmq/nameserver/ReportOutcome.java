@@ -9,8 +9,9 @@ sealed interface ReportOutcome {
    * @param changed whether the routes changed
    * @param wantTopics whether the replica must send its topics with the next report
    * @param topicsFit false if its topics exceed the limit; the older list stays
+   * @param topicsVersion of the group's topics in the routes
    */
-  record Accepted(boolean changed, boolean wantTopics, boolean topicsFit)
+  record Accepted(boolean changed, boolean wantTopics, boolean topicsFit, long topicsVersion)
       implements ReportOutcome {}
 
   /**

@@ -101,6 +101,15 @@ final class RouteDirectory {
         .build();
   }
 
+  /** The routes without topics and applied indexes. */
+  synchronized Routes onlyReplicas() {
+    return Routes.newBuilder()
+        .setWarmingUp(warmingUp)
+        .setVersion(version)
+        .addAllGroups(replicas())
+        .build();
+  }
+
   /** The routes for watchers. The same object until they change. */
   synchronized RouteSnapshot watched() {
     if (watched == null) {

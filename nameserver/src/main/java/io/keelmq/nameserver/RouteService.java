@@ -5,7 +5,10 @@ import io.grpc.stub.StreamObserver;
 import io.keelmq.common.StatusDetails;
 import io.keelmq.server.Metrics;
 import io.keelmq.v1.Code;
+import io.keelmq.v1.GetRoutesRequest;
 import io.keelmq.v1.Routes;
+import io.keelmq.v1.TopicChanges;
+import io.keelmq.v1.WatchRoutesRequest;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.HashMap;
@@ -16,6 +19,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongSupplier;
 import org.slf4j.LoggerFactory;
 import org.slf4j.event.Level;
@@ -24,6 +28,8 @@ import org.slf4j.event.Level;
  * Sends the routes to clients: once, or all of them and then the groups that change. A watcher that
  * reads slowly skips versions; one that does not read at all costs the one message that waits in
  * its connection.
+ *
+ * <p>A watcher that asks for it gets the changes of a list of topics instead of the list.
  *
  * <p>Leaders and replicas come first, because clients wait for them. Long lists of topics take
  * milliseconds for each watcher. They follow one watcher at a time, and take only a part of the
@@ -37,7 +43,7 @@ final class RouteService {
 
   static final int MAX_WATCHERS = 4_096;
 
-  /** Changed lists of up to this many topics are sent with the leaders. */
+  /** Up to this many topics are sent with the leaders. */
   static final int FEW_TOPICS = 100;
 
   /** After longer lists, the next watcher waits for this many times the time that they took. */
@@ -58,6 +64,7 @@ final class RouteService {
   private final RateLimitedLog rationed;
   private final AtomicInteger open = new AtomicInteger();
   private final AtomicBoolean feedingAll = new AtomicBoolean();
+  private final AtomicLong rightsVersion = new AtomicLong();
   private boolean closed;
 
   /**
@@ -75,12 +82,12 @@ final class RouteService {
     metrics.gauge("keelmq_nameserver_watchers", "Clients that watch the routes.", open::get);
   }
 
-  void get(StreamObserver<Routes> out) {
-    out.onNext(directory.routes());
+  void get(GetRoutesRequest request, StreamObserver<Routes> out) {
+    out.onNext(request.getOnlyReplicas() ? directory.onlyReplicas() : directory.routes());
     out.onCompleted();
   }
 
-  void watch(StreamObserver<Routes> out) {
+  void watch(WatchRoutesRequest request, StreamObserver<Routes> out) {
     var observer = (ServerCallStreamObserver<Routes>) out;
     if (open.incrementAndGet() > MAX_WATCHERS) {
       open.decrementAndGet();
@@ -91,7 +98,7 @@ final class RouteService {
       return;
     }
     observer.setCompression("gzip");
-    var watcher = new Watcher(observer);
+    var watcher = new Watcher(observer, request.getTakesTopicChanges());
     observer.setOnReadyHandler(watcher::feedSoon);
     observer.setOnCancelHandler(() -> routesThread.execute(() -> remove(watcher)));
     routesThread.execute(() -> add(watcher));
@@ -107,6 +114,14 @@ final class RouteService {
             watchers.stream().filter(watcher -> watcher.greeted).forEach(Watcher::feed);
           });
     }
+  }
+
+  /**
+   * Users see only the topics on which they have a right, so the next list of each group has to be
+   * whole. Any thread.
+   */
+  void rightsChanged() {
+    rightsVersion.incrementAndGet();
   }
 
   /** Ends all watches with SHUTTING_DOWN. On the routes thread. */
@@ -181,10 +196,15 @@ final class RouteService {
     private final AtomicBoolean feeding = new AtomicBoolean();
     // What the client has, by group.
     private final Map<String, PublishedRoute> sent = new HashMap<>();
+
+    // The version of the rights with which the client got the topics, by group.
+    private final Map<String, Long> sentRights = new HashMap<>();
+    private final boolean takesChanges;
     private boolean greeted;
     private boolean sentWarmingUp;
 
-    Watcher(ServerCallStreamObserver<Routes> observer) {
+    Watcher(ServerCallStreamObserver<Routes> observer, boolean takesChanges) {
+      this.takesChanges = takesChanges;
       this.observer = observer;
     }
 
@@ -209,18 +229,19 @@ final class RouteService {
         return;
       }
       RouteSnapshot now = directory.watched();
-      int newTopics =
-          now.groups().stream()
-              .filter(group -> known(group).topics() != group.topics())
-              .mapToInt(group -> group.topics().size())
-              .sum();
+      long rights = rightsVersion.get();
       // All lists together: if a topic moved from one to another, the client must not miss it.
-      boolean withTopics = withManyTopics || newTopics <= FEW_TOPICS;
+      boolean withTopics =
+          withManyTopics
+              || (!outdated.contains(this)
+                  && now.groups().stream().mapToInt(group -> newTopics(group, rights)).sum()
+                      <= FEW_TOPICS);
       var message = Routes.newBuilder().setWarmingUp(now.warmingUp()).setVersion(now.version());
       for (PublishedRoute group : now.groups()) {
         PublishedRoute known = known(group);
         if (withTopics && known.topics() != group.topics()) {
-          message.addGroups(group.whole());
+          message.addGroups(getsChanges(group, rights) ? group.since(known) : group.whole());
+          sentRights.put(group.name(), rights);
           sent.put(group.name(), group);
         } else if (!known.replicas().equals(group.replicas())) {
           message.addGroups(group.replicas());
@@ -235,6 +256,21 @@ final class RouteService {
       if (!withTopics) {
         updateSoon(this);
       }
+    }
+
+    private int newTopics(PublishedRoute group, long rights) {
+      if (known(group).topics() == group.topics()) {
+        return 0;
+      }
+      if (!getsChanges(group, rights)) {
+        return group.topics().size();
+      }
+      TopicChanges changes = group.topics().changesSince(known(group).topics());
+      return changes.getChangedCount() + changes.getDeletedCount();
+    }
+
+    private boolean getsChanges(PublishedRoute group, long rights) {
+      return takesChanges && sentRights.getOrDefault(group.name(), -1L) == rights;
     }
 
     private PublishedRoute known(PublishedRoute group) {

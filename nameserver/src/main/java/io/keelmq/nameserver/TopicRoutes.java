@@ -1,15 +1,16 @@
 package io.keelmq.nameserver;
 
+import io.keelmq.route.TopicList;
+import io.keelmq.v1.TopicChanges;
 import io.keelmq.v1.TopicRoute;
-import java.util.Comparator;
 import java.util.HashMap;
-import java.util.HashSet;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.function.Function;
 
 /**
  * The topics that the broker groups report. Owned by {@link BrokerGroupRegistry}.
@@ -27,12 +28,10 @@ final class TopicRoutes {
    */
   static final int MAX_BYTES = 12 << 20;
 
-  // By group, then by topic.
-  private final SortedMap<String, Map<String, TopicRoute>> reported = new TreeMap<>();
-  // By group; built when needed.
-  private final Map<String, List<TopicRoute>> listed = new HashMap<>();
-  // The groups whose lists may have changed since they were built.
-  private final Set<String> stale = new HashSet<>();
+  // Both by group.
+  private final SortedMap<String, TopicList> reported = new TreeMap<>();
+  private final Map<String, TopicList> listed = new HashMap<>();
+
   private long bytes;
 
   /**
@@ -41,46 +40,63 @@ final class TopicRoutes {
    * @return false if the lists would become too large; nothing has changed then
    */
   boolean replace(String group, List<TopicRoute> topics) {
-    Map<String, TopicRoute> before = reported.getOrDefault(group, Map.of());
-    Map<String, TopicRoute> after = new HashMap<>(topics.size() * 4 / 3 + 1);
-    Set<String> changed = new HashSet<>(before.keySet());
-    for (TopicRoute topic : topics) {
-      TopicRoute known = before.get(topic.getTopic());
-      if (known != null && isSame(known, topic)) {
-        after.put(topic.getTopic(), known);
-        changed.remove(topic.getTopic());
-      } else {
-        after.put(topic.getTopic(), shared(topic));
+    return change(group, reportedBy(group).replacement(topics));
+  }
+
+  /** Changes some topics of a group, with the same result as {@link #replace}. */
+  boolean change(String group, TopicChanges changes) {
+    TopicList before = reportedBy(group);
+    TopicChanges.Builder news = changes.toBuilder().clearChanged();
+    var changed = new LinkedHashSet<>(changes.getDeletedList());
+    for (TopicRoute topic : changes.getChangedList()) {
+      if (before.find(topic.getTopic()).filter(known -> isSame(known, topic)).isEmpty()) {
+        news.addChanged(shared(topic));
         changed.add(topic.getTopic());
       }
     }
+    var after = new TreeMap<>(reported);
+    after.put(group, before.with(news.build()));
 
-    Set<String> listing = new HashSet<>(Set.of(group));
-    long removed = list(group, changed, listing);
-    put(group, after);
-    long added = list(group, changed, listing);
-    if (added > removed && bytes + added - removed > MAX_BYTES) {
-      put(group, before);
+    var relisted = new HashMap<String, TopicChanges.Builder>();
+    Function<String, TopicChanges.Builder> at =
+        name -> relisted.computeIfAbsent(name, first -> TopicChanges.newBuilder());
+    long growth = 0;
+    for (String topic : changed) {
+      Map<String, TopicRoute> then = listing(reported, topic);
+      for (var now : listing(after, topic).entrySet()) {
+        TopicRoute old = then.remove(now.getKey());
+        if (!now.getValue().equals(old)) {
+          at.apply(now.getKey()).addChanged(now.getValue());
+          growth +=
+              now.getValue().getSerializedSize() - (old == null ? 0 : old.getSerializedSize());
+        }
+      }
+      for (var gone : then.entrySet()) {
+        at.apply(gone.getKey()).addDeleted(topic);
+        growth -= gone.getValue().getSerializedSize();
+      }
+    }
+    if (bytes + growth > MAX_BYTES && growth > 0) {
       return false;
     }
-    bytes += added - removed;
-    if (!changed.isEmpty()) {
-      stale.addAll(listing);
-    }
-    if (after.isEmpty()) {
-      // The group may never come back.
-      listed.remove(group);
-      stale.remove(group);
-    }
+
+    bytes += growth;
+    put(reported, group, after.get(group));
+    relisted.forEach((name, its) -> put(listed, name, listedAt(name).with(its.build())));
     return true;
   }
 
-  private void put(String group, Map<String, TopicRoute> topics) {
-    if (topics.isEmpty()) {
-      reported.remove(group);
+  private static void put(Map<String, TopicList> lists, String group, TopicList topics) {
+    if (topics.size() == 0) {
+      // The group may never come back.
+      lists.remove(group);
     } else {
-      reported.put(group, topics);
+      lists.put(group, topics);
     }
+  }
+
+  private TopicList reportedBy(String group) {
+    return reported.getOrDefault(group, TopicList.EMPTY);
   }
 
   /** Copies of the same version are the same, and comparing all fields of thousands takes long. */
@@ -97,85 +113,46 @@ final class TopicRoutes {
   /** The object of another group for the same copy, if there is one. */
   private TopicRoute shared(TopicRoute topic) {
     if (isSpread(topic)) {
-      for (Map<String, TopicRoute> others : reported.values()) {
-        TopicRoute other = others.get(topic.getTopic());
-        if (other != null && isSame(topic, other)) {
-          return other;
+      for (TopicList others : reported.values()) {
+        Optional<TopicRoute> other = others.find(topic.getTopic());
+        if (other.isPresent() && isSame(topic, other.get())) {
+          return other.get();
         }
       }
     }
     return topic;
   }
 
-  /**
-   * Finds what a change of a group's topics can affect.
-   *
-   * @param listing gets the groups at which these topics are listed
-   * @return the size of their entries
-   */
-  private long list(String group, Set<String> topics, Set<String> listing) {
-    Map<String, TopicRoute> own = reported.getOrDefault(group, Map.of());
-    long size = 0;
-    for (String topic : topics) {
-      Optional<Map.Entry<String, TopicRoute>> newest = newest(topic);
-      if (newest.isPresent()) {
-        listing.add(newest.get().getKey());
-        size += newest.get().getValue().getSerializedSize();
-      }
-      TopicRoute copy = own.get(topic);
-      size += copy == null || isSpread(copy) ? 0 : copy.getSerializedSize();
-    }
-    return size;
-  }
-
-  /** The newest copy of a spread topic, and the first group by name that has it. */
-  private Optional<Map.Entry<String, TopicRoute>> newest(String topic) {
+  /** The copies of a topic that the routes list, by group. */
+  private static Map<String, TopicRoute> listing(
+      SortedMap<String, TopicList> reported, String topic) {
+    var listing = new TreeMap<String, TopicRoute>();
     long version = 0;
-    String group = "";
-    TopicRoute newest = TopicRoute.getDefaultInstance();
-    for (Map.Entry<String, Map<String, TopicRoute>> each : reported.entrySet()) {
-      TopicRoute copy = each.getValue().get(topic);
-      if (copy != null && copy.getSpread().getVersion() > version) {
-        version = copy.getSpread().getVersion();
-        group = each.getKey();
-        newest = copy;
+    String newestAt = "";
+    for (var each : reported.entrySet()) {
+      Optional<TopicRoute> copy = each.getValue().find(topic);
+      if (copy.isPresent() && !isSpread(copy.get())) {
+        listing.put(each.getKey(), copy.get());
+      } else if (copy.isPresent() && copy.get().getSpread().getVersion() > version) {
+        listing.remove(newestAt);
+        version = copy.get().getSpread().getVersion();
+        newestAt = each.getKey();
+        listing.put(newestAt, copy.get());
       }
     }
-    return version > 0 ? Optional.of(Map.entry(group, newest)) : Optional.empty();
+    return listing;
   }
 
-  private boolean isListed(String group, TopicRoute copy) {
-    return !isSpread(copy)
-        || newest(copy.getTopic()).map(Map.Entry::getKey).equals(Optional.of(group));
-  }
-
-  /** The topics that the routes list at a group, by name. The same object until they change. */
-  List<TopicRoute> listedAt(String group) {
-    List<TopicRoute> known = listed.getOrDefault(group, List.of());
-    if (stale.remove(group)) {
-      List<TopicRoute> now =
-          reported.getOrDefault(group, Map.of()).values().stream()
-              .filter(copy -> isListed(group, copy))
-              .sorted(Comparator.comparing(TopicRoute::getTopic))
-              .toList();
-      if (!now.equals(known)) {
-        listed.put(group, now);
-        return now;
-      }
-    }
-    return known;
+  /** The topics that the routes list at a group. The same object until they change. */
+  TopicList listedAt(String group) {
+    return listed.getOrDefault(group, TopicList.EMPTY);
   }
 
   /** All copies of a topic by group; empty if no group reports it. */
   Map<String, TopicRoute> copies(String topic) {
     var copies = new TreeMap<String, TopicRoute>();
     reported.forEach(
-        (group, topics) -> {
-          TopicRoute copy = topics.get(topic);
-          if (copy != null) {
-            copies.put(group, copy);
-          }
-        });
+        (group, topics) -> topics.find(topic).ifPresent(copy -> copies.put(group, copy)));
     return copies;
   }
 

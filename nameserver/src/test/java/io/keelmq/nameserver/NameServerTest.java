@@ -22,6 +22,7 @@ import io.keelmq.common.HostPort;
 import io.keelmq.common.StatusDetails;
 import io.keelmq.edge.guard.EdgeSecurity;
 import io.keelmq.edge.guard.SecurityOptions;
+import io.keelmq.route.WatchedRoutes;
 import io.keelmq.server.Metrics;
 import io.keelmq.server.SystemScheduler;
 import io.keelmq.server.Timing;
@@ -33,6 +34,7 @@ import io.keelmq.v1.NameServerGrpc;
 import io.keelmq.v1.ReplicaReport;
 import io.keelmq.v1.ReportReply;
 import io.keelmq.v1.Routes;
+import io.keelmq.v1.TopicChanges;
 import io.keelmq.v1.WatchRoutesRequest;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -257,6 +259,50 @@ class NameServerTest {
     watch.awaitLast(routes -> routes.getGroups(0).getTopicsVersion() == 2);
     assertEquals(many.getTopicsCount(), watch.last().getGroups(0).getTopicsCount());
     assertEquals("n1", watch.last().getGroups(0).getLeaderNode());
+  }
+
+  @Test
+  void aWatcherGetsOnlyTheChangesIfItAsksForThem() {
+    var replica = new ReplicaStream();
+    var many = leader("n1", 5).setTopicsVersion(1).setHasTopics(true);
+    for (int i = 0; i < 500; i++) {
+      many.addTopics(topic("t" + i));
+    }
+    replica.send(many);
+    replica.replies.awaitLast(reply -> reply.getTopicsVersion() == 1);
+    var whole = new Recorder<Routes>();
+    var changing = new Recorder<Routes>();
+    var stub = NameServerGrpc.newStub(connect());
+    stub.watchRoutes(WatchRoutesRequest.getDefaultInstance(), whole);
+    stub.watchRoutes(new WatchedRoutes().begin(), changing);
+    changing.awaitCount(1);
+    var changes = TopicChanges.newBuilder().addChanged(topic("new")).addDeleted("t7").build();
+
+    replica.send(
+        leader("n1", 5).setTopicsVersion(3).setChangesAfterVersion(2).setTopicChanges(changes));
+    replica.replies.awaitLast(reply -> reply.getWantTopics() && reply.getTopicsVersion() == 1);
+    replica.send(
+        leader("n1", 5).setTopicsVersion(3).setChangesAfterVersion(1).setTopicChanges(changes));
+
+    changing.awaitLast(routes -> routes.getGroups(0).getTopicsVersion() == 3);
+    assertEquals(changes, changing.last().getGroups(0).getTopicChanges());
+    assertEquals(0, changing.last().getGroups(0).getTopicsCount());
+    whole.awaitLast(routes -> routes.getGroups(0).getTopicsVersion() == 3);
+    assertEquals(500, whole.last().getGroups(0).getTopicsCount());
+    assertEquals(topic("new"), whole.last().getGroups(0).getTopics(0));
+  }
+
+  @Test
+  void takesAListOfMoreThanFourMebibytes() {
+    var replica = new ReplicaStream();
+    var many = leader("n1", 5).setTopicsVersion(1).setHasTopics(true);
+    for (int i = 0; i < 35_000; i++) {
+      many.addTopics(topic("t".repeat(120) + i));
+    }
+
+    replica.send(many);
+
+    replica.replies.awaitLast(reply -> reply.getTopicsVersion() == 1);
   }
 
   @Test

@@ -9,6 +9,7 @@ import static org.junit.jupiter.api.Assertions.assertSame;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.keelmq.route.TopicLayout;
+import io.keelmq.route.TopicList;
 import io.keelmq.testing.Seeds;
 import io.keelmq.v1.TopicRoute;
 import java.util.ArrayList;
@@ -33,7 +34,7 @@ class TopicRoutesTest {
   private String listed() {
     var text = new StringBuilder();
     for (String group : GROUPS) {
-      for (TopicRoute topic : topics.listedAt(group)) {
+      for (TopicRoute topic : topics.listedAt(group).sorted()) {
         text.append(group).append(':').append(topic.getTopic());
         text.append(topic.hasSpread() ? "/" + topic.getSpread().getVersion() : "").append(' ');
       }
@@ -81,7 +82,7 @@ class TopicRoutesTest {
   void listStaysTheSameObjectUntilItChanges() {
     topics.replace("g0", List.of(orders(5)));
     topics.replace("g1", List.of(topic("a")));
-    List<TopicRoute> before = topics.listedAt("g0");
+    TopicList before = topics.listedAt("g0");
 
     topics.replace("g1", List.of(topic("a"), orders(5)));
     topics.replace("g0", List.of(orders(5)));
@@ -127,7 +128,7 @@ class TopicRoutesTest {
       Map<String, Map<String, TopicRoute>> listed = new HashMap<>();
       long bytes = 0;
       for (String group : GROUPS) {
-        for (TopicRoute topic : topics.listedAt(group)) {
+        for (TopicRoute topic : topics.listedAt(group).sorted()) {
           listed.computeIfAbsent(topic.getTopic(), name -> new TreeMap<>()).put(group, topic);
           bytes += topic.getSerializedSize();
         }

@@ -15,6 +15,8 @@ import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Function;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
@@ -26,33 +28,42 @@ public final class RouteTable {
   /** Further groups are ignored. */
   static final int MAX_GROUPS = 1_024;
 
-  public static final RouteTable EMPTY = new RouteTable(new TreeMap<>());
+  public static final RouteTable EMPTY = new RouteTable(new TreeMap<>(), Map.of());
 
   private final SortedMap<String, BrokerGroupRoute> groups;
 
-  /** By topic and broker group. */
-  private final Map<String, Map<String, TopicRoute>> topics = new HashMap<>();
+  /** By broker group. */
+  private final Map<String, TopicList> topics;
 
   /** Computed on first use. */
-  private final Map<String, Optional<TopicLayout>> layouts = new ConcurrentHashMap<>();
+  private final Map<String, TopicLayout> layouts = new ConcurrentHashMap<>();
 
-  private RouteTable(SortedMap<String, BrokerGroupRoute> groups) {
+  private RouteTable(SortedMap<String, BrokerGroupRoute> groups, Map<String, TopicList> topics) {
     this.groups = Collections.unmodifiableSortedMap(groups);
-    for (BrokerGroupRoute group : groups.values()) {
-      for (TopicRoute topic : group.getTopicsList()) {
-        topics
-            .computeIfAbsent(topic.getTopic(), name -> new TreeMap<>())
-            .put(group.getBrokerGroup(), topic);
-      }
-    }
+    this.topics = topics;
   }
 
   /** This table merged with the answer of one name server; the same object if nothing changed. */
   public RouteTable with(Collection<BrokerGroupRoute> heard) {
+    return with(heard, this::wholeList);
+  }
+
+  /**
+   * @param topicsOf called once for each route
+   */
+  RouteTable with(
+      Collection<BrokerGroupRoute> heard, Function<BrokerGroupRoute, TopicList> topicsOf) {
     var merged = new TreeMap<>(groups);
+    var lists = new HashMap<>(topics);
     for (BrokerGroupRoute route : heard) {
-      if (merged.containsKey(route.getBrokerGroup()) || merged.size() < MAX_GROUPS) {
-        merged.merge(route.getBrokerGroup(), route, RouteTable::merge);
+      String name = route.getBrokerGroup();
+      TopicList list = topicsOf.apply(route);
+      if (merged.containsKey(name) || merged.size() < MAX_GROUPS) {
+        BrokerGroupRoute bare = route.toBuilder().clearTopics().clearTopicChanges().build();
+        if (merged.merge(name, bare, RouteTable::merge).getTopicsVersion()
+            == route.getTopicsVersion()) {
+          lists.put(name, list);
+        }
       }
     }
     for (BrokerGroupRoute first : List.copyOf(merged.values())) {
@@ -62,7 +73,16 @@ public final class RouteTable {
             .removeIf(other -> hasRemoved(first, other.getBrokerGroup(), other.getClusterId()));
       }
     }
-    return merged.equals(groups) ? this : new RouteTable(merged);
+    lists.keySet().retainAll(merged.keySet());
+    return merged.equals(groups) && lists.equals(topics) ? this : new RouteTable(merged, lists);
+  }
+
+  /** The topics in a route. The list shares with this table what is the same. */
+  TopicList wholeList(BrokerGroupRoute route) {
+    TopicList known = topicsOf(route.getBrokerGroup());
+    return route.getTopicsCount() == 0
+        ? TopicList.EMPTY
+        : known.with(known.replacement(route.getTopicsList()));
   }
 
   /**
@@ -113,15 +133,16 @@ public final class RouteTable {
     if (other.getRemovedGroupsCount() > lead.getRemovedGroupsCount()) {
       merged.clearRemovedGroups().addAllRemovedGroups(other.getRemovedGroupsList());
     }
-    BrokerGroupRoute topics = heard.getTopicsVersion() < known.getTopicsVersion() ? known : heard;
     return merged
-        .setTopicsVersion(topics.getTopicsVersion())
-        .clearTopics()
-        .addAllTopics(topics.getTopicsList())
+        .setTopicsVersion(Math.max(heard.getTopicsVersion(), known.getTopicsVersion()))
         .build();
   }
 
-  /** By name. */
+  public TopicList topicsOf(String group) {
+    return topics.getOrDefault(group, TopicList.EMPTY);
+  }
+
+  /** By name, and without their topics: see {@link #topicsOf}. */
   public Collection<BrokerGroupRoute> groups() {
     return groups.values();
   }
@@ -149,20 +170,27 @@ public final class RouteTable {
   /** The queues of a topic over all groups; empty if no group has it. */
   public Optional<TopicLayout> topic(String name) {
     // Unknown names are not stored, because callers may send any.
-    Map<String, TopicRoute> routes = topics.get(name);
-    return routes == null
-        ? Optional.empty()
-        : layouts.computeIfAbsent(name, same -> TopicLayout.of(routes));
+    TopicLayout known = layouts.get(name);
+    if (known != null) {
+      return Optional.of(known);
+    }
+    return TopicLayout.of(routesOf(name))
+        .map(found -> layouts.computeIfAbsent(name, same -> found));
   }
 
   /** The topics of all groups. */
   public Set<String> topicNames() {
-    return Collections.unmodifiableSet(topics.keySet());
+    return topics.values().stream()
+        .flatMap(TopicList::stream)
+        .map(TopicRoute::getTopic)
+        .collect(Collectors.toSet());
   }
 
   /** The routes of a topic by broker group; empty if no group has it. */
   public Map<String, TopicRoute> routesOf(String topic) {
-    return Collections.unmodifiableMap(topics.getOrDefault(topic, Map.of()));
+    var routes = new TreeMap<String, TopicRoute>();
+    topics.forEach((group, list) -> list.find(topic).ifPresent(route -> routes.put(group, route)));
+    return routes;
   }
 
   /** The addresses of all replicas for clients. */

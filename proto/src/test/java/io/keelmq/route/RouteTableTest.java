@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.keelmq.v1.BrokerGroupRoute;
 import io.keelmq.v1.ReplicaRole;
 import io.keelmq.v1.ReplicaRoute;
+import io.keelmq.v1.Routes;
 import io.keelmq.v1.Spread;
 import io.keelmq.v1.TopicRoute;
 import java.util.List;
@@ -103,6 +104,27 @@ class RouteTableTest {
     assertEquals(Set.of("g0", "g1"), table.routesOf("orders").keySet());
     assertEquals(Set.of("g0"), table.topic("only here").orElseThrow().groups());
     assertEquals(Optional.empty(), table.topic("unknown"));
+  }
+
+  @Test
+  void appliesChangesToWhatTheSameNameServerHasSent() {
+    var slow = new WatchedRoutes();
+    var fast = new WatchedRoutes();
+    RouteTable table = slow.merge(RouteTable.EMPTY, routes(route("g0", 1, "n1", 1, topic("a"))));
+    table = fast.merge(table, routes(route("g0", 1, "n1", 2, topic("a"), topic("brief"))));
+    TopicList before = table.topicsOf("g0");
+    table = slow.merge(table, routes(route("g0", 2, "n2", 0)));
+    assertSame(before, table.topicsOf("g0"));
+
+    var changes = route("g0", 2, "n2", 4).toBuilder();
+    changes.getTopicChangesBuilder().addChanged(topic("b"));
+    table = slow.merge(table, routes(changes.build()));
+
+    assertEquals(Set.of("a", "b"), table.topicNames());
+  }
+
+  private static Routes routes(BrokerGroupRoute route) {
+    return Routes.newBuilder().addGroups(route).build();
   }
 
   private static TopicRoute topic(String name) {

@@ -372,6 +372,7 @@ final class Broker {
         new HostedReplica.Port(
             serving.servers(),
             serving.routes(),
+            serving.tools().inspections(),
             serving.security().memberCalls(),
             opened,
             drain::hasBegun);

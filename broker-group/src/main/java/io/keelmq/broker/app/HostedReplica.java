@@ -3,6 +3,7 @@ package io.keelmq.broker.app;
 import io.keelmq.broker.Leadership;
 import io.keelmq.broker.ReplicaVersion;
 import io.keelmq.broker.memory.MemoryBudget;
+import io.keelmq.broker.operate.inspect.Inspections;
 import io.keelmq.broker.operate.peers.BlockingPoll;
 import io.keelmq.broker.operate.peers.DigestWatch;
 import io.keelmq.broker.operate.peers.DiskReports;
@@ -68,6 +69,7 @@ final class HostedReplica {
   record Port(
       GrpcServers servers,
       KnownRoutes routes,
+      Inspections inspections,
       MemberCalls memberCalls,
       CompletionStage<Void> opened,
       BooleanSupplier isStopping) {}
@@ -299,7 +301,7 @@ final class HostedReplica {
     var levels = new LevelWatch(options.node(), open, open, peers);
     Metrics metrics = metrics();
     open.register(metrics);
-    ConsumerGroupLag.register(metrics, open);
+    port.inspections().registerLag(metrics, name);
     BrokerMetrics.digests(metrics, digests);
 
     var running = new Parts(open, new AtomicBoolean(), registry, joining, diskReports, levels);

@@ -50,6 +50,10 @@ final class OperatorTools {
     return clients.ofBroker();
   }
 
+  Inspections inspections() {
+    return inspections;
+  }
+
   void start(Metrics metrics, OpsServer ops) {
     inspections.start(metrics, options.node());
     if (options.hasConsole()) {

@@ -4,13 +4,14 @@ import io.keelmq.broker.Replica;
 import io.keelmq.broker.state.machine.StateView;
 import io.keelmq.broker.state.model.StateRecords;
 import io.keelmq.broker.state.model.StateRecords.StoredRun;
-import java.util.HashMap;
+import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
-import java.util.Map;
+import java.util.NavigableMap;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.Set;
+import java.util.TreeMap;
 
 /**
  * Measures queues in rounds of bounded work. Each round continues where the last one has ended.
@@ -34,7 +35,11 @@ public final class RetainedBytes {
 
   private record Queue(String brokerGroup, long topicId, int number) {}
 
-  private final Map<Queue, QueueBytes> queues = new HashMap<>();
+  private final NavigableMap<Queue, QueueBytes> queues =
+      new TreeMap<>(
+          Comparator.comparingLong(Queue::topicId)
+              .thenComparing(Queue::brokerGroup)
+              .thenComparingInt(Queue::number));
   private final Set<Queue> seen = new HashSet<>();
   private int runsLeft = RUNS_PER_ROUND;
   private int logReadsLeft = LOG_READS_PER_ROUND;
@@ -71,6 +76,19 @@ public final class RetainedBytes {
   /** Forgets the queues that this round has not asked for. */
   public void endRound() {
     queues.keySet().retainAll(seen);
+    renewBudget();
+  }
+
+  /** Forgets a deleted topic. */
+  public void forget(String brokerGroup, long topicId) {
+    queues
+        .subMap(
+            new Queue(brokerGroup, topicId, 0), new Queue(brokerGroup, topicId, Integer.MAX_VALUE))
+        .clear();
+  }
+
+  /** Ends a round that has asked only for the queues that changed. */
+  public void renewBudget() {
     seen.clear();
     runsLeft = RUNS_PER_ROUND;
     logReadsLeft = LOG_READS_PER_ROUND;

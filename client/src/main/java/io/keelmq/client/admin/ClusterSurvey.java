@@ -106,7 +106,9 @@ public final class ClusterSurvey {
         .map(
             group ->
                 new ClusterStatus.GroupState(
-                    group.route(),
+                    group.route().toBuilder()
+                        .addAllTopics(table.topicsOf(group.route().getBrokerGroup()).sorted())
+                        .build(),
                     group.replicas().stream().map(replica -> stateOf(replica, step)).toList(),
                     membersOf(group, step)))
         .toList();

@@ -9,6 +9,7 @@ import io.keelmq.client.route.Calls;
 import io.keelmq.client.route.ClientCore;
 import io.keelmq.common.Activities;
 import io.keelmq.v1.Activity;
+import io.keelmq.v1.ActivityPosition;
 import io.keelmq.v1.BrokerGroupRoute;
 import io.keelmq.v1.Code;
 import io.keelmq.v1.ConsumerGroupDescription;
@@ -30,8 +31,10 @@ import io.keelmq.v1.SeekOffsetsRequest;
 import io.keelmq.v1.TopicLoss;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -57,15 +60,40 @@ public record SpreadInspector(ClientCore core, Duration timeout) implements Insp
 
   @Override
   public Activity activity(GetActivityRequest request) {
-    Reached<Activity> reached =
-        queries()
-            .reach(
-                queries().groups(),
-                InspectGrpc.getGetActivityMethod(),
-                group -> request,
-                SpreadInspector::isMissing);
-    return Activities.sum(List.copyOf(reached.answers().values())).toBuilder()
-        .addAllUnreachableGroups(reached.unreachable())
+    var pages = new LinkedHashMap<String, List<Activity>>();
+    var unreachable = new ArrayList<String>();
+    var positions = new LinkedHashMap<String, ActivityPosition>();
+    queries()
+        .groups()
+        .forEach(group -> positions.put(group, ActivityPosition.getDefaultInstance()));
+    while (!positions.isEmpty()) {
+      Reached<Activity> reached =
+          queries()
+              .reach(
+                  List.copyOf(positions.keySet()),
+                  InspectGrpc.getGetActivityMethod(),
+                  group -> request.toBuilder().setAfter(positions.get(group)).build(),
+                  SpreadInspector::isMissing);
+      unreachable.addAll(reached.unreachable());
+      positions.clear();
+      reached
+          .answers()
+          .forEach(
+              (group, page) -> {
+                List<Activity> its = pages.computeIfAbsent(group, first -> new ArrayList<>());
+                if (!page.getContinued()) {
+                  // A new leader of an earlier version answers with everything.
+                  its.clear();
+                }
+                its.add(page);
+                if (page.hasNext()) {
+                  positions.put(group, page.getNext());
+                }
+              });
+    }
+    unreachable.forEach(pages::remove);
+    return Activities.sum(pages.values().stream().flatMap(List::stream).toList()).toBuilder()
+        .addAllUnreachableGroups(unreachable)
         .build();
   }
 

@@ -192,7 +192,7 @@ public record SpreadQueries(ClientCore core, Duration timeout) {
     routes.groups().stream()
         .filter(
             group ->
-                group.getTopicsList().stream()
+                routes.topicsOf(group.getBrokerGroup()).stream()
                     .anyMatch(topic -> topic.hasSpread() && topic.getSpread().getVersion() == 0))
         .map(BrokerGroupRoute::getBrokerGroup)
         .filter(routes::isLed)

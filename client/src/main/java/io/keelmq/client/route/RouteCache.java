@@ -10,6 +10,7 @@ import io.keelmq.client.Unavailable;
 import io.keelmq.common.HostPort;
 import io.keelmq.route.RouteTable;
 import io.keelmq.route.TopicLayout;
+import io.keelmq.route.WatchedRoutes;
 import io.keelmq.v1.BrokerGroupRoute;
 import io.keelmq.v1.Code;
 import io.keelmq.v1.NameServerGrpc;
@@ -222,7 +223,7 @@ public final class RouteCache {
             : "no broker reports to it, start the brokers";
     RouteTable before = table;
     // Only adds and updates routes: an empty answer removes none, even after the warm-up.
-    RouteTable after = before.with(routes.getGroupsList());
+    RouteTable after = from.watched.merge(before, routes);
     table = after;
     // After the table: callers that wait for an answer use it at once.
     from.answered(true);
@@ -236,6 +237,7 @@ public final class RouteCache {
   /** The watch on one name server, reopened for as long as the client lives. */
   private final class Watch implements ClientResponseObserver<WatchRoutesRequest, Routes> {
     final String address;
+    final WatchedRoutes watched = new WatchedRoutes();
     final RetryPolicy backoff = RetryPolicy.forRoutes();
     volatile String status = "no answer yet";
 
@@ -257,7 +259,7 @@ public final class RouteCache {
           channels
               .of("", address)
               .newCall(NameServerGrpc.getWatchRoutesMethod(), CallOptions.DEFAULT),
-          WatchRoutesRequest.getDefaultInstance(),
+          watched.begin(),
           this);
     }
 

@@ -2,14 +2,18 @@ package io.keelmq.broker.operate.console;
 
 import com.google.gson.Gson;
 import com.google.gson.GsonBuilder;
-import com.google.gson.JsonArray;
-import com.google.gson.JsonElement;
-import com.google.gson.JsonObject;
-import com.google.gson.JsonPrimitive;
-import com.google.gson.JsonSerializer;
+import com.google.gson.TypeAdapter;
+import com.google.gson.stream.JsonReader;
+import com.google.gson.stream.JsonWriter;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.Descriptors.FieldDescriptor;
+import com.google.protobuf.MapEntry;
 import com.google.protobuf.Message;
+import java.io.BufferedWriter;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.io.OutputStreamWriter;
+import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
 import java.util.Base64;
 import java.util.List;
@@ -21,8 +25,7 @@ import java.util.List;
 final class AnswerJson {
   private static final Gson GSON =
       new GsonBuilder()
-          .registerTypeHierarchyAdapter(
-              Message.class, (JsonSerializer<Message>) (message, type, context) -> object(message))
+          .registerTypeHierarchyAdapter(Message.class, new MessageAdapter().nullSafe())
           .create();
 
   private AnswerJson() {}
@@ -33,42 +36,62 @@ final class AnswerJson {
    * @param answer of records, maps, lists and protobuf messages
    */
   static synchronized byte[] of(Object answer) {
-    return GSON.toJson(answer).getBytes(StandardCharsets.UTF_8);
+    var bytes = new ByteArrayOutputStream();
+    try (var text = new BufferedWriter(new OutputStreamWriter(bytes, StandardCharsets.UTF_8))) {
+      GSON.toJson(answer, text);
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+    return bytes.toByteArray();
   }
 
-  private static JsonObject object(Message message) {
-    var object = new JsonObject();
-    for (FieldDescriptor field : message.getDescriptorForType().getFields()) {
-      if (field.isMapField()) {
-        var map = new JsonObject();
-        for (JsonElement entry : value(message.getField(field)).getAsJsonArray()) {
-          map.add(
-              entry.getAsJsonObject().get("key").getAsString(),
-              entry.getAsJsonObject().get("value"));
+  /** Writes without a tree of JSON objects, which would take many times the size of the text. */
+  private static final class MessageAdapter extends TypeAdapter<Message> {
+
+    @Override
+    public void write(JsonWriter out, Message message) throws IOException {
+      out.beginObject();
+      for (FieldDescriptor field : message.getDescriptorForType().getFields()) {
+        if (field.isMapField()) {
+          out.name(field.getJsonName()).beginObject();
+          for (Object each : (List<?>) message.getField(field)) {
+            var entry = (MapEntry<?, ?>) each;
+            value(
+                out.name(entry.getKey().toString()),
+                entry.getField(field.getMessageType().findFieldByName("value")));
+          }
+          out.endObject();
+        } else if (!field.hasPresence() || message.hasField(field)) {
+          value(out.name(field.getJsonName()), message.getField(field));
         }
-        object.add(field.getJsonName(), map);
-      } else if (!field.hasPresence() || message.hasField(field)) {
-        object.add(field.getJsonName(), value(message.getField(field)));
+      }
+      out.endObject();
+    }
+
+    @Override
+    public Message read(JsonReader in) {
+      throw new UnsupportedOperationException("answers are only written");
+    }
+
+    private void value(JsonWriter out, Object value) throws IOException {
+      if (value instanceof Number number) {
+        out.value(number);
+      } else if (value instanceof Boolean flag) {
+        out.value(flag);
+      } else if (value instanceof Message message) {
+        write(out, message);
+      } else if (value instanceof ByteString bytes) {
+        out.value(Base64.getEncoder().encodeToString(bytes.toByteArray()));
+      } else if (value instanceof List<?> list) {
+        out.beginArray();
+        for (Object each : list) {
+          value(out, each);
+        }
+        out.endArray();
+      } else {
+        // Text, or the name of an enum's value.
+        out.value(value.toString());
       }
     }
-    return object;
-  }
-
-  private static JsonElement value(Object value) {
-    if (value instanceof Number number) {
-      return new JsonPrimitive(number);
-    } else if (value instanceof Boolean flag) {
-      return new JsonPrimitive(flag);
-    } else if (value instanceof Message message) {
-      return object(message);
-    } else if (value instanceof ByteString bytes) {
-      return new JsonPrimitive(Base64.getEncoder().encodeToString(bytes.toByteArray()));
-    } else if (value instanceof List<?> list) {
-      var array = new JsonArray(list.size());
-      list.forEach(each -> array.add(value(each)));
-      return array;
-    }
-    // Text, or the name of an enum's value.
-    return new JsonPrimitive(value.toString());
   }
 }

@@ -40,6 +40,7 @@ record ConsoleQueries(
                             .setWithSamples(given.flag("samples"))
                             .setTopic(given.text("topic"))
                             .setConsumerGroup(given.text("group"))
+                            .setOnlyNamed(given.flag("only"))
                             .build())),
         Map.entry("topic", topics::describe),
         Map.entry("topic-rights", given -> caller.rightsOnTopic(given.text("topic"))),

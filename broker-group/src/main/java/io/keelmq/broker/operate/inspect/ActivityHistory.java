@@ -22,8 +22,8 @@ final class ActivityHistory {
   private final Deque<ActivitySample> samples = new ArrayDeque<>();
   private final Deque<Election> elections = new ArrayDeque<>();
   private final Histories histories = new Histories();
-  private Census before = Census.NONE;
-  private Census last = Census.NONE;
+  private Census.Flow flow = Census.Flow.NONE;
+  private boolean skipsFlow;
   private long lastMillis;
   private double seconds = 1;
 
@@ -36,17 +36,18 @@ final class ActivityHistory {
     if (!isDue(nowMillis)) {
       return;
     }
-    before = last;
-    last = now;
+    Census.Flow counted = now.takeFlow();
+    flow = skipsFlow ? Census.Flow.NONE : counted;
+    skipsFlow = false;
     seconds = Math.max(1, (nowMillis - lastMillis) / 1e3);
     var sample =
         ActivitySample.newBuilder()
             .setStoredPerSecond(
-                now.topics().keySet().stream().mapToDouble(this::storedPerSecond).sum())
+                flow.stored().keySet().stream().mapToDouble(this::storedPerSecond).sum())
             .setConsumedPerSecond(
-                now.pairs().keySet().stream().mapToDouble(this::consumedPerSecond).sum())
-            .setLag(now.pairs().values().stream().mapToLong(pair -> pair.backlog().getLag()).sum());
-    histories.add(now, nowMillis, this::storedPerSecond, this::consumedPerSecond);
+                flow.consumed().keySet().stream().mapToDouble(this::consumedPerSecond).sum())
+            .setLag(now.lag());
+    histories.add(now, counted, nowMillis, this::storedPerSecond, this::consumedPerSecond);
     long step = nowMillis / STEP_MILLIS;
     // Every step gets a sample, so that those of several groups add up. The clock may have gone
     // back.
@@ -64,21 +65,16 @@ final class ActivityHistory {
 
   /** The next count differs by more than the traffic of its time. */
   synchronized void forgetLast() {
-    last = Census.NONE;
+    flow = Census.Flow.NONE;
+    skipsFlow = true;
   }
 
   synchronized double storedPerSecond(long topicId) {
-    Census.OfTopic from = before.topics().get(topicId);
-    Census.OfTopic to = last.topics().get(topicId);
-    return from == null || to == null ? 0 : Math.max(0, to.stored() - from.stored()) / seconds;
+    return flow.stored().getOrDefault(topicId, 0L) / seconds;
   }
 
   synchronized double consumedPerSecond(Census.Pair pair) {
-    Census.OfPair from = before.pairs().get(pair);
-    Census.OfPair to = last.pairs().get(pair);
-    return from == null || to == null || from.epoch() != to.epoch()
-        ? 0
-        : Math.max(0, to.consumed() - from.consumed()) / seconds;
+    return flow.consumed().getOrDefault(pair, 0L) / seconds;
   }
 
   /** Adds the rates of a consumer group at a topic to its backlog. */

@@ -2,34 +2,42 @@ package io.keelmq.broker.operate.inspect;
 
 import io.keelmq.broker.Replica;
 import io.keelmq.broker.sizes.RetainedBytes;
+import io.keelmq.broker.state.machine.ChangedRows;
+import io.keelmq.broker.state.machine.ChangedRows.Subject;
 import io.keelmq.broker.state.machine.QueueLag;
 import io.keelmq.broker.state.machine.StateView;
-import io.keelmq.broker.state.model.StateRecords;
+import io.keelmq.broker.state.model.Names;
 import io.keelmq.broker.state.model.StateRecords.ConsumerGroup;
-import io.keelmq.broker.state.model.StateRecords.Progress;
-import io.keelmq.broker.state.model.StateRecords.QueueBounds;
-import io.keelmq.broker.state.model.StateRecords.StoredRun;
 import io.keelmq.broker.state.model.Topic;
 import io.keelmq.v1.Backlog;
 import io.keelmq.v1.TopicActivity;
-import io.keelmq.v1.TopicType;
-import java.util.LinkedHashMap;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.NavigableMap;
+import java.util.NavigableSet;
 import java.util.Optional;
-import java.util.stream.Collectors;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.concurrent.ConcurrentSkipListSet;
+import java.util.function.BiConsumer;
 
 /**
- * The topics and backlogs of one broker group, counted from its rows. Immutable.
+ * The topics and backlogs of one broker group. An update counts only those whose rows have changed.
  *
- * @param logIndex the last entry that was applied before the count
+ * <p>One thread at a time updates it and takes its {@link Flow}. Any thread may read it meanwhile.
  */
-record Census(
-    long logIndex, Map<Long, OfTopic> topics, List<ConsumerGroup> groups, Map<Pair, OfPair> pairs) {
-  static final Census NONE = new Census(-1, Map.of(), List.of(), Map.of());
+final class Census {
 
-  private static final int MAX_PENDING_RUNS = 10_000;
-  private static final int MAX_LEASES = 500;
+  private static final Comparator<Pair> BY_GROUP =
+      Comparator.comparingLong(Pair::groupId).thenComparingLong(Pair::topicId);
+  private static final Comparator<Pair> BY_TOPIC =
+      Comparator.comparingLong(Pair::topicId).thenComparingLong(Pair::groupId);
 
   /** A consumer group at a topic. */
   record Pair(long groupId, long topicId) {}
@@ -61,129 +69,205 @@ record Census(
    */
   record Moved(long blocked, long unread) {}
 
+  /** The messages of an interval, for each topic and pair that was counted in it. */
+  record Flow(Map<Long, Long> stored, Map<Pair, Long> consumed) {
+    static final Flow NONE = new Flow(Map.of(), Map.of());
+  }
+
+  private final Replica replica;
+  private final BiConsumer<Pair, Optional<OfPair>> onCounted;
+  private final RetainedBytes sizes = new RetainedBytes();
+  private final NavigableMap<Long, OfTopic> topics = new ConcurrentSkipListMap<>();
+  private final NavigableMap<Long, ConsumerGroup> groups = new ConcurrentSkipListMap<>();
+  private final NavigableMap<Pair, OfPair> pairs = new ConcurrentSkipListMap<>(BY_GROUP);
+  private final NavigableSet<Pair> pairsByTopic = new ConcurrentSkipListSet<>(BY_TOPIC);
+
+  /** The topics whose sizes are not completely measured. */
+  private final Set<Long> estimated = new TreeSet<>();
+
+  // The counts at the last flow, of what was counted again since then.
+  private final Map<Long, Optional<OfTopic>> topicsBefore = new TreeMap<>();
+  private final Map<Pair, Optional<OfPair>> pairsBefore = new TreeMap<>(BY_GROUP);
+
+  private long position = ChangedRows.NOTHING_READ;
+  private long lag;
+
   /**
-   * @param sizes keeps what earlier counts have measured
+   * @param onCounted gets each new count of a pair; empty if the pair does not exist
    */
-  static Census of(Replica replica, RetainedBytes sizes) {
-    StateView state = replica.state();
-    long logIndex = state.applied().index();
-    var topics = new LinkedHashMap<Long, OfTopic>();
-    state.topics().forEach(topic -> topics.put(topic.id(), count(replica, topic, sizes)));
-    sizes.endRound();
-    List<ConsumerGroup> groups = state.consumerGroups();
-    var pairs = new LinkedHashMap<Pair, OfPair>();
-    for (ConsumerGroup group : groups) {
-      QueueLag.of(state, group).stream()
-          .collect(Collectors.groupingBy(lag -> lag.topic().id()))
-          .forEach(
-              (topicId, lags) ->
-                  pairs.put(new Pair(group.id(), topicId), count(state, group, lags)));
-    }
-    return new Census(logIndex, topics, groups, pairs);
+  Census(Replica replica, BiConsumer<Pair, Optional<OfPair>> onCounted) {
+    this.replica = replica;
+    this.onCounted = onCounted;
   }
 
-  /** The fields about the delayed and half messages of a topic. */
-  static TopicActivity.Builder pending(StateView state, Topic topic) {
-    var activity = TopicActivity.newBuilder();
-    if (!(topic.type().takesDelayed() || topic.type().takesHalf())
-        || state.heldCounts().waiting() == 0) {
-      return activity;
-    }
-    List<StateRecords.HeldRun> runs =
-        state.held(topic.id(), Optional.empty(), MAX_PENDING_RUNS + 1);
-    for (StateRecords.HeldRun held : runs.subList(0, Math.min(runs.size(), MAX_PENDING_RUNS))) {
-      if (held.half()) {
-        if (activity.getHalf() == 0) {
-          activity.setOldestHalfMillis(held.run().timeMillis());
-        }
-        activity.setHalf(activity.getHalf() + held.run().count());
+  /** If it fails, the next update repeats its work. */
+  void update() {
+    StateView state = replica.state();
+    long next = state.changes().position();
+    var topicIds = new TreeSet<Long>();
+    var groupIds = new TreeSet<Long>();
+    var stale = new TreeSet<>(BY_GROUP);
+    for (Subject each : changed(state).orElseGet(() -> everything(state))) {
+      if (each.groupId() == 0) {
+        topicIds.add(each.topicId());
+      } else if (each.topicId() == 0) {
+        groupIds.add(each.groupId());
       } else {
-        activity.setDelayed(activity.getDelayed() + held.run().count());
+        stale.add(new Pair(each.groupId(), each.topicId()));
       }
     }
-    return activity.setPendingIncomplete(runs.size() > MAX_PENDING_RUNS);
-  }
-
-  boolean hasEstimates() {
-    return topics.values().stream().anyMatch(topic -> topic.activity().getBytesEstimated());
-  }
-
-  private static OfTopic count(Replica replica, Topic topic, RetainedBytes sizes) {
-    StateView state = replica.state();
-    TopicActivity.Builder activity =
-        pending(state, topic)
-            .setTopic(topic.name())
-            .setType(TopicType.valueOf(topic.type().name()));
-    long stored = 0;
-    for (int queue : topic.ownQueues()) {
-      QueueBounds bounds = state.bounds(topic.id(), queue);
-      stored += bounds.endOffset();
-      long messages =
-          bounds.endOffset() - bounds.firstOffset() - state.finishedLetters(topic, queue).size();
-      RetainedBytes.Size size = sizes.of("", replica, topic.id(), queue, bounds);
-      long bytes = size.measured() + size.estimated();
-      activity
-          .setMessages(activity.getMessages() + Math.max(0, messages))
-          .setBytes(activity.getBytes() + bytes)
-          .setBytesEstimated(activity.getBytesEstimated() || size.estimated() > 0);
-      if (bytes > 0) {
-        activity.putQueueBytes(queue, bytes);
-      }
-      if (topic.spread().map(spread -> spread.takes(queue)).orElse(true)) {
-        activity.setQueues(activity.getQueues() + 1);
-      }
+    for (long topicId : topicIds) {
+      stale.addAll(pairsOfTopic(topicId));
+      // The retries of a group are part of its lag at all its topics.
+      retryingGroup(state, topicId).ifPresent(group -> groupIds.add(group.id()));
     }
-    return new OfTopic(activity.build(), stored);
+    for (long groupId : groupIds) {
+      set(groups, groupId, state.consumerGroup(groupId));
+      stale.addAll(pairsOfGroup(groupId));
+      state.topicsOf(groupId).forEach(topic -> stale.add(new Pair(groupId, topic.id())));
+    }
+    stale.forEach(pair -> countPair(state, pair));
+    topicIds.addAll(estimated);
+    topicIds.forEach(topicId -> countTopic(state, topicId));
+    sizes.renewBudget();
+    position = next;
   }
 
-  private static OfPair count(StateView state, ConsumerGroup group, List<QueueLag> lags) {
-    var backlog =
-        Backlog.newBuilder().setConsumerGroup(group.name()).setTopic(lags.get(0).topic().name());
-    long oldestMillis = Long.MAX_VALUE;
-    long consumed = 0;
-    long owned = 0;
-    long movedBlocked = 0;
-    long movedUnread = 0;
-    for (QueueLag lag : lags) {
-      Progress at = lag.progress();
-      QueueLag.Counts counts = lag.counts();
-      backlog
-          .setLag(backlog.getLag() + lag.lag())
-          .setReady(backlog.getReady() + counts.unread() + counts.ready())
-          .setInFlight(backlog.getInFlight() + counts.leased() + lag.retrying())
-          .setBlocked(backlog.getBlocked() + counts.blocked())
-          .setWaiting(backlog.getWaiting() + counts.waiting())
-          .setExpired(backlog.getExpired() + lag.expired());
-      // What retention deletes is not consumed.
-      consumed += lag.cursor().nextOffset() + counts.unread() - lag.lag();
-      if (!lag.earlierQueues().isEmpty()) {
-        movedBlocked += counts.blocked();
-        movedUnread += lag.waitsWhole() ? counts.unread() : 0;
-      }
-      if (counts.leased() > 0) {
-        owned +=
-            state
-                .leased(group.id(), at.topicId(), at.queue(), Optional.empty(), MAX_LEASES)
-                .stream()
-                .filter(batch -> !batch.clientId().isEmpty())
-                .mapToLong(batch -> batch.offsets().size())
-                .sum();
-      }
-      oldestMillis = Math.min(oldestMillis, lag.oldestRetryMillis().orElse(Long.MAX_VALUE));
-      if (lag.lag() > 0) {
-        long oldest = Math.max(lag.bounds().firstOffset(), at.committedOffset());
-        for (StoredRun run : state.runs(at.topicId(), at.queue(), oldest, 1)) {
-          oldestMillis = Math.min(oldestMillis, run.timeMillis());
-        }
-      }
+  /** Since the last call. What is new in that time has no flow yet. */
+  Flow takeFlow() {
+    var flow = new Flow(new HashMap<>(), new HashMap<>());
+    topicsBefore.forEach(
+        (id, before) ->
+            topic(id)
+                .ifPresent(
+                    now ->
+                        flow.stored()
+                            .put(id, Math.max(0, now.stored() - before.orElse(now).stored()))));
+    pairsBefore.forEach(
+        (pair, before) ->
+            pair(pair)
+                .ifPresent(
+                    now -> {
+                      OfPair from = before.filter(old -> old.epoch() == now.epoch()).orElse(now);
+                      flow.consumed().put(pair, Math.max(0, now.consumed() - from.consumed()));
+                    }));
+    topicsBefore.clear();
+    pairsBefore.clear();
+    return flow;
+  }
+
+  /** Of all pairs. For the thread that updates. */
+  long lag() {
+    return lag;
+  }
+
+  NavigableMap<Long, OfTopic> topics() {
+    return Collections.unmodifiableNavigableMap(topics);
+  }
+
+  NavigableMap<Long, ConsumerGroup> groups() {
+    return Collections.unmodifiableNavigableMap(groups);
+  }
+
+  NavigableMap<Pair, OfPair> pairs() {
+    return Collections.unmodifiableNavigableMap(pairs);
+  }
+
+  Optional<OfTopic> topic(long topicId) {
+    return Optional.ofNullable(topics.get(topicId));
+  }
+
+  Optional<OfPair> pair(Pair pair) {
+    return Optional.ofNullable(pairs.get(pair));
+  }
+
+  List<Pair> pairsOfTopic(long topicId) {
+    return List.copyOf(pairsByTopic.subSet(new Pair(0, topicId), new Pair(0, topicId + 1)));
+  }
+
+  List<Pair> pairsOfGroup(long groupId) {
+    return List.copyOf(pairs.subMap(new Pair(groupId, 0), new Pair(groupId + 1, 0)).keySet());
+  }
+
+  private Optional<List<Subject>> changed(StateView state) {
+    Optional<List<Subject>> subjects = state.changes().subjectsAfter(position);
+    Optional<List<String>> topicNames = state.changes().topicsAfter(position);
+    Optional<List<String>> groupNames = state.changes().consumerGroupsAfter(position);
+    if (subjects.isEmpty() || topicNames.isEmpty() || groupNames.isEmpty()) {
+      return Optional.empty();
     }
-    return new OfPair(
-        backlog.build(),
-        group,
-        oldestMillis,
-        owned,
-        consumed,
-        lags.get(0).progress().epoch(),
-        new Moved(movedBlocked, movedUnread));
+    var all = new ArrayList<>(subjects.get());
+    for (String name : topicNames.get()) {
+      state.topic(name).ifPresent(topic -> all.add(new Subject(topic.id(), 0)));
+    }
+    for (String name : groupNames.get()) {
+      state.consumerGroup(name).ifPresent(group -> all.add(new Subject(0, group.id())));
+    }
+    return Optional.of(all);
+  }
+
+  /** What exists, and what is counted and may have been deleted. */
+  private List<Subject> everything(StateView state) {
+    var all = new ArrayList<Subject>();
+    state.topics().forEach(topic -> all.add(new Subject(topic.id(), 0)));
+    state.consumerGroups().forEach(group -> all.add(new Subject(0, group.id())));
+    topics.keySet().forEach(id -> all.add(new Subject(id, 0)));
+    groups.keySet().forEach(id -> all.add(new Subject(0, id)));
+    return all;
+  }
+
+  /** The consumer group whose retries a topic has or had. */
+  private Optional<ConsumerGroup> retryingGroup(StateView state, long topicId) {
+    return topic(topicId)
+        .map(counted -> counted.activity().getTopic())
+        .or(() -> state.topic(topicId).map(Topic::name))
+        .filter(name -> name.startsWith(Names.RETRIES))
+        .flatMap(name -> state.consumerGroup(name.substring(Names.RETRIES.length())));
+  }
+
+  private void countTopic(StateView state, long topicId) {
+    Optional<OfTopic> now =
+        state.topic(topicId).map(topic -> Counting.topic(replica, topic, sizes));
+    topicsBefore.putIfAbsent(topicId, set(topics, topicId, now));
+    estimated.remove(topicId);
+    if (now.isEmpty()) {
+      sizes.forget("", topicId);
+    } else if (now.get().activity().getBytesEstimated()) {
+      estimated.add(topicId);
+    }
+  }
+
+  private void countPair(StateView state, Pair pair) {
+    Optional<OfPair> now =
+        Optional.ofNullable(groups.get(pair.groupId()))
+            .flatMap(
+                group ->
+                    state
+                        .topic(pair.topicId())
+                        .map(topic -> QueueLag.of(state, group, topic))
+                        .filter(lags -> !lags.isEmpty())
+                        .map(lags -> Counting.pair(state, group, lags)));
+    Optional<OfPair> before = set(pairs, pair, now);
+    pairsBefore.putIfAbsent(pair, before);
+    lag += lagOf(now) - lagOf(before);
+    // A subscription without a queue here has no count, but gets one when its topic changes.
+    if (now.isPresent()
+        || (groups.containsKey(pair.groupId())
+            && state.topic(pair.topicId()).isPresent()
+            && state.isSubscribed(pair.groupId(), pair.topicId()))) {
+      pairsByTopic.add(pair);
+    } else {
+      pairsByTopic.remove(pair);
+    }
+    onCounted.accept(pair, now);
+  }
+
+  static long lagOf(Optional<OfPair> counted) {
+    return counted.map(pair -> pair.backlog().getLag()).orElse(0L);
+  }
+
+  /** Returns the previous value. */
+  private static <K, V> Optional<V> set(Map<K, V> map, K key, Optional<V> value) {
+    return Optional.ofNullable(value.isPresent() ? map.put(key, value.get()) : map.remove(key));
   }
 }

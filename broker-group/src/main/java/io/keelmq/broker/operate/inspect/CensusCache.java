@@ -1,8 +1,6 @@
 package io.keelmq.broker.operate.inspect;
 
 import io.keelmq.broker.serve.rpc.ServerContext;
-import io.keelmq.broker.sizes.RetainedBytes;
-import io.keelmq.broker.state.machine.StateView;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 
@@ -13,14 +11,15 @@ import java.util.function.Consumer;
 final class CensusCache {
   private static final long SLOW_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
   private static final int REUSE_PER_COUNT = 10;
+  private static final long MAX_REUSE_NANOS = TimeUnit.SECONDS.toNanos(15);
 
   private final ServerContext context;
-  private final RetainedBytes sizes = new RetainedBytes();
-  private Census last = Census.NONE;
+  private final Census census;
   private long beganNanos;
   private long tookNanos;
 
-  CensusCache(ServerContext context) {
+  CensusCache(ServerContext context, Census census) {
+    this.census = census;
     this.context = context;
   }
 
@@ -28,17 +27,13 @@ final class CensusCache {
    * @param ifCurrent gets the count unless it is a shared older one
    */
   synchronized Census get(Consumer<Census> ifCurrent) {
-    StateView state = context.replica().state();
-    boolean isShared =
-        tookNanos > SLOW_NANOS && context.now() - beganNanos < REUSE_PER_COUNT * tookNanos;
-    if (!isShared && (last.logIndex() != state.applied().index() || last.hasEstimates())) {
+    long reuseNanos = Math.min(REUSE_PER_COUNT * tookNanos, tookNanos + MAX_REUSE_NANOS);
+    if (tookNanos <= SLOW_NANOS || context.now() - beganNanos >= reuseNanos) {
       beganNanos = context.now();
-      last = Census.of(context.replica(), sizes);
+      census.update();
       tookNanos = context.now() - beganNanos;
+      ifCurrent.accept(census);
     }
-    if (!isShared) {
-      ifCurrent.accept(last);
-    }
-    return last;
+    return census;
   }
 }

@@ -95,7 +95,7 @@ final class ChangePreviews {
       }
     }
     if (request.getDelete()) {
-      TopicActivity pending = Census.pending(state, topic).build();
+      TopicActivity pending = Counting.pending(state, topic).build();
       loss.setPending(pending.getDelayed() + pending.getHalf())
           .setIncomplete(pending.getPendingIncomplete());
     }

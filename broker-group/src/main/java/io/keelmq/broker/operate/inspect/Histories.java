@@ -35,6 +35,7 @@ final class Histories {
   /** Adds a count, with the rates since the one before. */
   void add(
       Census now,
+      Census.Flow changed,
       long nowMillis,
       ToDoubleFunction<Long> storedPerSecond,
       ToDoubleFunction<Census.Pair> consumedPerSecond) {
@@ -43,15 +44,9 @@ final class Histories {
     lags.keySet().retainAll(now.pairs().keySet());
     moveTo(nowMillis / STEP_MILLIS);
     countsInStep++;
-    now.topics()
-        .keySet()
-        .forEach(id -> put(stored, id, storedPerSecond.applyAsDouble(id), countsInStep));
-    now.pairs()
-        .forEach(
-            (pair, counted) -> {
-              put(consumed, pair, consumedPerSecond.applyAsDouble(pair), countsInStep);
-              put(lags, pair, (double) counted.backlog().getLag(), 1);
-            });
+    put(stored, changed.stored().keySet(), storedPerSecond, countsInStep);
+    put(consumed, changed.consumed().keySet(), consumedPerSecond, countsInStep);
+    put(lags, changed.consumed().keySet(), pair -> (double) Census.lagOf(now.pair(pair)), 1);
   }
 
   private void moveTo(long next) {
@@ -77,15 +72,18 @@ final class Histories {
   }
 
   /** The step gets the mean of its last {@code counts} values. */
-  private <K> void put(Map<K, float[]> all, K key, double value, int counts) {
-    if (value > 0 && all.size() < MAX_SERIES) {
-      all.computeIfAbsent(key, first -> new float[STEPS]);
+  private <K> void put(
+      Map<K, float[]> all, Set<K> changed, ToDoubleFunction<K> values, int counts) {
+    for (K key : changed) {
+      if (all.size() < MAX_SERIES && values.applyAsDouble(key) > 0) {
+        all.computeIfAbsent(key, first -> new float[STEPS]);
+      }
     }
-    float[] series = all.get(key);
-    if (series != null) {
-      double before = series[slot(step)];
-      series[slot(step)] = (float) (before + (value - before) / counts);
-    }
+    all.forEach(
+        (key, series) -> {
+          double before = series[slot(step)];
+          series[slot(step)] = (float) (before + (values.applyAsDouble(key) - before) / counts);
+        });
   }
 
   private static int slot(long step) {

@@ -16,13 +16,15 @@ import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.Collections;
-import java.util.HashSet;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.function.Function;
+import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -139,27 +141,51 @@ public final class Inspections implements Function<GrpcServers.Shared, GrpcServe
   }
 
   private void sweep() {
-    var topics = new HashSet<String>();
-    var consumerGroups = new HashSet<String>();
+    groups.forEach(group -> attempt(group, group.index()::sweep));
+    servers
+        .port()
+        .traffic()
+        .retain(
+            name -> isInAny(state -> state.topic(name)),
+            name -> isInAny(state -> state.consumerGroup(name)));
+  }
+
+  private boolean isInAny(Function<StateView, Optional<?>> lookup) {
+    var found = new ArrayList<Object>();
     for (ReplicaInspection group : groups) {
-      attempt(
-          group,
-          () -> {
-            group.index().sweep();
-            StateView state = group.context().replica().state();
-            state.topics().forEach(topic -> topics.add(topic.name()));
-            state.consumerGroups().forEach(each -> consumerGroups.add(each.name()));
-          });
+      attempt(group, () -> lookup.apply(group.context().replica().state()).ifPresent(found::add));
     }
-    servers.port().traffic().retain(topics::contains, consumerGroups::contains);
+    return !found.isEmpty();
+  }
+
+  /** Adds the lag of every consumer group to the metrics of a replica. */
+  public void registerLag(Metrics metrics, String brokerGroup) {
+    metrics.gauges(
+        "keelmq_group_lag",
+        "retained messages of a topic that a consumer group has not consumed, at the leader",
+        callback -> {
+          // During a count, a name can appear with its deleted id and with its new one.
+          var lags = new HashMap<List<String>, Long>();
+          leaders()
+              .filter(group -> group.context().group().equals(brokerGroup))
+              .flatMap(group -> group.backlogs().stream())
+              .forEach(
+                  each ->
+                      lags.put(List.of(each.getConsumerGroup(), each.getTopic()), each.getLag()));
+          lags.forEach((names, lag) -> callback.call(lag, names.get(0), names.get(1)));
+        },
+        "group",
+        "topic");
+  }
+
+  private Stream<ReplicaInspection> leaders() {
+    return groups.stream().filter(group -> group.context().replica().leadership().isLeader());
   }
 
   private List<MetricSnapshot> scrape(String node) {
     var parts = new ArrayList<Activity>();
     parts.add(Activity.newBuilder().addAllProblems(servers.port().incidents().current()).build());
-    groups.stream()
-        .filter(group -> group.context().replica().leadership().isLeader())
-        .forEach(group -> attempt(group, () -> parts.add(group.activity().build())));
+    leaders().forEach(group -> attempt(group, () -> parts.add(group.activity().build())));
     Labels common = labels(servers.groups().clusterId().orElse(""), node);
     return TopicMetrics.of(
         common, servers.port().traffic(), Activities.sum(parts), options.maxSeries());

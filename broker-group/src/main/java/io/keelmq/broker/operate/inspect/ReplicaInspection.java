@@ -12,11 +12,13 @@ import io.keelmq.broker.serve.rpc.Traffic;
 import io.keelmq.broker.state.machine.StateView;
 import io.keelmq.broker.state.model.ConsumptionKind;
 import io.keelmq.broker.state.model.Effect;
+import io.keelmq.broker.state.model.Names;
 import io.keelmq.broker.state.model.StateRecords;
 import io.keelmq.broker.state.model.Subscription;
 import io.keelmq.broker.state.model.Topic;
 import io.keelmq.common.Activities;
 import io.keelmq.v1.Activity;
+import io.keelmq.v1.ActivityPosition;
 import io.keelmq.v1.Backlog;
 import io.keelmq.v1.Election;
 import io.keelmq.v1.ExplainMessageRequest;
@@ -33,8 +35,9 @@ import io.keelmq.v1.TopicLoss;
 import io.keelmq.v1.TopicType;
 import java.nio.file.Path;
 import java.time.InstantSource;
+import java.util.Comparator;
 import java.util.HashMap;
-import java.util.HashSet;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -42,6 +45,7 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
+import java.util.function.Function;
 import java.util.stream.Collectors;
 
 /** Follows one replica, and answers operators' questions about its broker group. Thread-safe. */
@@ -66,6 +70,13 @@ final class ReplicaInspection {
   private final StepBuffer steps = new StepBuffer();
   private final ActivityHistory activityHistory = new ActivityHistory();
   private final Map<Census.Pair, ConsumerHealth> health = new ConcurrentHashMap<>();
+
+  /**
+   * The pairs with steps since the last periodic count. A step may be recorded after its pair has
+   * ended.
+   */
+  private final Set<Census.Pair> stepped = ConcurrentHashMap.newKeySet();
+
   private final CensusCache counts;
   private volatile String owner = "";
 
@@ -85,7 +96,7 @@ final class ReplicaInspection {
     this.historyFiles = new BlockFolder(folder.resolve(DeliveryHistory.FOLDER), this::owner);
     this.index = new KeyIndex(context.replica(), keyFiles);
     this.history = new DeliveryHistory(historyFiles, options.historyBytes());
-    this.counts = new CensusCache(context);
+    this.counts = new CensusCache(context, new Census(context.replica(), this::counted));
     this.nextCountNanos = context.now();
   }
 
@@ -139,8 +150,9 @@ final class ReplicaInspection {
     List<Effect.Stepped> taken = steps.take();
     StateView state = context.replica().state();
     for (Effect.Stepped step : taken) {
-      healthOf(new Census.Pair(step.at().groupId(), step.at().topicId()))
-          .saw(step.step(), step.offsets().size(), step.entry().timeMillis());
+      var pair = new Census.Pair(step.at().groupId(), step.at().topicId());
+      healthOf(pair).saw(step.step(), step.offsets().size(), step.entry().timeMillis());
+      stepped.add(pair);
       if (step.step() == Effect.Step.DEAD_LETTERED) {
         countDeadLetters(state, step);
       }
@@ -177,27 +189,39 @@ final class ReplicaInspection {
     noteLeader();
     long began = context.now();
     if (activityHistory.isDue(wall.millis()) && began - nextCountNanos >= 0) {
-      var known = new HashSet<>(health.keySet());
+      var known = List.copyOf(stepped);
+      known.forEach(stepped::remove);
       Census now = census();
-
-      known.stream().filter(pair -> !now.pairs().containsKey(pair)).forEach(health::remove);
+      known.stream().filter(pair -> now.pair(pair).isEmpty()).forEach(health::remove);
       nextCountNanos = began + Math.min(MAX_PAUSE_NANOS, PAUSE_PER_COUNT * (context.now() - began));
     }
   }
 
   private Census census() {
-    Census now = counts.get(current -> activityHistory.add(current, wall.millis()));
-    now.pairs()
-        .forEach(
-            (pair, counted) -> healthOf(pair).sawOldest(counted.oldestMillis(), wall.millis()));
-    return now;
+    return counts.get(current -> activityHistory.add(current, wall.millis()));
+  }
+
+  private void counted(Census.Pair pair, Optional<Census.OfPair> count) {
+    count.ifPresentOrElse(
+        now -> healthOf(pair).sawOldest(now.oldestMillis(), wall.millis()),
+        () -> health.remove(pair));
+  }
+
+  /** Without rates and members. */
+  List<Backlog> backlogs() {
+    return census().pairs().values().stream().map(Census.OfPair::backlog).toList();
   }
 
   Activity activity(GetActivityRequest request) {
-    Activity.Builder activity = activity();
+    Activity.Builder activity = activity(census -> part(census, request));
     activity.getTopicsBuilderList().stream()
         .filter(topic -> !topic.getTopic().equals(request.getTopic()))
         .forEach(TopicActivity.Builder::clearQueueBytes);
+    if (!request.getAfter().equals(ActivityPosition.getDefaultInstance())) {
+      // The first page has the rest.
+      return activity.setContinued(true).build();
+    }
+    addPullingMembers(activity);
     if (request.getWithSamples()) {
       activityHistory.addTo(activity);
     }
@@ -225,16 +249,39 @@ final class ReplicaInspection {
     return activity.build();
   }
 
-  /** Only the leader knows the members of consumer groups. */
+  private CensusPart part(Census census, GetActivityRequest request) {
+    if (request.getOnlyNamed()) {
+      StateView state = context.replica().state();
+      String group = request.getConsumerGroup();
+      String topic = group.isEmpty() ? request.getTopic() : Names.DEAD_LETTERS + group;
+      return CensusPart.of(
+          census,
+          state.topic(topic).map(Topic::id),
+          state.consumerGroup(group).map(StateRecords.ConsumerGroup::id));
+    }
+    return request.hasAfter()
+        ? CensusPart.page(census, request.getAfter(), CensusPart.PAGE_ROWS)
+        : CensusPart.all(census);
+  }
+
+  /** Of everything. Only the leader knows the members of consumer groups. */
   Activity.Builder activity() {
+    Activity.Builder activity = activity(CensusPart::all);
+    addPullingMembers(activity);
+    return activity;
+  }
+
+  private Activity.Builder activity(Function<Census, CensusPart> select) {
     record();
-    Census now = census();
+    Census census = census();
+    CensusPart now = select.apply(census);
     long nowMillis = wall.millis();
     long ageMillis = options.problemAge().toMillis();
     boolean isSettled =
         nowMillis - activityHistory.electedMillis() > Math.min(ageMillis, RECONNECT_MILLIS);
     var activity = Activity.newBuilder();
-    now.topics()
+    now.next().ifPresent(activity::setNext);
+    sorted(now.topics(), counted -> counted.activity().getTopic())
         .forEach(
             (id, counted) -> {
               TopicActivity topic = counted.activity();
@@ -248,10 +295,13 @@ final class ReplicaInspection {
                         .setCount(topic.getHalf()));
               }
             });
-    now.groups().forEach(group -> activity.addConsumerGroups(ReplyMapper.group(group)));
-    now.pairs()
+    sorted(now.groups(), StateRecords.ConsumerGroup::name)
+        .values()
+        .forEach(group -> activity.addConsumerGroups(ReplyMapper.group(group)));
+    sorted(now.pairs(), counted -> counted.group().name())
         .forEach(
             (pair, counted) -> {
+              ConsumerHealth its = health.getOrDefault(pair, new ConsumerHealth());
               int members = shared.planners().memberCount(pair.groupId(), pair.topicId());
               // Only a consumer makes the leader ask the earlier queues. Without one, they may be
               // consumed.
@@ -263,7 +313,7 @@ final class ReplicaInspection {
                       .setBlocked(counted.backlog().getBlocked() + unread)
                       .setLagMillis(Math.max(0, nowMillis - counted.oldestMillis()))
                       .setMembers(members)
-                      .setAcknowledgedMillis(healthOf(pair).acknowledgedMillis());
+                      .setAcknowledgedMillis(its.acknowledgedMillis());
               Backlog backlog = Activities.withTrend(figures, counted.group().paused());
               activity.addBacklogs(backlog);
               ConsumerHealth.ofTrend(backlog, ageMillis).ifPresent(activity::addProblems);
@@ -271,15 +321,14 @@ final class ReplicaInspection {
                   && isSettled
                   && !counted.group().paused()) {
                 activity.addAllProblems(
-                    healthOf(pair)
-                        .problems(
-                            backlog,
-                            counted.owned(),
-                            counted.moved().blocked() + unread,
-                            nowMillis,
-                            ageMillis));
+                    its.problems(
+                        backlog,
+                        counted.owned(),
+                        counted.moved().blocked() + unread,
+                        nowMillis,
+                        ageMillis));
               }
-              if (ignoresOrder(now, pair)) {
+              if (ignoresOrder(counted.group(), census.topic(pair.topicId()))) {
                 activity
                     .addProblemsBuilder()
                     .setCause(Problem.Cause.GROUP_NOT_FIFO)
@@ -288,32 +337,41 @@ final class ReplicaInspection {
                     .setCount(1);
               }
             });
-    if (context.group().equals(context.groups().first())) {
-      addPullingMembers(activity, now);
-    }
     return activity;
   }
 
-  /** They are known only here, also those of topics in other broker groups. */
-  private void addPullingMembers(Activity.Builder activity, Census census) {
+  private static <K, V> Map<K, V> sorted(Map<K, V> rows, Function<V, String> name) {
+    var sorted = new LinkedHashMap<K, V>();
+    rows.entrySet().stream()
+        .sorted(Map.Entry.comparingByValue(Comparator.comparing(name)))
+        .forEachOrdered(row -> sorted.put(row.getKey(), row.getValue()));
+    return sorted;
+  }
+
+  /** Only the first broker group knows them, also those of topics in other broker groups. */
+  private void addPullingMembers(Activity.Builder activity) {
+    if (!context.group().equals(context.groups().first())) {
+      return;
+    }
+    StateView state = context.replica().state();
     PullingMembers pulling = context.port().clients().pulling();
-    Set<String> paused =
-        census.groups().stream()
-            .filter(StateRecords.ConsumerGroup::paused)
-            .map(StateRecords.ConsumerGroup::name)
-            .collect(Collectors.toSet());
+
     pulling.problems().stream()
-        .filter(problem -> !paused.contains(problem.getConsumerGroup()))
+        .filter(
+            problem ->
+                state
+                    .consumerGroup(problem.getConsumerGroup())
+                    .filter(StateRecords.ConsumerGroup::paused)
+                    .isEmpty())
         .forEach(activity::addProblems);
     List<Backlog> counts = pulling.counts();
     if (counts.isEmpty()) {
       return;
     }
-    var groups = new HashSet<String>();
-    census.groups().forEach(group -> groups.add(group.name()));
+
     var members = Activity.newBuilder();
     counts.stream()
-        .filter(each -> groups.contains(each.getConsumerGroup()))
+        .filter(each -> state.consumerGroup(each.getConsumerGroup()).isPresent())
         .filter(each -> context.groups().topic(each.getTopic()).isPresent())
         .forEach(members::addBacklogs);
     List<Backlog> backlogs =
@@ -322,13 +380,12 @@ final class ReplicaInspection {
   }
 
   /** Whether a lease group that is not FIFO consumes a FIFO topic. */
-  private static boolean ignoresOrder(Census census, Census.Pair pair) {
-    StateRecords.ConsumerGroup group = census.pairs().get(pair).group();
-    Census.OfTopic topic = census.topics().get(pair.topicId());
+  private static boolean ignoresOrder(
+      StateRecords.ConsumerGroup group, Optional<Census.OfTopic> topic) {
     return group.kind() == ConsumptionKind.LEASE
         && !group.settings().fifo()
-        && topic != null
-        && topic.activity().getType() == TopicType.FIFO;
+        && topic.isPresent()
+        && topic.get().activity().getType() == TopicType.FIFO;
   }
 
   TopicLoss preview(PreviewTopicChangeRequest request, BooleanSupplier isLate)

@@ -20,6 +20,7 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Set;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.BiFunction;
@@ -42,6 +43,15 @@ final class TopicMetrics {
 
   /** Rules that were written for RocketMQ select by them. KeelMQ has no system or retry topics. */
   private static final Labels NOT_SYSTEM = Labels.of("is_system", "false", "is_retry", "false");
+
+  /** The kinds of rows, each of which is cut by itself. */
+  private enum Kind {
+    PROBLEMS,
+    PENDING,
+    BACKLOGS,
+    TOPICS,
+    QUEUES
+  }
 
   private record Gauge<T>(String name, String help, ToDoubleFunction<T> value) {}
 
@@ -108,6 +118,10 @@ final class TopicMetrics {
 
   private final Labels common;
   private final List<MetricSnapshot> metrics = new ArrayList<>();
+  private final GaugeSnapshot.Builder cut =
+      GaugeSnapshot.builder()
+          .name("keelmq_metrics_cut")
+          .help("items that gauges sum under the name other, because of metrics.max.series");
   private int seriesLeft;
 
   private TopicMetrics(Labels common, int seriesLeft) {
@@ -116,9 +130,10 @@ final class TopicMetrics {
   }
 
   static List<MetricSnapshot> of(Labels common, Traffic traffic, Activity activity, int maxSeries) {
-    var scrape = new TopicMetrics(common, maxSeries - traffic.series());
+    var scrape = new TopicMetrics(common, maxSeries - traffic.series() - Kind.values().length);
     scrape.add(traffic);
     scrape.add(activity);
+    scrape.metrics.add(scrape.cut.build());
     return scrape.metrics;
   }
 
@@ -187,11 +202,12 @@ final class TopicMetrics {
             .sorted(Comparator.comparingLong(Problem::getCount).reversed())
             .toList();
     gauges(
+        Kind.PROBLEMS,
         OF_PROBLEM,
         problems,
         seriesLeft / 8,
         (each, name) ->
-            Labels.of(
+            List.of(
                 "cause",
                 each.getCause().name(),
                 TOPIC,
@@ -208,22 +224,23 @@ final class TopicMetrics {
             .sorted(Comparator.comparingLong(each -> -each.getDelayed() - each.getHalf()))
             .toList();
     gauges(
+        Kind.PENDING,
         OF_TOPIC,
         topics,
         seriesLeft / 4,
-        (each, name) -> Labels.of(TOPIC, name.apply(each.getTopic())),
+        (each, name) -> List.of(TOPIC, name.apply(each.getTopic())),
         Activities::plus);
     List<Backlog> backlogs =
         activity.getBacklogsList().stream()
             .sorted(Comparator.comparingLong(Backlog::getLag).reversed())
             .toList();
     gauges(
+        Kind.BACKLOGS,
         OF_BACKLOG,
         backlogs,
         seriesLeft - seriesLeft / 4,
         (each, name) ->
-            Labels.of(
-                TOPIC, name.apply(each.getTopic()), GROUP, name.apply(each.getConsumerGroup())),
+            List.of(TOPIC, name.apply(each.getTopic()), GROUP, name.apply(each.getConsumerGroup())),
         Activities::plus);
     addSizes(activity);
   }
@@ -234,11 +251,13 @@ final class TopicMetrics {
             .sorted(Comparator.comparingLong(TopicActivity::getBytes).reversed())
             .toList();
     gauges(
+        Kind.TOPICS,
         OF_SIZE,
         topics,
         seriesLeft - 1,
-        (each, name) -> Labels.of(TOPIC, name.apply(each.getTopic())),
-        (one, other) -> one.toBuilder().setBytes(one.getBytes() + other.getBytes()).build());
+        (each, name) -> List.of(TOPIC, name.apply(each.getTopic())),
+        (one, other) ->
+            TopicActivity.newBuilder().setBytes(one.getBytes() + other.getBytes()).build());
     List<QueueSize> queues =
         topics.stream()
             .flatMap(
@@ -249,11 +268,12 @@ final class TopicMetrics {
                                 new QueueSize(topic.getTopic(), queue.getKey(), queue.getValue())))
             .toList();
     gauges(
+        Kind.QUEUES,
         OF_QUEUE,
         queues,
         seriesLeft,
         (each, name) ->
-            Labels.of(
+            List.of(
                 TOPIC,
                 name.apply(each.topic()),
                 "queue",
@@ -302,19 +322,31 @@ final class TopicMetrics {
 
   /**
    * @param rows those that matter most first; the ones beyond {@code maxSeries} are summed
-   * @param labels gets a row, and a function for each name in it
+   * @param labels gets a row, and a function for each name in it; returns label names and values in
+   *     turn
    */
   private <T> void gauges(
+      Kind kind,
       List<Gauge<T>> gauges,
       List<T> rows,
       int maxSeries,
-      BiFunction<T, UnaryOperator<String>, Labels> labels,
+      BiFunction<T, UnaryOperator<String>, List<String>> labels,
       BinaryOperator<T> plus) {
-    var shown = new HashMap<Labels, T>();
+    var merged = new HashMap<List<String>, T>();
+    int summed = 0;
     for (T row : rows) {
-      boolean fits = (shown.size() + 2) * gauges.size() <= maxSeries;
-      shown.merge(common.merge(labels.apply(row, name -> fits ? name : OTHER)), row, plus);
+      boolean fits = (merged.size() + 2) * gauges.size() <= maxSeries;
+      merged.merge(labels.apply(row, name -> fits ? name : OTHER), row, plus);
+      summed += fits ? 0 : 1;
     }
+    cut.dataPoint(
+        GaugeDataPointSnapshot.builder()
+            .labels(common.add("kind", kind.name().toLowerCase(Locale.ROOT)))
+            .value(summed)
+            .build());
+    var shown = new HashMap<Labels, T>();
+    merged.forEach(
+        (its, row) -> shown.put(common.merge(Labels.of(its.toArray(String[]::new))), row));
     seriesLeft -= shown.size() * gauges.size();
     for (Gauge<T> each : gauges) {
       var gauge = GaugeSnapshot.builder().name(each.name()).help(each.help());

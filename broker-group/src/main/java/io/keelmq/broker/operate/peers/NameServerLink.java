@@ -15,7 +15,10 @@ import io.keelmq.v1.NameServerGrpc;
 import io.keelmq.v1.ReplicaReport;
 import io.keelmq.v1.ReplicaRole;
 import io.keelmq.v1.ReportReply;
+import io.keelmq.v1.TopicChanges;
 import java.time.Duration;
+import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
@@ -27,10 +30,11 @@ import org.slf4j.LoggerFactory;
  * The connection to one name server: a channel with a report stream, which is opened again whenever
  * it breaks. Owned by the registry thread, on which gRPC also runs the callbacks.
  *
- * <p>The first report of a stream has all topics. After a change, the leader sends them again, see
- * {@link TopicListPace}. A follower sends them only if the name server asks, which it does when a
- * report names a newer version than it has. So a follower names a version only a tick later, when
- * the leader's list should have arrived.
+ * <p>The first report of a stream has all topics. After that, the leader sends those that change.
+ * It sends all again if the name server cannot use the changes, see {@link TopicListPace}. A
+ * follower sends topics only if the name server asks, which it does when a report names a newer
+ * version than it has. So a follower names a version only a tick later, when the leader's report
+ * should have arrived.
  */
 final class NameServerLink {
 
@@ -203,6 +207,11 @@ final class NameServerLink {
 
     private ClientCallStreamObserver<ReplicaReport> requests;
     private long sentTopicsVersion = NOTHING_SENT;
+    private long sentTopicsPosition;
+
+    /** The version in the last reply; empty if the name server takes only whole lists. */
+    private OptionalLong confirmedVersion = OptionalLong.empty();
+
     private boolean wantTopics;
     private boolean sentTopics;
     private boolean behind = true;
@@ -245,12 +254,25 @@ final class NameServerLink {
         return;
       }
       behind = false;
+      long position = facts.topicsPosition();
       ReplicaReport report = facts.report(false);
       seenVersion = report.getTopicsVersion();
-      if (areTopicsDue(report) && !pausesTopics()) {
+      if (!wantTopics && nameServerHas(seenVersion)) {
+        // A follower that becomes the leader continues from here.
+        delivered(seenVersion, position);
+      }
+      Optional<TopicChanges> changes = areTopicsDue(report) ? usableChanges() : Optional.empty();
+      if (changes.isPresent()) {
+        report =
+            report.toBuilder()
+                .setTopicChanges(changes.get())
+                .setChangesAfterVersion(sentTopicsVersion)
+                .build();
+        delivered(seenVersion, position);
+        sentTopics = false;
+      } else if (areTopicsDue(report) && !pausesTopics()) {
         report = facts.report(true);
-        sentTopicsVersion = report.getTopicsVersion();
-        wantTopics = false;
+        delivered(report.getTopicsVersion(), position);
         pace.sent(report.getTopicsCount(), scheduler.nanoTime());
         sentTopics = true;
       } else if (news(report).equals(lastNews)) {
@@ -262,6 +284,26 @@ final class NameServerLink {
       }
       lastNews = news(report);
       requests.onNext(report);
+    }
+
+    private void delivered(long version, long position) {
+      sentTopicsVersion = version;
+      sentTopicsPosition = position;
+      wantTopics = false;
+    }
+
+    private boolean nameServerHas(long version) {
+      return confirmedVersion.isPresent() && confirmedVersion.getAsLong() >= version;
+    }
+
+    /**
+     * Until the name server asks for topics, the reports that it has not confirmed count as on
+     * their way.
+     */
+    private Optional<TopicChanges> usableChanges() {
+      boolean continues =
+          wantTopics ? nameServerHas(sentTopicsVersion) : confirmedVersion.isPresent();
+      return continues ? facts.topicChangesAfter(sentTopicsPosition) : Optional.empty();
     }
 
     private boolean areTopicsDue(ReplicaReport report) {
@@ -293,6 +335,8 @@ final class NameServerLink {
           .clearAppliedIndex()
           .clearTopicsVersion()
           .clearHasTopics()
+          .clearTopicChanges()
+          .clearChangesAfterVersion()
           .clearTopics()
           .build();
     }
@@ -309,6 +353,10 @@ final class NameServerLink {
         lastFailure = "";
         log.info("name server reached address={}", address);
       }
+      confirmedVersion =
+          reply.hasTopicsVersion()
+              ? OptionalLong.of(reply.getTopicsVersion())
+              : OptionalLong.empty();
       if (reply.getWantTopics()) {
         wantTopics = true;
         // If the last report had the topics already, they are sent with the next one, to avoid an

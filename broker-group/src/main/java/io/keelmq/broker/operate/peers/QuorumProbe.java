@@ -102,7 +102,7 @@ public final class QuorumProbe {
                     peers.call(
                         server.toString(),
                         NameServerGrpc.getGetRoutesMethod(),
-                        GetRoutesRequest.getDefaultInstance(),
+                        GetRoutesRequest.newBuilder().setOnlyReplicas(true).build(),
                         ROUTES_MILLIS))
                 .getGroupsList());
       } catch (StatusRuntimeException e) {

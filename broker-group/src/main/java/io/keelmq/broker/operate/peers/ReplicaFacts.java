@@ -1,6 +1,8 @@
 package io.keelmq.broker.operate.peers;
 
 import io.keelmq.v1.ReplicaReport;
+import io.keelmq.v1.TopicChanges;
+import java.util.Optional;
 
 /** What a replica reports about itself. Called by the registry thread only. */
 @FunctionalInterface
@@ -22,4 +24,19 @@ public interface ReplicaFacts {
    *     those of the {@code topics_version} in the same report
    */
   ReplicaReport report(boolean withTopics);
+
+  /**
+   * A position in the changes of topics. A report that is read afterwards has all changes up to it.
+   */
+  default long topicsPosition() {
+    return 0;
+  }
+
+  /**
+   * The topics that have changed after a position, as they are at present; empty if they are not
+   * known.
+   */
+  default Optional<TopicChanges> topicChangesAfter(long position) {
+    return Optional.empty();
+  }
 }

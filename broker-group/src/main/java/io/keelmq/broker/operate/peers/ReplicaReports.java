@@ -12,7 +12,10 @@ import io.keelmq.common.HostPort;
 import io.keelmq.remoting.RemotingOptions;
 import io.keelmq.v1.RemotingOffer;
 import io.keelmq.v1.ReplicaReport;
+import io.keelmq.v1.TopicChanges;
 import io.keelmq.v1.Voter;
+import java.util.List;
+import java.util.Optional;
 import java.util.function.BooleanSupplier;
 
 /** The reports of this replica to the name servers. Thread-safe: it keeps no state. */
@@ -98,5 +101,27 @@ public final class ReplicaReports implements ReplicaFacts {
       }
     }
     return report.build();
+  }
+
+  @Override
+  public long topicsPosition() {
+    return replica.state().changes().position();
+  }
+
+  @Override
+  public Optional<TopicChanges> topicChangesAfter(long position) {
+    return replica.state().changes().topicsAfter(position).map(this::changesOf);
+  }
+
+  private TopicChanges changesOf(List<String> topics) {
+    var changes = TopicChanges.newBuilder();
+    for (String name : topics) {
+      replica
+          .state()
+          .topic(name)
+          .map(ReplyMapper::route)
+          .ifPresentOrElse(changes::addChanged, () -> changes.addDeleted(name));
+    }
+    return changes.build();
   }
 }

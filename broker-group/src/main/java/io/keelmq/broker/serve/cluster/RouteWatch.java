@@ -8,11 +8,11 @@ import io.keelmq.common.HostPort;
 import io.keelmq.common.StatusDetails;
 import io.keelmq.edge.guard.MemberCalls;
 import io.keelmq.route.RouteTable;
+import io.keelmq.route.WatchedRoutes;
 import io.keelmq.server.Scheduler;
 import io.keelmq.server.Timing;
 import io.keelmq.v1.NameServerGrpc;
 import io.keelmq.v1.Routes;
-import io.keelmq.v1.WatchRoutesRequest;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.RejectedExecutionException;
@@ -83,9 +83,9 @@ public final class RouteWatch implements KnownRoutes, AutoCloseable {
     listeners.add(listener);
   }
 
-  private void take(Routes routes) {
+  private void take(WatchedRoutes watched, Routes routes) {
     RouteTable before = table;
-    table = before.with(routes.getGroupsList());
+    table = watched.merge(before, routes);
     complete |= !routes.getWarmingUp();
     if (table != before) {
       listeners.forEach(Runnable::run);
@@ -112,6 +112,7 @@ public final class RouteWatch implements KnownRoutes, AutoCloseable {
 
     private final HostPort server;
     private final ManagedChannel channel;
+    private final WatchedRoutes watched = new WatchedRoutes();
 
     Watch(HostPort server, MemberCalls memberCalls) {
       this.server = server;
@@ -130,12 +131,12 @@ public final class RouteWatch implements KnownRoutes, AutoCloseable {
     void open() {
       // gRPC's own delay between connection attempts grows to two minutes.
       channel.resetConnectBackoff();
-      NameServerGrpc.newStub(channel).watchRoutes(WatchRoutesRequest.getDefaultInstance(), this);
+      NameServerGrpc.newStub(channel).watchRoutes(watched.begin(), this);
     }
 
     @Override
     public void onNext(Routes routes) {
-      take(routes);
+      take(watched, routes);
     }
 
     @Override

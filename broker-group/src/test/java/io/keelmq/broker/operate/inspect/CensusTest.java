@@ -40,7 +40,7 @@ class CensusTest {
   /** Checks the topic's activity, and the preview of its deletion. */
   private void assertCounts(long pending, boolean incomplete) throws Exception {
     TopicActivity activity =
-        Census.pending(script.view, script.view.topic("t").orElseThrow()).build();
+        Counting.pending(script.view, script.view.topic("t").orElseThrow()).build();
     assertEquals(pending, activity.getDelayed());
     assertEquals(incomplete, activity.getPendingIncomplete());
 

@@ -38,6 +38,13 @@ class TopicMetricsTest {
     assertEquals(12_000, sum(series, "rocketmq_messages_in_total"));
     assertEquals(12_000, sum(series, "keelmq_send_latency_seconds_count"));
     assertEquals(6_000, sum(series, "keelmq_problem"));
+    long named =
+        series.stream().filter(line -> line.startsWith("rocketmq_consumer_lag_messages{")).count();
+    assertEquals(
+        (double) (6_000 - named),
+        sum(
+            series.stream().filter(line -> line.contains("kind=\"backlogs\"")).toList(),
+            "keelmq_metrics_cut"));
     assertEquals(3_000 * 6_001, sum(series, "rocketmq_consumer_lag_messages"));
     assertEquals(6_000, sum(series, "rocketmq_consumer_lag_messages{consumer_group=\"t6000\""));
     assertTrue(

@@ -16,6 +16,7 @@ import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.List;
+import java.util.OptionalLong;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -34,6 +35,10 @@ public final class FakeNameServer implements AutoCloseable {
   public volatile boolean wantTopics;
   public volatile boolean refusing;
   public volatile boolean mute;
+
+  /** The version of the topics in its replies; empty: it takes only whole lists. */
+  volatile OptionalLong topicsVersion = OptionalLong.empty();
+
   private final List<StreamObserver<Routes>> watchers = new CopyOnWriteArrayList<>();
   private volatile Routes routes = Routes.newBuilder().setWarmingUp(true).build();
   private final Server server;
@@ -103,7 +108,9 @@ public final class FakeNameServer implements AutoCloseable {
           if (refusing) {
             replies.onError(StatusDetails.toException(Code.IDENTITY_MISMATCH, "planted"));
           } else if (!mute) {
-            replies.onNext(ReportReply.newBuilder().setWantTopics(wantTopics).build());
+            var reply = ReportReply.newBuilder().setWantTopics(wantTopics);
+            topicsVersion.ifPresent(reply::setTopicsVersion);
+            replies.onNext(reply.build());
           }
         }
 

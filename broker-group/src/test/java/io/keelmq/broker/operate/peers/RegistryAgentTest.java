@@ -12,15 +12,19 @@ import io.keelmq.testing.FreePorts;
 import io.keelmq.testing.Progress;
 import io.keelmq.v1.ReplicaReport;
 import io.keelmq.v1.ReplicaRole;
+import io.keelmq.v1.TopicChanges;
 import io.keelmq.v1.TopicRoute;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.DoubleSupplier;
+import java.util.function.Predicate;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
@@ -130,6 +134,44 @@ class RegistryAgentTest {
             nameServer.reports.stream()
                 .anyMatch(r -> r.getTopicsVersion() == 9 && r.getHasTopics()),
         nameServer::last);
+  }
+
+  @Test
+  void sendsChangesOnlyToANameServerThatCanUseThem() throws IOException {
+    var earlier = nameServer(0);
+    var current = nameServer(0);
+    current.topicsVersion = OptionalLong.of(1);
+    var changing =
+        new ReplicaFacts() {
+          @Override
+          public ReplicaReport report(boolean withTopics) {
+            return facts(withTopics);
+          }
+
+          @Override
+          public Optional<TopicChanges> topicChangesAfter(long position) {
+            return Optional.of(TopicChanges.newBuilder().addDeleted("gone").build());
+          }
+        };
+    var agent = newAgent(List.of(earlier.address(), current.address()), changing, () -> 0.5);
+    started.add(0, agent);
+    agent.start();
+    Progress.untilTrue(() -> agent.reachedNameServers() == 2, () -> current.reports);
+    Predicate<ReplicaReport> isNewList = r -> r.getTopicsVersion() == 9 && r.getHasTopics();
+
+    topicsVersion.set(9);
+    agent.changed();
+
+    Progress.untilTrue(() -> earlier.reports.stream().anyMatch(isNewList), () -> earlier.reports);
+    Progress.untilTrue(
+        () -> current.reports.stream().anyMatch(r -> r.getChangesAfterVersion() == 1),
+        () -> current.reports);
+    assertFalse(earlier.reports.stream().anyMatch(ReplicaReport::hasTopicChanges));
+    assertFalse(current.reports.stream().anyMatch(isNewList));
+    current.wantTopics = true;
+    term.set(7);
+    agent.changed();
+    Progress.untilTrue(() -> current.reports.stream().anyMatch(isNewList), () -> current.reports);
   }
 
   @Test

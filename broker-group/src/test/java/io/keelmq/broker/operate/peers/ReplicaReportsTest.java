@@ -76,4 +76,18 @@ class ReplicaReportsTest {
     assertEquals(6, routes.get(1).getQueues());
     assertEquals(CatalogueCodec.spread(topic.spread().orElseThrow()), routes.get(1).getSpread());
   }
+
+  @Test
+  void reportsTheTopicsThatChangedAfterAPosition() {
+    group.apply(new Command.CreateTopic("kept", TopicType.NORMAL, 2, 0));
+    group.apply(new Command.CreateTopic("gone", TopicType.NORMAL, 2, 0));
+    long position = reports.topicsPosition();
+    group.apply(new Command.DeleteTopic("gone"));
+    group.apply(new Command.CreateTopic("added", TopicType.NORMAL, 2, 0));
+
+    var changes = reports.topicChangesAfter(position).orElseThrow();
+
+    assertEquals(List.of("gone"), changes.getDeletedList());
+    assertEquals(List.of(reports.report(true).getTopics(0)), changes.getChangedList());
+  }
 }

@@ -12,6 +12,7 @@ import io.keelmq.v1.Explanation;
 import io.keelmq.v1.ListConsumerGroupsResponse;
 import io.keelmq.v1.ListTopicsResponse;
 import io.keelmq.v1.Routes;
+import io.keelmq.v1.TopicChanges;
 import io.keelmq.v1.TopicLoss;
 import java.util.List;
 import java.util.function.Predicate;
@@ -77,8 +78,15 @@ record VisibleParts(Principal caller) {
   }
 
   private BrokerGroupRoute route(BrokerGroupRoute all) {
-    return all.toBuilder()
-        .clearTopics()
+    BrokerGroupRoute.Builder own = all.toBuilder();
+    if (all.hasTopicChanges()) {
+      TopicChanges changes = all.getTopicChanges();
+      own.setTopicChanges(
+          TopicChanges.newBuilder()
+              .addAllChanged(only(changes.getChangedList(), each -> topic(each.getTopic())))
+              .addAllDeleted(only(changes.getDeletedList(), this::topic)));
+    }
+    return own.clearTopics()
         .addAllTopics(only(all.getTopicsList(), each -> topic(each.getTopic())))
         .build();
   }
@@ -97,6 +105,10 @@ record VisibleParts(Principal caller) {
                 only(
                     all.getProblemsList(),
                     each -> topic(each.getTopic()) && group(each.getConsumerGroup())));
+    own.setContinued(all.getContinued());
+    if (all.hasNext()) {
+      own.setNext(all.getNext());
+    }
     if (caller.may(Need.cluster(Action.GET))) {
       own.addAllSamples(all.getSamplesList()).addAllElections(all.getElectionsList());
     }

@@ -48,7 +48,10 @@ final class ConsumerGroupFlow {
           cluster
               .inspector()
               .activity(
-                  GetActivityRequest.newBuilder().setConsumerGroup(history ? name : "").build());
+                  GetActivityRequest.newBuilder()
+                      .setConsumerGroup(history ? name : "")
+                      .setOnlyNamed(history)
+                      .build());
       if (name != null
           && activity.getConsumerGroupsList().stream()
               .noneMatch(group -> group.getConsumerGroup().equals(name))) {

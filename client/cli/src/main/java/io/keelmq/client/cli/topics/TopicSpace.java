@@ -63,7 +63,10 @@ final class TopicSpace {
                 cluster
                     .inspector()
                     .activity(
-                        GetActivityRequest.newBuilder().setTopic(name == null ? "" : name).build());
+                        GetActivityRequest.newBuilder()
+                            .setTopic(name == null ? "" : name)
+                            .setOnlyNamed(name != null)
+                            .build());
             List<Row> rows =
                 name == null
                     ? activity.getTopicsList().stream()

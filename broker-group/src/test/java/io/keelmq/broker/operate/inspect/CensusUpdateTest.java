@@ -1,0 +1,245 @@
+package io.keelmq.broker.operate.inspect;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.keelmq.broker.Leadership;
+import io.keelmq.broker.MessageLog;
+import io.keelmq.broker.Proposal;
+import io.keelmq.broker.ReadPoint;
+import io.keelmq.broker.Replica;
+import io.keelmq.broker.state.machine.StateView;
+import io.keelmq.broker.state.model.Command;
+import io.keelmq.broker.state.model.Effect;
+import io.keelmq.broker.state.model.TopicType;
+import io.keelmq.broker.state.testing.LeaseScript;
+import io.keelmq.broker.state.testing.StateScript;
+import io.keelmq.testing.Seeds;
+import io.keelmq.v1.ActivityPosition;
+import io.keelmq.v1.TopicActivity;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.Random;
+import java.util.function.Consumer;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+class CensusUpdateTest {
+
+  private final StateScript script = new StateScript().raised();
+  private final Replica replica = new RowsOnly(script.view);
+  private final Census census = newCensus();
+  private long sequence;
+
+  @Test
+  void anUpdateReadsAsManyRowsBesideManyTopicsAsBesideFew() {
+    subscribe(0, 3);
+    census.update();
+    send("t0");
+    int few = reads(census::update);
+    subscribe(3, 100);
+    census.update();
+    send("t1");
+
+    assertEquals(few, reads(census::update));
+    assertEquals(0, reads(census::update));
+    assertEquals(2, census.lag());
+  }
+
+  @Test
+  void theIndexOfKeysReadsOnlyTopicsThatChanged(@TempDir Path folder) throws Exception {
+    subscribe(0, 100);
+    var index = new KeyIndex(replica, new BlockFolder(folder, () -> "test"));
+    assertEquals(100, steps(index));
+
+    send("t7");
+
+    assertEquals(1, steps(index));
+  }
+
+  @Test
+  void theFlowHasWhatWasStoredAndConsumedSinceTheLastOne() {
+    subscribe(0, 2);
+    census.update();
+    census.takeFlow();
+
+    send("t0");
+    census.update();
+    send("t0");
+    commit("g0", "t0", 1);
+    census.update();
+
+    Census.Flow flow = census.takeFlow();
+    assertEquals(List.of(2L), List.copyOf(flow.stored().values()));
+    assertEquals(List.of(1L), List.copyOf(flow.consumed().values()));
+    assertEquals(Census.Flow.NONE, census.takeFlow());
+  }
+
+  @Test
+  void pagesHaveEveryRowOnce() {
+    subscribe(0, 7);
+    IntStream.range(1, 7).forEach(i -> commit("g0", "t" + i, 0));
+    census.update();
+    var topics = new ArrayList<Long>();
+    var groups = new ArrayList<Long>();
+    var pairs = new ArrayList<Census.Pair>();
+
+    for (var at = Optional.of(ActivityPosition.getDefaultInstance()); at.isPresent(); ) {
+      CensusPart page = CensusPart.page(census, at.get(), 3);
+      assertTrue(page.pairs().size() <= 3);
+      topics.addAll(page.topics().keySet());
+      groups.addAll(page.groups().keySet());
+      pairs.addAll(page.pairs().keySet());
+      at = page.next();
+    }
+
+    assertEquals(13, pairs.size());
+    assertEquals(List.copyOf(census.pairs().keySet()), pairs);
+    assertEquals(List.copyOf(census.topics().keySet()), topics);
+    assertEquals(List.copyOf(census.groups().keySet()), groups);
+  }
+
+  /**
+   * Goal: no change is missed. Method: random commands, valid or not, and a new count after each.
+   */
+  @Test
+  void equalsANewCountAfterEveryCommand() {
+    Random random = Seeds.random(1);
+    var leases = new LeaseScript(script, false, 2);
+    for (int step = 0; step < 800; step++) {
+      script.at(step * 1_000L);
+      anyCommand(random, leases);
+      if (random.nextInt(50) == 0) {
+        script.view.changes().everythingChanges();
+        script.view.changes().committed();
+      }
+      census.update();
+
+      Census whole = newCensus();
+      whole.update();
+      assertEquals(whole.pairs(), census.pairs());
+      assertEquals(whole.groups(), census.groups());
+      assertEquals(withoutSizes(whole), withoutSizes(census));
+      assertEquals(whole.lag(), census.lag());
+    }
+  }
+
+  private void anyCommand(Random random, LeaseScript leases) {
+    String topic = "t" + random.nextInt(2);
+    String group = "g" + random.nextInt(2);
+    switch (random.nextInt(24)) {
+      case 0, 1, 2 -> script.apply(new Command.CreateTopic(topic, TopicType.MIXED, 2, 60_000));
+      case 3 ->
+          script.apply(
+              random.nextBoolean()
+                  ? new Command.DeleteTopic(topic)
+                  : new Command.DeleteConsumerGroup(group));
+      case 4 -> script.apply(new Command.EndSubscription(group, topic));
+      case 5 -> script.apply(new Command.PauseConsumerGroup(group, random.nextBoolean()));
+      case 6, 7, 8 -> commit(group, topic, random.nextInt(3));
+      case 9, 10, 11 ->
+          script.apply(
+              new Command.SendBack(
+                  group, topic, 0, random.nextInt(2), random.nextInt(9), OptionalLong.of(10_000)));
+      case 12 -> commit(group, "%RETRY%" + group, random.nextInt(3));
+      case 13 ->
+          script.apply(
+              StateScript.batch(
+                  "p" + ++sequence,
+                  1,
+                  StateScript.held(topic, 0, 0, Command.Placing.at(script.nowMillis() + 5_000))));
+      case 14, 15 -> leases.advanceTime();
+      case 16 -> leases.sendPlain(2);
+      case 17 -> {
+        if (leases.cursor().nextOffset() < leases.end()) {
+          leases.grantTo(leases.end());
+        }
+      }
+      default -> send(topic);
+    }
+  }
+
+  /** Sizes may be estimates, which depend on earlier counts. */
+  private static List<TopicActivity> withoutSizes(Census census) {
+    return census.topics().values().stream()
+        .map(
+            topic ->
+                topic.activity().toBuilder()
+                    .clearBytes()
+                    .clearBytesEstimated()
+                    .clearQueueBytes()
+                    .build())
+        .toList();
+  }
+
+  private Census newCensus() {
+    return new Census(replica, (pair, count) -> {});
+  }
+
+  private void subscribe(int from, int to) {
+    for (int i = from; i < to; i++) {
+      script.topic("t" + i, 2);
+      commit("g" + i, "t" + i, 0);
+    }
+  }
+
+  private void commit(String group, String topic, long offset) {
+    script.apply(
+        new Command.SetOffsets(
+            group, topic, List.of(new Command.Commit(0, offset, Command.Commit.ANY_EPOCH))));
+  }
+
+  private void send(String topic) {
+    script.apply(StateScript.batch("p" + ++sequence, 1, StateScript.run(topic, 0, 1)));
+  }
+
+  private int reads(Runnable work) {
+    int before = script.tables.reads();
+    work.run();
+    return script.tables.reads() - before;
+  }
+
+  private static int steps(KeyIndex index) throws Exception {
+    int steps = 1;
+    while (index.advance()) {
+      steps++;
+    }
+    return steps;
+  }
+
+  private record RowsOnly(StateView state) implements Replica {
+    @Override
+    public MessageLog log() {
+      return index -> Optional.empty();
+    }
+
+    @Override
+    public void propose(Proposal proposal) {
+      throw new UnsupportedOperationException();
+    }
+
+    @Override
+    public long logTimeMillis() {
+      throw new UnsupportedOperationException();
+    }
+
+    @Override
+    public void readPoint(long timeoutMillis, Consumer<ReadPoint> done) {
+      throw new UnsupportedOperationException();
+    }
+
+    @Override
+    public Leadership leadership() {
+      throw new UnsupportedOperationException();
+    }
+
+    @Override
+    public void onApplied(Consumer<List<Effect>> listener) {
+      throw new UnsupportedOperationException();
+    }
+  }
+}
