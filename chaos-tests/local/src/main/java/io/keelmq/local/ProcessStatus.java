@@ -18,14 +18,30 @@ public final class ProcessStatus {
 
   /** A number of {@code /proc/PID/status}; empty on other systems, or if the process has ended. */
   public static OptionalLong field(long pid, String name) {
-    Path status = Path.of("/proc/" + pid + "/status");
+    return number(Path.of("/proc/" + pid + "/status"), name);
+  }
+
+  /**
+   * The bytes that read calls have returned, from the page cache too; empty as for {@link #field}.
+   */
+  public static OptionalLong bytesRead(long pid) {
+    return number(Path.of("/proc/" + pid + "/io"), "rchar");
+  }
+
+  /** The open files and sockets; empty as for {@link #field}. */
+  public static OptionalLong openFiles(long pid) {
+    String[] open = Path.of("/proc/" + pid + "/fd").toFile().list();
+    return open == null ? OptionalLong.empty() : OptionalLong.of(open.length);
+  }
+
+  private static OptionalLong number(Path file, String name) {
     try {
-      return Files.readAllLines(status).stream()
+      return Files.readAllLines(file).stream()
           .filter(line -> line.startsWith(name + ":"))
           .mapToLong(line -> Long.parseLong(line.replaceAll("\\D", "")))
           .findFirst();
     } catch (IOException e) {
-      if (Files.exists(status)) {
+      if (Files.exists(file)) {
         throw new UncheckedIOException(e);
       }
       return OptionalLong.empty();

@@ -25,6 +25,13 @@ public final class Waiting {
     return true;
   }
 
+  /** As {@link #until}, but throws a {@link ClusterFailure} with this text after the deadline. */
+  public static void require(Duration deadline, BooleanSupplier condition, String otherwise) {
+    if (!until(deadline, condition)) {
+      throw new ClusterFailure(otherwise + " within " + deadline.toSeconds() + " s");
+    }
+  }
+
   /**
    * Pauses for a fiftieth of the wait so far, within limits. Each poll takes CPU time from the
    * process that is awaited.

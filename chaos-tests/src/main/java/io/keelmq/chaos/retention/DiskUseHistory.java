@@ -1,7 +1,7 @@
 package io.keelmq.chaos.retention;
 
-import io.keelmq.chaos.faults.DiskUse;
 import io.keelmq.common.Json;
+import io.keelmq.local.DiskUse;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.SortedMap;

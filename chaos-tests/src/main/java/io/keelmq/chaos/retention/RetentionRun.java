@@ -1,7 +1,6 @@
 package io.keelmq.chaos.retention;
 
 import io.grpc.StatusRuntimeException;
-import io.keelmq.chaos.faults.DiskUse;
 import io.keelmq.chaos.faults.Faults;
 import io.keelmq.chaos.faults.ReplicaAccess;
 import io.keelmq.chaos.faults.ReplicaReading;
@@ -11,6 +10,7 @@ import io.keelmq.chaos.workload.Workload;
 import io.keelmq.chaos.workload.WorkloadOptions;
 import io.keelmq.client.KeelClient;
 import io.keelmq.common.Json;
+import io.keelmq.local.DiskUse;
 import io.keelmq.local.LocalCluster;
 import io.keelmq.local.Node;
 import io.keelmq.local.OpsProbe;

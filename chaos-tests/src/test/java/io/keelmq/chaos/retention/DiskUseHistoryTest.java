@@ -3,7 +3,7 @@ package io.keelmq.chaos.retention;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.keelmq.chaos.faults.DiskUse;
+import io.keelmq.local.DiskUse;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 

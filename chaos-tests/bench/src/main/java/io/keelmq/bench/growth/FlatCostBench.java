@@ -1,5 +1,6 @@
 package io.keelmq.bench.growth;
 
+import io.keelmq.bench.load.ClusterBench;
 import io.keelmq.bench.load.Fill;
 import io.keelmq.client.Consumer;
 import io.keelmq.client.KeelClient;
@@ -10,7 +11,6 @@ import io.keelmq.common.Json;
 import io.keelmq.local.ClusterFailure;
 import io.keelmq.local.LocalCluster;
 import io.keelmq.local.Node;
-import io.keelmq.local.OpsProbe;
 import io.keelmq.local.ScratchCluster;
 import io.keelmq.local.Waiting;
 import io.keelmq.v1.TopicType;
@@ -99,14 +99,7 @@ public final class FlatCostBench implements Callable<Integer> {
   private static ScratchCluster started() {
     var scratch = ScratchCluster.create(options -> options.withBrokers(1));
     scratch.cluster().start(DEADLINE);
-    Node broker = scratch.cluster().brokers().get(0);
-    require(
-        Waiting.until(
-            DEADLINE,
-            () ->
-                OpsProbe.metric(broker, "keelmq_feature_level")
-                    >= OpsProbe.metric(broker, "keelmq_feature_level_supported")),
-        "the feature level was not raised");
+    ClusterBench.awaitNewestLevel(scratch.cluster());
     try (var client = KeelClient.connect(scratch.cluster().endpoints())) {
       client.admin().createTopic(TOPIC, TopicType.MIXED, 4, Duration.ZERO);
     }
@@ -202,11 +195,7 @@ public final class FlatCostBench implements Callable<Integer> {
   /** Seconds from the start of a killed broker until it is ready. */
   private static double restart(Side side) {
     side.client().close();
-    side.cluster().kill(side.broker());
-    long began = System.nanoTime();
-    side.cluster().startNode(side.broker());
-    side.cluster().awaitReady(side.cluster().brokers(), DEADLINE);
-    return (System.nanoTime() - began) / 1e9;
+    return ClusterBench.restart(side.cluster(), side.broker(), side.cluster()::kill) / 1e3;
   }
 
   private static void require(boolean condition, String otherwise) {

@@ -3,25 +3,19 @@ package io.keelmq.bench.growth;
 import io.grpc.Grpc;
 import io.grpc.InsecureChannelCredentials;
 import io.grpc.ManagedChannel;
-import io.grpc.Metadata;
-import io.grpc.stub.MetadataUtils;
+import io.keelmq.bench.load.SdkCalls;
 import io.keelmq.client.KeelClient;
 import io.keelmq.common.Json;
 import io.keelmq.local.ClusterFailure;
 import io.keelmq.local.LocalCluster;
 import io.keelmq.local.Node;
 import io.keelmq.local.ScratchCluster;
-import io.keelmq.rocketmq.Caller;
 import io.keelmq.rocketmq.v2.Code;
-import io.keelmq.rocketmq.v2.MessagingServiceGrpc;
-import io.keelmq.rocketmq.v2.QueryRouteRequest;
-import io.keelmq.rocketmq.v2.Resource;
 import io.keelmq.rocketmq.v2.Status;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.Callable;
-import java.util.concurrent.TimeUnit;
 import java.util.function.UnaryOperator;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -108,18 +102,8 @@ public final class ManyTopicsBench implements Callable<Integer> {
   }
 
   private static double queryMillis(ManagedChannel channel, String topic) {
-    var headers = new Metadata();
-    headers.put(Caller.CLIENT_ID, "bench");
     long began = System.nanoTime();
-    Status status =
-        MessagingServiceGrpc.newBlockingStub(channel)
-            .withInterceptors(MetadataUtils.newAttachHeadersInterceptor(headers))
-            .withDeadlineAfter(DEADLINE.toMillis(), TimeUnit.MILLISECONDS)
-            .queryRoute(
-                QueryRouteRequest.newBuilder()
-                    .setTopic(Resource.newBuilder().setName(topic))
-                    .build())
-            .getStatus();
+    Status status = SdkCalls.queryRoute(channel, topic, DEADLINE);
     if (status.getCode() != Code.OK) {
       throw new ClusterFailure("no route for " + topic + ": " + status.getMessage());
     }

@@ -5,7 +5,9 @@ import io.keelmq.common.Json;
 import io.keelmq.local.ClusterOptions;
 import io.keelmq.local.LocalCluster;
 import io.keelmq.local.Node;
+import io.keelmq.local.OpsProbe;
 import io.keelmq.local.ScratchCluster;
+import io.keelmq.local.Waiting;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
@@ -62,12 +64,23 @@ public abstract class ClusterBench implements Callable<Integer> {
     return options.withBrokerSettings(all);
   }
 
+  /** Waits until a new cluster has raised its feature level as far as it can. */
+  public static void awaitNewestLevel(LocalCluster cluster) {
+    Node leader = cluster.leader();
+    Waiting.require(
+        RESTART_DEADLINE,
+        () ->
+            OpsProbe.metric(leader, "keelmq_feature_level")
+                >= OpsProbe.metric(leader, "keelmq_feature_level_supported"),
+        "the feature level was not raised");
+  }
+
   /**
    * Ends a broker and starts it again.
    *
    * @return milliseconds from its start until it was ready
    */
-  protected static double restart(LocalCluster cluster, Node node, Consumer<Node> end) {
+  public static double restart(LocalCluster cluster, Node node, Consumer<Node> end) {
     end.accept(node);
     long began = System.nanoTime();
     cluster.startNode(node);

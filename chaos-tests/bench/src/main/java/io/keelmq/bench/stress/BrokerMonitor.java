@@ -3,6 +3,7 @@ package io.keelmq.bench.stress;
 import com.google.protobuf.ByteString;
 import io.grpc.ManagedChannel;
 import io.grpc.StatusRuntimeException;
+import io.keelmq.bench.load.Connections;
 import io.keelmq.client.doctor.OpsResponse;
 import io.keelmq.common.Daemons;
 import io.keelmq.local.LocalCluster;
@@ -190,7 +191,7 @@ final class BrokerMonitor implements AutoCloseable {
     private volatile boolean over;
 
     Pulse(Node node) {
-      channel = LoadContext.connect(node);
+      channel = Connections.to(node);
       client = "pulse-" + node.id() + "-" + System.nanoTime();
       thread = Daemons.thread(this::run, "pulse-" + node.id());
     }

@@ -1,10 +1,7 @@
 package io.keelmq.bench.stress;
 
-import io.grpc.ManagedChannel;
-import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
 import io.keelmq.client.KeelClient;
 import io.keelmq.local.LocalCluster;
-import io.keelmq.local.Node;
 import io.keelmq.v1.Topic;
 import io.keelmq.v1.TopicType;
 import java.time.Duration;
@@ -29,13 +26,6 @@ record LoadContext(
   /** How long a caller waits before it retries after a refusal. */
   static final Duration AFTER_REFUSAL = Duration.ofMillis(100);
 
-  private static final int MAX_INBOUND_BYTES = 16 << 20;
-
-  /**
-   * The receive window of a connection whose owner does not read; small, because there are many.
-   */
-  private static final int WINDOW_BYTES = 64 << 10;
-
   /**
    * @param retainedBytes of each queue; 0 for no limit
    */
@@ -49,17 +39,6 @@ record LoadContext(
                 .setQueues(queues)
                 .setRetentionBytes(retainedBytes)
                 .build());
-  }
-
-  /** Opens a separate connection, like a separate client process. */
-  static ManagedChannel connect(Node node) {
-    return NettyChannelBuilder.forAddress(Node.HOST, node.clientPort())
-        .usePlaintext()
-        .directExecutor()
-        .flowControlWindow(WINDOW_BYTES)
-        .maxInboundMessageSize(MAX_INBOUND_BYTES)
-        .disableRetry()
-        .build();
   }
 
   /** For delayed retries; drops tasks after its shutdown. */

@@ -5,6 +5,7 @@ import io.grpc.ClientCall;
 import io.grpc.ManagedChannel;
 import io.grpc.Metadata;
 import io.grpc.Status;
+import io.keelmq.bench.load.Connections;
 import io.keelmq.local.Node;
 import io.keelmq.v1.ReadFrom;
 import io.keelmq.v1.ReadRequest;
@@ -46,7 +47,7 @@ final class StalledReaders implements Load {
   public void start() {
     Node leader = stage.cluster().leader();
     for (int i = 0; i < readers; i++) {
-      ManagedChannel channel = LoadContext.connect(leader);
+      ManagedChannel channel = Connections.to(leader);
       channels.add(channel);
       open(channel);
     }

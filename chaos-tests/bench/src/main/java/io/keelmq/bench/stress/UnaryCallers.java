@@ -3,9 +3,10 @@ package io.keelmq.bench.stress;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
 import io.grpc.ManagedChannel;
-import io.grpc.Metadata;
 import io.grpc.StatusRuntimeException;
 import io.grpc.stub.MetadataUtils;
+import io.keelmq.bench.load.Connections;
+import io.keelmq.bench.load.SdkCalls;
 import io.keelmq.common.Daemons;
 import io.keelmq.local.Node;
 import io.keelmq.local.Seed;
@@ -70,7 +71,7 @@ final class UnaryCallers implements Load {
   public void start() {
     Node leader = stage.cluster().leader();
     for (int i = 0; i < callers; i++) {
-      ManagedChannel channel = LoadContext.connect(leader);
+      ManagedChannel channel = Connections.to(leader);
       String client = "unary-" + i;
       Call call = i % 2 == 0 ? ours(channel, client) : rocketmq(channel, client);
       var thread = Daemons.thread(() -> run(call, client), client);
@@ -120,7 +121,7 @@ final class UnaryCallers implements Load {
   private Call rocketmq(ManagedChannel channel, String client) {
     var stub =
         MessagingServiceGrpc.newBlockingStub(channel)
-            .withInterceptors(MetadataUtils.newAttachHeadersInterceptor(headers(client)));
+            .withInterceptors(MetadataUtils.newAttachHeadersInterceptor(SdkCalls.headers(client)));
     return messageId -> {
       SendMessageResponse response =
           stub.withDeadlineAfter(DEADLINE_SECONDS, TimeUnit.SECONDS)
@@ -135,15 +136,6 @@ final class UnaryCallers implements Load {
                       .build());
       return isOk(response.getStatus(), stage.tally());
     };
-  }
-
-  /** The headers of every SDK call. */
-  static Metadata headers(String client) {
-    var headers = new Metadata();
-    headers.put(Metadata.Key.of("x-mq-client-id", Metadata.ASCII_STRING_MARSHALLER), client);
-    headers.put(Metadata.Key.of("x-mq-language", Metadata.ASCII_STRING_MARSHALLER), "JAVA");
-    headers.put(Metadata.Key.of("x-mq-client-version", Metadata.ASCII_STRING_MARSHALLER), "5.2.0");
-    return headers;
   }
 
   /** Counts every status but OK; a code is retryable if RocketMQ's SDKs retry it. */

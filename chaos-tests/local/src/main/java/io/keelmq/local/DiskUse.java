@@ -1,4 +1,4 @@
-package io.keelmq.chaos.faults;
+package io.keelmq.local;
 
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -7,7 +7,9 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.SimpleFileVisitor;
 import java.nio.file.attribute.BasicFileAttributes;
+import java.util.HashMap;
 import java.util.HashSet;
+import java.util.Map;
 import java.util.Set;
 
 /**
@@ -26,16 +28,22 @@ public record DiskUse(long logBytes, long rowBytes, long folderBytes) {
 
   private static long bytes(Path folder) {
     Set<Object> seen = new HashSet<>();
-    long[] sum = new long[1];
+    return files(folder).values().stream()
+        .filter(file -> file.fileKey() == null || seen.add(file.fileKey()))
+        .mapToLong(BasicFileAttributes::size)
+        .sum();
+  }
+
+  /** All files below a folder, in which a replica may be running. */
+  public static Map<Path, BasicFileAttributes> files(Path folder) {
+    var files = new HashMap<Path, BasicFileAttributes>();
     try {
       Files.walkFileTree(
           folder,
           new SimpleFileVisitor<>() {
             @Override
             public FileVisitResult visitFile(Path file, BasicFileAttributes attributes) {
-              if (attributes.fileKey() == null || seen.add(attributes.fileKey())) {
-                sum[0] += attributes.size();
-              }
+              files.put(file, attributes);
               return FileVisitResult.CONTINUE;
             }
 
@@ -53,6 +61,6 @@ public record DiskUse(long logBytes, long rowBytes, long folderBytes) {
     } catch (IOException e) {
       throw new UncheckedIOException("cannot list " + folder, e);
     }
-    return sum[0];
+    return files;
   }
 }
