@@ -14,6 +14,7 @@ import io.keelmq.bench.recovery.StartBench;
 import io.keelmq.bench.serving.LockedMessageGroupBench;
 import io.keelmq.bench.serving.ParkedReceivesBench;
 import io.keelmq.bench.serving.RocketmqSendBench;
+import io.keelmq.bench.size.SizeBench;
 import io.keelmq.bench.stress.Stress;
 import io.keelmq.local.ClusterFailure;
 import io.keelmq.local.Distribution;
@@ -49,6 +50,7 @@ import picocli.CommandLine.Option;
       RocketmqSendBench.class,
       ScalingBench.class,
       SecurityCostBench.class,
+      SizeBench.class,
       StartBench.class,
       Stress.class
     },

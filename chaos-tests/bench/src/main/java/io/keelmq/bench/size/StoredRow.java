@@ -1,0 +1,158 @@
+package io.keelmq.bench.size;
+
+import io.keelmq.bench.load.ClusterBench;
+import io.keelmq.bench.load.Fill;
+import io.keelmq.local.DiskUse;
+import io.keelmq.local.LocalCluster;
+import io.keelmq.local.Node;
+import io.keelmq.local.OpsProbe;
+import io.keelmq.local.ProcessStatus;
+import io.keelmq.local.ReplicaConnection;
+import io.keelmq.local.Waiting;
+import java.time.Duration;
+import java.util.EnumMap;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalInt;
+
+/**
+ * A store with very many rows: the cost of new messages, freeing space, a restart and a rebuild.
+ */
+final class StoredRow {
+
+  private static final int SEGMENT_BYTES = 64 << 20;
+  static final Map<String, String> SETTINGS =
+      Map.of("log.segment.bytes", Integer.toString(SEGMENT_BYTES));
+
+  private static final int MESSAGES = 100_000_000;
+  private static final String TOPIC = "stored";
+  private static final String SEGMENT_SUFFIX = ".seg";
+  private static final int OLD_BODY_BYTES = 64 << 10;
+  private static final Duration SHORT_RETENTION = Duration.ofSeconds(20);
+  private static final Traffic.Load WORK = new Traffic.Load(0, 64, 100);
+  private static final Traffic.Load DURING_REBUILD = new Traffic.Load(1_000, 1_000, 100);
+
+  private final Trial trial;
+  private final LocalCluster cluster;
+
+  StoredRow(Trial trial) {
+    this.trial = trial;
+    this.cluster = trial.cluster();
+  }
+
+  void measure() {
+    restart();
+    work(Stage.EMPTY);
+    // Retention frees the oldest segments, so what each stage lets expire is written first.
+    var oldIndexes = new EnumMap<Stage, Long>(Stage.class);
+    Stage.GROWN.forEach(stage -> oldIndexes.put(stage, writeOld("old-" + stage)));
+    trial.createTopic(TOPIC, Duration.ofDays(3));
+    int stored = 0;
+    for (Stage stage : Stage.GROWN) {
+      int size = trial.begin(stage, MESSAGES);
+      grow(stored, size);
+      stored = size;
+      work(stage);
+      expire("old-" + stage, oldIndexes.get(stage));
+      restart();
+      trial.withFollowers("rebuild", () -> rebuild(stage));
+    }
+  }
+
+  private void restart() {
+    Node broker = cluster.followers().stream().findFirst().orElseGet(cluster::leader);
+    trial
+        .report()
+        .add(
+            "restart_seconds",
+            ClusterBench.restart(cluster, broker, cluster::kill) / 1e3,
+            Requirement.timesEmpty(2));
+    trial
+        .report()
+        .add("restart_cpu_seconds", cluster.cpuTime(broker).toMillis() / 1e3, Requirement.NONE);
+    trial
+        .report()
+        .add(
+            "restart_read_bytes",
+            (double) ProcessStatus.bytesRead(cluster.pid(broker)).orElseThrow(),
+            Requirement.NONE);
+  }
+
+  private void work(Stage stage) {
+    try (var traffic = Traffic.start(trial, "work-" + stage, SHORT_RETENTION, WORK)) {
+      Waiting.pause(trial.plan().window());
+      traffic.reportCost(() -> Waiting.pause(trial.plan().window()));
+      traffic.finish("missing_messages");
+    }
+    trial.reportMemory();
+  }
+
+  /** Writes two segments' worth, and returns a log index in a segment that has no other topic. */
+  private long writeOld(String topic) {
+    trial.createTopic(topic, Duration.ZERO);
+    var fill = new Fill(topic, new byte[OLD_BODY_BYTES], 64, trial.plan().patience());
+    fill.send(trial.client(), SEGMENT_BYTES / OLD_BODY_BYTES);
+    try (var leader = new ReplicaConnection(cluster.leader())) {
+      long index = leader.status().getAppliedIndex();
+      fill.send(trial.client(), SEGMENT_BYTES / OLD_BODY_BYTES);
+      return index;
+    }
+  }
+
+  private void grow(int from, int to) {
+    var body = new byte[Arrivals.LEAST_BODY_BYTES];
+    trial.reportCost(
+        "fill",
+        trial.cost(() -> trial.fill(from, to, number -> RowFill.run(TOPIC, number, body))),
+        to - from);
+    trial.settle();
+    trial.report().add("disk_mib", trial.diskMib(), Requirement.NONE);
+    trial
+        .report()
+        .add(
+            "row_file_bytes_per_message",
+            OpsProbe.metric(cluster.leader(), "keelmq_store_file_bytes") / to,
+            Requirement.NONE);
+  }
+
+  private void expire(String topic, long index) {
+    if (!isOnDisk(index)) {
+      trial
+          .report()
+          .skip(
+              "space_freed_seconds",
+              "the store is so small that its oldest messages were relocated");
+      return;
+    }
+    trial
+        .client()
+        .admin()
+        .alterTopic(topic, OptionalInt.empty(), Optional.of(Duration.ofSeconds(1)));
+    trial
+        .report()
+        .add(
+            "space_freed_seconds",
+            trial.secondsUntil(() -> !isOnDisk(index)),
+            Requirement.atMost(30));
+  }
+
+  /** Whether any broker has a segment up to this index, in its log or linked into a snapshot. */
+  private boolean isOnDisk(long index) {
+    return cluster.brokers().stream()
+        .flatMap(broker -> DiskUse.files(cluster.dataDir(broker)).keySet().stream())
+        .map(file -> file.getFileName().toString())
+        .filter(name -> name.endsWith(SEGMENT_SUFFIX))
+        .anyMatch(name -> Long.parseLong(name.replace(SEGMENT_SUFFIX, "")) <= index);
+  }
+
+  private void rebuild(Stage stage) {
+    Node follower = cluster.followers().get(0);
+    try (var traffic = Traffic.start(trial, "rebuild-" + stage, Duration.ZERO, DURING_REBUILD)) {
+      long began = System.nanoTime();
+      cluster.wipe(follower, Duration.ZERO);
+      cluster.awaitVoter(follower, trial.plan().patience());
+      trial.report().add("rebuild_seconds", (System.nanoTime() - began) / 1e9, Requirement.NONE);
+      traffic.finish("rebuild_missing_messages");
+    }
+  }
+}

@@ -1,0 +1,113 @@
+package io.keelmq.bench.size;
+
+import io.keelmq.client.Consumer;
+import io.keelmq.client.OutgoingMessage;
+import io.keelmq.client.Verdict;
+import io.keelmq.client.cli.bench.LoadRun;
+import io.keelmq.local.ClusterFailure;
+import io.keelmq.local.Waiting;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Objects;
+import java.util.function.LongFunction;
+
+/** A producer of numbered messages, and the record of their arrivals. Owned by one thread. */
+final class Traffic implements AutoCloseable {
+
+  /**
+   * @param perSecond 0 for as many as {@code inFlight} allows
+   */
+  record Load(int perSecond, int inFlight, int bodyBytes) {}
+
+  static final Load LIGHT = new Load(50, 1_000, 100);
+
+  private final Trial trial;
+  private final Arrivals arrivals;
+  private final LoadRun run;
+  private final Runnable closeConsumer;
+
+  private Traffic(Trial trial, Arrivals arrivals, LoadRun run, Runnable closeConsumer) {
+    this.trial = trial;
+    this.arrivals = arrivals;
+    this.run = run;
+    this.closeConsumer = closeConsumer;
+  }
+
+  /** Creates a topic, and starts to send and to consume with KeelMQ's client. */
+  static Traffic start(Trial trial, String topic, Duration retention, Load load) {
+    trial.createTopic(topic, retention);
+    var arrivals = new Arrivals();
+    return start(trial, topic, load, arrivals, consume(trial, topic, arrivals)::close);
+  }
+
+  /** Starts to send to an empty topic, whose consumer adds to {@code arrivals}. */
+  static Traffic start(
+      Trial trial, String topic, Load load, Arrivals arrivals, Runnable closeConsumer) {
+    LongFunction<OutgoingMessage> messages = number -> message(topic, number, load.bodyBytes());
+    Duration patience = trial.plan().patience();
+    var run =
+        new LoadRun(
+            new LoadRun.Settings(
+                producer -> messages, load.inFlight(), load.perSecond(), 1, Duration.ZERO),
+            List.of(trial.client().producer().deliveryTimeout(patience).maxBlock(patience).open()));
+    run.start(Integer.MAX_VALUE);
+    return new Traffic(trial, arrivals, run, closeConsumer);
+  }
+
+  /** A message that is due now. Consecutive numbers go to the queues in turn. */
+  static OutgoingMessage message(String topic, long number, int bodyBytes) {
+    return OutgoingMessage.builder(topic)
+        .queue((int) (number % Trial.QUEUES))
+        .body(Arrivals.body(number, Instant.now(), bodyBytes))
+        .build();
+  }
+
+  static Consumer consume(Trial trial, String topic, Arrivals arrivals) {
+    return trial
+        .client()
+        .consumer()
+        .group(topic)
+        .topic(topic)
+        .listener(
+            message -> {
+              arrivals.add(message.body());
+              return Verdict.ACK;
+            })
+        .open();
+  }
+
+  Arrivals arrivals() {
+    return arrivals;
+  }
+
+  /**
+   * Reports the cost of sending, delivering and acknowledging a message, while the caller waits.
+   */
+  void reportCost(Runnable waiting) {
+    long before = run.acknowledged();
+    Trial.Cost cost = trial.cost(waiting);
+    long messages = run.acknowledged() - before;
+    trial.report().add("messages_per_second", messages / cost.seconds(), Requirement.NONE);
+    trial.reportCost("message", cost, messages);
+  }
+
+  /** Stops sending, waits for the last messages, and reports how many have not arrived. */
+  void finish(String figure) {
+    if (!run.drain(trial.plan().patience().toNanos())
+        || run.firstFailure() != null
+        || run.acknowledged() == 0) {
+      throw new ClusterFailure(
+          "a send has failed: " + Objects.toString(run.firstFailure(), "no answer"));
+    }
+    int sent = Math.toIntExact(run.acknowledged());
+    Waiting.until(trial.plan().patience(), () -> arrivals.missing(sent) == 0);
+    trial.report().add(figure, arrivals.missing(sent), Requirement.ZERO);
+  }
+
+  @Override
+  public void close() {
+    run.close();
+    closeConsumer.run();
+  }
+}
