@@ -60,4 +60,11 @@
     <dependency><groupId>org.openjdk.jmh</groupId><artifactId>jmh-core</artifactId><scope>test</scope></dependency>
   </dependencies>
 
+  <profiles>
+    <!-- Thousands of simulations run in one JVM, so the second compiler pays. -->
+    <profile>
+      <id>long</id>
+      <properties><test.compiler>-XX:+UseSerialGC</test.compiler></properties>
+    </profile>
+  </profiles>
 </project>

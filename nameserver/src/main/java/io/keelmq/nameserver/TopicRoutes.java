@@ -1,5 +1,6 @@
 package io.keelmq.nameserver;
 
+import io.keelmq.common.RouteLimits;
 import io.keelmq.route.TopicList;
 import io.keelmq.v1.TopicChanges;
 import io.keelmq.v1.TopicRoute;
@@ -26,7 +27,7 @@ final class TopicRoutes {
    * The maximum size of all lists together. The routes have to fit into one message: brokers accept
    * 16 MiB, clients 20 MiB.
    */
-  static final int MAX_BYTES = 12 << 20;
+  static final int MAX_BYTES = RouteLimits.MAX_TOPIC_BYTES;
 
   // Both by group.
   private final SortedMap<String, TopicList> reported = new TreeMap<>();

@@ -514,7 +514,10 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
         caller,
         () ->
             request.getWithLimits()
-                ? ownStatus.get().toBuilder().addAllLimits(limits.uses()).build()
+                ? ownStatus.get().toBuilder()
+                    .addAllLimits(limits.uses())
+                    .addAllLimits(context.port().clientLimits().uses())
+                    .build()
                 : ownStatus.get());
   }
 

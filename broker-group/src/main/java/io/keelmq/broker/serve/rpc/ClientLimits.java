@@ -2,6 +2,7 @@ package io.keelmq.broker.serve.rpc;
 
 import io.keelmq.broker.memory.MemoryBudget;
 import io.keelmq.v1.Code;
+import io.keelmq.v1.LimitUse;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Stream;
@@ -14,9 +15,6 @@ public final class ClientLimits {
 
   /** A larger heap raises no limit further. */
   private static final int MAX_FACTOR = 32;
-
-  /** How much of a limit is taken. */
-  public record Use(String name, long used, long limit) {}
 
   /** One limit and its count. Callers that check it at the same moment can all pass. */
   public static final class Limit {
@@ -92,10 +90,17 @@ public final class ClientLimits {
     return Math.toIntExact(withDefaultMemory * heapBytes / MemoryBudget.HEAP_BYTES);
   }
 
-  public List<Use> uses() {
+  public List<LimitUse> uses() {
     return Stream.of(
             pulls, relayedPulls, memberBytes, polls, sdkClients, producers, consumers, readers)
-        .map(limit -> new Use(limit.name, limit.used(), limit.most))
+        .map(
+            limit ->
+                LimitUse.newBuilder()
+                    .setName(limit.name)
+                    .setUsed(limit.used())
+                    .setLimit(limit.most)
+                    .setOfBroker(true)
+                    .build())
         .toList();
   }
 }

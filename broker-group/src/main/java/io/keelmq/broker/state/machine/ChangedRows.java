@@ -83,8 +83,8 @@ public final class ChangedRows {
       }
 
       @Override
-      public Optional<Row> floor(Table table, byte[] key) {
-        return tables.floor(table, key);
+      public Optional<Row> floor(Table table, byte[] fromKey, byte[] key) {
+        return tables.floor(table, fromKey, key);
       }
 
       @Override

@@ -236,14 +236,6 @@ public final class RocksTables implements Tables, AutoCloseable {
     return committed;
   }
 
-  /**
-   * Visits all committed rows of a table, in the order of their keys, as they are at one moment.
-   * Call it in the background only: the restore of a checkpoint waits until it ends. Any thread.
-   */
-  public void scan(Table table, RowVisitor visitor) {
-    committed.scan(table, visitor);
-  }
-
   /** Pins all committed rows as they are now. Any thread; cheap, and blocks no other thread. */
   public PinnedRows pin() {
     return new PinnedRows(committed);

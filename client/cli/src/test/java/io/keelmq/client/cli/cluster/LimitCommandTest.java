@@ -31,6 +31,7 @@ class LimitCommandTest {
     assertEquals(
         "{\"scope\":\"g0\",\"name\":\"topics\",\"limit\":1,\"used\":1,\"topic\":\"\"}",
         cli.outLines().get(0));
+    assertTrue(cli.outLines().stream().anyMatch(line -> line.contains("Remoting pulls")));
   }
 
   @Test
