@@ -223,11 +223,34 @@ final class CatalogueChanges {
       // Naming broker groups spreads a topic that is in one of them.
       if (request.getGroupsCount() > 0 || isInCatalogue(request.getTopic())) {
         placer.alter(request).run(done);
+      } else if (holdsDeadLetters(request.getTopic())) {
+        alterDeadLetters(origin, request, here).run(done);
       } else {
-        (holdsDeadLetters(request.getTopic()) ? alterDeadLetters(origin, request, here) : here)
-            .run(done);
+        unlessSpread(request, here).run(done);
       }
     };
+  }
+
+  /** Another change may spread the topic just before this one is applied. */
+  private LeaderCall.AtLeader<Topic> unlessSpread(
+      AlterTopicRequest request, LeaderCall.AtLeader<Topic> here) {
+    return done ->
+        here.run(
+            answer -> {
+              if (!(answer instanceof LeaderCall.Answer.Refused)) {
+                done.accept(answer);
+                return;
+              }
+              context.call(
+                  () -> {
+                    if (isInCatalogue(request.getTopic())) {
+                      placer.alter(request).run(done);
+                    } else {
+                      done.accept(answer);
+                    }
+                  },
+                  full -> done.accept(new LeaderCall.Answer.NotDone<>(full)));
+            });
   }
 
   private LeaderCall.AtLeader<Topic> alterDeadLetters(
