@@ -56,9 +56,9 @@ class KnownFaultsTest {
   /** A queue waits until the queue that it has replaced is consumed to the end. */
   @Test
   void level4StopsAMovedQueueForOneHeldMessage() {
-    String found = find(LEVEL_4, Promise.OTHERS_PASS_HELD);
+    String found = find(LEVEL_4, Promise.OTHERS_PASS_HELD, "fifo=true");
 
-    assertTrue(found.contains("fifo=true"), found);
+    assertTrue(found.contains("while it holds another message"), found);
   }
 
   /** After the growth, the message selects another queue. Its broker group does not know the id. */
@@ -85,7 +85,11 @@ class KnownFaultsTest {
   }
 
   private String find(Scenario scenario, Promise promise) {
-    return Runs.find(name, scenario, promise, MAX_SEEDS)
+    return find(scenario, promise, "");
+  }
+
+  private String find(Scenario scenario, Promise promise, String text) {
+    return Runs.find(name, scenario, promise, MAX_SEEDS, text)
         .orElseThrow(() -> new AssertionError("no seed breaks " + promise))
         .getMessage();
   }

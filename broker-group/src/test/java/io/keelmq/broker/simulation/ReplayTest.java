@@ -72,7 +72,11 @@ class ReplayTest {
     assertTrue(lines.get(0).startsWith("seed 5: TRUE_PLACES: "), text);
     assertTrue(
         lines.get(1).matches("replay: mvn .* -Dtest='SimulationTest#planted' .* -Dseed=5"), text);
-    assertTrue(lines.get(lines.size() - 2).contains("offset: -7"), text);
+    // The last step ends the call that has the wrong answer. Steps of other calls may lie between
+    // them.
+    String call = lines.get(lines.size() - 1).replaceAll(".*( call \\d+ ).*", "$1");
+    assertTrue(
+        lines.stream().anyMatch(line -> line.contains(call) && line.contains("offset: -7")), text);
     Path file = Path.of(lines.get(2).substring("all steps: ".length()));
     assertTrue(Files.readAllLines(file).contains(lines.get(lines.size() - 1)), text);
     Files.delete(file);

@@ -60,12 +60,21 @@ final class Runs {
    * @return empty if all of them keep it
    */
   static Optional<Violation> find(String fault, Scenario scenario, Promise promise, int seeds) {
+    return find(fault, scenario, promise, seeds, "");
+  }
+
+  /** The same for a violation with this text, because several faults can break one promise. */
+  static Optional<Violation> find(
+      String fault, Scenario scenario, Promise promise, int seeds, String text) {
     long first = FaultSeeds.of(fault);
     for (int i = 0; i < seeds; i++) {
       long seed = (first - 1 + i) % seeds + 1;
       try {
         new Simulation(scenario.checking(promise), seed).run();
       } catch (Violation violation) {
+        if (!violation.getMessage().contains(text)) {
+          continue;
+        }
         System.out.printf("seed %d finds %s%n", seed, violation.getMessage());
         FaultSeeds.found(fault, seed);
         return Optional.of(violation);

@@ -80,7 +80,7 @@ final class RocksFolder {
     var options = new RocksOptions();
     try {
       Opened opened = open(folder, options, false);
-      requireFormat(folder, opened);
+      requireFormat(folder, opened, options);
       return new RocksDatabase(options, opened);
     } catch (RocksDBException e) {
       options.close();
@@ -237,10 +237,12 @@ final class RocksFolder {
    * Closes a database that cannot be used. Until then RocksDB locks the folder by its name, even if
    * another folder has taken that name.
    */
-  private static void requireFormat(Path folder, Opened opened) throws RocksDBException {
+  private static void requireFormat(Path folder, Opened opened, RocksOptions options)
+      throws RocksDBException {
     boolean fit = false;
-    try {
-      checkFormat(folder, opened.db().get(FORMAT_KEY));
+    // Not cached, so that the next opening in this process reads the file too.
+    try (var once = options.readOnce()) {
+      checkFormat(folder, opened.db().get(once, FORMAT_KEY));
       fit = true;
     } finally {
       if (!fit) {

@@ -33,6 +33,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.rocksdb.ColumnFamilyDescriptor;
 import org.rocksdb.Options;
 import org.rocksdb.RocksDB;
+import org.rocksdb.RocksDBException;
 
 class RocksTablesTest {
 
@@ -268,13 +269,18 @@ class RocksTablesTest {
    * After damage, the folder is moved away and the same process creates a new store under its name.
    */
   @Test
-  void letsGoOfAStoreWhoseFormatCannotBeRead() throws IOException {
+  void letsGoOfAStoreWhoseFormatCannotBeRead() throws IOException, RocksDBException {
     fill();
-    Path smallest = smallest(".sst");
-    byte[] bytes = Files.readAllBytes(smallest);
+    Path withFormat;
+    try (var rocks = RocksDB.openReadOnly(store().toString())) {
+      withFormat =
+          Path.of(
+              store() + rocks.getColumnFamilyMetaData().levels().get(0).files().get(0).fileName());
+    }
+    byte[] bytes = Files.readAllBytes(withFormat);
     bytes[0] ^= 0x55;
     bytes[1] ^= 0x55;
-    Files.write(smallest, bytes);
+    Files.write(withFormat, bytes);
 
     var refused = assertThrows(StoreException.class, () -> RocksTables.open(store()));
     assertTrue(refused.isDamage(), refused.getMessage());
@@ -496,16 +502,6 @@ class RocksTablesTest {
       return files
           .filter(file -> file.toString().endsWith(suffix))
           .max((a, b) -> Long.compare(a.toFile().length(), b.toFile().length()))
-          .orElseThrow();
-    }
-  }
-
-  /** The smallest file with this suffix, which contains the format row. */
-  private Path smallest(String suffix) throws IOException {
-    try (Stream<Path> files = Files.list(store())) {
-      return files
-          .filter(file -> file.toString().endsWith(suffix))
-          .min((a, b) -> Long.compare(a.toFile().length(), b.toFile().length()))
           .orElseThrow();
     }
   }

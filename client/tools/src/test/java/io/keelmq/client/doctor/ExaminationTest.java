@@ -572,6 +572,29 @@ class ExaminationTest {
   }
 
   @Test
+  void warnsFromEightyPercentOfALimitOn() {
+    var use =
+        cluster
+            .statuses
+            .get("n1")
+            .addLimitsBuilder()
+            .setName("topics")
+            .setLimit(1_000)
+            .setUsed(799);
+    assertEquals(List.of(), Examination.of(cluster.observation(), 1).findings());
+
+    use.setUsed(800);
+    assertEquals(
+        "uses 80 % of the limit topics: 800 of 1,000",
+        only(cluster, Severity.WARNING, Kind.LIMIT_NEAR, "g0").found());
+
+    use.setUsed(1_000);
+    assertEquals(
+        "uses 100 % of the limit topics: 1,000 of 1,000",
+        only(cluster, Severity.CRITICAL, Kind.LIMIT_REACHED, "g0").found());
+  }
+
+  @Test
   void theWorstIsReportedFirst() {
     cluster.warmingUp();
     cluster.routes.get("n2").setSoftwareVersion("1.1");
