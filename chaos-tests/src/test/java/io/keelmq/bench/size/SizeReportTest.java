@@ -84,7 +84,7 @@ class SizeReportTest {
     lines.clear();
     report.beginRow("row");
     for (int i = 0; i < values.length; i++) {
-      report.beginStage(Stage.values()[i], i);
+      report.beginStage(List.of(Stage.values()).get(i), i);
       report.add("figure", values[i], requirement);
     }
     return lines.stream()

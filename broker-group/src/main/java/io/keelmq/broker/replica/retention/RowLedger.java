@@ -2,7 +2,6 @@ package io.keelmq.broker.replica.retention;
 
 import io.keelmq.broker.replica.retention.SegmentTallies.Change;
 import io.keelmq.broker.replica.retention.SegmentTallies.Span;
-import io.keelmq.broker.replica.retention.Tallies.Key;
 import io.keelmq.broker.state.machine.StateView;
 import io.keelmq.broker.state.model.Applied;
 import io.keelmq.broker.state.store.RocksTables;
@@ -152,7 +151,7 @@ public final class RowLedger implements RowObserver {
   }
 
   Optional<Tally> queue(long topicId, int queue) {
-    return query(() -> tallies.get(Key.queue(topicId, queue)));
+    return query(() -> tallies.get(Tallies.Key.queue(topicId, queue)));
   }
 
   /** See {@link io.keelmq.broker.Replica#queueBytes}. */
@@ -279,8 +278,10 @@ public final class RowLedger implements RowObserver {
     }
   }
 
-  private static Key totalOf(BodyRow row) {
-    return row.queue() == BodyRow.PENDING ? Key.PENDING : Key.queue(row.topicId(), row.queue());
+  private static Tallies.Key totalOf(BodyRow row) {
+    return row.queue() == BodyRow.PENDING
+        ? Tallies.Key.PENDING
+        : Tallies.Key.queue(row.topicId(), row.queue());
   }
 
   private void checkAndWrite(boolean mustBeStamped) {
@@ -294,9 +295,9 @@ public final class RowLedger implements RowObserver {
   /** The state machine has its own record of how many messages there are. */
   private void checkTotals() {
     long pending = state.heldCounts().waiting();
-    if (tallies.get(Key.PENDING).rows() != pending) {
+    if (tallies.get(Tallies.Key.PENDING).rows() != pending) {
       throw new Miscount(
-          "expected " + pending + " pending runs, found " + tallies.get(Key.PENDING));
+          "expected " + pending + " pending runs, found " + tallies.get(Tallies.Key.PENDING));
     }
     tallies.forEachChanged(
         (key, runs) -> {

@@ -1,6 +1,5 @@
 package io.keelmq.broker.replica.retention;
 
-import io.keelmq.broker.replica.retention.Tallies.Key;
 import io.keelmq.broker.state.model.HeldId;
 import io.keelmq.broker.state.table.Keys;
 import io.keelmq.broker.state.table.Table;
@@ -34,7 +33,7 @@ final class SegmentTallies {
    *
    * @param lastIndex the last entry that they may refer to; the first one is in the key
    */
-  record Span(Key key, long lastIndex, Tally rows) {
+  record Span(Tallies.Key key, long lastIndex, Tally rows) {
 
     Table table() {
       return key.number() == BodyRow.PENDING ? Table.HELD : Table.RUNS;
@@ -72,7 +71,8 @@ final class SegmentTallies {
     this.tallies = tallies;
     this.segmentStart = segmentStart;
     tallies
-        .written(Key.segment(0).encode(), Key.segment(Long.MAX_VALUE), Integer.MAX_VALUE)
+        .written(
+            Tallies.Key.segment(0).encode(), Tallies.Key.segment(Long.MAX_VALUE), Integer.MAX_VALUE)
         .forEach((key, tally) -> segments.put(key.index(), tally));
   }
 
@@ -124,15 +124,15 @@ final class SegmentTallies {
       byte[] from =
           after
               .map(span -> Keys.after(span.key().encode()))
-              .orElseGet(() -> Key.span(segments.firstKey(), 0, 0).encode());
+              .orElseGet(() -> Tallies.Key.span(segments.firstKey(), 0, 0).encode());
       tallies
-          .written(from, Key.span(lastIndex + 1, 0, 0), limit)
+          .written(from, Tallies.Key.span(lastIndex + 1, 0, 0), limit)
           .forEach((key, rows) -> spans.add(new Span(key, segmentOf(key).high(), rows)));
     }
     return spans;
   }
 
-  private Tally segmentOf(Key span) {
+  private Tally segmentOf(Tallies.Key span) {
     Tally segment = segments.get(span.index());
     if (segment == null) {
       throw new Miscount(span + " has rows in a segment without bodies");
@@ -144,16 +144,18 @@ final class SegmentTallies {
     BodyRow row = change.row();
     int sign = change.sign();
     long first = firstIndexFor(row.address().logIndex(), start);
-    tallies.change(Key.span(first, row.topicId(), row.queue()), row.tally(), sign);
+    tallies.change(Tallies.Key.span(first, row.topicId(), row.queue()), row.tally(), sign);
     if (row.isShared()) {
       long users =
-          tallies.change(Key.sharedBody(row.address(), row.bytes()), row.tally(), sign).rows();
+          tallies
+              .change(Tallies.Key.sharedBody(row.address(), row.bytes()), row.tally(), sign)
+              .rows();
       if (users > 0 && users - sign > 0) {
         // The body comes with the first of them, and goes with the last.
         return;
       }
     }
-    Tally bodies = tallies.change(Key.segment(first), row.bodyTally(), sign);
+    Tally bodies = tallies.change(Tallies.Key.segment(first), row.bodyTally(), sign);
     if (bodies.rows() == 0) {
       segments.remove(first);
     } else {

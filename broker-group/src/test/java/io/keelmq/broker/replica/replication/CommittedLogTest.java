@@ -59,7 +59,7 @@ class CommittedLogTest {
 
   @Test
   void keepsEntriesApartThatShareAPlaceInTheCache() {
-    long other = 1 + CommittedLog.CACHE_SLOTS;
+    long other = 1L + CommittedLog.CACHE_SLOTS;
     log.append(LongStream.rangeClosed(1, other).mapToObj(index -> record(index, 1)).toList());
 
     assertEquals(Optional.of(record(1, 1).data()), served.entry(1));

@@ -122,7 +122,7 @@ class QueueTrimsTest {
   @Test
   void aFullDiskCostsTheRowsOfTheOldestSegments() {
     script.topic("t", 1);
-    long inThem = 29 - script.log.size();
+    long inThem = 29L - script.log.size();
     send(1, 300);
 
     assertEquals(List.of(inThem), ends(trims.byDisk(29, 0)));

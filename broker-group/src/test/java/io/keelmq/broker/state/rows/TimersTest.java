@@ -98,7 +98,7 @@ class TimersTest {
       if (i == 900) {
         script.raised();
       }
-      long millis = 1 + random.nextInt(200);
+      long millis = 1L + random.nextInt(200);
       sent.add(new Sent(millis, delay("t", millis)));
       if (random.nextInt(10) == 0) {
         HeldId recalled = sent.remove(random.nextInt(sent.size())).id();

@@ -32,11 +32,11 @@ final class BacklogRow {
       trial.fill(stored * TOPICS, (long) size * TOPICS, BacklogRow::run);
       stored = size;
       trial.settle();
+      int turn = 1 + Stage.GROWN.indexOf(stage);
       // The first consumer makes the broker read classes. Its topic is far from the measured one.
-      consume(topic(stage.ordinal()), size, new Arrivals());
+      consume(topic(turn), size, new Arrivals());
       var arrivals = new Arrivals();
-      Trial.Cost cost =
-          trial.cost(() -> consume(topic(TOPICS / 2 + stage.ordinal()), size, arrivals));
+      Trial.Cost cost = trial.cost(() -> consume(topic(TOPICS / 2 + turn), size, arrivals));
       trial.reportCost("delivery", cost, size);
       trial
           .report()
