@@ -339,7 +339,11 @@ public final class Admin {
   public ConsumerGroup convertConsumerGroup(ConsumerGroup wanted, boolean force) {
     return change(
         AdminGrpc.getConvertConsumerGroupMethod(),
-        ConvertConsumerGroupRequest.newBuilder().setConsumerGroup(wanted).setForce(force).build());
+        ConvertConsumerGroupRequest.newBuilder()
+            .setOrigin(core.calls().newOrigin())
+            .setConsumerGroup(wanted)
+            .setForce(force)
+            .build());
   }
 
   /** Sorted by name. */

@@ -311,6 +311,7 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
   @Override
   public void convertConsumerGroup(
       ConvertConsumerGroupRequest request, StreamObserver<ConsumerGroup> caller) {
+    var named = request.toBuilder().setOrigin(changes.name(request.getOrigin())).build();
     ConsumerGroup group = request.getConsumerGroup();
     change(
         caller,
@@ -318,8 +319,8 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
             .or(() -> AdminChanges.checkConversion(group))
             .or(catalogue::checkIsFirst),
         AdminGrpc.getConvertConsumerGroupMethod(),
-        request,
-        () -> new ConsumerGroupConversion(context).convert(request));
+        named,
+        () -> new ConsumerGroupConversion(context).convert(named));
   }
 
   @Override

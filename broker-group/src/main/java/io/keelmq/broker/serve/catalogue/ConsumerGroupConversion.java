@@ -1,5 +1,6 @@
 package io.keelmq.broker.serve.catalogue;
 
+import io.keelmq.broker.Proposal;
 import io.keelmq.broker.serve.rpc.LeaderCall.Answer;
 import io.keelmq.broker.serve.rpc.LeaderCall.AtLeader;
 import io.keelmq.broker.serve.rpc.Peers;
@@ -8,6 +9,7 @@ import io.keelmq.broker.serve.rpc.RpcError;
 import io.keelmq.broker.serve.rpc.ServerContext;
 import io.keelmq.broker.state.machine.StateView;
 import io.keelmq.broker.state.model.Command;
+import io.keelmq.broker.state.model.CommandOrigin;
 import io.keelmq.broker.state.model.Feature;
 import io.keelmq.broker.state.model.Topic;
 import io.keelmq.v1.CatalogueGrpc;
@@ -16,6 +18,7 @@ import io.keelmq.v1.Code;
 import io.keelmq.v1.ConsumerGroup;
 import io.keelmq.v1.ConvertConsumerGroupRequest;
 import io.keelmq.v1.ConvertRequest;
+import io.keelmq.v1.Origin;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -40,7 +43,7 @@ public record ConsumerGroupConversion(ServerContext first) {
   public AtLeader<ConsumerGroup> convert(ConvertConsumerGroupRequest request) {
     ConsumerGroup wanted = request.getConsumerGroup();
     String name = wanted.getConsumerGroup();
-    AtLeader<ConsumerGroup> convert = done -> askAll(wanted, done);
+    AtLeader<ConsumerGroup> convert = done -> askAll(wanted, request.getOrigin(), done);
     AtLeader<ConsumerGroup> guarded =
         request.getForce() ? convert : new ConsumerRemovals(first).withoutMembers(name, convert);
     return done ->
@@ -58,7 +61,7 @@ public record ConsumerGroupConversion(ServerContext first) {
             why -> done.accept(new Answer.NotDone<>(why)));
   }
 
-  private void askAll(ConsumerGroup wanted, Consumer<Answer<ConsumerGroup>> done) {
+  private void askAll(ConsumerGroup wanted, Origin origin, Consumer<Answer<ConsumerGroup>> done) {
     List<String> groups = FollowingBrokerGroups.all(first);
     first
         .groups()
@@ -69,11 +72,12 @@ public record ConsumerGroupConversion(ServerContext first) {
             wanted,
             CALL_MILLIS,
             answer -> Peers.orIfTooOld(answer, TOO_OLD))
-        .thenAccept(answers -> decide(wanted, groups, answers, done));
+        .thenAccept(answers -> decide(wanted, origin, groups, answers, done));
   }
 
   private void decide(
       ConsumerGroup wanted,
+      Origin origin,
       List<String> groups,
       Map<String, CheckConversionResponse> answers,
       Consumer<Answer<ConsumerGroup>> done) {
@@ -96,12 +100,22 @@ public record ConsumerGroupConversion(ServerContext first) {
     }
     var topics = new TreeSet<String>();
     answers.values().forEach(answer -> topics.addAll(answer.getTopicsList()));
-    var request = ConvertRequest.newBuilder().setConsumerGroup(wanted).addAllTopics(topics).build();
+    var request =
+        ConvertRequest.newBuilder()
+            .setConsumerGroup(wanted)
+            .addAllTopics(topics)
+            .setOrigin(origin)
+            .build();
     List<String> others = groups.stream().filter(group -> !group.equals(first.group())).toList();
     ConsumerGroup converted =
         ReplyMapper.group(wanted.getConsumerGroup(), ReplyMapper.settings(wanted));
     Runnable finish = () -> done.accept(new Answer.Final<>(converted));
-    change(others, request, () -> change(List.of(first.group()), request, finish, done), done);
+    // A group that has got a topic meanwhile may have inherited the old kind from another one. So
+    // all
+    // change once more, under a second random id.
+    var again = request.toBuilder().setOrigin(origin.toBuilder().setId(~origin.getId())).build();
+    Runnable repeat = others.isEmpty() ? finish : () -> change(groups, again, finish, done);
+    change(others, request, () -> change(List.of(first.group()), request, repeat, done), done);
   }
 
   private void change(
@@ -148,12 +162,19 @@ public record ConsumerGroupConversion(ServerContext first) {
   static void apply(
       ServerContext context, ConvertRequest request, Consumer<Optional<RpcError>> done) {
     ConsumerGroup wanted = request.getConsumerGroup();
-    Proposals.propose(
-        context.replica(),
-        List.of(
-            new Command.ConvertConsumerGroup(
-                wanted.getConsumerGroup(), ReplyMapper.settings(wanted), request.getTopicsList())),
-        done);
+    context
+        .replica()
+        .propose(
+            new Proposal(
+                Optional.of(request.getOrigin())
+                    .filter(origin -> origin.getId() != 0)
+                    .map(origin -> new CommandOrigin(origin.getId(), origin.getSequence())),
+                new Command.ConvertConsumerGroup(
+                    wanted.getConsumerGroup(),
+                    ReplyMapper.settings(wanted),
+                    request.getTopicsList()),
+                List.of(),
+                outcome -> done.accept(Proposals.unlessAccepted(outcome))));
   }
 
   private static Answer<ConsumerGroup> refused(Code code, String message) {

@@ -77,6 +77,20 @@ class OffsetGroupsTest {
   }
 
   @Test
+  void aLateRepeatOfAConversionDoesNotUndoTheNextOne() throws Exception {
+    commit(queueIn("g1"), 0);
+    var toLease = ConvertConsumerGroupRequest.newBuilder().setForce(true);
+    toLease.getOriginBuilder().setId(1);
+    toLease.getConsumerGroupBuilder().setConsumerGroup("g").setKind(ConsumerGroupKind.LEASE);
+    groups.admin().convertConsumerGroup(toLease.build());
+    convert(ConsumerGroupKind.OFFSET, true);
+
+    groups.admin().convertConsumerGroup(toLease.build());
+
+    assertEquals(OptionalLong.of(0), get(calls.position("g", "t", queueIn("g1"))).committed());
+  }
+
+  @Test
   void keepsARetryInTheBrokerGroupOfItsMessageUntilTheGroupIsDeleted() throws Exception {
     var batch = ApiCluster.run("t", queueIn("g1"), "a", "b", "c").getRecords();
     groups.second.apply(

@@ -199,7 +199,7 @@ public final class Operator {
   }
 
   void convert(Subscription group, ConsumerGroupKind kind, Runnable done) {
-    var request = ConvertConsumerGroupRequest.newBuilder().setForce(true);
+    var request = ConvertConsumerGroupRequest.newBuilder().setOrigin(origin()).setForce(true);
     request.getConsumerGroupBuilder().setConsumerGroup(group.consumerGroup()).setKind(kind);
     change(AdminGrpc.getConvertConsumerGroupMethod(), request.build(), done);
   }
