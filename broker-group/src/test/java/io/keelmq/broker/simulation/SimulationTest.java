@@ -85,7 +85,7 @@ class SimulationTest {
 
   @ParameterizedTest(name = "seed {0}")
   @MethodSource("manySeeds")
-  @ValueSource(longs = {568668159766L, 40140191520L, 40140193213L, 40140193429L})
+  @ValueSource(longs = {568668159766L, 40140191520L, 40140193213L, 40140193429L, 383019510663L})
   void remotingConsumersMissNothing(long seed) {
     Runs.pass(Scenario.remoting(), seed, "remotingConsumersMissNothing");
   }

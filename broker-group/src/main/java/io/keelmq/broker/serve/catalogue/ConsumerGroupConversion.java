@@ -161,6 +161,23 @@ public record ConsumerGroupConversion(ServerContext first) {
   /** The change of one broker group. */
   static void apply(
       ServerContext context, ConvertRequest request, Consumer<Optional<RpcError>> done) {
+    String name = request.getConsumerGroup().getConsumerGroup();
+    context.call(
+        () -> {
+          if (context.replica().state().consumerGroup(name).isPresent()) {
+            propose(context, request, done);
+          } else {
+            // A rejection would be stored, and answer the repeats too.
+            done.accept(
+                Optional.of(
+                    RpcError.noLeader("consumer group " + name + " is not copied yet: try again")));
+          }
+        },
+        full -> done.accept(Optional.of(full)));
+  }
+
+  private static void propose(
+      ServerContext context, ConvertRequest request, Consumer<Optional<RpcError>> done) {
     ConsumerGroup wanted = request.getConsumerGroup();
     context
         .replica()
