@@ -14,7 +14,7 @@
 
   <properties>
     <jmh.skip>false</jmh.skip>
-    <!-- More would starve the clusters of these tests on two cores. -->
+    <!-- These tests keep their cores busy. -->
     <test.forks>2</test.forks>
     <!-- The simulation is the longest class. It starts early, so that it does not run alone at the end. -->
     <surefire.runOrder>reversealphabetical</surefire.runOrder>
@@ -61,6 +61,11 @@
   </dependencies>
 
   <profiles>
+    <!-- These tests mostly wait for elections. -->
+    <profile>
+      <id>cluster</id>
+      <properties><test.forks>3</test.forks></properties>
+    </profile>
     <!-- Thousands of simulations run in one JVM, so the second compiler pays. -->
     <profile>
       <id>long</id>

@@ -16,7 +16,7 @@
     <chaos.report>chaos</chaos.report>
     <!-- The archive makes nodes start faster. It pays only in the tiers that start many. -->
     <class.archive.phase>none</class.archive.phase>
-    <!-- More would starve the clusters of these tests on two cores. -->
+    <!-- More would starve the clusters of processes on two cores. -->
     <test.forks>2</test.forks>
     <!-- The cluster of processes starts first. -->
     <surefire.runOrder>reversealphabetical</surefire.runOrder>
@@ -173,7 +173,11 @@
   <profiles>
     <profile>
       <id>cluster</id>
-      <properties><chaos.report>cluster</chaos.report></properties>
+      <properties>
+        <chaos.report>cluster</chaos.report>
+        <!-- These tests mostly wait for elections and timeouts. -->
+        <test.forks>3</test.forks>
+      </properties>
     </profile>
     <profile>
       <id>system</id>
