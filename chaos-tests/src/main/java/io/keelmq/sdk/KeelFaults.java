@@ -8,6 +8,7 @@ import io.keelmq.client.OutgoingMessage;
 import io.keelmq.client.Producer;
 import io.keelmq.client.Receipt;
 import io.keelmq.client.TransactionDecision;
+import io.keelmq.client.Unavailable;
 import io.keelmq.client.Verdict;
 import io.keelmq.local.Waiting;
 import java.io.IOException;
@@ -118,10 +119,21 @@ final class KeelFaults {
 
   private static void consume(Consumer consumer) {
     while (true) {
-      for (ConsumedMessage message : consumer.receive(16, AWAIT)) {
+      for (ConsumedMessage message : receive(consumer)) {
         say("got", "simple", message.bodyText(), CLOCK.millis());
         call("ack", message.bodyText(), () -> message.ack().join());
       }
+    }
+  }
+
+  /** A long outage fails the call, but does not end the consumer. */
+  private static List<ConsumedMessage> receive(Consumer consumer) {
+    long began = CLOCK.millis();
+    try {
+      return consumer.receive(16, AWAIT);
+    } catch (Unavailable e) {
+      say("call", "receive", "-", began, CLOCK.millis() - began, oneLine(e));
+      return List.of();
     }
   }
 
@@ -180,10 +192,14 @@ final class KeelFaults {
     try {
       result = Optional.ofNullable(work.get());
     } catch (KeelException | CompletionException e) {
-      outcome = e.toString().replaceAll("\\s+", " ");
+      outcome = oneLine(e);
     }
     say("call", kind, key, began, CLOCK.millis() - began, outcome);
     return result;
+  }
+
+  private static String oneLine(Exception failure) {
+    return failure.toString().replaceAll("\\s+", " ");
   }
 
   private static void say(Object... words) {
