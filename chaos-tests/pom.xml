@@ -175,6 +175,7 @@
       <id>cluster</id>
       <properties>
         <chaos.report>cluster</chaos.report>
+        <class.archive.phase>pre-integration-test</class.archive.phase>
         <!-- These tests mostly wait for elections and timeouts. -->
         <test.forks>3</test.forks>
       </properties>
