@@ -24,6 +24,8 @@ keelmq_memory() {
     # Pauses of the serial collector grow with the heap. G1 handles badly what takes more than half a
     # region, which batches of 1 MiB must not.
     options+=" -XX:-UseSerialGC -XX:+UseG1GC -XX:G1HeapRegionSize=$((heap > 8192 ? 32 : 8))m"
+    # Waiting pulls outlive several young collections. These stay short, and copy a pull only twice.
+    options+=" -XX:MaxGCPauseMillis=20 -XX:MaxTenuringThreshold=1"
   fi
   export KEELMQ_JAVA_OPTS="$options ${KEELMQ_JAVA_OPTS:-}"
 }

@@ -43,9 +43,15 @@ public final class ResourceNames {
   }
 
   private static boolean isName(String name, int maxLength) {
-    return !name.isEmpty()
-        && name.length() <= maxLength
-        && name.chars().allMatch(ResourceNames::isOfName);
+    if (name.isEmpty() || name.length() > maxLength) {
+      return false;
+    }
+    for (int i = 0; i < name.length(); i++) {
+      if (!isOfName(name.charAt(i))) {
+        return false;
+      }
+    }
+    return true;
   }
 
   /** Whether a name may contain the character. */

@@ -105,7 +105,8 @@ final class BinaryHeader {
   }
 
   private static String text(ByteBuffer in, int bytes) {
-    var text = new String(in.array(), in.arrayOffset() + in.position(), checked(in, bytes), UTF_8);
+    int from = in.arrayOffset() + in.position();
+    String text = RecentTexts.decode(in.array(), from, from + checked(in, bytes));
     in.position(in.position() + bytes);
     return text;
   }

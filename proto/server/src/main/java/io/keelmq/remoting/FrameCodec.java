@@ -137,7 +137,7 @@ public final class FrameCodec {
   @SuppressWarnings({"unchecked", "rawtypes"})
   static Map<String, String> fields(List<Map.Entry<String, String>> fields) {
     try {
-      return Map.ofEntries(fields.toArray(new Map.Entry[0]));
+      return Map.ofEntries(fields.toArray(new Map.Entry[fields.size()]));
     } catch (IllegalArgumentException e) {
       return withoutRepeats(fields);
     }

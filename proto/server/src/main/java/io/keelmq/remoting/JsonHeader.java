@@ -91,7 +91,10 @@ final class JsonHeader {
     }
     for (boolean more = reader.open('{', '}'); more; more = reader.next('}')) {
       String name = reader.name();
-      text(reader).ifPresent(value -> FrameCodec.addField(fields, name, value));
+      Optional<String> value = text(reader);
+      if (value.isPresent()) {
+        FrameCodec.addField(fields, name, value.get());
+      }
     }
   }
 

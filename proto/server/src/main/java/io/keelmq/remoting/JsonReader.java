@@ -1,7 +1,6 @@
 package io.keelmq.remoting;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
-import static java.nio.charset.StandardCharsets.UTF_8;
 
 import java.util.ArrayList;
 import java.util.HexFormat;
@@ -157,7 +156,7 @@ final class JsonReader {
     for (int i = from; i < bytes.length; i++) {
       if (bytes[i] == '"' || bytes[i] == '\\') {
         at = i;
-        return new String(bytes, from, i - from, UTF_8);
+        return RecentTexts.decode(bytes, from, i);
       }
     }
     throw expected("a text with a closing quote");

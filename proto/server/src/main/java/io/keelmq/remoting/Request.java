@@ -20,7 +20,11 @@ public record Request(
   }
 
   public String text(String field) {
-    return find(field).orElseThrow(() -> malformed("the field " + field + " is missing"));
+    String value = frame.fields().getOrDefault(field, "");
+    if (value.isEmpty()) {
+      throw malformed("the field " + field + " is missing");
+    }
+    return value;
   }
 
   public long number(String field) {

@@ -54,6 +54,12 @@ public final class ReachableBrokerGroups implements BrokerGroups {
    */
   private volatile Map<String, TopicLayout> layouts = new ConcurrentHashMap<>();
 
+  /**
+   * Of the groups on this broker, because each SDK consumer asks every few seconds. Replaced like
+   * the layouts.
+   */
+  private volatile Map<String, Map<String, HostPort>> knownVoters = new ConcurrentHashMap<>();
+
   /** Filled on first use, and replaced together with the layouts. */
   private volatile AtomicReference<List<String>> names = new AtomicReference<>();
 
@@ -79,30 +85,31 @@ public final class ReachableBrokerGroups implements BrokerGroups {
   public void add(ServerContext context, ReplicaControl control) {
     hosted.put(context.group(), new Hosted(context, control));
     context.replica().onApplied(this::applied);
-    forgetLayouts();
+    forgetAll();
   }
 
   public void remove(ServerContext context) {
     hosted.computeIfPresent(
         context.group(), (name, found) -> found.context().equals(context) ? null : found);
-    forgetLayouts();
+    forgetAll();
   }
 
   private void applied(List<Effect> effects) {
     for (Effect effect : effects) {
-      if (effect instanceof Effect.TopicsChanged) {
-        forgetLayouts();
+      if (effect instanceof Effect.TopicsChanged || effect instanceof Effect.MembersChanged) {
+        forgetAll();
         return;
       }
     }
   }
 
   private void routesChanged() {
-    forgetLayouts();
+    forgetAll();
     elsewhere.values().forEach(context -> context.watch().changed());
   }
 
-  private void forgetLayouts() {
+  private void forgetAll() {
+    knownVoters = new ConcurrentHashMap<>();
     names = new AtomicReference<>();
     layouts = new ConcurrentHashMap<>();
   }
@@ -191,6 +198,7 @@ public final class ReachableBrokerGroups implements BrokerGroups {
         context
             .replica()
             .state()
+            .caching()
             .topic(name)
             .ifPresent(topic -> parts.put(context.group(), ReplyMapper.route(topic)));
       }
@@ -232,9 +240,11 @@ public final class ReachableBrokerGroups implements BrokerGroups {
 
   /** The client addresses of a group's members, sorted by node. */
   Map<String, HostPort> voters(String group) {
+    Map<String, Map<String, HostPort>> known = knownVoters;
     Hosted here = hosted.get(group);
     if (here != null && here.context().initialized()) {
-      return VoterAddresses.of(here.context().replica(), here.control());
+      return known.computeIfAbsent(
+          group, first -> VoterAddresses.of(here.context().replica(), here.control()));
     }
     var voters = new TreeMap<String, HostPort>();
     for (BrokerGroupRoute route : routes.table().group(group).stream().toList()) {

@@ -6,6 +6,7 @@ import io.keelmq.broker.state.model.Effect;
 import io.keelmq.broker.state.model.Topic;
 import io.keelmq.v1.AwaitChangeRequest;
 import io.keelmq.v1.PullsGrpc;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -42,11 +43,11 @@ public final class QueueWaits {
 
   /** Waits at this replica. The owner ends the wait after {@code wait_millis}. */
   public void await(AwaitChangeRequest request, CompletableFuture<Void> changed) {
-    context.stats().parkedReaders.increment();
-    var unused = changed.thenRun(context.stats().parkedReaders::decrement);
+    var wait = new Wait(changed);
     // Each change is watched before it is checked, so that none falls between the two.
-    park(new ParkedReads.TopicChange(request.getTopic()), changed);
-    park(new ParkedReads.Reset(request.getConsumerGroup(), request.getTopic()), changed);
+    wait.watch(new ParkedReads.TopicChange(request.getTopic()));
+    wait.watch(new ParkedReads.Reset(request.getConsumerGroup(), request.getTopic()));
+    var unused = changed.thenRun(wait::end);
     StateView state = context.replica().state();
     Consumer<Boolean> checked =
         hasChanged -> {
@@ -56,15 +57,14 @@ public final class QueueWaits {
         };
     try {
       state
-          .fromMemory(cached -> parkAtQueue(cached, request, changed))
+          .fromMemory(cached -> parkAtQueue(cached, request, wait))
           .ifPresentOrElse(
               checked,
               () ->
                   context
                       .port()
                       .bodyReads()
-                      .execute(
-                          () -> checked.accept(parkAtQueue(state.caching(), request, changed))));
+                      .execute(() -> checked.accept(parkAtQueue(state.caching(), request, wait))));
     } catch (RejectedExecutionException stopped) {
       changed.complete(null);
     }
@@ -103,17 +103,13 @@ public final class QueueWaits {
   }
 
   /** Returns whether the change has already happened. */
-  private boolean parkAtQueue(
-      StateView state, AwaitChangeRequest request, CompletableFuture<Void> changed) {
+  private boolean parkAtQueue(StateView state, AwaitChangeRequest request, Wait wait) {
     Optional<Topic> topic = state.topic(request.getTopic());
-    topic.ifPresent(found -> park(new ParkedReads.Key(found.id(), request.getQueue()), changed));
-    return topic.filter(found -> hasChanged(state, found, request)).isPresent();
-  }
-
-  private void park(ParkedReads.Subject subject, CompletableFuture<Void> changed) {
-    ParkedReads.Waiter waiter = () -> changed.complete(null);
-    parked.park(subject, waiter);
-    var unused = changed.thenRun(() -> parked.unpark(subject, waiter));
+    if (topic.isEmpty()) {
+      return false;
+    }
+    wait.watch(new ParkedReads.Key(topic.get().id(), request.getQueue()));
+    return hasChanged(state, topic.get(), request);
   }
 
   private static boolean hasChanged(StateView state, Topic topic, AwaitChangeRequest request) {
@@ -122,5 +118,35 @@ public final class QueueWaits {
             || (request.getUntilSealed() && topic.isSealed(request.getQueue()))
             || (!request.getConsumerGroup().isEmpty()
                 && state.epoch(request.getConsumerGroup(), topic.id()) > request.getEpoch()));
+  }
+
+  /** One wait, parked at several subjects. Its lock guards their list. */
+  private final class Wait implements ParkedReads.Waiter {
+    private final CompletableFuture<Void> changed;
+    private final List<ParkedReads.Subject> subjects = new ArrayList<>(3);
+
+    Wait(CompletableFuture<Void> changed) {
+      this.changed = changed;
+      context.stats().parkedReaders.increment();
+    }
+
+    synchronized void watch(ParkedReads.Subject subject) {
+      if (!changed.isDone()) {
+        subjects.add(subject);
+        parked.park(subject, this);
+      }
+    }
+
+    @Override
+    public void wake() {
+      changed.complete(null);
+    }
+
+    synchronized void end() {
+      context.stats().parkedReaders.decrement();
+      for (ParkedReads.Subject subject : subjects) {
+        parked.unpark(subject, this);
+      }
+    }
   }
 }

@@ -107,7 +107,7 @@ public final class StateView {
 
   /** The same state. The rows that it reads by key stay available to {@link #fromMemory}. */
   public StateView caching() {
-    return new StateView(new CachedReads(tables, true));
+    return new StateView(new CachedReads(tables, true), changes);
   }
 
   /**
@@ -117,7 +117,7 @@ public final class StateView {
    */
   public <T> Optional<T> fromMemory(Function<StateView, T> query) {
     try {
-      return Optional.of(query.apply(new StateView(new CachedReads(tables, false))));
+      return Optional.of(query.apply(new StateView(new CachedReads(tables, false), changes)));
     } catch (CachedReads.Miss miss) {
       return Optional.empty();
     }

@@ -7,6 +7,8 @@ public enum ConsumptionKind {
   /** The broker, by leases. */
   LEASE(2);
 
+  private static final ConsumptionKind[] ALL = values();
+
   private final int code;
 
   ConsumptionKind(int code) {
@@ -21,7 +23,7 @@ public enum ConsumptionKind {
    * @throws IllegalArgumentException if no kind has the code
    */
   public static ConsumptionKind ofCode(int code) {
-    for (ConsumptionKind kind : values()) {
+    for (ConsumptionKind kind : ALL) {
       if (kind.code == code) {
         return kind;
       }

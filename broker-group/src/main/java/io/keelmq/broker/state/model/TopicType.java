@@ -10,6 +10,8 @@ public enum TopicType {
   /** Normal, ordered (with a message group), delayed and half messages in one topic. */
   MIXED(6);
 
+  private static final TopicType[] ALL = values();
+
   private final int code;
 
   TopicType(int code) {
@@ -37,7 +39,7 @@ public enum TopicType {
    * @throws IllegalArgumentException if no type has the code
    */
   public static TopicType ofCode(int code) {
-    for (TopicType type : values()) {
+    for (TopicType type : ALL) {
       if (type.code == code) {
         return type;
       }

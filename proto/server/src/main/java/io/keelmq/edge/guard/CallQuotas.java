@@ -111,6 +111,9 @@ public final class CallQuotas {
   }
 
   private List<String> subjects(Needs needs) {
+    if (needs.rights.isEmpty()) {
+      return List.of(user);
+    }
     return Stream.concat(Stream.of(user), needs.rights.stream().map(Need::resource))
         .distinct()
         .toList();

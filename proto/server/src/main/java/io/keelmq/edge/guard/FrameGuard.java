@@ -82,17 +82,17 @@ final class FrameGuard implements FrameService {
   public CompletionStage<Answer> serve(Connection connection, Frame request) {
     Optional<RequestCode> code = RequestCode.of(request.code());
     Optional<Handler> handler = code.flatMap(handlers::of);
-    CompletionStage<Answer> answer =
-        handler.isEmpty()
-            ? CompletableFuture.completedFuture(unsupported(connection, request))
-            : new GuardedRequest(this, code.orElseThrow(), handler.get(), request, connection)
-                .start();
+    if (handler.isPresent()) {
+      return new GuardedRequest(this, code.orElseThrow(), handler.get(), request, connection)
+          .start();
+    }
     String label = code.isEmpty() ? OTHER : Integer.toString(request.code());
-    return answer.thenApply(
-        given -> {
-          requests.labelValues(label, result(given)).inc();
-          return given;
-        });
+    return CompletableFuture.completedFuture(counted(label, unsupported(connection, request)));
+  }
+
+  Answer counted(String codeLabel, Answer answer) {
+    requests.labelValues(codeLabel, result(answer)).inc();
+    return answer;
   }
 
   @Override

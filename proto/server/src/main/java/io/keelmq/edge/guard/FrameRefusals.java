@@ -15,6 +15,7 @@ import io.keelmq.v1.ClientRefusal;
 import io.keelmq.v1.ClientRefusal.Cause;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 
 /**
  * Counts what is refused of one Remoting client. Immutable.
@@ -24,12 +25,13 @@ import java.util.Optional;
 record FrameRefusals(FrameGuard guard, Connection connection, String language, String user) {
 
   /** These codes report what a request has found. */
-  private static final List<ResponseCode> RESULTS =
-      List.of(
-          ResponseCode.NOTHING_NEW,
-          ResponseCode.NOTHING_MATCHED,
-          ResponseCode.OFFSET_OUT_OF_RANGE,
-          ResponseCode.NOT_FOUND);
+  private static final Set<Integer> RESULTS =
+      Set.of(
+          ResponseCode.SUCCESS.number(),
+          ResponseCode.NOTHING_NEW.number(),
+          ResponseCode.NOTHING_MATCHED.number(),
+          ResponseCode.OFFSET_OUT_OF_RANGE.number(),
+          ResponseCode.NOT_FOUND.number());
 
   private static final List<ResponseCode> TEMPORARY =
       List.of(
@@ -40,9 +42,7 @@ record FrameRefusals(FrameGuard guard, Connection connection, String language, S
 
   /** Counts an answer if it is an error, whether or not the client gets it. */
   void answered(RequestCode code, Frame frame, Answer answer) {
-    if (answer.is(ResponseCode.SUCCESS)
-        || answer.equals(Answer.SILENCE)
-        || RESULTS.stream().anyMatch(answer::is)) {
+    if (RESULTS.contains(answer.code()) || answer.equals(Answer.SILENCE)) {
       return;
     }
     Frame named = SendFields.withLongNames(code, frame);

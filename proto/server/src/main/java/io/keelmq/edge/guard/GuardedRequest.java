@@ -1,5 +1,6 @@
 package io.keelmq.edge.guard;
 
+import io.keelmq.access.Need;
 import io.keelmq.edge.connections.OpenConnections;
 import io.keelmq.edge.connections.OpenConnections.Use;
 import io.keelmq.edge.guard.FrameGuard.Session;
@@ -131,8 +132,8 @@ final class GuardedRequest {
       audit = Optional.of(AuditedCall.of(guard.security.audit(), caller, request));
     }
 
-    Runnable handle =
-        () -> handle(request, rule.kind() == Kind.RECEIVE ? Optional.of(needs) : Optional.empty());
+    List<Need> kept = rule.kind() == Kind.RECEIVE ? List.copyOf(needs.rights) : List.of();
+    Runnable handle = () -> handle(request, kept);
     if (delayNanos > 0) {
       later(delayNanos, () -> ticket.run(handle));
     } else {
@@ -143,19 +144,26 @@ final class GuardedRequest {
   /**
    * @param kept what the caller must still have at the answer, because a pull waits long
    */
-  private void handle(Request request, Optional<Needs> kept) {
+  private void handle(Request request, List<Need> kept) {
     try {
       handler
           .handle(request)
-          .thenApply(
-              given -> {
-                kept.ifPresent(needs -> needs.rights.forEach(request.permit()::require));
-                return given;
-              })
-          .exceptionally(this::answerTo)
-          .thenAccept(this::end);
+          .whenComplete(
+              (given, failure) ->
+                  end(failure == null ? ifStillAllowed(given, request, kept) : answerTo(failure)));
     } catch (RuntimeException e) {
       thrown(e);
+    }
+  }
+
+  private Answer ifStillAllowed(Answer given, Request request, List<Need> kept) {
+    try {
+      for (Need need : kept) {
+        request.permit().require(need);
+      }
+      return given;
+    } catch (RuntimeException e) {
+      return answerTo(e);
     }
   }
 
@@ -224,7 +232,10 @@ final class GuardedRequest {
       // On its next connection, the client goes on at the stored offset.
       connection.close();
     }
-    answer.complete(misleads(given, isWellFormed) ? Answer.SILENCE : given);
+    answer.complete(
+        guard.counted(
+            Integer.toString(code.number()),
+            misleads(given, isWellFormed) ? Answer.SILENCE : given));
   }
 
   /** Whether the client would take an error for a result. */

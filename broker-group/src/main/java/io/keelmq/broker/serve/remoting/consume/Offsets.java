@@ -133,8 +133,7 @@ final class Offsets {
     }
   }
 
-  CompletionStage<Answer> set(Request request) {
-    ConsumedQueue at = ConsumedQueue.of(request);
+  CompletionStage<Answer> set(Request request, ConsumedQueue at) {
     long offset = request.number("commitOffset");
     if (offset < 0) {
       throw RemotingErrors.of(RpcError.invalid("commitOffset=" + offset + ": expected 0 or more"));
@@ -152,6 +151,9 @@ final class Offsets {
         throw new RemotingException(
             ResponseCode.NOT_AVAILABLE,
             "this C++ client has reconnected, and goes on at its group's offset");
+      }
+      if (session.idlePull.isPresent() && session.idlePull.get().makesNeedless(offset)) {
+        return CompletableFuture.completedFuture(Answer.OK);
       }
       if (!session.isNew()) {
         return setOneway(request, session, offset);

@@ -18,6 +18,7 @@ import io.keelmq.v1.FetchRequest;
 import io.keelmq.v1.FetchResponse;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
 import java.util.concurrent.ScheduledExecutorService;
@@ -117,6 +118,7 @@ final class Pull {
   }
 
   private CompletableFuture<Answer> attempt() {
+    session.idlePull = Optional.empty();
     if (abandoned) {
       return CompletableFuture.completedFuture(Answer.SILENCE);
     }
@@ -339,6 +341,11 @@ final class Pull {
               .setEpoch(found.getProgress().getEpoch())
               .setWaitMillis(millis)
               .build();
+      if (query.tracked() && context.hosts(home)) {
+        OptionalLong topicId =
+            found.getExists() ? OptionalLong.of(found.getTopicId()) : OptionalLong.empty();
+        session.idlePull = Optional.of(new IdlePull(session, home, chain, topicId, query.offset()));
+      }
       return after(millis, changed -> queues.await(home, change, changed), this::attempt);
     }
     if (replicaIsBehind) {

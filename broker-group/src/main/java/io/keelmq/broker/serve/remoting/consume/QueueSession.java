@@ -35,6 +35,9 @@ final class QueueSession {
   /** Completes when the commits that wait for that position are collected. Never fails. */
   CompletableFuture<?> waitingCommits = CompletableFuture.completedFuture(null);
 
+  /** The pull that waits at the end of the queue. */
+  Optional<IdlePull> idlePull = Optional.empty();
+
   /** The lowest offset that this session has noted; see {@link Starts#note}. */
   long noted = QueueStart.NO_PULL;
 
@@ -257,6 +260,17 @@ final class QueueSession {
                 .filter(it -> it.queue() == link.queue())
                 .map(Origin::topicId)
                 .orElse(Command.Commit.ANY_TOPIC)));
+  }
+
+  /** Whether this offset was the last commit in each link. */
+  boolean hasCommitted(QueueChain chain, long offset) {
+    for (QueueChain.Link link : chain.links()) {
+      if (link.start() < link.end()
+          && lastCommits.getOrDefault(link.queue(), NONE) != link.nearest(offset)) {
+        return false;
+      }
+    }
+    return true;
   }
 
   /** The next commit of this offset does not count as unchanged. Returns whether it would have. */

@@ -126,9 +126,10 @@ public final class RemotingConsumers implements Function<GrpcServers.Shared, Grp
   }
 
   private CompletionStage<Answer> commit(Request request) {
+    ConsumedQueue at = ConsumedQueue.of(request);
     return retries
-        .committed(request.connection(), ConsumedQueue.of(request), request.number("commitOffset"))
-        .thenCombine(offsets.set(request), (closed, answer) -> answer);
+        .committed(request.connection(), at, request.number("commitOffset"))
+        .thenCombine(offsets.set(request, at), (closed, answer) -> answer);
   }
 
   /** For the requests that members wait for, and that can take as long as an election. */

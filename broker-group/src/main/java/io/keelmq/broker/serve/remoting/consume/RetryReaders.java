@@ -81,6 +81,9 @@ record RetryReaders(OffsetCalls calls, ClientDirectory members, OwedSendBacks ow
     }
     Delivered delivered = connection.attachment(Delivered.class, Delivered::new);
     List<Long> consumed = delivered.take(at, 0, Math.max(0, offset));
+    if (consumed.isEmpty()) {
+      return CompletableFuture.completedFuture(null);
+    }
     return calls
         .markRetries(at.group(), at.queue(), consumed, true)
         .exceptionally(

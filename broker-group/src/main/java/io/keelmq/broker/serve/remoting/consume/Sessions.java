@@ -88,6 +88,9 @@ final class Sessions {
 
   /** The one that has led to an offset: the latest that has found it, or else the latest of all. */
   Optional<OffsetSource.Lookup> lookupBefore(ConsumedQueue at, long offset) {
+    if (lookups.isEmpty()) {
+      return Optional.empty();
+    }
     return lookupOf(at, offset)
         .or(() -> latestFirst(new Queue(at.topic(), at.queue())).findFirst());
   }

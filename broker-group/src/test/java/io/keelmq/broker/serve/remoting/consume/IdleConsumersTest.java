@@ -20,6 +20,7 @@ import io.keelmq.remoting.ResponseCode;
 import io.keelmq.server.Settings;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.OptionalLong;
@@ -88,6 +89,16 @@ class IdleConsumersTest {
 
     long topicId = cluster.group.state().topic("t").orElseThrow().id();
     assertEquals(OptionalLong.of(0), cluster.group.state().committed("g", topicId, 0));
+  }
+
+  @Test
+  void anUnchangedCommitRepairsALostOffsetWhileItsPullWaits() {
+    var waiting = new HashMap<>(fields(0));
+    waiting.put("suspendTimeoutMillis", "15000");
+    socket.ask(RequestCode.PULL, waiting, Duration.ofSeconds(30), answer -> {});
+    commit();
+
+    anUnchangedCommitRepairsALostOffset();
   }
 
   @Test
