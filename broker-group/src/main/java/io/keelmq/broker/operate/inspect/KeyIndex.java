@@ -45,12 +45,21 @@ final class KeyIndex {
 
   private static final int BITS_PER_NAME = 8;
   private static final int BLOCKS_PER_FILE = 256;
-  private static final Pattern FILE = Pattern.compile("(\\d{1,18})-(\\d{1,4})-(\\d{1,13})");
+
+  /** A file of filters; without the last number, the position of a queue. */
+  private static final Pattern FILE = Pattern.compile("(\\d{1,18})-(\\d{1,4})(?:-(\\d{1,13}))?");
+
+  /** A queue's position is stored at multiples of this, so a small queue needs no file for it. */
+  private static final int BLOCKS_PER_POSITION = 16;
 
   /** A search must end in time, so it reads a larger block in steps instead of indexing it. */
   private static final long MAX_BYTES_IN_SEARCH = 64L << 20;
 
-  record QueueId(long topicId, int queue) {}
+  record QueueId(long topicId, int queue) {
+    private String fileName() {
+      return topicId + "-" + queue;
+    }
+  }
 
   private final Replica replica;
   private final BlockFolder files;
@@ -97,7 +106,7 @@ final class KeyIndex {
       if (block.isPresent()) {
         round.add(queue);
         filter(queue, block.getAsLong(), Long.MAX_VALUE);
-        nextBlocks.put(queue, block.getAsLong() + 1);
+        reached(queue, block.getAsLong() + 1);
       }
     }
     return !topics.isEmpty() || !round.isEmpty();
@@ -119,11 +128,28 @@ final class KeyIndex {
   /** The first complete block that is not indexed. */
   private OptionalLong nextBlock(StateView state, QueueId queue) {
     StateRecords.QueueBounds bounds = state.bounds(queue.topicId(), queue.queue());
+    if (bounds.endOffset() / BLOCK_MESSAGES >= BLOCKS_PER_POSITION) {
+      nextBlocks.computeIfAbsent(queue, this::storedPosition);
+    }
     long block =
         Math.max(nextBlocks.getOrDefault(queue, 0L), bounds.firstOffset() / BLOCK_MESSAGES);
     return block < bounds.endOffset() / BLOCK_MESSAGES
         ? OptionalLong.of(block)
         : OptionalLong.empty();
+  }
+
+  private long storedPosition(QueueId queue) {
+    return files
+        .read(queue.fileName(), 0)
+        .map(bytes -> ByteBuffer.wrap(bytes).getLong())
+        .orElse(0L);
+  }
+
+  private void reached(QueueId queue, long nextBlock) {
+    nextBlocks.put(queue, nextBlock);
+    if (nextBlock % BLOCKS_PER_POSITION == 0) {
+      files.write(queue.fileName(), 0, ByteBuffer.allocate(Long.BYTES).putLong(nextBlock).array());
+    }
   }
 
   /** Deletes the files of messages that are not retained. */
@@ -134,7 +160,10 @@ final class KeyIndex {
       Matcher parts = FILE.matcher(name);
       if (parts.matches()) {
         long topicId = Long.parseLong(parts.group(1));
-        long endOffset = (Long.parseLong(parts.group(3)) + 1) * BLOCKS_PER_FILE * BLOCK_MESSAGES;
+        long endOffset =
+            parts.group(3) == null
+                ? Long.MAX_VALUE
+                : (Long.parseLong(parts.group(3)) + 1) * BLOCKS_PER_FILE * BLOCK_MESSAGES;
         if (state.topic(topicId).isEmpty()
             || endOffset <= state.bounds(topicId, Integer.parseInt(parts.group(2))).firstOffset()) {
           files.delete(name);
@@ -146,7 +175,7 @@ final class KeyIndex {
   /** Empty if it is missing, and the block has more than {@code maxBytes}. */
   private Optional<BitSet> filter(QueueId queue, long block, long maxBytes)
       throws RunRecords.NotReadable {
-    String file = queue.topicId() + "-" + queue.queue() + "-" + block / BLOCKS_PER_FILE;
+    String file = queue.fileName() + "-" + block / BLOCKS_PER_FILE;
     long position = block % BLOCKS_PER_FILE * (BlockFolder.HEADER_BYTES + FILTER_BITS / 8);
     Optional<byte[]> stored = files.read(file, position);
     if (stored.isPresent()) {

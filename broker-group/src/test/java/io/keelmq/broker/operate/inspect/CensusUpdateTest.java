@@ -1,5 +1,6 @@
 package io.keelmq.broker.operate.inspect;
 
+import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -59,6 +60,29 @@ class CensusUpdateTest {
     send("t7");
 
     assertEquals(1, steps(index));
+  }
+
+  @Test
+  void theIndexOfKeysContinuesAtItsStoredPosition(@TempDir Path folder) throws Exception {
+    script.topic("t", 1);
+    String queue = script.view.topic("t").orElseThrow().id() + "-0";
+    var files = new BlockFolder(folder, () -> "test");
+    var filter = new byte[4_096];
+    for (long block = 0; block < 35; block++) {
+      script.apply(
+          StateScript.batch("p" + block, 1, StateScript.run("t", 0, KeyIndex.BLOCK_MESSAGES)));
+      files.write(queue + "-0", block * (BlockFolder.HEADER_BYTES + filter.length), filter);
+    }
+    var index = new KeyIndex(replica, files);
+    int all = steps(index);
+    index.sweep();
+
+    assertEquals(all - 32, steps(new KeyIndex(replica, files)));
+    assertArrayEquals(new byte[] {0, 0, 0, 0, 0, 0, 0, 32}, files.read(queue, 0).orElseThrow());
+
+    script.apply(new Command.DeleteTopic("t"));
+    index.sweep();
+    assertEquals(List.of(), files.names());
   }
 
   @Test
