@@ -101,6 +101,7 @@ final class ReplicaSnapshots {
     this.keptEntries =
         new KeptEntries(
             folder.log(),
+            options.snapshots().keptBytes(),
             group::isOwn,
             () ->
                 LongStream.concat(

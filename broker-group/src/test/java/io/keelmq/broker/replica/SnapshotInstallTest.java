@@ -11,6 +11,7 @@ import com.alipay.sofa.jraft.NodeManager;
 import io.keelmq.broker.ReplicaControl.Member;
 import io.keelmq.broker.ReplicaControl.Plan;
 import io.keelmq.broker.replica.datadir.ReplicaIdentity;
+import io.keelmq.broker.replica.snapshot.SnapshotPolicy;
 import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.Effect;
 import io.keelmq.common.HostPort;
@@ -18,6 +19,7 @@ import io.keelmq.raftlog.PoisonedLogException;
 import io.keelmq.server.Scheduler;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -414,6 +416,49 @@ class SnapshotInstallTest {
       cluster.snapshotTwice(leader);
       cluster.group.until(() -> leader.status().logFirstIndex() > sent);
       assertEquals(1, cluster.published(node).size());
+    }
+  }
+
+  @Test
+  void givesUpTheLogOfASlowFollowerAtItsBoundAndSendsANewerSnapshot() throws Exception {
+    var policy = new SnapshotPolicy(1L << 30, Duration.ofDays(1), 1L << 30, 1_000);
+    try (var cluster = new SnapshotCluster(folder, 3)) {
+      for (Member member : cluster.group.plan().members()) {
+        cluster.group.set(
+            member.node(), options -> SnapshotCluster.smallSegments(options).withSnapshots(policy));
+      }
+      String away = leaveBehind(cluster.begin(), 10);
+      RaftReplica leader = cluster.group.leader();
+      var mayRestore = new CountDownLatch(1);
+      var back = openHeld(cluster, away, mayRestore);
+      cluster.group.until(() -> !cluster.published(away).isEmpty());
+      long sent = leader.snapshotStatus().index();
+      long topic = leader.state().topic(ReplicaCluster.TOPIC).orElseThrow().id();
+
+      cluster.send(40);
+      int trimmed = cluster.sent();
+      cluster.group.apply(new Command.RaiseLevel(2, "test"));
+      cluster.group.apply(
+          new Command.TrimQueues(
+              List.of(new Command.Trim(topic, 0, trimmed, new Command.ByDisk(0)))));
+      cluster.group.until(
+          () -> {
+            cluster.send(1);
+            SnapshotCluster.snapshot(leader);
+            return leader.status().logFirstIndex() > sent + 1;
+          });
+
+      assertTrue(leader.snapshotStatus().sending());
+      mayRestore.countDown();
+      cluster.send(10);
+      awaitInstalls(cluster, back, 2);
+      cluster.awaitApplied(back);
+      cluster.group.commonState();
+      for (int offset = trimmed; offset < cluster.sent(); offset++) {
+        assertEquals(cluster.bodyAt(leader, offset), cluster.bodyAt(back, offset));
+      }
+      assertEquals(2, ReplicaCluster.metric(back, "keelmq_snapshot_installs_total"));
+      assertTrue(cluster.group.fatal.isEmpty());
     }
   }
 

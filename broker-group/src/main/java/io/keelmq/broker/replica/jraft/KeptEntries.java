@@ -22,10 +22,8 @@ import java.util.function.Supplier;
  */
 public final class KeptEntries {
 
-  /** The most log that is kept for a follower once retention has deleted everything before it. */
-  private static final long MAX_BYTES = 4L << 30;
-
   private final SegmentedLog log;
+  private final long maxBytes;
   private final LongPredicate isOwn;
   private final Supplier<OptionalLong> neededAfter;
   private final BooleanSupplier lowOnSpace;
@@ -34,15 +32,18 @@ public final class KeptEntries {
   private volatile long knownIndex;
 
   /**
+   * @param maxBytes the most log that is kept once retention has deleted everything before it
    * @param isOwn whether the snapshot at an index was taken here; the log must learn of all others
    * @param neededAfter the entry after which the slowest returning follower continues
    */
   public KeptEntries(
       SegmentedLog log,
+      long maxBytes,
       LongPredicate isOwn,
       Supplier<OptionalLong> neededAfter,
       BooleanSupplier lowOnSpace) {
     this.log = log;
+    this.maxBytes = maxBytes;
     this.isOwn = isOwn;
     this.neededAfter = neededAfter;
     this.lowOnSpace = lowOnSpace;
@@ -79,6 +80,6 @@ public final class KeptEntries {
   /** Segments are deleted in order, so entries cost no space while an earlier segment exists. */
   private boolean isAffordable(long afterIndex) {
     return log.segmentsBefore(afterIndex) > 0
-        || (!lowOnSpace.getAsBoolean() && log.bytesAfter(afterIndex) <= MAX_BYTES);
+        || (!lowOnSpace.getAsBoolean() && log.bytesAfter(afterIndex) <= maxBytes);
   }
 }

@@ -10,8 +10,13 @@ import java.time.Duration;
  * <p>A follower that was away catches up from the log if it needs only entries after the last
  * snapshot but one; otherwise it gets a snapshot. Large values need no additional disk space,
  * because the segments are kept anyway.
+ *
+ * @param keptBytes the most log that is kept for a returning follower once retention has deleted
+ *     everything before it
  */
-public record SnapshotPolicy(long bytes, Duration age, long agedBytes) {
+public record SnapshotPolicy(long bytes, Duration age, long agedBytes, long keptBytes) {
+
+  private static final long KEPT_BYTES = 4L << 30;
 
   public static final SnapshotPolicy DEFAULT =
       new SnapshotPolicy(4L << 30, Duration.ofMinutes(30), 64L << 20);
@@ -22,6 +27,10 @@ public record SnapshotPolicy(long bytes, Duration age, long agedBytes) {
           "snapshots after %d bytes, or %d and %s: expected 1 or more"
               .formatted(bytes, agedBytes, age));
     }
+  }
+
+  public SnapshotPolicy(long bytes, Duration age, long agedBytes) {
+    this(bytes, age, agedBytes, KEPT_BYTES);
   }
 
   /**
