@@ -261,9 +261,11 @@ public final class ReplicaFolder {
     requireHardLinks();
     requireSnapshotOfLog();
     requireStoreOfLog(durable, onDamage);
+    var sums = new RowSums(store, options.name(), options.scheduler());
+    sums.resume(state.applied());
     // Last, because this may write to the folder, and a refused folder must stay unchanged.
     RestoredRows inherited = RestoredRows.open(folder, durable.index(), options.disk());
-    rowProof = new RowProof(inherited, new RowSums(store, options.name(), options.scheduler()));
+    rowProof = new RowProof(inherited, sums);
   }
 
   private void requireSupportedLevel(RaftReplicaOptions options) throws UnusableFolderException {

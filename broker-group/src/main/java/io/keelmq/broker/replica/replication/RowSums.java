@@ -34,7 +34,8 @@ import org.slf4j.LoggerFactory;
  * ended, in the rows of that minute's first entry. The sum is named after the entry of the first
  * step; the log determines the rest. A pass that began at an odd multiple of 2^n minutes begins
  * again if it has not ended at the next multiple. So replicas come to begin together, whenever they
- * started.
+ * started. Such a pass reads each table backward: queues and deadlines grow at their ends, possibly
+ * faster than it reads. After a restart it continues from its {@link SumPosition}.
  *
  * <p>{@link #isDue}, {@link #advance} and {@link #clear} are for the apply thread, all other
  * methods for any thread.
@@ -76,21 +77,24 @@ public final class RowSums {
 
   /** One reading of all rows. */
   private final class Pass {
-    final Applied first;
+    final long firstIndex;
+    final long firstMinute;
     final int rank;
     final boolean inSteps;
     final long ofGeneration = generation;
-    final RowCursor cursor = new RowCursor();
+    final RowCursor cursor;
 
     /** A thread runs while there is any, and reads the first one. Guarded by the outer lock. */
     final Queue<Step> steps = new ArrayDeque<>();
 
     long readingNanos;
-    long beganNanos;
+    final long beganNanos = scheduler.nanoTime();
 
-    Pass(Applied first, int rank, boolean inSteps) {
-      this.first = first;
-      this.rank = rank;
+    Pass(SumPosition from, boolean inSteps) {
+      this.firstIndex = from.firstIndex();
+      this.firstMinute = from.firstMinute();
+      this.rank = from.rank();
+      this.cursor = from.cursor();
       this.inSteps = inSteps;
     }
   }
@@ -127,6 +131,17 @@ public final class RowSums {
     this.node = node;
     this.scheduler = scheduler;
     this.restedAtNanos = scheduler.nanoTime();
+  }
+
+  /**
+   * Continues the pass of an earlier process, if it has missed no step. Call this before any entry
+   * is applied.
+   *
+   * @param applied the last entry that the rows include
+   */
+  public synchronized void resume(Applied applied) {
+    SumPosition.read(store.local(), node, minute(applied))
+        .ifPresent(position -> current = new Pass(position, true));
   }
 
   /** Whether the rows must be committed after this entry, to compute their checksum. */
@@ -175,7 +190,9 @@ public final class RowSums {
   synchronized void advance(Applied before, Applied now, boolean inSteps) {
     int rank = rank(before, now);
     if (current == null || rank > current.rank) {
-      current = new Pass(now, rank, inSteps);
+      current =
+          new Pass(
+              new SumPosition(now.index(), minute(now), rank, new RowCursor(inSteps)), inSteps);
     }
     Pass pass = current;
     if (pass.steps.size() == MOST_OPEN_STEPS) {
@@ -200,22 +217,24 @@ public final class RowSums {
 
   private boolean tryRead(Pass pass, Step step) {
     long began = scheduler.nanoTime();
-    if (step.after().equals(pass.first)) {
-      pass.beganNanos = began;
-    } else {
+    if (step.after().index() != pass.firstIndex) {
       // A wrong row may have been used and deleted before the pass came to it.
       pass.cursor.hash.addDigest(step.after().digest());
     }
     RUNNING.incrementAndGet();
     try (PinnedRows rows = step.rows()) {
-      return read(pass, rows, step.mostRows());
+      boolean read = read(pass, rows, step.mostRows());
+      if (read && !pass.cursor.isAtEnd()) {
+        storePosition(pass, step);
+      }
+      return read;
     } catch (StoreException e) {
       // Damage was reported by the store; a store that was closed or replaced has no checksum.
-      LOG.debug("the rows after entry {} have no sum", pass.first.index(), e);
+      LOG.debug("the rows after entry {} have no sum", pass.firstIndex, e);
       return false;
     } catch (RuntimeException e) {
       // The root of a thread: the next reading may succeed.
-      LOG.error("the rows after entry {} could not be hashed", pass.first.index(), e);
+      LOG.error("the rows after entry {} could not be hashed", pass.firstIndex, e);
       return false;
     } finally {
       RUNNING.decrementAndGet();
@@ -242,6 +261,14 @@ public final class RowSums {
     return true;
   }
 
+  /** Under the lock, so that it cannot get into rows that replace those of the pass. */
+  private synchronized void storePosition(Pass pass, Step step) {
+    if (pass.equals(current)) {
+      new SumPosition(pass.firstIndex, pass.firstMinute, pass.rank, pass.cursor)
+          .write(store.local(), node, minute(step.after()));
+    }
+  }
+
   /** The steps of the current pass that are not read yet. */
   synchronized int openSteps() {
     return current == null ? 0 : current.steps.size();
@@ -257,8 +284,8 @@ public final class RowSums {
       if (read) {
         // Bounded by the rows, so that a long time without entries does not delay the next pass.
         lastMinutes =
-            Math.min(minute(step.after()) - minute(pass.first), pass.cursor.count() / stepRows);
-        add(new DigestAt(pass.first.index(), pass.cursor.hash.value()), pass.ofGeneration);
+            Math.min(minute(step.after()) - pass.firstMinute, pass.cursor.count() / stepRows);
+        add(new DigestAt(pass.firstIndex, pass.cursor.hash.value()), pass.ofGeneration);
         taken.increment();
       }
       current = null;

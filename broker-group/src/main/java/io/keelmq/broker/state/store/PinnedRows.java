@@ -2,6 +2,7 @@ package io.keelmq.broker.state.store;
 
 import io.keelmq.broker.state.table.Table;
 import java.util.Optional;
+import java.util.function.Consumer;
 import org.rocksdb.ReadOptions;
 import org.rocksdb.RocksIterator;
 
@@ -30,11 +31,25 @@ public final class PinnedRows implements AutoCloseable {
    *     pinned
    */
   public Optional<byte[]> read(Table table, byte[] from, RowVisitor visitor) {
+    return read(table, found -> found.seek(from), RocksIterator::next, visitor);
+  }
+
+  /** Like {@link #read}, in descending order. An empty key stands for the end of the table. */
+  public Optional<byte[]> readBackward(Table table, byte[] from, RowVisitor visitor) {
+    return read(
+        table,
+        from.length == 0 ? RocksIterator::seekToLast : found -> found.seekForPrev(from),
+        RocksIterator::prev,
+        visitor);
+  }
+
+  private Optional<byte[]> read(
+      Table table, Consumer<RocksIterator> seek, Consumer<RocksIterator> step, RowVisitor visitor) {
     return rows.reading(
         rocks -> {
           ReadOptions options = rocks.readOptions(pin);
           try (RocksIterator found = rocks.db().newIterator(rocks.family(table), options)) {
-            for (found.seek(from); found.isValid(); found.next()) {
+            for (seek.accept(found); found.isValid(); step.accept(found)) {
               byte[] key = found.key();
               if (!visitor.visit(key, found.value())) {
                 return Optional.of(key);

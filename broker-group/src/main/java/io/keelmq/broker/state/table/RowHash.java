@@ -15,7 +15,8 @@ public final class RowHash {
     this(0);
   }
 
-  RowHash(long value) {
+  /** Continues a hash that had this value. */
+  public RowHash(long value) {
     this.value = value;
   }
 

@@ -14,6 +14,7 @@ import io.keelmq.broker.state.model.StateRecords.DigestAt;
 import io.keelmq.broker.state.model.TopicType;
 import io.keelmq.broker.state.store.RocksTables;
 import io.keelmq.broker.state.table.Keys;
+import io.keelmq.broker.state.table.RowHash;
 import io.keelmq.broker.state.table.Table;
 import io.keelmq.broker.state.table.TableReads.Row;
 import io.keelmq.server.Scheduler;
@@ -21,6 +22,7 @@ import io.keelmq.server.SystemScheduler;
 import io.keelmq.testing.Progress;
 import java.nio.file.Path;
 import java.time.InstantSource;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicLong;
@@ -275,12 +277,93 @@ class RowSumsTest {
   }
 
   @Test
+  void endsAlthoughAQueueGrowsFasterThanItReads() {
+    try (var store = RocksTables.open(folder.resolve("store"))) {
+      var sums = new RowSums(store, "n", noTime(), 10);
+
+      for (int minute = 4; minute <= 7; minute++) {
+        for (int i = 0; i < 35; i++) {
+          store.put(Table.RUNS, Keys.run(1, 0, minute * 35L + i), new byte[1]);
+        }
+        store.commit();
+        minutes(sums, minute, minute);
+      }
+
+      assertEquals(1, sums.taken());
+    }
+  }
+
+  private static List<DigestAt> afterRestart(RocksTables store, String node, int minute) {
+    var sums = new RowSums(store, node, noTime(), 10);
+    sums.resume(at(minute * MINUTE + 1));
+    minutes(sums, minute + 1, minute + 2);
+    return sums.sums();
+  }
+
+  @Test
+  void continuesAfterARestartAndGetsTheSumOfTheOthers() {
+    DigestAt expected;
+    try (var store = with35Rows()) {
+      var sums = new RowSums(store, "n", noTime(), 10);
+      minutes(sums, 8, 9);
+      store.flushAndWait();
+      minutes(sums, 10, 11);
+      expected = sums.sums().get(0);
+    }
+
+    try (var store = RocksTables.open(folder.resolve("store"))) {
+      assertEquals(List.of(expected), afterRestart(store, "n", 9));
+    }
+  }
+
+  @Test
+  void doesNotContinueAfterAMissedStepOrFromTheSnapshotOfAnotherNode() {
+    try (var store = with35Rows()) {
+      minutes(new RowSums(store, "n", noTime(), 10), 8, 9);
+      assertEquals(List.of(), afterRestart(store, "n", 10));
+
+      minutes(new RowSums(store, "n", noTime(), 10), 8, 9);
+      assertEquals(List.of(), afterRestart(store, "other", 9));
+    }
+  }
+
+  @Test
+  void readsAPositionOfVersion1AndIgnoresOtherVersions() {
+    byte[] row =
+        HexFormat.of()
+            .parseHex(
+                "0100016e0000000000000009" // version, node, minute
+                    + "000000000000002a000000000000000803" // first index, first minute, rank
+                    + "0100000000000000070000000000000014020e"); // backward, hash, count, table,
+                                                                 // key
+    var expected = new RowHash(7);
+    for (byte key = 14; key >= 0; key--) {
+      if (key % 10 == 4) {
+        expected.addDigest(0);
+      }
+      expected.add(Table.RUNS, new byte[] {key}, new byte[1]);
+    }
+    try (var store = with35Rows()) {
+      store.local().write(List.of(new Row(Keys.prefix('Z'), row)), false);
+      assertEquals(List.of(new DigestAt(42, expected.value())), afterRestart(store, "n", 9));
+
+      row[0] = 2;
+      store.local().write(List.of(new Row(Keys.prefix('Z'), row)), false);
+      assertEquals(List.of(), afterRestart(store, "n", 9));
+    }
+  }
+
+  @Test
   void readsAllRowsAtOnceBelowTheLevelOfSteps() {
     try (var store = with35Rows()) {
-      var oneStep = new RowSums(store, "n", noTime());
-      minutes(oneStep, 1, 1);
+      var ascending = new RowHash();
+      for (byte key = 0; key < 35; key++) {
+        ascending.add(Table.RUNS, new byte[] {key}, new byte[1]);
+      }
 
-      assertEquals(oneStep.sums(), sumOf(new RowSums(store, "n", noTime(), 10), at(MINUTE)));
+      assertEquals(
+          List.of(new DigestAt(MINUTE, ascending.value())),
+          sumOf(new RowSums(store, "n", noTime(), 10), at(MINUTE)));
     }
   }
 }
