@@ -141,7 +141,7 @@ public final class LeaderRetention {
     this.proposer = proposer;
     this.background = background;
     this.nanos = nanos;
-    this.trims = new QueueTrims(ledger, rows);
+    this.trims = new QueueTrims(ledger, rows, state.changes());
     this.relocation = new Relocation(new OldRows(ledger, rows), messages, proposer, counters);
     long now = nanos.getAsLong();
     this.readNanos = now - policy.rest().toNanos();

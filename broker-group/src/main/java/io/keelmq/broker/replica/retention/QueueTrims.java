@@ -2,6 +2,8 @@ package io.keelmq.broker.replica.retention;
 
 import io.keelmq.broker.sizes.QueueSizes;
 import io.keelmq.broker.state.machine.BodyAddresses;
+import io.keelmq.broker.state.machine.ChangedRows;
+import io.keelmq.broker.state.machine.ChangedRows.Subject;
 import io.keelmq.broker.state.machine.StateView;
 import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.Limits;
@@ -37,10 +39,10 @@ final class QueueTrims {
   private final StateView state;
   private final OldRows old;
 
-  /** The size limit of each topic that has one, as of {@link #topicsVersion}. */
-  private Map<Long, Long> limits = Map.of();
+  /** The size limit of each topic that has one, as of {@link #position}. */
+  private final Map<Long, Long> limits = new HashMap<>();
 
-  private long topicsVersion = -1;
+  private long position = ChangedRows.NOTHING_READ;
 
   /** The topics that may exceed their limits, in turn. */
   private final Set<Long> topics = new LinkedHashSet<>();
@@ -50,17 +52,16 @@ final class QueueTrims {
 
   private int rowsLeft;
 
-  QueueTrims(RowLedger ledger, TableReads rows) {
+  QueueTrims(RowLedger ledger, TableReads rows, ChangedRows changes) {
     this.ledger = ledger;
-    this.state = new StateView(rows);
+    this.state = new StateView(rows, changes);
     this.old = new OldRows(ledger, rows);
   }
 
   /** Starts over, because results may not have been applied. */
   void forget() {
-    ledger.takeChangedTopics();
-    limits = Map.of();
-    topicsVersion = -1;
+    limits.clear();
+    position = ChangedRows.NOTHING_READ;
     topics.clear();
     queues.clear();
     old.forget();
@@ -68,21 +69,29 @@ final class QueueTrims {
 
   /** Notes the topics whose messages or size limits have changed, for {@link #bySize}. */
   void noteChanges() {
-    long version = state.topicsVersion();
-    if (version != topicsVersion) {
-      Map<Long, Long> before = limits;
-      limits = new HashMap<>();
-      for (Topic topic : state.topics()) {
-        if (topic.retentionBytes() > 0) {
-          limits.put(topic.id(), topic.retentionBytes());
-          if (before.getOrDefault(topic.id(), 0L) != topic.retentionBytes()) {
-            topics.add(topic.id());
-          }
-        }
-      }
-      topicsVersion = version;
+    ChangedRows changes = state.changes();
+    long next = changes.position();
+    changes
+        .topicsAfter(position)
+        .map(names -> names.stream().flatMap(name -> state.topic(name).stream()))
+        .orElseGet(() -> state.topics().stream())
+        .forEach(this::noteLimit);
+    changes
+        .subjectsAfter(position)
+        .map(all -> all.stream().filter(each -> each.groupId() == 0).map(Subject::topicId))
+        .orElseGet(() -> limits.keySet().stream())
+        .filter(limits::containsKey)
+        .forEach(topics::add);
+    position = next;
+  }
+
+  private void noteLimit(Topic topic) {
+    if (topic.retentionBytes() > 0) {
+      limits.put(topic.id(), topic.retentionBytes());
+      topics.add(topic.id());
+    } else {
+      limits.remove(topic.id());
     }
-    ledger.takeChangedTopics().stream().filter(limits::containsKey).forEach(topics::add);
   }
 
   boolean hasUncheckedSizes() {
@@ -101,8 +110,9 @@ final class QueueTrims {
         state
             .topic(topicId)
             .map(Topic::ownQueues)
-            .orElse(List.of())
-            .forEach(number -> queues.add(new Queue(topicId, number)));
+            .ifPresentOrElse(
+                numbers -> numbers.forEach(number -> queues.add(new Queue(topicId, number))),
+                () -> limits.remove(topicId));
       } else {
         excessOf(queues.remove()).ifPresent(trims::add);
       }

@@ -11,12 +11,10 @@ import io.keelmq.broker.state.table.RowReader;
 import io.keelmq.broker.state.table.RowWriter;
 import io.keelmq.broker.state.table.Table;
 import java.util.ArrayList;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
-import java.util.Set;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Function;
 import java.util.function.LongFunction;
@@ -48,9 +46,6 @@ public final class RowLedger implements RowObserver {
 
   /** Fair, so that a commit waits for one step of counting at most. */
   private final ReentrantLock lock = new ReentrantLock(true);
-
-  /** Emptied in each round of retention. */
-  private final Set<Long> changedTopics = new HashSet<>();
 
   private boolean isLoaded;
   private Tallies tallies;
@@ -159,18 +154,6 @@ public final class RowLedger implements RowObserver {
     return queue(topicId, queue).filter(runs -> runs.parts() == 0).map(Tally::bytes);
   }
 
-  /** The ids of the topics whose rows have changed since the last call. */
-  List<Long> takeChangedTopics() {
-    lock.lock();
-    try {
-      List<Long> taken = List.copyOf(changedTopics);
-      changedTopics.clear();
-      return taken;
-    } finally {
-      lock.unlock();
-    }
-  }
-
   /** Reports that the rows contradict a result. */
   void distrust(String why) {
     update(() -> discardAsWrong(why));
@@ -271,7 +254,6 @@ public final class RowLedger implements RowObserver {
     for (Change change : changes) {
       tallies.change(totalOf(change.row()), change.row().tally(), change.sign());
       segments.add(change);
-      changedTopics.add(change.row().topicId());
     }
     if (tallies.isFull()) {
       checkAndWrite(false);

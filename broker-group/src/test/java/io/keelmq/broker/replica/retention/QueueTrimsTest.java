@@ -30,6 +30,7 @@ class QueueTrimsTest {
   private QueueTrims trims;
   private long sequence;
   private int runsRead;
+  private int catalogRead;
 
   private final class Counting implements PassingTables {
     private final Tables tables;
@@ -47,6 +48,7 @@ class QueueTrimsTest {
     public List<Row> range(Table table, byte[] fromKey, byte[] toKey, int limit) {
       List<Row> rows = tables.range(table, fromKey, toKey, limit);
       runsRead += table == Table.RUNS ? rows.size() : 0;
+      catalogRead += table == Table.CATALOG ? rows.size() : 0;
       return rows;
     }
   }
@@ -54,7 +56,7 @@ class QueueTrimsTest {
   @BeforeEach
   void open() {
     replica = new LedgerStore(folder.resolve("store"), script);
-    trims = new QueueTrims(replica.ledger, new Counting(script.tables));
+    trims = new QueueTrims(replica.ledger, new Counting(script.tables), script.view.changes());
   }
 
   @AfterEach
@@ -117,6 +119,33 @@ class QueueTrimsTest {
 
     assertEquals(List.of(3L), ends(found));
     assertTrue(runsRead <= 20, runsRead + " rows");
+  }
+
+  @Test
+  void aChangeOfOneTopicReadsNoOther() {
+    script.topic("other", 1);
+    script.topic("t", 1);
+    send(1, 3);
+    trims.noteChanges();
+    catalogRead = 0;
+
+    limit(10);
+
+    assertEquals(List.of(2L), ends(trims.bySize()));
+    assertEquals(0, catalogRead);
+  }
+
+  @Test
+  void checksAllLimitsIfTheChangesAreUnknown() {
+    script.topic("t", 1);
+    limit(10);
+    assertEquals(List.of(), trims.bySize());
+    send(1, 3);
+    script.view.changes().everythingChanges();
+
+    trims.noteChanges();
+
+    assertEquals(List.of(2L), ends(trims.bySize()));
   }
 
   @Test
