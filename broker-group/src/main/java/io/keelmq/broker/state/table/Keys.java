@@ -27,6 +27,8 @@ import java.util.Arrays;
  *              C                              number of those
  *              V offset                       a retry that is reserved: since when
  *              J log index, last key          retries to drop: first key
+ *              s source topic id              a topic of which it has had retries
+ *            Q topic id, -1, p, topic id      the reverse: a topic that has had its retries
  *            G consumer group name            id, kind and whether it is paused
  *            g consumer group id              name
  *            E consumer group id, topic id    epoch; its complement after the subscription has ended

@@ -80,7 +80,12 @@ public final class RetryDrops {
         : begin(
             entry,
             outcome,
-            allParts(),
+            purges.stream()
+                .map(Command.Trim::topicId)
+                .distinct()
+                .flatMap(id -> RetryLinks.parts(tables, id).stream())
+                .distinct()
+                .toList(),
             partId ->
                 purges.stream()
                     .map(
@@ -106,7 +111,12 @@ public final class RetryDrops {
         .map(Topic::id)
         .filter(id -> Topics.find(tables, id).isEmpty())
         .map(
-            id -> begin(entry, outcome, allParts(), partId -> Stream.of(Range.ofTopic(partId, id))))
+            id ->
+                begin(
+                    entry,
+                    outcome,
+                    RetryLinks.parts(tables, id),
+                    partId -> Stream.of(Range.ofTopic(partId, id))))
         .orElse(outcome);
   }
 
@@ -174,14 +184,6 @@ public final class RetryDrops {
 
   private List<Long> partOf(String consumerGroup) {
     return RetryTopics.part(tables, consumerGroup).map(Topic::id).stream().toList();
-  }
-
-  private List<Long> allParts() {
-    return tables
-        .range(Table.CATALOG, Keys.retryTopic(0), Keys.retryTopic(Long.MAX_VALUE), Topics.MOST)
-        .stream()
-        .map(row -> new RowReader(row.key()).skip(1).int64())
-        .toList();
   }
 
   private static List<Drop> drops(TableReads tables, long partId, int limit) {

@@ -91,6 +91,7 @@ public final class RetryIndex {
           key(topic.id(), source, id.logIndex(), id.position()),
           Rows.int64(id.logIndex()));
       count(tables, countKey(topic.id(), source.topicId(), source.queue()), row.count());
+      RetryLinks.add(tables, source.topicId(), topic.id());
     }
   }
 
@@ -115,17 +116,17 @@ public final class RetryIndex {
   /** A stored run of any topic has got an offset. Dead letters of lease groups have no rows. */
   static void placed(
       Tables tables, LogEntryInfo entry, Topic topic, int queue, long offset, StoredRun run) {
-    run.source()
-        .filter(
-            source ->
-                isKept(tables)
-                    && (source.reconsumeTimes() > 0 || RetryTopics.isPart(tables, topic)))
-        .ifPresent(
-            source ->
-                tables.put(
-                    Table.CATALOG,
-                    key(topic.id(), source, offset, ~queue),
-                    Rows.int64(entry.index())));
+    if (run.source().isEmpty() || !isKept(tables)) {
+      return;
+    }
+    Source source = run.source().get();
+    boolean isRetry = RetryTopics.isPart(tables, topic);
+    if (isRetry || source.reconsumeTimes() > 0) {
+      tables.put(Table.CATALOG, key(topic.id(), source, offset, ~queue), Rows.int64(entry.index()));
+    }
+    if (isRetry) {
+      RetryLinks.add(tables, source.topicId(), topic.id());
+    }
   }
 
   /** A run of any topic is deleted. */

@@ -295,6 +295,8 @@ public final class Topics {
   public boolean sweep(long topicId, int rows) {
     int left = rows;
     left -= deleteRange(Table.RUNS, Keys.runsOfTopic(topicId), left);
+    // Before the rows of the queues, among which is one end of each link.
+    left -= RetryLinks.sweep(tables, topicId, left);
     left -= deleteRange(Table.CATALOG, Keys.queues(topicId), left);
     left -= held.sweep(topicId, left);
     for (var row : rangeOf(Table.CATALOG, Keys.committedOfTopic(topicId), left)) {
