@@ -4,6 +4,7 @@ import io.keelmq.broker.replica.snapshot.SnapshotCounters;
 import io.keelmq.broker.replica.snapshot.SnapshotTrigger;
 import io.keelmq.broker.replica.snapshot.Snapshots;
 import io.keelmq.broker.state.machine.StateView;
+import io.keelmq.broker.state.model.Applied;
 import io.keelmq.broker.state.store.RocksTables;
 import io.keelmq.failpoint.Failpoint;
 import io.keelmq.raftlog.SegmentSummary;
@@ -167,7 +168,7 @@ public final class LogRetention implements SnapshotTrigger.LogCleaner {
       return;
     }
     Failpoint.TRIM_DECIDED.hit();
-    if (!isDurable(state.applied().index())) {
+    if (!isDurable(state.applied())) {
       LOG.info("freed no segments: the entries that replace them are not durable yet");
       return;
     }
@@ -180,9 +181,13 @@ public final class LogRetention implements SnapshotTrigger.LogCleaner {
    * An entry must not be deleted before whatever replaces it, such as its copy, is durable. With
    * {@code log.sync=os}, a power loss can destroy recent writes, and would leave neither.
    */
-  private boolean isDurable(long index) {
+  private boolean isDurable(Applied applied) {
     try {
-      return log.awaitDurable(index, DURABLE_LIMIT);
+      // A slow disk may still have the entry of an older leader at that index, or may be
+      // replacing it.
+      return log.awaitDurable(applied.index(), DURABLE_LIMIT)
+          && log.term(applied.index()).stream().allMatch(term -> term == applied.term())
+          && log.durableLast() >= applied.index();
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       return false;

@@ -109,8 +109,12 @@ class LogRetentionRacesTest {
   }
 
   private void apply(int index) {
+    apply(index, 1);
+  }
+
+  private void apply(int index, int appliedTerm) {
     log.append(List.of(new LogRecord(index, 1, LogRecord.Type.DATA, ByteBuffer.allocate(1_000))));
-    var entry = new LogEntryInfo(index, 1, index);
+    var entry = new LogEntryInfo(index, appliedTerm, index);
     state.apply(entry, Optional.empty(), new Command.AdvanceTime());
     state.finish(entry);
     store.commit();
@@ -140,6 +144,15 @@ class LogRetentionRacesTest {
 
     assertEquals(Optional.of(10L), ledger.queueBytes(1, 0));
     assertEquals(first, log.physicalFirst());
+  }
+
+  @Test
+  void freesNothingWhileTheDiskHasAnotherEntryThanTheAppliedOne() {
+    apply(ENTRIES + 2, 2);
+
+    retention.check();
+
+    assertEquals(1, log.physicalFirst());
   }
 
   @Test
