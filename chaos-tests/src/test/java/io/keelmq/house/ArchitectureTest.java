@@ -98,6 +98,7 @@ class ArchitectureTest {
           broker.replica.replication    broker.state.codec broker.state.machine broker.state.model
           broker.replica.replication    broker.state.store broker.state.table common raftlog v1.log
           broker.replica.replication    server
+          broker.replica.retention      broker.replica.datadir
           broker.replica.retention      broker broker.replica.snapshot broker.sizes
           broker.replica.retention      broker.state.codec broker.state.machine broker.state.model
           broker.replica.retention      broker.state.store broker.state.table failpoint raftlog

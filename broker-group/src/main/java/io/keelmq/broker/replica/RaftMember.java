@@ -172,7 +172,7 @@ final class RaftMember {
       if (!node.init(raft)) {
         throw new IllegalStateException("JRaft's node was not initialized");
       }
-      snapshots.keptEntries.install(node, snapshots.group.published().index());
+      snapshots.start(node);
       directAppend = DirectAppend.install(node, raft, options.newCpuShortage());
     } catch (RuntimeException e) {
       Optional<Exception> cause = snapshots.group.loadFailure();

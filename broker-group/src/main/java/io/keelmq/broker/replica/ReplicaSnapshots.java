@@ -1,5 +1,7 @@
 package io.keelmq.broker.replica;
 
+import com.alipay.sofa.jraft.Node;
+import com.alipay.sofa.jraft.storage.snapshot.Snapshot;
 import io.keelmq.broker.ReplicaControl.SnapshotStatus;
 import io.keelmq.broker.SnapshotCopy;
 import io.keelmq.broker.replica.datadir.ReplicaIdentity;
@@ -16,6 +18,8 @@ import io.keelmq.broker.replica.snapshot.RaftSnapshotStorage;
 import io.keelmq.broker.replica.snapshot.SnapshotCounters;
 import io.keelmq.broker.replica.snapshot.SnapshotTrigger;
 import io.keelmq.broker.replica.snapshot.Snapshots;
+import java.io.IOException;
+import java.nio.file.Path;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
 import java.util.stream.LongStream;
@@ -33,9 +37,10 @@ final class ReplicaSnapshots {
   final SnapshotTrigger trigger;
   final LeaderRetention retention;
   final RowLedger ledger;
-  final KeptEntries keptEntries;
+  private final KeptEntries keptEntries;
   private final ApplyLoop applyLoop;
   private final DeadBytes dead;
+  private final Path snapshotFolder;
 
   ReplicaSnapshots(
       RaftReplicaOptions options,
@@ -47,6 +52,7 @@ final class ReplicaSnapshots {
       StorageWatch disk,
       CommandPath commands) {
     ReplicaIdentity identity = folder.identity().orElseThrow();
+    this.snapshotFolder = folder.snapshotFolder();
     this.applyLoop = commands.applyLoop;
     this.thread = options.scheduler().pool("snapshot-" + options.name(), 1, Integer.MAX_VALUE);
     this.storage =
@@ -80,7 +86,6 @@ final class ReplicaSnapshots {
             parts.view(),
             group,
             thread,
-            options.nanos(),
             () -> options.retention().rest(disk.isMissingBytes() || dead.isGrowingFast()),
             counters,
             dead);
@@ -107,10 +112,20 @@ final class ReplicaSnapshots {
                 LongStream.concat(
                         storage.oldestSent().stream(), raft.followers.catchingUpAfter().stream())
                     .min(),
-            disk::wantsSnapshot);
+            disk::wantsSnapshot,
+            known ->
+                dead.areOnlyLinks()
+                    && folder.log().bytesAfter(known) < options.snapshots().bytes());
     this.retention =
         new ReplicaDiskSpace(options, parts, leadership, disk, group, counters)
             .retention(folder, ledger, dead, commands.proposer::propose, thread);
+  }
+
+  /** Call this when the node is initialized. */
+  void start(Node node) throws IOException {
+    long index = group.published().index();
+    keptEntries.install(node, index);
+    dead.countLinksIn(snapshotFolder.resolve(Snapshot.JRAFT_SNAPSHOT_PREFIX + index));
   }
 
   SnapshotStatus status() {

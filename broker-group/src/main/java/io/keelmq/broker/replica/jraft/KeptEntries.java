@@ -27,6 +27,7 @@ public final class KeptEntries {
   private final LongPredicate isOwn;
   private final Supplier<OptionalLong> neededAfter;
   private final BooleanSupplier lowOnSpace;
+  private final LongPredicate mayStayAt;
 
   /** The last snapshot that JRaft's log knows. */
   private volatile long knownIndex;
@@ -35,18 +36,22 @@ public final class KeptEntries {
    * @param maxBytes the most log that is kept once retention has deleted everything before it
    * @param isOwn whether the snapshot at an index was taken here; the log must learn of all others
    * @param neededAfter the entry after which the slowest returning follower continues
+   * @param mayStayAt whether the log may stay with the snapshot at an index, for followers that are
+   *     down
    */
   public KeptEntries(
       SegmentedLog log,
       long maxBytes,
       LongPredicate isOwn,
       Supplier<OptionalLong> neededAfter,
-      BooleanSupplier lowOnSpace) {
+      BooleanSupplier lowOnSpace,
+      LongPredicate mayStayAt) {
     this.log = log;
     this.maxBytes = maxBytes;
     this.isOwn = isOwn;
     this.neededAfter = neededAfter;
     this.lowOnSpace = lowOnSpace;
+    this.mayStayAt = mayStayAt;
   }
 
   /**
@@ -59,6 +64,11 @@ public final class KeptEntries {
   }
 
   private void published(SnapshotMeta snapshot, LogManager raft) {
+    if (isOwn.test(snapshot.getLastIncludedIndex())
+        && !lowOnSpace.getAsBoolean()
+        && mayStayAt.test(knownIndex)) {
+      return;
+    }
     long needed = neededAfter.get().orElse(Long.MAX_VALUE);
     if (!isOwn.test(snapshot.getLastIncludedIndex())
         || !keepsAfter(needed, raft.getFirstLogIndex())) {

@@ -218,7 +218,6 @@ public final class LeaderRetention {
   private void moveIfDue() {
     long now = nanos.getAsLong();
     if (dead.areWorthSnapshots()) {
-      // Followers rest between two checks as long as the leader does.
       movesUntil = now + RESTS_OF_MOVES * Math.max(restNanos(), LEAST_REST_OF_MOVES_NANOS);
     }
     if (isDue(movesUntil) || !isDue(moveNotBefore)) {

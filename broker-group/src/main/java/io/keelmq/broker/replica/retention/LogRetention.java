@@ -16,7 +16,6 @@ import java.util.OptionalLong;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -53,13 +52,11 @@ public final class LogRetention implements SnapshotTrigger.LogCleaner {
   private final StateView state;
   private final Snapshots snapshots;
   private final Executor background;
-  private final LongSupplier nanos;
   private final Supplier<Duration> rest;
   private final AtomicBoolean busy = new AtomicBoolean();
   private final SnapshotCounters counters;
   private final DeadBytes dead;
   private RowPass audit = new RowPass();
-  private volatile OptionalLong lastRoundNanos = OptionalLong.empty();
 
   /**
    * @param flush flushes the store, if the log allows that
@@ -72,7 +69,6 @@ public final class LogRetention implements SnapshotTrigger.LogCleaner {
       StateView state,
       Snapshots snapshots,
       Executor background,
-      LongSupplier nanos,
       Supplier<Duration> rest,
       SnapshotCounters counters,
       DeadBytes dead) {
@@ -83,13 +79,12 @@ public final class LogRetention implements SnapshotTrigger.LogCleaner {
     this.state = state;
     this.snapshots = snapshots;
     this.background = background;
-    this.nanos = nanos;
     this.rest = rest;
     this.counters = counters;
     this.dead = dead;
   }
 
-  /** The minimum time between two rounds; shorter while this disk is nearly full or fills fast. */
+  /** The minimum time between two snapshots for a disk that is short of space. */
   @Override
   public long restNanos() {
     return rest.get().toNanos();
@@ -102,7 +97,7 @@ public final class LogRetention implements SnapshotTrigger.LogCleaner {
 
   @Override
   public void check() {
-    if ((ledger.isComplete() && !isDue()) || !busy.compareAndSet(false, true)) {
+    if ((ledger.isComplete() && !hasSealedSegments()) || !busy.compareAndSet(false, true)) {
       return;
     }
     try {
@@ -112,17 +107,15 @@ public final class LogRetention implements SnapshotTrigger.LogCleaner {
     }
   }
 
-  private boolean isDue() {
-    return log.segmentsBefore(Long.MAX_VALUE) > 0
-        && lastRoundNanos.stream().allMatch(last -> nanos.getAsLong() - last >= restNanos());
+  private boolean hasSealedSegments() {
+    return log.segmentsBefore(Long.MAX_VALUE) > 0;
   }
 
   private void run() {
     boolean hasMoreToCount = false;
     try {
       hasMoreToCount = count();
-      if (ledger.isComplete() && isDue()) {
-        lastRoundNanos = OptionalLong.of(nanos.getAsLong());
+      if (ledger.isComplete() && hasSealedSegments()) {
         free();
       }
     } catch (RuntimeException e) {
@@ -158,13 +151,13 @@ public final class LogRetention implements SnapshotTrigger.LogCleaner {
     if (loads.isEmpty()) {
       return;
     }
-    long needed = ledger.neededFrom().orElse(0L);
-    if (snapshots.isStopped()) {
+    long unchecked = ledger.uncheckedNeededFrom().orElse(0L);
+    dead.neededFrom(unchecked);
+    if (snapshots.isStopped() || !canDeleteBefore(unchecked)) {
       return;
     }
-    dead.neededFrom(needed);
-    if (log.segmentsBefore(Math.min(needed, log.logicalFirst())) == 0
-        || !passesAudit(needed, loads)) {
+    long needed = ledger.neededFrom().orElse(0L);
+    if (!canDeleteBefore(needed) || !passesAudit(needed, loads)) {
       return;
     }
     Failpoint.TRIM_DECIDED.hit();
@@ -175,6 +168,10 @@ public final class LogRetention implements SnapshotTrigger.LogCleaner {
     if (!snapshots.unlessLoadedSince(loads.getAsLong(), () -> retain(needed))) {
       LOG.info("freed no segments: a snapshot has replaced log and rows meanwhile");
     }
+  }
+
+  private boolean canDeleteBefore(long index) {
+    return log.segmentsBefore(Math.min(index, log.logicalFirst() - 1)) > 0;
   }
 
   /**

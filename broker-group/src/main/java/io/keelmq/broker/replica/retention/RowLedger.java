@@ -122,8 +122,18 @@ public final class RowLedger implements RowObserver {
     return query(
         () -> {
           checkAndWrite(false);
-          return Math.min(segments.neededFrom(), state.applied().index() + 1);
+          return oldestEntry();
         });
+  }
+
+  /** The same without the cost of checking the tallies, and so no reason to delete anything. */
+  Optional<Long> uncheckedNeededFrom() {
+    return query(this::oldestEntry);
+  }
+
+  private long oldestEntry() {
+    segments.countWaiting(false);
+    return Math.min(segments.neededFrom(), state.applied().index() + 1);
   }
 
   /** The live bodies of each segment that has some, oldest first. */

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.keelmq.broker.replica.ReplicaCluster;
 import io.keelmq.broker.replica.SnapshotCluster;
 import io.keelmq.broker.replica.snapshot.SnapshotCounters;
 import io.keelmq.broker.state.model.Command;
@@ -50,11 +51,7 @@ class DeadBytesTest {
       cluster.group.apply(new Command.CreateTopic("large", TopicType.NORMAL, 1, 0));
       for (int i = 1; i <= 20; i++) {
         cluster.send(1);
-        cluster.group.apply(
-            new Command.SendMessages(
-                new Command.ProducerSequence("of-large", 1, i),
-                List.of(new Command.Run("large", 0, 1, 0, MIB, List.of()))),
-            ByteBuffer.allocate(MIB));
+        sendLarge(cluster, i);
       }
       cluster.group.awaitApplied(cluster.group.leader().state().applied().index());
       assertTrue(segmentBytes() > 2 * 20 * MIB);
@@ -69,6 +66,70 @@ class DeadBytesTest {
     }
   }
 
+  @Test
+  void aFollowerThatIsDownKeepsItsPlaceInTheLogWhileLinksAreDropped() throws Exception {
+    try (var cluster = new SnapshotCluster(folder, 3).begin()) {
+      cluster.group.apply(new Command.RaiseLevel(2, "test"));
+      cluster.group.apply(new Command.CreateTopic("large", TopicType.NORMAL, 1, 0));
+      for (int i = 1; i <= 17; i++) {
+        sendLarge(cluster, i);
+      }
+      cluster.send(1);
+      var leader = cluster.group.leader();
+      SnapshotCluster.snapshot(leader);
+      cluster.send(2);
+      String away = cluster.followers().get(0);
+      cluster.awaitApplied(cluster.group.replica(away));
+      cluster.group.close(away);
+      cluster.send(2);
+      long before = SnapshotCluster.snapshot(leader).index();
+
+      cluster.group.apply(new Command.DeleteTopic("large"));
+      cluster.group.until(() -> ReplicaCluster.metric(leader, "keelmq_snapshot_index") > before);
+      var back = cluster.group.open(away);
+
+      cluster.assertAllEqual();
+      assertEquals(0, ReplicaCluster.metric(back, "keelmq_snapshot_installs_total"));
+      Progress.untilDespite(UncheckedIOException.class, () -> segmentBytes(), found -> found < MIB);
+    }
+  }
+
+  @Test
+  void findsTheLinksToDeletedSegmentsAfterARestart() throws IOException {
+    var counters = new SnapshotCounters();
+    var options =
+        SegmentedLogOptions.in(folder.resolve("log"))
+            .withSegmentBytes(SegmentedLogOptions.LEAST_SEGMENT_BYTES);
+    try (var log = SegmentedLog.open(options, new RealDisk())) {
+      for (int index = 1; index <= 3; index++) {
+        log.append(
+            List.of(new LogRecord(index, 1, LogRecord.Type.DATA, ByteBuffer.allocate(3_000))));
+      }
+      Path snapshot = Files.createDirectory(folder.resolve("snapshot"));
+      long firstBytes = log.linkUpTo(3, snapshot.resolve("log")).get(0).bytes();
+      log.truncatePrefix(3);
+      log.retain(2);
+
+      new DeadBytes(log, counters, REST, () -> 0).countLinksIn(snapshot);
+
+      assertEquals(firstBytes, counters.freedBytes.get());
+    }
+  }
+
+  @Test
+  void aLongerLogMakesNoMoreLinksInASecond() {
+    assertEquals(Duration.ofSeconds(5), DeadBytes.pause(REST, 1_024));
+    assertEquals(Duration.ofSeconds(50), DeadBytes.pause(REST, 10_240));
+  }
+
+  private static void sendLarge(SnapshotCluster cluster, int sequence) {
+    cluster.group.apply(
+        new Command.SendMessages(
+            new Command.ProducerSequence("of-large", 1, sequence),
+            List.of(new Command.Run("large", 0, 1, 0, MIB, List.of()))),
+        ByteBuffer.allocate(MIB));
+  }
+
   /** Of all replicas, with the links of their snapshots. */
   private long segmentBytes() throws IOException {
     try (Stream<Path> files = Files.walk(folder)) {
@@ -80,7 +141,7 @@ class DeadBytesTest {
   }
 
   @Test
-  void aBusyLogToleratesMoreThanAQuietOne() {
+  void aBusyLogToleratesNoMoreThanAQuietOne() {
     var nanos = new AtomicLong();
     var counters = new SnapshotCounters();
     try (var log = SegmentedLog.open(SegmentedLogOptions.in(folder), new RealDisk())) {
@@ -90,7 +151,8 @@ class DeadBytesTest {
       dead.measure();
 
       counters.freedBytes.set(100L * MIB);
-      assertFalse(dead.isSnapshotDue(0, Long.MAX_VALUE));
+      assertTrue(dead.isSnapshotDue(0, REST.toNanos() / 2));
+      assertFalse(dead.isSnapshotDue(0, REST.toNanos() / 2 - 1));
       counters.freedBytes.set(300L * MIB);
       assertFalse(dead.isSnapshotDue(100L * MIB, 0));
       assertTrue(dead.isSnapshotDue(300L * MIB, 0));

@@ -43,7 +43,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -65,7 +64,6 @@ class LogRetentionRacesTest {
   private BrokerState state;
   private Snapshots snapshots;
   private LogRetention retention;
-  private long nowNanos;
 
   /** Creates a log that no row refers to. Its last entries are not forced. */
   @BeforeEach
@@ -89,10 +87,9 @@ class LogRetentionRacesTest {
             new StateView(store.committed()),
             snapshots,
             Runnable::run,
-            () -> nowNanos,
-            () -> Duration.ZERO,
+            () -> Duration.ofHours(1),
             counters,
-            new DeadBytes(log, counters, Duration.ZERO, () -> nowNanos));
+            new DeadBytes(log, counters, Duration.ZERO, () -> 0));
     for (int index = 1; index <= ENTRIES; index++) {
       apply(index);
     }
@@ -175,7 +172,6 @@ class LogRetentionRacesTest {
     assertEquals(1, log.physicalFirst());
 
     apply(ENTRIES + 2);
-    nowNanos += TimeUnit.HOURS.toNanos(1);
     retention.check();
     assertTrue(log.physicalFirst() > 1);
   }
