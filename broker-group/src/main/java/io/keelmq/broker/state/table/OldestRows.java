@@ -6,7 +6,8 @@ import java.util.List;
 /**
  * The lowest rows of a part of a table from which the lowest rows are deleted first. Remembers a
  * key below which there are no rows. Without it, the store would skip over every row that was
- * deleted at the front, until a compaction has removed them.
+ * deleted at the front, until a compaction has removed them. The store remembers empty ranges too,
+ * but forgets all of a table when there are many, as with many timers.
  *
  * <p>Owned by the apply thread. Only saves work: it is recreated after a restart and finds the same
  * rows.
