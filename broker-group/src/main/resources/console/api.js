@@ -17,7 +17,7 @@ const ROWS_PER_MILLI = 5;
 let restsUntil = 0;
 addEventListener("hashchange", () => (restsUntil = 0));
 
-/** Long lists take the broker's time, so the periodic refresh pauses after them. */
+/** The broker reads all topics and groups for a list, so the periodic refresh pauses after many. */
 export const isResting = () => performance.now() < restsUntil;
 
 /** Draws the page again from the data that it has. */
@@ -39,7 +39,7 @@ export async function call(name, given) {
   session.needsLogin ||= response.status === 401;
   if (!response.ok) throw new Error(answer.error);
   if (name === "activity" && !("once" in given)) {
-    const rows = answer.topics.length + answer.consumerGroups.length + answer.backlogs.length;
+    const rows = answer.totals.topics + answer.totals.consumerGroups;
     restsUntil = performance.now() + rows / ROWS_PER_MILLI;
   }
   return answer;

@@ -11,9 +11,6 @@ export const RETRIES = "%RETRY%";
 /** Whether a topic has the dead letters or the retries of a consumer group. @param {string} topic */
 export const isOfGroup = (topic) => topic.startsWith(DEAD_LETTERS) || topic.startsWith(RETRIES);
 
-/** The topics of applications. @param {Activity} activity */
-export const ownTopics = ({ topics }) => topics.filter((row) => !isOfGroup(row.topic));
-
 /** @param {number} value */
 export const count = (value) => NUMBER.format(value < 10 ? value : Math.round(value));
 

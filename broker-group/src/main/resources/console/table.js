@@ -1,36 +1,47 @@
-// Tables that sort, filter and page in the browser.
+// Tables that sort, filter and page in the browser. Of a long list, the broker sorts and filters the rows.
 import { html } from "./lib/lit-html.js";
-import { redraw } from "./api.js";
+import { redraw, refresh } from "./api.js";
 import { count } from "./format.js";
 
 const PAGE_ROWS = 50;
 const ROWS_WITHOUT_TOOLS = 10;
 const COLLATOR = new Intl.Collator("en", { numeric: true });
 
-/** What the operator chose, by the name of the table. @type {Map<string, { filter: string, sort: number, sign: number, page: number, checked: Set<string> }>} */
+/** What the operator chose, by the name of the table. @type {Map<string, { filter: string, column: string, descending: boolean, page: number, checked: Set<string> }>} */
 const choices = new Map();
 addEventListener("hashchange", () => choices.clear());
 
+/** What the broker needs to select the rows of a table. @param {string} name */
+export function selection(name) {
+  const { filter, column, descending } = choices.get(name) ?? {};
+  return { list: name, filter, column, descending };
+}
+
 /**
  * @template Row
- * @param {string} name @param {Row[]} rows @param {string} empty shown without rows
+ * @param {string} name @param {Row[] | Part<Row>} list @param {string} empty shown without rows
  * @param {Column<Row>[]} columns
  * @param {Checking<Row>} [checking] gives the rows check boxes
  */
-export function table(name, rows, empty, columns, checking) {
-  if (!rows.length) return html`<p class="empty">${empty}</p>`;
-  const chosen = choices.get(name) ?? { filter: "", sort: -1, sign: 1, page: 0, checked: new Set() };
+export function table(name, list, empty, columns, checking) {
+  const part = Array.isArray(list) ? { rows: list, matching: list.length, total: list.length } : list;
+  const { rows, total } = part;
+  const isLong = rows.length < total;
+  if (!total) return html`<p class="empty">${empty}</p>`;
+  const chosen = choices.get(name) ?? { filter: "", column: "", descending: false, page: 0, checked: new Set() };
   const choose = (/** @type {Partial<typeof chosen>} */ change) => {
     choices.set(name, { ...chosen, page: 0, ...change });
     redraw();
+    if (isLong && !("page" in change)) refresh();
   };
-  const kinds = columns.map((column) => typeof column.value(rows[0]));
+  const kinds = columns.map((column) => (rows.length ? typeof column.value(rows[0]) : "string"));
   const filter = chosen.filter.toLowerCase();
   const matching = rows.filter((row) =>
     columns.some((column) => String(column.value(row)).toLowerCase().includes(filter)),
   );
-  const sorted = columns[chosen.sort];
-  if (sorted) matching.sort((a, b) => chosen.sign * compare(sorted.value(a), sorted.value(b)));
+  const sorted = columns.find((column) => column.head === chosen.column);
+  const sign = chosen.descending ? -1 : 1;
+  if (sorted && !isLong) matching.sort((a, b) => sign * compare(sorted.value(a), sorted.value(b)));
   const lastPage = Math.max(0, Math.ceil(matching.length / PAGE_ROWS) - 1);
   const page = Math.min(chosen.page, lastPage);
   const shown = matching.slice(page * PAGE_ROWS, (page + 1) * PAGE_ROWS);
@@ -56,8 +67,8 @@ export function table(name, rows, empty, columns, checking) {
       @input=${(/** @type {{ target: HTMLInputElement }} */ event) => choose({ filter: event.target.value })}
     />
     <span class="quiet"
-      >${count(matching.length)} of
-      ${count(rows.length)}${lastPage ? `, page ${page + 1} of ${lastPage + 1}` : ""}</span
+      >${count(isLong ? part.matching : matching.length)} of
+      ${count(total)}${lastPage ? `, page ${page + 1} of ${lastPage + 1}` : ""}</span
     >
     ${lastPage
       ? html`<button ?disabled=${page === 0} @click=${() => choose({ page: page - 1 })}>Previous</button>
@@ -65,11 +76,10 @@ export function table(name, rows, empty, columns, checking) {
       : ""}
   </div>`;
   const heads = columns.map((column, i) => {
-    const [order, arrow] =
-      i !== chosen.sort ? ["none", ""] : chosen.sign > 0 ? ["ascending", " ↑"] : ["descending", " ↓"];
-    const sign = i === chosen.sort ? -chosen.sign : kinds[i] === "number" ? -1 : 1;
+    const [order, arrow] = column !== sorted ? ["none", ""] : sign > 0 ? ["ascending", " ↑"] : ["descending", " ↓"];
+    const descending = column === sorted ? !chosen.descending : kinds[i] === "number";
     return html`<th class=${kinds[i]} aria-sort=${order}>
-      <button @click=${() => choose({ sort: i, sign })}>${column.head}${arrow}</button>
+      <button @click=${() => choose({ column: column.head, descending })}>${column.head}${arrow}</button>
     </th>`;
   });
   const lines = shown.map(
@@ -84,7 +94,10 @@ export function table(name, rows, empty, columns, checking) {
         )}
       </tr>`,
   );
-  return html`${rows.length > ROWS_WITHOUT_TOOLS || filter ? tools : ""}
+  const cut = html`<p class="quiet">
+    The list is cut after ${count(rows.length)} rows. Filter or sort to see others.
+  </p>`;
+  return html`${total > ROWS_WITHOUT_TOOLS || filter ? tools : ""} ${rows.length < part.matching ? cut : ""}
     ${checking && html`<div class="row tools">${checking.actions(selected)}</div>`}
     <div class="scroll">
       <table aria-label=${name}>

@@ -56,6 +56,20 @@ interface Activity {
   elections: { timeMillis: number; brokerGroup: string; term: number; leaderNode: string }[];
   unreachableGroups: string[];
 }
+/** The first rows of those that match, in a list of `total` rows. */
+interface Part<Row> {
+  rows: Row[];
+  matching: number;
+  total: number;
+}
+interface Lists {
+  topics: Part<{ counts: TopicActivity; use: { groups: number; lag: number } }>;
+  backlogs: Part<Backlog>;
+  problems: Problem[];
+  totals: Record<"storedPerSecond" | "consumedPerSecond" | "lag" | "deadLetters" | "topics" | "consumerGroups", number>;
+  samples: Sample[];
+  unreachableGroups: string[];
+}
 interface Finding {
   severity: string;
   kind: string;
@@ -188,7 +202,8 @@ interface Answers {
     mayCreateGroup: boolean;
     maySend: boolean;
   };
-  activity: Activity;
+  activity: Lists;
+  "named-activity": Activity;
   health: { findings: Finding[]; replicas: Replica[]; nameServers: { address: string; reachable: boolean }[] };
   topic: {
     description: {

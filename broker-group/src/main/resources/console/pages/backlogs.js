@@ -11,20 +11,20 @@ export function trend({ topic, trend, catchUpMillis }) {
   return ["FALLING_BEHIND", "PAUSED"].includes(trend) ? badge("warn", words(trend)) : badge("quiet", "behind");
 }
 
-/** @param {Activity} activity @param {Backlog[]} rows @param {string} empty */
+/** @param {{ problems: Problem[] }} activity @param {Backlog[] | Part<Backlog>} rows @param {string} empty */
 export function backlogTable(activity, rows, empty) {
   const byGroup = Map.groupBy(activity.problems, (problem) => problem.consumerGroup);
   const causes = (/** @type {Backlog} */ row) =>
     (byGroup.get(row.consumerGroup) ?? [])
       .filter((problem) => !problem.topic || problem.topic === row.topic)
       .map((problem) => words(problem.cause));
-  const problemsFirst = rows.toSorted((a, b) => causes(b).length - causes(a).length);
+  const problemsFirst = Array.isArray(rows) ? rows.toSorted((a, b) => causes(b).length - causes(a).length) : rows;
   return table("consumer groups", problemsFirst, empty, [
     { head: "Group", value: (row) => row.consumerGroup, show: (row) => groupLink(row.consumerGroup) },
     { head: "Topic", value: (row) => row.topic, show: (row) => row.topic && topicLink(row.topic) },
     {
       head: "State",
-      value: (row) => causes(row).join() || words(row.trend),
+      value: (row) => causes(row).join() || (row.topic ? words(row.trend) : "unused"),
       show: (row) => (causes(row).length ? causes(row).map((cause) => badge("warn", cause)) : trend(row)),
     },
     { head: "Lag", value: (row) => row.lag },

@@ -12,7 +12,7 @@ const SHOWN_ELECTIONS = 30;
 
 /** @type {Page} */
 export function brokers() {
-  const activity = later(() => ask("activity", { samples: true, only: true }));
+  const activity = later(() => ask("named-activity", { samples: true }));
   const processes = later(() => ask("processes"));
   return async () => {
     activity.update();

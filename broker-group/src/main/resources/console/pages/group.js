@@ -30,10 +30,7 @@ export function group({ group }) {
   const health = later(() => ask("health"));
   return async () => {
     health.update();
-    const [description, activity] = await Promise.all([
-      ask("group", { group }),
-      ask("activity", { group, only: true }),
-    ]);
+    const [description, activity] = await Promise.all([ask("group", { group }), ask("named-activity", { group })]);
     const { consumerGroup: settings, queues, members } = description;
     const topics = [...new Set(queues.map((row) => row.topic))];
     const may = await ask("group-rights", { group, topics: topics.map((topic) => ({ topic })) });

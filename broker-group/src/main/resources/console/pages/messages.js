@@ -20,7 +20,19 @@ const CALLS_PER_SEARCH = 10;
 
 /** @type {Page} */
 export function messages(params) {
-  const names = later(async () => (await ask("activity", { once: true })).topics.map((row) => row.topic));
+  let typed = "";
+  const names = later(async () => {
+    for (;;) {
+      const filter = typed;
+      const { topics } = await ask("activity", { list: "all topics", filter, once: true });
+      if (filter === typed) return topics;
+    }
+  });
+  /** @param {{ target: HTMLInputElement }} event */
+  const suggest = ({ target }) => {
+    typed = target.value;
+    if (names.value?.rows.length !== names.value?.total) names.update();
+  };
   const browses = !["key", "id", "tags", "text", "sql", "from", "offset", "pending"].some((name) => params[name]);
   const isDead = params.topic?.startsWith(DEAD_LETTERS);
   /** @type {Found[]} */
@@ -107,7 +119,7 @@ export function messages(params) {
           ? `Dead letters of ${params.topic.slice(DEAD_LETTERS.length)}`
           : "Messages",
     ),
-    card("", form(params, names.value ?? [], restart)),
+    card("", form(params, names.value?.rows.map((row) => row.counts.topic) ?? [], restart, suggest)),
     alert(error),
     last
       ? results()
@@ -138,15 +150,17 @@ export function messages(params) {
   };
 }
 
-/** @param {Fields} params @param {string[]} topics @param {() => void} restart */
-function form(params, topics, restart) {
+/** @param {Fields} params @param {string[]} topics @param {() => void} restart @param {(event: { target: HTMLInputElement }) => void} suggest */
+function form(params, topics, restart, suggest) {
   const submit = onSubmit((fields) => {
     const next = address("messages", { ...fields, pending: params.pending ?? "" });
     if (next === location.hash) restart();
     else location.hash = next;
   });
   return html`<form class="row search" @submit=${submit}>
-    <label>Topic<input name="topic" list="topics" value=${params.topic ?? ""} required autocomplete="off" /></label>
+    <label
+      >Topic<input name="topic" list="topics" value=${params.topic ?? ""} required autocomplete="off" @input=${suggest}
+    /></label>
     <datalist id="topics">${topics.map((topic) => html`<option value=${topic}></option>`)}</datalist>
     ${[
       field("Text in the body", "text", params.text),

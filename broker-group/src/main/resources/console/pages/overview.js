@@ -1,13 +1,11 @@
 // The first page: is all well, and if not, what is to do.
 import { ask, session } from "../api.js";
-import { DEAD_LETTERS, count, ownTopics, sum } from "../format.js";
+import { count } from "../format.js";
 import { alert, badge, card, figures, findings, heading, missingGroups, pair, topicLink } from "../parts.js";
 import { plot } from "../plot.js";
 import { table } from "../table.js";
 import { later } from "../later.js";
 import { backlogTable } from "./backlogs.js";
-
-const TOP_ROWS = 6;
 
 /** @type {Page} */
 export function overview() {
@@ -37,18 +35,18 @@ function verdict(all) {
     : [badge("good", "Brokers healthy"), all.length ? badge("warn", `${all.length} to look at`) : ""];
 }
 
-/** @param {Activity} activity */
+/** @param {Lists} activity */
 function traffic(activity) {
-  const { topics, backlogs, samples } = activity;
+  const { totals, samples } = activity;
   return [
     missingGroups(activity),
     figures({
-      "Stored/s": count(sum(topics, (row) => row.storedPerSecond)),
-      "Consumed/s": count(sum(backlogs, (row) => row.consumedPerSecond)),
-      Lag: count(sum(backlogs, (row) => row.lag)),
-      "Dead letters": count(sum(topics, (row) => (row.topic.startsWith(DEAD_LETTERS) ? row.messages : 0))),
-      Topics: count(ownTopics(activity).length),
-      "Consumer groups": count(activity.consumerGroups.length),
+      "Stored/s": count(totals.storedPerSecond),
+      "Consumed/s": count(totals.consumedPerSecond),
+      Lag: count(totals.lag),
+      "Dead letters": count(totals.deadLetters),
+      Topics: count(totals.topics),
+      "Consumer groups": count(totals.consumerGroups),
     }),
     !session.seesCluster
       ? ""
@@ -71,20 +69,14 @@ function traffic(activity) {
   ];
 }
 
-/** @param {Activity} activity */
+/** @param {Lists} activity */
 function mostLag(activity) {
-  const rows = activity.backlogs
-    .filter((row) => row.lag)
-    .sort((a, b) => b.lag - a.lag)
-    .slice(0, TOP_ROWS);
-  return card("Furthest behind", backlogTable(activity, rows, "No consumer group is behind."));
+  return card("Furthest behind", backlogTable(activity, activity.backlogs.rows, "No consumer group is behind."));
 }
 
-/** @param {Activity} activity */
+/** @param {Lists} activity */
 function busiest(activity) {
-  const rows = ownTopics(activity)
-    .toSorted((a, b) => b.storedPerSecond - a.storedPerSecond || b.messages - a.messages)
-    .slice(0, TOP_ROWS);
+  const rows = activity.topics.rows.map((row) => row.counts);
   return card(
     "Busiest topics",
     table("topics", rows, "There are no topics yet. Create one under Topics.", [

@@ -18,11 +18,7 @@ export function topic({ topic }) {
       },
       activity,
       may,
-    ] = await Promise.all([
-      ask("topic", { topic }),
-      ask("activity", { topic, only: true }),
-      ask("topic-rights", { topic }),
-    ]);
+    ] = await Promise.all([ask("topic", { topic }), ask("named-activity", { topic }), ask("topic-rights", { topic })]);
     const backlogs = activity.backlogs.filter((row) => row.topic === topic);
     const counts = activity.topics.find((row) => row.topic === topic);
     const stored = counts?.storedPerSecond ?? 0;

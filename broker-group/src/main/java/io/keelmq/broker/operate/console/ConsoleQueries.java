@@ -34,13 +34,17 @@ record ConsoleQueries(
         Map.entry(
             "activity",
             given ->
+                new ActivityLists(inspector().activity(given.flag("samples")), given).select()),
+        Map.entry(
+            "named-activity",
+            given ->
                 inspector()
                     .activity(
                         GetActivityRequest.newBuilder()
                             .setWithSamples(given.flag("samples"))
                             .setTopic(given.text("topic"))
                             .setConsumerGroup(given.text("group"))
-                            .setOnlyNamed(given.flag("only"))
+                            .setOnlyNamed(true)
                             .build())),
         Map.entry("topic", topics::describe),
         Map.entry("topic-rights", given -> caller.rightsOnTopic(given.text("topic"))),
