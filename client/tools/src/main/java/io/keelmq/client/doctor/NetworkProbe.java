@@ -280,7 +280,10 @@ public final class NetworkProbe implements Examination.Probe {
             address,
             "/metrics",
             Duration.ofMillis(timeoutMillis),
-            line -> !line.startsWith("rocketmq_") && !line.contains("_bucket{"))
+            line ->
+                !line.startsWith("rocketmq_")
+                    && !line.startsWith("keelmq_group_lag{")
+                    && !line.contains("_bucket{"))
         .filter(OpsResponse::isOk)
         .map(page -> new OpsPage(page.lines(), asked, clock.millis()));
   }
