@@ -18,6 +18,7 @@ import io.grpc.health.v1.HealthCheckResponse.ServingStatus;
 import io.grpc.health.v1.HealthGrpc;
 import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
 import io.grpc.stub.StreamObserver;
+import io.keelmq.common.Credentials;
 import io.keelmq.common.HostPort;
 import io.keelmq.common.StatusDetails;
 import io.keelmq.edge.guard.EdgeSecurity;
@@ -28,6 +29,8 @@ import io.keelmq.server.SystemScheduler;
 import io.keelmq.server.Timing;
 import io.keelmq.testing.Progress;
 import io.keelmq.testing.Seeds;
+import io.keelmq.v1.AccessList;
+import io.keelmq.v1.AccessRule;
 import io.keelmq.v1.Code;
 import io.keelmq.v1.GetRoutesRequest;
 import io.keelmq.v1.NameServerGrpc;
@@ -39,6 +42,8 @@ import io.keelmq.v1.WatchRoutesRequest;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.Socket;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayList;
@@ -50,6 +55,7 @@ import java.util.function.Predicate;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 
 /** Over real gRPC; the directory's clock is the test's. */
 class NameServerTest {
@@ -65,16 +71,20 @@ class NameServerTest {
 
   @BeforeEach
   void start() throws IOException {
+    start(EdgeSecurity.none(), metrics);
+  }
+
+  private void start(EdgeSecurity security, Metrics itsMetrics) throws IOException {
     var options =
         new NameServerOptions(
             ANY_PORT, ANY_PORT, Duration.ofSeconds(3), Duration.ofSeconds(4), OPEN);
     nameServer =
         new NameServer(
             options,
-            EdgeSecurity.none(),
+            security,
             new SystemScheduler(InstantSource.system(), () -> clockMillis.get() * 1_000_000),
             Timing.DEFAULT,
-            metrics);
+            itsMetrics);
     nameServer.start();
   }
 
@@ -290,6 +300,68 @@ class NameServerTest {
     whole.awaitLast(routes -> routes.getGroups(0).getTopicsVersion() == 3);
     assertEquals(500, whole.last().getGroups(0).getTopicsCount());
     assertEquals(topic("new"), whole.last().getGroups(0).getTopics(0));
+  }
+
+  @Test
+  void aUserGetsOnlyTheChangesOfItsTopicsAndAWholeListWithNewRights(@TempDir Path folder)
+      throws IOException {
+    var security =
+        EdgeSecurity.plaintext(
+            SecurityOptions.parse(
+                "users.file=" + Files.writeString(folder.resolve("users"), "cluster=queen\n"),
+                "users.key.file=" + Files.writeString(folder.resolve("key"), "0a".repeat(32))));
+    nameServer.close();
+    start(security, new Metrics());
+    allowShop(security, "Topic:shop-*");
+    var stub = NameServerGrpc.newStub(connect());
+    var replies = new Recorder<ReportReply>();
+    var replica = stub.withInterceptors(security.memberCalls()).report(replies);
+    var all = leaderAtOwnPort().setTopicsVersion(1).setHasTopics(true);
+    for (int i = 0; i < 100; i++) {
+      all.addTopics(topic("shop-" + i)).addTopics(topic("bank-" + i));
+    }
+    replica.onNext(all.build());
+    replies.awaitLast(reply -> reply.getTopicsVersion() == 1);
+    var watch = new Recorder<Routes>();
+    stub.withInterceptors(new Credentials("shop", "secret").signer(InstantSource.system()))
+        .watchRoutes(new WatchedRoutes().begin(), watch);
+    watch.awaitCount(1);
+    var own = TopicChanges.newBuilder().addChanged(topic("shop-new")).addDeleted("shop-7").build();
+
+    replica.onNext(changed(2, own.toBuilder().addChanged(topic("bank-new")).addDeleted("bank-7")));
+
+    watch.awaitLast(routes -> routes.getGroups(0).getTopicsVersion() == 2);
+    assertEquals(own, watch.last().getGroups(0).getTopicChanges());
+    assertFalse(watch.values.toString().contains("bank-"));
+
+    allowShop(security, "Topic:bank-new");
+    replica.onNext(changed(3, TopicChanges.newBuilder().addDeleted("shop-8")));
+
+    watch.awaitLast(routes -> routes.getGroups(0).getTopicsVersion() == 3);
+    assertFalse(watch.last().getGroups(0).hasTopicChanges());
+    assertEquals(List.of(topic("bank-new")), watch.last().getGroups(0).getTopicsList());
+  }
+
+  private static void allowShop(EdgeSecurity security, String resource) {
+    var list = AccessList.newBuilder().setVersion(security.accounts().list().getVersion() + 1);
+    list.addUsersBuilder()
+        .setName("shop")
+        .addEncryptedSecrets(security.accounts().keys().encrypt("shop", "secret"))
+        .addRules(AccessRule.newBuilder().setResource(resource).addActions(AccessRule.Action.ALL));
+    security.accounts().accept(list.build());
+  }
+
+  /** The name server asks a reported broker for its users, and must not reach another process. */
+  private ReplicaReport.Builder leaderAtOwnPort() {
+    return leader("n1", 5).setClientAddress("127.0.0.1:" + nameServer.port());
+  }
+
+  private ReplicaReport changed(long version, TopicChanges.Builder changes) {
+    return leaderAtOwnPort()
+        .setTopicsVersion(version)
+        .setChangesAfterVersion(version - 1)
+        .setTopicChanges(changes)
+        .build();
   }
 
   @Test
