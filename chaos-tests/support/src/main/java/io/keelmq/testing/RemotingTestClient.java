@@ -140,6 +140,11 @@ public final class RemotingTestClient implements AutoCloseable {
     return this;
   }
 
+  /** Sends the version of the Java client 5.3.2. */
+  public void asJava5() {
+    version = 477;
+  }
+
   /** Sends the language and version of the C++ client 1.2.4. */
   public void asOldCpp() {
     language = 1;

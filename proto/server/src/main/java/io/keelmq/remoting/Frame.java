@@ -25,6 +25,7 @@ public record Frame(
     ByteString body) {
 
   private static final int OLD_CPP_VERSION = 63;
+  private static final int JAVA_5_3_2_VERSION = 477;
 
   /** How the header is written. A response has the encoding of its request. */
   public enum Encoding {
@@ -47,5 +48,10 @@ public record Frame(
   /** The C++ client up to 1.2.4 commits past a failed message whatever becomes of its send-back. */
   public boolean isOfOldCpp() {
     return version == OLD_CPP_VERSION && language.equals("CPP");
+  }
+
+  /** Whether the client is known to distinguish an error from "the group has no offset". */
+  public boolean takesOffsetErrors() {
+    return version >= JAVA_5_3_2_VERSION && language.equals("JAVA");
   }
 }

@@ -6,7 +6,7 @@ import java.util.Map;
 
 /**
  * A table of settings, for tools that read it page by page. The first page has all of it, so no
- * change can come between two pages. The most topics or groups that a cluster has fit a frame.
+ * change can come between two pages. A table that exceeds a frame is refused.
  */
 final class OnePage {
 

@@ -18,6 +18,7 @@ import io.keelmq.common.StatusDetails;
 import io.keelmq.v1.Code;
 import io.keelmq.v1.GetPositionRequest;
 import io.keelmq.v1.GetPositionResponse;
+import io.keelmq.v1.LockedQueues;
 import io.keelmq.v1.OffsetsChanged;
 import io.keelmq.v1.OffsetsGrpc;
 import java.util.ArrayList;
@@ -189,7 +190,7 @@ public record OffsetCalls(BrokerGroups groups) {
 
   /**
    * Takes or renews locks. Fails if a broker group does not answer, because its locks may still
-   * belong to the owner.
+   * belong to the owner. Also fails if the limit of locks leaves the owner without any.
    *
    * @return the queues that the owner has for {@link Limits#LOCK_MILLIS}
    */
@@ -205,11 +206,19 @@ public record OffsetCalls(BrokerGroups groups) {
                     OffsetsGrpc.getLockMethod(),
                     OffsetCodec.locks(consumerGroup, topic, owner, some),
                     OffsetsAtLeader::lock))
-        .thenApply(
-            all ->
-                all.stream()
-                    .flatMap(locked -> locked.getQueuesList().stream())
-                    .collect(Collectors.toUnmodifiableSet()));
+        .thenCompose(OffsetCalls::owned);
+  }
+
+  private static CompletableFuture<Set<Integer>> owned(List<LockedQueues> answers) {
+    Set<Integer> owned =
+        answers.stream()
+            .flatMap(locked -> locked.getQueuesList().stream())
+            .collect(Collectors.toUnmodifiableSet());
+    Optional<String> refusal =
+        answers.stream().map(LockedQueues::getRefusal).filter(why -> !why.isEmpty()).findFirst();
+    return owned.isEmpty() && refusal.isPresent()
+        ? failed(Code.PRECONDITION_FAILED, refusal.get())
+        : CompletableFuture.completedFuture(owned);
   }
 
   /** Writes nothing to the log for queues that the owner has not locked. */

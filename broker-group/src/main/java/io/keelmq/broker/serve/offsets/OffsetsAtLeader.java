@@ -161,16 +161,20 @@ record OffsetsAtLeader(ServerContext context) {
   AtLeader<LockedQueues> lock(QueueLocks request) {
     Command.LockQueues wanted = OffsetCodec.lock(request);
     AtLeader<LockedQueues> inOrder =
-        done ->
-            new LockOrder(context)
-                .allowed(wanted, allowed -> propose(allowed, OffsetsAtLeader::locked).run(done));
+        done -> {
+          String refusal = state().refusesNewLock(wanted).map(Reply.Rejected::message).orElse("");
+          new LockOrder(context)
+              .allowed(
+                  wanted, allowed -> propose(allowed, reply -> locked(reply, refusal)).run(done));
+        };
     // An outdated state could miss that a queue replaced another one.
     return asOffsetGroup(request.getConsumerGroup(), request.getTopic(), atReadPoint(inOrder));
   }
 
-  private static Answer<LockedQueues> locked(Reply reply) {
+  private static Answer<LockedQueues> locked(Reply reply, String refusal) {
     return reply instanceof Reply.Locked locked
-        ? new Answer.Final<>(LockedQueues.newBuilder().addAllQueues(locked.queues()).build())
+        ? new Answer.Final<>(
+            LockedQueues.newBuilder().addAllQueues(locked.queues()).setRefusal(refusal).build())
         : new Answer.Refused<>(ReplyMapper.unexpected(reply));
   }
 

@@ -72,6 +72,11 @@ public final class RemotingErrors {
         : Code.CODE_UNSPECIFIED;
   }
 
+  /** Whether a call is refused until an operator acts, as at a limit. */
+  public static boolean needsOperator(Throwable failure) {
+    return codeOf(failure) == Code.PRECONDITION_FAILED;
+  }
+
   /** Producers try again after NOT_AVAILABLE, and never after ILLEGAL_MESSAGE. */
   public static ResponseCode code(Code code) {
     return switch (code) {

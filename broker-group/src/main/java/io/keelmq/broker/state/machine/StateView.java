@@ -636,6 +636,11 @@ public final class StateView {
     return ConsumerGroups.refusesNew(tables, name);
   }
 
+  /** See {@link QueueLocks#refusesNew}. */
+  public Optional<Reply.Rejected> refusesNewLock(Command.LockQueues wanted) {
+    return QueueLocks.refusesNew(tables, wanted);
+  }
+
   /** The number of changes of users and quotas. */
   public long accessVersion() {
     return AccessRows.version(tables);

@@ -64,6 +64,20 @@ public final class QueueLocks {
         .flatMap(row -> find(tables, new Subscription(topicId.getAsLong(), row.id(), queue)));
   }
 
+  /** Why one of these queues would get no lock; empty if all have one, or a further one fits. */
+  public static Optional<Reply.Rejected> refusesNew(TableReads tables, Command.LockQueues wanted) {
+    long count = Counters.get(tables, Counters.LOCKS);
+    if (count < Capacities.limit(tables, Capacity.QUEUE_LOCKS)
+        || wanted.queues().stream()
+            .allMatch(
+                queue -> find(tables, wanted.consumerGroup(), wanted.topic(), queue).isPresent())) {
+      return Optional.empty();
+    }
+    String why = count + " queues are locked: stop an orderly consumer first";
+    return Optional.of(
+        (Reply.Rejected) Capacities.reached(tables, Capacity.QUEUE_LOCKS, why).reply());
+  }
+
   private static Optional<QueueLock> find(TableReads tables, Subscription at) {
     return tables
         .get(Table.CATALOG, key(at))

@@ -241,8 +241,11 @@ final class GuardedRequest {
   /** Whether the client would take an error for a result. */
   private boolean misleads(Answer given, boolean isWellFormed) {
     return switch (code) {
-      // Clients take any code for "no offset", and skip the backlog.
-      case GET_OFFSET -> !given.is(ResponseCode.SUCCESS) && !given.is(ResponseCode.NOT_FOUND);
+      // Most clients take any code for "no offset", and skip the backlog.
+      case GET_OFFSET ->
+          !given.is(ResponseCode.SUCCESS)
+              && !given.is(ResponseCode.NOT_FOUND)
+              && !(given.is(ResponseCode.NO_GROUP) && frame.takesOffsetErrors());
       // They take it for "no members", and drop their queues.
       case LIST_MEMBERS -> isWellFormed && TEMPORARY.stream().anyMatch(given::is);
       // The Go client takes any answer for "the broker will retry it", and commits past the

@@ -19,6 +19,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
@@ -180,7 +181,27 @@ record Locks(
                                   .toList()));
             });
     return CompletableFuture.allOf(parts.toArray(CompletableFuture<?>[]::new))
-        .thenApply(all -> parts.stream().flatMap(part -> part.join().stream()).toList());
+        .handle((all, failure) -> granted(parts));
+  }
+
+  /** A limit is an error only if that costs the client no lock of another topic. */
+  private static List<MessageQueue> granted(List<CompletableFuture<List<MessageQueue>>> completed) {
+    var granted = new ArrayList<MessageQueue>();
+    Optional<CompletionException> refusal = Optional.empty();
+    for (var part : completed) {
+      try {
+        granted.addAll(part.join());
+      } catch (CompletionException e) {
+        if (!RemotingErrors.needsOperator(e)) {
+          throw e;
+        }
+        refusal = Optional.of(e);
+      }
+    }
+    if (granted.isEmpty() && refusal.isPresent()) {
+      throw refusal.get();
+    }
+    return granted;
   }
 
   private Map<Integer, Integer> lockedQueues(String topic, List<Integer> ids) {

@@ -75,7 +75,7 @@ final class Offsets {
     this.nextWarningNanos = new AtomicLong(context.port().now());
   }
 
-  /** Clients of 4.x take any error for "no offset" and skip the backlog, so none is sent. */
+  /** Clients of 4.x take any error for "no offset" and skip the backlog, so they get none. */
   CompletionStage<Answer> get(Request request) {
     ConsumedQueue at = ConsumedQueue.of(request);
     QueueSession session = Sessions.of(request.connection()).at(at);
@@ -98,6 +98,9 @@ final class Offsets {
                 session.conflicted();
                 session.source.told();
                 return offset(0);
+              }
+              if (RemotingErrors.needsOperator(failure) && request.frame().takesOffsetErrors()) {
+                return Answer.of(ResponseCode.NO_GROUP, RemotingErrors.of(failure).getMessage());
               }
               explainSilence(at, failure);
               return request.unanswered(RemotingErrors.of(failure));
@@ -124,7 +127,8 @@ final class Offsets {
     if (now - next >= 0 && nextWarningNanos.compareAndSet(next, now + WARN_EVERY_NANOS)) {
       LOG.warn(
           "a Remoting consumer cannot take a queue, because its offset cannot be read. That needs a"
-              + " leader and feature level {}: consumer_group={} topic={} queue={} reason={}",
+              + " leader, a group within the limit, and feature level {}:"
+              + " consumer_group={} topic={} queue={} reason={}",
           Feature.LOCKS_AND_RETRIES.level(),
           at.group(),
           at.topic(),

@@ -139,7 +139,7 @@ record MemberHandlers(
 
   /**
    * The Go client takes an error for an empty list, and drops its queues. So a failure gets no
-   * answer.
+   * answer, except for a group beyond the limit, which is to take no queues.
    */
   CompletionStage<Answer> listMembers(Request request) {
     Connection connection = request.connection();
@@ -165,10 +165,14 @@ record MemberHandlers(
         leader
             .apply(question.build())
             .handle(
-                (ids, failure) ->
-                    failure == null
-                        ? list(ids, asker)
-                        : request.unanswered(RemotingErrors.of(failure))));
+                (ids, failure) -> failure == null ? list(ids, asker) : noList(request, failure)));
+  }
+
+  private static Answer noList(Request request, Throwable failure) {
+    RemotingException why = RemotingErrors.of(failure);
+    return RemotingErrors.needsOperator(failure)
+        ? Answer.of(ResponseCode.NO_GROUP, why.getMessage())
+        : request.unanswered(why);
   }
 
   /** A client that misses itself drops all its queues, so it is listed before its report is. */

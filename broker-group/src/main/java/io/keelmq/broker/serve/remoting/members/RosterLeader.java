@@ -5,7 +5,9 @@ import io.keelmq.broker.serve.remoting.RemotingContext;
 import io.keelmq.broker.serve.rpc.LeaderCall.Answer;
 import io.keelmq.broker.serve.rpc.LeaderCall.AtLeader;
 import io.keelmq.broker.serve.rpc.PullingMembers;
+import io.keelmq.broker.serve.rpc.ReplyMapper;
 import io.keelmq.broker.serve.rpc.RpcError;
+import io.keelmq.broker.state.model.Rejection;
 import io.keelmq.v1.Backlog;
 import io.keelmq.v1.ClientDetails;
 import io.keelmq.v1.ClientReport;
@@ -146,11 +148,30 @@ final class RosterLeader implements PullingMembers {
         });
   }
 
+  /**
+   * A consumer asks this before it takes a queue. So a group beyond the limit is refused here,
+   * where an error cannot make it skip messages.
+   */
   AtLeader<MemberIds> memberIds(ListMemberIdsRequest request) {
     return query(
-        roster ->
-            new Answer.Final<>(
-                MemberIds.newBuilder().addAllClientIds(roster.memberIds(request)).build()));
+        roster -> {
+          Optional<RpcError> full = checkGroupFits(request.getGroup());
+          return full.isPresent()
+              ? new Answer.Refused<>(full.get())
+              : new Answer.Final<>(
+                  MemberIds.newBuilder().addAllClientIds(roster.memberIds(request)).build());
+        });
+  }
+
+  /** Below the feature level at which an operator can raise the limit, every group passes. */
+  private Optional<RpcError> checkGroupFits(String group) {
+    return context
+        .groups()
+        .context(context.groups().first())
+        .filter(context::hosts)
+        .flatMap(first -> first.replica().state().caching().refusesNewGroup(group))
+        .filter(rejected -> rejected.reason() == Rejection.LIMIT_REACHED)
+        .map(ReplyMapper::refusal);
   }
 
   AtLeader<FoundClients> find(FindClientsRequest request) {
