@@ -227,7 +227,9 @@ final class Offsets {
   void commitOfPull(Connection connection, QueueSession session, long offset) {
     QueueChain chain = queues.chain(session.at);
     // If the end is not known yet, the next pull or the periodic commit brings the offset again.
-    if (!session.mayCommit(chain, offset) || queues.isReplaced(session)) {
+    if (session.hasCommitted(chain, offset)
+        || !session.mayCommit(chain, offset)
+        || queues.isReplaced(session)) {
       return;
     }
     for (Link link : queues.stored(session.at.topic(), chain)) {
