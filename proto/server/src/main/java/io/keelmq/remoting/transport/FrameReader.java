@@ -107,7 +107,11 @@ final class FrameReader {
 
   /** Whether the client has begun a frame and takes too long for the rest. */
   boolean isOverdue(long nowNanos) {
-    return step != Step.TURN && step != Step.MEMORY && nowNanos - deadlineNanos > 0;
+    return isInFrame() && step != Step.MEMORY && nowNanos - deadlineNanos > 0;
+  }
+
+  boolean isInFrame() {
+    return step != Step.TURN;
   }
 
   /** Releases the unread bytes, and the memory of an incomplete frame. */
