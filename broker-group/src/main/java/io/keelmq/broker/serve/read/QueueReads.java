@@ -17,6 +17,7 @@ import io.keelmq.v1.LocateRequest;
 import io.keelmq.v1.LocateResponse;
 import io.keelmq.v1.PullsGrpc;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.function.Consumer;
 
 /**
@@ -43,6 +44,19 @@ public final class QueueReads {
    */
   public static Optional<FetchResponse> atEnd(ServerContext group, FetchRequest request) {
     return group.groups().hosts(group) ? QueueFetch.atEnd(group, request) : Optional.empty();
+  }
+
+  /**
+   * The offset of a consumer group at the replica on this broker; empty if it has none, or if the
+   * rows are not in memory.
+   */
+  public static OptionalLong committedInMemory(
+      ServerContext group, String consumerGroup, long topicId, int queue) {
+    return group
+        .replica()
+        .state()
+        .fromMemory(state -> state.committed(consumerGroup, topicId, queue))
+        .orElse(OptionalLong.empty());
   }
 
   /** Reads messages from an offset on, within the bounds that {@link FetchRequest} describes. */

@@ -1,7 +1,7 @@
 package io.keelmq.broker.serve.remoting.consume;
 
+import io.keelmq.broker.serve.read.QueueReads;
 import io.keelmq.broker.serve.rpc.ServerContext;
-import io.keelmq.broker.state.machine.StateView;
 import io.keelmq.route.QueueChain;
 import java.util.OptionalLong;
 
@@ -21,14 +21,15 @@ record IdlePull(
   boolean makesNeedless(long commit) {
     return commit == offset
         && session.hasCommitted(chain, offset)
-        && (topicId.isEmpty() || home.replica().state().fromMemory(this::isStored).orElse(false));
+        && (topicId.isEmpty() || isStored());
   }
 
-  private boolean isStored(StateView state) {
+  private boolean isStored() {
     QueueChain.Link last = chain.last();
     // At the start of a later link, its offset says nothing about those of the earlier ones.
     return (offset == 0 || offset > last.start())
-        && state.committed(session.at.group(), topicId.getAsLong(), last.queue()).orElse(-1)
+        && QueueReads.committedInMemory(home, session.at.group(), topicId.getAsLong(), last.queue())
+                .orElse(-1)
             == offset - last.start();
   }
 }
