@@ -20,8 +20,10 @@ import java.time.Duration;
 import java.util.UUID;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.LongFunction;
+import java.util.function.Supplier;
 import java.util.stream.LongStream;
 
 /**
@@ -29,22 +31,26 @@ import java.util.stream.LongStream;
  * stream. The client library would join the messages of a queue into one run. The broker joins only
  * neighbours, so consecutive runs must go to different queues.
  *
- * <p>For one call of {@link #send}; gRPC's thread passes the receipts to it.
+ * <p>An instance is one stream; gRPC's thread passes the receipts to it.
  */
 final class RowFill implements StreamObserver<PublishResponse> {
 
   private static final int RUNS_PER_BATCH = 1_024;
   private static final int BATCHES_IN_FLIGHT = 4;
 
+  /** A long fill outlasts elections. */
+  private static final int MAX_STREAMS = 10;
+
+  private final String producerId;
+  private final AtomicLong storedBatches;
   private final Node broker;
   private final Duration patience;
   private final Semaphore slots = new Semaphore(0);
   private final AtomicReference<String> failure = new AtomicReference<>();
 
-  /**
-   * @param patience for each receipt
-   */
-  RowFill(Node broker, Duration patience) {
+  private RowFill(Node broker, Duration patience, String producerId, long storedBatches) {
+    this.producerId = producerId;
+    this.storedBatches = new AtomicLong(storedBatches);
     this.broker = broker;
     this.patience = patience;
   }
@@ -68,19 +74,43 @@ final class RowFill implements StreamObserver<PublishResponse> {
         .setRecords(record.toByteString());
   }
 
-  /** Returns when all runs are stored. */
-  void send(long from, long to, LongFunction<Run.Builder> runs) {
+  /**
+   * Returns when all runs are stored. After a failure, a new stream repeats the open batches under
+   * their numbers.
+   *
+   * @param patience for each receipt
+   */
+  static void send(
+      Supplier<Node> leader,
+      Duration patience,
+      long from,
+      long to,
+      LongFunction<Run.Builder> runs) {
+    String producerId = UUID.randomUUID().toString();
+    long storedBatches = 0;
+    for (int streams = 1; ; streams++) {
+      var fill = new RowFill(leader.get(), patience, producerId, storedBatches);
+      try {
+        fill.sendRest(from, to, runs);
+        return;
+      } catch (ClusterFailure e) {
+        if (streams == MAX_STREAMS) {
+          throw e;
+        }
+        System.err.println(e.getMessage() + "; trying again");
+        storedBatches = fill.storedBatches.get();
+      }
+    }
+  }
+
+  private void sendRest(long from, long to, LongFunction<Run.Builder> runs) {
     ManagedChannel channel = Connections.to(broker);
     try {
       StreamObserver<PublishRequest> requests = StreamsGrpc.newStub(channel).publish(this);
-      var open =
-          OpenProducer.newBuilder()
-              .setProducerId(UUID.randomUUID().toString())
-              .setEpoch(1)
-              .setTakesBusy(true);
+      var open = OpenProducer.newBuilder().setProducerId(producerId).setEpoch(1).setTakesBusy(true);
       requests.onNext(PublishRequest.newBuilder().setOpen(open).build());
-      long sequence = 0;
-      for (long first = from; first < to; first += RUNS_PER_BATCH) {
+      long sequence = storedBatches.get();
+      for (long first = from + sequence * RUNS_PER_BATCH; first < to; first += RUNS_PER_BATCH) {
         var batch = Batch.newBuilder().setSequence(++sequence);
         LongStream.range(first, Math.min(to, first + RUNS_PER_BATCH))
             .mapToObj(runs)
@@ -99,6 +129,7 @@ final class RowFill implements StreamObserver<PublishResponse> {
     if (response.hasOpened()) {
       slots.release(BATCHES_IN_FLIGHT);
     } else if (response.hasReceipt() && response.getReceipt().getCode() == Code.OK) {
+      storedBatches.set(response.getReceipt().getSequence());
       slots.release();
     } else if (response.hasReceipt()) {
       fail(response.getReceipt().getMessage());

@@ -58,7 +58,7 @@ record Trial(Plan plan, LocalCluster cluster, KeelClient client, SizeReport repo
 
   /** Stores the runs with the numbers {@code from} (inclusive) to {@code to} (exclusive). */
   void fill(long from, long to, LongFunction<Run.Builder> runs) {
-    new RowFill(cluster.leader(), plan.patience()).send(from, to, runs);
+    RowFill.send(cluster::leader, plan.patience(), from, to, runs);
   }
 
   /** No server may restart during the work. */
