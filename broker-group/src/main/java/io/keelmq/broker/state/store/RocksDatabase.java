@@ -116,11 +116,8 @@ final class RocksDatabase implements AutoCloseable {
     db.flush(wait ? waiting : background, allFamilies);
   }
 
-  /**
-   * Whether RocksDB would delay a flush because writes could stall after it. By RocksDB's rule, one
-   * more generation of memtables, or one more file, must not slow writes down.
-   */
-  boolean flushWouldWait() throws RocksDBException {
+  /** Whether one more generation of memtables, or one more file, would slow writes down. */
+  boolean flushWouldSlowWrites() throws RocksDBException {
     for (ColumnFamilyHandle family : allFamilies) {
       if (db.getLongProperty(family, "rocksdb.num-immutable-mem-table")
               >= RocksOptions.MOST_UNFLUSHED_GENERATIONS

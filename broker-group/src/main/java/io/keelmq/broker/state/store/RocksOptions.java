@@ -168,8 +168,12 @@ final class RocksOptions implements AutoCloseable {
     return new ReadOptions().setVerifyChecksums(true).setFillCache(false);
   }
 
+  /**
+   * If compactions are behind, RocksDB slows the following writes down. The alternative is to stop
+   * the flush, and so the apply thread, until a whole compaction has ended.
+   */
   FlushOptions flush(boolean wait) {
-    return own(new FlushOptions()).setWaitForFlush(wait).setAllowWriteStall(false);
+    return own(new FlushOptions()).setWaitForFlush(wait).setAllowWriteStall(true);
   }
 
   @Override

@@ -274,14 +274,14 @@ public final class RocksTables implements Tables, AutoCloseable {
   /**
    * Starts to make durable exactly what has been committed so far, and returns; RocksDB writes it
    * in the background. Does nothing while RocksDB is busy with earlier writes: the rows wait for a
-   * later call. Only when a flush is overdue, this method waits for RocksDB.
+   * later call. An overdue flush starts anyway, and RocksDB then slows commits down.
    *
    * <p>The batch is not affected, so the apply thread may continue to fill it. The caller must
    * prevent {@link #commit} meanwhile, and may call this only when the log durably has every
    * committed entry.
    */
   public void flush() {
-    if (flushOverdue() || !committed.reading(RocksDatabase::flushWouldWait)) {
+    if (flushOverdue() || !committed.reading(RocksDatabase::flushWouldSlowWrites)) {
       flush(false);
     }
   }

@@ -3,6 +3,7 @@ package io.keelmq.broker.state.store;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertTimeoutPreemptively;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.keelmq.broker.state.machine.StateView;
@@ -13,6 +14,7 @@ import io.keelmq.broker.state.table.Table;
 import io.keelmq.testing.Progress;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.ToLongFunction;
@@ -26,12 +28,14 @@ import org.rocksdb.ColumnFamilyDescriptor;
 import org.rocksdb.ColumnFamilyHandle;
 import org.rocksdb.ColumnFamilyOptions;
 import org.rocksdb.DBOptions;
+import org.rocksdb.Env;
 import org.rocksdb.EnvOptions;
 import org.rocksdb.IngestExternalFileOptions;
 import org.rocksdb.LRUCache;
 import org.rocksdb.Options;
 import org.rocksdb.PerfContext;
 import org.rocksdb.PerfLevel;
+import org.rocksdb.Priority;
 import org.rocksdb.RocksDB;
 import org.rocksdb.RocksDBException;
 import org.rocksdb.SstFileWriter;
@@ -141,6 +145,28 @@ class LargeTablesTest {
 
         assertTrue(bytes > 0 && bytes < 20_000, bytes + " bytes");
       }
+    }
+  }
+
+  /** The apply thread would wait with it, and the leader would seem to be stuck. */
+  @Test
+  void aFlushDoesNotWaitForCompactionsThatAreBehind() {
+    int threads = Env.getDefault().getBackgroundThreads(Priority.LOW);
+    Env.getDefault().setBackgroundThreads(0, Priority.LOW);
+    try {
+      assertTimeoutPreemptively(
+          Duration.ofMinutes(2),
+          () -> {
+            for (int file = 0; file < RocksOptions.MOST_NEW_FILES + 3; file++) {
+              fill(Table.HELD, 2);
+              tables.flushAndWait();
+            }
+          });
+      long delayedRate =
+          rocks(rocks -> rocks.db().getLongProperty("rocksdb.actual-delayed-write-rate"));
+      assertTrue(delayedRate > 0, "writes are slowed down instead");
+    } finally {
+      Env.getDefault().setBackgroundThreads(threads, Priority.LOW);
     }
   }
 
