@@ -25,7 +25,7 @@ keelmq_memory() {
     # region, which batches of 1 MiB must not.
     options+=" -XX:-UseSerialGC -XX:+UseG1GC -XX:G1HeapRegionSize=$((heap > 8192 ? 32 : 8))m"
     # Waiting pulls outlive several young collections. These stay short, and copy a pull only twice.
-    options+=" -XX:NewSize=32m -XX:MaxGCPauseMillis=15 -XX:MaxTenuringThreshold=1"
+    options+=" -XX:MaxGCPauseMillis=20 -XX:MaxTenuringThreshold=1"
   fi
   export KEELMQ_JAVA_OPTS="$options ${KEELMQ_JAVA_OPTS:-}"
 }

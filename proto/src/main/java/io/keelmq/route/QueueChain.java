@@ -69,13 +69,4 @@ public record QueueChain(int id, List<Link> links) {
   public Link last() {
     return links.get(links.size() - 1);
   }
-
-  public boolean has(int queue) {
-    for (Link link : links) {
-      if (link.queue() == queue) {
-        return true;
-      }
-    }
-    return false;
-  }
 }

@@ -42,7 +42,7 @@ public final class QueueWaits {
   }
 
   /** Waits at this replica. The owner ends the wait after {@code wait_millis}. */
-  public void await(AwaitChangeRequest request, CompletableFuture<?> changed) {
+  public void await(AwaitChangeRequest request, CompletableFuture<Void> changed) {
     var wait = new Wait(changed);
     // Each change is watched before it is checked, so that none falls between the two.
     wait.watch(new ParkedReads.TopicChange(request.getTopic()));
@@ -72,7 +72,7 @@ public final class QueueWaits {
 
   /** Waits at the leader of a group that has no replica here, and follows its elections. */
   public static void awaitElsewhere(
-      ServerContext group, AwaitChangeRequest request, CompletableFuture<?> changed) {
+      ServerContext group, AwaitChangeRequest request, CompletableFuture<Void> changed) {
     if (changed.isDone()) {
       return;
     }
@@ -122,10 +122,10 @@ public final class QueueWaits {
 
   /** One wait, parked at several subjects. Its lock guards their list. */
   private final class Wait implements ParkedReads.Waiter {
-    private final CompletableFuture<?> changed;
+    private final CompletableFuture<Void> changed;
     private final List<ParkedReads.Subject> subjects = new ArrayList<>(3);
 
-    Wait(CompletableFuture<?> changed) {
+    Wait(CompletableFuture<Void> changed) {
       this.changed = changed;
       context.stats().parkedReaders.increment();
     }

@@ -185,14 +185,13 @@ public final class PortContext {
   }
 
   /**
-   * Runs a task on the call executor after a delay, and again after it, or after a second if that
-   * is less, each time that the executor's queue is full. Does nothing if the server is shutting
-   * down, which ends all calls.
+   * Runs a task on the call executor after a delay, and after one more delay each time that the
+   * executor's queue is full. Does nothing if the server is shutting down, which ends all calls.
    */
   public void callLater(Runnable task, long delayMillis) {
     try {
       timer.schedule(
-          () -> call(task, full -> callLater(task, Math.min(delayMillis, 1_000))),
+          () -> call(task, full -> callLater(task, delayMillis)),
           delayMillis,
           TimeUnit.MILLISECONDS);
     } catch (RejectedExecutionException e) {

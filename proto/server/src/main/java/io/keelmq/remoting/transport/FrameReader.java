@@ -107,11 +107,7 @@ final class FrameReader {
 
   /** Whether the client has begun a frame and takes too long for the rest. */
   boolean isOverdue(long nowNanos) {
-    return isInFrame() && step != Step.MEMORY && nowNanos - deadlineNanos > 0;
-  }
-
-  boolean isInFrame() {
-    return step != Step.TURN;
+    return step != Step.TURN && step != Step.MEMORY && nowNanos - deadlineNanos > 0;
   }
 
   /** Releases the unread bytes, and the memory of an incomplete frame. */

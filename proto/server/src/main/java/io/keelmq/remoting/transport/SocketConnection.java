@@ -65,9 +65,6 @@ final class SocketConnection implements Connection {
   private static final Logger LOG = LoggerFactory.getLogger(SocketConnection.class);
   private static final long CHECK_MILLIS = 1_000;
 
-  /** Between frames, no deadline is nearer than {@link #PATIENCE}. */
-  private static final long IDLE_CHECK_MILLIS = PATIENCE.toMillis() / 2;
-
   /** Checks are due at multiples of this time, so that many connections wake their loop once. */
   private static final long CHECK_GRID_MILLIS = 50;
 
@@ -100,7 +97,6 @@ final class SocketConnection implements Connection {
   private int openRequests;
   private int lastNumber;
   private long heardNanos;
-  private Future<?> nextCheck;
 
   SocketConnection(RemotingPort port, Channel channel) {
     this.port = port;
@@ -116,7 +112,13 @@ final class SocketConnection implements Connection {
 
   void start() {
     heardNanos = port.now();
-    scheduleCheck();
+    long everyNanos = TimeUnit.MILLISECONDS.toNanos(CHECK_MILLIS);
+    long firstNanos =
+        everyNanos - Math.floorMod(heardNanos, TimeUnit.MILLISECONDS.toNanos(CHECK_GRID_MILLIS));
+    timers.add(
+        loop()
+            .scheduleAtFixedRate(
+                this::checkDeadlines, firstNanos, everyNanos, TimeUnit.NANOSECONDS));
     // As a task, because a socket can close in the middle of a read or a write.
     channel.closeFuture().addListener(done -> onLoop(this::ended, this::ended));
     channel.pipeline().addLast(new Events());
@@ -393,22 +395,6 @@ final class SocketConnection implements Connection {
     timers.add(loop().schedule(() -> reset("planned"), millis, TimeUnit.MILLISECONDS));
   }
 
-  private void scheduleCheck() {
-    long millis = reader.isInFrame() || !writer.isEmpty() ? CHECK_MILLIS : IDLE_CHECK_MILLIS;
-    long nanos =
-        TimeUnit.MILLISECONDS.toNanos(millis)
-            - Math.floorMod(port.now(), TimeUnit.MILLISECONDS.toNanos(CHECK_GRID_MILLIS));
-    nextCheck =
-        loop()
-            .schedule(
-                () -> {
-                  scheduleCheck();
-                  checkDeadlines();
-                },
-                nanos,
-                TimeUnit.NANOSECONDS);
-  }
-
   void checkDeadlines() {
     long now = port.now();
     if (now - heardNanos > MAX_SILENCE.toNanos()) {
@@ -422,7 +408,6 @@ final class SocketConnection implements Connection {
 
   private void ended() {
     state = State.CLOSED;
-    nextCheck.cancel(false);
     timers.forEach(timer -> timer.cancel(false));
     reader.close();
     writer.close();

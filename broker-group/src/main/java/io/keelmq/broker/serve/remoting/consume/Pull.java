@@ -1,6 +1,5 @@
 package io.keelmq.broker.serve.remoting.consume;
 
-import io.keelmq.broker.ReadPoint;
 import io.keelmq.broker.serve.read.QueueReads;
 import io.keelmq.broker.serve.remoting.RemotingContext;
 import io.keelmq.broker.serve.remoting.RemotingErrors;
@@ -54,10 +53,10 @@ final class Pull {
   private final ConsumedQueue at;
   private final QueueSession session;
   private final ScheduledExecutorService loop;
-  private long dueNanos;
+  private final long dueNanos;
 
   private FilterText filter = Filters.ALL;
-  private CompletableFuture<?> pause = CompletableFuture.completedFuture(null);
+  private CompletableFuture<Void> pause = CompletableFuture.completedFuture(null);
   private boolean abandoned;
 
   /** The queues behind the client's id at the last attempt, and the one that has its offset. */
@@ -67,11 +66,6 @@ final class Pull {
 
   /** The leader has messages that this broker's replica did not have. */
   private boolean replicaIsBehind;
-
-  /** The read point that a replica has reached or missed at the end of the pull's time. */
-  private record EndCheck(ServerContext home, ReadPoint point) {}
-
-  private Optional<EndCheck> endCheck = Optional.empty();
 
   Pull(
       RemotingContext context,
@@ -347,19 +341,20 @@ final class Pull {
               .setEpoch(found.getProgress().getEpoch())
               .setWaitMillis(millis)
               .build();
-      return context.hosts(home)
-          ? waitHere(home, change, found)
-          : after(millis, changed -> queues.await(home, change, changed), this::attempt);
+      if (query.tracked() && context.hosts(home)) {
+        OptionalLong topicId =
+            found.getExists() ? OptionalLong.of(found.getTopicId()) : OptionalLong.empty();
+        session.idlePull = Optional.of(new IdlePull(session, home, chain, topicId, query.offset()));
+      }
+      return after(millis, changed -> queues.await(home, change, changed), this::attempt);
     }
-    Optional<ReadPoint> tried =
-        endCheck.filter(check -> check.home().equals(home)).map(EndCheck::point);
-    if (replicaIsBehind || tried.filter(point -> point instanceof ReadPoint.Reached).isPresent()) {
+    if (replicaIsBehind) {
       return nothingNew(found);
     }
     // A replica that is cut off has nothing new either. This read has no bodies, and needs no turn.
     FetchRequest.Builder end = fetch().setConfirmEnd(true);
-    return (tried.isPresent()
-            ? QueueLookup.fetch(home, end, tried.get())
+    return (query.waitMillis() > 0
+            ? queues.fetchUnhurried(home, end, loop)
             : QueueLookup.fetch(home, end))
         .thenComposeAsync(
             confirmed -> {
@@ -369,36 +364,6 @@ final class Pull {
               return replicaIsBehind ? attempt() : nothingNew(confirmed);
             },
             loop);
-  }
-
-  /** Waits for a change, or for a read point at the end of the pull's time. */
-  private CompletableFuture<Answer> waitHere(
-      ServerContext home, AwaitChangeRequest change, FetchResponse found) {
-    if (abandoned) {
-      return CompletableFuture.completedFuture(Answer.SILENCE);
-    }
-    if (query.tracked()) {
-      OptionalLong topicId =
-          found.getExists() ? OptionalLong.of(found.getTopicId()) : OptionalLong.empty();
-      session.idlePull = Optional.of(new IdlePull(session, home, chain, topicId, query.offset()));
-    }
-    // A change completes it with null.
-    var ended = new CompletableFuture<ReadPoint>();
-    pause = ended;
-    Runnable cancel = queues.readPoints.after(home, change.getWaitMillis(), ended::complete);
-    queues.await(home, change, ended);
-    return ended.thenComposeAsync(
-        point -> {
-          if (point == null) {
-            cancel.run();
-          } else {
-            endCheck = Optional.of(new EndCheck(home, point));
-          }
-          // A wait for a leader does not use up the time for a turn to read.
-          dueNanos += Math.max(0, context.port().now() - dueNanos);
-          return attempt();
-        },
-        loop);
   }
 
   private CompletableFuture<Answer> nothingNew(FetchResponse found) {

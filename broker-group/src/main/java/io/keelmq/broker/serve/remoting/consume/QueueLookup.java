@@ -1,6 +1,5 @@
 package io.keelmq.broker.serve.remoting.consume;
 
-import io.keelmq.broker.ReadPoint;
 import io.keelmq.broker.serve.offsets.OffsetCalls;
 import io.keelmq.broker.serve.read.QueueReads;
 import io.keelmq.broker.serve.read.QueueWaits;
@@ -29,6 +28,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Executor;
 import java.util.function.BooleanSupplier;
 import java.util.function.IntFunction;
 import java.util.stream.IntStream;
@@ -47,7 +47,7 @@ final class QueueLookup {
   private final RemotingContext context;
   private final OffsetCalls calls;
   private final RetryReaders retries;
-  final SharedReadPoints readPoints = new SharedReadPoints();
+  private final SharedReadPoints readPoints = new SharedReadPoints();
   private final Arrivals arrivals;
 
   /** Of the groups with a replica on this broker. */
@@ -56,11 +56,11 @@ final class QueueLookup {
   private final Map<String, ReadPermits> permits = new ConcurrentHashMap<>();
 
   /** The waits for a change of a layout. */
-  private final Set<CompletableFuture<?>> layoutWaits =
+  private final Set<CompletableFuture<Void>> layoutWaits =
       Collections.synchronizedSet(new LinkedHashSet<>());
 
-  /** The waits that are not at a replica on this broker. */
-  private final Set<CompletableFuture<?>> open = ConcurrentHashMap.newKeySet();
+  /** All waits. */
+  private final Set<CompletableFuture<Void>> open = ConcurrentHashMap.newKeySet();
 
   private volatile boolean stopped;
 
@@ -83,7 +83,6 @@ final class QueueLookup {
   /** Ends all waits, also later ones. */
   void stop() {
     stopped = true;
-    waits.values().forEach(QueueWaits::stop);
     open.forEach(changed -> changed.complete(null));
   }
 
@@ -210,7 +209,8 @@ final class QueueLookup {
             .origin()
             .filter(
                 origin ->
-                    !chain(session.at).has(origin.queue())
+                    chain(session.at).links().stream()
+                            .noneMatch(link -> link.queue() == origin.queue())
                         || calls
                             .brokerGroupOf(session.at.topic(), origin.queue())
                             .filter(home -> !home.equals(origin.brokerGroup()))
@@ -234,11 +234,11 @@ final class QueueLookup {
     return RemotingErrors.future(caller -> QueueReads.fetch(home, request.build(), caller));
   }
 
-  /** The same after the caller has tried to reach a read point. */
-  static CompletableFuture<FetchResponse> fetch(
-      ServerContext home, FetchRequest.Builder request, ReadPoint tried) {
-    return RemotingErrors.future(
-        caller -> QueueReads.fetch(home, request.build(), done -> done.accept(tried), caller));
+  /** A Fetch that shares its read point with others, and then continues on a loop. */
+  CompletableFuture<FetchResponse> fetchUnhurried(
+      ServerContext home, FetchRequest.Builder request, Executor loop) {
+    QueueReads.Confirmation shared = readPoints.confirmation(home, loop);
+    return RemotingErrors.future(caller -> QueueReads.fetch(home, request.build(), shared, caller));
   }
 
   /** Leaves out the retries of other members. */
@@ -254,22 +254,19 @@ final class QueueLookup {
   }
 
   /** See {@link QueueWaits}. */
-  void await(ServerContext home, AwaitChangeRequest request, CompletableFuture<?> changed) {
+  void await(ServerContext home, AwaitChangeRequest request, CompletableFuture<Void> changed) {
+    endAtStop(changed);
     QueueWaits here = waits.get(home.group());
     if (here != null && context.hosts(home)) {
       here.await(request, changed);
-      if (stopped) {
-        changed.complete(null);
-      }
     } else {
-      endAtStop(changed);
       QueueWaits.awaitElsewhere(home, request, changed);
     }
   }
 
   /** Waits until a layout changes, unless the change that the caller needs has happened. */
   @SuppressWarnings("CollectionUndefinedEquality") // A future equals only itself.
-  void awaitLayout(BooleanSupplier hasChanged, CompletableFuture<?> changed) {
+  void awaitLayout(BooleanSupplier hasChanged, CompletableFuture<Void> changed) {
     endAtStop(changed);
     layoutWaits.add(changed);
     var unused = changed.thenRun(() -> layoutWaits.remove(changed));
@@ -279,7 +276,7 @@ final class QueueLookup {
   }
 
   @SuppressWarnings("CollectionUndefinedEquality") // A future equals only itself.
-  private void endAtStop(CompletableFuture<?> changed) {
+  private void endAtStop(CompletableFuture<Void> changed) {
     open.add(changed);
     var unused = changed.thenRun(() -> open.remove(changed));
     if (stopped) {
