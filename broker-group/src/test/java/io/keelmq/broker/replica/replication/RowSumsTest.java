@@ -334,8 +334,8 @@ class RowSumsTest {
             .parseHex(
                 "0100016e0000000000000009" // version, node, minute
                     + "000000000000002a000000000000000803" // first index, first minute, rank
-                    + "0100000000000000070000000000000014020e"); // backward, hash, count, table,
-                                                                 // key
+                    // backward, hash, count, table, key
+                    + "0100000000000000070000000000000014020e");
     var expected = new RowHash(7);
     for (byte key = 14; key >= 0; key--) {
       if (key % 10 == 4) {
