@@ -24,9 +24,10 @@ public final class MessageGroupOrder implements LeaseCheck {
 
   /**
    * Messages that were overtaken. They must be dead letters whose last attempts went to consumers
-   * that never handed them out; the dead letter topic has to confirm this.
+   * that handed them out late or never; the dead letter topic has to confirm this. The value is the
+   * delivery that overtook.
    */
-  private final Map<MessageState, String> passed = new LinkedHashMap<>();
+  private final Map<MessageState, Event.Took> passed = new LinkedHashMap<>();
 
   MessageGroupOrder(
       Timeline timeline,
@@ -74,29 +75,39 @@ public final class MessageGroupOrder implements LeaseCheck {
     } else if (!earlier.lease.equals(took.lease())
         && !earlier.mayBeOver(
             timeline.wallMillis(took.nanos()) + RedeliveryExplained.TOLERANCE_MILLIS)) {
-      passed.putIfAbsent(
-          earlier,
-          "delivered, but the previous message of its message group, offset %d, is neither acknowledged nor dead-lettered: %s"
-              .formatted(before, took));
+      passed.putIfAbsent(earlier, took);
     }
   }
 
   @Override
   public void afterTook(Event.Took took, MessageState messageState, Findings findings) {
-    String overtaken = passed.remove(messageState);
-    if (overtaken != null) {
-      findings.add(overtaken);
+    Event.Took next = passed.get(messageState);
+    if (next != null && !endedBefore(took, next)) {
+      passed.remove(messageState);
+      findings.add(overtaken(messageState, next));
     }
   }
 
   @Override
   public void end(long nanos, Findings findings) {
     passed.forEach(
-        (messageState, overtaken) -> {
+        (messageState, next) -> {
           if (!ends.isDead(messageState)) {
-            findings.add(overtaken);
+            findings.add(overtaken(messageState, next));
           }
         });
+  }
+
+  /** Whether a lease was granted before the next one, and had expired when that was handed out. */
+  private boolean endedBefore(Event.Took took, Event.Took next) {
+    return took.lease().compareTo(next.lease()) < 0
+        && took.deadlineMillis()
+            <= timeline.wallMillis(next.nanos()) + RedeliveryExplained.TOLERANCE_MILLIS;
+  }
+
+  private static String overtaken(MessageState earlier, Event.Took next) {
+    return "delivered, but the previous message of its message group, offset %d, is neither acknowledged nor dead-lettered: %s"
+        .formatted(earlier.offset, next);
   }
 
   /**

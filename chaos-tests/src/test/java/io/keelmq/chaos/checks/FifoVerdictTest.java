@@ -50,6 +50,31 @@ class FifoVerdictTest extends LeaseVerdictFixture {
   }
 
   @Test
+  void acceptsALastAttemptThatIsHandedOutAfterItsLeaseHasExpired() {
+    handOutTheLastAttemptAfterTheNextMessage(2_500);
+
+    holds();
+  }
+
+  @Test
+  void reportsAMessageThatOvertakesALastAttemptOnItsWay() {
+    handOutTheLastAttemptAfterTheNextMessage(100);
+
+    breaks(MessageGroupOrder.class);
+  }
+
+  /** The lease of the last attempt ends at 2,030 ms. */
+  private void handOutTheLastAttemptAfterTheNextMessage(long nextMillis) {
+    script.at(0).joins(1, FIFO).joins(2, FIFO).sends(FIFO, 2);
+    script.at(10).settles(script.took(1, FIFO, 0, 1), Settling.NACK, 0, Outcome.OK);
+    script.at(20).settles(script.took(1, FIFO, 0, 2), Settling.NACK, 0, Outcome.OK);
+    var last = script.lease();
+    script.at(nextMillis).acks(script.took(1, FIFO, 1, 1));
+    script.at(3_000).tookLate(2, FIFO, 0, 3, last, -970);
+    script.dead(FIFO, 0);
+  }
+
+  @Test
   void reportsARedeliveryAfterALaterMessage() {
     script.at(0).joins(1, FIFO).joins(2, FIFO).sends(FIFO, 2);
     script.at(10).settles(script.took(1, FIFO, 0, 1), Settling.NACK, 0, Outcome.OK);
