@@ -393,14 +393,8 @@ class SnapshotInstallTest {
       var back = openHeld(cluster, away, mayRestore);
       cluster.group.until(() -> !cluster.published(away).isEmpty());
       long sent = leader.snapshotStatus().index();
-      long topic = leader.state().topic(ReplicaCluster.TOPIC).orElseThrow().id();
 
-      cluster.send(40);
-      cluster.group.apply(new Command.RaiseLevel(2, "test"));
-      cluster.group.apply(
-          new Command.TrimQueues(
-              List.of(new Command.Trim(topic, 0, cluster.sent(), new Command.ByDisk(0)))));
-      assertEquals(List.of(), leader.state().runs(topic, 0, 0, 1));
+      sendAndTrimAll(cluster);
       cluster.snapshotTwice(leader);
       cluster.group.until(() -> leader.status().logFirstIndex() > 1);
       cluster.snapshotTwice(leader);
@@ -433,14 +427,9 @@ class SnapshotInstallTest {
       var back = openHeld(cluster, away, mayRestore);
       cluster.group.until(() -> !cluster.published(away).isEmpty());
       long sent = leader.snapshotStatus().index();
-      long topic = leader.state().topic(ReplicaCluster.TOPIC).orElseThrow().id();
 
-      cluster.send(40);
+      sendAndTrimAll(cluster);
       int trimmed = cluster.sent();
-      cluster.group.apply(new Command.RaiseLevel(2, "test"));
-      cluster.group.apply(
-          new Command.TrimQueues(
-              List.of(new Command.Trim(topic, 0, trimmed, new Command.ByDisk(0)))));
       cluster.group.until(
           () -> {
             cluster.send(1);
@@ -460,6 +449,18 @@ class SnapshotInstallTest {
       assertEquals(2, ReplicaCluster.metric(back, "keelmq_snapshot_installs_total"));
       assertTrue(cluster.group.fatal.isEmpty());
     }
+  }
+
+  /** Fills some segments, and leaves no message that needs them. */
+  private static void sendAndTrimAll(SnapshotCluster cluster) {
+    RaftReplica leader = cluster.group.leader();
+    long topic = leader.state().topic(ReplicaCluster.TOPIC).orElseThrow().id();
+    cluster.send(40);
+    cluster.group.apply(new Command.RaiseLevel(2, "test"));
+    cluster.group.apply(
+        new Command.TrimQueues(
+            List.of(new Command.Trim(topic, 0, cluster.sent(), new Command.ByDisk(0)))));
+    assertEquals(List.of(), leader.state().runs(topic, 0, 0, 1));
   }
 
   private static String followerBeside(SnapshotCluster cluster, String away) {
