@@ -80,7 +80,7 @@ public enum Feature {
   /** The row of a run has the {@link RunChecksum} of its records. */
   RUN_CHECKSUMS(6),
 
-  /** An operator sets each {@link Capacity}. */
+  /** An operator sets each {@link Capacity}. A repeated send passes that of message ids. */
   SET_LIMITS(6),
 
   /** The timers of each topic have a line of their own, and so have the deadlines of retention. */

@@ -196,6 +196,7 @@ public final class Sends {
     Optional<Outcome> full =
         messageIds
             .checkCapacity(entry, send.runs().size())
+            .filter(refusal -> needsNewIds(entry, send, ids, topics))
             .or(() -> held.checkCapacity(newWaiting(entry, send, ids, topics)));
     if (full.isPresent()) {
       return full.get();
@@ -224,6 +225,24 @@ public final class Sends {
     }
     return new Outcome(
         new Reply.Stored(queuesUsed, firstOffsets, orNone(names), allKnown), effects);
+  }
+
+  /** A refused repeat would be tried until its id has expired, and then be stored twice. */
+  private boolean needsNewIds(
+      LogEntryInfo entry,
+      Command.SendMessages send,
+      Command.ClientMessageIds ids,
+      Map<String, Topic> topics) {
+    if (!FeatureLevels.read(tables).allows(Feature.SET_LIMITS)) {
+      return true;
+    }
+    for (int i = 0; i < send.runs().size(); i++) {
+      var run = send.runs().get(i);
+      if (firstCopy(entry, topics.get(run.topic()), ids.clientOf(i), run).isEmpty()) {
+        return true;
+      }
+    }
+    return false;
   }
 
   private Optional<MessageIds.Place> firstCopy(

@@ -105,6 +105,21 @@ class CapacitiesTest {
   }
 
   @Test
+  void aRepeatedSendPassesTheLimitOfMessageIdsFromTheLevelOn() {
+    script.raisedTo(5).topic("t", 1);
+    script.apply(byId("c", "t", 0, "a"));
+    counters.add(Counters.MESSAGE_IDS, Capacity.MESSAGE_IDS.most());
+    script.restart();
+    expectRejected(Rejection.TOO_MANY, script.apply(byId("c", "t", 0, "a")));
+
+    script.raised();
+
+    Reply repeated = script.apply(byId("c", "t", 0, "a"));
+    assertEquals(List.of(0L), expect(Reply.Stored.class, repeated).firstOffsets());
+    expectRejected(Rejection.TOO_MANY, script.apply(byId("c", "t", 0, "b")));
+  }
+
+  @Test
   void whatMayBeReplacedIsNotInUse() {
     script.raised().topic("t", 1);
     script.apply(byId("c", "t", 0, "a"));
