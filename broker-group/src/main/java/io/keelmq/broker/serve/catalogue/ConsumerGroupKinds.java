@@ -8,6 +8,7 @@ import io.keelmq.broker.state.model.Rejection;
 import io.keelmq.broker.state.model.Reply;
 import io.keelmq.v1.AdminGrpc;
 import io.keelmq.v1.DescribeConsumerGroupRequest;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
@@ -30,12 +31,7 @@ public record ConsumerGroupKinds(ServerContext context) {
    */
   public void check(
       String name, String topic, ConsumptionKind wanted, Consumer<Optional<Reply.Rejected>> done) {
-    StateView state = context.replica().state();
-    List<String> others =
-        state.brokerGroups().staying().stream()
-            .filter(group -> !group.equals(context.group()))
-            .toList();
-    if (others.isEmpty() || !mayTakeKind(state, name, topic, wanted)) {
+    if (!isNeeded(name, topic, wanted)) {
       done.accept(Optional.empty());
       return;
     }
@@ -43,7 +39,7 @@ public record ConsumerGroupKinds(ServerContext context) {
     context
         .groups()
         .peers()
-        .callAll(others, AdminGrpc.getDescribeConsumerGroupMethod(), request, CALL_MILLIS)
+        .callAll(others(), AdminGrpc.getDescribeConsumerGroupMethod(), request, CALL_MILLIS)
         .thenAccept(
             answers ->
                 done.accept(
@@ -53,6 +49,18 @@ public record ConsumerGroupKinds(ServerContext context) {
                         .filter(kind -> kind != wanted)
                         .findFirst()
                         .map(kind -> conflict(name, kind))));
+  }
+
+  /** Whether {@link #check} has to ask other broker groups. Reads rows. */
+  public boolean isNeeded(String name, String topic, ConsumptionKind wanted) {
+    return !others().isEmpty()
+        && mayTakeKind(context.replica().state().caching(), name, topic, wanted);
+  }
+
+  private List<String> others() {
+    var others = new ArrayList<>(context.replica().state().caching().brokerGroups().staying());
+    others.remove(context.group());
+    return others;
   }
 
   private static boolean mayTakeKind(

@@ -51,7 +51,8 @@ public record OffsetCalls(BrokerGroups groups) {
    * @param committed 0 in a retry queue, and in a queue that was added after the group started,
    *     until the group commits another offset
    * @param epoch raised by each reset; see {@link Command.Commit}
-   * @param firstStoreMillis log time of the message at {@code firstOffset}
+   * @param firstStoreMillis log time of the message at {@code firstOffset}; may be empty with a
+   *     commit
    * @param lowestPull see {@link StateRecords.QueueStart}; empty with a commit, and below {@link
    *     Feature#OFFSET_START}
    */
@@ -274,8 +275,11 @@ public record OffsetCalls(BrokerGroups groups) {
   /** See {@link Command.MarkRetries}. Without offsets it makes no call. */
   public CompletableFuture<Void> markRetries(
       String consumerGroup, int queue, List<Long> offsets, boolean consumed) {
+    if (offsets.isEmpty()) {
+      return CompletableFuture.completedFuture(null);
+    }
     String topic = Names.RETRIES + consumerGroup;
-    if (!offsets.isEmpty() && brokerGroupOf(topic, queue).isEmpty()) {
+    if (brokerGroupOf(topic, queue).isEmpty()) {
       return noQueue(topic, queue);
     }
     return inEachGroup(

@@ -77,10 +77,13 @@ record OffsetsAtLeader(ServerContext context) {
       StateView state, GetPositionRequest request, boolean isStart) {
     String group = request.getConsumerGroup();
     int queue = request.getQueue();
+    boolean isOfRetries = request.getTopic().equals(Names.RETRIES + group);
+    // A consumer reads the retry queues of all broker groups, also of those that lack its group.
+    boolean needsGroup = request.getStarts() && !isOfRetries;
     Optional<Reply.Rejected> conflict =
         state
             .refusesOffsets(group)
-            .or(() -> request.getStarts() ? state.refusesNewGroup(group) : Optional.empty());
+            .or(() -> needsGroup ? state.refusesNewGroup(group) : Optional.empty());
     if (conflict.isPresent()) {
       return new Answer.Refused<>(ReplyMapper.refusal(conflict.get()));
     }
@@ -91,7 +94,6 @@ record OffsetsAtLeader(ServerContext context) {
       return new Answer.NotDone<>(RpcError.noLeader(tooLow.get().message()));
     }
     var response = GetPositionResponse.newBuilder();
-    boolean isOfRetries = request.getTopic().equals(Names.RETRIES + group);
     if (isOfRetries) {
       response.setCommittedOffset(0);
     }
@@ -114,9 +116,12 @@ record OffsetsAtLeader(ServerContext context) {
       response.setLowestPull(start.lowestPull());
     }
     StateRecords.QueueBounds bounds = state.bounds(topicId, queue);
-    state
-        .runs(topicId, queue, bounds.firstOffset(), 1)
-        .forEach(run -> response.setFirstStoreMillis(run.timeMillis()));
+    // Only a group without an offset needs this, the one read that no cache answers.
+    if (!response.hasCommittedOffset()) {
+      state
+          .runs(topicId, queue, bounds.firstOffset(), 1)
+          .forEach(run -> response.setFirstStoreMillis(run.timeMillis()));
+    }
     return new Answer.Final<>(
         response.setFirstOffset(bounds.firstOffset()).setEndOffset(bounds.endOffset()).build());
   }
@@ -147,7 +152,7 @@ record OffsetsAtLeader(ServerContext context) {
         request.getTopic(),
         done ->
             change(
-                    state().features().allows(Feature.OFFSET_START)
+                    state().caching().features().allows(Feature.OFFSET_START)
                         ? command
                         : command.withoutTopicIds())
                 .run(done));
@@ -243,23 +248,13 @@ record OffsetsAtLeader(ServerContext context) {
    * group, and no other broker group may use it with leases.
    */
   private <R> AtLeader<R> asOffsetGroup(String group, String topic, AtLeader<R> change) {
-    AtLeader<R> checked =
-        done ->
-            new ConsumerGroupKinds(context)
-                .check(
-                    group,
-                    topic,
-                    ConsumptionKind.OFFSET,
-                    conflict ->
-                        conflict.ifPresentOrElse(
-                            why -> done.accept(new Answer.Refused<>(ReplyMapper.refusal(why))),
-                            () -> withRows(afterCatalogue(group, change)).run(done)));
+    AtLeader<R> checked = ifKindIsFree(group, topic, afterCatalogue(group, change));
     return withRows(
         done -> {
           Optional<RpcError> refusal = RequestChecks.consumerGroup(group).or(this::checkLevel);
           if (refusal.isPresent()) {
             done.accept(new Answer.Refused<>(refusal.get()));
-          } else if (state().consumerGroup(group).isPresent()
+          } else if (state().caching().consumerGroup(group).isPresent()
               || context.group().equals(context.groups().first())) {
             checked.run(done);
           } else {
@@ -272,6 +267,24 @@ record OffsetsAtLeader(ServerContext context) {
         });
   }
 
+  private <R> AtLeader<R> ifKindIsFree(String group, String topic, AtLeader<R> change) {
+    var kinds = new ConsumerGroupKinds(context);
+    return done -> {
+      if (!kinds.isNeeded(group, topic, ConsumptionKind.OFFSET)) {
+        change.run(done);
+        return;
+      }
+      kinds.check(
+          group,
+          topic,
+          ConsumptionKind.OFFSET,
+          conflict ->
+              conflict.ifPresentOrElse(
+                  why -> done.accept(new Answer.Refused<>(ReplyMapper.refusal(why))),
+                  () -> withRows(change).run(done)));
+    };
+  }
+
   /**
    * Lets an unused lease group take kind offset in the catalogue first, so that all broker groups
    * agree. The change runs even if that fails: messages do not wait for the first group.
@@ -280,6 +293,7 @@ record OffsetsAtLeader(ServerContext context) {
     return done -> {
       if (context.group().equals(context.groups().first())
           || state()
+              .caching()
               .consumerGroup(group)
               .filter(its -> its.kind() == ConsumptionKind.LEASE)
               .isEmpty()
@@ -295,7 +309,7 @@ record OffsetsAtLeader(ServerContext context) {
   }
 
   private Optional<RpcError> checkLevel() {
-    return state().features().allows(Feature.LOCKS_AND_RETRIES)
+    return state().caching().features().allows(Feature.LOCKS_AND_RETRIES)
         ? Optional.empty()
         : Optional.of(
             new RpcError(

@@ -5,11 +5,32 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.common.util.concurrent.UncheckedExecutionException;
+import com.google.protobuf.ByteString;
 import io.keelmq.broker.serve.api.testing.ApiCluster;
+import io.keelmq.broker.state.model.Command;
+import io.keelmq.v1.SendRequest;
+import java.util.List;
 import java.util.OptionalLong;
 import org.junit.jupiter.api.Test;
 
 class OffsetCallsTest {
+
+  @Test
+  void aPositionLooksUpTheFirstMessageOnlyWithoutACommit() {
+    try (var cluster = new ApiCluster(7, 1)) {
+      cluster.group.raised();
+      cluster.createTopic("t", 1);
+      var send = SendRequest.newBuilder().setClientId("p").setTopic("t").setQueue(0);
+      send.getMessageBuilder().setMessageId("m").setBody(ByteString.copyFromUtf8("m"));
+      cluster.streams(0).send(send.build());
+      var calls = new OffsetCalls(cluster.context(0).groups());
+      assertTrue(cluster.await(calls.position("g", "t", 0)).firstStoreMillis().isPresent());
+
+      cluster.await(calls.commit("g", "t", List.of(new Command.Commit(0, 1, 0))));
+
+      assertTrue(cluster.await(calls.position("g", "t", 0)).firstStoreMillis().isEmpty());
+    }
+  }
 
   @Test
   void aConsumerGetsNoPositionWhileItsCommitsWouldBeRefused() throws Exception {

@@ -36,7 +36,10 @@ record RetryReaders(OffsetCalls calls, ClientDirectory members, OwedSendBacks ow
     }
 
     synchronized List<Long> take(ConsumedQueue at, long fromOffset, long toOffset) {
-      TreeSet<Long> all = byQueue.getOrDefault(at, new TreeSet<>());
+      TreeSet<Long> all = byQueue.get(at);
+      if (all == null) {
+        return List.of();
+      }
       List<Long> taken = List.copyOf(all.subSet(fromOffset, toOffset));
       taken.forEach(all::remove);
       size -= taken.size();
@@ -81,9 +84,6 @@ record RetryReaders(OffsetCalls calls, ClientDirectory members, OwedSendBacks ow
     }
     Delivered delivered = connection.attachment(Delivered.class, Delivered::new);
     List<Long> consumed = delivered.take(at, 0, Math.max(0, offset));
-    if (consumed.isEmpty()) {
-      return CompletableFuture.completedFuture(null);
-    }
     return calls
         .markRetries(at.group(), at.queue(), consumed, true)
         .exceptionally(
