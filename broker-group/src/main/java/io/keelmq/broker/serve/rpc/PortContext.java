@@ -206,6 +206,9 @@ public final class PortContext {
    * @return the same future
    */
   public <T> CompletableFuture<T> completeAfter(CompletableFuture<T> future, T value, long millis) {
+    if (future.isDone()) {
+      return future;
+    }
     Runnable expire = () -> future.complete(value);
     expiries.add(expire);
     future.whenComplete((result, failure) -> expiries.remove(expire));

@@ -5,23 +5,23 @@ import io.keelmq.v1.ClientReport;
 import io.keelmq.v1.FindClientsRequest;
 import io.keelmq.v1.FoundClients;
 import io.keelmq.v1.ListMemberIdsRequest;
+import io.keelmq.v1.MemberIds;
 import io.keelmq.v1.PulledOffsets;
 import io.keelmq.v1.ReportedConnection;
 import io.keelmq.v1.ReportedConsumer;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
-import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
@@ -30,7 +30,7 @@ import java.util.stream.Collectors;
 /**
  * The Remoting clients of all brokers, as the leader of the first broker group knows them in one
  * term. A consumer is a member for as long as any broker reports it. Thread-safe: its lock guards
- * all fields.
+ * all changes. The members of one group are read without it, so an event loop may do that.
  */
 final class ClientRoster {
 
@@ -58,6 +58,7 @@ final class ClientRoster {
     long sequence;
     long reportNanos;
     boolean isComplete;
+    boolean isSilent;
 
     /** Entries were dropped while it was silent. */
     boolean hasGaps;
@@ -76,6 +77,14 @@ final class ClientRoster {
       this.run = run;
       this.connection = connection;
     }
+
+    boolean isQuiet() {
+      return connection.getQuiet() || run.isSilent;
+    }
+
+    Presence presence(ReportedConsumer consumer) {
+      return new Presence(run.broker, isQuiet(), connection, consumer);
+    }
   }
 
   private final LongSupplier nanos;
@@ -85,13 +94,12 @@ final class ClientRoster {
   private final Map<String, Set<Entry>> byClientId = new HashMap<>();
   private final Map<String, Map<Entry, ReportedConsumer>> byGroup = new TreeMap<>();
 
-  /** The groups that may have changed since {@link #takeRebalances}. */
+  /** The groups that may have changed since {@link #publish}. */
   private final Set<String> touched = new HashSet<>();
 
   private final Set<String> mustRebalance = new HashSet<>();
 
-  /** The topics of each member of each group, when the members were last notified. */
-  private final Map<String, Map<String, List<String>>> notified = new HashMap<>();
+  private final Map<String, GroupMembers> published = new ConcurrentHashMap<>();
 
   private long bytes;
 
@@ -123,7 +131,38 @@ final class ClientRoster {
     run.hasGaps = false;
     run.isComplete |= !report.getHasMore();
     report.getRebalanceList().stream().filter(byGroup::containsKey).forEach(mustRebalance::add);
-    return change(run, report) ? Outcome.ACCEPTED : Outcome.FULL;
+    noteSilence();
+    boolean fits = change(run, report);
+    publish();
+    return fits ? Outcome.ACCEPTED : Outcome.FULL;
+  }
+
+  private void noteSilence() {
+    long now = nanos.getAsLong();
+    for (Run run : runs.values()) {
+      boolean isSilent = now - run.reportNanos >= SILENT.toNanos();
+      if (isSilent != run.isSilent) {
+        run.isSilent = isSilent;
+        run.entries.values().forEach(entry -> touched.addAll(groups(entry)));
+      }
+    }
+  }
+
+  private void publish() {
+    for (String group : touched) {
+      if (!byGroup.containsKey(group)) {
+        published.remove(group);
+        continue;
+      }
+      var presences = new ArrayList<Presence>();
+      byGroup.get(group).forEach((entry, consumer) -> presences.add(entry.presence(consumer)));
+      var now = new GroupMembers(presences);
+      if (!now.hasClientsAndTopicsOf(of(group))) {
+        mustRebalance.add(group);
+      }
+      published.put(group, now);
+    }
+    touched.clear();
   }
 
   private boolean change(Run run, ClientReport report) {
@@ -158,7 +197,7 @@ final class ClientRoster {
       return;
     }
     for (Entry other : List.copyOf(ofClient(old.connection.getClientId()))) {
-      if (isSilent(other.run) && other.connection.getUser().equals(old.connection.getUser())) {
+      if (other.run.isSilent && other.connection.getUser().equals(old.connection.getUser())) {
         remove(other).run.hasGaps = true;
       }
     }
@@ -174,6 +213,8 @@ final class ClientRoster {
         each.remove();
       }
     }
+    noteSilence();
+    publish();
   }
 
   synchronized boolean isEmpty() {
@@ -195,69 +236,33 @@ final class ClientRoster {
    * rebalance.
    */
   synchronized Map<String, Set<String>> takeRebalances() {
-    for (String group : touched) {
-      var now = new HashMap<String, List<String>>();
-      members(group).forEach(member -> now.put(member.clientId(), member.topics()));
-      if (!now.equals(now.isEmpty() ? notified.remove(group) : notified.put(group, now))) {
-        mustRebalance.add(group);
-      }
-    }
     var byBroker = new TreeMap<String, Set<String>>();
     for (String group : mustRebalance) {
       for (Entry entry : byGroup.getOrDefault(group, Map.of()).keySet()) {
         byBroker.computeIfAbsent(entry.run.broker, first -> new TreeSet<>()).add(group);
       }
     }
-    touched.clear();
     mustRebalance.clear();
     return byBroker;
   }
 
-  /**
-   * The clients that divide queues with the one that asks. The request names no topic, and a client
-   * would leave queues to members that never read them. So the answer has only those that share a
-   * topic with it.
-   */
-  List<String> memberIds(ListMemberIdsRequest request) {
-    List<Presence> members =
-        members(request.getGroup()).stream()
-            .filter(member -> !member.consumer().getBroadcast())
-            .toList();
-    var topics = new HashSet<>(request.getTopicsList());
-    if (topics.isEmpty()) {
-      members.stream()
-          .filter(member -> member.connection().getHost().equals(request.getHost()))
-          .forEach(member -> topics.addAll(member.topics()));
-    }
-    return members.stream()
-        .filter(member -> topics.isEmpty() || !Collections.disjoint(topics, member.topics()))
-        .map(Presence::clientId)
-        .toList();
+  /** See {@link GroupMembers#ids}. */
+  MemberIds memberIds(ListMemberIdsRequest request) {
+    return of(request.getGroup()).ids(request);
   }
 
   /** The best presence of each member, by client id. */
   List<Presence> members(String group) {
-    var best = new LinkedHashMap<String, Presence>();
-    presences(group).forEach(presence -> best.putIfAbsent(presence.clientId(), presence));
-    return List.copyOf(best.values());
+    return of(group).best;
   }
 
-  /** By client id. Of each client, the latest one on an open connection comes first. */
-  synchronized List<Presence> presences(String group) {
-    return byGroup.getOrDefault(group, Map.of()).entrySet().stream()
-        .map(
-            each ->
-                new Presence(
-                    each.getKey().run.broker,
-                    isQuiet(each.getKey()),
-                    each.getKey().connection,
-                    each.getValue()))
-        .sorted(
-            Comparator.comparing(Presence::clientId)
-                .thenComparing(Presence::isQuiet)
-                .thenComparing(Comparator.comparingLong(Presence::version).reversed())
-                .thenComparing(Presence::broker))
-        .toList();
+  /** See {@link GroupMembers#presences}. The same object until the group changes. */
+  List<Presence> presences(String group) {
+    return of(group).presences;
+  }
+
+  private GroupMembers of(String group) {
+    return published.getOrDefault(group, GroupMembers.NONE);
   }
 
   /** A consumer that assigns its queues may name no topic, and then counts for all. */
@@ -345,12 +350,10 @@ final class ClientRoster {
       FoundClients.Builder found,
       Collection<Entry> entries,
       UnaryOperator<ReportedConnection> part) {
-    // The clock must not change the order during the sort.
-    Set<Entry> quiet = entries.stream().filter(this::isQuiet).collect(Collectors.toSet());
     entries.stream()
         .sorted(
             Comparator.<Entry, String>comparing(entry -> entry.connection.getClientId())
-                .thenComparing(quiet::contains)
+                .thenComparing(Entry::isQuiet)
                 .thenComparing(entry -> entry.run.broker))
         .forEach(
             entry ->
@@ -399,13 +402,5 @@ final class ClientRoster {
     return entry.connection.getConsumersList().stream()
         .map(ReportedConsumer::getGroup)
         .collect(Collectors.toSet());
-  }
-
-  private boolean isQuiet(Entry entry) {
-    return entry.connection.getQuiet() || isSilent(entry.run);
-  }
-
-  private boolean isSilent(Run run) {
-    return nanos.getAsLong() - run.reportNanos >= SILENT.toNanos();
   }
 }

@@ -8,6 +8,7 @@ import io.keelmq.remoting.Permit;
 import io.keelmq.v1.ClientRefusal.Cause;
 import io.keelmq.v1.FindClientsRequest;
 import io.keelmq.v1.FoundClients;
+import java.util.ArrayList;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
@@ -34,13 +35,16 @@ record HeartbeatChecks(
     if (!now.permit().user().isEmpty() && before.filter(now::hasIdAndUserOf).isEmpty()) {
       var unused = reported.thenCompose(done -> checkOwner(now));
     }
-    now.consumers().forEach((group, member) -> checkTopics(now.permit(), group, member));
-    return CompletableFuture.allOf(
-            now.consumers().keySet().stream()
-                .filter(group -> !now.consumers().get(group).broadcast())
-                .filter(group -> before.filter(its -> its.consumers().containsKey(group)).isEmpty())
-                .map(group -> checkSettings(now.permit(), group))
-                .toArray(CompletableFuture<?>[]::new))
+    var ofNewGroups = new ArrayList<CompletableFuture<Void>>();
+    for (var each : now.consumers().entrySet()) {
+      String group = each.getKey();
+      checkTopics(now.permit(), group, each.getValue());
+      boolean isNew = before.isEmpty() || !before.get().consumers().containsKey(group);
+      if (isNew && !each.getValue().broadcast()) {
+        ofNewGroups.add(checkSettings(now.permit(), group));
+      }
+    }
+    return CompletableFuture.allOf(ofNewGroups.toArray(CompletableFuture<?>[]::new))
         .exceptionally(failure -> null);
   }
 

@@ -119,8 +119,12 @@ final class LocalClients {
    * @throws RemotingException beyond a limit; nothing has changed then
    */
   void heartbeat(Connection connection, Announced announced) {
+    Session known = session(connection);
+    if (renew(known, announced)) {
+      return;
+    }
     change(
-        session(connection),
+        known,
         session -> {
           if (!session.isClosed) {
             checkSize(session, announced);
@@ -131,6 +135,18 @@ final class LocalClients {
             announce(session, Optional.of(announced));
           }
         });
+  }
+
+  /** Takes a heartbeat that changes no index and no size. Returns false for any other. */
+  private synchronized boolean renew(Session session, Announced announced) {
+    Optional<Announced> before = session.announced;
+    if (session.isClosed || before.isEmpty() || !announced.saysTheSameAs(before.get())) {
+      return false;
+    }
+    session.heartbeatNanos = nanos.getAsLong();
+    session.announced = Optional.of(announced);
+    reportNews(session);
+    return true;
   }
 
   private void checkSize(Session session, Announced announced) {
@@ -214,20 +230,38 @@ final class LocalClients {
 
   /** Drops silent clients, and reports what the others do with their queues. */
   void sweep() {
-    for (Session each : all()) {
-      change(
-          each,
-          session -> {
-            long now = nanos.getAsLong();
-            session.queues.expire(now);
-            if (session.isClosed && now - session.closedNanos >= RECONNECT.toNanos()) {
-              remove(session);
-            } else if (now - session.heartbeatNanos >= SILENCE.toNanos()) {
-              announce(session, Optional.empty());
-            } else if (session.hasNews(isQuiet(session))) {
-              report(session);
-            }
-          });
+    for (Session session : all()) {
+      session.queues.expire(nanos.getAsLong());
+      if (isGone(session)) {
+        change(session, this::dropIfGone);
+      } else {
+        reportNews(session);
+      }
+    }
+  }
+
+  private synchronized boolean isGone(Session session) {
+    return isClosedForGood(session)
+        || (session.announced.isPresent()
+            && nanos.getAsLong() - session.heartbeatNanos >= SILENCE.toNanos());
+  }
+
+  private boolean isClosedForGood(Session session) {
+    return session.isClosed && nanos.getAsLong() - session.closedNanos >= RECONNECT.toNanos();
+  }
+
+  /** A heartbeat may have arrived since the caller's check. */
+  private void dropIfGone(Session session) {
+    if (isClosedForGood(session)) {
+      remove(session);
+    } else if (isGone(session)) {
+      announce(session, Optional.empty());
+    }
+  }
+
+  private synchronized void reportNews(Session session) {
+    if (session.announced.isPresent() && session.hasNews(isQuiet(session))) {
+      report(session);
     }
   }
 

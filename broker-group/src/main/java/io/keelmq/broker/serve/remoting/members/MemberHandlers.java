@@ -17,7 +17,6 @@ import io.keelmq.v1.ClientRefusal.Cause;
 import io.keelmq.v1.ListMemberIdsRequest;
 import io.keelmq.v1.MemberIds;
 import java.util.HashMap;
-import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
@@ -47,8 +46,9 @@ record MemberHandlers(
 
   /** The answer follows the report, so that the client finds itself in the next list. */
   CompletionStage<Answer> heartbeat(Request request) {
-    Announced announced = announced(request);
-    Optional<Announced> before = local.session(request.connection()).announced;
+    Session session = local.session(request.connection());
+    Announced announced = announced(request, session.host);
+    Optional<Announced> before = session.announced;
     local.heartbeat(request.connection(), announced);
     announced
         .consumers()
@@ -59,7 +59,7 @@ record MemberHandlers(
     return after(CompletableFuture.allOf(reported, checks.check(before, announced, reported)));
   }
 
-  private static Announced announced(Request request) {
+  private static Announced announced(Request request, String host) {
     Heartbeat heartbeat = Heartbeat.of(request);
     if (heartbeat.clientId().isEmpty() || heartbeat.clientId().length() > Limits.MAX_CLIENT_ID) {
       throw new RemotingException(
@@ -71,7 +71,7 @@ record MemberHandlers(
     var client =
         new Client(
             heartbeat.clientId(),
-            host(request.connection()),
+            host,
             request.connection().remote().getPort(),
             language.substring(0, Math.min(language.length(), MAX_LANGUAGE_CHARS)),
             request.frame().version());
@@ -153,12 +153,14 @@ record MemberHandlers(
     }
     Session session = local.session(connection);
     Optional<Member> asker = session.member(group);
-    var question = ListMemberIdsRequest.newBuilder().setGroup(group).setHost(host(connection));
+    var question = ListMemberIdsRequest.newBuilder().setGroup(group).setHost(session.host);
     if (asker.isPresent()) {
       session.rebalancingGroups.add(group);
-      asker.get().subscriptions().keySet().stream()
-          .filter(topic -> !Presence.isRetryTopic(topic))
-          .forEach(question::addTopics);
+      for (String topic : asker.get().subscriptions().keySet()) {
+        if (!Presence.isRetryTopic(topic)) {
+          question.addTopics(topic);
+        }
+      }
     }
     return local.watch(
         connection,
@@ -179,10 +181,6 @@ record MemberHandlers(
   private static Answer list(MemberIds listed, Optional<Member> asker) {
     var ids = new TreeSet<>(listed.getClientIdsList());
     asker.ifPresent(member -> ids.add(member.client().id()));
-    return Answer.OK.withBody(new RemotingJson().put("consumerIdList", List.copyOf(ids)).bytes());
-  }
-
-  static String host(Connection connection) {
-    return connection.remote().getAddress().getHostAddress();
+    return Answer.OK.withBody(new RemotingJson().put("consumerIdList", ids).bytes());
   }
 }

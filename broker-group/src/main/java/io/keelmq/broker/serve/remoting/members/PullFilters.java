@@ -2,7 +2,8 @@ package io.keelmq.broker.serve.remoting.members;
 
 import io.keelmq.broker.state.model.FilterText;
 import java.time.Duration;
-import java.util.HashMap;
+import java.util.Iterator;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -28,8 +29,8 @@ final class PullFilters {
   private final Function<String, CompletableFuture<List<Member>>> cluster;
   private final LongSupplier nanos;
 
-  // By group. Guarded by itself.
-  private final Map<String, Lookup> lookups = new HashMap<>();
+  // By group, the oldest first. Guarded by itself.
+  private final Map<String, Lookup> lookups = new LinkedHashMap<>();
 
   PullFilters(Function<String, CompletableFuture<List<Member>>> cluster, LongSupplier nanos) {
     this.cluster = cluster;
@@ -120,7 +121,10 @@ final class PullFilters {
   void expire() {
     synchronized (lookups) {
       long now = nanos.getAsLong();
-      lookups.values().removeIf(lookup -> now - lookup.beganNanos() >= REUSE.toNanos());
+      Iterator<Lookup> oldest = lookups.values().iterator();
+      while (oldest.hasNext() && now - oldest.next().beganNanos() >= REUSE.toNanos()) {
+        oldest.remove();
+      }
     }
   }
 }

@@ -5,8 +5,8 @@ import io.keelmq.v1.ReportedConsumer;
 import io.keelmq.v1.ReportedSubscription;
 import java.time.Duration;
 import java.util.HashMap;
+import java.util.Iterator;
 import java.util.Map;
-import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.Semaphore;
 
@@ -24,8 +24,6 @@ final class QueueUse {
 
   private static final long NONE = -1;
 
-  private record Source(String group, String topic) {}
-
   /** An offset is {@link #NONE} before the first such request, and after the last one. */
   private static final class Use {
     long pulledOffset = NONE;
@@ -42,7 +40,10 @@ final class QueueUse {
 
   private final Semaphore capacity;
   private final long heldNanos;
-  private final Map<Source, TreeMap<Integer, Use>> uses = new HashMap<>();
+
+  /** By group, topic and queue. The queues are sorted. */
+  private final Map<String, Map<String, Map<Integer, Use>>> uses = new HashMap<>();
+
   private boolean hasGaps;
   private boolean isClosed;
   private long changes;
@@ -57,69 +58,85 @@ final class QueueUse {
   }
 
   synchronized void pulled(String group, String topic, int queue, long offset, long nowNanos) {
-    use(new Source(group, topic), queue)
-        .ifPresent(
-            use -> {
-              changedIf(!use.isPulled || use.pulledOffset != offset);
-              use.isPulled = true;
-              use.pulledOffset = offset;
-              use.pulledNanos = nowNanos;
-            });
+    Use use = use(group, topic, queue);
+    if (use == null) {
+      return;
+    }
+    changedIf(!use.isPulled || use.pulledOffset != offset);
+    use.isPulled = true;
+    use.pulledOffset = offset;
+    use.pulledNanos = nowNanos;
   }
 
   synchronized void committed(String group, String topic, int queue, long offset, long nowNanos) {
-    use(new Source(group, topic), queue)
-        .ifPresent(
-            use -> {
-              changedIf(use.isBehind || use.committedOffset != offset);
-              if (use.committedOffset != NONE && offset > use.committedOffset) {
-                // A slow client pulls only when it has worked off some of what it has.
-                use.isPulled = true;
-                use.pulledNanos = nowNanos;
-              }
-              if (!use.isBehind || offset != use.committedOffset) {
-                use.behindNanos = nowNanos;
-              }
-              use.isBehind = use.pulledOffset > offset;
-              use.committedOffset = offset;
-              use.committedNanos = nowNanos;
-            });
+    Use use = use(group, topic, queue);
+    if (use == null) {
+      return;
+    }
+    changedIf(use.isBehind || use.committedOffset != offset);
+    if (use.committedOffset != NONE && offset > use.committedOffset) {
+      // A slow client pulls only when it has worked off some of what it has.
+      use.isPulled = true;
+      use.pulledNanos = nowNanos;
+    }
+    if (!use.isBehind || offset != use.committedOffset) {
+      use.behindNanos = nowNanos;
+    }
+    use.isBehind = use.pulledOffset > offset;
+    use.committedOffset = offset;
+    use.committedNanos = nowNanos;
   }
 
-  private Optional<Use> use(Source source, int queue) {
-    Optional<Use> known = Optional.ofNullable(uses.get(source)).map(queues -> queues.get(queue));
-    if (known.isPresent() || isClosed) {
+  /** Null if the queue is not noted. */
+  private Use use(String group, String topic, int queue) {
+    Use known = queues(group, topic).get(queue);
+    if (known != null || isClosed) {
       return known;
     }
     if (!capacity.tryAcquire()) {
       changedIf(!hasGaps);
       hasGaps = true;
-      return Optional.empty();
+      return null;
     }
     var use = new Use();
-    uses.computeIfAbsent(source, first -> new TreeMap<>()).put(queue, use);
-    return Optional.of(use);
+    uses.computeIfAbsent(group, first -> new HashMap<>())
+        .computeIfAbsent(topic, first -> new TreeMap<>())
+        .put(queue, use);
+    return use;
+  }
+
+  private Map<Integer, Use> queues(String group, String topic) {
+    return uses.getOrDefault(group, Map.of()).getOrDefault(topic, Map.of());
   }
 
   /** Forgets the queues that the client has given up. */
   synchronized void expire(long nowNanos) {
-    for (TreeMap<Integer, Use> queues : uses.values()) {
-      int before = queues.size();
-      for (Use use : queues.values()) {
-        if (nowNanos - use.pulledNanos >= PULLS_WITHIN.toNanos()) {
-          changedIf(use.isPulled);
-          use.isPulled = false;
-        }
-        if (nowNanos - use.committedNanos >= COMMITS_WITHIN.toNanos()) {
-          changedIf(use.committedOffset != NONE);
-          use.committedOffset = NONE;
-          use.isBehind = false;
-        }
+    for (var topics : uses.values()) {
+      for (Map<Integer, Use> queues : topics.values()) {
+        expire(queues.values().iterator(), nowNanos);
       }
-      queues.values().removeIf(use -> !use.isPulled && use.committedOffset == NONE);
-      capacity.release(before - queues.size());
+      topics.values().removeIf(Map::isEmpty);
     }
     uses.values().removeIf(Map::isEmpty);
+  }
+
+  private void expire(Iterator<Use> queues, long nowNanos) {
+    while (queues.hasNext()) {
+      Use use = queues.next();
+      if (nowNanos - use.pulledNanos >= PULLS_WITHIN.toNanos()) {
+        changedIf(use.isPulled);
+        use.isPulled = false;
+      }
+      if (nowNanos - use.committedNanos >= COMMITS_WITHIN.toNanos()) {
+        changedIf(use.committedOffset != NONE);
+        use.committedOffset = NONE;
+        use.isBehind = false;
+      }
+      if (!use.isPulled && use.committedOffset == NONE) {
+        queues.remove();
+        capacity.release();
+      }
+    }
   }
 
   private void changedIf(boolean hasChanged) {
@@ -138,7 +155,7 @@ final class QueueUse {
 
   /** Adds the queues of a subscription. */
   synchronized void describe(String group, ReportedSubscription.Builder to) {
-    uses.getOrDefault(new Source(group, to.getTopic()), new TreeMap<>())
+    queues(group, to.getTopic())
         .forEach(
             (queue, use) -> {
               if (use.isPulled) {
@@ -152,24 +169,25 @@ final class QueueUse {
 
   /** Adds the offsets of a consumer's pulls, also in topics to which it does not subscribe. */
   synchronized void describePulls(ReportedConsumer.Builder to) {
-    uses.forEach(
-        (source, queues) -> {
-          if (source.group().equals(to.getGroup())) {
-            var offsets = PulledOffsets.newBuilder();
-            queues.forEach(
-                (queue, use) -> {
-                  if (use.pulledOffset != NONE) {
-                    offsets.putByQueue(queue, use.pulledOffset);
-                  }
-                });
-            to.putPulled(source.topic(), offsets.build());
-          }
-        });
+    uses.getOrDefault(to.getGroup(), Map.of())
+        .forEach(
+            (topic, queues) -> {
+              var offsets = PulledOffsets.newBuilder();
+              queues.forEach(
+                  (queue, use) -> {
+                    if (use.pulledOffset != NONE) {
+                      offsets.putByQueue(queue, use.pulledOffset);
+                    }
+                  });
+              to.putPulled(topic, offsets.build());
+            });
   }
 
   synchronized void close() {
     isClosed = true;
-    uses.values().forEach(queues -> capacity.release(queues.size()));
+    for (var topics : uses.values()) {
+      topics.values().forEach(queues -> capacity.release(queues.size()));
+    }
     uses.clear();
   }
 }

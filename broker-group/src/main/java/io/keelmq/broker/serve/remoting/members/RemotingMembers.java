@@ -150,9 +150,9 @@ public final class RemotingMembers implements ClientDirectory {
   @Override
   public CompletableFuture<Optional<FilterText>> filter(
       Connection connection, String group, String topic, FilterText.Kind kind, long version) {
+    Session session = local.session(connection);
     return filters.find(
-        new PullFilters.Pull(MemberHandlers.host(connection), group, topic, kind, version),
-        member(connection, group));
+        new PullFilters.Pull(session.host, group, topic, kind, version), session.member(group));
   }
 
   @Override
@@ -210,6 +210,13 @@ public final class RemotingMembers implements ClientDirectory {
 
   @Override
   public CompletableFuture<List<Member>> consumers(String group) {
+    Optional<ClientRoster> here = leader.completeRoster();
+    if (here.isPresent()) {
+      return CompletableFuture.completedFuture(
+          here.get().members(group).stream()
+              .map(each -> Presence.member(each.connection(), each.consumer()))
+              .toList());
+    }
     return find(FindClientsRequest.newBuilder().setConsumerGroup(group).build())
         .thenApply(
             found ->
@@ -301,7 +308,7 @@ public final class RemotingMembers implements ClientDirectory {
         context.groups().hosted().stream()
             .flatMap(name -> context.groups().context(name).stream())
             .filter(ServerContext::initialized)
-            .map(hosted -> hosted.replica().state())
+            .map(hosted -> hosted.replica().state().caching())
             .toList();
     return states.stream()
         .flatMap(state -> state.consumerGroup(group).stream())
@@ -316,8 +323,11 @@ public final class RemotingMembers implements ClientDirectory {
   }
 
   private CompletableFuture<MemberIds> memberIds(ListMemberIdsRequest request) {
-    return atLeader(
-        RemotingClientsGrpc.getListMemberIdsMethod(), request, leader.memberIds(request));
+    Optional<MemberIds> here = leader.memberIdsAtOnce(request);
+    return here.isPresent()
+        ? CompletableFuture.completedFuture(here.get())
+        : atLeader(
+            RemotingClientsGrpc.getListMemberIdsMethod(), request, leader.memberIds(request));
   }
 
   private CompletableFuture<FoundClients> find(FindClientsRequest request) {

@@ -2,12 +2,11 @@ package io.keelmq.broker.serve.remoting.members;
 
 import io.keelmq.broker.Leadership;
 import io.keelmq.broker.serve.remoting.RemotingContext;
+import io.keelmq.broker.serve.rpc.ConsumerGroupLimit;
 import io.keelmq.broker.serve.rpc.LeaderCall.Answer;
 import io.keelmq.broker.serve.rpc.LeaderCall.AtLeader;
 import io.keelmq.broker.serve.rpc.PullingMembers;
-import io.keelmq.broker.serve.rpc.ReplyMapper;
 import io.keelmq.broker.serve.rpc.RpcError;
-import io.keelmq.broker.state.model.Rejection;
 import io.keelmq.v1.Backlog;
 import io.keelmq.v1.ClientDetails;
 import io.keelmq.v1.ClientReport;
@@ -35,6 +34,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
 import java.util.function.Function;
 
 /**
@@ -66,6 +66,7 @@ final class RosterLeader implements PullingMembers {
   private final String address;
   private final Duration problemAge;
   private final Self self;
+  private final ConsumerGroupLimit limit;
 
   // Guarded by this.
   private Optional<Term> term = Optional.empty();
@@ -75,6 +76,7 @@ final class RosterLeader implements PullingMembers {
     this.address = context.address().toString();
     this.problemAge = problemAge;
     this.self = self;
+    this.limit = new ConsumerGroupLimit(context.groups());
   }
 
   /** Notes when a term begins, and frees the roster when it ends. */
@@ -153,25 +155,41 @@ final class RosterLeader implements PullingMembers {
    * where an error cannot make it skip messages.
    */
   AtLeader<MemberIds> memberIds(ListMemberIdsRequest request) {
-    return query(
-        roster -> {
-          Optional<RpcError> full = checkGroupFits(request.getGroup());
-          return full.isPresent()
-              ? new Answer.Refused<>(full.get())
-              : new Answer.Final<>(
-                  MemberIds.newBuilder().addAllClientIds(roster.memberIds(request)).build());
-        });
+    return done ->
+        memberIdsAtOnce(request)
+            .ifPresentOrElse(
+                ids -> done.accept(new Answer.Final<>(ids)),
+                () -> onCallThread(() -> listIfGroupFits(request, done), done));
   }
 
-  /** Below the feature level at which an operator can raise the limit, every group passes. */
-  private Optional<RpcError> checkGroupFits(String group) {
-    return context
-        .groups()
-        .context(context.groups().first())
-        .filter(context::hosts)
-        .flatMap(first -> first.replica().state().caching().refusesNewGroup(group))
-        .filter(rejected -> rejected.reason() == Rejection.LIMIT_REACHED)
-        .map(ReplyMapper::refusal);
+  /** Empty unless this broker leads, and has all that the answer needs in memory. */
+  Optional<MemberIds> memberIdsAtOnce(ListMemberIdsRequest request) {
+    Optional<ClientRoster> roster = completeRoster();
+    return roster.isPresent() && limit.isKnownToFit(request.getGroup())
+        ? Optional.of(roster.get().memberIds(request))
+        : Optional.empty();
+  }
+
+  /** Empty unless this broker leads, and its wait for the first reports is over. */
+  Optional<ClientRoster> completeRoster() {
+    return term().filter(now -> now.start().over().isDone()).map(Term::roster);
+  }
+
+  private void listIfGroupFits(ListMemberIdsRequest request, Consumer<Answer<MemberIds>> done) {
+    var unused =
+        limit
+            .check(request.getGroup())
+            .thenAccept(full -> whenKnown(() -> done.accept(list(request, full))));
+  }
+
+  private Answer<MemberIds> list(ListMemberIdsRequest request, Optional<RpcError> full) {
+    Optional<ClientRoster> roster = completeRoster();
+    if (roster.isEmpty()) {
+      return notLeading();
+    }
+    return full.isPresent()
+        ? new Answer.Refused<>(full.get())
+        : new Answer.Final<>(roster.get().memberIds(request));
   }
 
   AtLeader<FoundClients> find(FindClientsRequest request) {
@@ -200,18 +218,15 @@ final class RosterLeader implements PullingMembers {
 
   private <R> AtLeader<R> inTerm(Function<Term, Answer<R>> work) {
     return done ->
-        context
-            .port()
-            .call(
-                () ->
-                    done.accept(
-                        term()
-                            .map(work)
-                            .orElseGet(
-                                () ->
-                                    new Answer.NotDone<>(
-                                        RpcError.noLeader("this replica does not lead")))),
-                full -> done.accept(new Answer.NotDone<>(full)));
+        onCallThread(() -> done.accept(term().map(work).orElseGet(RosterLeader::notLeading)), done);
+  }
+
+  private <R> void onCallThread(Runnable task, Consumer<Answer<R>> done) {
+    context.port().call(task, full -> done.accept(new Answer.NotDone<>(full)));
+  }
+
+  private static <R> Answer<R> notLeading() {
+    return new Answer.NotDone<>(RpcError.noLeader("this replica does not lead"));
   }
 
   @Override

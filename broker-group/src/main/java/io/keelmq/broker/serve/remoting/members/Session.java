@@ -49,6 +49,14 @@ final class Session {
       return client.id().equals(other.client.id()) && permit.user().equals(other.permit.user());
     }
 
+    /** Each request has a permit of its own, of which only the user counts here. */
+    boolean saysTheSameAs(Announced other) {
+      return hasIdAndUserOf(other)
+          && client.equals(other.client)
+          && consumers.equals(other.consumers)
+          && producerGroups.equals(other.producerGroups);
+    }
+
     Announced without(Optional<String> consumerGroup, Optional<String> producerGroup) {
       var otherConsumers = new TreeMap<>(consumers);
       var otherProducers = new TreeSet<>(producerGroups);
@@ -64,6 +72,7 @@ final class Session {
   private record Stamp(boolean quiet, int orderlyGroups, int rebalancingGroups, long queues) {}
 
   final Connection connection;
+  final String host;
   final long id;
   final QueueUse queues;
 
@@ -100,6 +109,7 @@ final class Session {
 
   Session(Connection connection, long id, QueueUse queues) {
     this.connection = connection;
+    this.host = connection.remote().getAddress().getHostAddress();
     this.id = id;
     this.queues = queues;
   }

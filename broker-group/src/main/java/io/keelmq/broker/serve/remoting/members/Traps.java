@@ -148,9 +148,12 @@ final class Traps {
 
     /** Whether another check would have the same input. */
     boolean holdsFor(List<Presence> now) {
-      return presences.equals(now)
-          && usedLayouts.entrySet().stream()
-              .allMatch(used -> used.getValue().equals(layouts.apply(used.getKey())));
+      for (var used : usedLayouts.entrySet()) {
+        if (!used.getValue().equals(layouts.apply(used.getKey()))) {
+          return false;
+        }
+      }
+      return presences.equals(now);
     }
 
     void run() {

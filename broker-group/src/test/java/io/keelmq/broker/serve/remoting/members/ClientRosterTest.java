@@ -3,10 +3,12 @@ package io.keelmq.broker.serve.remoting.members;
 import static io.keelmq.broker.serve.remoting.members.FakeBrokers.GROUP;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertSame;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.ByteString;
+import com.sun.management.ThreadMXBean;
 import io.keelmq.broker.serve.remoting.RemotingErrors;
 import io.keelmq.broker.serve.remoting.members.FakeBrokers.Peer;
 import io.keelmq.broker.serve.rpc.PullingMembers.Reader;
@@ -16,6 +18,7 @@ import io.keelmq.remoting.RequestCode;
 import io.keelmq.remoting.ResponseCode;
 import io.keelmq.rocketmq.NameScope;
 import io.keelmq.v1.ClientReport;
+import java.lang.management.ManagementFactory;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -253,6 +256,46 @@ class ClientRosterTest {
 
     assertEquals(1, cluster.one.reports.stream().mapToInt(ClientReport::getChangedCount).sum());
     assertEquals(List.of(), cluster.two.reports);
+  }
+
+  @Test
+  void anIdleMemberIsNeitherDescribedNorSortedAgain() {
+    Peer a = cluster.one.join("a", "orders");
+    Session.Announced first = a.session().announced.orElseThrow();
+    List<Presence> sorted = cluster.roster.presences(GROUP);
+    cluster.pass(10, a::beat);
+    var threads = (ThreadMXBean) ManagementFactory.getThreadMXBean();
+
+    long bytes = Long.MAX_VALUE;
+    for (int i = 0; i < 3; i++) {
+      long before = threads.getCurrentThreadAllocatedBytes();
+      cluster.one.local.heartbeat(a.connection, first);
+      cluster.one.local.sweep();
+      bytes = Math.min(bytes, threads.getCurrentThreadAllocatedBytes() - before);
+    }
+
+    assertTrue(bytes < 1_000, bytes + " bytes");
+    assertSame(sorted, cluster.roster.presences(GROUP));
+  }
+
+  @Test
+  void aMemberIsQuietWhileItOrItsBrokerIsSilent() {
+    Peer a = cluster.one.join("a", "orders");
+
+    cluster.pass(46);
+    assertTrue(isQuiet());
+    a.beat();
+    assertFalse(isQuiet());
+    cluster.one.isDead = true;
+    cluster.pass(5);
+    assertTrue(isQuiet());
+    cluster.one.isDead = false;
+    cluster.pass(1);
+    assertFalse(isQuiet());
+  }
+
+  private boolean isQuiet() {
+    return cluster.roster.members(GROUP).get(0).isQuiet();
   }
 
   @Test

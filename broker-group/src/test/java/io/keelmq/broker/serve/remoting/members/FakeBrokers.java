@@ -16,8 +16,6 @@ import io.keelmq.rocketmq.NameScope;
 import io.keelmq.route.TopicLayout;
 import io.keelmq.v1.ClientReport;
 import io.keelmq.v1.ClientReportResponse;
-import io.keelmq.v1.ListMemberIdsRequest;
-import io.keelmq.v1.MemberIds;
 import io.keelmq.v1.TopicType;
 import java.lang.reflect.Proxy;
 import java.time.Duration;
@@ -77,7 +75,7 @@ final class FakeBrokers {
                   topic -> !topic.equals("missing"),
                   group -> completedFuture(Optional.empty()),
                   request -> lead(() -> roster.find(request))),
-              request -> lead(() -> memberIds(request)),
+              request -> lead(() -> roster.memberIds(request)),
               (connection, group, member) -> events.add(member.client().id() + " left " + group),
               answer -> answer);
       requests =
@@ -258,10 +256,6 @@ final class FakeBrokers {
 
   List<String> members() {
     return roster.members(GROUP).stream().map(Presence::clientId).toList();
-  }
-
-  private MemberIds memberIds(ListMemberIdsRequest request) {
-    return MemberIds.newBuilder().addAllClientIds(roster.memberIds(request)).build();
   }
 
   private ClientReportResponse apply(ClientReport report) {
