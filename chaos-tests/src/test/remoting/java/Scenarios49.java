@@ -44,6 +44,7 @@ final class Scenarios49 {
     all.put("late-lite", Scenarios49::lateLitePull);
     all.put("switch", Scenarios49::onOffOn);
     all.put("mqadmin", Inspecting::run);
+    all.put("limits", AtLimits::run);
     return all;
   }
 

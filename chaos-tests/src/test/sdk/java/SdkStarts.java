@@ -5,22 +5,34 @@ import org.apache.rocketmq.client.apis.ClientServiceProvider;
 import org.apache.rocketmq.client.apis.consumer.ConsumeResult;
 import org.apache.rocketmq.client.apis.consumer.FilterExpression;
 import org.apache.rocketmq.client.apis.consumer.FilterExpressionType;
+import org.apache.rocketmq.client.apis.consumer.SimpleConsumer;
 
-/** Consumers whose start must fail, and clients with a namespace. See README.md. */
+/** Consumers whose start must fail, and clients with a namespace or at a limit. See README.md. */
 final class SdkStarts {
 
   private static final ClientServiceProvider SDK = ClientServiceProvider.loadService();
   private static String endpoints;
   private static String topic;
+  private static Duration timeout = Duration.ofSeconds(3);
 
   private SdkStarts() {}
 
   public static void main(String[] args) {
     endpoints = args[0];
     topic = args[1] + "-starts";
-    run("bad-filter", () -> push("g", new FilterExpression("a = = 1", FilterExpressionType.SQL92)));
-    run("wrong-group", () -> push(args[1] + "-offsets", FilterExpression.SUB_ALL));
-    run("namespace", SdkStarts::namespace);
+    if (args[1].equals("limits")) {
+      // On a busy machine, the first call of a JVM takes longer than the default allows.
+      timeout = Duration.ofSeconds(30);
+      run("first-timer", SdkStarts::sendDelayed);
+      run("second-timer", SdkStarts::sendDelayed);
+      run("new-group", SdkStarts::poll);
+    } else {
+      run(
+          "bad-filter",
+          () -> push("g", new FilterExpression("a = = 1", FilterExpressionType.SQL92)));
+      run("wrong-group", () -> push(args[1] + "-offsets", FilterExpression.SUB_ALL));
+      run("namespace", SdkStarts::namespace);
+    }
     // Clients leave non-daemon threads behind.
     System.out.flush();
     Runtime.getRuntime().halt(0);
@@ -49,6 +61,7 @@ final class SdkStarts {
     return ClientConfiguration.newBuilder()
         .setEndpoints(endpoints)
         .setNamespace(namespace)
+        .setRequestTimeout(timeout)
         .build();
   }
 
@@ -62,19 +75,41 @@ final class SdkStarts {
         .close();
   }
 
+  private static void sendDelayed() throws Exception {
+    try (var producer =
+        SDK.newProducerBuilder().setClientConfiguration(configuration("")).build()) {
+      long due = System.currentTimeMillis() + Duration.ofHours(1).toMillis();
+      producer.send(
+          SDK.newMessageBuilder()
+              .setTopic(topic)
+              .setBody(new byte[] {1})
+              .setDeliveryTimestamp(due)
+              .build());
+    }
+  }
+
+  private static void poll() throws Exception {
+    try (var consumer = simpleConsumer("", "beyond-the-limit")) {
+      consumer.receive(1, Duration.ofSeconds(30));
+    }
+  }
+
+  private static SimpleConsumer simpleConsumer(String namespace, String group) throws Exception {
+    return SDK.newSimpleConsumerBuilder()
+        .setClientConfiguration(configuration(namespace))
+        .setConsumerGroup(group)
+        .setAwaitDuration(Duration.ofSeconds(10))
+        .setSubscriptionExpressions(Map.of(topic, FilterExpression.SUB_ALL))
+        .build();
+  }
+
   private static void namespace() throws Exception {
     try (var producer =
             SDK.newProducerBuilder()
                 .setClientConfiguration(configuration("ns"))
                 .setTopics(topic)
                 .build();
-        var consumer =
-            SDK.newSimpleConsumerBuilder()
-                .setClientConfiguration(configuration("ns"))
-                .setConsumerGroup("java-in-a-namespace")
-                .setAwaitDuration(Duration.ofSeconds(10))
-                .setSubscriptionExpressions(Map.of(topic, FilterExpression.SUB_ALL))
-                .build()) {
+        var consumer = simpleConsumer("ns", "java-in-a-namespace")) {
       producer.send(SDK.newMessageBuilder().setTopic(topic).setBody(new byte[] {1}).build());
       for (int polls = 0; polls < 3; polls++) {
         for (var message : consumer.receive(1, Duration.ofSeconds(30))) {

@@ -117,6 +117,8 @@ final class ScenarioRunner {
       case "deny", "allow" ->
           ((KeelmqServers) servers)
               .denyConsuming(run.environment().get("ACCESS_KEY"), topic, request.equals("deny"));
+      case "more-groups" -> ((KeelmqServers) servers).admin().setLimit("consumer-groups", 1_000);
+      case "more-locks" -> ((KeelmqServers) servers).admin().setLimit("queue-locks", 1_000);
       case "committed" -> ScenarioServers.awaitThat("commits", () -> servers.isCommitted(topic));
       case "dead" ->
           ScenarioServers.awaitThat("a dead letter", () -> servers.hasMessages("%DLQ%" + topic));
