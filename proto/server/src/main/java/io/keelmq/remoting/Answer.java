@@ -35,6 +35,10 @@ public record Answer(int code, String remark, Map<String, String> fields, ByteSt
     return new Answer(code, remark, fields, newBody);
   }
 
+  public boolean isSilence() {
+    return code == SILENCE.code && equals(SILENCE);
+  }
+
   public boolean is(ResponseCode wanted) {
     return code == wanted.number();
   }

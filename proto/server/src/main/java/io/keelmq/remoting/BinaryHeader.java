@@ -97,11 +97,11 @@ final class BinaryHeader {
   private static Map<String, String> fields(ByteBuffer in) {
     int bytes = checked(in, in.getInt());
     in.limit(in.position() + bytes);
-    var fields = new ArrayList<Map.Entry<String, String>>(16);
+    var fields = new Fields();
     while (in.hasRemaining()) {
-      FrameCodec.addField(fields, text(in, in.getShort()), text(in, in.getInt()));
+      fields.add(text(in, in.getShort()), text(in, in.getInt()));
     }
-    return FrameCodec.fields(fields);
+    return fields;
   }
 
   private static String text(ByteBuffer in, int bytes) {

@@ -42,7 +42,7 @@ public record Frame(
   }
 
   public Frame {
-    fields = Map.copyOf(fields);
+    fields = fields instanceof Fields ? fields : Map.copyOf(fields);
   }
 
   /** The C++ client up to 1.2.4 commits past a failed message whatever becomes of its send-back. */

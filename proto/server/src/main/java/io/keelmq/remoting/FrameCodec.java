@@ -5,8 +5,6 @@ import com.google.protobuf.UnsafeByteOperations;
 import io.keelmq.remoting.Frame.Encoding;
 import io.keelmq.remoting.Frame.Kind;
 import java.nio.ByteBuffer;
-import java.util.HashMap;
-import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
@@ -124,35 +122,6 @@ public final class FrameCodec {
       return Kind.RESPONSE;
     }
     return (flag & ONEWAY_FLAG) != 0 ? Kind.ONEWAY : Kind.REQUEST;
-  }
-
-  static void addField(List<Map.Entry<String, String>> fields, String name, String value) {
-    if (fields.size() == MAX_FIELDS) {
-      throw malformed("expected at most " + MAX_FIELDS + " fields");
-    }
-    fields.add(Map.entry(name, value));
-  }
-
-  /** The result is of the immutable kind that {@link Frame} does not copy again. */
-  @SuppressWarnings({"unchecked", "rawtypes"})
-  static Map<String, String> fields(List<Map.Entry<String, String>> fields) {
-    try {
-      return Map.ofEntries(fields.toArray(new Map.Entry[fields.size()]));
-    } catch (IllegalArgumentException e) {
-      return withoutRepeats(fields);
-    }
-  }
-
-  /** Java's client writes the fields of a signed binary header twice. */
-  private static Map<String, String> withoutRepeats(List<Map.Entry<String, String>> fields) {
-    var distinct = new HashMap<String, String>();
-    for (Map.Entry<String, String> field : fields) {
-      String earlier = distinct.put(field.getKey(), field.getValue());
-      if (earlier != null && !earlier.equals(field.getValue())) {
-        throw malformed("the field %.64s has two values".formatted(field.getKey()));
-      }
-    }
-    return Map.copyOf(distinct);
   }
 
   static RemotingException malformed(String why) {

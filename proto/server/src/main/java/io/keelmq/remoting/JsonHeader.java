@@ -5,9 +5,6 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.google.protobuf.ByteString;
 import io.keelmq.remoting.Frame.Encoding;
-import java.util.ArrayList;
-import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -41,7 +38,7 @@ final class JsonHeader {
     int version = 0;
     String language = "";
     String remark = "";
-    var fields = new ArrayList<Map.Entry<String, String>>(16);
+    var fields = new Fields();
     var reader = new JsonReader(header);
     for (boolean more = reader.open('{', '}'); more; more = reader.next('}')) {
       switch (reader.name()) {
@@ -64,7 +61,7 @@ final class JsonHeader {
         version,
         number,
         remark,
-        FrameCodec.fields(fields),
+        fields,
         body);
   }
 
@@ -82,7 +79,7 @@ final class JsonHeader {
             (int) Long.parseLong(number.group(1))));
   }
 
-  private static void readFields(JsonReader reader, List<Map.Entry<String, String>> fields) {
+  private static void readFields(JsonReader reader, Fields fields) {
     if (!reader.isAt('{')) {
       if (reader.value().isPresent()) {
         throw FrameCodec.malformed("expected an object as extFields");
@@ -91,9 +88,10 @@ final class JsonHeader {
     }
     for (boolean more = reader.open('{', '}'); more; more = reader.next('}')) {
       String name = reader.name();
-      Optional<String> value = text(reader);
-      if (value.isPresent()) {
-        FrameCodec.addField(fields, name, value.get());
+      if (reader.isAt('"')) {
+        fields.add(name, reader.text());
+      } else {
+        text(reader).ifPresent(value -> fields.add(name, value));
       }
     }
   }

@@ -20,6 +20,9 @@ final class JsonReader {
 
   private static final int MAX_WORD_BYTES = 32;
 
+  /** The properties of a send have escapes. */
+  private static final int USUAL_ESCAPED_CHARS = 96;
+
   private final byte[] bytes;
   private int at;
   private int depth;
@@ -75,7 +78,9 @@ final class JsonReader {
   }
 
   boolean isAt(char wanted) {
-    skipSpaces();
+    if (at < bytes.length && bytes[at] <= ' ') {
+      skipSpaces();
+    }
     return at < bytes.length && bytes[at] == wanted;
   }
 
@@ -103,11 +108,20 @@ final class JsonReader {
   }
 
   int smallNumber() {
-    try {
-      return Integer.parseInt(word());
-    } catch (NumberFormatException e) {
+    boolean negative = take('-');
+    int from = at;
+    long number = 0;
+    while (at < bytes.length
+        && bytes[at] >= '0'
+        && bytes[at] <= '9'
+        && number <= Integer.MAX_VALUE) {
+      number = 10 * number + (bytes[at++] - '0');
+    }
+    number = negative ? -number : number;
+    if (at == from || number != (int) number || (at < bytes.length && isInWord(bytes[at]))) {
       throw expected("a number of 32 bits");
     }
+    return (int) number;
   }
 
   void end() {
@@ -137,13 +151,13 @@ final class JsonReader {
     return list;
   }
 
-  private String text() {
+  String text() {
     expect('"');
     String part = plainPart();
     if (bytes[at++] == '"') {
       return part;
     }
-    var text = new StringBuilder(part);
+    var text = new StringBuilder(USUAL_ESCAPED_CHARS).append(part);
     do {
       text.append(escaped()).append(plainPart());
     } while (bytes[at++] != '"');

@@ -227,16 +227,18 @@ public final class RemotingJson {
 
   private static void quote(StringBuilder out, String text) {
     out.append('"');
+    int written = 0;
     for (int i = 0; i < text.length(); i++) {
       char c = text.charAt(i);
       if (c < ' ') {
-        out.append("\\u").append(HexFormat.of().toHexDigits(c));
+        out.append(text, written, i).append("\\u").append(HexFormat.of().toHexDigits(c));
+        written = i + 1;
       } else if (c == '"' || c == '\\') {
-        out.append('\\').append(c);
-      } else {
-        out.append(c);
+        out.append(text, written, i).append('\\');
+        written = i;
       }
     }
-    out.append('"');
+    // Only a whole string is appended in one copy.
+    out.append(text.substring(written)).append('"');
   }
 }

@@ -16,11 +16,12 @@ public record Request(
     RequestCode code, Frame frame, Connection connection, NameScope scope, Permit permit) {
 
   public Optional<String> find(String field) {
-    return Optional.ofNullable(frame.fields().get(field)).filter(value -> !value.isEmpty());
+    String value = value(field);
+    return value.isEmpty() ? Optional.empty() : Optional.of(value);
   }
 
   public String text(String field) {
-    String value = frame.fields().getOrDefault(field, "");
+    String value = value(field);
     if (value.isEmpty()) {
       throw malformed("the field " + field + " is missing");
     }
@@ -36,7 +37,7 @@ public record Request(
   }
 
   public long number(String field, long absent) {
-    return find(field).isPresent() ? number(field) : absent;
+    return value(field).isEmpty() ? absent : number(field);
   }
 
   public int smallNumber(String field) {
@@ -48,11 +49,11 @@ public record Request(
   }
 
   public int smallNumber(String field, int absent) {
-    return find(field).isPresent() ? smallNumber(field) : absent;
+    return value(field).isEmpty() ? absent : smallNumber(field);
   }
 
   public boolean isTrue(String field) {
-    return find(field).filter("true"::equalsIgnoreCase).isPresent();
+    return "true".equalsIgnoreCase(value(field));
   }
 
   /** The cluster's name of the topic in a field. */
@@ -84,17 +85,23 @@ public record Request(
 
   /** The cluster's name of the topic in the fields of any request; empty if they have none. */
   public static String topicOf(Frame frame, NameScope scope) {
-    return either(frame, "topic", "originTopic").map(scope::topic).orElse("");
+    String name = either(frame, "topic", "originTopic");
+    return name.isEmpty() ? "" : scope.topic(name);
   }
 
   /** The same for the consumer group. */
   public static String groupOf(Frame frame, NameScope scope) {
-    return either(frame, "consumerGroup", "group").map(scope::group).orElse("");
+    String name = either(frame, "consumerGroup", "group");
+    return name.isEmpty() ? "" : scope.group(name);
   }
 
-  private static Optional<String> either(Frame frame, String field, String other) {
-    return Optional.ofNullable(frame.fields().getOrDefault(field, frame.fields().get(other)))
-        .filter(value -> !value.isEmpty());
+  private String value(String field) {
+    return frame.fields().getOrDefault(field, "");
+  }
+
+  private static String either(Frame frame, String field, String other) {
+    String value = frame.fields().get(field);
+    return value != null ? value : frame.fields().getOrDefault(other, "");
   }
 
   private static RemotingException malformed(String why) {

@@ -1,6 +1,5 @@
 package io.keelmq.remoting;
 
-import java.util.HashMap;
 import java.util.Map;
 
 /** The two spellings of the fields of a send. Stateless. */
@@ -32,14 +31,6 @@ public final class SendFields {
         && code != RequestCode.SEND_REPLY_SHORT) {
       return frame;
     }
-    var fields = new HashMap<>(frame.fields());
-    LONG_NAMES.forEach(
-        (letter, name) -> {
-          String value = fields.remove(letter);
-          if (value != null) {
-            fields.put(name, value);
-          }
-        });
     return new Frame(
         frame.encoding(),
         frame.kind(),
@@ -48,7 +39,7 @@ public final class SendFields {
         frame.version(),
         frame.number(),
         frame.remark(),
-        fields,
+        Fields.renamed(frame.fields(), LONG_NAMES),
         frame.body());
   }
 }

@@ -18,6 +18,9 @@ public record NameScope(String namespace) {
    * likewise.
    */
   public String topic(String name) {
+    if (namespace.isEmpty()) {
+      return name;
+    }
     String kind = kindOf(name);
     return kind.isEmpty() ? group(name) : kind + group(name.substring(kind.length()));
   }

@@ -96,7 +96,13 @@ public final class Metrics {
 
   public Counter counter(String name, String help, String... labelNames) {
     define(name, Type.COUNTER, help, Stream.of(labelNames));
-    return Counter.builder().name(name).help(help).labelNames(labelNames).register(registry);
+    // The sampler of exemplars would wake a thread ten times a second for each busy series.
+    return Counter.builder()
+        .name(name)
+        .help(help)
+        .labelNames(labelNames)
+        .withoutExemplars()
+        .register(registry);
   }
 
   public Gauge gauge(String name, String help, String... labelNames) {
@@ -111,6 +117,7 @@ public final class Metrics {
         .name(name)
         .help(help)
         .labelNames(labelNames)
+        .withoutExemplars()
         .classicOnly()
         .classicExponentialUpperBounds(FIRST_BUCKET_SECONDS, 2, BUCKETS)
         .register(registry);

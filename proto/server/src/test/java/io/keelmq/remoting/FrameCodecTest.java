@@ -9,6 +9,7 @@ import com.google.protobuf.ByteString;
 import io.keelmq.remoting.Frame.Encoding;
 import io.keelmq.remoting.Frame.Kind;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -54,6 +55,37 @@ class FrameCodecTest {
     assertEquals(10, frame.code());
     assertEquals(Map.of("queueId", "3", "batch", "false"), frame.fields());
     assertEquals(Map.of(), json("{\"extFields\":null}").fields());
+  }
+
+  @Test
+  void readsOnlyNumbersOf32Bits() {
+    for (int number : List.of(0, -1, Integer.MIN_VALUE, Integer.MAX_VALUE)) {
+      assertEquals(number, json("{\"opaque\" : " + number + " }").number());
+    }
+    for (String wrong : List.of("", "-", "1.5", "2147483648", "-2147483649", "-21474836480")) {
+      assertThrows(RemotingException.class, () -> json("{\"opaque\":" + wrong + "}"), wrong);
+    }
+  }
+
+  @Test
+  void findsManyFieldsAndThoseWithTheSameHash() {
+    var fields = new HashMap<>(Map.of("Aa", "1", "BB", "\\2"));
+    while (fields.size() < FrameCodec.MAX_FIELDS) {
+      fields.put("f" + fields.size(), "v" + fields.size());
+    }
+    ByteString bytes = FrameCodec.encode(frame(Encoding.JSON, Kind.REQUEST, fields));
+
+    assertEquals(fields, FrameCodec.decode(bytes).fields());
+  }
+
+  @Test
+  void theShortNameOfASendCountsInEitherOrder() {
+    for (String fields : List.of("'b':'t','topic':'u'", "'topic':'u','b':'t'")) {
+      Frame send = json(("{'extFields':{" + fields + "}}").replace('\'', '"'));
+
+      assertEquals(
+          Map.of("topic", "t"), SendFields.withLongNames(RequestCode.SEND_SHORT, send).fields());
+    }
   }
 
   /** A signature covers one value of each field, so there must be no other. */

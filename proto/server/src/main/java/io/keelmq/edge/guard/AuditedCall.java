@@ -100,7 +100,7 @@ final class AuditedCall {
     end(
         answer.is(ResponseCode.SUCCESS)
             ? "OK"
-            : FrameGuard.result(answer).toUpperCase(Locale.ROOT) + ": " + answer.remark());
+            : RequestCounts.label(answer).toUpperCase(Locale.ROOT) + ": " + answer.remark());
   }
 
   void closed(Status status) {

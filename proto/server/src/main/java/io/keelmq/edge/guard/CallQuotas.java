@@ -179,6 +179,9 @@ public final class CallQuotas {
 
   void received(long messages, long bytes) {
     client.messageBytes().set(Math.max(1, bytes / Math.max(1, messages)));
+    if (quotas.isEmpty()) {
+      return;
+    }
     receiveMeters()
         .forEach(meter -> meter.charge(meter.kind() == QuotaKind.RECEIVE_BYTES ? bytes : messages));
   }

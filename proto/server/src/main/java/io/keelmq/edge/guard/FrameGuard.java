@@ -9,21 +9,17 @@ import io.keelmq.remoting.Handlers;
 import io.keelmq.remoting.OtherCodes;
 import io.keelmq.remoting.RemotingException;
 import io.keelmq.remoting.RequestCode;
-import io.keelmq.remoting.ResponseCode;
 import io.keelmq.rocketmq.NameScope;
 import io.keelmq.rocketmq.Namespaces;
 import io.keelmq.server.Metrics;
 import io.keelmq.server.tls.Identity;
 import io.keelmq.v1.ClientRefusal.Cause;
-import io.prometheus.metrics.core.metrics.Counter;
-import java.util.Locale;
+import java.util.EnumMap;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.stream.Collectors;
-import java.util.stream.Stream;
 
 /**
  * The one check of all Remoting requests to a broker or name server, by {@link FrameRules}. The
@@ -32,32 +28,25 @@ import java.util.stream.Stream;
  */
 final class FrameGuard implements FrameService {
 
-  /** The label of every number that a client makes up, so that the labels are bounded. */
-  private static final String OTHER = "other";
-
-  private static final Map<Integer, String> RESULTS =
-      Stream.of(ResponseCode.values())
-          .collect(
-              Collectors.toUnmodifiableMap(
-                  ResponseCode::number, code -> code.name().toLowerCase(Locale.ROOT)));
-
   /**
    * What the requests of one connection share.
    *
    * @param isProven whether one of them had valid credentials
+   * @param freePermits for requests that have neither a user nor quotas; owned by the loop
    */
   record Session(
       RequestOrder order,
       CallQuotas.Client client,
       Optional<Identity> certificate,
-      AtomicBoolean isProven) {}
+      AtomicBoolean isProven,
+      Map<RequestCode, FramePermit> freePermits) {}
 
   final EdgeSecurity security;
   final Authentication authentication;
   private final Namespaces namespaces;
   final FrameRules rules;
   private final Handlers handlers;
-  private final Counter requests;
+  final RequestCounts counts;
 
   FrameGuard(
       EdgeSecurity security,
@@ -70,12 +59,7 @@ final class FrameGuard implements FrameService {
     this.namespaces = namespaces;
     this.rules = rules;
     this.handlers = handlers;
-    this.requests =
-        metrics.counter(
-            "keelmq_remoting_requests_total",
-            "Requests of RocketMQ's Remoting protocol, by request code and result.",
-            "code",
-            "result");
+    this.counts = new RequestCounts(metrics);
   }
 
   @Override
@@ -86,13 +70,9 @@ final class FrameGuard implements FrameService {
       return new GuardedRequest(this, code.orElseThrow(), handler.get(), request, connection)
           .start();
     }
-    String label = code.isEmpty() ? OTHER : Integer.toString(request.code());
-    return CompletableFuture.completedFuture(counted(label, unsupported(connection, request)));
-  }
-
-  Answer counted(String codeLabel, Answer answer) {
-    requests.labelValues(codeLabel, result(answer)).inc();
-    return answer;
+    Answer answer = unsupported(connection, request);
+    code.ifPresentOrElse(known -> counts.add(known, answer), () -> counts.addUnknown(answer));
+    return CompletableFuture.completedFuture(answer);
   }
 
   @Override
@@ -125,12 +105,7 @@ final class FrameGuard implements FrameService {
                 new RequestOrder(),
                 new CallQuotas.Client(connection, connection.closed()::thenRun),
                 connection.tls().flatMap(security.certificates()::peer),
-                new AtomicBoolean()));
-  }
-
-  static String result(Answer answer) {
-    return answer.code() == Answer.SILENCE.code()
-        ? "unanswered"
-        : RESULTS.getOrDefault(answer.code(), OTHER);
+                new AtomicBoolean(),
+                new EnumMap<>(RequestCode.class)));
   }
 }

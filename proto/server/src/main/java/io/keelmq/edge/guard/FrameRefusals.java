@@ -1,16 +1,10 @@
 package io.keelmq.edge.guard;
 
-import io.keelmq.common.ResourceNames;
 import io.keelmq.remoting.Answer;
-import io.keelmq.remoting.BrokerNames;
 import io.keelmq.remoting.Connection;
-import io.keelmq.remoting.Frame;
 import io.keelmq.remoting.Heartbeat;
-import io.keelmq.remoting.Request;
 import io.keelmq.remoting.RequestCode;
 import io.keelmq.remoting.ResponseCode;
-import io.keelmq.remoting.SendFields;
-import io.keelmq.rocketmq.NameScope;
 import io.keelmq.v1.ClientRefusal;
 import io.keelmq.v1.ClientRefusal.Cause;
 import java.util.List;
@@ -41,23 +35,15 @@ record FrameRefusals(FrameGuard guard, Connection connection, String language, S
           ResponseCode.NO_SUBSCRIPTION);
 
   /** Counts an answer if it is an error, whether or not the client gets it. */
-  void answered(RequestCode code, Frame frame, Answer answer) {
-    if (RESULTS.contains(answer.code()) || answer.equals(Answer.SILENCE)) {
+  void answered(RequestCode code, RequestSummary request, Answer answer) {
+    if (RESULTS.contains(answer.code()) || answer.isSilence()) {
       return;
     }
-    Frame named = SendFields.withLongNames(code, frame);
-    if (code == RequestCode.GET_ROUTE && answer.is(ResponseCode.NO_TOPIC) && isProbe(named)) {
+    if (request.isProbe() && answer.is(ResponseCode.NO_TOPIC)) {
       return;
     }
-    NameScope scope = guard.scopeOf(frame);
-    cause(code, frame, answer)
-        .ifPresent(
-            cause ->
-                add(
-                    cause,
-                    Request.topicOf(named, scope),
-                    Request.groupOf(named, scope),
-                    answer.remark()));
+    cause(code, request, answer)
+        .ifPresent(cause -> add(cause, request.topic(), request.group(), answer.remark()));
   }
 
   void add(Cause cause, String topic, String group, String reason) {
@@ -76,13 +62,7 @@ record FrameRefusals(FrameGuard guard, Connection connection, String language, S
             reason);
   }
 
-  /** Healthy clients and tools ask for these routes to learn whether they exist. */
-  private static boolean isProbe(Frame frame) {
-    String topic = frame.fields().getOrDefault("topic", "");
-    return topic.equals(BrokerNames.DEFAULT_TOPIC) || topic.startsWith(ResourceNames.DEAD_LETTERS);
-  }
-
-  private static Optional<Cause> cause(RequestCode code, Frame frame, Answer answer) {
+  private static Optional<Cause> cause(RequestCode code, RequestSummary request, Answer answer) {
     if (answer.is(ResponseCode.NO_PERMISSION)) {
       return Optional.of(Cause.ACCESS_DENIED);
     }
@@ -92,7 +72,7 @@ record FrameRefusals(FrameGuard guard, Connection connection, String language, S
     return byRequest(code)
         .map(
             cause -> {
-              if (cause == Cause.SEND_REFUSED && frame.kind() == Frame.Kind.ONEWAY) {
+              if (cause == Cause.SEND_REFUSED && request.isOneway()) {
                 // No client repeats it, so the message is gone whatever the reason was.
                 return cause;
               }

@@ -44,7 +44,8 @@ record FrameSignature(Frame frame) {
   }
 
   private boolean matches(String secret, Set<String> unsigned) {
-    var signed = new TreeMap<>(frame.fields());
+    var signed = new TreeMap<String, String>();
+    frame.fields().forEach(signed::put);
     signed.remove(SIGNATURE);
     signed.keySet().removeAll(unsigned);
     Mac mac = CallSignature.mac(secret.getBytes(StandardCharsets.UTF_8));

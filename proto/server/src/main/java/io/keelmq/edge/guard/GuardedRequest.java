@@ -6,16 +6,17 @@ import io.keelmq.edge.connections.OpenConnections.Use;
 import io.keelmq.edge.guard.FrameGuard.Session;
 import io.keelmq.edge.guard.FrameRules.Kind;
 import io.keelmq.edge.guard.FrameRules.Rule;
+import io.keelmq.edge.guard.RequestOrder.Ticket;
 import io.keelmq.remoting.Answer;
 import io.keelmq.remoting.Connection;
 import io.keelmq.remoting.Frame;
 import io.keelmq.remoting.Handler;
+import io.keelmq.remoting.Permit;
 import io.keelmq.remoting.RemotingException;
 import io.keelmq.remoting.Request;
 import io.keelmq.remoting.RequestCode;
 import io.keelmq.remoting.ResponseCode;
 import io.keelmq.remoting.SendFields;
-import io.keelmq.rocketmq.NameScope;
 import java.net.InetAddress;
 import java.util.List;
 import java.util.Optional;
@@ -45,13 +46,18 @@ final class GuardedRequest {
   private final FrameGuard guard;
   private final RequestCode code;
   private final Handler handler;
-  private final Frame frame;
+  private final RequestSummary summary;
   private final Connection connection;
   private final Session session;
   private final CompletableFuture<Answer> answer = new CompletableFuture<>();
-  private RequestOrder.Ticket ticket;
   private String user = "";
   private Optional<AuditedCall> audit = Optional.empty();
+
+  // Null once the handler has the request: a pull waits long, and the collector copies what it
+  // keeps.
+  private Frame frame;
+  private Frame withLongNames;
+  private Ticket ticket;
 
   GuardedRequest(
       FrameGuard guard, RequestCode code, Handler handler, Frame frame, Connection connection) {
@@ -59,6 +65,8 @@ final class GuardedRequest {
     this.code = code;
     this.handler = handler;
     this.frame = frame;
+    this.withLongNames = SendFields.withLongNames(code, frame);
+    this.summary = RequestSummary.of(code, withLongNames, guard.scopeOf(frame));
     this.connection = connection;
     this.session = guard.sessionOf(connection);
   }
@@ -112,22 +120,46 @@ final class GuardedRequest {
     user = caller.name();
     Rule rule = guard.rules.of(code);
     list(caller, rule.kind());
-    var quotas = new CallQuotas(guard.security.quotas(), caller.name(), session.client());
-    var permit = new FramePermit(guard, code, caller, quotas, refusals());
-    // The rule and the handler read the same fields in the same scope.
-    NameScope scope = guard.scopeOf(frame);
-    var request =
-        new Request(code, SendFields.withLongNames(code, frame), connection, scope, permit);
+    if (caller.account().isEmpty()
+        && guard.security.quotas().isEmpty()
+        && rule.kind() != Kind.CHANGE) {
+      Request request = request(freePermit(caller));
+      ticket.run(() -> handle(request, List.of()));
+    } else {
+      admitByRule(caller, rule);
+    }
+  }
 
-    var needs = new Needs(resource -> List.of(scope));
+  /** Such a permit has nothing of its own request, so the waiting pulls of a client share one. */
+  private FramePermit freePermit(Principal caller) {
+    FramePermit permit = session.freePermits().get(code);
+    if (permit == null || !permit.refusals().language().equals(summary.language())) {
+      permit = newPermit(caller);
+      session.freePermits().put(code, permit);
+    }
+    return permit;
+  }
+
+  private FramePermit newPermit(Principal caller) {
+    var quotas = new CallQuotas(guard.security.quotas(), caller.name(), session.client());
+    return new FramePermit(guard, code, caller, quotas, refusals());
+  }
+
+  private Request request(FramePermit permit) {
+    return new Request(code, withLongNames, connection, guard.scopeOf(frame), permit);
+  }
+
+  private void admitByRule(Principal caller, Rule rule) throws Refusal {
+    FramePermit permit = newPermit(caller);
+    // The rule and the handler read the same fields in the same scope.
+    Request request = request(permit);
+    var needs = new Needs(resource -> List.of(request.scope()));
     boolean movesMessages = rule.kind() == Kind.SEND || rule.kind() == Kind.RECEIVE;
-    if (caller.isRestricted()
-        || (movesMessages
-            && (caller.account().isPresent() || !guard.security.quotas().isEmpty()))) {
+    if (caller.isRestricted() || movesMessages) {
       rule.needs().accept(request, needs);
       needs.requireOf(caller);
     }
-    long delayNanos = quotas.admit(needs, rule.kind() == Kind.RECEIVE, false);
+    long delayNanos = permit.quotas().admit(needs, rule.kind() == Kind.RECEIVE, false);
     if (rule.kind() == Kind.CHANGE) {
       audit = Optional.of(AuditedCall.of(guard.security.audit(), caller, request));
     }
@@ -145,21 +177,25 @@ final class GuardedRequest {
    * @param kept what the caller must still have at the answer, because a pull waits long
    */
   private void handle(Request request, List<Need> kept) {
+    frame = null;
+    withLongNames = null;
+    ticket = null;
+    Permit permit = request.permit();
     try {
       handler
           .handle(request)
           .whenComplete(
               (given, failure) ->
-                  end(failure == null ? ifStillAllowed(given, request, kept) : answerTo(failure)));
+                  end(failure == null ? ifStillAllowed(given, permit, kept) : answerTo(failure)));
     } catch (RuntimeException e) {
       thrown(e);
     }
   }
 
-  private Answer ifStillAllowed(Answer given, Request request, List<Need> kept) {
+  private Answer ifStillAllowed(Answer given, Permit permit, List<Need> kept) {
     try {
       for (Need need : kept) {
-        request.permit().require(need);
+        permit.require(need);
       }
       return given;
     } catch (RuntimeException e) {
@@ -177,7 +213,7 @@ final class GuardedRequest {
               connection.remote(),
               "remoting",
               "",
-              frame.language(),
+              summary.language(),
               connection.closed()::thenRun);
     }
     entry.called(
@@ -225,17 +261,16 @@ final class GuardedRequest {
   /** Every answer leaves here. */
   private void complete(Answer given, boolean isWellFormed) {
     audit.ifPresent(line -> line.answered(given));
-    refusals().answered(code, frame, given);
+    refusals().answered(code, summary, given);
     if (code == RequestCode.SEND_BACK
-        && frame.isOfOldCpp()
+        && summary.isOfOldCpp()
         && (given.is(ResponseCode.BUSY) || given.is(ResponseCode.NO_PERMISSION))) {
       // On its next connection, the client goes on at the stored offset.
       connection.close();
     }
-    answer.complete(
-        guard.counted(
-            Integer.toString(code.number()),
-            misleads(given, isWellFormed) ? Answer.SILENCE : given));
+    Answer sent = misleads(given, isWellFormed) ? Answer.SILENCE : given;
+    guard.counts.add(code, sent);
+    answer.complete(sent);
   }
 
   /** Whether the client would take an error for a result. */
@@ -245,18 +280,18 @@ final class GuardedRequest {
       case GET_OFFSET ->
           !given.is(ResponseCode.SUCCESS)
               && !given.is(ResponseCode.NOT_FOUND)
-              && !(given.is(ResponseCode.NO_GROUP) && frame.takesOffsetErrors());
+              && !(given.is(ResponseCode.NO_GROUP) && summary.takesOffsetErrors());
       // They take it for "no members", and drop their queues.
       case LIST_MEMBERS -> isWellFormed && TEMPORARY.stream().anyMatch(given::is);
       // The Go client takes any answer for "the broker will retry it", and commits past the
       // message.
-      case SEND_BACK -> frame.language().equals("GO") && !given.is(ResponseCode.SUCCESS);
+      case SEND_BACK -> summary.language().equals("GO") && !given.is(ResponseCode.SUCCESS);
       default -> false;
     };
   }
 
   private FrameRefusals refusals() {
-    return new FrameRefusals(guard, connection, frame.language(), user);
+    return new FrameRefusals(guard, connection, summary.language(), user);
   }
 
   private void later(long nanos, Runnable step) {

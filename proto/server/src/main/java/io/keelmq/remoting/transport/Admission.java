@@ -35,13 +35,6 @@ final class Admission implements RequestGate.Waiter {
     return granted;
   }
 
-  /** Reserves the bytes, even above the limit. */
-  void force() {
-    asked = true;
-    granted = true;
-    gate.acquire(bytes);
-  }
-
   /** Releases the bytes, or ends the wait for them. Idempotent. */
   void end() {
     boolean had = asked && !ended;

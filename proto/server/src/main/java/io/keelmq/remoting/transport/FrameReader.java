@@ -52,6 +52,7 @@ final class FrameReader {
 
   private final RemotingPort port;
   private final SocketConnection connection;
+  private final Runnable wake;
   private final Deque<ByteBuf> unread = new ArrayDeque<>();
   private final byte[] prefixBytes = new byte[FrameCodec.PREFIX_BYTES];
 
@@ -75,6 +76,7 @@ final class FrameReader {
   FrameReader(RemotingPort port, SocketConnection connection) {
     this.port = port;
     this.connection = connection;
+    this.wake = connection::wake;
     expect(0);
   }
 
@@ -151,7 +153,7 @@ final class FrameReader {
         return skip(
             "before the first signed request, a frame", bytes, RemotingPort.MAX_STRANGERS_BYTES);
       }
-      wanted.add(new Admission(port.strangers(), bytes, connection::wake));
+      wanted.add(new Admission(port.strangers(), bytes, wake));
     }
     wanted.add(atGate());
     admissions = wanted;
@@ -166,10 +168,16 @@ final class FrameReader {
     return isBodiless() ? Math.max(prefix.frameBytes(), MIN_BODILESS_BYTES) : prefix.frameBytes();
   }
 
+  private RequestGate gate() {
+    return isBodiless() ? port.bodiless() : port.gate();
+  }
+
+  private long cost() {
+    return isBodiless() ? countedBytes() : COPIES * countedBytes();
+  }
+
   private Admission atGate() {
-    return isBodiless()
-        ? new Admission(port.bodiless(), countedBytes(), connection::wake)
-        : new Admission(port.gate(), COPIES * countedBytes(), connection::wake);
+    return new Admission(gate(), cost(), wake);
   }
 
   private boolean admit() {
@@ -186,7 +194,8 @@ final class FrameReader {
 
   private boolean deliver() {
     byte[] ownHeader = header;
-    ByteString ownBody = UnsafeByteOperations.unsafeWrap(body);
+    ByteString ownBody =
+        body.length == 0 ? ByteString.EMPTY : UnsafeByteOperations.unsafeWrap(body);
     header = null;
     body = null;
     next(Step.TURN);
@@ -205,16 +214,20 @@ final class FrameReader {
 
   /** Makes the complete frame count until the result runs. */
   private Runnable keepMemory() {
-    if (admissions.isEmpty()) {
-
-      admissions = List.of(atGate());
-      admissions.get(0).force();
-    }
-    List<Admission> kept = admissions;
     long bytes = countedBytes();
     boolean bodiless = isBodiless();
-    admissions = List.of();
     count(bodiless, bytes);
+    if (admissions.isEmpty()) {
+      RequestGate gate = gate();
+      long cost = cost();
+      gate.acquire(cost);
+      return () -> {
+        count(bodiless, -bytes);
+        gate.release(cost);
+      };
+    }
+    List<Admission> kept = admissions;
+    admissions = List.of();
     return () -> {
       count(bodiless, -bytes);
       kept.forEach(Admission::end);

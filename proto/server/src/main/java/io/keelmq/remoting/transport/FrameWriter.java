@@ -62,9 +62,11 @@ final class FrameWriter {
     }
     byte[] head = FrameCodec.encodeHead(frame);
     queue.add(new Piece(ByteBuffer.wrap(head), now));
-    for (ByteBuffer part : frame.body().asReadOnlyByteBufferList()) {
-      if (part.hasRemaining()) {
-        queue.add(new Piece(part, now));
+    if (!frame.body().isEmpty()) {
+      for (ByteBuffer part : frame.body().asReadOnlyByteBufferList()) {
+        if (part.hasRemaining()) {
+          queue.add(new Piece(part, now));
+        }
       }
     }
     queuedBytes += head.length + frame.body().size();
@@ -82,6 +84,11 @@ final class FrameWriter {
       channel.write(buffer).addListener(write -> written(bytes));
     }
     channel.flush();
+  }
+
+  /** Whether bytes wait for the next {@link #flush}. */
+  boolean hasQueued() {
+    return !queue.isEmpty();
   }
 
   boolean isEmpty() {

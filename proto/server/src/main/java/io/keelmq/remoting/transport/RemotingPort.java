@@ -8,8 +8,10 @@ import io.keelmq.edge.memory.RequestGate;
 import io.keelmq.remoting.FrameService;
 import io.keelmq.server.Metrics;
 import java.time.Duration;
+import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongConsumer;
 import java.util.function.LongSupplier;
@@ -46,6 +48,7 @@ public final class RemotingPort {
   private final Limits limits;
   private final LongSupplier nanos;
   private final Set<SocketConnection> connections = ConcurrentHashMap.newKeySet();
+  private final Map<ScheduledExecutorService, DeadlineChecks> checks = new ConcurrentHashMap<>();
   private final AtomicLong unsentBytes = new AtomicLong();
   private volatile boolean stopping;
 
@@ -108,6 +111,7 @@ public final class RemotingPort {
   void accept(Channel channel) {
     var connection = new SocketConnection(this, channel);
     connections.add(connection);
+    checks.computeIfAbsent(connection.loop(), DeadlineChecks::new).add(connection);
     connection.start();
     if (stopping) {
       connection.reset("the server stops");
@@ -115,6 +119,7 @@ public final class RemotingPort {
   }
 
   void forget(SocketConnection connection) {
+    checks.get(connection.loop()).remove(connection);
     connections.remove(connection);
   }
 

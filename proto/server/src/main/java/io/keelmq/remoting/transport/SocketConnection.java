@@ -33,6 +33,7 @@ import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.BiConsumer;
 import java.util.function.Supplier;
 import javax.net.ssl.SSLSession;
 import org.slf4j.Logger;
@@ -63,10 +64,6 @@ final class SocketConnection implements Connection {
   static final int BACKLOG_BYTES = 4 << 20;
 
   private static final Logger LOG = LoggerFactory.getLogger(SocketConnection.class);
-  private static final long CHECK_MILLIS = 1_000;
-
-  /** Checks are due at multiples of this time, so that many connections wake their loop once. */
-  private static final long CHECK_GRID_MILLIS = 50;
 
   /** A reset discards what the kernel has not sent yet. */
   private static final long LAST_BYTES_MILLIS = 50;
@@ -106,19 +103,12 @@ final class SocketConnection implements Connection {
         Optional.ofNullable(channel.pipeline().get(SslHandler.class))
             .map(handler -> handler.engine().getSession());
     this.reader = new FrameReader(port, this);
-    this.writer = new FrameWriter(port, channel, this::wake);
+    this.writer = new FrameWriter(port, channel, this::wakeIfWaiting);
     this.calls = new OpenCalls(channel.eventLoop());
   }
 
   void start() {
     heardNanos = port.now();
-    long everyNanos = TimeUnit.MILLISECONDS.toNanos(CHECK_MILLIS);
-    long firstNanos =
-        everyNanos - Math.floorMod(heardNanos, TimeUnit.MILLISECONDS.toNanos(CHECK_GRID_MILLIS));
-    timers.add(
-        loop()
-            .scheduleAtFixedRate(
-                this::checkDeadlines, firstNanos, everyNanos, TimeUnit.NANOSECONDS));
     // As a task, because a socket can close in the middle of a read or a write.
     channel.closeFuture().addListener(done -> onLoop(this::ended, this::ended));
     channel.pipeline().addLast(new Events());
@@ -268,15 +258,13 @@ final class SocketConnection implements Connection {
     }
     encoding = frame.encoding();
     openRequests++;
-    var origin = new Origin(frame.encoding(), frame.kind(), frame.number());
     CompletionStage<Answer> result;
     try {
       result = port.service().serve(this, frame);
     } catch (RuntimeException e) {
       result = CompletableFuture.failedFuture(e);
     }
-    result.whenComplete(
-        (answer, failure) -> answered(origin, failure == null ? answer : bug(failure), release));
+    result.whenComplete(new OpenRequest(frame, release));
   }
 
   /** Refuses a frame of which only the kind and the number are known. */
@@ -291,33 +279,16 @@ final class SocketConnection implements Connection {
     }
   }
 
-  /** What a response needs of its request. */
-  private record Origin(Encoding encoding, Kind kind, int number) {}
+  /** Called on the loop when a request or a write has ended. Usually nothing waits for that. */
+  private void wakeIfWaiting() {
+    if (state != State.OPEN || isPaused() || writer.hasQueued()) {
+      wake();
+    }
+  }
 
   private Answer bug(Throwable failure) {
     LOG.error("a Remoting request of {} failed", remote, failure);
     return Answer.of(ResponseCode.SYSTEM_ERROR, "internal error: see the log of the server");
-  }
-
-  /** Runs on any thread. The body counts at once, so that the next read of a handler sees it. */
-  private void answered(Origin origin, Answer given, Runnable release) {
-    boolean isSilent = origin.kind() == Kind.ONEWAY || given.equals(Answer.SILENCE);
-    Answer answer = isSilent ? Answer.SILENCE : fitting(given);
-    int bytes = answer.body().size();
-    writer.count(bytes);
-    onLoop(
-        () -> {
-          openRequests--;
-          release.run();
-          if (!isSilent) {
-            send(origin.encoding(), Kind.RESPONSE, origin.number(), answer);
-          }
-          wake();
-        },
-        () -> {
-          release.run();
-          writer.count(-bytes);
-        });
   }
 
   /** A client would close its connection at a larger frame. */
@@ -424,6 +395,58 @@ final class SocketConnection implements Connection {
       loop().execute(task);
     } catch (RejectedExecutionException e) {
       otherwise.run();
+    }
+  }
+
+  /** What the connection keeps of a request until its answer. */
+  private final class OpenRequest implements BiConsumer<Answer, Throwable> {
+    private final Encoding itsEncoding;
+    private final boolean isOneway;
+    private final int number;
+    private final Runnable release;
+
+    OpenRequest(Frame frame, Runnable release) {
+      this.itsEncoding = frame.encoding();
+      this.isOneway = frame.kind() == Kind.ONEWAY;
+      this.number = frame.number();
+      this.release = release;
+    }
+
+    /** Runs on any thread. */
+    @Override
+    public void accept(Answer given, Throwable failure) {
+      Answer answer = failure == null ? given : bug(failure);
+      if (!isOneway && !answer.isSilence()) {
+        respond(fitting(answer));
+      } else if (channel.eventLoop().inEventLoop()) {
+        end();
+      } else {
+        onLoop(this::end, release);
+      }
+    }
+
+    /**
+     * The body counts at once, so that the next read of a handler sees it. The task keeps the
+     * response after the requests that its handler has sent to the client.
+     */
+    private void respond(Answer answer) {
+      int bytes = answer.body().size();
+      writer.count(bytes);
+      onLoop(
+          () -> {
+            end();
+            send(itsEncoding, Kind.RESPONSE, number, answer);
+          },
+          () -> {
+            release.run();
+            writer.count(-bytes);
+          });
+    }
+
+    private void end() {
+      openRequests--;
+      release.run();
+      wakeIfWaiting();
     }
   }
 

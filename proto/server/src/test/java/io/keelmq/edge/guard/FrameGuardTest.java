@@ -20,6 +20,7 @@ import static io.keelmq.remoting.RequestCode.SEND_SHORT;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertSame;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -57,6 +58,7 @@ import io.keelmq.v1.Quota;
 import io.keelmq.v1.User;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
+import java.lang.ref.WeakReference;
 import java.lang.reflect.Proxy;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
@@ -211,6 +213,25 @@ class FrameGuardTest {
 
     TO_CLIENTS.forEach(code -> assertRefused("no client may", signed(code, "-")));
     assertEquals(List.of(), handled);
+  }
+
+  @Test
+  void waitingPullsShareAPermitAndDoNotKeepTheirFrames() {
+    start();
+    var later = new CompletableFuture<Answer>();
+    handler = request -> later;
+    CompletableFuture<Answer> first = serve(frame(11, "consumerGroup=g,topic=t"));
+    CompletableFuture<Answer> second = serve(frame(11, "consumerGroup=g,topic=t"));
+    assertSame(handled.get(0).permit(), handled.get(1).permit());
+    var frame = new WeakReference<>(handled.get(0).frame());
+
+    handled.clear();
+    System.gc();
+
+    assertTrue(frame.refersTo(null));
+    later.complete(Answer.of(ResponseCode.NO_TOPIC, "deleted"));
+    assertEquals(first.join(), second.join());
+    assertEquals(List.of("TOPIC_MISSING t/g 2"), refusals());
   }
 
   @Test

@@ -20,6 +20,7 @@ import io.grpc.health.v1.HealthGrpc;
 import io.grpc.netty.shaded.io.grpc.netty.GrpcSslContexts;
 import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
 import io.grpc.netty.shaded.io.grpc.netty.NettyServerBuilder;
+import io.grpc.netty.shaded.io.netty.channel.SingleThreadEventLoop;
 import io.grpc.netty.shaded.io.netty.handler.ssl.util.InsecureTrustManagerFactory;
 import io.grpc.protobuf.services.HealthStatusManager;
 import io.keelmq.edge.memory.LimitedMemory;
@@ -56,6 +57,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.SplittableRandom;
 import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ExecutionException;
@@ -211,6 +213,22 @@ class RemotingPortTest {
 
     assertEquals("none", client.response(slow).remark());
     assertEquals(List.of(), client.unclaimed());
+  }
+
+  @Test
+  void aOnewayRequestThatEndsOnTheLoopQueuesNoTask() throws Exception {
+    client().oneway(HOLD, Map.of(), NONE);
+    Held request = next();
+    var loop = (SingleThreadEventLoop) request.connection().loop();
+
+    Callable<Integer> newTasks =
+        () -> {
+          int before = loop.pendingTasks();
+          request.answer().complete(Answer.OK);
+          return loop.pendingTasks() - before;
+        };
+
+    assertEquals(0, loop.submit(newTasks).get(1, MINUTES));
   }
 
   @Test
