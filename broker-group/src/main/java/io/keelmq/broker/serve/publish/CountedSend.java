@@ -28,10 +28,11 @@ final class CountedSend {
     long began = context.now();
     if (!(send.dedup() instanceof Command.ProducerSequence)) {
       // Single calls count as one sender.
-      context
-          .port()
-          .quietSenders()
-          .sends(context.group(), "", send.runs().stream().mapToLong(Command.Run::bytes).sum());
+      long bytes = 0;
+      for (Command.Run run : send.runs()) {
+        bytes += run.bytes();
+      }
+      context.port().quietSenders().sends(context.group(), "", bytes);
     }
     context
         .replica()

@@ -87,6 +87,18 @@ public final class OwnerSend implements StreamObserver<SendResponse> {
         () -> new OwnerSend(here, run, position, caller).attemptWith(Optional.of(layout)));
   }
 
+  /**
+   * Stores plain runs for several queues of a topic, all or none. It does not follow a queue that
+   * has moved. The response has the receipts in their order.
+   *
+   * @param runs each names its queue
+   */
+  public static void startTogether(
+      ServerContext owner, List<SendRun> runs, StreamObserver<SendResponse> caller) {
+    SendRun all = runs.get(0).followedBy(runs.subList(1, runs.size()));
+    Context.ROOT.run(() -> send(owner, all, caller));
+  }
+
   /** Asks the broker group of a queue about the first copy of a send. */
   public static void locate(
       ServerContext holder, SendRun run, int queue, StreamObserver<SendResponse> caller) {
@@ -201,7 +213,7 @@ public final class OwnerSend implements StreamObserver<SendResponse> {
 
   private static Optional<String> owner(TopicLayout layout, SendRequest request) {
     if (layout.groups().size() == 1) {
-      return layout.groups().stream().findFirst();
+      return Optional.of(layout.groups().iterator().next());
     }
     OptionalInt queue =
         request.hasQueue()

@@ -55,8 +55,7 @@ final class SendCall implements LeaderCall.AtLeader<SendResponse> {
   @Override
   public void run(Consumer<LeaderCall.Answer<SendResponse>> done) {
     // An earlier version gives the check to any producer of the topic, which may roll it back.
-    if (namesProducerGroup
-        && !context.replica().state().features().allows(Feature.PRODUCER_GROUPS)) {
+    if (namesProducerGroup && !allows(Feature.PRODUCER_GROUPS)) {
       done.accept(
           new LeaderCall.Answer.Refused<>(
               new RpcError(
@@ -66,11 +65,11 @@ final class SendCall implements LeaderCall.AtLeader<SendResponse> {
                       + ": upgrade all brokers")));
       return;
     }
-    if (request.hasQueue() && sends.stream().noneMatch(SendRun::hasContentId)) {
+    if (request.hasQueue() && !hasContentId()) {
       propose(request.getQueue(), OptionalLong.empty(), noCopies(), done);
       return;
     }
-    Optional<Topic> topic = context.replica().state().topic(request.getTopic());
+    Optional<Topic> topic = context.replica().state().caching().topic(request.getTopic());
     if (topic.isPresent()) {
       store(topic.get(), done);
     } else {
@@ -78,6 +77,19 @@ final class SendCall implements LeaderCall.AtLeader<SendResponse> {
       context.atReadPoint(
           () -> proposeIfKnown(done), why -> done.accept(new LeaderCall.Answer.NotDone<>(why)));
     }
+  }
+
+  private boolean allows(Feature feature) {
+    return context.replica().state().caching().features().allows(feature);
+  }
+
+  private boolean hasContentId() {
+    for (SendRun send : sends) {
+      if (send.hasContentId()) {
+        return true;
+      }
+    }
+    return false;
   }
 
   private void proposeIfKnown(Consumer<LeaderCall.Answer<SendResponse>> done) {
@@ -114,7 +126,7 @@ final class SendCall implements LeaderCall.AtLeader<SendResponse> {
     int queue = queue(topic);
     if (queue == Spread.MOVING && !request.hasQueue()) {
       done.accept(new LeaderCall.Answer.NotDone<>(MOVING));
-    } else if (!context.replica().state().features().allows(Feature.DEDUPLICATED_TOPICS)) {
+    } else if (!allows(Feature.DEDUPLICATED_TOPICS)) {
       propose(queue, OptionalLong.empty(), noCopies(), done);
     } else if (topic.takes(queue)
         && topic.spread().filter(spread -> spread.groups().size() > 1).isPresent()) {
@@ -204,7 +216,7 @@ final class SendCall implements LeaderCall.AtLeader<SendResponse> {
   private List<Command.Run> runs(SendRun send, int queue) {
     List<byte[]> messages = send.serialized();
     String id = send.request().getMessage().getMessageId();
-    if (messages.size() == 1 || context.replica().state().features().allows(Feature.BATCH_IDS)) {
+    if (messages.size() == 1 || allows(Feature.BATCH_IDS)) {
       return List.of(commandRun(send.request(), queue, messages, id));
     }
     // Each message needs a run and an id of its own. Those of the application may be equal.
@@ -224,7 +236,7 @@ final class SendCall implements LeaderCall.AtLeader<SendResponse> {
     }
     return new Command.Run(
         request.getTopic(),
-        queue,
+        send.hasQueue() ? send.getQueue() : queue,
         itsMessages.size(),
         0,
         bytes,
@@ -261,6 +273,8 @@ final class SendCall implements LeaderCall.AtLeader<SendResponse> {
 
   private static LeaderCall.Answer<SendResponse> answer(List<SendResponse> all) {
     return new LeaderCall.Answer.Final<>(
-        all.get(0).toBuilder().addAllLater(all.subList(1, all.size())).build());
+        all.size() == 1
+            ? all.get(0)
+            : all.get(0).toBuilder().addAllLater(all.subList(1, all.size())).build());
   }
 }

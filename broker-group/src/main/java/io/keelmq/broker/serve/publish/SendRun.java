@@ -18,7 +18,8 @@ import java.util.stream.Stream;
  * @param request has the first message, whose ids identify the whole run
  * @param rest empty unless the send is a batch
  * @param serialized all messages; the arrays are never changed
- * @param later further sends to the same queue, which share the call and have ids of their own
+ * @param later further sends to the same topic, which share the call and have ids of their own.
+ *     Plain ones may name another queue
  */
 public record SendRun(
     SendRequest request, List<Message> rest, List<byte[]> serialized, List<SendRun> later) {
@@ -86,6 +87,14 @@ public record SendRun(
     return request.getClientId().startsWith(CONTENT_ID);
   }
 
+  /** Whether it is one run that needs neither a content id nor a pending row. */
+  public boolean isPlain() {
+    return later.isEmpty()
+        && !hasContentId()
+        && request.getDeliverAtMillis() == 0
+        && !request.getHalf();
+  }
+
   Optional<RpcError> check() {
     return RequestChecks.send(request, serialized.get(0))
         .or(() -> rest.isEmpty() ? Optional.empty() : checkMessages())
@@ -114,7 +123,7 @@ public record SendRun(
     return new SendRun(request.toBuilder().setClientId(clientId).build(), rest, serialized, later);
   }
 
-  SendRun to(int queue) {
+  public SendRun to(int queue) {
     return new SendRun(request.toBuilder().setQueue(queue).build(), rest, serialized, later);
   }
 }

@@ -184,7 +184,12 @@ public final class Sends {
   }
 
   private static List<Optional<HeldId>> orNone(List<Optional<HeldId>> names) {
-    return names.stream().anyMatch(Optional::isPresent) ? names : List.of();
+    for (Optional<HeldId> name : names) {
+      if (name.isPresent()) {
+        return names;
+      }
+    }
+    return List.of();
   }
 
   private Outcome appendById(

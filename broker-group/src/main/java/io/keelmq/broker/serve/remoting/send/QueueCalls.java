@@ -1,14 +1,11 @@
 package io.keelmq.broker.serve.remoting.send;
 
-import static java.util.concurrent.CompletableFuture.completedFuture;
-
 import com.google.common.collect.Lists;
-import io.keelmq.broker.serve.publish.OwnerSend;
 import io.keelmq.broker.serve.publish.SendRun;
 import io.keelmq.broker.serve.remoting.RemotingContext;
 import io.keelmq.broker.serve.remoting.RemotingErrors;
 import io.keelmq.broker.serve.remoting.send.SendOrder.Lane;
-import io.keelmq.broker.serve.rpc.ServerContext;
+import io.keelmq.broker.serve.remoting.send.SharedCalls.Part;
 import io.keelmq.remoting.ResponseCode;
 import io.keelmq.route.TopicLayout;
 import io.keelmq.v1.Code;
@@ -24,6 +21,7 @@ import java.util.concurrent.Executor;
 /**
  * Stores the sends of one connection with one call at a time for each queue, so that no forwarding,
  * election or move can change their order. The sends that arrive during a call share the next one.
+ * Calls start in a task of the loop, so after all frames that the socket had ready.
  *
  * <p>Thread-safe: its lock guards the waiting sends. The port limits their number and their bytes.
  */
@@ -41,21 +39,29 @@ final class QueueCalls {
       boolean goesAlone,
       CompletableFuture<SendResponse> stored) {
 
-    /** Whether the send needs neither an id nor a pending row of its own. */
-    boolean isPlain() {
-      return !run.hasContentId() && run.request().getDeliverAtMillis() == 0;
+    void end(SendResponse response, Throwable failure) {
+      if (failure == null) {
+        stored.complete(response);
+      } else {
+        stored.completeExceptionally(failure);
+      }
     }
   }
 
   private final RemotingContext context;
   private final Executor loop;
+  private final SharedCalls calls;
 
-  /** Has a lane only while its call is in flight. */
+  /** Has a lane only while it is ready, or its call is in flight. */
   private final Map<Lane, ArrayDeque<Waiting>> lanes = new HashMap<>();
+
+  /** The lanes that have sends and no call. While there is one, a task is queued to start them. */
+  private final List<Lane> ready = new ArrayList<>();
 
   QueueCalls(RemotingContext context, Executor loop) {
     this.context = context;
     this.loop = loop;
+    this.calls = new SharedCalls(context, loop);
   }
 
   /**
@@ -66,51 +72,79 @@ final class QueueCalls {
     var send = new Waiting(run, layout, context.port().now(), false, new CompletableFuture<>());
     if (run.request().getHalf()) {
       // Its commit gives it an offset, so it has no order yet.
-      return call(lane, List.of(send));
+      calls.startAlone(new Part(run, layout, position, send::end));
+    } else if (add(lane, send)) {
+      loop.execute(this::startReady);
     }
-    synchronized (this) {
-      ArrayDeque<Waiting> line = lanes.get(lane);
-      if (line != null) {
-        line.add(send);
-        return send.stored();
-      }
-      lanes.put(lane, new ArrayDeque<>(1));
-    }
-    start(lane, List.of(send));
     return send.stored();
   }
 
-  private void start(Lane lane, List<Waiting> sends) {
-    var unused =
-        completedFuture(sends)
-            .thenCompose(all -> call(lane, all))
-            .thenAccept(response -> answer(sends, response))
-            .whenCompleteAsync(
-                (done, failure) -> {
-                  if (failure != null) {
-                    fail(lane, sends, failure);
-                  }
-                  List<Waiting> next = takeNext(lane);
-                  if (!next.isEmpty()) {
-                    start(lane, next);
-                  }
-                },
-                loop);
+  /** Returns whether the lane has become the first one that is ready. */
+  private synchronized boolean add(Lane lane, Waiting send) {
+    ArrayDeque<Waiting> line = lanes.get(lane);
+    boolean isNew = line == null;
+    if (isNew) {
+      line = new ArrayDeque<>();
+      lanes.put(lane, line);
+      ready.add(lane);
+    }
+    line.add(send);
+    return isNew && ready.size() == 1;
   }
 
-  private CompletableFuture<SendResponse> call(Lane lane, List<Waiting> sends) {
+  private void startReady() {
+    calls.start(takeReady());
+  }
+
+  private synchronized List<Part> takeReady() {
+    var parts = new ArrayList<Part>(ready.size());
+    for (Lane lane : ready) {
+      List<Waiting> sends = takeNext(lanes.get(lane));
+      parts.add(
+          new Part(
+              runOf(sends),
+              sends.get(sends.size() - 1).layout(),
+              lane.position(),
+              (response, failure) -> ended(lane, sends, response, failure)));
+    }
+    ready.clear();
+    return parts;
+  }
+
+  private static SendRun runOf(List<Waiting> sends) {
     SendRun first = sends.get(0).run();
-    List<SendRun> others = sends.stream().skip(1).map(Waiting::run).toList();
+    if (sends.size() == 1) {
+      return first;
+    }
+    boolean arePlain = first.isPlain();
+    var others = new ArrayList<SendRun>(sends.size() - 1);
+    for (Waiting send : sends.subList(1, sends.size())) {
+      arePlain &= send.run().isPlain();
+      others.add(send.run());
+    }
     // A batch costs less, and leaders below feature level 6 take it too.
-    SendRun run =
-        sends.stream().allMatch(Waiting::isPlain)
-            ? first.joinedWith(others)
-            : first.followedBy(others);
-    TopicLayout layout = sends.get(sends.size() - 1).layout();
-    ServerContext owner =
-        context.groupOf(layout, layout.head(lane.position()).orElse(-1)).orElseGet(context::first);
-    return RemotingErrors.future(
-        stored -> OwnerSend.startAt(owner, run, layout, lane.position(), stored));
+    return arePlain ? first.joinedWith(others) : first.followedBy(others);
+  }
+
+  private void ended(Lane lane, List<Waiting> sends, SendResponse response, Throwable failure) {
+    if (failure == null) {
+      answer(sends, response);
+    } else {
+      fail(lane, sends, failure);
+    }
+    if (resume(lane)) {
+      loop.execute(this::startReady);
+    }
+  }
+
+  /** Ends the lane if no send waits. Returns whether it has become the first one that is ready. */
+  private synchronized boolean resume(Lane lane) {
+    if (lanes.get(lane).isEmpty()) {
+      lanes.remove(lane);
+      return false;
+    }
+    ready.add(lane);
+    return ready.size() == 1;
   }
 
   private static void answer(List<Waiting> sends, SendResponse response) {
@@ -162,9 +196,7 @@ final class QueueCalls {
     return overdue;
   }
 
-  /** Ends the lane if no send waits. */
-  private synchronized List<Waiting> takeNext(Lane lane) {
-    ArrayDeque<Waiting> line = lanes.get(lane);
+  private static List<Waiting> takeNext(ArrayDeque<Waiting> line) {
     var next = new ArrayList<Waiting>();
     int bytes = 0;
     int messages = 0;
@@ -176,9 +208,6 @@ final class QueueCalls {
         break;
       }
       next.add(line.remove());
-    }
-    if (next.isEmpty()) {
-      lanes.remove(lane);
     }
     return next;
   }

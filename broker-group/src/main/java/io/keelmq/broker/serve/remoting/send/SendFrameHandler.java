@@ -27,6 +27,7 @@ import io.keelmq.v1.Code;
 import io.keelmq.v1.SendResponse;
 import java.net.InetSocketAddress;
 import java.util.HashMap;
+import java.util.Map;
 import java.util.Optional;
 import java.util.StringJoiner;
 import java.util.concurrent.CompletableFuture;
@@ -211,17 +212,23 @@ final class SendFrameHandler implements Handler {
     }
 
     private Answer answer(Send send, SendResponse stored) {
-      var fields = new HashMap<String, String>();
       QueueChains chains = context.chains(send.topic());
-      fields.put("queueId", Integer.toString(chains.idOf(stored.getQueue())));
-      fields.put(
-          "queueOffset",
-          Long.toString(Math.max(0, chains.offsetOf(stored.getQueue(), stored.getOffset()))));
-      fields.put("msgId", offsetIds(send, stored));
+      long offset = Math.max(0, chains.offsetOf(stored.getQueue(), stored.getOffset()));
       // Clients before 5.0 write traces only for sends whose answer has a region.
-      fields.put(MessageProperties.REGION, MessageProperties.DEFAULT_REGION);
-      fields.put("TRACE_ON", "true");
+      Map<String, String> fields =
+          Map.of(
+              "queueId",
+              Integer.toString(chains.idOf(stored.getQueue())),
+              "queueOffset",
+              Long.toString(offset),
+              "msgId",
+              offsetIds(send, stored),
+              MessageProperties.REGION,
+              MessageProperties.DEFAULT_REGION,
+              "TRACE_ON",
+              "true");
       if (!stored.getHeldId().isEmpty()) {
+        fields = new HashMap<>(fields);
         var handle =
             new PendingHandle(
                 send.topic(),

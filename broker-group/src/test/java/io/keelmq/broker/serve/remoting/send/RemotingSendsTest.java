@@ -168,13 +168,59 @@ class RemotingSendsTest {
   @Test
   void sendsThatWaitShareOneEntry() throws IOException {
     CLUSTER.group.pauseApply(true);
-    List<Integer> calls = burst(0, 50);
+    var calls = new ArrayList<>(burst(0, 1));
+    CLUSTER.brokers.runUntil(() -> CLUSTER.group.queuedSends() == 1);
+    calls.addAll(burst(1, 49));
     awaitEarlierFrames();
     CLUSTER.group.pauseApply(false);
 
     assertInOrder(calls);
     StateView state = CLUSTER.group.state();
     assertEquals(2, state.runs(state.topic(topic).orElseThrow().id(), 0, 0, 99).size());
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {0, 1})
+  void readyFramesForSeveralQueuesAreOneCommandThatSurvivesAnElection(int node) throws IOException {
+    topic += node;
+    CLUSTER.group.apply(new Command.CreateTopic(topic, TopicType.MIXED, 4, 0));
+    RemotingTestClient client = CLUSTER.connect(node);
+    CLUSTER.group.pauseApply(true);
+
+    List<Integer> calls = inTurn(client, 4, 12);
+    CLUSTER.brokers.runUntil(() -> CLUSTER.group.queuedSends() > 0);
+    CLUSTER.brokers.process(node).world().settle();
+    assertEquals(1, CLUSTER.group.queuedSends());
+    CLUSTER.group.elect(2);
+    CLUSTER.group.elect(0);
+    CLUSTER.group.pauseApply(false);
+
+    for (int i = 0; i < calls.size(); i++) {
+      assertEquals(i % 4 + "@" + i / 4, place(client.response(calls.get(i))));
+    }
+    assertEquals(List.of("0", "4", "8"), bodies());
+  }
+
+  @Test
+  void aQueueThatIsReplacedDuringASharedCallFailsNoSend() {
+    topic += "-moved";
+    CLUSTER.group.apply(
+        Spreads.place(topic, new Spread(0, List.of("g0"), List.of(0, 0), List.of(0, 1), 0), 0));
+    CLUSTER.group.overload(true);
+    List<Integer> calls = inTurn(atLeader, 2, 4);
+    CLUSTER.brokers.process(0).world().settle();
+
+    var moves = new Spread.Moves(List.of(-1, -1, 1), List.of(), -1, false);
+    CLUSTER.group.apply(
+        Spreads.place(
+            topic,
+            new Spread(0, List.of("g0"), List.of(0, 0, 0), List.of(0, 2), 0, moves),
+            CLUSTER.group.state().topic(topic).orElseThrow().version()));
+    CLUSTER.group.overload(false);
+
+    assertEquals(
+        List.of("0@0", "2@0", "0@1", "2@1"),
+        calls.stream().map(call -> place(atLeader.response(call))).toList());
   }
 
   @Test
@@ -621,6 +667,13 @@ class RemotingSendsTest {
             id ->
                 atFollower.send(
                     SEND, fields("UNIQ_KEY=" + id), new byte[id % 3 == 0 ? 12_000 : 50]))
+        .toList();
+  }
+
+  /** Sends numbered bodies to the queues in turn, without waiting for the answers. */
+  private List<Integer> inTurn(RemotingTestClient client, int queues, int count) {
+    return IntStream.range(0, count)
+        .mapToObj(i -> client.send(SEND, fields("", "queueId", "" + i % queues), bytes("" + i)))
         .toList();
   }
 
