@@ -138,15 +138,23 @@ public record RemotingContext(
    * name does not resolve here, this broker stands in for it. Cheap.
    */
   public HostPort firstBrokerOf(Connection caller) {
-    HostPort first =
-        brokersOf(caller).stream()
-            .findFirst()
-            .map(OfferedBrokers.Broker::target)
-            .orElse(options.stableAddress().orElse(address));
-    if (!HostNames.isName(first.host())) {
-      return first;
+    List<OfferedBrokers.Broker> brokers = brokersOf(caller);
+    return brokers.isEmpty() ? thisBrokerFor(caller) : resolved(brokers.get(0).target(), caller);
+  }
+
+  /**
+   * This broker as a caller reaches it. A consumer pulls here until its next route, also when
+   * another broker has become its first one. Cheap.
+   */
+  public HostPort thisBrokerFor(Connection caller) {
+    return resolved(options.stableAddress().orElse(address), caller);
+  }
+
+  private HostPort resolved(HostPort broker, Connection caller) {
+    if (!HostNames.isName(broker.host())) {
+      return broker;
     }
-    HostPort known = port.hostNames().address(first.host()).isPresent() ? first : address;
+    HostPort known = port.hostNames().address(broker.host()).isPresent() ? broker : address;
     return ResolveNames.ALWAYS.apply(known, port.hostNames(), caller.remote().getAddress());
   }
 
