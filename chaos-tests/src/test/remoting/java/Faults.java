@@ -37,8 +37,11 @@ final class Faults implements TransactionListener {
   private static final int SLOWDOWN = Integer.parseInt(System.getenv("SLOWDOWN"));
   private static final int TIMEOUT_MILLIS =
       Integer.parseInt(System.getenv("REQUEST_SECONDS")) * 1_000;
+
+  /** The two ends of the list have different broker names. */
   private static final MessageQueueSelector BY_GROUP =
-      (queues, message, group) -> queues.get((Integer) group % queues.size());
+      (queues, message, group) ->
+          queues.get(Math.floorMod((Integer) group - MESSAGE_GROUPS / 2, queues.size()));
 
   private final String nameServers;
   private final String prefix;

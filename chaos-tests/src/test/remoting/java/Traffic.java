@@ -37,7 +37,7 @@ final class Traffic {
 
   /** As consumers name it. */
   MessageQueue queue(int id) throws Exception {
-    return producer.fetchPublishMessageQueues(scenario.name()).stream().sorted().toList().get(id);
+    return producer.fetchPublishMessageQueues(scenario.name()).get(id);
   }
 
   /** The bodies of round "a" are a0 to a7. */

@@ -34,6 +34,8 @@ class RemotingRestartTest {
 
     try (var tool = RemotingTestClient.connect(cluster.nameServers().get(0).clientPort())) {
       Progress.until(() -> brokers(tool), found -> found.contains(address));
+      Progress.until(
+          () -> brokers(tool), found -> found.contains("{0:\"" + cluster.leader().client()));
       CompletableFuture<Void> stopped;
       try (var client = RemotingTestClient.connect(broker.clientPort())) {
         assertEquals(0, unregister(client));

@@ -108,7 +108,9 @@ class RemotingToolsTest {
   private static KeelClient root;
   private static Admin admin;
 
-  /** The ports of the first broker name, the second one, and the remaining broker. */
+  /**
+   * The ports of the brokers by their rank. The second one leaves searches and resets to others.
+   */
   private static List<Integer> ports;
 
   private static long storedMillis;

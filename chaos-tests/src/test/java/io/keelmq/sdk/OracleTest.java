@@ -51,6 +51,7 @@ class OracleTest {
   static void start() {
     var settings = new HashMap<String, String>();
     settings.put("raft.election.timeout", "5s");
+    settings.put("balance.leaders", "off");
     settings.put("remoting.drain", "0s");
     scratch = ScratchCluster.create(options -> options.withBrokerSettings(settings));
     cluster = scratch.cluster();
@@ -110,8 +111,11 @@ class OracleTest {
         cluster.brokers().stream()
             .collect(Collectors.toMap(node -> node.client().toString(), node -> node));
     List<String> route = BrokerNames.rank(InetAddress.getByName(Node.HOST), brokers.keySet());
-    Node last = brokers.get(route.get(2));
-    Node host = last.equals(cluster.leader()) ? brokers.get(route.get(1)) : last;
+    // The last broker is in no route while another one leads a group.
+    Node host = brokers.get(route.get(2));
+    if (host.equals(cluster.leader())) {
+      keel.admin().transferLeadership("g0", brokers.get(route.get(0)).id());
+    }
     keel.admin().addBrokerGroup("g2", List.of(host.id()), 1, ScenarioServers.WITHIN);
 
     return compare(

@@ -199,6 +199,10 @@ class SdkTest {
     try (var client = KeelClient.connect(cluster.endpoints());
         var load =
             new SdkLoad(cluster, client, SdkLoad.BUSY_MACHINE_TIMEOUT, SLOWDOWN, Toolchain.BUILD)) {
+      // The broker of the first rank gets the first name if it leads a group.
+      if (!its.equals(cluster.leader())) {
+        client.admin().transferLeadership("g0", its.id());
+      }
       load.start(remoting);
       load.awaitSends();
 

@@ -46,6 +46,12 @@ final class RemotingRoutes {
   private static final int DEFAULT_TOPIC_QUEUES = 8;
 
   /**
+   * How often a Java producer lists the queues of the first name, for once those of the second. A
+   * change would move the keys of selectors that do not take a hash modulo the size of the list.
+   */
+  private static final int FIRST_NAME_TURNS = 7;
+
+  /**
    * The numbers of a topic's queues.
    *
    * @param read ids are those of chains, which stay the same when a head moves
@@ -62,8 +68,10 @@ final class RemotingRoutes {
    *
    * @param addresses at least one; in the order of the broker names
    * @param offer of the first broker
+   * @param favoursFirst whether the caller should send most messages to the first broker
    */
-  private record View(List<String> addresses, RemotingOffer offer, int retryQueues) {}
+  private record View(
+      List<String> addresses, RemotingOffer offer, int retryQueues, boolean favoursFirst) {}
 
   private final RouteDirectory directory;
   private final BrokerQueries brokers;
@@ -152,21 +160,35 @@ final class RemotingRoutes {
   }
 
   private static Answer route(View view, String name, Queues queues) {
+    var route = new RemotingJson();
     var brokerDatas = new ArrayList<RemotingJson>();
     var queueDatas = new ArrayList<RemotingJson>();
     brokerDatas.add(broker(view, BrokerNames.FIRST, view.addresses().subList(0, 1)));
     queueDatas.add(queues(BrokerNames.FIRST, READ_AND_WRITE, queues));
     if (view.addresses().size() > 1) {
       // For a new topic, a producer takes as many write queues as this route has read queues.
-      int read = name.equals(BrokerNames.DEFAULT_TOPIC) ? queues.read() : 0;
+      boolean isDefault = name.equals(BrokerNames.DEFAULT_TOPIC);
+      int read = isDefault ? queues.read() : 0;
       brokerDatas.add(broker(view, BrokerNames.SECOND, view.addresses().subList(1, 2)));
       queueDatas.add(queues(BrokerNames.SECOND, WRITE, new Queues(read, queues.write())));
+      if (view.favoursFirst() && !isDefault) {
+        route.put("orderTopicConf", producersList(queues.write()));
+      }
     }
     return ok(
-        new RemotingJson()
+        route
             .put("brokerDatas", brokerDatas)
             .put("filterServerTable", Map.of())
             .put("queueDatas", queueDatas));
+  }
+
+  /**
+   * The list through which a producer goes in turn, in place of the write queues. It has only whole
+   * runs of ids from 0, so a hash modulo its size selects the same queue for any number of runs.
+   */
+  private static String producersList(int queues) {
+    String first = BrokerNames.FIRST + ":" + queues + ";";
+    return first.repeat(FIRST_NAME_TURNS) + BrokerNames.SECOND + ":" + queues;
   }
 
   /** The first address is that of the master, and the others appear as its slaves. */
@@ -285,7 +307,10 @@ final class RemotingRoutes {
                         : resolve.apply(broker.target(), hostNames, caller))
             .map(Object::toString)
             .toList();
-    return answer.apply(new View(addresses, own.get(0).offer(), offered.retryQueues()));
+    // Java's retry skips to the other name. Go's takes the next entry, and would not get there.
+    boolean favoursFirst = offered.isLeaderFirst() && request.frame().language().equals("JAVA");
+    return answer.apply(
+        new View(addresses, own.get(0).offer(), offered.retryQueues(), favoursFirst));
   }
 
   /** Only a broken connection makes a client try another name server. */

@@ -1,6 +1,7 @@
 package io.keelmq.nameserver;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -104,6 +105,25 @@ class RemotingRoutesTest {
         """
             .formatted(own.get(0), own.get(1)),
         call(RequestCode.GET_CLUSTER, Map.of()).text());
+  }
+
+  @Test
+  void givesTheLeaderSevenOfEightSendsOfJava() throws IOException {
+    start("warm.up=0s");
+    offer.setLeaderFirst(true).setCreatesTopics(true);
+    reportTwo(Reports.topic("orders"));
+    String list = "keelmq:4;".repeat(7) + "keelmq-2:4";
+
+    assertEquals(TWO, addresses(route("orders")));
+    assertEquals(list, json(route("orders")).text("orderTopicConf"));
+    assertFalse(json(route("TBW102")).has("orderTopicConf"));
+
+    report(Reports.leader("n2", 2).setClientAddress(TWO.get(1)).setRemoting(offer));
+
+    assertEquals(List.of(TWO.get(1), TWO.get(0)), addresses(route("orders")));
+    assertEquals(list, json(route("orders")).text("orderTopicConf"));
+    client.asOldCpp();
+    assertFalse(json(route("orders")).has("orderTopicConf"));
   }
 
   @Test

@@ -40,9 +40,8 @@ public final class BrokerNames {
   }
 
   /**
-   * Orders brokers for one caller by rendezvous hashing. The first one gets the name {@link #FIRST}
-   * and the next one {@link #SECOND}. All servers find the same order, and a broker that comes or
-   * goes does not change the order of the others.
+   * Orders brokers for one caller by rendezvous hashing. All servers find the same order, and a
+   * broker that comes or goes does not change the order of the others.
    *
    * @param brokers their client addresses
    */

@@ -9,11 +9,14 @@ import io.keelmq.v1.ReplicaRoute;
 import java.net.InetAddress;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
 
 /**
  * The brokers to which Remoting clients can be sent. Name servers build routes from it, and brokers
@@ -49,6 +52,8 @@ public final class OfferedBrokers {
 
   private final Map<String, RemotingOffer> offers = new HashMap<>();
   private final Map<String, Standing> standings = new HashMap<>();
+  private final Set<String> leaders = new HashSet<>();
+  private final boolean leaderFirst;
   private final int retryQueues;
 
   /**
@@ -57,6 +62,7 @@ public final class OfferedBrokers {
   public OfferedBrokers(Collection<BrokerGroupRoute> groups) {
     int mostQueues = 1;
     for (BrokerGroupRoute group : groups) {
+      RouteTable.leaderOf(group).ifPresent(leader -> leaders.add(leader.getClientAddress()));
       for (ReplicaRoute replica : group.getReplicasList()) {
         if (replica.hasRemoting() && replica.getRole() != ReplicaRole.UNINITIALIZED) {
           offers.putIfAbsent(replica.getClientAddress(), replica.getRemoting());
@@ -68,14 +74,44 @@ public final class OfferedBrokers {
         }
       }
     }
+    leaders.removeIf(leader -> standings.get(leader) != Standing.READY);
+    this.leaderFirst = offers.values().stream().allMatch(RemotingOffer::getLeaderFirst);
     this.retryQueues = mostQueues;
   }
 
   /**
    * The brokers of one caller, each with another {@link Broker#target}. The first one gets the name
    * {@link BrokerNames#FIRST}, and the next one {@link BrokerNames#SECOND}.
+   *
+   * <p>The first one leads a broker group, if possible. It cannot depend on the topic: a client has
+   * one address for each name, which the route of any topic overwrites.
    */
   public List<Broker> of(InetAddress caller) {
+    List<Broker> brokers = ranked(caller);
+    for (int i = 0; leaderFirst && i < brokers.size(); i++) {
+      if (leaders.contains(brokers.get(i).address())) {
+        // A swap keeps the anchor among the first two.
+        Collections.swap(brokers, 0, i);
+        break;
+      }
+    }
+    return List.copyOf(brokers);
+  }
+
+  /**
+   * The broker that has one of a caller's two names whichever broker leads. So servers agree on it
+   * also while they disagree on the leader. Empty if routes have one name.
+   */
+  public Optional<Broker> anchorOf(InetAddress caller) {
+    return ranked(caller).stream().skip(1).findFirst();
+  }
+
+  /** Whether routes prefer leaders. An election does not change this. */
+  public boolean isLeaderFirst() {
+    return leaderFirst;
+  }
+
+  private List<Broker> ranked(InetAddress caller) {
     boolean hasOthers = standings.values().stream().anyMatch(each -> each != Standing.WITHDRAWN);
     var ranked = new ArrayList<>(BrokerNames.rank(caller, offers.keySet()));
     ranked.removeIf(address -> hasOthers && standings.get(address) == Standing.WITHDRAWN);
@@ -88,7 +124,7 @@ public final class OfferedBrokers {
         brokers.add(broker);
       }
     }
-    return List.copyOf(brokers);
+    return brokers;
   }
 
   /** The name of the cluster in RocketMQ's tools; empty if there is no broker. */
@@ -117,7 +153,7 @@ public final class OfferedBrokers {
         || group.getSilentNodesList().contains(replica.getNode())) {
       return Standing.WITHDRAWN;
     }
-    // An election concerns all replicas alike, and must not move clients.
+    // An election concerns all replicas alike, and must not change their ranks.
     boolean isLed = RouteTable.leaderOf(group).filter(ReplicaRoute::getReady).isPresent();
     return replica.getReady() || !isLed ? Standing.READY : Standing.NOT_READY;
   }

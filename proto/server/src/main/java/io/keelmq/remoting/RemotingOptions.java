@@ -13,6 +13,7 @@ import java.util.Optional;
  *
  * @param cluster the name by which RocketMQ's tools know the cluster
  * @param stableAddress leads to any ready broker, and replaces the brokers' addresses in routes
+ * @param leaderFirst whether routes send clients to a leader, or spread them over all brokers
  * @param createsTopics whether a send creates its topic
  * @param deduplicates the default of topics: whether sends with the same id and content are one
  *     message
@@ -25,6 +26,7 @@ public record RemotingOptions(
     boolean isOn,
     String cluster,
     Optional<HostPort> stableAddress,
+    boolean leaderFirst,
     boolean createsTopics,
     boolean deduplicates,
     boolean hasVipPort,
@@ -36,6 +38,7 @@ public record RemotingOptions(
   private static final String OFF = "off";
   private static final String CLUSTER = "remoting.cluster";
   private static final String ADDRESS = "remoting.address";
+  private static final String LEADER_FIRST = "remoting.leader.first";
   private static final String CREATE = "remoting.create.topics";
   private static final String DEDUPLICATE = "remoting.deduplicate";
   private static final String VIP = "remoting.vip.port";
@@ -51,6 +54,7 @@ public record RemotingOptions(
           SWITCH,
           Settings.key(CLUSTER, "DefaultCluster", "name of the cluster in RocketMQ's tools"),
           Settings.key(ADDRESS, "", "one address for Remoting clients that leads to any broker"),
+          Settings.key(LEADER_FIRST, ON, "on: Remoting clients go to a leader; off: to any broker"),
           Settings.key(CREATE, OFF, "on: a Remoting producer's first send creates a topic; or off"),
           Settings.key(
               DEDUPLICATE, OFF, "on: by default, a topic stores equal Remoting sends once; or off"),
@@ -78,6 +82,7 @@ public record RemotingOptions(
         isOn(settings),
         cluster,
         address,
+        isOn(settings, LEADER_FIRST),
         isOn(settings, CREATE),
         isOn(settings, DEDUPLICATE),
         isOn(settings, VIP),

@@ -47,12 +47,58 @@ class OfferedBrokersTest {
   }
 
   @Test
-  void anElectionMovesNoCaller() {
+  void anElectionChangesNoRank() {
     BrokerGroupRoute.Builder electing = group.clone().clearLeaderNode();
     electing.getReplicasBuilder(0).setReady(false);
     electing.getReplicasBuilder(1).setReady(false);
 
     CALLERS.forEach(caller -> assertEquals(brokers(caller, group), brokers(caller, electing)));
+  }
+
+  @Test
+  void namesTheLeaderFirstAndKeepsTheAnchorInEveryRoute() {
+    for (String leader : List.of("n1", "n2", "n3")) {
+      BrokerGroupRoute.Builder led = leaderFirst("g0", leader);
+      for (InetAddress caller : CALLERS) {
+        String anchor = brokers(caller, group).get(1);
+
+        assertEquals(leader + ":8081", brokers(caller, led).get(0));
+        assertEquals(anchor, offered(led).anchorOf(caller).orElseThrow().address());
+        assertTrue(brokers(caller, led).subList(0, 2).contains(anchor));
+      }
+    }
+  }
+
+  @Test
+  void spreadsCallersOverTheLeadersOfSeveralGroups() {
+    OfferedBrokers offered = offered(leaderFirst("g0", "n1"), leaderFirst("g1", "n3"));
+    var callers = new HashMap<String, Integer>();
+    CALLERS.forEach(caller -> callers.merge(offered.of(caller).get(0).address(), 1, Integer::sum));
+
+    assertFalse(callers.containsKey("n2:8081"));
+    assertTrue(callers.values().stream().allMatch(count -> count < 360), callers.toString());
+  }
+
+  @Test
+  void doesNotPreferALeaderThatStopsOrLagsInAnotherGroup() {
+    BrokerGroupRoute.Builder stopping = leaderFirst("g0", "n1");
+    stopping.getReplicasBuilder(0).getRemotingBuilder().setWithdrawn(true);
+    BrokerGroupRoute.Builder other = leaderFirst("g1", "n2");
+    other.getReplicasBuilder(0).setReady(false);
+    other.getReplicasBuilder(1).getRemotingBuilder().setWithdrawn(true);
+
+    for (InetAddress caller : CALLERS) {
+      assertFalse(brokers(caller, stopping).contains("n1:8081"));
+      assertEquals(List.of("n3:8081", "n1:8081"), brokers(caller, leaderFirst("g0", "n1"), other));
+    }
+  }
+
+  @Test
+  void prefersTheLeaderOnlyIfAllBrokersAskForIt() {
+    BrokerGroupRoute.Builder mixed = leaderFirst("g0", "n1");
+    mixed.getReplicasBuilder(2).getRemotingBuilder().clearLeaderFirst();
+
+    CALLERS.forEach(caller -> assertEquals(brokers(caller, group), brokers(caller, mixed)));
   }
 
   @Test
@@ -118,6 +164,12 @@ class OfferedBrokersTest {
               .setReady(true)
               .setRemoting(RemotingOffer.newBuilder().setCluster("c")));
     }
+    return group;
+  }
+
+  private static BrokerGroupRoute.Builder leaderFirst(String name, String leader) {
+    BrokerGroupRoute.Builder group = group(name).setLeaderNode(leader);
+    group.getReplicasBuilderList().forEach(each -> each.getRemotingBuilder().setLeaderFirst(true));
     return group;
   }
 

@@ -87,6 +87,7 @@ public final class ReplicaReports implements ReplicaFacts {
           RemotingOffer.newBuilder()
               .setCluster(remoting.cluster())
               .setStableAddress(remoting.stableAddress().map(HostPort::toString).orElse(""))
+              .setLeaderFirst(remoting.leaderFirst())
               .setCreatesTopics(remoting.createsTopics())
               .setWithdrawn(withdrawn.getAsBoolean())
               .setBrokerGroups(groups.names().size()));

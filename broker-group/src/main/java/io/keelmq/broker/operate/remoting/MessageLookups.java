@@ -44,7 +44,7 @@ record MessageLookups(ToolCluster cluster) {
   Answer find(Request request) {
     FindMessagesRequest search = search(request);
     if (cluster.isRepeat(request)) {
-      return Answer.of(ResponseCode.NOT_FOUND, "the first broker name has the result");
+      return Answer.of(ResponseCode.NOT_FOUND, "the other broker name has the result");
     }
     PortContext port = cluster.context().port();
     long deadlineNanos = port.now() + SEARCH_NANOS;

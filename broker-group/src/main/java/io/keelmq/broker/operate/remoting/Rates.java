@@ -13,12 +13,14 @@ record Rates(Activity activity) {
 
   /** Tools add the rates of both broker names, so the second one has none. */
   static Rates of(ToolCluster cluster, Request request) {
-    return cluster.isRepeat(request) ? NONE : new Rates(cluster.activity());
+    return cluster.context().isSecondBrokerOf(request.connection())
+        ? NONE
+        : new Rates(cluster.activity());
   }
 
   /** The same for an answer with other figures, which must not fail for the lack of a rate. */
   static Rates ifKnown(ToolCluster cluster, Request request) {
-    return cluster.isRepeat(request)
+    return cluster.context().isSecondBrokerOf(request.connection())
         ? NONE
         : cluster.activityIfQuick().map(Rates::new).orElse(NONE);
   }

@@ -103,9 +103,12 @@ final class ToolCluster implements AutoCloseable {
     return client.get().inspector();
   }
 
-  /** Whether the tool sends the same request to its first broker, and adds the results. */
+  /**
+   * Whether this broker leaves a request to the other one of the tool's route, which gets it too.
+   * Exactly one of them must act, also if an election has changed the route meanwhile.
+   */
   boolean isRepeat(Request request) {
-    return context.isSecondBrokerOf(request.connection());
+    return context.isAnchorOf(request.connection());
   }
 
   Optional<TopicDescription> topic(String name) {

@@ -158,10 +158,15 @@ public record RemotingContext(
     return ResolveNames.ALWAYS.apply(known, port.hostNames(), caller.remote().getAddress());
   }
 
-  /**
-   * Whether a caller's routes have this broker as {@link BrokerNames#SECOND}. Tools ask both names
-   * and add the results.
-   */
+  /** Whether this broker is a caller's {@linkplain OfferedBrokers#anchorOf anchor}. */
+  public boolean isAnchorOf(Connection caller) {
+    return new OfferedBrokers(routes.table().groups())
+        .anchorOf(caller.remote().getAddress())
+        .filter(anchor -> anchor.address().equals(address.toString()))
+        .isPresent();
+  }
+
+  /** Whether a caller's routes have this broker as {@link BrokerNames#SECOND}. */
   public boolean isSecondBrokerOf(Connection caller) {
     List<OfferedBrokers.Broker> brokers = brokersOf(caller);
     return brokers.size() > 1 && brokers.get(1).address().equals(address.toString());
