@@ -5,6 +5,7 @@ import io.keelmq.broker.serve.rpc.LeaderCall.Answer;
 import io.keelmq.broker.serve.rpc.LeaderCall.AtLeader;
 import io.keelmq.broker.serve.rpc.RpcError;
 import io.keelmq.broker.serve.rpc.ServerContext;
+import io.keelmq.broker.state.machine.CachedResult;
 import io.keelmq.broker.state.machine.RetryView;
 import io.keelmq.broker.state.machine.StateView;
 import io.keelmq.broker.state.model.FilterText;
@@ -82,17 +83,17 @@ final class QueueFetch {
   }
 
   /** See {@link QueueReads#atEnd}. */
-  static Optional<FetchResponse> atEnd(ServerContext context, FetchRequest request) {
+  static Optional<CachedResult<FetchResponse>> atEnd(ServerContext context, FetchRequest request) {
     try {
       // An offset after the end gets no confirmation, and so no answer.
       var fetch = new QueueFetch(context, request, never -> {}, never -> {});
-      return context
-          .replica()
-          .state()
-          .fromMemory(fetch::step)
-          .flatMap(answer -> answer)
-          .map(answer -> ((Answer.Final<FetchResponse>) answer).response())
-          .filter(found -> found.getEndOffset() == request.getOffset());
+      var read = context.replica().state().keptFromMemory(fetch::step);
+      if (read.isPresent()
+          && read.get().value().orElse(null) instanceof Answer.Final<FetchResponse> found
+          && found.response().getEndOffset() == request.getOffset()) {
+        return Optional.of(new CachedResult<>(found.response(), read.get().rows()));
+      }
+      return Optional.empty();
     } catch (ReadStarts.InvalidRequest | RuntimeException failure) {
       // The caller's Fetch meets it too, and handles it.
       return Optional.empty();

@@ -8,6 +8,7 @@ import io.keelmq.broker.serve.rpc.LeaderCall;
 import io.keelmq.broker.serve.rpc.LeaderCall.Answer;
 import io.keelmq.broker.serve.rpc.LeaderCall.AtLeader;
 import io.keelmq.broker.serve.rpc.ServerContext;
+import io.keelmq.broker.state.machine.CachedResult;
 import io.keelmq.broker.state.machine.StateView;
 import io.keelmq.broker.state.model.StateRecords.QueueBounds;
 import io.keelmq.broker.state.model.StateRecords.StoredRun;
@@ -17,7 +18,6 @@ import io.keelmq.v1.LocateRequest;
 import io.keelmq.v1.LocateResponse;
 import io.keelmq.v1.PullsGrpc;
 import java.util.Optional;
-import java.util.OptionalLong;
 import java.util.function.Consumer;
 
 /**
@@ -42,21 +42,9 @@ public final class QueueReads {
    * @param request for no messages
    * @return empty if that takes a {@link #fetch}
    */
-  public static Optional<FetchResponse> atEnd(ServerContext group, FetchRequest request) {
+  public static Optional<CachedResult<FetchResponse>> atEnd(
+      ServerContext group, FetchRequest request) {
     return group.groups().hosts(group) ? QueueFetch.atEnd(group, request) : Optional.empty();
-  }
-
-  /**
-   * The offset of a consumer group at the replica on this broker; empty if it has none, or if the
-   * rows are not in memory.
-   */
-  public static OptionalLong committedInMemory(
-      ServerContext group, String consumerGroup, long topicId, int queue) {
-    return group
-        .replica()
-        .state()
-        .fromMemory(state -> state.committed(consumerGroup, topicId, queue))
-        .orElse(OptionalLong.empty());
   }
 
   /** Reads messages from an offset on, within the bounds that {@link FetchRequest} describes. */

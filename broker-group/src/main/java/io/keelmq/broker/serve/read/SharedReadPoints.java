@@ -5,6 +5,7 @@ import io.keelmq.broker.Replica;
 import io.keelmq.broker.serve.rpc.ServerContext;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -22,41 +23,47 @@ public final class SharedReadPoints {
 
   private static final long GATHER_MILLIS = 20;
 
-  private final Map<Replica, List<Consumer<ReadPoint>>> gathering = new HashMap<>();
+  private static final Executor SAME_THREAD = Runnable::run;
 
-  /** For a Fetch that continues on an executor. */
-  public QueueReads.Confirmation confirmation(ServerContext home, Executor next) {
-    return done -> ask(home, point -> next.execute(() -> done.accept(point)));
-  }
+  private final Map<Replica, Map<Executor, List<Consumer<ReadPoint>>>> gathering = new HashMap<>();
 
   /** Whether the replica has reached one in time. Completes on a thread that must not do work. */
   public CompletableFuture<Boolean> reach(ServerContext home) {
     var isReached = new CompletableFuture<Boolean>();
-    ask(home, point -> isReached.complete(point instanceof ReadPoint.Reached));
+    ask(home, SAME_THREAD, point -> isReached.complete(point instanceof ReadPoint.Reached));
     return isReached;
   }
 
-  private void ask(ServerContext home, Consumer<ReadPoint> done) {
-    if (join(home.replica(), done)) {
+  /**
+   * @param next continues all its callers in one task, so their responses share a flush
+   * @param done must not throw
+   */
+  public void ask(ServerContext home, Executor next, Consumer<ReadPoint> done) {
+    if (join(home.replica(), next, done)) {
       home.callLater(() -> request(home), GATHER_MILLIS);
     }
   }
 
   /** Returns true for the first caller. */
-  private synchronized boolean join(Replica replica, Consumer<ReadPoint> done) {
-    List<Consumer<ReadPoint>> callers =
-        gathering.computeIfAbsent(replica, first -> new ArrayList<>());
-    callers.add(done);
-    return callers.size() == 1;
+  private synchronized boolean join(Replica replica, Executor next, Consumer<ReadPoint> done) {
+    boolean isFirst = !gathering.containsKey(replica);
+    gathering
+        .computeIfAbsent(replica, first -> new LinkedHashMap<>())
+        .computeIfAbsent(next, first -> new ArrayList<>())
+        .add(done);
+    return isFirst;
   }
 
   private void request(ServerContext home) {
-    List<Consumer<ReadPoint>> callers;
+    Map<Executor, List<Consumer<ReadPoint>>> callers;
     synchronized (this) {
       callers = gathering.remove(home.replica());
     }
     home.replica()
         .readPoint(
-            home.leaderWait().toMillis(), point -> callers.forEach(done -> done.accept(point)));
+            home.leaderWait().toMillis(),
+            point ->
+                callers.forEach(
+                    (next, its) -> next.execute(() -> its.forEach(done -> done.accept(point)))));
   }
 }

@@ -51,6 +51,7 @@ import io.keelmq.broker.state.rows.Rows;
 import io.keelmq.broker.state.sends.MessageIds;
 import io.keelmq.broker.state.sends.Producers;
 import io.keelmq.broker.state.table.CachedReads;
+import io.keelmq.broker.state.table.CachedRow;
 import io.keelmq.broker.state.table.Keys;
 import io.keelmq.broker.state.table.RowReader;
 import io.keelmq.broker.state.table.Table;
@@ -69,6 +70,7 @@ import io.keelmq.broker.state.topics.Subscriptions;
 import io.keelmq.broker.state.topics.Topics;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
@@ -118,6 +120,17 @@ public final class StateView {
   public <T> Optional<T> fromMemory(Function<StateView, T> query) {
     try {
       return Optional.of(query.apply(new StateView(new CachedReads(tables, false), changes)));
+    } catch (CachedReads.Miss miss) {
+      return Optional.empty();
+    }
+  }
+
+  /** Like {@link #fromMemory}, for a caller that keeps the result while its rows are unchanged. */
+  public <T> Optional<CachedResult<T>> keptFromMemory(Function<StateView, T> query) {
+    var rows = new LinkedHashSet<CachedRow>();
+    try {
+      T value = query.apply(new StateView(new CachedReads(tables, false, rows::add), changes));
+      return Optional.of(new CachedResult<>(value, List.copyOf(rows)));
     } catch (CachedReads.Miss miss) {
       return Optional.empty();
     }

@@ -1,5 +1,6 @@
 package io.keelmq.broker.state.store;
 
+import io.keelmq.broker.state.table.CachedRow;
 import io.keelmq.broker.state.table.Keys;
 import io.keelmq.broker.state.table.Table;
 import io.keelmq.broker.state.table.TableReads;
@@ -57,7 +58,7 @@ final class CommittedRows implements TableReads {
   }
 
   @Override
-  public Optional<byte[]> getCached(Table table, byte[] key) {
+  public CachedRow getCached(Table table, byte[] key) {
     return cache.get(table, key);
   }
 

@@ -1,6 +1,7 @@
 package io.keelmq.broker.state.store;
 
 import io.keelmq.broker.state.table.CachedReads;
+import io.keelmq.broker.state.table.CachedRow;
 import io.keelmq.broker.state.table.Keys;
 import io.keelmq.broker.state.table.Table;
 import java.util.Arrays;
@@ -58,7 +59,7 @@ final class RowCache {
   }
 
   private final LongSupplier limitBytes;
-  private volatile Map<Key, Optional<byte[]>> rows = new ConcurrentHashMap<>();
+  private volatile Map<Key, CachedRow> rows = new ConcurrentHashMap<>();
 
   /** Rises at the end of each change. */
   private volatile long changes;
@@ -79,20 +80,21 @@ final class RowCache {
       return store.get();
     }
     var wanted = new Key(table, key);
-    Optional<byte[]> row = rows.get(wanted);
-    if (row == null) {
-      long changesBefore = changes;
-      row = store.get();
-      add(wanted, row, changesBefore);
+    CachedRow cached = rows.get(wanted);
+    if (cached != null) {
+      return cached.value();
     }
+    long changesBefore = changes;
+    Optional<byte[]> row = store.get();
+    add(wanted, row, changesBefore);
     return row;
   }
 
   /**
    * @throws CachedReads.Miss if the row is not here
    */
-  Optional<byte[]> get(Table table, byte[] key) {
-    Optional<byte[]> row = rows.get(new Key(table, key));
+  CachedRow get(Table table, byte[] key) {
+    CachedRow row = rows.get(new Key(table, key));
     if (row == null) {
       throw new CachedReads.Miss();
     }
@@ -130,7 +132,7 @@ final class RowCache {
     if (bytes + size(key, row) > limitBytes.getAsLong()) {
       clear();
     }
-    if (rows.put(key, row) == null) {
+    if (rows.putIfAbsent(key, new CachedRow(row)) == null) {
       bytes += size(key, row);
     }
   }
@@ -140,15 +142,22 @@ final class RowCache {
     for (Table table : Table.values()) {
       for (byte[] changed : batch.changes(table).keySet()) {
         if (Keys.isCacheable(table, changed)) {
-          var key = new Key(table, changed);
-          Optional<byte[]> row = rows.remove(key);
-          bytes -= row == null ? 0 : size(key, row);
+          remove(new Key(table, changed));
         }
       }
     }
   }
 
+  private void remove(Key key) {
+    CachedRow row = rows.remove(key);
+    if (row != null) {
+      row.leave();
+      bytes -= size(key, row.value());
+    }
+  }
+
   private void clear() {
+    rows.values().forEach(CachedRow::leave);
     rows = new ConcurrentHashMap<>();
     bytes = 0;
   }

@@ -2,14 +2,21 @@ package io.keelmq.broker.state.table;
 
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Consumer;
 
 /**
  * Reads through the cache of a store. Immutable.
  *
  * @param mayBlock whether a row that the cache lacks is read and added; otherwise it is a {@link
  *     Miss}
+ * @param onRead gets each row of the reads that must not block
  */
-public record CachedReads(TableReads store, boolean mayBlock) implements TableReads {
+public record CachedReads(TableReads store, boolean mayBlock, Consumer<CachedRow> onRead)
+    implements TableReads {
+
+  public CachedReads(TableReads store, boolean mayBlock) {
+    this(store, mayBlock, row -> {});
+  }
 
   /** A read would have to block. */
   public static final class Miss extends RuntimeException {
@@ -22,7 +29,12 @@ public record CachedReads(TableReads store, boolean mayBlock) implements TableRe
 
   @Override
   public Optional<byte[]> get(Table table, byte[] key) {
-    return mayBlock ? store.getAndCache(table, key) : store.getCached(table, key);
+    if (mayBlock) {
+      return store.getAndCache(table, key);
+    }
+    CachedRow row = store.getCached(table, key);
+    onRead.accept(row);
+    return row.value();
   }
 
   @Override

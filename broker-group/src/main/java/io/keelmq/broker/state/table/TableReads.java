@@ -23,11 +23,11 @@ public interface TableReads {
   }
 
   /**
-   * Returns the same as {@link #get}, and never blocks.
+   * Returns the same row as {@link #get}, and never blocks.
    *
    * @throws CachedReads.Miss if that is not possible
    */
-  default Optional<byte[]> getCached(Table table, byte[] key) {
+  default CachedRow getCached(Table table, byte[] key) {
     throw new CachedReads.Miss();
   }
 

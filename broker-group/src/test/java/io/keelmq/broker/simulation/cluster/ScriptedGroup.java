@@ -252,6 +252,11 @@ public final class ScriptedGroup {
     return raft.replicas().get(node).rowsRead();
   }
 
+  /** The same for lookups in memory. */
+  public int cachedRowsRead(int node) {
+    return raft.replicas().get(node).cachedRowsRead();
+  }
+
   /** The number of read points that wait for the end of their pause. */
   public int waitingReadPoints() {
     return pausedReadPoints.size();

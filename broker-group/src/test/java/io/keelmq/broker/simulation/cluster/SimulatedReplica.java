@@ -280,6 +280,10 @@ final class SimulatedReplica implements Replica {
     return tables.reads();
   }
 
+  int cachedRowsRead() {
+    return tables.cachedReads();
+  }
+
   boolean isUp() {
     return host.isAlive();
   }

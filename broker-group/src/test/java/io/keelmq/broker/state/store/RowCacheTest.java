@@ -1,10 +1,13 @@
 package io.keelmq.broker.state.store;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.keelmq.broker.state.rows.LeaseKeys;
 import io.keelmq.broker.state.table.CachedReads;
+import io.keelmq.broker.state.table.CachedRow;
 import io.keelmq.broker.state.table.Keys;
 import io.keelmq.broker.state.table.Table;
 import java.util.Optional;
@@ -37,7 +40,7 @@ class RowCacheTest {
     rows.get(Table.LEASES, start, Optional::empty);
     rows.get(Table.RUNS, run, Optional::empty);
 
-    assertEquals(Optional.empty(), rows.get(Table.LEASES, start));
+    assertEquals(Optional.empty(), rows.get(Table.LEASES, start).value());
     assertThrows(CachedReads.Miss.class, () -> rows.get(Table.RUNS, run));
   }
 
@@ -75,6 +78,21 @@ class RowCacheTest {
         });
 
     assertEquals(2, read(TOPIC, 2));
+  }
+
+  @Test
+  void aRowThatWasHandedOutIsOutdatedBeforeItChanges() {
+    byte[] key = Keys.queue(1, 0);
+    read(TOPIC, 1);
+    read(key, 1);
+    CachedRow topic = rows.get(Table.CATALOG, TOPIC);
+    CachedRow queue = rows.get(Table.CATALOG, key);
+    var batch = new RowBatch();
+    batch.delete(Table.CATALOG, key);
+
+    rows.change(batch, () -> assertFalse(queue.isCurrent()));
+    assertTrue(topic.isCurrent());
+    rows.change(() -> assertFalse(topic.isCurrent()));
   }
 
   private int read(byte[] key, int inStore) {

@@ -1,6 +1,7 @@
 package io.keelmq.broker.state.testing;
 
 import io.keelmq.broker.state.table.CachedReads;
+import io.keelmq.broker.state.table.CachedRow;
 import io.keelmq.broker.state.table.Keys;
 import io.keelmq.broker.state.table.Table;
 import io.keelmq.broker.state.table.Tables;
@@ -10,7 +11,6 @@ import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.ConcurrentSkipListSet;
 
@@ -23,10 +23,12 @@ public final class MapTables implements Tables {
   private final Map<Table, ConcurrentSkipListSet<byte[]>> deleted = new EnumMap<>(Table.class);
 
   /** Of the rows that a real store would have in memory. Keys of these kinds differ by table. */
-  private final Set<byte[]> cached = new ConcurrentSkipListSet<>(Arrays::compareUnsigned);
+  private final Map<byte[], CachedRow> cached =
+      new ConcurrentSkipListMap<>(Arrays::compareUnsigned);
 
   private int changes;
   private int reads;
+  private int cachedReads;
   private int deletedRowsWalked;
 
   public MapTables() {
@@ -61,6 +63,11 @@ public final class MapTables implements Tables {
     return deletedRowsWalked;
   }
 
+  /** The number of rows that were looked up in memory. */
+  public int cachedReads() {
+    return cachedReads;
+  }
+
   public int rows(Table table) {
     return tables.get(table).size();
   }
@@ -77,17 +84,17 @@ public final class MapTables implements Tables {
   }
 
   @Override
-  public void put(Table table, byte[] key, byte[] value) {
+  public synchronized void put(Table table, byte[] key, byte[] value) {
     changes++;
-    cached.remove(key);
+    uncache(key);
     tables.get(table).put(key.clone(), value.clone());
     deleted.get(table).remove(key);
   }
 
   @Override
-  public void delete(Table table, byte[] key) {
+  public synchronized void delete(Table table, byte[] key) {
     changes++;
-    cached.remove(key);
+    uncache(key);
     tables.get(table).remove(key);
     deleted.get(table).add(key.clone());
   }
@@ -99,19 +106,25 @@ public final class MapTables implements Tables {
   }
 
   @Override
-  public Optional<byte[]> getAndCache(Table table, byte[] key) {
+  public synchronized Optional<byte[]> getAndCache(Table table, byte[] key) {
     if (Keys.isCacheable(table, key)) {
-      cached.add(key);
+      cached.putIfAbsent(key, new CachedRow(Optional.ofNullable(tables.get(table).get(key))));
     }
     return get(table, key);
   }
 
   @Override
-  public Optional<byte[]> getCached(Table table, byte[] key) {
-    if (!cached.contains(key)) {
+  public CachedRow getCached(Table table, byte[] key) {
+    cachedReads++;
+    CachedRow row = cached.get(key);
+    if (row == null) {
       throw new CachedReads.Miss();
     }
-    return Optional.ofNullable(tables.get(table).get(key));
+    return row;
+  }
+
+  private void uncache(byte[] key) {
+    Optional.ofNullable(cached.remove(key)).ifPresent(CachedRow::leave);
   }
 
   @Override

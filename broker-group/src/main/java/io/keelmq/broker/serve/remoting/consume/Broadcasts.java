@@ -1,10 +1,8 @@
 package io.keelmq.broker.serve.remoting.consume;
 
-import io.keelmq.broker.serve.remoting.members.ClientDirectory;
 import io.keelmq.broker.serve.remoting.members.Member;
 import io.keelmq.remoting.Answer;
 import io.keelmq.remoting.Connection;
-import io.keelmq.remoting.Request;
 import io.keelmq.remoting.ResponseCode;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -16,7 +14,7 @@ import java.util.function.Supplier;
  * Lets {@link BroadcastStart} check the pulls that may be those of a broadcast consumer. Runs on
  * the loops of the connections.
  */
-record Broadcasts(QueueBounds bounds, ClientDirectory members) {
+record Broadcasts(QueueBounds bounds) {
 
   /** Some clients repeat a refused pull at once. */
   private static final long REFUSAL_PAUSE_MILLIS = 1_000;
@@ -25,17 +23,12 @@ record Broadcasts(QueueBounds bounds, ClientDirectory members) {
    * @param serve called on the loop if the pull may go on at its offset
    */
   CompletionStage<Answer> check(
-      Request request, Pulls.Query query, Supplier<CompletionStage<Answer>> serve) {
-    Connection connection = request.connection();
+      BroadcastStart.Asker asker, Supplier<CompletionStage<Answer>> serve) {
+    Connection connection = asker.request().connection();
     Sessions sessions = Sessions.of(connection);
-    QueueSession session = sessions.at(query.at());
-    Optional<Member> member = members.member(connection, query.at().group());
-    var asker = new BroadcastStart.Asker(request, query, session, member);
-    if (!asker.mayBroadcast()) {
-      return serve.get();
-    }
+    Pulls.Query query = asker.query();
     return sessions
-        .broadcastStart(query.at(), () -> newStart(sessions, query.at(), member))
+        .broadcastStart(query.at(), () -> newStart(sessions, query.at(), asker.member()))
         .check(asker)
         .thenCompose(
             verdict -> {
@@ -46,7 +39,7 @@ record Broadcasts(QueueBounds bounds, ClientDirectory members) {
                 return serve.get();
               }
               long next = verdict.offset().getAsLong();
-              session.source.answered(next);
+              asker.session().source.answered(next);
               return CompletableFuture.completedFuture(
                   Pull.answer(ResponseCode.NOTHING_MATCHED, "", next, 0, query.offset()));
             });

@@ -156,7 +156,7 @@ final class Offsets {
             ResponseCode.NOT_AVAILABLE,
             "this C++ client has reconnected, and goes on at its group's offset");
       }
-      if (session.idlePull.isPresent() && session.idlePull.get().makesNeedless(offset)) {
+      if (session.watch.isPresent() && session.watch.get().makesNeedless(offset)) {
         return CompletableFuture.completedFuture(Answer.OK);
       }
       if (!session.isNew()) {
@@ -380,7 +380,7 @@ final class Offsets {
                 return;
               }
               if (session.differsFrom(link.queue(), progress.getEpoch())) {
-                resets.notifyClient(request, at);
+                resets.notifyClient(request.connection(), request.scope(), at);
               } else if (wasStored
                   && (!progress.hasCommittedOffset()
                       || progress.getCommittedOffset() < link.nearest(offset))

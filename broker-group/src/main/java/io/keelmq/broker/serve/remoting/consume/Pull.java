@@ -1,6 +1,6 @@
 package io.keelmq.broker.serve.remoting.consume;
 
-import io.keelmq.broker.serve.read.QueueReads;
+import io.keelmq.broker.ReadPoint;
 import io.keelmq.broker.serve.remoting.RemotingContext;
 import io.keelmq.broker.serve.remoting.RemotingErrors;
 import io.keelmq.broker.serve.remoting.message.MessageWriter;
@@ -9,27 +9,28 @@ import io.keelmq.broker.serve.rpc.RpcError;
 import io.keelmq.broker.serve.rpc.ServerContext;
 import io.keelmq.broker.state.model.FilterText;
 import io.keelmq.remoting.Answer;
+import io.keelmq.remoting.Connection;
+import io.keelmq.remoting.Permit;
 import io.keelmq.remoting.Request;
 import io.keelmq.remoting.ResponseCode;
+import io.keelmq.rocketmq.NameScope;
 import io.keelmq.route.QueueChain;
-import io.keelmq.v1.AwaitChangeRequest;
 import io.keelmq.v1.FetchProgress;
 import io.keelmq.v1.FetchRequest;
 import io.keelmq.v1.FetchResponse;
 import java.util.Map;
 import java.util.Optional;
-import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.Future;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
-import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
-import java.util.function.Supplier;
 
 /**
  * One pull, from its first read to its answer. It reads, and while there is nothing, waits for a
  * change and reads again. Owned by its connection's loop, on which each step continues.
+ *
+ * <p>Each step ends by answering, or by arranging the next step. Very many pulls wait through
+ * several garbage collections, so a pull keeps neither its frame nor a chain of futures.
  */
 final class Pull {
 
@@ -44,20 +45,30 @@ final class Pull {
   /** Keeps a client from pulling in a loop until it has handled a reset. */
   private static final long RESET_PAUSE_MILLIS = 1_000;
 
+  /** A wait may be longer by this part, and at most this time, to end with others. */
+  private static final int SLACK_DIVISOR = 16;
+
+  private static final long MAX_SLACK_MILLIS = 500;
+
   private final RemotingContext context;
   private final QueueLookup queues;
   private final Resets resets;
   private final Starts starts;
-  private final Request request;
+  private final Connection connection;
+  private final NameScope scope;
+  private final Permit permit;
+  private final Alarms alarms;
   private final Pulls.Query query;
   private final ConsumedQueue at;
   private final QueueSession session;
   private final ScheduledExecutorService loop;
   private final long dueNanos;
+  private final CompletableFuture<Answer> result = new CompletableFuture<>();
 
   private FilterText filter = Filters.ALL;
-  private CompletableFuture<Void> pause = CompletableFuture.completedFuture(null);
-  private boolean abandoned;
+
+  /** Null until the queue has a broker group. */
+  private QueueWatch watch;
 
   /** The queues behind the client's id at the last attempt, and the one that has its offset. */
   private QueueChain chain;
@@ -79,7 +90,10 @@ final class Pull {
     this.queues = queues;
     this.resets = resets;
     this.starts = starts;
-    this.request = request;
+    this.connection = request.connection();
+    this.scope = request.scope();
+    this.permit = request.permit();
+    this.alarms = Sessions.of(connection).alarms(connection, context.port().nanoClock());
     this.query = query;
     this.at = query.at();
     this.session = session;
@@ -87,41 +101,47 @@ final class Pull {
     this.dueNanos = context.port().now() + TimeUnit.MILLISECONDS.toNanos(query.waitMillis());
   }
 
-  CompletableFuture<Answer> start(FilterText itsFilter) {
-    filter = itsFilter;
-    return starts.note(request.connection(), session, query).thenCompose(noted -> attempt());
+  /**
+   * @param known completes when the topic is known to exist
+   * @return never fails
+   */
+  CompletableFuture<Answer> start(
+      CompletableFuture<?> known,
+      CompletableFuture<FilterText> itsFilter,
+      CompletableFuture<Boolean> isFallback) {
+    context.port().clientLimits().pulls.add(1);
+    then(
+        CompletableFuture.allOf(known, itsFilter, isFallback),
+        all -> {
+          filter = itsFilter.join();
+          if (isFallback.join()) {
+            then(starts.find(connection, session, query), this::goOnAt);
+          } else {
+            begin();
+          }
+        });
+    return result;
   }
 
-  /** For an offset that is a fallback. */
-  CompletableFuture<Answer> startChecked(FilterText itsFilter) {
-    filter = itsFilter;
-    return starts.find(request.connection(), session, query).thenComposeAsync(this::goOnAt, loop);
-  }
-
-  private CompletableFuture<Answer> goOnAt(long start) {
+  private void goOnAt(long start) {
     session.source.checked();
     if (query.reader() == Pulls.Reader.MEMBER_IN_DOUBT) {
       session.movedBack(start);
     }
     if (start == query.offset()) {
-      return start(filter);
+      begin();
+      return;
     }
     chain = queues.chain(at);
     link = chain.at(start);
-    return answer(ResponseCode.NOTHING_MATCHED, "", FetchResponse.getDefaultInstance(), start);
+    answer(ResponseCode.NOTHING_MATCHED, "", FetchResponse.getDefaultInstance(), start);
   }
 
-  /** The connection has closed. */
-  void abandon() {
-    abandoned = true;
-    pause.complete(null);
+  private void begin() {
+    then(starts.note(connection, session, query), noted -> attempt());
   }
 
-  private CompletableFuture<Answer> attempt() {
-    session.idlePull = Optional.empty();
-    if (abandoned) {
-      return CompletableFuture.completedFuture(Answer.SILENCE);
-    }
+  private void attempt() {
     if (queues.isStopped()) {
       throw RemotingErrors.of(RpcError.shuttingDown());
     }
@@ -130,141 +150,178 @@ final class Pull {
     link = query.offset() < 0 ? chain.last() : chain.at(query.offset());
     Optional<ServerContext> home = queues.homeOf(at.topic(), link.queue());
     if (home.isEmpty()) {
-      return afterLink(FetchResponse.getDefaultInstance());
+      afterLink(FetchResponse.getDefaultInstance());
+      return;
     }
+    watch(
+        new QueueWatch.Target(
+            home.get(), chain, link, query.offset(), query.tracked() ? at.group() : "", filter));
     // Most pulls find nothing. That takes no permit, quota or memory, and no other thread.
-    Optional<FetchResponse> atEnd = QueueReads.atEnd(home.get(), filteredFetch().build());
+    Optional<FetchResponse> atEnd = replicaIsBehind ? Optional.empty() : watch.atEnd();
     if (atEnd.isPresent()) {
-      return decide(home.get(), Pulled.of(request, query, atEnd.get(), this::writer));
+      decide(Pulled.nothing(query, atEnd.get()));
+    } else {
+      read();
     }
-    ReadPermits permits = queues.permitsOf(home.get());
-    return permits
-        .take()
-        .thenComposeAsync(permit -> read(home.get()), loop)
-        // On the loop, so that the connection's next read sees this response among its unsent
-        // bytes.
-        .whenCompleteAsync((read, failure) -> permits.release(), loop)
-        .thenCompose(
-            read -> read.map(found -> decide(home.get(), found)).orElseGet(this::heldBack));
+  }
+
+  private void watch(QueueWatch.Target target) {
+    if (watch != null) {
+      if (watch.isOf(target)) {
+        return;
+      }
+      watch.close();
+    }
+    watch = QueueWatch.take(session, target);
+  }
+
+  private ServerContext home() {
+    return watch.target().home();
+  }
+
+  private long offsetInLink() {
+    return watch.target().offsetInLink();
   }
 
   /**
    * The link has nothing more. The pull goes on in the next one, or waits until this broker knows
    * it.
    */
-  private CompletableFuture<Answer> afterLink(FetchResponse found) {
+  private void afterLink(FetchResponse found) {
     if (!link.isLast()) {
-      return answer(ResponseCode.NOTHING_MATCHED, "", found, link.end());
+      answer(ResponseCode.NOTHING_MATCHED, "", found, link.end());
+    } else if (millisLeft() <= 0) {
+      nothingNew(found);
+    } else {
+      var changed = new CompletableFuture<Void>();
+      Alarms.Alarm alarm = alarms.set(millisLeft(), 0, () -> changed.complete(null));
+      queues.awaitLayout(
+          () ->
+              !queues.chain(at).equals(chain)
+                  || (!found.getExists() && queues.stored(at.topic(), chain).contains(link)),
+          changed);
+      then(
+          changed,
+          woken -> {
+            alarm.cancel();
+            attempt();
+          });
     }
-    BooleanSupplier hasChanged =
-        () ->
-            !queues.chain(at).equals(chain)
-                || (!found.getExists() && queues.stored(at.topic(), chain).contains(link));
-    return millisLeft() > 0
-        ? after(millisLeft(), changed -> queues.awaitLayout(hasChanged, changed), this::attempt)
-        : nothingNew(found);
   }
 
-  private long offsetInLink() {
-    return query.offset() < 0 ? query.offset() : query.offset() - link.start();
+  private void read() {
+    ReadPermits permits = queues.permitsOf(home());
+    var unused =
+        permits
+            .take()
+            .thenComposeAsync(taken -> readWithPermit(), loop)
+            .whenCompleteAsync(
+                (read, failure) -> {
+                  // On the loop, so that the connection's next read sees this response among its
+                  // unsent bytes.
+                  permits.release();
+                  step(found -> found.ifPresentOrElse(this::decide, this::heldBack), read, failure);
+                },
+                loop);
   }
 
   /** Empty if nothing may be read now. */
-  private CompletableFuture<Optional<Pulled>> read(ServerContext home) {
-    long allowed = Math.min(query.maxMessages(), request.permit().allowedMessages());
-    if (allowed <= 0
-        || (isOverdue() && !replicaIsBehind)
-        || !request.connection().isWritable()
-        || context.port().deliveries().isFull()) {
+  private CompletableFuture<Optional<Pulled>> readWithPermit() {
+    Optional<FetchRequest.Builder> fetch = allowedFetch();
+    if (fetch.isEmpty()) {
       return CompletableFuture.completedFuture(Optional.empty());
     }
-    FetchRequest.Builder fetch =
-        filteredFetch().setMaxMessages((int) allowed).setMaxBytes(query.maxBytes());
     return queues
-        .fetchFor(request.connection(), at, home, fetch)
-        .thenApplyAsync(
-            found -> Optional.of(Pulled.of(request, query, found, this::writer)),
-            context.port().bodyReads());
+        .fetchFor(connection, at, home(), fetch.get())
+        .thenApplyAsync(found -> Optional.of(encode(found)), context.port().bodyReads());
+  }
+
+  private Optional<FetchRequest.Builder> allowedFetch() {
+    long allowed = Math.min(query.maxMessages(), permit.allowedMessages());
+    if (allowed <= 0
+        || (isOverdue() && !replicaIsBehind)
+        || !connection.isWritable()
+        || context.port().deliveries().isFull()) {
+      return Optional.empty();
+    }
+    return Optional.of(
+        watch
+            .fetch()
+            .setConfirmEnd(replicaIsBehind)
+            .setMaxMessages((int) allowed)
+            .setMaxBytes(query.maxBytes()));
+  }
+
+  private Pulled encode(FetchResponse found) {
+    return Pulled.of(scope, permit, query, found, this::writer);
   }
 
   private MessageWriter writer() {
     return new MessageWriter(
         at.topic(),
-        request.scope().clientTopic(at.topic()),
-        StoreHost.of(context.firstBrokerOf(request.connection()).toString()),
+        scope.clientTopic(at.topic()),
+        StoreHost.of(context.firstBrokerOf(connection).toString()),
         context.options().cluster(),
         query.maxBytes(),
         placement -> placement.at(chain.id(), link.start() + placement.offset()));
   }
 
-  private FetchRequest.Builder filteredFetch() {
-    return fetch()
-        .setFilter(filter.expression())
-        .setSql(filter.kind() == FilterText.Kind.SQL)
-        .setConfirmEnd(replicaIsBehind);
+  private void heldBack() {
+    if (isOverdue()) {
+      end(
+          Answer.of(
+              ResponseCode.FLOW_CONTROL,
+              "the pull was held back by a quota, by unread responses or by the broker's load"));
+    } else {
+      after(HELD_BACK_PAUSE_MILLIS, this::attempt);
+    }
   }
 
-  private FetchRequest.Builder fetch() {
-    return at.fetch(link).setOffset(offsetInLink()).setConsumerGroup(trackedGroup());
-  }
-
-  private String trackedGroup() {
-    return query.tracked() ? at.group() : "";
-  }
-
-  private CompletableFuture<Answer> heldBack() {
-    return isOverdue()
-        ? CompletableFuture.completedFuture(
-            Answer.of(
-                ResponseCode.FLOW_CONTROL,
-                "the pull was held back by a quota, by unread responses or by the broker's load"))
-        : after(HELD_BACK_PAUSE_MILLIS, changed -> {}, this::attempt);
-  }
-
-  private CompletableFuture<Answer> decide(ServerContext home, Pulled pulled) {
-    FetchProgress progress = pulled.found().getProgress();
+  private void decide(Pulled pulled) {
+    FetchResponse found = pulled.found();
+    FetchProgress progress = found.getProgress();
     if (progress.getLeases()) {
       session.conflicted();
       throw Failures.conflict(at.group());
     }
-    if (pulled.found().getExists() && readsAnotherTopic(home, pulled.found())) {
-      long first = firstOffset(pulled.found());
+    if (found.getExists() && readsAnotherTopic(found)) {
+      long first = firstOffset(found);
       session.moved(Map.of(), first);
-      return answer(
-          ResponseCode.OFFSET_OUT_OF_RANGE, "the topic was created again", pulled.found(), first);
+      answer(ResponseCode.OFFSET_OUT_OF_RANGE, "the topic was created again", found, first);
+    } else if (query.offset() < 0 && found.hasProgress()) {
+      resume(found);
+    } else if (progress.getPaused()) {
+      after(PAUSED_MILLIS, () -> afterPause(found));
+    } else if (!found.hasProgress() || !session.differsFrom(link.queue(), progress.getEpoch())) {
+      deliver(pulled);
+    } else {
+      // The messages are dropped, so that none are kept while the leader is asked.
+      FetchResponse bounds = found.toBuilder().clearBatches().build();
+      then(
+          resets.find(connection, session),
+          reset -> reset.ifPresentOrElse(it -> move(it, bounds), this::heldBack));
     }
-    if (query.offset() < 0 && pulled.found().hasProgress()) {
-      return resume(pulled.found());
+  }
+
+  private void afterPause(FetchResponse found) {
+    if (millisLeft() > 0) {
+      attempt();
+    } else {
+      nothingNew(found);
     }
-    if (progress.getPaused()) {
-      return after(
-          PAUSED_MILLIS,
-          changed -> {},
-          () -> millisLeft() > 0 ? attempt() : nothingNew(pulled.found()));
-    }
-    if (!pulled.found().hasProgress() || !session.differsFrom(link.queue(), progress.getEpoch())) {
-      return deliver(home, pulled);
-    }
-    // The messages are dropped, so that none are kept while the leader is asked.
-    FetchResponse bounds = pulled.found().toBuilder().clearBatches().build();
-    return resets
-        .find(request.connection(), session)
-        .thenComposeAsync(
-            reset -> reset.map(found -> move(found, bounds)).orElseGet(this::heldBack), loop);
   }
 
   /** Whether the offset stems from an earlier topic of this name, and would skip messages. */
-  private boolean readsAnotherTopic(ServerContext home, FetchResponse found) {
-    long topicId = found.getTopicId();
+  private boolean readsAnotherTopic(FetchResponse found) {
+    var origin = new QueueSession.Origin(link.queue(), home().group(), found.getTopicId());
+    QueueSession.Origin before = session.origin().orElse(origin);
     // A sealed last link shows that the layout is outdated. Earlier versions report no id.
     boolean isAnother =
         (queues.isReplaced(session) && !(found.getSealed() && link.isLast()))
-            || session
-                .origin()
-                .filter(
-                    it -> it.queue() == link.queue() && it.topicId() != 0 && it.topicId() < topicId)
-                .isPresent();
-    session.read(new QueueSession.Origin(link.queue(), home.group(), topicId));
+            || (before.queue() == origin.queue()
+                && before.topicId() != 0
+                && before.topicId() < origin.topicId());
+    session.read(origin);
     session.reaches(endOffset(found));
     return isAnother && query.offset() > firstOffset(found);
   }
@@ -273,108 +330,119 @@ final class Pull {
    * An orderly consumer of 4.x pulls from -1 if its request for the offset has timed out. From the
    * first offset it would consume the whole queue again.
    */
-  private CompletableFuture<Answer> resume(FetchResponse bounds) {
-    return queues
-        .position(at)
-        .thenComposeAsync(
-            position -> {
-              session.begin(position.epochs());
-              long offset = position.committed().orElse(position.firstOffset());
-              return answer(ResponseCode.NOTHING_MATCHED, "", bounds, offset);
-            },
-            loop);
+  private void resume(FetchResponse bounds) {
+    then(
+        queues.position(at),
+        position -> {
+          session.begin(position.epochs());
+          long offset = position.committed().orElse(position.firstOffset());
+          answer(ResponseCode.NOTHING_MATCHED, "", bounds, offset);
+        });
   }
 
-  private CompletableFuture<Answer> move(Resets.Reset reset, FetchResponse bounds) {
-    if (resets.takesAgain(request.connection(), reset)) {
-      resets.notifyClient(request, at);
-      return after(
+  private void move(Resets.Reset reset, FetchResponse bounds) {
+    if (resets.takesAgain(connection, reset)) {
+      resets.notifyClient(connection, scope, at);
+      after(
           RESET_PAUSE_MILLIS,
-          changed -> {},
           () -> answer(ResponseCode.NOTHING_MATCHED, "", bounds, query.offset()));
+    } else {
+      session.moved(reset.epochs(), reset.offset());
+      answer(
+          ResponseCode.OFFSET_OUT_OF_RANGE, "the consumer group was reset", bounds, reset.offset());
     }
-    session.moved(reset.epochs(), reset.offset());
-    return answer(
-        ResponseCode.OFFSET_OUT_OF_RANGE, "the consumer group was reset", bounds, reset.offset());
   }
 
-  private CompletableFuture<Answer> deliver(ServerContext home, Pulled pulled) {
+  private void deliver(Pulled pulled) {
     FetchResponse found = pulled.found();
     long nextOffset = found.getExists() ? link.start() + pulled.nextOffset() : query.offset();
     if (pulled.messages() > 0) {
-      request.permit().delivered(pulled.messages(), pulled.recordBytes());
-      pulled.count(context, home, query);
-      return answer(ResponseCode.SUCCESS, "", found, nextOffset)
-          .thenApply(answer -> answer.withBody(pulled.body()));
+      permit.delivered(pulled.messages(), pulled.recordBytes());
+      pulled.count(context, home(), query);
+      session.answered(nextOffset);
+      end(
+          answer(ResponseCode.SUCCESS, "", nextOffset, firstOffset(found), endOffset(found))
+              .withBody(pulled.body()));
+      return;
     }
-    pulled.deniedSource().ifPresent(request.permit()::requireBodyFrom);
+    if (pulled.deniedSource().isPresent()) {
+      permit.requireBodyFrom(pulled.deniedSource().get());
+    }
     if (found.getSealed() && offsetInLink() >= found.getEndOffset()) {
-      return afterLink(found);
-    }
-    if (found.getExists() && offsetInLink() > found.getEndOffset()) {
+      afterLink(found);
+    } else if (found.getExists() && offsetInLink() > found.getEndOffset()) {
       // The leader has confirmed the end, so the offset belongs to an earlier topic of this name.
-      return answer(
+      answer(
           ResponseCode.OFFSET_OUT_OF_RANGE,
           "the queue ends at offset " + endOffset(found),
           found,
           firstOffset(found));
+    } else if (found.getExists() && query.offset() < 0) {
+      answer(ResponseCode.NOTHING_MATCHED, "", found, firstOffset(found));
+    } else if (nextOffset != query.offset() || pulled.deniedSource().isPresent()) {
+      answer(ResponseCode.NOTHING_MATCHED, "", found, nextOffset);
+    } else {
+      idle(found);
     }
-    if (found.getExists() && query.offset() < 0) {
-      return answer(ResponseCode.NOTHING_MATCHED, "", found, firstOffset(found));
-    }
-    if (nextOffset != query.offset() || pulled.deniedSource().isPresent()) {
-      return answer(ResponseCode.NOTHING_MATCHED, "", found, nextOffset);
-    }
-    return idle(home, found);
   }
 
-  private CompletableFuture<Answer> idle(ServerContext home, FetchResponse found) {
+  private void idle(FetchResponse found) {
     long millis = millisLeft();
     if (millis > 0) {
-      AwaitChangeRequest change =
-          AwaitChangeRequest.newBuilder()
-              .setTopic(at.topic())
-              .setQueue(link.queue())
-              .setOffset(offsetInLink())
-              .setUntilSealed(true)
-              .setConsumerGroup(trackedGroup())
-              .setEpoch(found.getProgress().getEpoch())
-              .setWaitMillis(millis)
-              .build();
-      if (query.tracked() && context.hosts(home)) {
-        OptionalLong topicId =
-            found.getExists() ? OptionalLong.of(found.getTopicId()) : OptionalLong.empty();
-        session.idlePull = Optional.of(new IdlePull(session, home, chain, topicId, query.offset()));
-      }
-      return after(millis, changed -> queues.await(home, change, changed), this::attempt);
+      long slackMillis = Math.min(MAX_SLACK_MILLIS, query.waitMillis() / SLACK_DIVISOR);
+      Alarms.Alarm alarm = alarms.set(millis, slackMillis, () -> step(this::woken, found, null));
+      watch.await(queues, found, millis, alarm, loop);
+    } else if (replicaIsBehind) {
+      nothingNew(found);
+    } else {
+      confirmEnd(found);
     }
+  }
+
+  private void woken(FetchResponse found) {
+    if (watch.stillFinds(found)) {
+      idle(found);
+    } else {
+      attempt();
+    }
+  }
+
+  /**
+   * A replica that is cut off has nothing new either. This read has no bodies, and needs no permit.
+   */
+  private void confirmEnd(FetchResponse found) {
+    if (query.waitMillis() > 0 && context.hosts(home())) {
+      queues.readPoint(home(), loop, point -> step(it -> confirmEndAt(it, found), point, null));
+    } else {
+      then(QueueLookup.fetch(home(), watch.fetch().setConfirmEnd(true)), this::confirmed);
+    }
+  }
+
+  private void confirmEndAt(ReadPoint point, FetchResponse found) {
+    if (point instanceof ReadPoint.Reached && watch.stillFinds(found)) {
+      nothingNew(found);
+    } else {
+      then(QueueLookup.fetchAt(point, home(), watch.fetch().setConfirmEnd(true)), this::confirmed);
+    }
+  }
+
+  private void confirmed(FetchResponse found) {
+    replicaIsBehind =
+        found.getExists() && (found.getEndOffset() > offsetInLink() || found.getSealed());
     if (replicaIsBehind) {
-      return nothingNew(found);
+      attempt();
+    } else {
+      nothingNew(found);
     }
-    // A replica that is cut off has nothing new either. This read has no bodies, and needs no turn.
-    FetchRequest.Builder end = fetch().setConfirmEnd(true);
-    return (query.waitMillis() > 0
-            ? queues.fetchUnhurried(home, end, loop)
-            : QueueLookup.fetch(home, end))
-        .thenComposeAsync(
-            confirmed -> {
-              replicaIsBehind =
-                  confirmed.getExists()
-                      && (confirmed.getEndOffset() > offsetInLink() || confirmed.getSealed());
-              return replicaIsBehind ? attempt() : nothingNew(confirmed);
-            },
-            loop);
   }
 
-  private CompletableFuture<Answer> nothingNew(FetchResponse found) {
-    return answer(ResponseCode.NOTHING_NEW, "", found, query.offset());
+  private void nothingNew(FetchResponse found) {
+    answer(ResponseCode.NOTHING_NEW, "", found, query.offset());
   }
 
-  private CompletableFuture<Answer> answer(
-      ResponseCode code, String remark, FetchResponse bounds, long nextOffset) {
+  private void answer(ResponseCode code, String remark, FetchResponse bounds, long nextOffset) {
     session.answered(nextOffset);
-    return CompletableFuture.completedFuture(
-        answer(code, remark, nextOffset, firstOffset(bounds), endOffset(bounds)));
+    end(answer(code, remark, nextOffset, firstOffset(bounds), endOffset(bounds)));
   }
 
   static Answer answer(ResponseCode code, String remark, long next, long first, long end) {
@@ -399,28 +467,46 @@ final class Pull {
     return chain.last().start() + (link.isLast() ? bounds.getEndOffset() : 0);
   }
 
-  /**
-   * Continues after a time, or earlier.
-   *
-   * @param watch gets a future that it may complete to end the wait
-   */
-  private CompletableFuture<Answer> after(
-      long millis,
-      Consumer<CompletableFuture<Void>> watch,
-      Supplier<CompletableFuture<Answer>> next) {
-    if (abandoned) {
-      return CompletableFuture.completedFuture(Answer.SILENCE);
+  private void end(Answer answer) {
+    if (watch != null && answer.is(ResponseCode.NOTHING_NEW)) {
+      watch.keep(alarms);
+    } else if (watch != null) {
+      watch.close();
     }
-    var ended = new CompletableFuture<Void>();
-    pause = ended;
-    Future<?> timer = loop.schedule(() -> ended.complete(null), millis, TimeUnit.MILLISECONDS);
-    watch.accept(ended);
-    return ended.thenComposeAsync(
-        woken -> {
-          timer.cancel(false);
-          return next.get();
-        },
-        loop);
+    context.port().clientLimits().pulls.release(1);
+    result.complete(answer);
+  }
+
+  private void after(long millis, Runnable next) {
+    var unused = alarms.set(millis, 0, () -> step(Runnable::run, next, null));
+  }
+
+  /** Continues with the result of a future: at once if it has one. */
+  private <T> void then(CompletableFuture<T> future, Consumer<T> next) {
+    if (future.isDone() && !future.isCompletedExceptionally()) {
+      step(next, future.join(), null);
+    } else {
+      var unused = future.whenCompleteAsync((value, failure) -> step(next, value, failure), loop);
+    }
+  }
+
+  /**
+   * The root of each step.
+   *
+   * @param failure of the previous step, or null
+   */
+  private <T> void step(Consumer<T> next, T value, Throwable failure) {
+    if (alarms.isClosed()) {
+      end(Answer.SILENCE);
+    } else if (failure != null) {
+      end(RemotingErrors.of(failure).answer());
+    } else {
+      try {
+        next.accept(value);
+      } catch (RuntimeException e) {
+        end(RemotingErrors.of(e).answer());
+      }
+    }
   }
 
   /** Rounded up, so that a pull never ends early. */

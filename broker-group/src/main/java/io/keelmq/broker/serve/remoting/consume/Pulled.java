@@ -9,7 +9,8 @@ import io.keelmq.broker.serve.rpc.ApiStats;
 import io.keelmq.broker.serve.rpc.ServerContext;
 import io.keelmq.broker.serve.rpc.StoredRecord;
 import io.keelmq.broker.serve.rpc.Traffic;
-import io.keelmq.remoting.Request;
+import io.keelmq.remoting.Permit;
+import io.keelmq.rocketmq.NameScope;
 import io.keelmq.v1.FetchResponse;
 import io.keelmq.v1.MessageSource;
 import io.keelmq.v1.ReadBatch;
@@ -34,12 +35,16 @@ record Pulled(
 
   /** May inflate bodies, so it does not run on a connection's loop. */
   static Pulled of(
-      Request request, Pulls.Query query, FetchResponse found, Supplier<MessageWriter> newWriter) {
-    long nextOffset = found.getExists() ? found.getNextOffset() : query.offset();
+      NameScope scope,
+      Permit permit,
+      Pulls.Query query,
+      FetchResponse found,
+      Supplier<MessageWriter> newWriter) {
+
     if (found.getBatchesCount() == 0) {
-      return new Pulled(found, ByteString.EMPTY, 0, 0, nextOffset, Optional.empty());
+      return nothing(query, found);
     }
-    var sources = new Sources(request.scope(), query.at().topic());
+    var sources = new Sources(scope, query.at().topic());
     MessageWriter writer = newWriter.get();
     long bytes = 0;
     for (ReadBatch batch : found.getBatchesList()) {
@@ -47,9 +52,7 @@ record Pulled(
       Optional<MessageSource> stored = sourceOf(batch);
       for (StoredRecord record : StoredRecord.split(batch.getRecords())) {
         Optional<String> denied =
-            sources
-                .of(stored, record.head())
-                .filter(source -> !request.permit().mayGetBodyFrom(source));
+            sources.of(stored, record.head()).filter(source -> !permit.mayGetBodyFrom(source));
         Placement placement =
             sources.placement(stored, batch.getQueue(), offset, batch.getStoreTimeMillis());
         if (denied.isPresent() || !writer.add(record, placement)) {
@@ -59,7 +62,14 @@ record Pulled(
         offset++;
       }
     }
-    return new Pulled(found, writer.bytes(), writer.count(), bytes, nextOffset, Optional.empty());
+    return new Pulled(
+        found, writer.bytes(), writer.count(), bytes, found.getNextOffset(), Optional.empty());
+  }
+
+  /** For a read without messages. */
+  static Pulled nothing(Pulls.Query query, FetchResponse found) {
+    long nextOffset = found.getExists() ? found.getNextOffset() : query.offset();
+    return new Pulled(found, ByteString.EMPTY, 0, 0, nextOffset, Optional.empty());
   }
 
   static Optional<MessageSource> sourceOf(ReadBatch batch) {

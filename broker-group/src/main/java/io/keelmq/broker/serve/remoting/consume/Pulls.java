@@ -1,6 +1,7 @@
 package io.keelmq.broker.serve.remoting.consume;
 
 import io.keelmq.broker.serve.remoting.RemotingContext;
+import io.keelmq.broker.serve.remoting.RemotingErrors;
 import io.keelmq.broker.serve.remoting.members.ClientDirectory;
 import io.keelmq.broker.serve.remoting.members.Member;
 import io.keelmq.broker.serve.rpc.ClientLimits;
@@ -81,22 +82,29 @@ final class Pulls {
     this.offsets = offsets;
     this.resets = resets;
     this.starts = starts;
-    this.broadcasts = new Broadcasts(starts.bounds(), members);
+    this.broadcasts = new Broadcasts(starts.bounds());
     this.members = members;
     this.open = context.port().clientLimits().pulls;
   }
 
   CompletionStage<Answer> pull(Request request) {
     int flags = request.smallNumber("sysFlag", 0);
-    Query query = query(request, flags);
-    return broadcasts.check(request, query, () -> serve(request, query, flags));
+    ConsumedQueue at = ConsumedQueue.of(request);
+    QueueSession session = Sessions.of(request.connection()).at(at);
+    Optional<Member> member = members.member(request.connection(), at.group());
+    Query query = query(request, session, member, flags);
+    var asker = new BroadcastStart.Asker(request, query, session, member);
+    return asker.mayBroadcast()
+        ? broadcasts
+            .check(asker, () -> serve(request, session, query, flags))
+            .exceptionally(failure -> RemotingErrors.of(failure).answer())
+        : serve(request, session, query, flags);
   }
 
-  private CompletionStage<Answer> serve(Request request, Query query, int flags) {
+  private CompletionStage<Answer> serve(
+      Request request, QueueSession session, Query query, int flags) {
     Connection connection = request.connection();
     ConsumedQueue at = query.at();
-    Sessions sessions = Sessions.of(connection);
-    QueueSession session = sessions.at(at);
     members.pulled(connection, at.group(), at.topic(), at.queue(), query.offset());
     if (query.isLite() && session.source.isUnconfirmed(query.offset())) {
       return CompletableFuture.completedFuture(
@@ -104,7 +112,6 @@ final class Pulls {
     }
     long commitOffset = (flags & HAS_COMMIT) == 0 ? -1 : request.number("commitOffset", -1);
     CompletableFuture<FilterText> filter = filter(request, at, flags);
-    var pull = new Pull(context, queues, resets, starts, request, query, session);
     CompletableFuture<?> known = queues.known(at.topic());
     if (!open.allows(1)) {
       throw new RemotingException(ResponseCode.BUSY, open.refusal().message());
@@ -116,17 +123,8 @@ final class Pulls {
                 .arrive(connection, session)
                 .thenApply(arrived -> begin(connection, session, query, commitOffset))
             : CompletableFuture.completedFuture(begin(connection, session, query, commitOffset));
-    open.add(1);
-    sessions.pulls.add(pull);
-    return CompletableFuture.allOf(known, filter, isFallback)
-        .thenComposeAsync(
-            all -> isFallback.join() ? pull.startChecked(filter.join()) : pull.start(filter.join()),
-            connection.loop())
-        .whenComplete(
-            (answer, failure) -> {
-              open.release(1);
-              connection.loop().execute(() -> sessions.pulls.remove(pull));
-            });
+    return new Pull(context, queues, resets, starts, request, query, session)
+        .start(known, filter, isFallback);
   }
 
   /** Takes the pull's commit, and returns whether its offset is a fallback. */
@@ -149,16 +147,15 @@ final class Pulls {
     return isFallback;
   }
 
-  private Query query(Request request, int flags) {
-    ConsumedQueue at = ConsumedQueue.of(request);
+  private Query query(Request request, QueueSession session, Optional<Member> member, int flags) {
     // Go's pull consumer asks for 0 by default, and RocketMQ always returns the first message.
     int maxMessages = Math.max(1, request.smallNumber("maxMsgNums"));
     long maxBytes = request.number("maxMsgBytes", 0);
     long waitMillis = (flags & MAY_WAIT) == 0 ? 0 : request.number("suspendTimeoutMillis", 0);
 
     return new Query(
-        at,
-        reader(request, at),
+        session.at,
+        reader(request, session, member),
         (flags & LITE) != 0,
         request.number("queueOffset"),
         Math.min(maxMessages, context.options().pullMessages()),
@@ -166,15 +163,11 @@ final class Pulls {
         Math.max(0, Math.min(waitMillis, MAX_WAIT_MILLIS)));
   }
 
-  private Reader reader(Request request, ConsumedQueue at) {
-    Optional<Member> broadcast =
-        members.member(request.connection(), at.group()).filter(Member::broadcast);
-    if (broadcast.isPresent() || ConsumedQueue.isOfTools(request)) {
+  private static Reader reader(Request request, QueueSession session, Optional<Member> member) {
+    if (member.filter(Member::broadcast).isPresent() || ConsumedQueue.isOfTools(request)) {
       return Reader.OTHER;
     }
     long commitOffset = request.number("commitOffset", 0);
-    Sessions sessions = Sessions.of(request.connection());
-    QueueSession session = sessions.at(at);
     if (commitOffset > 0 && session.source.isInDoubt(request.frame())) {
       return Reader.MEMBER_IN_DOUBT;
     }
@@ -184,7 +177,7 @@ final class Pulls {
         commitOffset > 0
             && commitOffset < offset
             && !session.pulls()
-            && sessions.lookupOf(at, offset).isPresent();
+            && Sessions.of(request.connection()).lookupOf(session.at, offset).isPresent();
     return commitOffset == NO_OFFSET || readTooLate ? Reader.MEMBER_WITHOUT_OFFSET : Reader.MEMBER;
   }
 

@@ -1,5 +1,6 @@
 package io.keelmq.broker.serve.remoting.consume;
 
+import io.keelmq.broker.ReadPoint;
 import io.keelmq.broker.serve.offsets.OffsetCalls;
 import io.keelmq.broker.serve.read.QueueReads;
 import io.keelmq.broker.serve.read.QueueWaits;
@@ -30,6 +31,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
 import java.util.function.IntFunction;
 import java.util.stream.IntStream;
 
@@ -114,7 +116,8 @@ final class QueueLookup {
                 "topic %s has %s, not %d".formatted(topic, layout.existingQueues(), queue)));
       }
     }
-    return calls.brokerGroupOf(topic, queue).map(context::group);
+    Optional<String> home = calls.brokerGroupOf(topic, queue);
+    return home.isEmpty() ? Optional.empty() : Optional.of(context.group(home.get()));
   }
 
   /**
@@ -204,18 +207,17 @@ final class QueueLookup {
 
   /** Whether a client is known to have read another topic of this name. */
   boolean isReplaced(QueueSession session) {
-    return session.isOfEarlierTopic()
-        || session
-            .origin()
-            .filter(
-                origin ->
-                    chain(session.at).links().stream()
-                            .noneMatch(link -> link.queue() == origin.queue())
-                        || calls
-                            .brokerGroupOf(session.at.topic(), origin.queue())
-                            .filter(home -> !home.equals(origin.brokerGroup()))
-                            .isPresent())
-            .isPresent();
+    if (session.isOfEarlierTopic() || session.origin().isEmpty()) {
+      return session.isOfEarlierTopic();
+    }
+    QueueSession.Origin origin = session.origin().get();
+    for (QueueChain.Link link : chain(session.at).links()) {
+      if (link.queue() == origin.queue()) {
+        Optional<String> home = calls.brokerGroupOf(session.at.topic(), origin.queue());
+        return home.isPresent() && !home.get().equals(origin.brokerGroup());
+      }
+    }
+    return true;
   }
 
   /** The ids of the queues that consumers divide among themselves, ascending. */
@@ -234,11 +236,16 @@ final class QueueLookup {
     return RemotingErrors.future(caller -> QueueReads.fetch(home, request.build(), caller));
   }
 
-  /** A Fetch that shares its read point with others, and then continues on a loop. */
-  CompletableFuture<FetchResponse> fetchUnhurried(
-      ServerContext home, FetchRequest.Builder request, Executor loop) {
-    QueueReads.Confirmation shared = readPoints.confirmation(home, loop);
-    return RemotingErrors.future(caller -> QueueReads.fetch(home, request.build(), shared, caller));
+  /** Gets a read point that is shared with others, and continues on a loop. */
+  void readPoint(ServerContext home, Executor loop, Consumer<ReadPoint> done) {
+    readPoints.ask(home, loop, done);
+  }
+
+  /** A Fetch for which the caller has asked the local replica for a read point. */
+  static CompletableFuture<FetchResponse> fetchAt(
+      ReadPoint point, ServerContext home, FetchRequest.Builder request) {
+    return RemotingErrors.future(
+        caller -> QueueReads.fetch(home, request.build(), done -> done.accept(point), caller));
   }
 
   /** Leaves out the retries of other members. */
@@ -285,7 +292,11 @@ final class QueueLookup {
   }
 
   private TopicLayout layout(String topic) {
-    return context.groups().topic(topic).orElseThrow(() -> RemotingContext.noTopic(topic));
+    Optional<TopicLayout> layout = context.groups().topic(topic);
+    if (layout.isEmpty()) {
+      throw RemotingContext.noTopic(topic);
+    }
+    return layout.get();
   }
 
   static boolean isRetries(String topic) {

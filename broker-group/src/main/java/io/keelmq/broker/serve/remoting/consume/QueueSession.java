@@ -35,8 +35,11 @@ final class QueueSession {
   /** Completes when the commits that wait for that position are collected. Never fails. */
   CompletableFuture<?> waitingCommits = CompletableFuture.completedFuture(null);
 
-  /** The pull that waits at the end of the queue. */
-  Optional<IdlePull> idlePull = Optional.empty();
+  /** Of the latest pull. */
+  Optional<QueueWatch> watch = Optional.empty();
+
+  /** Whether a request has named it since {@link Sessions} last looked for one to forget. */
+  boolean wasUsed;
 
   /** The lowest offset that this session has noted; see {@link Starts#note}. */
   long noted = QueueStart.NO_PULL;
@@ -122,7 +125,9 @@ final class QueueSession {
   }
 
   void read(Origin from) {
-    origin = Optional.of(from);
+    if (origin.isEmpty() || !origin.get().equals(from)) {
+      origin = Optional.of(from);
+    }
     isOfEarlierTopic = false;
   }
 
@@ -159,7 +164,11 @@ final class QueueSession {
 
   /** Whether an epoch that a replica has reported may be that of a reset. */
   boolean differsFrom(int queue, long reported) {
-    return conflicted || epochs.computeIfAbsent(queue, first -> reported) != reported;
+    if (conflicted) {
+      return true;
+    }
+    Long known = epochs.putIfAbsent(queue, reported);
+    return known != null && known != reported;
   }
 
   boolean differsFrom(Map<Integer, Long> reported) {

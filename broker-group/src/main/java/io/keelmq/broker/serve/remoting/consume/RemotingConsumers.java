@@ -67,8 +67,8 @@ public final class RemotingConsumers implements Function<GrpcServers.Shared, Grp
 
   public void addTo(Handlers handlers) {
 
-    add(handlers, RequestCode.PULL, pulls::pull);
-    add(handlers, RequestCode.LITE_PULL, pulls::pull);
+    handlers.add(RequestCode.PULL, pulls::pull);
+    handlers.add(RequestCode.LITE_PULL, pulls::pull);
     add(handlers, RequestCode.GET_OFFSET, watched(offsets::get));
     add(handlers, RequestCode.SET_OFFSET, this::commit);
     add(handlers, RequestCode.FIND_OFFSET, watched(bounds::byTime));
@@ -127,9 +127,10 @@ public final class RemotingConsumers implements Function<GrpcServers.Shared, Grp
 
   private CompletionStage<Answer> commit(Request request) {
     ConsumedQueue at = ConsumedQueue.of(request);
-    return retries
-        .committed(request.connection(), at, request.number("commitOffset"))
-        .thenCombine(offsets.set(request, at), (closed, answer) -> answer);
+    CompletableFuture<Void> marked =
+        retries.committed(request.connection(), at, request.number("commitOffset"));
+    CompletionStage<Answer> set = offsets.set(request, at);
+    return marked.isDone() ? set : marked.thenCombine(set, (closed, answer) -> answer);
   }
 
   /** For the requests that members wait for, and that can take as long as an election. */

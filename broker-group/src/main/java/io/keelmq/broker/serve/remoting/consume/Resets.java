@@ -7,8 +7,8 @@ import io.keelmq.remoting.BrokerNames;
 import io.keelmq.remoting.Connection;
 import io.keelmq.remoting.MessageQueue;
 import io.keelmq.remoting.RemotingJson;
-import io.keelmq.remoting.Request;
 import io.keelmq.remoting.RequestCode;
+import io.keelmq.rocketmq.NameScope;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -64,8 +64,8 @@ final class Resets {
   }
 
   /** Sends a push consumer the resets of a topic that it does not know yet. */
-  void notifyClient(Request request, ConsumedQueue at) {
-    Connection connection = request.connection();
+  void notifyClient(Connection connection, NameScope scope, ConsumedQueue at) {
+
     Sessions sessions = Sessions.of(connection);
     var topic = new ConsumedQueue(at.group(), at.topic(), 0);
     if (isPush(connection, at) && sessions.resets.add(topic)) {
@@ -73,12 +73,15 @@ final class Resets {
           connection
               .loop()
               .schedule(
-                  () -> gather(request, sessions, topic), GATHER_MILLIS, TimeUnit.MILLISECONDS);
+                  () -> gather(connection, scope, sessions, topic),
+                  GATHER_MILLIS,
+                  TimeUnit.MILLISECONDS);
     }
   }
 
-  private void gather(Request request, Sessions sessions, ConsumedQueue topic) {
-    Connection connection = request.connection();
+  private void gather(
+      Connection connection, NameScope scope, Sessions sessions, ConsumedQueue topic) {
+
     // A queue whose broker group does not answer is found again by a later pull or commit.
     List<CompletableFuture<Optional<Reset>>> found =
         sessions.ofGroup(topic.group()).stream()
@@ -90,13 +93,18 @@ final class Resets {
             .thenRunAsync(
                 () -> {
                   sessions.resets.remove(topic);
-                  send(request, topic, found.stream().flatMap(it -> it.join().stream()).toList());
+                  send(
+                      connection,
+                      scope,
+                      topic,
+                      found.stream().flatMap(it -> it.join().stream()).toList());
                 },
                 connection.loop());
   }
 
-  private void send(Request request, ConsumedQueue topic, List<Reset> resets) {
-    String clientTopic = request.scope().clientTopic(topic.topic());
+  private void send(
+      Connection connection, NameScope scope, ConsumedQueue topic, List<Reset> resets) {
+    String clientTopic = scope.clientTopic(topic.topic());
     var offsets = new TreeMap<MessageQueue, Long>();
     for (Reset reset : resets) {
       QueueSession session = reset.session();
@@ -107,20 +115,18 @@ final class Resets {
       }
     }
     if (!offsets.isEmpty()) {
-      request
-          .connection()
-          .sendOneway(
-              RequestCode.OFFSETS_RESET,
-              Map.of(
-                  "topic",
-                  clientTopic,
-                  "group",
-                  request.scope().clientGroup(topic.group()),
-                  "timestamp",
-                  Long.toString(context.wall().millis()),
-                  "isForce",
-                  "true"),
-              new RemotingJson().put("offsetTable", offsets).bytes());
+      connection.sendOneway(
+          RequestCode.OFFSETS_RESET,
+          Map.of(
+              "topic",
+              clientTopic,
+              "group",
+              scope.clientGroup(topic.group()),
+              "timestamp",
+              Long.toString(context.wall().millis()),
+              "isForce",
+              "true"),
+          new RemotingJson().put("offsetTable", offsets).bytes());
     }
   }
 

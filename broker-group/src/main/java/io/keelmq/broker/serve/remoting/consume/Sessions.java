@@ -4,19 +4,19 @@ import io.keelmq.broker.serve.remoting.members.Member;
 import io.keelmq.remoting.Connection;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
-import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 
-/** The queues and the open pulls of one connection. Owned by its loop. */
+/** The queues and the waits of one connection. Owned by its loop. */
 final class Sessions {
 
-  /** Beyond it, the queue that was used least recently is forgotten. */
+  /** Beyond it, a queue that was not used recently is forgotten. */
   private static final int MAX_QUEUES = 8_192;
 
   /** For each queue. Several consumers of a process can share a connection. */
@@ -25,7 +25,8 @@ final class Sessions {
   /** Of the groups whose first subscriptions are kept. */
   private static final int MAX_GROUPS = 16;
 
-  final Set<Pull> pulls = new LinkedHashSet<>();
+  /** Null before the first pull. */
+  private Alarms alarms;
 
   /** Completes when the connection's unlocks so far have ended. Never fails. */
   CompletableFuture<?> unlocked = CompletableFuture.completedFuture(null);
@@ -33,7 +34,8 @@ final class Sessions {
   /** The topics, each with queue 0, whose reset is about to be sent to the client. */
   final Set<ConsumedQueue> resets = new HashSet<>();
 
-  private final Map<ConsumedQueue, QueueSession> queues = new LinkedHashMap<>(16, 0.75f, true);
+  /** Not in the order of access: relinking old entries lengthens each young collection. */
+  private final Map<ConsumedQueue, QueueSession> queues = new LinkedHashMap<>();
 
   private record Queue(String topic, int id) {}
 
@@ -51,18 +53,26 @@ final class Sessions {
   private final Map<String, Set<String>> firstTopics = new LinkedHashMap<>();
 
   static Sessions of(Connection connection) {
-    return connection.attachment(
-        Sessions.class,
-        () -> {
-          var sessions = new Sessions();
-          var unused = connection.closed().thenRunAsync(sessions::closed, connection.loop());
-          return sessions;
-        });
+    return connection.attachment(Sessions.class, Sessions::new);
+  }
+
+  /** They close with the connection. */
+  Alarms alarms(Connection connection, LongSupplier nanos) {
+    if (alarms == null) {
+      alarms = new Alarms(connection.loop(), nanos);
+      var unused = connection.closed().thenRunAsync(alarms::close, connection.loop());
+    }
+    return alarms;
   }
 
   QueueSession at(ConsumedQueue queue) {
-    QueueSession session = queues.computeIfAbsent(queue, QueueSession::new);
-    trim(queues);
+    QueueSession session = queues.get(queue);
+    if (session == null) {
+      makeSpace();
+      session = new QueueSession(queue);
+      queues.put(queue, session);
+    }
+    session.wasUsed = true;
     return session;
   }
 
@@ -140,7 +150,16 @@ final class Sessions {
     return queues.values().stream().filter(session -> session.at.group().equals(group)).toList();
   }
 
-  private void closed() {
-    List.copyOf(pulls).forEach(Pull::abandon);
+  /** The second-chance algorithm. */
+  private void makeSpace() {
+    while (queues.size() >= MAX_QUEUES) {
+      QueueSession oldest = queues.remove(queues.keySet().iterator().next());
+      if (oldest.wasUsed) {
+        oldest.wasUsed = false;
+        queues.put(oldest.at, oldest);
+      } else {
+        oldest.watch.ifPresent(QueueWatch::leaveSession);
+      }
+    }
   }
 }

@@ -1,10 +1,12 @@
 package io.keelmq.broker.serve.remoting.consume;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.keelmq.broker.serve.api.GrpcServers;
 import io.keelmq.broker.serve.api.testing.ApiCluster;
+import io.keelmq.broker.serve.api.testing.TestProducer;
 import io.keelmq.broker.serve.remoting.RemotingContext;
 import io.keelmq.broker.serve.remoting.members.RemotingMembers;
 import io.keelmq.broker.serve.rpc.ClientLimits;
@@ -24,6 +26,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.OptionalLong;
+import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -137,6 +140,70 @@ class IdleConsumersTest {
         answers.get(0).remark().contains("limit of 50000 Remoting pulls"), answers::toString);
     assertAll(ResponseCode.NOTHING_NEW, answers.subList(1, QUEUES));
     assertEquals(others, pulls.used());
+  }
+
+  @Test
+  void repeatedPullsAndCommitsLookUpNoRowInMemory() {
+    pull();
+    int lookups = cluster.group.cachedRowsRead(FOLLOWER);
+
+    CompletableFuture<Answer> answer = waitingPull(0);
+    socket.tell(RequestCode.SET_OFFSET, fields(0));
+
+    assertTrue(cluster.await(answer).is(ResponseCode.NOTHING_NEW));
+    assertEquals(lookups, cluster.group.cachedRowsRead(FOLLOWER));
+  }
+
+  @Test
+  void theWaitsOfAConnectionEndTogether() {
+    int readPoints = cluster.group.readPoints();
+
+    cluster.await(CompletableFuture.allOf(waitingPull(0), waitingPull(1), waitingPull(2)));
+
+    assertEquals(readPoints + 1, cluster.group.readPoints());
+  }
+
+  @Test
+  void aMessageEndsAllWaitsAtItsQueueAndIsFoundBetweenTwoPulls() throws Exception {
+    List<CompletableFuture<Answer>> waiting = List.of(waitingPull(0), waitingPull(0));
+
+    send(0);
+    send(1);
+
+    assertTrue(waitingPull(1).getNow(Answer.SILENCE).is(ResponseCode.SUCCESS));
+    assertAll(ResponseCode.SUCCESS, waiting.stream().map(it -> it.getNow(Answer.SILENCE)).toList());
+  }
+
+  @Test
+  void watchesEndWhenTheClientStopsPullingOrLeaves() {
+    assertEquals(QUEUES, cluster.stats(FOLLOWER).parkedReaders());
+    cluster.advance(Duration.ofSeconds(31));
+    assertEquals(0, cluster.stats(FOLLOWER).parkedReaders());
+
+    pull();
+    assertFalse(waitingPull(0).isDone());
+    socket.close();
+    cluster.advance(Duration.ofSeconds(1));
+
+    assertEquals(0, cluster.stats(FOLLOWER).parkedReaders());
+    assertEquals(0, cluster.context(FOLLOWER).port().clientLimits().pulls.used());
+  }
+
+  /** Returns 100 ms after the request. */
+  private CompletableFuture<Answer> waitingPull(int queue) {
+    var answer = new CompletableFuture<Answer>();
+    var waiting = new HashMap<>(fields(queue));
+    waiting.put("suspendTimeoutMillis", "15000");
+    socket.ask(RequestCode.PULL, waiting, Duration.ofSeconds(30), answer::complete);
+    cluster.advance(Duration.ofMillis(100));
+    return answer;
+  }
+
+  private void send(int queue) throws Exception {
+    TestProducer producer = TestProducer.open(cluster.asyncStreams(0), "p" + queue, 0);
+    producer.opened();
+    producer.publish(1, ApiCluster.run("t", queue, "body"));
+    producer.receipt();
   }
 
   private void connect() {

@@ -7,10 +7,7 @@ import com.google.protobuf.ByteString;
 import io.keelmq.broker.serve.remoting.message.MessageProperties;
 import io.keelmq.broker.serve.remoting.message.MessageWriter;
 import io.keelmq.broker.serve.remoting.message.StoreHost;
-import io.keelmq.remoting.Frame;
 import io.keelmq.remoting.Permit;
-import io.keelmq.remoting.Request;
-import io.keelmq.remoting.RequestCode;
 import io.keelmq.rocketmq.NameScope;
 import io.keelmq.v1.FetchResponse;
 import io.keelmq.v1.Message;
@@ -19,7 +16,6 @@ import io.keelmq.v1.ReadBatch;
 import java.io.IOException;
 import java.lang.reflect.Proxy;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
@@ -66,19 +62,9 @@ class PulledTest {
   }
 
   private static Pulled pull(int maxBytes, ReadBatch... batches) {
-    var frame =
-        new Frame(
-            Frame.Encoding.JSON,
-            Frame.Kind.REQUEST,
-            11,
-            "JAVA",
-            409,
-            1,
-            "",
-            Map.of(),
-            ByteString.EMPTY);
     return Pulled.of(
-        new Request(RequestCode.PULL, frame, null, NameScope.GLOBAL, BUT_PAYROLL),
+        NameScope.GLOBAL,
+        BUT_PAYROLL,
         new Pulls.Query(
             new ConsumedQueue("billing", RETRIES, 0),
             Pulls.Reader.MEMBER,
