@@ -8,6 +8,14 @@ import java.util.Optional;
 public interface MessageLog {
 
   /**
+   * Like {@link #records}, but only if the entry was just applied and is still in memory. Never
+   * blocks, and inflates nothing.
+   */
+  default Optional<ByteBuffer> recordsInMemory(StoredRun run) {
+    return Optional.empty();
+  }
+
+  /**
    * The bytes of an entry, checked against their checksum, from byte 0 of the entry to its limit.
    * May read from disk.
    *

@@ -60,6 +60,7 @@ final class CommandPath {
             parts.replies(),
             skipped,
             parts.terms(),
+            parts.messages(),
             options.version(),
             folder.rowProof().rowSums(),
             parts.restorer(),

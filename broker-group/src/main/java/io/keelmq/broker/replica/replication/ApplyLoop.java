@@ -67,6 +67,7 @@ public final class ApplyLoop {
   private final Consumer<List<Effect>> onEffects;
   private final SkippedEntries skipped;
   private final AppliedTerms terms;
+  private final CommittedLog messages;
   private final ReplicaVersion version;
   private final RowSums rowSums;
 
@@ -105,6 +106,7 @@ public final class ApplyLoop {
       Replies replies,
       SkippedEntries skipped,
       AppliedTerms terms,
+      CommittedLog messages,
       ReplicaVersion version,
       RowSums rowSums,
       Restorer restorer,
@@ -116,6 +118,7 @@ public final class ApplyLoop {
     this.replies = replies;
     this.skipped = skipped;
     this.terms = terms;
+    this.messages = messages;
     this.version = version;
     this.rowSums = rowSums;
     this.restorer = restorer;
@@ -154,6 +157,7 @@ public final class ApplyLoop {
   }
 
   private void applyEntry(Iterator entries, long index) {
+    messages.applied(index, entries.getData());
     Decoded entry = LogEntryBytes.decode(index, entries.getData());
     var info = new LogEntryInfo(index, entries.getTerm(), entry.timeMillis());
     var results = new ArrayList<Reply>(entry.commands().size());

@@ -28,6 +28,10 @@ public final class CommittedLog implements MessageLog {
   /** In place of a position or a size. */
   private static final int WHOLE_ENTRY = -1;
 
+  private static final int APPLIED_SLOTS = 256;
+
+  private record Applied(long index, ByteBuffer entry) {}
+
   private record Part(long index, int position, int bytes) {}
 
   private record Cached(Part part, LogRecord record) {}
@@ -37,9 +41,30 @@ public final class CommittedLog implements MessageLog {
   private final AtomicReferenceArray<WeakReference<Cached>> cache =
       new AtomicReferenceArray<>(CACHE_SLOTS);
 
+  private final AtomicReferenceArray<WeakReference<Applied>> applied =
+      new AtomicReferenceArray<>(APPLIED_SLOTS);
+
   public CommittedLog(LogReader reader, AppliedTerms terms) {
     this.reader = reader;
     this.terms = terms;
+  }
+
+  /**
+   * Caches an entry before its rows can be read. It is committed, so its index identifies it.
+   *
+   * @param entry its bytes must not change afterwards
+   */
+  void applied(long index, ByteBuffer entry) {
+    applied.set(
+        (int) (index % APPLIED_SLOTS), new WeakReference<>(new Applied(index, entry.slice())));
+  }
+
+  @Override
+  public Optional<ByteBuffer> recordsInMemory(StoredRun run) {
+    Applied found = referent(applied.get((int) (run.logIndex() % APPLIED_SLOTS)));
+    return found == null || found.index() != run.logIndex()
+        ? Optional.empty()
+        : Optional.of(run.in(found.entry()));
   }
 
   @Override
@@ -87,6 +112,10 @@ public final class CommittedLog implements MessageLog {
   private LogRecord keep(Part part, LogRecord record) {
     cache.set(slot(part), new WeakReference<>(new Cached(part, record)));
     return record;
+  }
+
+  private static <T> T referent(WeakReference<T> slot) {
+    return slot == null ? null : slot.get();
   }
 
   private static int slot(Part part) {

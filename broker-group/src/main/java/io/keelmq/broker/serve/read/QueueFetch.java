@@ -45,6 +45,7 @@ final class QueueFetch {
   private final QueueReads.Confirmation confirmation;
   private final Consumer<Answer<FetchResponse>> done;
 
+  private boolean onlyFromMemory;
   private boolean confirmed;
   private int tries;
 
@@ -96,6 +97,23 @@ final class QueueFetch {
       return Optional.empty();
     } catch (ReadStarts.InvalidRequest | RuntimeException failure) {
       // The caller's Fetch meets it too, and handles it.
+      return Optional.empty();
+    }
+  }
+
+  /** See {@link QueueReads#fromMemory}. */
+  static Optional<FetchResponse> fromMemory(ServerContext context, FetchRequest request) {
+    try {
+      var fetch = new QueueFetch(context, request, never -> {}, never -> {});
+      fetch.onlyFromMemory = true;
+      return context
+          .replica()
+          .state()
+          .fromMemory(fetch::step)
+          .flatMap(answer -> answer)
+          .map(answer -> ((Answer.Final<FetchResponse>) answer).response());
+    } catch (ReadStarts.InvalidRequest | RuntimeException failure) {
+      // As in atEnd.
       return Optional.empty();
     }
   }
@@ -152,7 +170,7 @@ final class QueueFetch {
     }
   }
 
-  /** Returns empty if another step follows. */
+  /** Returns empty if the answer needs another step. */
   private Optional<Answer<FetchResponse>> step(StateView state) {
     int queue = request.getQueue();
     long offset = request.getOffset();
@@ -190,7 +208,11 @@ final class QueueFetch {
             : Optional.empty();
     if (offset >= bounds.firstOffset() && offset <= bounds.endOffset() && !isPaused) {
       var scan = new QueueScan(state, context.replica().log(), topic.get().id(), request, filter);
-      if (!scan.readTo(bounds.endOffset())) {
+      if (onlyFromMemory) {
+        if (!scan.readFromMemoryTo(bounds.endOffset())) {
+          return Optional.empty();
+        }
+      } else if (!scan.readTo(bounds.endOffset())) {
         return tryAgain();
       }
       for (ReadBatch batch : scan.batches()) {

@@ -47,6 +47,18 @@ public final class QueueReads {
     return group.groups().hosts(group) ? QueueFetch.atEnd(group, request) : Optional.empty();
   }
 
+  /**
+   * Answers a Fetch at once if the replica on this broker has just applied its messages. They are
+   * small enough for an event loop, and none is compressed.
+   *
+   * @return empty if that takes a {@link #fetch}, as any SQL92 filter does
+   */
+  public static Optional<FetchResponse> fromMemory(ServerContext group, FetchRequest request) {
+    return group.groups().hosts(group) && !request.getSql()
+        ? QueueFetch.fromMemory(group, request)
+        : Optional.empty();
+  }
+
   /** Reads messages from an offset on, within the bounds that {@link FetchRequest} describes. */
   public static void fetch(
       ServerContext group, FetchRequest request, StreamObserver<FetchResponse> caller) {

@@ -10,6 +10,7 @@ import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.LongFunction;
 
 /** Collects the messages of one Fetch, as views of the log's entries. Owned by one thread. */
 final class QueueScan {
@@ -23,6 +24,9 @@ final class QueueScan {
   private static final int MAX_SCANNED_BYTES = 4 << 20;
   private static final int RUNS_PER_LOOKUP = 32;
 
+  /** More would occupy an event loop for too long. */
+  private static final int MAX_BYTES_FROM_MEMORY = 64 << 10;
+
   private final StateView state;
   private final MessageLog log;
   private final ParkedReads.Key queue;
@@ -31,6 +35,8 @@ final class QueueScan {
   private final int maxBytes;
   private final List<ReadBatch> batches = new ArrayList<>();
   private final RecordHead head = new RecordHead();
+
+  private final LongFunction<String> topicNames;
 
   private long nextOffset;
   private int messages;
@@ -41,6 +47,7 @@ final class QueueScan {
       StateView state, MessageLog log, long topicId, FetchRequest request, MessageFilter filter) {
     this.state = state;
     this.log = log;
+    this.topicNames = id -> state.topic(id).map(Topic::name).orElse("");
     this.queue = new ParkedReads.Key(topicId, request.getQueue());
     this.filter = filter;
     this.maxMessages = Math.max(0, Math.min(request.getMaxMessages(), MAX_MESSAGES));
@@ -64,25 +71,49 @@ final class QueueScan {
     while (!full && !cursor.isFinished() && scannedBytes < MAX_SCANNED_BYTES) {
       if (cursor.runs.isEmpty()) {
         int most = (int) Math.min(RUNS_PER_LOOKUP, end - cursor.next);
-        cursor.runs.addAll(state.runs(queue.topicId(), queue.queue(), cursor.next, most));
+        cursor.runs.addAll(state.runs(queue.topicId(), queue.queue(), cursor.next, end, most));
       }
       if (cursor.runs.isEmpty() || cursor.runs.peek().firstOffset() > cursor.next) {
         return nextOffset > from;
       }
       StoredRun run = ReadEvents.nextRun(cursor, maxBytes);
-      Optional<ByteBuffer> records = log.records(run);
+      Optional<ByteBuffer> records = log.recordsInMemory(run);
+      if (records.isEmpty()) {
+        records = log.records(run);
+      }
       if (records.isEmpty()) {
         return nextOffset > from;
       }
-      ReadBatch batch =
-          ReadEvents.batch(
-              cursor,
-              run,
-              records.get(),
-              MAX_BYTES,
-              id -> state.topic(id).map(Topic::name).orElse(""));
+      ReadBatch batch = ReadEvents.batch(cursor, run, records.get(), MAX_BYTES, topicNames);
       select(batch);
       scannedBytes += batch.getRecords().size();
+      cursor.moveTo(nextOffset);
+    }
+    return true;
+  }
+
+  /**
+   * The same for the last messages of a queue, with a state that does not block.
+   *
+   * @return false unless they are few, small, plain and in memory
+   */
+  boolean readFromMemoryTo(long endOffset) {
+    if (endOffset - nextOffset > maxMessages) {
+      return false;
+    }
+    var cursor = new ReadCursor(queue, () -> {}, nextOffset, endOffset);
+    int bytesLeft = MAX_BYTES_FROM_MEMORY;
+    while (!full && !cursor.isFinished()) {
+      Optional<StoredRun> run = state.runFrom(queue.topicId(), queue.queue(), nextOffset);
+      if (run.isEmpty() || run.get().bytes() > bytesLeft) {
+        return false;
+      }
+      Optional<ByteBuffer> records = log.recordsInMemory(run.get());
+      if (records.isEmpty() || hasGzip(records.get())) {
+        return false;
+      }
+      select(ReadEvents.batch(cursor, run.get(), records.get(), MAX_BYTES, topicNames));
+      bytesLeft -= run.get().bytes();
       cursor.moveTo(nextOffset);
     }
     return true;
@@ -95,6 +126,16 @@ final class QueueScan {
   /** After the last message that was collected or did not match. */
   long nextOffset() {
     return nextOffset;
+  }
+
+  private boolean hasGzip(ByteBuffer records) {
+    for (int at = 0; at < records.limit(); ) {
+      at = head.locate(records, at, records.limit());
+      if (head.body().gzip()) {
+        return true;
+      }
+    }
+    return false;
   }
 
   /** Collects the stretches of a batch that match, as far as they fit. */

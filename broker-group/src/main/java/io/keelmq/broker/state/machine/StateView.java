@@ -196,14 +196,29 @@ public final class StateView {
    * @param limit the maximum number of runs, from 1
    */
   public List<StoredRun> runs(long topicId, int queue, long fromOffset, int limit) {
-    byte[] queuePrefix = Keys.runs(topicId, queue);
+    return runs(topicId, queue, fromOffset, Long.MAX_VALUE, limit);
+  }
+
+  /** The same without the runs that begin at {@code toOffset} or later. */
+  public List<StoredRun> runs(long topicId, int queue, long fromOffset, long toOffset, int limit) {
     long from = Queues.runStart(tables, topicId, queue, fromOffset);
     var runs = new ArrayList<StoredRun>();
     for (var row :
-        tables.range(Table.RUNS, Keys.run(topicId, queue, from), Keys.after(queuePrefix), limit)) {
+        tables.range(
+            Table.RUNS,
+            Keys.run(topicId, queue, from),
+            Keys.run(topicId, queue, toOffset),
+            limit)) {
       runs.add(Queues.read(row));
     }
     return runs;
+  }
+
+  /** The run that begins at this offset. The newest ones are available to {@link #fromMemory}. */
+  public Optional<StoredRun> runFrom(long topicId, int queue, long firstOffset) {
+    return tables
+        .get(Table.RUNS, Keys.run(topicId, queue, firstOffset))
+        .map(row -> Rows.run(firstOffset, row));
   }
 
   /** The retained offsets of a dead letter topic's queue that are finished. */

@@ -4,7 +4,9 @@ import io.keelmq.broker.state.table.CachedReads;
 import io.keelmq.broker.state.table.CachedRow;
 import io.keelmq.broker.state.table.Keys;
 import io.keelmq.broker.state.table.Table;
+import java.util.ArrayDeque;
 import java.util.Arrays;
+import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
@@ -16,12 +18,17 @@ import java.util.function.Supplier;
  * than the store: a row leaves it before it changes, and a read that overlaps a change adds
  * nothing.
  *
+ * <p>After the change the row returns with its new value, and the row of a queue brings its new
+ * runs. So a reader that keeps up with a queue does not read the store.
+ *
  * <p>Any thread reads; the apply thread changes. The lock guards the writes of all fields.
  */
 final class RowCache {
 
   /** What the objects of a row take besides its key and value. */
   static final int OVERHEAD_BYTES = 128;
+
+  static final int MAX_RUNS = 1_024;
 
   /**
    * Clients choose names, and can make their hashes collide. The order keeps a lookup short then.
@@ -64,6 +71,9 @@ final class RowCache {
   /** Rises at the end of each change. */
   private volatile long changes;
 
+  /** Oldest first. Some may have left. */
+  private final ArrayDeque<Key> runs = new ArrayDeque<>();
+
   private boolean isOff;
   private long bytes;
 
@@ -103,16 +113,16 @@ final class RowCache {
 
   /** Runs the write of a batch. If it fails, no row is added any more. */
   void change(RowBatch batch, Runnable write) {
-    remove(batch);
+    Map<Key, Optional<byte[]>> returning = remove(batch);
     write.run();
-    turnOn();
+    turnOn(returning);
   }
 
   /** The same for a change of all rows. */
   void change(Runnable write) {
     turnOff();
     write.run();
-    turnOn();
+    turnOn(Map.of());
   }
 
   synchronized void turnOff() {
@@ -120,9 +130,18 @@ final class RowCache {
     clear();
   }
 
-  private synchronized void turnOn() {
+  private synchronized void turnOn(Map<Key, Optional<byte[]>> written) {
     changes++;
     isOff = false;
+    for (var row : written.entrySet()) {
+      add(row.getKey(), row.getValue(), changes);
+      if (row.getKey().table == Table.RUNS) {
+        runs.add(row.getKey());
+        if (runs.size() > MAX_RUNS) {
+          remove(runs.remove());
+        }
+      }
+    }
   }
 
   private synchronized void add(Key key, Optional<byte[]> row, long changesBefore) {
@@ -137,23 +156,45 @@ final class RowCache {
     }
   }
 
-  private synchronized void remove(RowBatch batch) {
+  /** Returns the rows to add after the write. */
+  private synchronized Map<Key, Optional<byte[]>> remove(RowBatch batch) {
     isOff = true;
+    var returning = new LinkedHashMap<Key, Optional<byte[]>>();
     for (Table table : Table.values()) {
-      for (byte[] changed : batch.changes(table).keySet()) {
-        if (Keys.isCacheable(table, changed)) {
-          remove(new Key(table, changed));
+      for (var change : batch.changes(table).entrySet()) {
+        if (Keys.isCacheable(table, change.getKey())) {
+          var key = new Key(table, change.getKey());
+          if (remove(key) && change.getValue().isPresent()) {
+            returning.put(key, change.getValue());
+          }
         }
+      }
+    }
+    if (!runs.isEmpty() || !returning.isEmpty()) {
+      removeRuns(batch, returning);
+    }
+    return returning;
+  }
+
+  private void removeRuns(RowBatch batch, Map<Key, Optional<byte[]>> returning) {
+    for (var change : batch.changes(Table.RUNS).entrySet()) {
+      var key = new Key(Table.RUNS, change.getKey());
+      remove(key);
+      if (change.getValue().isPresent()
+          && Keys.isOfRun(key.table, key.bytes)
+          && returning.containsKey(new Key(Table.CATALOG, Keys.queueOfRun(key.bytes)))) {
+        returning.put(key, change.getValue());
       }
     }
   }
 
-  private void remove(Key key) {
+  private boolean remove(Key key) {
     CachedRow row = rows.remove(key);
     if (row != null) {
       row.leave();
       bytes -= size(key, row.value());
     }
+    return row != null;
   }
 
   private void clear() {

@@ -235,6 +235,16 @@ public final class Keys {
     return new RowWriter(20).int64(topicId).int32(queue).int64(firstOffset).done();
   }
 
+  /** The key of the queue to which the key of a run belongs. */
+  public static byte[] queueOfRun(byte[] run) {
+    var in = new RowReader(run);
+    return queue(in.int64(), in.int32());
+  }
+
+  public static boolean isOfRun(Table table, byte[] key) {
+    return table == Table.RUNS && key.length == 20;
+  }
+
   public static byte[] runs(long topicId, int queue) {
     return new RowWriter(12).int64(topicId).int32(queue).done();
   }

@@ -76,6 +76,7 @@ class ApplyLoopTest {
         replies,
         passOver,
         terms,
+        new CommittedLog(log.reader(), terms),
         new ReplicaVersion("test", LevelRange.OF_THIS_VERSION),
         sums,
         RocksTables::restore,

@@ -4,6 +4,7 @@ import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertSame;
 
+import io.keelmq.broker.state.model.StateRecords.StoredRun;
 import io.keelmq.raftlog.LogRecord;
 import io.keelmq.raftlog.SegmentedLog;
 import io.keelmq.raftlog.SegmentedLogOptions;
@@ -64,6 +65,21 @@ class CommittedLogTest {
 
     assertEquals(Optional.of(record(1, 1).data()), served.entry(1));
     assertEquals(Optional.of(record(other, 1).data()), served.entry(other));
+  }
+
+  @Test
+  void hasAnAppliedEntryInMemoryBeforeItIsOnDisk() {
+    ByteBuffer entry = record(1, 7).data();
+
+    await()
+        .untilAsserted(
+            () -> {
+              served.applied(1, entry);
+              assertEquals(
+                  Optional.of(entry.slice(8, 8)),
+                  served.recordsInMemory(new StoredRun(0, 1, 1, 8, 8, 0)));
+            });
+    assertEquals(Optional.empty(), served.recordsInMemory(new StoredRun(0, 1, 257, 8, 8, 0)));
   }
 
   @Test

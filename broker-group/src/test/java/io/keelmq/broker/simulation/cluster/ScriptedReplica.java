@@ -69,6 +69,11 @@ public final class ScriptedReplica implements Replica, ReplicaControl {
   public MessageLog log() {
     return new MessageLog() {
       @Override
+      public Optional<ByteBuffer> recordsInMemory(StoredRun run) {
+        return replica.log().recordsInMemory(run);
+      }
+
+      @Override
       public Optional<ByteBuffer> entry(long index) {
         return group.isMissing(index) ? Optional.empty() : replica.log().entry(index);
       }

@@ -19,7 +19,9 @@ import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.Effect;
 import io.keelmq.broker.state.model.LogEntryInfo;
 import io.keelmq.broker.state.model.Outcome;
+import io.keelmq.broker.state.model.StateRecords.StoredRun;
 import io.keelmq.broker.state.testing.MapTables;
+import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -37,6 +39,7 @@ import java.util.function.Consumer;
 final class SimulatedReplica implements Replica {
 
   private static final long TICK_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
+  private static final int ENTRIES_IN_MEMORY = 4;
 
   private final String node;
   private final RaftGroup group;
@@ -265,10 +268,19 @@ final class SimulatedReplica implements Replica {
 
   @Override
   public MessageLog log() {
-    return index ->
-        index <= appliedIndex && group.entry(index) instanceof RaftGroup.Proposed entry
+    return new MessageLog() {
+      @Override
+      public Optional<ByteBuffer> entry(long index) {
+        return index <= appliedIndex && group.entry(index) instanceof RaftGroup.Proposed entry
             ? Optional.of(entry.content().bytes().duplicate())
             : Optional.empty();
+      }
+
+      @Override
+      public Optional<ByteBuffer> recordsInMemory(StoredRun run) {
+        return appliedIndex - run.logIndex() < ENTRIES_IN_MEMORY ? records(run) : Optional.empty();
+      }
+    };
   }
 
   @Override

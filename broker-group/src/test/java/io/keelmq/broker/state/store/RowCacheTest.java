@@ -10,6 +10,7 @@ import io.keelmq.broker.state.table.CachedReads;
 import io.keelmq.broker.state.table.CachedRow;
 import io.keelmq.broker.state.table.Keys;
 import io.keelmq.broker.state.table.Table;
+import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
@@ -93,6 +94,31 @@ class RowCacheTest {
     rows.change(batch, () -> assertFalse(queue.isCurrent()));
     assertTrue(topic.isCurrent());
     rows.change(() -> assertFalse(topic.isCurrent()));
+  }
+
+  @Test
+  void aQueueThatIsReadReturnsWithItsNewestRunsUntilTheyChange() {
+    var large = new RowCache(() -> Long.MAX_VALUE);
+    large.get(Table.CATALOG, Keys.queue(1, 0), Optional::empty);
+    var batch = new RowBatch();
+    for (int queue = 0; queue < 2; queue++) {
+      batch.put(Table.CATALOG, Keys.queue(1, queue), new byte[] {7});
+      for (int offset = 0; offset <= RowCache.MAX_RUNS; offset++) {
+        batch.put(Table.RUNS, Keys.run(1, queue, offset), new byte[] {8});
+      }
+    }
+
+    large.change(batch, batch::clear);
+    batch.delete(Table.RUNS, Keys.run(1, 0, 1));
+    batch.put(Table.RUNS, Keys.run(1, 0, 2), new byte[] {9});
+    large.change(batch, batch::clear);
+
+    assertEquals(7, large.get(Table.CATALOG, Keys.queue(1, 0)).value().orElseThrow()[0]);
+    assertEquals(8, large.get(Table.RUNS, Keys.run(1, 0, 3)).value().orElseThrow()[0]);
+    for (byte[] gone :
+        List.of(Keys.run(1, 0, 0), Keys.run(1, 0, 1), Keys.run(1, 0, 2), Keys.run(1, 1, 3))) {
+      assertThrows(CachedReads.Miss.class, () -> large.get(Table.RUNS, gone));
+    }
   }
 
   private int read(byte[] key, int inStore) {

@@ -86,8 +86,14 @@ public final class MapTables implements Tables {
   @Override
   public synchronized void put(Table table, byte[] key, byte[] value) {
     changes++;
+    boolean returns =
+        cached.containsKey(Keys.isOfRun(table, key) ? Keys.queueOfRun(key) : key)
+            && (Keys.isOfRun(table, key) || Keys.isCacheable(table, key));
     uncache(key);
     tables.get(table).put(key.clone(), value.clone());
+    if (returns) {
+      cached.put(key.clone(), new CachedRow(Optional.of(value.clone())));
+    }
     deleted.get(table).remove(key);
   }
 

@@ -1,6 +1,7 @@
 package io.keelmq.broker.serve.remoting.consume;
 
 import io.keelmq.broker.ReadPoint;
+import io.keelmq.broker.serve.read.QueueReads;
 import io.keelmq.broker.serve.remoting.RemotingContext;
 import io.keelmq.broker.serve.remoting.RemotingErrors;
 import io.keelmq.broker.serve.remoting.message.MessageWriter;
@@ -210,6 +211,15 @@ final class Pull {
   }
 
   private void read() {
+    // RetryReaders may have to reserve retries first.
+    Optional<FetchResponse> applied =
+        QueueLookup.isRetries(at.topic())
+            ? Optional.empty()
+            : allowedFetch().flatMap(fetch -> QueueReads.fromMemory(home(), fetch.build()));
+    if (applied.isPresent()) {
+      decide(encode(applied.get()));
+      return;
+    }
     ReadPermits permits = queues.permitsOf(home());
     var unused =
         permits
@@ -260,7 +270,7 @@ final class Pull {
     return new MessageWriter(
         at.topic(),
         scope.clientTopic(at.topic()),
-        StoreHost.of(context.firstBrokerOf(connection).toString()),
+        StoreHost.of(context.thisBrokerFor(connection).toString()),
         context.options().cluster(),
         query.maxBytes(),
         placement -> placement.at(chain.id(), link.start() + placement.offset()));

@@ -33,7 +33,7 @@ record Pulled(
     long nextOffset,
     Optional<String> deniedSource) {
 
-  /** May inflate bodies, so it does not run on a connection's loop. */
+  /** Inflates compressed bodies, which a connection's loop must not do. */
   static Pulled of(
       NameScope scope,
       Permit permit,

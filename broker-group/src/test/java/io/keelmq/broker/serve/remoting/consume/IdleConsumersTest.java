@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import com.google.protobuf.ByteString;
 import io.keelmq.broker.serve.api.GrpcServers;
 import io.keelmq.broker.serve.api.testing.ApiCluster;
 import io.keelmq.broker.serve.api.testing.TestProducer;
@@ -20,6 +21,7 @@ import io.keelmq.remoting.RemotingOptions;
 import io.keelmq.remoting.RequestCode;
 import io.keelmq.remoting.ResponseCode;
 import io.keelmq.server.Settings;
+import io.keelmq.v1.Message;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -189,6 +191,24 @@ class IdleConsumersTest {
     assertEquals(0, cluster.context(FOLLOWER).port().clientLimits().pulls.used());
   }
 
+  @Test
+  void onlyLargeOrCompressedNewMessagesTakeAReadThread() throws Exception {
+    List<CompletableFuture<Answer>> waiting =
+        List.of(waitingPull(0), waitingPull(1), waitingPull(2));
+    var reads = new ArrayList<Runnable>();
+    cluster.context(FOLLOWER).port().readBodiesOn(reads::add);
+
+    cluster.group.hideEntries(true);
+
+    send(0);
+    send(1, Message.newBuilder().setBody(ByteString.copyFrom(new byte[65 << 10])));
+    send(2, Message.newBuilder().setBody(ByteString.copyFromUtf8("gzip")).setGzip(true));
+    cluster.advance(Duration.ofMillis(100));
+
+    assertTrue(waiting.get(0).getNow(Answer.SILENCE).body().toStringUtf8().contains("body"));
+    assertEquals(2, reads.size());
+  }
+
   /** Returns 100 ms after the request. */
   private CompletableFuture<Answer> waitingPull(int queue) {
     var answer = new CompletableFuture<Answer>();
@@ -200,9 +220,13 @@ class IdleConsumersTest {
   }
 
   private void send(int queue) throws Exception {
+    send(queue, Message.newBuilder().setBody(ByteString.copyFromUtf8("body")));
+  }
+
+  private void send(int queue, Message.Builder message) throws Exception {
     TestProducer producer = TestProducer.open(cluster.asyncStreams(0), "p" + queue, 0);
     producer.opened();
-    producer.publish(1, ApiCluster.run("t", queue, "body"));
+    producer.publish(1, ApiCluster.run("t", queue, List.of(message.build())));
     producer.receipt();
   }
 
