@@ -93,25 +93,28 @@ public final class CommittedLog implements MessageLog {
   }
 
   private Optional<ByteBuffer> find(Part part, Supplier<Optional<LogRecord>> read) {
-    return cached(part)
-        .or(() -> read.get().map(record -> keep(part, record)))
-        .filter(record -> record.type() == LogRecord.Type.DATA)
-        .filter(record -> terms.fits(part.index(), record.term()))
-        .map(record -> record.data().slice());
+    Optional<LogRecord> found = cached(part);
+    if (found.isEmpty()) {
+      found = read.get();
+      if (found.isEmpty()) {
+        return Optional.empty();
+      }
+      cache.set(slot(part), new WeakReference<>(new Cached(part, found.get())));
+    }
+    LogRecord record = found.get();
+    return record.type() == LogRecord.Type.DATA && terms.fits(part.index(), record.term())
+        ? Optional.of(record.data().slice())
+        : Optional.empty();
   }
 
   /** Index and term identify an entry, so one that was truncated or deleted is not returned. */
   private Optional<LogRecord> cached(Part part) {
-    return Optional.ofNullable(cache.get(slot(part)))
-        .map(WeakReference::get)
-        .filter(cached -> cached.part().equals(part))
-        .map(Cached::record)
-        .filter(record -> reader.term(part.index()).equals(OptionalLong.of(record.term())));
-  }
-
-  private LogRecord keep(Part part, LogRecord record) {
-    cache.set(slot(part), new WeakReference<>(new Cached(part, record)));
-    return record;
+    Cached cached = referent(cache.get(slot(part)));
+    return cached != null
+            && cached.part().equals(part)
+            && reader.term(part.index()).equals(OptionalLong.of(cached.record().term()))
+        ? Optional.of(cached.record())
+        : Optional.empty();
   }
 
   private static <T> T referent(WeakReference<T> slot) {

@@ -18,6 +18,7 @@ import io.keelmq.v1.FetchRequest;
 import io.keelmq.v1.FetchResponse;
 import io.keelmq.v1.ReadBatch;
 import java.util.Optional;
+import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -39,6 +40,7 @@ final class QueueFetch {
 
   private static final long ENTRY_RETRY_MILLIS = 5;
 
+  private final Executor reads;
   private final ServerContext context;
   private final FetchRequest request;
   private final MessageFilter filter;
@@ -50,6 +52,7 @@ final class QueueFetch {
   private int tries;
 
   private QueueFetch(
+      Executor reads,
       ServerContext context,
       FetchRequest request,
       QueueReads.Confirmation confirmation,
@@ -63,20 +66,29 @@ final class QueueFetch {
                 request.getSql() ? FilterText.Kind.SQL : FilterText.Kind.TAG, request.getFilter()));
     this.confirmation = confirmation;
     this.done = done;
+    this.reads = reads;
   }
 
   static AtLeader<FetchResponse> of(ServerContext context, FetchRequest request) {
-    return of(
+    return on(context.port().bodyReads(), context, request);
+  }
+
+  static AtLeader<FetchResponse> on(Executor reads, ServerContext context, FetchRequest request) {
+    return on(
+        reads,
         context,
         request,
         done -> context.replica().readPoint(context.leaderWait().toMillis(), done));
   }
 
-  static AtLeader<FetchResponse> of(
-      ServerContext context, FetchRequest request, QueueReads.Confirmation confirmation) {
+  static AtLeader<FetchResponse> on(
+      Executor reads,
+      ServerContext context,
+      FetchRequest request,
+      QueueReads.Confirmation confirmation) {
     return done -> {
       try {
-        new QueueFetch(context, request, confirmation, done).nextStep();
+        new QueueFetch(reads, context, request, confirmation, done).nextStep();
       } catch (ReadStarts.InvalidRequest invalid) {
         done.accept(new Answer.Refused<>(invalid.why()));
       }
@@ -87,7 +99,7 @@ final class QueueFetch {
   static Optional<CachedResult<FetchResponse>> atEnd(ServerContext context, FetchRequest request) {
     try {
       // An offset after the end gets no confirmation, and so no answer.
-      var fetch = new QueueFetch(context, request, never -> {}, never -> {});
+      var fetch = new QueueFetch(never -> {}, context, request, never -> {}, never -> {});
       var read = context.replica().state().keptFromMemory(fetch::step);
       if (read.isPresent()
           && read.get().value().orElse(null) instanceof Answer.Final<FetchResponse> found
@@ -104,7 +116,7 @@ final class QueueFetch {
   /** See {@link QueueReads#fromMemory}. */
   static Optional<FetchResponse> fromMemory(ServerContext context, FetchRequest request) {
     try {
-      var fetch = new QueueFetch(context, request, never -> {}, never -> {});
+      var fetch = new QueueFetch(never -> {}, context, request, never -> {}, never -> {});
       fetch.onlyFromMemory = true;
       return context
           .replica()
@@ -152,10 +164,7 @@ final class QueueFetch {
 
   private void queueStep() {
     try {
-      context
-          .port()
-          .bodyReads()
-          .execute(() -> attempt(state -> step(state.caching())).ifPresent(done));
+      reads.execute(() -> attempt(state -> step(state.caching())).ifPresent(done));
     } catch (RejectedExecutionException e) {
       done.accept(new Answer.Refused<>(RpcError.shuttingDown()));
     }

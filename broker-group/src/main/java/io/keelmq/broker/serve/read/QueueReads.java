@@ -18,6 +18,7 @@ import io.keelmq.v1.LocateRequest;
 import io.keelmq.v1.LocateResponse;
 import io.keelmq.v1.PullsGrpc;
 import java.util.Optional;
+import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 
 /**
@@ -75,8 +76,17 @@ public final class QueueReads {
         group,
         PullsGrpc.getFetchMethod(),
         request,
-        QueueFetch.of(group, request, confirmation),
+        QueueFetch.on(group.port().bodyReads(), group, request, confirmation),
         caller);
+  }
+
+  /** A {@link #fetch} whose blocking steps run on the caller's executor. */
+  public static void fetchOn(
+      Executor reads,
+      ServerContext group,
+      FetchRequest request,
+      StreamObserver<FetchResponse> caller) {
+    serve(group, PullsGrpc.getFetchMethod(), request, QueueFetch.on(reads, group, request), caller);
   }
 
   /** Finds the bounds of a queue, and an offset by time. Sees every acknowledged message. */

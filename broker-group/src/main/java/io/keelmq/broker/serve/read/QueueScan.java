@@ -140,6 +140,16 @@ final class QueueScan {
 
   /** Collects the stretches of a batch that match, as far as they fit. */
   private void select(ReadBatch batch) {
+    if (filter.takesAll()
+        && batch.getCount() <= maxMessages - messages
+        && batch.getRecords().size() <= maxBytes - bytes) {
+      batches.add(batch);
+      messages += batch.getCount();
+      bytes += batch.getRecords().size();
+      nextOffset += batch.getCount();
+      full = messages == maxMessages;
+      return;
+    }
     ByteBuffer records = batch.getRecords().asReadOnlyByteBuffer().slice();
     int from = 0;
     int to = 0;

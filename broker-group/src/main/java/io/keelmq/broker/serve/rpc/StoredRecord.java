@@ -22,10 +22,19 @@ public record StoredRecord(Message head, ByteString body) {
    */
   public static List<StoredRecord> split(ByteString records) {
     var all = new ArrayList<StoredRecord>();
+    for (ByteString record : slices(records)) {
+      all.add(of(record));
+    }
+    return all;
+  }
+
+  /** The serialized messages of a run, without their lengths. */
+  public static List<ByteString> slices(ByteString records) {
+    var all = new ArrayList<ByteString>();
     CodedInputStream in = records.newCodedInput();
     try {
       while (!in.isAtEnd()) {
-        all.add(of(nextSlice(in, records)));
+        all.add(nextSlice(in, records));
       }
     } catch (IOException e) {
       throw noMessage(e);

@@ -1,5 +1,6 @@
 package io.keelmq.broker.serve.remoting.consume;
 
+import com.google.common.util.concurrent.MoreExecutors;
 import io.keelmq.broker.ReadPoint;
 import io.keelmq.broker.serve.read.QueueReads;
 import io.keelmq.broker.serve.remoting.RemotingContext;
@@ -22,6 +23,7 @@ import io.keelmq.v1.FetchResponse;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
@@ -241,9 +243,11 @@ final class Pull {
     if (fetch.isEmpty()) {
       return CompletableFuture.completedFuture(Optional.empty());
     }
+    // The thread that has read the messages goes on to encode them.
+    Executor reads = MoreExecutors.newSequentialExecutor(context.port().bodyReads());
     return queues
-        .fetchFor(connection, at, home(), fetch.get())
-        .thenApplyAsync(found -> Optional.of(encode(found)), context.port().bodyReads());
+        .fetchFor(connection, at, home(), fetch.get(), reads)
+        .thenApplyAsync(found -> Optional.of(encode(found)), reads);
   }
 
   private Optional<FetchRequest.Builder> allowedFetch() {

@@ -1,6 +1,7 @@
 package io.keelmq.broker.serve.remoting.consume;
 
 import com.google.protobuf.ByteString;
+import com.google.protobuf.CodedOutputStream;
 import io.keelmq.broker.serve.remoting.RemotingContext;
 import io.keelmq.broker.serve.remoting.message.MessageWriter;
 import io.keelmq.broker.serve.remoting.message.Placement;
@@ -15,6 +16,7 @@ import io.keelmq.v1.FetchResponse;
 import io.keelmq.v1.MessageSource;
 import io.keelmq.v1.ReadBatch;
 import java.util.Optional;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 
 /**
@@ -46,24 +48,41 @@ record Pulled(
     }
     var sources = new Sources(scope, query.at().topic());
     MessageWriter writer = newWriter.get();
+    expect(found, writer);
+    Predicate<String> isDenied = source -> !permit.mayGetBodyFrom(source);
     long bytes = 0;
     for (ReadBatch batch : found.getBatchesList()) {
       long offset = batch.getFirstOffset();
       Optional<MessageSource> stored = sourceOf(batch);
-      for (StoredRecord record : StoredRecord.split(batch.getRecords())) {
-        Optional<String> denied =
-            sources.of(stored, record.head()).filter(source -> !permit.mayGetBodyFrom(source));
+      for (ByteString message : StoredRecord.slices(batch.getRecords())) {
+        StoredRecord record = StoredRecord.of(message);
+        Optional<String> denied = sources.of(stored, record.head()).filter(isDenied);
         Placement placement =
             sources.placement(stored, batch.getQueue(), offset, batch.getStoreTimeMillis());
         if (denied.isPresent() || !writer.add(record, placement)) {
           return new Pulled(found, writer.bytes(), writer.count(), bytes, offset, denied);
         }
-        bytes += record.head().getSerializedSize() + record.body().size();
+        bytes += message.size() - bodyPrefixBytes(record.body());
         offset++;
       }
     }
     return new Pulled(
         found, writer.bytes(), writer.count(), bytes, found.getNextOffset(), Optional.empty());
+  }
+
+  private static void expect(FetchResponse found, MessageWriter writer) {
+    int records = 0;
+    int bytes = 0;
+    for (ReadBatch batch : found.getBatchesList()) {
+      records += batch.getCount();
+      bytes += batch.getRecords().size();
+    }
+    writer.expect(records, bytes);
+  }
+
+  /** The tag and the length of a body are not counted. */
+  private static int bodyPrefixBytes(ByteString body) {
+    return body.isEmpty() ? 0 : 1 + CodedOutputStream.computeUInt32SizeNoTag(body.size());
   }
 
   /** For a read without messages. */

@@ -250,8 +250,14 @@ final class QueueLookup {
 
   /** Leaves out the retries of other members. */
   CompletableFuture<FetchResponse> fetchFor(
-      Connection member, ConsumedQueue at, ServerContext home, FetchRequest.Builder request) {
-    return fetch(home, request).thenCompose(found -> retries.select(member, at, found));
+      Connection member,
+      ConsumedQueue at,
+      ServerContext home,
+      FetchRequest.Builder request,
+      Executor reads) {
+    return RemotingErrors.<FetchResponse>future(
+            caller -> QueueReads.fetchOn(reads, home, request.build(), caller))
+        .thenCompose(found -> retries.select(member, at, found));
   }
 
   /** Each read of bodies needs one. */

@@ -67,8 +67,9 @@ public final class MessageProperties {
 
   public static String format(Map<String, String> properties) {
     var text = new StringBuilder(128);
-    properties.forEach(
-        (name, value) -> text.append(name).append(AFTER_NAME).append(value).append(AFTER_VALUE));
+    for (Map.Entry<String, String> each : properties.entrySet()) {
+      text.append(each.getKey()).append(AFTER_NAME).append(each.getValue()).append(AFTER_VALUE);
+    }
     return text.toString();
   }
 
@@ -76,10 +77,14 @@ public final class MessageProperties {
    * The properties that a Remoting reader gets for a record, in a map that the caller may change.
    */
   static Map<String, String> of(Message head) {
-    var properties = new HashMap<>(head.getPropertiesMap());
+    // A copy would be sized for the record's own properties, and grow several times.
+    var properties = new HashMap<String, String>();
+    if (head.getPropertiesCount() > 0) {
+      properties.putAll(head.getPropertiesMap());
+    }
     replace(properties, ID, head.getMessageId());
     replace(properties, TAG, head.getTag());
-    replace(properties, KEYS, String.join(" ", head.getKeysList()));
+    replace(properties, KEYS, head.getKeysCount() == 0 ? "" : String.join(" ", head.getKeysList()));
     if (!head.getMessageGroup().isEmpty()) {
       properties.put(MESSAGE_GROUP, head.getMessageGroup());
     }

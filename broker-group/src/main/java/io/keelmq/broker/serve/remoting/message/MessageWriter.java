@@ -29,6 +29,9 @@ public final class MessageWriter {
   /** Without the topic and its length, the body and the properties. */
   private static final int FIXED_BYTES = 90;
 
+  /** For the names of the usual properties, which a record has as fields or not at all. */
+  private static final int ADDED_PROPERTY_BYTES = 80;
+
   private final String topic;
   private final byte[] clientTopic;
   private final StoreHost storeHost;
@@ -66,6 +69,12 @@ public final class MessageWriter {
     this.storeHost = storeHost;
     this.cluster = cluster;
     this.maxBytes = maxBytes;
+  }
+
+  /** Allocates the space for these records at once, so that their bodies are copied only once. */
+  public void expect(int records, int storedBytes) {
+    long added = FIXED_BYTES + ADDED_PROPERTY_BYTES + clientTopic.length + (long) cluster.length();
+    reserve((int) Math.min(maxBytes, storedBytes + records * added));
   }
 
   /**

@@ -38,11 +38,14 @@ public record Sources(NameScope scope, String topic) {
 
   public Placement placement(
       Optional<MessageSource> stored, int queue, long offset, long storeMillis) {
+    if (stored.isEmpty()) {
+      return new Placement(queue, offset, storeMillis);
+    }
     return new Placement(
         queue,
         offset,
         storeMillis,
-        stored.map(MessageSource::getReconsumeTimes).orElse(Placement.NOT_COUNTED),
+        stored.get().getReconsumeTimes(),
         original(stored).map(scope::clientTopic).orElse(""));
   }
 

@@ -207,6 +207,10 @@ class IdleConsumersTest {
 
     assertTrue(waiting.get(0).getNow(Answer.SILENCE).body().toStringUtf8().contains("body"));
     assertEquals(2, reads.size());
+
+    List.copyOf(reads).forEach(Runnable::run);
+    assertAll(ResponseCode.SUCCESS, waiting.stream().map(cluster::await).toList());
+    assertEquals(2, reads.size(), "one task reads and encodes");
   }
 
   /** Returns 100 ms after the request. */

@@ -2,8 +2,10 @@ package io.keelmq.broker.serve.remoting.consume;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.ByteString;
+import com.sun.management.ThreadMXBean;
 import io.keelmq.broker.serve.remoting.message.MessageProperties;
 import io.keelmq.broker.serve.remoting.message.MessageWriter;
 import io.keelmq.broker.serve.remoting.message.StoreHost;
@@ -14,7 +16,9 @@ import io.keelmq.v1.Message;
 import io.keelmq.v1.MessageSource;
 import io.keelmq.v1.ReadBatch;
 import java.io.IOException;
+import java.lang.management.ManagementFactory;
 import java.lang.reflect.Proxy;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
@@ -61,6 +65,20 @@ class PulledTest {
     assertEquals(1, pulled.nextOffset());
   }
 
+  @Test
+  void copiesEachBodyOnce() throws IOException {
+    var batches = new ReadBatch[20];
+    Arrays.fill(batches, retry(0, "orders", message("x".repeat(20_000))));
+    var threads = (ThreadMXBean) ManagementFactory.getThreadMXBean();
+    assertEquals(400_000, pull(1 << 20, batches).recordBytes());
+    long before = threads.getCurrentThreadAllocatedBytes();
+
+    pull(1 << 20, batches);
+
+    long allocated = threads.getCurrentThreadAllocatedBytes() - before;
+    assertTrue(allocated < 600_000, allocated + " bytes");
+  }
+
   private static Pulled pull(int maxBytes, ReadBatch... batches) {
     return Pulled.of(
         NameScope.GLOBAL,
@@ -93,7 +111,7 @@ class PulledTest {
     return ReadBatch.newBuilder()
         .setFirstOffset(offset)
         .setCount(1)
-        .setRecords(records.toByteString())
+        .setRecords(ByteString.copyFrom(records.toByteString().toByteArray()))
         .setSource(MessageSource.newBuilder().setTopic(source))
         .build();
   }
