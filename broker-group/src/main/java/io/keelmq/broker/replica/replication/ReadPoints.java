@@ -1,7 +1,11 @@
 package io.keelmq.broker.replica.replication;
 
+import com.alipay.sofa.jraft.JRaftUtils;
 import com.alipay.sofa.jraft.Status;
 import com.alipay.sofa.jraft.closure.ReadIndexClosure;
+import com.alipay.sofa.jraft.error.RaftError;
+import com.alipay.sofa.jraft.util.timer.Timeout;
+import com.alipay.sofa.jraft.util.timer.Timer;
 import io.keelmq.broker.ReadPoint;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -37,6 +41,12 @@ public final class ReadPoints {
   private static final long ROUND_MILLIS = 500;
 
   private static final byte[] NO_CONTEXT = new byte[0];
+
+  /** JRaft never cancels its own timeout of a round, and warns of each answer that comes later. */
+  private static final long NO_TIMEOUT = -1;
+
+  /** Ends rounds also while the replica's timer waits for the disk. */
+  private static final Timer TIMEOUTS = JRaftUtils.raftTimerFactory().createTimer("read-points");
 
   /** Raft's read index request. */
   public interface ReadIndex {
@@ -138,10 +148,17 @@ public final class ReadPoints {
     }
     long longest =
         round.asked().stream().mapToLong(question -> question.deadlineNanos - now).max().orElse(0);
+    Timeout timeout =
+        TIMEOUTS.newTimeout(
+            expired ->
+                ended(round, new Status(RaftError.ETIMEDOUT, "read-index request timeout"), 0),
+            Math.max(1, TimeUnit.NANOSECONDS.toMillis(longest)),
+            TimeUnit.MILLISECONDS);
     var closure =
-        new ReadIndexClosure(Math.max(1, TimeUnit.NANOSECONDS.toMillis(longest))) {
+        new ReadIndexClosure(NO_TIMEOUT) {
           @Override
           public void run(Status status, long index, byte[] context) {
+            timeout.cancel();
             ended(round, status, index);
           }
         };

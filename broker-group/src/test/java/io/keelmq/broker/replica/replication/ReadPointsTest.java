@@ -38,7 +38,7 @@ class ReadPointsTest {
   }
 
   private void ask() {
-    // JRaft ends the round after this much real time, which must not end a wait of the test.
+    // The round ends after this much real time, which must not end a wait of the test.
     points.ask(600_000, answers::add);
   }
 
@@ -93,6 +93,17 @@ class ReadPointsTest {
     confirm(rounds.size() - 1, 11);
     Progress.until(answers::size, found -> found > 1);
     assertEquals(List.of(new ReadPoint.Reached(7), new ReadPoint.Reached(11)), answers);
+  }
+
+  /** With its own timeout, JRaft would drop this answer and log a warning. */
+  @Test
+  void takesAnAnswerAfterTheTimeoutOfItsRound() {
+    points.ask(1, answers::add);
+    Progress.until(rounds::size, found -> found > 1);
+
+    confirm(0, 7);
+
+    Progress.until(() -> List.copyOf(answers), List.of(new ReadPoint.Reached(7))::equals);
   }
 
   @Test
