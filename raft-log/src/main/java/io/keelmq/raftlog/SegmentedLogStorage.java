@@ -10,6 +10,7 @@ import com.alipay.sofa.jraft.entity.codec.v2.V2Encoder;
 import com.alipay.sofa.jraft.option.LogStorageOptions;
 import com.alipay.sofa.jraft.storage.LogStorage;
 import java.nio.ByteBuffer;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.BooleanSupplier;
@@ -167,11 +168,12 @@ public final class SegmentedLogStorage implements LogStorage {
   private void append(List<LogEntry> entries) {
     boolean overtaken =
         !entries.isEmpty() && entries.get(0).getId().getIndex() < log.logicalFirst();
-    List<LogRecord> records =
-        entries.stream()
-            .filter(entry -> !overtaken || entry.getId().getIndex() >= log.logicalFirst())
-            .map(this::record)
-            .toList();
+    var records = new ArrayList<LogRecord>(entries.size());
+    for (LogEntry entry : entries) {
+      if (!overtaken || entry.getId().getIndex() >= log.logicalFirst()) {
+        records.add(record(entry));
+      }
+    }
     arrived(records);
     log.append(records, startsSegment);
   }

@@ -83,12 +83,11 @@ public final class AccessUpdates implements AutoCloseable {
 
   /** Takes the effects of any replica on this broker. Does not block. */
   public void applied(List<Effect> effects) {
-    if (effects.isEmpty()
-        || effects.stream()
-            .anyMatch(
-                effect ->
-                    effect instanceof Effect.AccessChanged
-                        || effect instanceof Effect.StateReplaced)) {
+    boolean changed = effects.isEmpty();
+    for (Effect effect : effects) {
+      changed |= effect instanceof Effect.AccessChanged || effect instanceof Effect.StateReplaced;
+    }
+    if (changed) {
       updateSoon();
     }
   }
