@@ -48,7 +48,6 @@ import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
-import java.util.function.DoubleSupplier;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -112,7 +111,6 @@ final class Broker {
       Shutdown shutdown,
       Scheduler scheduler,
       Timing timing,
-      DoubleSupplier cpuLoad,
       String version,
       Disk disk,
       Dialer dialer) {
@@ -135,7 +133,6 @@ final class Broker {
                 scheduler,
                 this.timing,
                 new Pulse(scheduler),
-                cpuLoad,
                 version,
                 disk,
                 dialer,

@@ -2,7 +2,6 @@ package io.keelmq.broker.app;
 
 import io.keelmq.broker.memory.MemoryBudget;
 import io.keelmq.broker.replica.datadir.UnusableFolderException;
-import io.keelmq.broker.replica.jraft.CpuLoad;
 import io.keelmq.broker.state.store.RocksTables;
 import io.keelmq.common.ConfigurationException;
 import io.keelmq.failpoint.Failpoint;
@@ -66,10 +65,8 @@ public final class BrokerMain {
         .ifPresent(
             name -> log.warn("this process exits at a failpoint, as a test requested, {}", name));
     Scheduler scheduler = scheduler(clock);
-    var cpuLoad = new CpuLoad(scheduler::nanoTime);
     var broker =
-        new Broker(
-            options, shutdown, scheduler, Timing.DEFAULT, cpuLoad, version(), disk, Dialer.DIRECT);
+        new Broker(options, shutdown, scheduler, Timing.DEFAULT, version(), disk, Dialer.DIRECT);
     try {
       broker.start();
     } catch (IOException | UnusableFolderException | RuntimeException e) {

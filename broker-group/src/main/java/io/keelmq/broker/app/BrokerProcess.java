@@ -9,14 +9,12 @@ import io.keelmq.server.Scheduler;
 import io.keelmq.server.Shutdown;
 import io.keelmq.server.Timing;
 import io.keelmq.server.tls.Certificates;
-import java.util.function.DoubleSupplier;
 
 /**
  * What all broker groups use of their process. Immutable.
  *
  * @param shutdown ends the process
  * @param metrics each group adds its own
- * @param cpuLoad the share of the CPUs that is in use, from 0 to 1
  * @param version of the software
  * @param disk for the logs
  * @param dialer for the connections to other brokers and to name servers
@@ -30,7 +28,6 @@ record BrokerProcess(
     Scheduler scheduler,
     Timing timing,
     Pulse pulse,
-    DoubleSupplier cpuLoad,
     String version,
     Disk disk,
     Dialer dialer,

@@ -46,8 +46,7 @@ public final class EmbeddedBroker {
         BrokerOptions.of(Settings.parse(BrokerOptions.KEYS, all), BrokerMain::diskBytes);
     this.shutdown = new Shutdown().ofPart("broker", reason -> ended = true);
     this.broker =
-        new Broker(
-            options, shutdown, scheduler, timing, () -> 0, BrokerMain.version(), disk, dialer);
+        new Broker(options, shutdown, scheduler, timing, BrokerMain.version(), disk, dialer);
   }
 
   /** With real threads and the default timing. */

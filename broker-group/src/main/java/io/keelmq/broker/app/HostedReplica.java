@@ -354,12 +354,11 @@ final class HostedReplica {
    * second.
    */
   private static void notifyRegistry(RegistryAgent registry, List<Effect> effects) {
-    if (effects.isEmpty()
-        || effects.stream()
-            .anyMatch(
-                effect ->
-                    effect instanceof Effect.TopicsChanged
-                        || effect instanceof Effect.MembersChanged)) {
+    boolean changed = effects.isEmpty();
+    for (Effect effect : effects) {
+      changed |= effect instanceof Effect.TopicsChanged || effect instanceof Effect.MembersChanged;
+    }
+    if (changed) {
       registry.changed();
     }
   }
@@ -546,7 +545,7 @@ final class HostedReplica {
         process.dialer(),
         process.scheduler(),
         process.pulse(),
-        process.cpuLoad(),
+        () -> stats.parkedReaders() > 0,
         this::failed);
   }
 }

@@ -43,7 +43,6 @@ final class CommandPath {
             parts.view(),
             options.memory().share(MemoryUse.PROPOSALS),
             storage::refusal,
-            options.newCpuShortage()::check,
             options.scheduler());
     this.ticker =
         new DeadlineTicker(

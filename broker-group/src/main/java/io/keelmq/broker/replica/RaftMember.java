@@ -24,6 +24,7 @@ import io.keelmq.broker.replica.jraft.RaftMemory;
 import io.keelmq.broker.replica.jraft.RaftOptionsFactory;
 import io.keelmq.broker.replica.jraft.RaftServer;
 import io.keelmq.broker.replica.jraft.RaftTransport;
+import io.keelmq.broker.replica.jraft.WaitingReaders;
 import io.keelmq.broker.replica.membership.MembershipInbox;
 import io.keelmq.broker.replica.membership.PeerWatch;
 import io.keelmq.broker.replica.membership.Transfers;
@@ -75,6 +76,7 @@ final class RaftMember {
   private final RaftServer server;
   private final PeerConnections connections;
   private final FollowerSpeeds speeds;
+  private final WaitingReaders readers;
   private final DoubtMark mark;
 
   private volatile boolean caughtUp;
@@ -100,6 +102,7 @@ final class RaftMember {
     this.identity = folder.identity().orElseThrow();
     this.parts = parts;
     this.listeners = listeners;
+    this.readers = new WaitingReaders(options.readerWaits(), options.nanos());
     this.mark = new DoubtMark(folder, () -> Optional.ofNullable(node));
     this.view = new NodeView(identity.peerId(), this::node, options.scheduler());
     this.group = new BrokerGroupView(options, folder, parts, this::node, this::leaderChanged);
@@ -146,6 +149,7 @@ final class RaftMember {
             mark.doubt,
             election::disconnected,
             group.roster::nodeOf,
+            readers::exist,
             options.scheduler());
     this.server = RaftServer.join(options.raftListen(), options.certificates(), requests);
     boolean started = false;
@@ -173,7 +177,8 @@ final class RaftMember {
         throw new IllegalStateException("JRaft's node was not initialized");
       }
       snapshots.start(node);
-      directAppend = DirectAppend.install(node, raft, options.newCpuShortage());
+      requests.belongTo(node);
+      directAppend = DirectAppend.install(node, raft);
     } catch (RuntimeException e) {
       Optional<Exception> cause = snapshots.group.loadFailure();
       throw new IOException(
@@ -201,9 +206,12 @@ final class RaftMember {
 
   /** Called in log order. */
   private void applied(List<Effect> effects) {
-    if (effects.stream().anyMatch(Effect.MembersChanged.class::isInstance)) {
-      group.leadership.refresh();
-      members.membersChanged();
+    for (Effect effect : effects) {
+      if (effect instanceof Effect.MembersChanged) {
+        group.leadership.refresh();
+        members.membersChanged();
+        break;
+      }
     }
     commands.ticker.observe(effects);
     listeners.accept(effects);
@@ -227,7 +235,8 @@ final class RaftMember {
             commands.proposer,
             commands.ticker::leads,
             readPoints,
-            options.newCpuShortage(),
+            readers,
+            raft::reportCommit,
             parts.onFatal()));
     raft.setServiceFactory(
         new RaftLogFactory(

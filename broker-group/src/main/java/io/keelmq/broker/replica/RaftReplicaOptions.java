@@ -5,7 +5,6 @@ import io.keelmq.broker.memory.MemoryBudget;
 import io.keelmq.broker.replica.datadir.BrokerFolder;
 import io.keelmq.broker.replica.datadir.ScrubPolicy;
 import io.keelmq.broker.replica.datadir.StorageLimits;
-import io.keelmq.broker.replica.jraft.CpuShortage;
 import io.keelmq.broker.replica.retention.RetentionPolicy;
 import io.keelmq.broker.replica.snapshot.SnapshotPolicy;
 import io.keelmq.broker.state.model.LevelRange;
@@ -20,8 +19,8 @@ import io.keelmq.server.tls.Certificates;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.InstantSource;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
-import java.util.function.DoubleSupplier;
 import java.util.function.LongSupplier;
 
 /**
@@ -43,7 +42,7 @@ import java.util.function.LongSupplier;
  * @param certificates for the connections to and from other members
  * @param dialer for the connections to other members
  * @param pulse shared by the replicas of a broker
- * @param cpuLoad the share of the CPUs that is in use, from 0 to 1; must not block
+ * @param readerWaits whether a consumer waits for messages at this replica; must not block
  * @param onFatal receives the reason why this replica must leave its group; it should end the
  *     process. Called on any thread, and must not wait for the replica
  */
@@ -67,7 +66,7 @@ public record RaftReplicaOptions(
     Dialer dialer,
     Scheduler scheduler,
     Pulse pulse,
-    DoubleSupplier cpuLoad,
+    BooleanSupplier readerWaits,
     Consumer<Throwable> onFatal) {
 
   public RaftReplicaOptions {
@@ -106,7 +105,7 @@ public record RaftReplicaOptions(
         Dialer.DIRECT,
         scheduler,
         new Pulse(scheduler),
-        () -> 0,
+        () -> false,
         onFatal);
   }
 
@@ -127,11 +126,6 @@ public record RaftReplicaOptions(
     return scheduler::nanoTime;
   }
 
-  /** Each step of replication needs its own. */
-  CpuShortage newCpuShortage() {
-    return new CpuShortage(nanos(), cpuLoad);
-  }
-
   public RaftReplicaOptions withRaftAdvertised(String address) {
     return changed(draft -> draft.raftAdvertised = address);
   }
@@ -144,8 +138,8 @@ public record RaftReplicaOptions(
     return changed(draft -> draft.timing = newTiming);
   }
 
-  public RaftReplicaOptions withCpuLoad(DoubleSupplier load) {
-    return changed(draft -> draft.cpuLoad = load);
+  public RaftReplicaOptions withReaderWaits(BooleanSupplier waits) {
+    return changed(draft -> draft.readerWaits = waits);
   }
 
   public RaftReplicaOptions withLog(long newSegmentBytes, SegmentedLogOptions.Sync newSync) {
@@ -207,7 +201,7 @@ public record RaftReplicaOptions(
         dialer,
         scheduler,
         pulse,
-        draft.cpuLoad,
+        draft.readerWaits,
         onFatal);
   }
 
@@ -215,7 +209,7 @@ public record RaftReplicaOptions(
   private static final class Draft {
     private String raftAdvertised;
     private Timing timing;
-    private DoubleSupplier cpuLoad;
+    private BooleanSupplier readerWaits;
     private long segmentBytes;
     private SegmentedLogOptions.Sync sync;
     private MemoryBudget memory;
@@ -230,7 +224,7 @@ public record RaftReplicaOptions(
     Draft(RaftReplicaOptions options) {
       this.raftAdvertised = options.raftAdvertised();
       this.timing = options.timing();
-      this.cpuLoad = options.cpuLoad();
+      this.readerWaits = options.readerWaits();
       this.segmentBytes = options.segmentBytes();
       this.sync = options.sync();
       this.memory = options.memory();

@@ -9,7 +9,7 @@ import com.alipay.sofa.jraft.entity.LeaderChangeContext;
 import com.alipay.sofa.jraft.error.RaftException;
 import com.alipay.sofa.jraft.storage.snapshot.SnapshotReader;
 import com.alipay.sofa.jraft.storage.snapshot.SnapshotWriter;
-import io.keelmq.broker.replica.jraft.CpuShortage;
+import io.keelmq.broker.replica.jraft.WaitingReaders;
 import io.keelmq.broker.replica.membership.LeadershipView;
 import io.keelmq.broker.replica.replication.ApplyLoop;
 import io.keelmq.broker.replica.replication.Proposer;
@@ -27,13 +27,14 @@ final class RaftStateMachine implements StateMachine {
 
   private static final Logger LOG = LoggerFactory.getLogger(RaftStateMachine.class);
 
-  /** A follower applies the entries of this time together, which costs little more than one. */
-  private static final long FOLLOWER_PAUSE_MILLIS = 5;
+  /**
+   * A follower without readers applies the entries of this time together, which costs little more
+   * than one.
+   */
+  private static final long FOLLOWER_PAUSE_MILLIS = 10;
 
-  /** The same during a {@link CpuShortage}. */
-  private static final long LONG_FOLLOWER_PAUSE_MILLIS = 30;
-
-  private final CpuShortage cpuShortage;
+  private final WaitingReaders readers;
+  private final Runnable onCommit;
   private final String name;
   private final ApplyLoop applyLoop;
   private final Snapshots snapshots;
@@ -48,6 +49,7 @@ final class RaftStateMachine implements StateMachine {
 
   /**
    * @param name of the replica, for JRaft's thread
+   * @param onCommit runs before committed entries are applied; must not block
    */
   RaftStateMachine(
       String name,
@@ -57,7 +59,8 @@ final class RaftStateMachine implements StateMachine {
       Proposer proposer,
       Runnable onLead,
       ReadPoints reads,
-      CpuShortage cpuShortage,
+      WaitingReaders readers,
+      Runnable onCommit,
       Consumer<Throwable> onFatal) {
     this.name = name;
     this.applyLoop = applyLoop;
@@ -66,7 +69,8 @@ final class RaftStateMachine implements StateMachine {
     this.proposer = proposer;
     this.onLead = onLead;
     this.reads = reads;
-    this.cpuShortage = cpuShortage;
+    this.readers = readers;
+    this.onCommit = onCommit;
     this.onFatal = onFatal;
   }
 
@@ -82,15 +86,15 @@ final class RaftStateMachine implements StateMachine {
   public void onApply(Iterator entries) {
     nameThread();
     try {
+      onCommit.run();
       applyLoop.apply(entries);
     } catch (RuntimeException | Error e) {
       // JRaft would stop too, but would not report the cause.
       onFatal.accept(e);
       throw e;
     }
-    if (!leadership.current().isLeader()) {
-      reads.pauseUnlessAsked(
-          cpuShortage.check() ? LONG_FOLLOWER_PAUSE_MILLIS : FOLLOWER_PAUSE_MILLIS);
+    if (!leadership.current().isLeader() && !readers.exist()) {
+      reads.pauseUnlessAsked(FOLLOWER_PAUSE_MILLIS);
     }
   }
 

@@ -117,7 +117,6 @@ class HostedReplicasTest {
               shutdown,
               Scheduler.SYSTEM,
               Timing.DEFAULT,
-              () -> 0,
               "test",
               new RealDisk(),
               Dialer.DIRECT);

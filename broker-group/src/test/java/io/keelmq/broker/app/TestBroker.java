@@ -62,7 +62,6 @@ final class TestBroker implements AutoCloseable {
             started.shutdown,
             Scheduler.SYSTEM,
             Timing.DEFAULT,
-            () -> 0,
             "test",
             disk,
             Dialer.DIRECT);

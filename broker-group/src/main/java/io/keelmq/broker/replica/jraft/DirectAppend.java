@@ -43,24 +43,27 @@ public final class DirectAppend {
   }
 
   /** Call this when the node is initialized. */
-  public static DirectAppend install(
-      Node node, RaftTransport.OfNode transport, CpuShortage cpuShortage) {
+  public static DirectAppend install(Node node, RaftTransport.OfNode transport) {
     LogManager log = JRaftInternals.log(node);
     ReplicatorGroup group = JRaftInternals.replicators(node);
-    var sends =
-        new FollowerSends(
-            new ReplicatorsOfNode((NodeImpl) node, log, group),
-            transport.speeds,
-            cpuShortage::check);
+    var raft = new ReplicatorsOfNode((NodeImpl) node, log, group);
+    var sends = new FollowerSends(raft, transport.speeds, transport.readers);
     var append = new DirectAppend(node, sends);
     log.addLastLogIndexListener(append::logGrew);
     JRaftInternals.replicatorOptions(group).setLogManager(waitingIn(sends, log));
     restartReplicators((NodeImpl) node, group);
-    transport.isIdleAt =
-        index ->
-            index == append.lastIndex
-                && group.listReplicators().stream().noneMatch(ThreadId::isLocked);
+    transport.isIdleAt = index -> index == append.lastIndex && isIdle(group);
+    transport.commitReport = () -> transport.readers.reportCommit(raft);
     return append;
+  }
+
+  private static boolean isIdle(ReplicatorGroup group) {
+    for (ThreadId replicator : group.listReplicators()) {
+      if (replicator.isLocked()) {
+        return false;
+      }
+    }
+    return true;
   }
 
   /**
@@ -93,6 +96,8 @@ public final class DirectAppend {
                     yield sends.await((Long) args[0], args[2], () -> callback.onNewLog(args[2], 0));
                   }
                   case "removeWaiter" -> sends.cancel((Long) args[0]);
+                  case "getEntry" ->
+                      sends.withholds((Long) args[0]) ? null : log.getEntry((Long) args[0]);
                   default -> method.invoke(log, args);
                 };
               } catch (InvocationTargetException e) {

@@ -4,13 +4,13 @@ import com.alipay.sofa.jraft.entity.PeerId;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
-import java.util.function.BooleanSupplier;
 
 /**
  * Decides when each follower gets new entries. A small entry goes at once only to the fastest
- * followers that make a majority with the leader. The others get all entries of the next {@link
- * #DELAY_NANOS} in one request, and force them once. That spares a group of three a third of its
- * requests and forces. What counts as committed does not change.
+ * followers that make a majority with the leader, and to the {@link FollowersWithReaders}. The
+ * others get all entries of the next {@link #DELAY_NANOS} in one request, and force them once. That
+ * spares a group of three a third of its requests and forces. What counts as committed does not
+ * change.
  *
  * <p>If an entry is not committed within that time, a chosen follower or the leader's disk is slow.
  * Then all followers get entries at once for a while, and the fastest are chosen again.
@@ -20,9 +20,6 @@ import java.util.function.BooleanSupplier;
 final class FollowerSends {
 
   static final long DELAY_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
-
-  /** The delay during a {@link CpuShortage}, when one entry can take as long as the usual one. */
-  static final long LONG_DELAY_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
 
   /** Periods without delays after an entry was late. */
   static final int CAREFUL_PERIODS = 10;
@@ -35,6 +32,12 @@ final class FollowerSends {
 
     boolean isReplicatorOf(PeerId follower, Object replicator);
 
+    /** The last entry that a follower has confirmed; negative if it has no replicator. */
+    long confirmedIndex(PeerId follower);
+
+    boolean runsOnThisThread(Object replicator);
+
+    /** Does not wait for the replicator. */
     void sendHeartbeat(PeerId follower);
 
     /** Runs a task on another thread. */
@@ -48,7 +51,7 @@ final class FollowerSends {
 
   private final Raft raft;
   private final FollowerSpeeds speeds;
-  private final BooleanSupplier cpuShortage;
+  private final FollowersWithReaders readers;
   private final List<Waiter> waiters = new ArrayList<>();
   private long lastId;
 
@@ -62,10 +65,10 @@ final class FollowerSends {
 
   private int carefulPeriods;
 
-  FollowerSends(Raft raft, FollowerSpeeds speeds, BooleanSupplier cpuShortage) {
+  FollowerSends(Raft raft, FollowerSpeeds speeds, FollowersWithReaders readers) {
     this.raft = raft;
     this.speeds = speeds;
-    this.cpuShortage = cpuShortage;
+    this.readers = readers;
   }
 
   /**
@@ -86,6 +89,19 @@ final class FollowerSends {
     return waiters.removeIf(waiter -> waiter.id() == id);
   }
 
+  /**
+   * Whether the replicator on this thread has to wait for an entry until it is woken. JRaft also
+   * looks for new entries after each answer, so under steady load it would never wait.
+   */
+  synchronized boolean withholds(long index) {
+    for (Waiter waiter : waiters) {
+      if (index > waiter.sentIndex() && raft.runsOnThisThread(waiter.replicator())) {
+        return true;
+      }
+    }
+    return false;
+  }
+
   /** Sends new entries to all followers, on other threads. */
   synchronized void wakeAll() {
     waiters.forEach(waiter -> raft.execute(waiter.send()));
@@ -102,10 +118,14 @@ final class FollowerSends {
       if (periodIndex == 0) {
         periodIndex = raft.lastIndex();
         fastestFirst = speeds.fastestFirst();
-        long delayNanos = cpuShortage.getAsBoolean() ? LONG_DELAY_NANOS : DELAY_NANOS;
-        raft.schedule(() -> endPeriod(delayNanos), delayNanos);
+        raft.schedule(this::endPeriod, DELAY_NANOS);
       }
       due = chooseMajority();
+      for (Waiter waiter : waiters) {
+        if (readers.include(waiter.replicator(), raft) && !due.contains(waiter)) {
+          due.add(waiter);
+        }
+      }
       waiters.removeAll(due);
     }
     due.forEach(waiter -> waiter.send().run());
@@ -126,21 +146,21 @@ final class FollowerSends {
     }
     boolean isEnough = carefulPeriods == 0 && needed > 0 && due.size() == needed;
     chosen = isEnough ? followers : fastestFirst;
-    return isEnough ? due : List.copyOf(waiters);
+    return isEnough ? due : new ArrayList<>(waiters);
   }
 
-  private void endPeriod(long delayNanos) {
+  private void endPeriod() {
     List<Waiter> behind;
     List<PeerId> uninformed;
     synchronized (this) {
       long lastIndex = raft.lastIndex();
       boolean isLate = raft.committedIndex() < periodIndex;
       if (isLate && carefulPeriods == 0) {
-        chosen.forEach(follower -> speeds.missed(follower, delayNanos));
+        chosen.forEach(follower -> speeds.missed(follower, DELAY_NANOS));
       }
       carefulPeriods = isLate ? CAREFUL_PERIODS : Math.max(0, carefulPeriods - 1);
-      // Followers learn of a commit with the next request. Their readers should not wait for
-      // the next regular heartbeat.
+      // Followers learn of a commit with the next request. Their rows should not wait for the
+      // next regular heartbeat.
       uninformed = !isLate && lastIndex == periodIndex ? chosen : List.of();
       behind = waiters.stream().filter(waiter -> waiter.sentIndex() != lastIndex).toList();
       waiters.removeAll(behind);

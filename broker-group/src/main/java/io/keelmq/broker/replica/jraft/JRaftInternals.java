@@ -56,6 +56,7 @@ final class JRaftInternals {
   private static final Field LOG = field(NodeImpl.class, "logManager");
   private static final Field REPLICATORS = field(NodeImpl.class, "replicatorGroup");
   private static final Field CONFIGURATION = field(NodeImpl.class, "conf");
+  private static final Field TERM = field(NodeImpl.class, "currTerm");
   private static final Field BALLOTS = field(NodeImpl.class, "ballotBox");
   private static final Field NODE_LOCK = field(NodeImpl.class, "writeLock");
   private static final Field CLIENT = field(NodeImpl.class, "rpcService");
@@ -146,7 +147,7 @@ final class JRaftInternals {
   static OptionalInt unhandledAnswers(Node node) {
     ReplicatorGroup group = replicators(node);
     for (ThreadId replicator : group == null ? List.<ThreadId>of() : group.listReplicators()) {
-      if (((ReentrantLock) read(REPLICATOR_LOCK, replicator)).isHeldByCurrentThread()) {
+      if (lock(replicator).isHeldByCurrentThread()) {
         return OptionalInt.of(((Collection<?>) read(EARLY_ANSWERS, replicator.getData())).size());
       }
     }
@@ -164,6 +165,15 @@ final class JRaftInternals {
     } finally {
       lock.unlock();
     }
+  }
+
+  static ReentrantLock lock(ThreadId replicator) {
+    return (ReentrantLock) read(REPLICATOR_LOCK, replicator);
+  }
+
+  /** Call this under the lock of the node. */
+  static long term(Node node) {
+    return (Long) read(TERM, node);
   }
 
   static BallotBox ballots(Node node) {

@@ -5,7 +5,7 @@ import java.util.function.LongSupplier;
 
 /**
  * What a replica has heard from leaders since its start: when it last heard one, and how far it has
- * to catch up. Thread-safe: only one thread calls {@link #heard}.
+ * to catch up. Thread-safe: one thread at a time calls {@link #heard}.
  */
 public final class LeaderContact {
 

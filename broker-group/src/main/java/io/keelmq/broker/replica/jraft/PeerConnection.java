@@ -165,13 +165,13 @@ final class PeerConnection {
   }
 
   private static void fail(InvokeCallback done, Throwable why) {
-    completeLater(done, null, why);
+    later(done.executor(), () -> done.complete(null, why));
   }
 
-  /** Calls a callback by its own executor. */
-  static void completeLater(InvokeCallback done, Object result, Throwable failure) {
+  /** Runs a callback of the node, unless the node has stopped. */
+  static void later(Executor executor, Runnable callback) {
     try {
-      done.executor().execute(() -> done.complete(result, failure));
+      executor.execute(callback);
     } catch (RejectedExecutionException e) {
       LOG.debug("the node has stopped", e);
     }

@@ -1,5 +1,6 @@
 package io.keelmq.broker.replica.jraft;
 
+import com.alipay.sofa.jraft.Node;
 import com.alipay.sofa.jraft.error.RaftError;
 import com.alipay.sofa.jraft.rpc.Connection;
 import com.alipay.sofa.jraft.rpc.RpcContext;
@@ -15,7 +16,6 @@ import com.alipay.sofa.jraft.rpc.impl.core.GetFileRequestProcessor;
 import io.keelmq.broker.replica.snapshot.Snapshots.Published;
 import io.keelmq.server.Scheduler;
 import java.util.Optional;
-import java.util.concurrent.Executor;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.function.BooleanSupplier;
@@ -23,6 +23,7 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.LongPredicate;
 import java.util.function.Supplier;
+import java.util.function.UnaryOperator;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -31,11 +32,11 @@ import org.slf4j.LoggerFactory;
  * own memory share, so that a group whose disk or lock is slow does not delay the other groups of
  * the process. Thread-safe.
  *
- * <p>Requests with entries run on a single thread, because a leader's requests are ordered. JRaft
- * has its own thread for each leader instead, which it stops when the leader's connection ends. It
- * waits for that thread up to 15 s, while it holds the lock that this thread needs for its next
- * queued request, and that each request of a new leader needs (AppendEntriesRequestProcessor and
- * MpscSingleThreadExecutor, seen in 1.4.1): for 15 s after a leader's death its followers would
+ * <p>Requests with entries pass the {@link AppendQueue}, because a leader's requests are ordered.
+ * JRaft has its own thread for each leader instead, which it stops when the leader's connection
+ * ends. It waits for that thread up to 15 s, while it holds the lock that this thread needs for its
+ * next queued request, and that each request of a new leader needs (AppendEntriesRequestProcessor
+ * and MpscSingleThreadExecutor, seen in 1.4.1): for 15 s after a leader's death its followers would
  * handle no requests. So JRaft is not notified of closed connections, and its threads are not used.
  * The state that JRaft keeps for each leader, two counters and an empty queue, is freed with this
  * object.
@@ -54,6 +55,8 @@ public final class PeerRequests {
   private final Scheduler scheduler;
   private final ExecutorService threads;
   private final ExecutorService appendThread;
+  private final AppendQueue queue;
+  private final BooleanSupplier hasReaders;
   private final AppendAnswers appends;
   private final RpcProcessor<GetFileRequest> pieces;
   private final PreVotes preVotes;
@@ -62,7 +65,7 @@ public final class PeerRequests {
   private final Consumer<String> onDisconnected;
   private final Function<String, Optional<String>> nodes;
 
-  // The connection and the sender of the latest entries or heartbeat. Owned by the append thread.
+  // The connection and the sender of the latest entries or heartbeat. Guarded by the queue.
   private String lastConnection = "";
   private String lastSender = "";
 
@@ -75,6 +78,7 @@ public final class PeerRequests {
    * @param sends whether JRaft's number of a file reader belongs to a snapshot of this replica
    * @param onDisconnected takes the sender of the latest entries when their connection has closed
    * @param nodes finds the name of a member by its Raft identity
+   * @param hasReaders see {@link WaitingReaders}
    */
   public PeerRequests(
       String group,
@@ -88,10 +92,12 @@ public final class PeerRequests {
       TailDoubt doubt,
       Consumer<String> onDisconnected,
       Function<String, Optional<String>> nodes,
+      BooleanSupplier hasReaders,
       Scheduler scheduler) {
     this.scheduler = scheduler;
     this.contact = new LeaderContact(scheduler::nanoTime);
     this.nodes = nodes;
+    this.hasReaders = hasReaders;
     this.preVotes = preVotes;
     this.doubt = doubt;
     this.onDisconnected = onDisconnected;
@@ -99,6 +105,7 @@ public final class PeerRequests {
     this.sends = sends;
     this.threads = scheduler.pool("raft-requests-" + name, THREADS, QUEUED_REQUESTS);
     this.appendThread = scheduler.pool("raft-appends-" + name, 1, QUEUED_REQUESTS);
+    this.queue = new AppendQueue(appendThread);
     // The requests that wait for this thread are in flight, and the leader limits those.
     var entries =
         new CountedRequests<>(
@@ -146,22 +153,34 @@ public final class PeerRequests {
     return appends;
   }
 
-  /** The single thread for requests with entries. */
-  Executor appendThread() {
-    return appendThread;
+  /** Call this when the node is initialized. */
+  public void belongTo(Node node) {
+    queue.belongTo(node);
   }
 
   /**
-   * Handles a request with entries, or a heartbeat. Called on {@link #appendThread}.
+   * Handles a request with entries, or a heartbeat. Called on the connection's thread.
    *
    * @param connection identifies the caller's connection
    */
   void append(RpcContext caller, String connection, AppendEntriesRequest request) {
+    queue.handle(request, guarded(() -> appendInOrder(caller, connection, request)));
+  }
+
+  private void appendInOrder(RpcContext caller, String connection, AppendEntriesRequest request) {
     lastConnection = connection;
     lastSender = request.getServerId();
     contact.heard(request.getCommittedIndex());
     doubt.heard(request);
-    appends.handleRequest(caller, request);
+    appends.handleRequest(
+        hasReaders.getAsBoolean() ? caller : new Amended(caller, PeerRequests::withNoReaders),
+        request);
+  }
+
+  private static Object withNoReaders(Object response) {
+    return response instanceof AppendEntriesResponse answer && answer.getSuccess()
+        ? RequestNotes.withNoReaders(answer)
+        : response;
   }
 
   /**
@@ -169,7 +188,7 @@ public final class PeerRequests {
    */
   void closed(String connection) {
     try {
-      appendThread.execute(
+      queue.enqueue(
           () -> {
             if (connection.equals(lastConnection)) {
               onDisconnected.accept(lastSender);
@@ -183,7 +202,7 @@ public final class PeerRequests {
   /** Handles a request for a vote or a pre-vote, on another thread. */
   void vote(RpcProcessor<RequestVoteRequest> raft, RpcContext caller, RequestVoteRequest request) {
     RpcContext answered =
-        request.getPreVote() ? new PreVoteCaller(caller, preVotes, request) : caller;
+        request.getPreVote() ? new Amended(caller, response -> preVote(request, response)) : caller;
     answer(
         () ->
             doubt
@@ -192,17 +211,20 @@ public final class PeerRequests {
                     caller::sendResponse, () -> raft.handleRequest(answered, request)));
   }
 
-  private record PreVoteCaller(RpcContext caller, PreVotes preVotes, RequestVoteRequest request)
-      implements RpcContext {
+  private Object preVote(RequestVoteRequest request, Object response) {
+    return response instanceof RequestVoteResponse answer
+            && answer.getGranted()
+            && !preVotes.mayGrant(request)
+        ? answer.toBuilder().setGranted(false).build()
+        : response;
+  }
+
+  /** Changes JRaft's answer on its way to the caller. */
+  private record Amended(RpcContext caller, UnaryOperator<Object> change) implements RpcContext {
 
     @Override
     public void sendResponse(Object response) {
-      caller.sendResponse(
-          response instanceof RequestVoteResponse answer
-                  && answer.getGranted()
-                  && !preVotes.mayGrant(request)
-              ? answer.toBuilder().setGranted(false).build()
-              : response);
+      caller.sendResponse(change.apply(response));
     }
 
     @Override
@@ -231,15 +253,18 @@ public final class PeerRequests {
   }
 
   private void answer(Runnable handler) {
-    threads.execute(
-        () -> {
-          try {
-            handler.run();
-          } catch (RuntimeException e) {
-            // JRaft catches its own failures; this one is of the connection.
-            LOG.debug("a request was not answered", e);
-          }
-        });
+    threads.execute(guarded(handler));
+  }
+
+  private static Runnable guarded(Runnable handler) {
+    return () -> {
+      try {
+        handler.run();
+      } catch (RuntimeException e) {
+        // JRaft catches its own failures; this one is of the connection.
+        LOG.debug("a request was not answered", e);
+      }
+    };
   }
 
   /** Requests that have arrived are still handled. */

@@ -7,7 +7,6 @@ import com.alipay.sofa.jraft.rpc.ProtobufMsgFactory;
 import com.alipay.sofa.jraft.rpc.RpcContext;
 import com.alipay.sofa.jraft.rpc.RpcProcessor;
 import com.alipay.sofa.jraft.rpc.RpcRequests.AppendEntriesRequest;
-import com.alipay.sofa.jraft.rpc.RpcRequests.AppendEntriesRequestHeader;
 import com.alipay.sofa.jraft.rpc.RpcRequests.InstallSnapshotRequest;
 import com.alipay.sofa.jraft.rpc.RpcRequests.ReadIndexRequest;
 import com.alipay.sofa.jraft.rpc.RpcRequests.RequestVoteRequest;
@@ -211,13 +210,10 @@ public final class RaftServer {
       return raft.interest();
     }
 
-    /** Only requests with entries and heartbeats have a header. */
+    /** The group passes a request to its own threads. */
     @Override
     public ExecutorSelector executorSelector() {
-      return (type, header) ->
-          header instanceof AppendEntriesRequestHeader entries
-              ? group(entries.getGroupId()).map(PeerRequests::appendThread).orElse(AT_ONCE)
-              : AT_ONCE;
+      return (type, header) -> AT_ONCE;
     }
   }
 

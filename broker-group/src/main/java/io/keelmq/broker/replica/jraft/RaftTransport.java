@@ -52,6 +52,8 @@ public final class RaftTransport extends BoltRaftRpcFactory {
   public static final class OfNode extends NodeOptions {
     public final PeerConnections connections;
     public final FollowerSpeeds speeds = new FollowerSpeeds();
+    final FollowersWithReaders readers = new FollowersWithReaders();
+    volatile Runnable commitReport = () -> {};
 
     /** Whether the node's log ends at an index, and no replicator is at work. */
     volatile LongPredicate isIdleAt = index -> false;
@@ -76,6 +78,11 @@ public final class RaftTransport extends BoltRaftRpcFactory {
     public void belongTo(Node node, TailDoubt ofNode) {
       sender = Optional.of(node);
       doubt = ofNode;
+    }
+
+    /** See {@link FollowersWithReaders#reportCommit}. */
+    public void reportCommit() {
+      commitReport.run();
     }
   }
 
@@ -232,11 +239,12 @@ public final class RaftTransport extends BoltRaftRpcFactory {
 
     private InvokeCallback observed(Object request, InvokeCallback done) {
       if (RequestNotes.isHeartbeat(request)) {
-        return new Paced(done, pace);
+        return new Paced(done, pace, node.readers, ((AppendEntriesRequest) request).getPeerId());
       } else if (request instanceof RequestVoteRequest vote && vote.getPreVote()) {
         return new PreVoted(done, node, vote);
       } else if (request instanceof AppendEntriesRequest entries) {
         pace.busy();
+        node.readers.sent(entries);
         long bytes = (long) RaftMemory.COPIES * entries.getData().size();
         InvokeCallback noted =
             entries.getEntriesCount() == 0
@@ -275,12 +283,18 @@ public final class RaftTransport extends BoltRaftRpcFactory {
         if (stored) {
           memory.followers.stored(peer, lastIndex);
           node.speeds.measured(peer, node.nanos.getAsLong() - sentNanos);
+          node.readers.answered(peer, (AppendEntriesResponse) result);
         }
         if (stored && node.isIdleAt.test(lastIndex)) {
-          done.complete(result, failure);
+          handle(result, failure);
         } else {
-          PeerConnection.completeLater(done, result, failure);
+          PeerConnection.later(done.executor(), () -> handle(result, failure));
         }
+      }
+
+      private void handle(Object result, Throwable failure) {
+        done.complete(result, failure);
+        node.reportCommit();
       }
 
       @Override
@@ -312,10 +326,13 @@ public final class RaftTransport extends BoltRaftRpcFactory {
   }
 
   /** The answer to a heartbeat. After a failure, the next one follows at JRaft's own interval. */
-  private record Paced(InvokeCallback done, HeartbeatPace pace) implements InvokeCallback {
+  private record Paced(
+      InvokeCallback done, HeartbeatPace pace, FollowersWithReaders readers, String peer)
+      implements InvokeCallback {
     @Override
     public void complete(Object result, Throwable failure) {
       if (result instanceof AppendEntriesResponse answer && answer.getSuccess()) {
+        readers.answered(peer, answer);
         pace.answered(() -> done.complete(result, failure));
       } else {
         done.complete(result, failure);

@@ -1,6 +1,7 @@
 package io.keelmq.broker.replica.jraft;
 
 import com.alipay.sofa.jraft.rpc.RpcRequests.AppendEntriesRequest;
+import com.alipay.sofa.jraft.rpc.RpcRequests.AppendEntriesResponse;
 import com.alipay.sofa.jraft.rpc.RpcRequests.RequestVoteRequest;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnknownFieldSet;
@@ -10,12 +11,16 @@ import java.util.Set;
 import java.util.stream.Collectors;
 
 /**
- * What a replica adds to JRaft's requests for a receiver with a {@link TailDoubt}. A note is a
- * protobuf field that JRaft does not know, so brokers of earlier versions ignore it. Stateless.
+ * What a replica adds to JRaft's requests for a receiver with a {@link TailDoubt}, and to its
+ * answers for {@link FollowersWithReaders}. A note is a protobuf field that JRaft does not know, so
+ * brokers of earlier versions ignore it. Stateless.
  */
 final class RequestNotes {
 
   private static final int FIELD = 1_000;
+
+  private static final UnknownFieldSet NO_READERS =
+      note(UnknownFieldSet.Field.newBuilder().addVarint(1));
 
   private RequestNotes() {}
 
@@ -57,6 +62,15 @@ final class RequestNotes {
     return request.getUnknownFields().getField(FIELD).getLengthDelimitedList().stream()
         .map(ByteString::toStringUtf8)
         .collect(Collectors.toSet());
+  }
+
+  static AppendEntriesResponse withNoReaders(AppendEntriesResponse answer) {
+    return answer.toBuilder().setUnknownFields(NO_READERS).build();
+  }
+
+  /** False for a follower of an earlier version, which may have some. */
+  static boolean hasNoReaders(AppendEntriesResponse answer) {
+    return answer.getUnknownFields().hasField(FIELD);
   }
 
   private static UnknownFieldSet note(UnknownFieldSet.Field.Builder field) {

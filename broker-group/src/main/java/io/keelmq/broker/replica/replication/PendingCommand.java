@@ -82,16 +82,6 @@ public final class PendingCommand {
     return settled >= LARGE_SETTLEMENT;
   }
 
-  /**
-   * Whether a call of one send or one acknowledgement made this command, as RocketMQ's clients do.
-   * Streams form their own batches.
-   */
-  boolean isSingleCall() {
-    return settled == 1
-        || (proposal.command() instanceof Command.SendMessages send
-            && send.dedup() instanceof Command.ClientMessageIds);
-  }
-
   /** Notifies the caller, unless this has been done. */
   void complete(ProposalOutcome outcome) {
     if (completed.compareAndSet(false, true)) {

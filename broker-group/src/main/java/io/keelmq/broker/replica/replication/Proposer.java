@@ -25,7 +25,6 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.ReentrantLock;
-import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
@@ -70,24 +69,13 @@ public final class Proposer {
   private final StateView state;
   private final MemoryShare memory;
   private final Supplier<Optional<String>> diskFull;
-  private final PartialBatches partial;
-  private final Scheduler scheduler;
+  private final PartialBatches partial = new PartialBatches();
   private final Thread thread;
 
   private final ReentrantLock lock = new ReentrantLock();
   private final Condition work = lock.newCondition();
   private final Deque<PendingCommand> queue = new ArrayDeque<>();
   private long queuedBytes;
-
-  /** The size of the queue, for a reader without the lock. */
-  private volatile int queuedCommands;
-
-  /** The queued commands that are not single calls. No batch lingers while there is one. */
-  private int queuedOthers;
-
-  /** Whether the thread waits for more single calls. Each of them must not wake it. */
-  private boolean lingering;
-
   private long sentBytes;
   private boolean slow;
   private boolean closing;
@@ -107,7 +95,6 @@ public final class Proposer {
    * @param raft appends an entry, or fails it
    * @param memory for commands that were accepted and not yet answered
    * @param diskFull why no message bodies may be stored at the moment; empty if they may
-   * @param cpuShortage whether entries should be larger and fewer; asked once for each entry
    */
   public Proposer(
       String name,
@@ -117,7 +104,6 @@ public final class Proposer {
       StateView state,
       MemoryShare memory,
       Supplier<Optional<String>> diskFull,
-      BooleanSupplier cpuShortage,
       Scheduler scheduler) {
     this.raft = raft;
     this.clock = clock;
@@ -125,8 +111,6 @@ public final class Proposer {
     this.state = state;
     this.memory = memory;
     this.diskFull = diskFull;
-    this.partial = new PartialBatches(cpuShortage);
-    this.scheduler = scheduler;
     this.thread = scheduler.thread("raft-proposer-" + name, this::run);
   }
 
@@ -190,10 +174,8 @@ public final class Proposer {
         return false;
       }
       queue.add(command);
-      queuedCommands = queue.size();
       queuedBytes += command.bytes();
-      queuedOthers += command.isSingleCall() ? 0 : 1;
-      if (maySend() && !(lingering && lingerNanos() > 0)) {
+      if (maySend()) {
         work.signal();
       }
       return true;
@@ -208,13 +190,6 @@ public final class Proposer {
         && !(slow && sentBytes >= SLOW_WINDOW_BYTES)
         && (partial.mayFollow(queue.size())
             || (queuedBytes >= BATCH_BYTES && partial.entriesInFlight() < FULL_WINDOW));
-  }
-
-  /** Guarded by the lock. */
-  private long lingerNanos() {
-    return queuedOthers > 0 || queuedBytes >= BATCH_BYTES
-        ? 0
-        : partial.lingerNanos(queue.size(), scheduler.nanoTime());
   }
 
   /** Called when this replica may serve as leader of {@code newTerm}. */
@@ -264,12 +239,10 @@ public final class Proposer {
       while (!queue.isEmpty() && (batch.isEmpty() || bytes + queue.peek().bytes() <= BATCH_BYTES)) {
         PendingCommand command = queue.remove();
         bytes += command.bytes();
-        queuedOthers -= command.isSingleCall() ? 0 : 1;
         batch.add(command);
       }
       queuedBytes -= bytes;
-      queuedCommands = queue.size();
-      partial.sent(batch.size(), scheduler.nanoTime());
+      partial.sent(batch.size());
       sentBytes += bytes;
       return batch;
     } finally {
@@ -280,29 +253,37 @@ public final class Proposer {
   /** Guarded by the lock. */
   private void awaitMoreCommands() {
     try {
-      lingering = true;
-      for (long left = lingerNanos(); left > 0 && !closing; left = lingerNanos()) {
-        long unused = work.awaitNanos(left);
-      }
       long left = SHARING_NANOS;
-      while (left > 0 && !closing && queue.stream().allMatch(PendingCommand::mayWait)) {
+      while (left > 0 && !closing && allMayWait()) {
         left = work.awaitNanos(left);
       }
     } catch (InterruptedException e) {
       // Only stop() ends this thread. The batch is sent early.
       LOG.debug("the proposer was interrupted", e);
-    } finally {
-      lingering = false;
     }
   }
 
+  /** Guarded by the lock. */
+  private boolean allMayWait() {
+    for (PendingCommand command : queue) {
+      if (!command.mayWait()) {
+        return false;
+      }
+    }
+    return true;
+  }
+
   private void send(List<PendingCommand> batch) {
-    long bytes = batch.stream().mapToLong(PendingCommand::bytes).sum();
+    long expectedTerm = term;
+    boolean leads = expectedTerm != 0;
+    long bytes = 0;
+    for (PendingCommand command : batch) {
+      bytes += command.bytes();
+      leads &= !command.proposal().isOfAnotherTerm(expectedTerm);
+    }
     var entry = new EntryInFlight(batch, bytes, this::ended);
     inFlight.add(entry);
-    long expectedTerm = term;
-    if (expectedTerm == 0
-        || batch.stream().anyMatch(one -> one.proposal().isOfAnotherTerm(expectedTerm))) {
+    if (!leads) {
       // The whole batch fails: its callers know how to retry, and terms change rarely.
       entry.fail(notLeader());
       return;
@@ -335,7 +316,6 @@ public final class Proposer {
   /** An entry was applied or failed: notifies its callers and releases its place in the window. */
   private void ended(EntryInFlight entry, Runnable completion) {
     inFlight.remove(entry);
-    int queued = queuedCommands;
     // Queued before the next entry can be sent, so that no later outcome overtakes this one.
     replies.dispatch(
         () -> {
@@ -348,7 +328,7 @@ public final class Proposer {
         });
     lock.lock();
     try {
-      partial.ended(entry.commands().size(), queued, scheduler.nanoTime());
+      partial.ended(entry.commands().size());
       sentBytes -= entry.bytes();
       if (maySend()) {
         work.signal();

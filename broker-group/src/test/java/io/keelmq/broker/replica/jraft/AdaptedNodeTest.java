@@ -28,12 +28,15 @@ import java.net.SocketException;
 import java.net.SocketTimeoutException;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ScheduledFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.Lock;
 import java.util.stream.Stream;
 import org.apache.commons.lang3.reflect.FieldUtils;
 import org.awaitility.core.ConditionFactory;
@@ -124,6 +127,42 @@ class AdaptedNodeTest {
 
       RequestVoteRequest next = rival.preVote(TERM + 1);
       eventually().until(() -> preVotes.mayCount(next) && !rival.isGranted(next));
+    }
+  }
+
+  @Test
+  void aConnectionHandlesOnlyRequestsThatCannotBlock() {
+    NodeImpl follower = node(followerOtherThanFirst().node());
+    eventually().until(() -> follower.getLeaderId() != null);
+    var queued = new ArrayList<Runnable>();
+    var queue = new AppendQueue(queued::add);
+    queue.belongTo(follower);
+    Lock lock = JRaftInternals.writeLock(follower);
+    lock.lock();
+    try {
+      var next =
+          FakeLeader.entries(JRaftInternals.log(follower).getLastLogIndex(), 1)
+              .setTerm(JRaftInternals.term(follower))
+              .setServerId(follower.getLeaderId().toString());
+      for (var other :
+          List.of(
+              next.clone().setTerm(TERM),
+              next.clone().setServerId("other:1"),
+              next.clone().setPrevLogIndex(1_000))) {
+        queue.handle(next.buildPartial(), () -> {});
+        assertEquals(0, queued.size());
+
+        queue.handle(other.buildPartial(), () -> {});
+        queue.handle(next.buildPartial(), () -> {});
+        assertEquals(2, queued.size(), "the second request must not overtake the first");
+        queued.forEach(Runnable::run);
+        queued.clear();
+      }
+
+      CompletableFuture.runAsync(() -> queue.handle(next.buildPartial(), () -> {})).join();
+      assertEquals(1, queued.size(), "another thread owns the lock of the node");
+    } finally {
+      lock.unlock();
     }
   }
 

@@ -2,22 +2,28 @@ package io.keelmq.broker.replica.jraft;
 
 import static java.util.concurrent.TimeUnit.SECONDS;
 import static org.awaitility.Awaitility.await;
+import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
-import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import com.alipay.sofa.jraft.Node;
+import com.alipay.sofa.jraft.NodeManager;
+import com.alipay.sofa.jraft.ReplicatorGroup;
+import com.alipay.sofa.jraft.core.NodeImpl;
+import com.alipay.sofa.jraft.entity.PeerId;
 import io.keelmq.broker.Proposal;
 import io.keelmq.broker.ProposalOutcome;
 import io.keelmq.broker.replica.RaftReplica;
 import io.keelmq.broker.replica.ReplicaCluster;
 import io.keelmq.broker.state.model.Command;
+import io.keelmq.server.Timing;
 import java.lang.management.ManagementFactory;
 import java.lang.management.ThreadInfo;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.atomic.AtomicInteger;
-import java.util.function.DoubleSupplier;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -32,14 +38,17 @@ class DirectAppendTest {
 
   private static final int COMMANDS = 20;
 
-  /** JRaft's queue of entries, the threads that wake replicators, and the reply thread. */
+  /**
+   * JRaft's queue of entries, the threads that wake replicators, the reply thread, and the
+   * followers' threads for entries.
+   */
   private static final List<String> SPARED =
-      List.of("JRaft-NodeImpl-Disruptor", "raft-pool-", "raft-replies-");
+      List.of("JRaft-NodeImpl-Disruptor", "raft-pool-", "raft-replies-", "raft-appends-");
 
   @TempDir private Path folder;
 
   @Test
-  void aSingleCommandSkipsThreeThreadsOfTheLeader() throws Exception {
+  void aSingleCommandSkipsThreeThreadsOfTheLeaderAndOneOfAFollower() throws Exception {
     try (var cluster = new ReplicaCluster(folder, 3, ReplicaCluster.PATIENT)) {
       cluster.begin();
 
@@ -53,29 +62,35 @@ class DirectAppendTest {
     }
   }
 
-  /** A step of replication asks for the load once it has run without a gap for a while. */
+  /** The first regular heartbeat would come after the deadline of the test. */
   @Test
-  void everyReplicaGetsAllEntriesWhileTheCpusAreBusy() throws Exception {
-    var asked = new AtomicInteger();
-    DoubleSupplier busy =
-        () -> {
-          asked.incrementAndGet();
-          return 1;
-        };
-    try (var cluster = new ReplicaCluster(folder, 3)) {
+  void followersWithReadersLearnOfEachCommitWithoutAnotherEntry() throws Exception {
+    var waits = new AtomicBoolean(true);
+    Timing silent = ReplicaCluster.TIMING.withElectionTimeout(Duration.ofHours(1));
+    try (var cluster = new ReplicaCluster(folder, 3, silent)) {
       for (var member : cluster.plan().members()) {
-        cluster.set(member.node(), options -> options.withCpuLoad(busy));
+        cluster.set(member.node(), options -> options.withReaderWaits(waits::get));
       }
       cluster.begin().createTopic();
 
-      long last = 0;
-      while (asked.get() < COMMANDS) {
-        last = cluster.send("busy").index();
+      for (int i = 0; i < 3; i++) {
+        // After a large entry, FollowerSends sends no heartbeat.
+        cluster.awaitApplied(cluster.send("x".repeat(64 << 10)).index());
       }
+      assertEquals(2, followersWithReaders(cluster));
 
-      cluster.awaitApplied(last);
-      assertTrue(cluster.commonState().index() >= last);
+      waits.set(false);
+      cluster.until(() -> cluster.send("small").index() > 0 && followersWithReaders(cluster) == 0);
     }
+  }
+
+  private static long followersWithReaders(ReplicaCluster cluster) {
+    PeerId leader = PeerId.parsePeer(cluster.leader().status().peerId());
+    Node node = NodeManager.getInstance().get(cluster.plan().brokerGroup(), leader);
+    ReplicatorGroup group = JRaftInternals.replicators(node);
+    var raft = new ReplicatorsOfNode((NodeImpl) node, JRaftInternals.log(node), group);
+    FollowersWithReaders readers = ((RaftTransport.OfNode) node.getOptions()).readers;
+    return group.listReplicators().stream().filter(one -> readers.include(one, raft)).count();
   }
 
   private static long sleepsOfOneRound(RaftReplica leader) {

@@ -1,9 +1,11 @@
 package io.keelmq.broker.replica.jraft;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.alipay.sofa.jraft.entity.PeerId;
+import com.alipay.sofa.jraft.rpc.RpcRequests.AppendEntriesResponse;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
@@ -12,14 +14,18 @@ import org.junit.jupiter.api.Test;
 /** A replicator is the name of its follower. Followers are named from the fastest on. */
 class FollowerSendsTest implements FollowerSends.Raft {
 
+  /** Of a follower with readers, and of any follower of an earlier version. */
+  private static final AppendEntriesResponse PLAIN_ANSWER =
+      AppendEntriesResponse.newBuilder().setTerm(1).setSuccess(true).build();
+
   private final FollowerSpeeds speeds = new FollowerSpeeds();
-  private boolean cpuShortage;
-  private long delayNanos;
-  private final FollowerSends sends = new FollowerSends(this, speeds, () -> cpuShortage);
+  private final FollowersWithReaders readers = new FollowersWithReaders();
+  private final FollowerSends sends = new FollowerSends(this, speeds, readers);
   private final List<String> requests = new ArrayList<>();
   private final List<Runnable> timers = new ArrayList<>();
   private long lastIndex = 1;
   private long committedIndex = 1;
+  private long confirmedIndex = 1;
 
   @Test
   void theSlowerFollowerGetsTheEntriesOfAPeriodInOneRequest() {
@@ -35,17 +41,58 @@ class FollowerSendsTest implements FollowerSends.Raft {
   }
 
   @Test
-  void aPeriodIsLongerWhileCpuTimeIsShort() {
+  void anAnswerDoesNotEndTheDelayOfTheSlowerFollower() {
     lead("a", "b");
+
     append(true);
-    assertEquals(FollowerSends.DELAY_NANOS, delayNanos);
+    assertFalse(sends.withholds(1));
+    assertTrue(sends.withholds(2));
     endPeriod();
 
-    cpuShortage = true;
+    assertFalse(sends.withholds(2));
+  }
+
+  @Test
+  void aFollowerGetsEntriesAtOnceUntilItHasNoReaders() {
+    lead("a", "b");
+
+    readers.answered("a:1", PLAIN_ANSWER);
+    readers.answered("b:1", PLAIN_ANSWER);
+    append(true);
+    readers.answered("b:1", RequestNotes.withNoReaders(PLAIN_ANSWER));
     append(true);
 
-    assertEquals(FollowerSends.LONG_DELAY_NANOS, delayNanos);
-    assertEquals("a 3", requests.get(requests.size() - 1));
+    assertEquals(List.of("a 2", "b 2", "a 3"), requests);
+  }
+
+  @Test
+  void aFollowerWithReadersLearnsOnceOfEachCommitThatItCanApply() {
+    readers.answered("b:1", PLAIN_ANSWER);
+
+    assertEquals(1, heartbeatsAt(1, 1));
+    assertEquals(0, heartbeatsAt(2, 1));
+    assertEquals(1, heartbeatsAt(2, 2));
+    assertEquals(0, heartbeatsAt(2, 3));
+    assertEquals(1, heartbeatsAt(3, 3));
+    assertEquals(0, heartbeatsAt(3, 3));
+  }
+
+  @Test
+  void entriesThatReportACommitSpareItsHeartbeat() {
+    readers.answered("b:1", PLAIN_ANSWER);
+
+    readers.sent(FakeLeader.entries(2, 1, 1).setPeerId("b:1").setCommittedIndex(2).buildPartial());
+
+    assertEquals(0, heartbeatsAt(2, 2));
+  }
+
+  @Test
+  void aFollowerWithoutAReplicatorIsForgotten() {
+    readers.answered("b:1", PLAIN_ANSWER);
+
+    assertEquals(0, heartbeatsAt(2, -1));
+
+    assertFalse(readers.include("b", this));
   }
 
   @Test
@@ -152,6 +199,14 @@ class FollowerSendsTest implements FollowerSends.Raft {
     committedIndex = isCommitted ? lastIndex : committedIndex;
   }
 
+  private int heartbeatsAt(long committed, long confirmed) {
+    committedIndex = committed;
+    confirmedIndex = confirmed;
+    requests.clear();
+    readers.reportCommit(this);
+    return requests.size();
+  }
+
   private void endPeriod() {
     timers.remove(0).run();
   }
@@ -172,6 +227,16 @@ class FollowerSendsTest implements FollowerSends.Raft {
   }
 
   @Override
+  public long confirmedIndex(PeerId follower) {
+    return confirmedIndex;
+  }
+
+  @Override
+  public boolean runsOnThisThread(Object replicator) {
+    return replicator.equals("b");
+  }
+
+  @Override
   public void sendHeartbeat(PeerId follower) {
     requests.add(follower.getIp() + " heartbeat");
   }
@@ -184,6 +249,5 @@ class FollowerSendsTest implements FollowerSends.Raft {
   @Override
   public void schedule(Runnable task, long nanos) {
     timers.add(task);
-    delayNanos = nanos;
   }
 }

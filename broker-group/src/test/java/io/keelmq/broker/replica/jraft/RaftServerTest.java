@@ -67,6 +67,7 @@ class RaftServerTest {
         TailDoubt.none(),
         peer -> {},
         peer -> Optional.empty(),
+        () -> false,
         Scheduler.SYSTEM);
   }
 

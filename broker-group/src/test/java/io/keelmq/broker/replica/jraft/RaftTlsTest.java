@@ -51,6 +51,7 @@ class RaftTlsTest {
           TailDoubt.none(),
           peer -> {},
           peer -> Optional.of("n2").filter(node -> peer.equals(N2)),
+          () -> false,
           Scheduler.SYSTEM);
 
   @TempDir Path folder;

@@ -51,7 +51,6 @@ class ProposerTest {
   private final Replies replies = new Replies("test", Scheduler.SYSTEM);
   private volatile boolean raftFails;
   private Optional<String> noSpace = Optional.empty();
-  private volatile boolean cpuShortage;
   private volatile long lastSentNanos;
   private Proposer proposer;
 
@@ -77,7 +76,6 @@ class ProposerTest {
             new StateView(new MapTables()),
             new MemoryShare(LIMIT),
             () -> noSpace,
-            () -> cpuShortage,
             Scheduler.SYSTEM);
     made.start();
     return made;
@@ -409,36 +407,6 @@ class ProposerTest {
   void onlyLargeSettlementsWaitForOtherCommands() {
     assertTrue(new PendingCommand(settlement(PendingCommand.LARGE_SETTLEMENT)).mayWait());
     assertFalse(new PendingCommand(settlement(PendingCommand.LARGE_SETTLEMENT - 1)).mayWait());
-  }
-
-  @Test
-  void singleCallsShareEntriesDuringAShortageAndTheLastOneIsSentAlone() {
-    cpuShortage = true;
-    proposer.lead(7);
-    proposer.propose(settlement(1));
-    awaitEntries(1);
-
-    for (int i = 0; i < 8; i++) {
-      proposer.propose(settlement(1));
-    }
-    applied(0);
-    awaitEntries(2);
-    proposer.propose(settlement(1));
-    applied(1);
-    applied(2);
-
-    awaitOutcomes(10);
-    assertEquals(8, decoded(1).commands().size());
-  }
-
-  @Test
-  void batchesOfStreamsAreNotSingleCalls() {
-    var batch =
-        new Proposal(Optional.empty(), send(1), List.of(ByteBuffer.allocate(1)), outcomes::add);
-
-    assertTrue(new PendingCommand(settlement(1)).isSingleCall());
-    assertFalse(new PendingCommand(settlement(2)).isSingleCall());
-    assertFalse(new PendingCommand(batch).isSingleCall());
   }
 
   private Proposal settlement(int messages) {
