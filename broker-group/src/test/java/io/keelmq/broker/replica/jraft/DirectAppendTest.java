@@ -10,6 +10,7 @@ import com.alipay.sofa.jraft.NodeManager;
 import com.alipay.sofa.jraft.ReplicatorGroup;
 import com.alipay.sofa.jraft.core.NodeImpl;
 import com.alipay.sofa.jraft.entity.PeerId;
+import com.alipay.sofa.jraft.util.ThreadId;
 import io.keelmq.broker.Proposal;
 import io.keelmq.broker.ProposalOutcome;
 import io.keelmq.broker.replica.RaftReplica;
@@ -20,11 +21,14 @@ import java.lang.management.ManagementFactory;
 import java.lang.management.ThreadInfo;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Future;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.Stream;
+import org.apache.commons.lang3.reflect.FieldUtils;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -62,21 +66,17 @@ class DirectAppendTest {
     }
   }
 
-  /** The first regular heartbeat would come after the deadline of the test. */
   @Test
   void followersWithReadersLearnOfEachCommitWithoutAnotherEntry() throws Exception {
     var waits = new AtomicBoolean(true);
-    Timing silent = ReplicaCluster.TIMING.withElectionTimeout(Duration.ofHours(1));
+    Timing silent = ReplicaCluster.TIMING.withElectionTimeout(Duration.ofMinutes(1));
     try (var cluster = new ReplicaCluster(folder, 3, silent)) {
       for (var member : cluster.plan().members()) {
         cluster.set(member.node(), options -> options.withReaderWaits(waits::get));
       }
       cluster.begin().createTopic();
 
-      for (int i = 0; i < 3; i++) {
-        // After a large entry, FollowerSends sends no heartbeat.
-        cluster.awaitApplied(cluster.send("x".repeat(64 << 10)).index());
-      }
+      cluster.until(() -> appliesBeforeRegularHeartbeats(cluster));
       assertEquals(2, followersWithReaders(cluster));
 
       waits.set(false);
@@ -84,9 +84,25 @@ class DirectAppendTest {
     }
   }
 
-  private static long followersWithReaders(ReplicaCluster cluster) {
+  private static boolean appliesBeforeRegularHeartbeats(ReplicaCluster cluster) throws Exception {
+    var timers = new ArrayList<Future<?>>();
+    for (ThreadId one : JRaftInternals.replicators(leader(cluster)).listReplicators()) {
+      timers.add((Future<?>) FieldUtils.readField(one.getData(), "heartbeatTimer", true));
+    }
+    for (int i = 0; i < 3; i++) {
+      // After a large entry, FollowerSends sends no heartbeat.
+      cluster.awaitApplied(cluster.send("x".repeat(64 << 10)).index());
+    }
+    return timers.stream().noneMatch(Future::isDone);
+  }
+
+  private static Node leader(ReplicaCluster cluster) {
     PeerId leader = PeerId.parsePeer(cluster.leader().status().peerId());
-    Node node = NodeManager.getInstance().get(cluster.plan().brokerGroup(), leader);
+    return NodeManager.getInstance().get(cluster.plan().brokerGroup(), leader);
+  }
+
+  private static long followersWithReaders(ReplicaCluster cluster) {
+    Node node = leader(cluster);
     ReplicatorGroup group = JRaftInternals.replicators(node);
     var raft = new ReplicatorsOfNode((NodeImpl) node, JRaftInternals.log(node), group);
     FollowersWithReaders readers = ((RaftTransport.OfNode) node.getOptions()).readers;
