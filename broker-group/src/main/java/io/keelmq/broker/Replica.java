@@ -22,6 +22,11 @@ public interface Replica {
     propose(new Proposal(Optional.empty(), command, List.of(), done));
   }
 
+  /** Proposes each of these, in order. They share an entry as far as they fit. */
+  default void proposeAll(List<Proposal> proposals) {
+    proposals.forEach(this::propose);
+  }
+
   /**
    * Calls {@code done} when this replica has applied everything that was committed in the group
    * before the call, or with the reason if this was not confirmed in time.

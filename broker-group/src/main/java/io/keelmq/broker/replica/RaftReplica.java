@@ -176,6 +176,16 @@ public final class RaftReplica implements Replica, ReplicaControl {
   }
 
   @Override
+  public void proposeAll(List<Proposal> proposals) {
+    RaftMember running = member;
+    if (running == null || closed) {
+      proposals.forEach(this::propose);
+    } else {
+      running.proposer().proposeAll(proposals);
+    }
+  }
+
+  @Override
   public void readPoint(long timeoutMillis, Consumer<ReadPoint> done) {
     RaftMember running = member;
     if (running == null || closed) {

@@ -120,6 +120,29 @@ public final class Proposer {
 
   /** See {@link io.keelmq.broker.Replica#propose}. */
   public void propose(Proposal proposal) {
+    proposeAll(List.of(proposal));
+  }
+
+  /** See {@link io.keelmq.broker.Replica#proposeAll}. */
+  public void proposeAll(List<Proposal> proposals) {
+    var admitted = new ArrayList<PendingCommand>(proposals.size());
+    try {
+      for (Proposal proposal : proposals) {
+        admit(proposal, admitted);
+      }
+    } finally {
+      // Also if a later proposal throws: these own memory, and their callers wait.
+      if (!enqueue(admitted)) {
+        for (PendingCommand command : admitted) {
+          memory.release(command.bytes());
+          command.complete(new NotProposed(Reason.SHUTTING_DOWN, "this replica is shutting down"));
+        }
+      }
+    }
+  }
+
+  /** Refuses a proposal, or acquires its memory and adds it to the list. */
+  private void admit(Proposal proposal, List<PendingCommand> admitted) {
     long now = term;
     if (now == 0 || proposal.isOfAnotherTerm(now)) {
       proposal.done().accept(notLeader());
@@ -161,20 +184,19 @@ public final class Proposer {
                   .formatted(Sizes.text(memory.usedBytes()))));
       return;
     }
-    if (!enqueue(command)) {
-      memory.release(command.bytes());
-      command.complete(new NotProposed(Reason.SHUTTING_DOWN, "this replica is shutting down"));
-    }
+    admitted.add(command);
   }
 
-  private boolean enqueue(PendingCommand command) {
+  private boolean enqueue(List<PendingCommand> commands) {
     lock.lock();
     try {
       if (closing) {
         return false;
       }
-      queue.add(command);
-      queuedBytes += command.bytes();
+      for (PendingCommand command : commands) {
+        queue.add(command);
+        queuedBytes += command.bytes();
+      }
       if (maySend()) {
         work.signal();
       }

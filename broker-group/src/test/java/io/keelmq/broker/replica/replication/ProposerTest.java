@@ -409,6 +409,16 @@ class ProposerTest {
     assertFalse(new PendingCommand(settlement(PendingCommand.LARGE_SETTLEMENT - 1)).mayWait());
   }
 
+  @Test
+  void commandsThatAreProposedTogetherShareAnEntry() {
+    proposer.lead(7);
+
+    proposer.proposeAll(Collections.nCopies(500, settlement(1)));
+
+    awaitEntries(1);
+    assertEquals(500, decoded(0).commands().size());
+  }
+
   private Proposal settlement(int messages) {
     var offsets = new OffsetSet.Builder();
     offsets.add(0, messages);
