@@ -42,6 +42,9 @@ final class Attachment {
 
   int grantsInFlight;
 
+  /** For a poll: its grants in flight have the messages that were available. It gets no others. */
+  boolean planned;
+
   /**
    * The consumer wants no more messages. Its leases are released when all its grants have ended.
    */
@@ -107,7 +110,15 @@ final class Attachment {
 
   static Attachment poll(PlannedConsumer consumer, ConsumerChanges changes, PollOptions options) {
     var poll =
-        new Attachment(consumer, changes, options, true, false, 0, List.of(), StreamOrder.UNKNOWN);
+        new Attachment(
+            consumer,
+            changes,
+            options,
+            true,
+            false,
+            options.messages(),
+            List.of(),
+            StreamOrder.UNKNOWN);
     poll.credit = options.messages();
     return poll;
   }
@@ -159,7 +170,7 @@ final class Attachment {
   }
 
   int maxBatchMessages() {
-    return options.messages();
+    return poll ? Math.min(options.messages(), PollOptions.USUAL_MESSAGES) : options.messages();
   }
 
   /** The most messages of a delivery from a long queue, if that is more than usual. */
@@ -194,6 +205,7 @@ final class Attachment {
   boolean canTake() {
     return !gone
         && !closing
+        && !planned
         && (!finishing || !again.isEmpty())
         && credit > 0
         && unsentBytes < DeliveryPlanner.MAX_UNSENT_BYTES;

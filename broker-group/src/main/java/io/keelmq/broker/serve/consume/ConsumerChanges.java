@@ -77,6 +77,10 @@ final class ConsumerChanges {
     return queue();
   }
 
+  synchronized boolean isEmpty() {
+    return !queued;
+  }
+
   private boolean queue() {
     boolean wasQueued = queued;
     queued = true;

@@ -115,7 +115,7 @@ final class DeliveryPlanner {
     var records = new RecordSource(context.replica().log());
     this.planning =
         new Planning(
-            context.replica().state(),
+            context.replica().state().caching(),
             key.groupId(),
             key.topicId(),
             group.settings().fifo(),
@@ -300,7 +300,7 @@ final class DeliveryPlanner {
     if (dueNanos - context.now() <= 0) {
       clients.tick();
       filters.tick();
-      queues.planFiltered(streams.any()).forEach(grants::propose);
+      queues.planFiltered(streams.any()).forEach(grants::add);
     }
     if (unsent.isFull()) {
       streams.endStuck();
@@ -310,7 +310,12 @@ final class DeliveryPlanner {
     while (delivers && plans < PLANS_PER_PASS && planOne()) {
       plans++;
     }
-    more |= plans == PLANS_PER_PASS;
+    if (plans == PLANS_PER_PASS) {
+      more = true;
+    } else {
+      streams.endPlanning();
+    }
+    grants.flush();
     settles.flush();
     if (!more) {
       if (streams.areOver()) {
@@ -484,7 +489,8 @@ final class DeliveryPlanner {
       if (plan.isEmpty()) {
         return true;
       }
-      grants.propose(plan.get());
+      grants.add(plan.get());
+      streams.granted(plan.get());
     }
     streams.goBehind(stream);
     return true;
@@ -502,7 +508,7 @@ final class DeliveryPlanner {
           new RpcError(
               Code.CONSUMER_GROUP_KIND_CONFLICT,
               "consumer group " + consumerGroup + " was converted meanwhile"));
-    } else if (!context.replica().state().isSubscribed(key.groupId(), key.topicId())) {
+    } else if (!planning.state().isSubscribed(key.groupId(), key.topicId())) {
       // The subscription also ends with the topic, which is then the better reason.
       refresh();
       end(

@@ -9,6 +9,7 @@ import io.keelmq.broker.serve.rpc.ServerContext;
 import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.Reply;
 import io.keelmq.v1.Code;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -41,6 +42,9 @@ final class GrantsInFlight {
   private final PlannerStreams streams;
   private final PlannerInbox mail;
   private final Consumer<RpcError> end;
+
+  /** The grants of the current pass, until {@link #flush}. */
+  private List<Proposal> planned = new ArrayList<>();
 
   private int inFlight;
   private int failuresInARow;
@@ -86,7 +90,8 @@ final class GrantsInFlight {
     return inFlight == 0 && !deliveries.hasStalled();
   }
 
-  void propose(GrantPlan plan) {
+  /** Adds a grant. Must be followed by {@link #flush}. */
+  void add(GrantPlan plan) {
     Attachment stream = plan.consumer();
     stream.credit -= plan.messages();
     if (stream.unsentBytes == 0) {
@@ -97,30 +102,37 @@ final class GrantsInFlight {
     stream.grantsInFlight++;
     inFlight++;
     context.stats().grants.increment();
-    context
-        .replica()
-        .propose(
-            new Proposal(
-                Optional.empty(),
-                new Command.GrantLeases(
-                    consumerGroup,
-                    topic,
-                    plan.queue().queue(),
-                    plan.generation(),
-                    stream.clientId(),
-                    stream.attemptId(),
-                    stream.invisibleMillis(),
-                    plan.grants(),
-                    plan.judgedUpTo()),
-                List.of(),
-                outcome -> mail.post(() -> ended(plan, outcome)),
-                OptionalLong.of(term)));
+    planned.add(
+        new Proposal(
+            Optional.empty(),
+            new Command.GrantLeases(
+                consumerGroup,
+                topic,
+                plan.queue().queue(),
+                plan.generation(),
+                stream.clientId(),
+                stream.attemptId(),
+                stream.invisibleMillis(),
+                plan.grants(),
+                plan.judgedUpTo()),
+            List.of(),
+            outcome -> mail.post(() -> ended(plan, outcome)),
+            OptionalLong.of(term)));
+  }
+
+  /** Proposes the grants together, so that a consumer of several queues waits for one entry. */
+  void flush() {
+    if (!planned.isEmpty()) {
+      context.replica().proposeAll(planned);
+      planned = new ArrayList<>();
+    }
   }
 
   private void ended(GrantPlan plan, ProposalOutcome outcome) {
     Attachment stream = plan.consumer();
     inFlight--;
     stream.grantsInFlight--;
+    stream.planned &= stream.grantsInFlight > 0;
     stream.credit += plan.messages();
     if (streams.isOpen(stream)) {
       stream.unsentBytes -= plan.bytes();

@@ -186,7 +186,8 @@ final class LeaseDeliveries {
       return true;
     }
     RecordSource.Found found = records.read(leased.offsets(), leased.runs(), MAX_DELIVERY_BYTES);
-    long firstOffset = context.replica().state().bounds(key.topicId(), lease.queue()).firstOffset();
+    long firstOffset =
+        context.replica().state().caching().bounds(key.topicId(), lease.queue()).firstOffset();
     if (found.missingEntry().isPresent() && leased.offsets().last() >= firstOffset) {
       return false;
     }

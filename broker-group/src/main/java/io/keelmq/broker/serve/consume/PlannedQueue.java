@@ -661,4 +661,16 @@ final class PlannedQueue {
     }
     return emptyInARow == 0 ? 0 : EMPTY_PAUSE_MILLIS << Math.min(emptyInARow, MAX_DOUBLINGS);
   }
+
+  /**
+   * Whether a plan that has {@link #ended} only leased what it expected from the cursor, so that
+   * its end leaves nothing new to plan.
+   */
+  boolean wentAsPlanned(GrantPlan plan) {
+    return plan.generation() == generation
+        && plan.messages() > 0
+        && plan.ready().isEmpty()
+        && !inDoubt
+        && paused.isEmpty();
+  }
 }

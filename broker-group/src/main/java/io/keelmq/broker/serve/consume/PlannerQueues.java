@@ -329,10 +329,10 @@ final class PlannerQueues {
   /** Ends a plan, see {@link PlannedQueue#ended}. */
   void ended(GrantPlan plan, int leased, boolean applied) {
     long pauseMillis = plan.queue().ended(plan, leased, applied);
-    if (pauseMillis == 0) {
-      activate(plan.queue().queue());
-    } else {
+    if (pauseMillis > 0) {
       activateLater(plan.queue().queue(), pauseMillis);
+    } else if (planning.fifo() || !plan.queue().wentAsPlanned(plan)) {
+      activate(plan.queue().queue());
     }
   }
 }

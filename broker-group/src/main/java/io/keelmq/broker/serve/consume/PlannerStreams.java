@@ -42,6 +42,9 @@ final class PlannerStreams {
   /** Waiting consumers whose clients have leases to be delivered again. */
   private final LinkedHashSet<Attachment> owed = new LinkedHashSet<>();
 
+  /** Open polls that were granted messages since {@link #endPlanning}. */
+  private final Set<Attachment> grantedPolls = new LinkedHashSet<>();
+
   private boolean lingers;
   private long lingerUntilNanos;
 
@@ -153,6 +156,26 @@ final class PlannerStreams {
     await(stream);
   }
 
+  void granted(GrantPlan plan) {
+    if (plan.consumer().isPoll() && plan.messages() > 0) {
+      grantedPolls.add(plan.consumer());
+    }
+  }
+
+  /**
+   * Called when nothing more can be planned. A poll is answered after its last grant, so a grant of
+   * later messages would delay those that it has.
+   */
+  void endPlanning() {
+    for (Attachment poll : grantedPolls) {
+      if (poll.grantsInFlight > 0) {
+        poll.planned = true;
+        skip(poll);
+      }
+    }
+    grantedPolls.clear();
+  }
+
   void skip(Attachment stream) {
     owed.remove(stream);
     if (stream.use().waiting.remove(stream)) {
@@ -164,6 +187,7 @@ final class PlannerStreams {
   void leave(Attachment stream) {
     stream.gone = true;
     if (open.remove(stream)) {
+      grantedPolls.remove(stream);
       filters.leave(stream.use());
       members.left(stream, context.now());
     }

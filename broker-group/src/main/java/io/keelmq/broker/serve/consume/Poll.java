@@ -54,9 +54,7 @@ public final class Poll implements PlannedConsumer {
     this.attachment = Attachment.poll(this, changes, options);
   }
 
-  /**
-   * Called once, on a thread that may read from disk. The group must be subscribed to the topic.
-   */
+  /** Called once, on any thread. The group must be subscribed to the topic. */
   public void start(DeliveryPlanners planners, String consumerGroup, String topic) {
     Optional<DeliveryPlanner> joined = planners.attach(consumerGroup, topic, attachment);
     if (joined.isEmpty()) {
@@ -71,7 +69,9 @@ public final class Poll implements PlannedConsumer {
     if (late) {
       changes.gone();
     }
-    joined.get().changed(attachment);
+    if (!changes.isEmpty()) {
+      joined.get().changed(attachment);
+    }
   }
 
   /** Ends the wait. The listener gets the available messages. */

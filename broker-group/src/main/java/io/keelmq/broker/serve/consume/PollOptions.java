@@ -16,4 +16,8 @@ public record PollOptions(
     MessageFilter filter,
     long invisibleMillis,
     int messages,
-    boolean reportedLater) {}
+    boolean reportedLater) {
+
+  /** A poll that asks for more gets them in turns with others, or from a long queue. */
+  public static final int USUAL_MESSAGES = 32;
+}
