@@ -159,7 +159,7 @@ class ArchitectureTest {
           broker.serve.rocketmq         broker.serve.rocketmq.wire broker.serve.rpc
           broker.serve.rocketmq         broker.state.machine broker.state.model common
           broker.serve.rocketmq         edge.connections edge.guard rocketmq rocketmq.v2 route
-          broker.serve.rocketmq         access server v1
+          broker.serve.rocketmq         access edge.memory server v1
           broker.serve.rocketmq.wire    broker.serve.consume broker.serve.rpc broker.state.machine
           broker.serve.rocketmq.wire    broker.state.model common rocketmq rocketmq.v2 v1
           broker.serve.rpc              broker broker.memory broker.state.codec broker.state.machine

@@ -41,6 +41,22 @@ record ConsumerGroupCreator(
     }
   }
 
+  /** Whether rows in memory show that {@link #subscribe} has nothing to do. Does not block. */
+  boolean isKnownSubscriber(String groupName, Topic topic) {
+    return context
+        .replica()
+        .state()
+        .fromMemory(state -> isSubscribed(state, groupName, topic))
+        .orElse(false);
+  }
+
+  private static boolean isSubscribed(StateView state, String groupName, Topic topic) {
+    Optional<StateRecords.ConsumerGroup> group = state.consumerGroup(groupName);
+    return group.isPresent()
+        && group.get().kind() == ConsumptionKind.LEASE
+        && state.isSubscribed(group.get().id(), topic.id());
+  }
+
   /** Whether a group that is first used on such a topic is FIFO. */
   boolean createsFifo(boolean fifoTopic) {
     return options.newGroupsFollowFifo() && fifoTopic;
@@ -57,16 +73,13 @@ record ConsumerGroupCreator(
   private void subscribeKnown(
       String groupName, Topic topic, Consumer<LeaderCall.Answer<Boolean>> done) {
     StateView state = context.replica().state();
-    Optional<StateRecords.ConsumerGroup> group = state.consumerGroup(groupName);
-    if (group.isPresent()
-        && group.get().kind() == ConsumptionKind.LEASE
-        && state.isSubscribed(group.get().id(), topic.id())) {
+    if (isSubscribed(state.caching(), groupName, topic)) {
       done.accept(READY);
       return;
     }
 
     // A start is refused at the limit. A creation is not, in a group that copies the catalogue.
-    if (group.isPresent()
+    if (state.consumerGroup(groupName).isPresent()
         || state.refusesNewGroup(groupName).isPresent()
         || settings(topic).equals(ConsumerGroupSettings.of(ConsumptionKind.LEASE))) {
       start(groupName, topic, done);

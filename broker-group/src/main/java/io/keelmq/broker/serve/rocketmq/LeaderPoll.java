@@ -76,10 +76,7 @@ final class LeaderPoll implements Poll.Listener {
   }
 
   void start() {
-    served.planners().execute(this::subscribe, why -> events.broken(this, why));
-  }
 
-  private void subscribe() {
     served.topics().find(wanted.topic(), caller, this::subscribe, why -> events.noTopic(this, why));
   }
 
@@ -90,7 +87,15 @@ final class LeaderPoll implements Poll.Listener {
       return;
     }
     groupName = found.group(wanted.group());
-    served.groups().subscribe(groupName, topic.get(), this::subscribed);
+    if (served.groups().isKnownSubscriber(groupName, topic.get())) {
+      join();
+    } else {
+      served
+          .planners()
+          .execute(
+              () -> served.groups().subscribe(groupName, topic.get(), this::subscribed),
+              why -> events.broken(this, why));
+    }
   }
 
   private void subscribed(LeaderCall.Answer<Boolean> answer) {

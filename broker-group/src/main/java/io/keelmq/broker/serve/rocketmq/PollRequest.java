@@ -1,6 +1,7 @@
 package io.keelmq.broker.serve.rocketmq;
 
 import io.grpc.Deadline;
+import io.keelmq.broker.serve.consume.PollOptions;
 import io.keelmq.broker.serve.consume.PolledLeases;
 import io.keelmq.broker.serve.read.MessageFilter;
 import io.keelmq.broker.serve.read.ReadStarts;
@@ -40,7 +41,9 @@ record PollRequest(
     long waitMillis,
     boolean releases) {
 
-  static final int MAX_MESSAGES = 32;
+  /** What a push consumer asks for while its cache has that much capacity. */
+  static final int MAX_PUSH_BATCH = 512;
+
   static final long MIN_INVISIBLE_MILLIS = 10_000;
   static final long MIN_WAIT_MILLIS = 5_000;
   static final long MAX_WAIT_MILLIS = 20_000;
@@ -82,7 +85,7 @@ record PollRequest(
         request.getGroup(),
         request.getMessageQueue().getTopic(),
         filter(request.getFilterExpression()),
-        Math.max(0, Math.min(MAX_MESSAGES, request.getBatchSize())),
+        messages(request),
         invisibleMillis(request),
         request.getAutoRenew(),
         ownAttempt ? request.getAttemptId() : UUID.randomUUID().toString(),
@@ -109,6 +112,17 @@ record PollRequest(
     } catch (ReadStarts.InvalidRequest invalid) {
       throw new InvalidRequest(Statuses.of(invalid.why()));
     }
+  }
+
+  /**
+   * A push consumer has one poll at a time, so the size of a batch limits its rate. It asks for at
+   * most the free part of its cache, and pauses for a second if a batch fills the cache. So a large
+   * request gets half.
+   */
+  private static int messages(ReceiveMessageRequest request) {
+    int asked = Math.max(0, Math.min(MAX_PUSH_BATCH, request.getBatchSize()));
+    int usual = Math.min(asked, PollOptions.USUAL_MESSAGES);
+    return request.getAutoRenew() ? Math.max(usual, asked / 2) : usual;
   }
 
   private static long invisibleMillis(ReceiveMessageRequest request) throws InvalidRequest {

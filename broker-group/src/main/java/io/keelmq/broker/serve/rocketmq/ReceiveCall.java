@@ -11,6 +11,7 @@ import io.keelmq.broker.serve.rpc.ServerContext;
 import io.keelmq.broker.serve.rpc.StreamReset;
 import io.keelmq.common.StatusDetails;
 import io.keelmq.edge.connections.ClientConnection;
+import io.keelmq.edge.memory.GatedCall;
 import io.keelmq.rocketmq.Caller;
 import io.keelmq.rocketmq.v2.Code;
 import io.keelmq.rocketmq.v2.Message;
@@ -59,6 +60,7 @@ final class ReceiveCall implements LeaderPoll.Events, RemotePoll.Events {
   private final boolean reportedLater;
   private final Optional<StreamReset> cut = StreamReset.current();
   private final Optional<ClientConnection> connection = ClientConnection.current();
+  private final Optional<GatedCall> gated = GatedCall.current();
   private final SynchronizationContext serial =
       new SynchronizationContext((thread, defect) -> defect(defect));
   private final LeaderRoute route;
@@ -68,6 +70,7 @@ final class ReceiveCall implements LeaderPoll.Events, RemotePoll.Events {
   private boolean over;
   private Leadership failedUnder = Leadership.UNINITIALIZED;
   private long pauseMillis = ServerContext.RETRY_EVERY.toMillis();
+  private Optional<SynchronizationContext.ScheduledHandle> timeLimit = Optional.empty();
   private Optional<LeaderPoll> local = Optional.empty();
   private Optional<RemotePoll> remote = Optional.empty();
   // Receipt handles in a response that has not reached the client yet.
@@ -105,8 +108,13 @@ final class ReceiveCall implements LeaderPoll.Events, RemotePoll.Events {
     client.setOnCloseHandler(() -> serial.execute(this::reached));
     served.clients().pollBegan(caller.clientId());
     route.watch();
-    serial.execute(this::attempt);
-    later(this::timeIsOver, wanted.waitMillis());
+    serial.execute(
+        () -> {
+          attempt();
+          if (!over) {
+            timeLimit = later(this::timeIsOver, wanted.waitMillis());
+          }
+        });
   }
 
   /** The server stops. */
@@ -121,11 +129,27 @@ final class ReceiveCall implements LeaderPoll.Events, RemotePoll.Events {
         });
   }
 
-  private void later(Runnable task, long millis) {
+  private Optional<SynchronizationContext.ScheduledHandle> later(Runnable task, long millis) {
     try {
-      serial.schedule(task, Math.max(0, millis), TimeUnit.MILLISECONDS, context().timer());
+      return Optional.of(
+          serial.schedule(task, Math.max(0, millis), TimeUnit.MILLISECONDS, context().timer()));
     } catch (RejectedExecutionException e) {
       refuse(RpcError.shuttingDown());
+      return Optional.empty();
+    }
+  }
+
+  /**
+   * For a task that writes messages. gRPC asks the event loop for a flush after each one. If the
+   * loop writes them itself, they share one flush.
+   */
+  private void onEventLoop(Runnable task) {
+    serial.executeLater(task);
+    try {
+      gated.ifPresentOrElse(
+          call -> call.channel().eventLoop().execute(serial::drain), serial::drain);
+    } catch (RejectedExecutionException e) {
+      serial.drain();
     }
   }
 
@@ -209,7 +233,7 @@ final class ReceiveCall implements LeaderPoll.Events, RemotePoll.Events {
 
   @Override
   public void found(LeaderPoll from, List<Message> messages) {
-    serial.execute(
+    onEventLoop(
         () -> {
           if (answered || over || !isLocal(from)) {
             from.lost();
@@ -276,7 +300,7 @@ final class ReceiveCall implements LeaderPoll.Events, RemotePoll.Events {
 
   @Override
   public void answered(RemotePoll from, List<ReceiveMessageResponse> frames) {
-    serial.execute(
+    onEventLoop(
         () -> {
           List<String> given = handles(frames);
           if (answered || over || !isRemote(from)) {
@@ -424,6 +448,8 @@ final class ReceiveCall implements LeaderPoll.Events, RemotePoll.Events {
     }
     over = true;
     handles = List.of();
+    // The timer would keep this call and its bodies in memory, outside the budget.
+    timeLimit.ifPresent(SynchronizationContext.ScheduledHandle::cancel);
     route.end();
     served.clients().pollEnded(caller.clientId());
     onEnd.run();

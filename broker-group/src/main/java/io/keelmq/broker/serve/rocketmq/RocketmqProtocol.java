@@ -37,6 +37,7 @@ final class RocketmqProtocol implements GrpcServers.Protocol {
             new TopicLookup(context, options.namespaces()),
             new ConsumerGroupCreator(context, options, Optional.of(shared.consumerGroups())),
             new DeliveredPolls(context, shared.planners()),
+            new SharedAcks(context, shared.planners()),
             Optional.of(shared.checks()));
     groups.add(served);
     this.service = new MessagingService(served, groups, shared, options, wall);

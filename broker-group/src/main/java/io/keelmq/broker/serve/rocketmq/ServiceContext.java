@@ -17,6 +17,7 @@ record ServiceContext(
     TopicLookup topics,
     ConsumerGroupCreator groups,
     DeliveredPolls reached,
+    SharedAcks acks,
     Optional<TransactionChecks> checks) {
 
   PollingClients clients() {

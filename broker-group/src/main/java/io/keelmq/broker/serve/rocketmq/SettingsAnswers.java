@@ -1,6 +1,7 @@
 package io.keelmq.broker.serve.rocketmq;
 
 import io.keelmq.broker.ReadPoint;
+import io.keelmq.broker.serve.consume.PollOptions;
 import io.keelmq.broker.serve.rocketmq.wire.ResourceChecks;
 import io.keelmq.broker.serve.rocketmq.wire.Statuses;
 import io.keelmq.broker.serve.rocketmq.wire.Times;
@@ -39,7 +40,6 @@ record SettingsAnswers(ServerContext context, TopicLookup topics, ConsumerGroupC
   /** Time limit to look up a group that is not known here. SDKs wait for three seconds. */
   static final long UNKNOWN_GROUP_MILLIS = 2_000;
 
-  static final int RECEIVE_BATCH = 32;
   static final long LONG_POLLING_MILLIS = 20_000;
   private static final int SEND_ATTEMPTS = 3;
   private static final long FIRST_SEND_RETRY_MILLIS = 10;
@@ -159,12 +159,13 @@ record SettingsAnswers(ServerContext context, TopicLookup topics, ConsumerGroupC
               .map(StateRecords.ConsumerGroup::settings)
               .filter(its -> its.kind() == ConsumptionKind.LEASE)
               .orElse(ConsumerGroupSettings.of(ConsumptionKind.LEASE));
+      boolean fifo =
+          known.isPresent() ? group.fifo() : willBeFifo(announced.getSubscription(), caller);
       settings.setBackoffPolicy(redelivery(group, caller));
       settings
           .getSubscriptionBuilder()
-          .setFifo(
-              known.isPresent() ? group.fifo() : willBeFifo(announced.getSubscription(), caller))
-          .setReceiveBatchSize(RECEIVE_BATCH)
+          .setFifo(fifo)
+          .setReceiveBatchSize(receiveBatch(fifo, caller))
           .setLongPollingTimeout(Times.duration(LONG_POLLING_MILLIS))
           .setMaxLiteTopicSize(MAX_LITE_TOPIC_BYTES);
     } else {
@@ -175,6 +176,16 @@ record SettingsAnswers(ServerContext context, TopicLookup topics, ConsumerGroupC
           .setValidateMessageType(true);
     }
     return settings.build();
+  }
+
+  /**
+   * Java's SDK limits a batch to its free cache, and processes the messages in parallel unless the
+   * group is FIFO.
+   */
+  private static int receiveBatch(boolean fifo, Caller caller) {
+    return caller.sdk() == Sdk.JAVA && !fifo
+        ? PollRequest.MAX_PUSH_BATCH
+        : PollOptions.USUAL_MESSAGES;
   }
 
   /** A client keeps its first settings, and its first poll creates the group only after them. */

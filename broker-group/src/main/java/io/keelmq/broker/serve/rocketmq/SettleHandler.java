@@ -15,6 +15,7 @@ import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.Limits;
 import io.keelmq.common.Observers;
 import io.keelmq.rocketmq.Caller;
+import io.keelmq.rocketmq.NameScope;
 import io.keelmq.rocketmq.Sdk;
 import io.keelmq.rocketmq.v2.AckMessageEntry;
 import io.keelmq.rocketmq.v2.AckMessageRequest;
@@ -84,13 +85,14 @@ final class SettleHandler {
       AckMessageRequest request,
       boolean release,
       StreamObserver<AckMessageResponse> caller) {
+    Wanted wanted = wanted(request, release);
     var byGroup = new LinkedHashMap<ServiceContext, List<Integer>>();
     for (int i = 0; i < request.getEntriesCount(); i++) {
-      ServiceContext holder = holder(ReceiptHandle.parse(request.getEntries(i).getReceiptHandle()));
+      ServiceContext holder = holder(wanted.handles().get(i));
       byGroup.computeIfAbsent(holder, same -> new ArrayList<>()).add(i);
     }
     if (byGroup.size() == 1) {
-      ack(byGroup.keySet().iterator().next(), from, request, release, caller);
+      ack(byGroup.keySet().iterator().next(), from, request, wanted, caller);
       return;
     }
     var joined = new JoinedAcks(request, caller);
@@ -98,7 +100,8 @@ final class SettleHandler {
         (holder, entries) -> {
           var part = request.toBuilder().clearEntries();
           entries.forEach(entry -> part.addEntries(request.getEntries(entry)));
-          ack(holder, from, part.build(), release, joined.of(entries));
+          AckMessageRequest its = part.build();
+          ack(holder, from, its, wanted(its, release), joined.of(entries));
         });
   }
 
@@ -115,14 +118,14 @@ final class SettleHandler {
       ServiceContext holder,
       Caller from,
       AckMessageRequest request,
-      boolean release,
+      Wanted wanted,
       StreamObserver<AckMessageResponse> caller) {
     start(
         holder,
         from,
         MessagingServiceGrpc.getAckMessageMethod(),
         request,
-        wanted(request, release),
+        wanted,
         results -> acked(request, results),
         caller);
   }
@@ -148,12 +151,14 @@ final class SettleHandler {
   }
 
   private static Wanted wanted(AckMessageRequest request, boolean release) {
+    var handles = new ArrayList<Optional<ReceiptHandle>>(request.getEntriesCount());
+    for (AckMessageEntry entry : request.getEntriesList()) {
+      handles.add(ReceiptHandle.parse(entry.getReceiptHandle()));
+    }
     return new Wanted(
         request.getGroup(),
         request.getTopic(),
-        request.getEntriesList().stream()
-            .map(entry -> ReceiptHandle.parse(entry.getReceiptHandle()))
-            .toList(),
+        handles,
         release ? Command.SettlementKind.RELEASE : Command.SettlementKind.ACK,
         0);
   }
@@ -169,10 +174,10 @@ final class SettleHandler {
 
   private static AckMessageResponse acked(
       AckMessageRequest request, List<Settling.Result> results) {
-    var response =
-        AckMessageResponse.newBuilder()
-            .setStatus(Statuses.ofAll(results.stream().map(Settling.Result::status).toList()));
+    var response = AckMessageResponse.newBuilder();
+    var statuses = new ArrayList<Status>(results.size());
     for (int i = 0; i < results.size(); i++) {
+      statuses.add(results.get(i).status());
       AckMessageEntry entry = request.getEntries(i);
       response.addEntries(
           AckMessageResultEntry.newBuilder()
@@ -180,7 +185,7 @@ final class SettleHandler {
               .setReceiptHandle(entry.getReceiptHandle())
               .setStatus(results.get(i).status()));
     }
-    return response.build();
+    return response.setStatus(Statuses.ofAll(statuses)).build();
   }
 
   void change(
@@ -327,17 +332,18 @@ final class SettleHandler {
       BooleanSupplier waited,
       Function<List<Settling.Result>, R> answer) {
     served.clients().seen(from.clientId());
+    var targets = new ArrayList<Settling.Target>(2);
+    for (NameScope scope : served.topics().scopes(wanted.topic(), from)) {
+      targets.add(
+          new Settling.Target(
+              scope.group(wanted.group().getName()), scope.topic(wanted.topic().getName())));
+    }
     return done ->
         new Settling<>(
                 served.context(),
                 served.planners(),
-                served.topics().scopes(wanted.topic(), from).stream()
-                    .map(
-                        scope ->
-                            new Settling.Target(
-                                scope.group(wanted.group().getName()),
-                                scope.topic(wanted.topic().getName())))
-                    .toList(),
+                served.acks(),
+                targets,
                 wanted.handles(),
                 wanted.kind(),
                 wanted.millis(),

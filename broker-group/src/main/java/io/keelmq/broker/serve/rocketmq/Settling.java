@@ -39,6 +39,7 @@ import java.util.function.Function;
 record Settling<R>(
     ServerContext context,
     DeliveryPlanners planners,
+    SharedAcks acks,
     List<Target> targets,
     List<Optional<ReceiptHandle>> handles,
     Command.SettlementKind kind,
@@ -141,14 +142,13 @@ record Settling<R>(
   }
 
   private Optional<Part> part(List<KnownTarget> known, int index) {
-    return handles
-        .get(index)
-        .flatMap(
-            handle ->
-                known.stream()
-                    .filter(target -> target.has(context.nameForIds(), handle))
-                    .findFirst()
-                    .map(target -> new Part(index, handle, target.names())));
+    Optional<ReceiptHandle> handle = handles.get(index);
+    for (KnownTarget target : known) {
+      if (handle.isPresent() && target.has(context.nameForIds(), handle.get())) {
+        return Optional.of(new Part(index, handle.get(), target.names()));
+      }
+    }
+    return Optional.empty();
   }
 
   /**
@@ -188,6 +188,12 @@ record Settling<R>(
   }
 
   private void propose(Queue queue, List<Part> parts, Gathering gathering) {
+    Part first = parts.get(0);
+    if (kind == Command.SettlementKind.ACK
+        && parts.size() == 1
+        && acks.offer(first.target(), first.handle(), found -> gathering.addShared(first, found))) {
+      return;
+    }
     var settlements = new ArrayList<Command.Settlement>(parts.size());
     for (Part part : parts) {
       settlements.add(
@@ -329,7 +335,25 @@ record Settling<R>(
       endIfDone();
     }
 
-    private LeaderCall.Answer<R> worse(LeaderCall.Answer<Reply.Settled> outcome) {
+    /** If a command found only some of its messages, the rows show whether this one is settled. */
+    void addShared(Part part, LeaderCall.Answer<SharedAcks.Found> outcome) {
+      synchronized (this) {
+        if (!(outcome instanceof LeaderCall.Answer.Final<SharedAcks.Found> found)) {
+          failure = Optional.of(worse(outcome));
+        } else if (found.response() == SharedAcks.Found.NONE && !hasTime(part.handle())) {
+          results[part.index()] = INVALID;
+        } else {
+          results[part.index()] = new Result(Statuses.OK, Optional.of(part.handle()));
+          if (found.response() != SharedAcks.Found.ALL) {
+            notFound.add(part);
+          }
+        }
+        open--;
+      }
+      endIfDone();
+    }
+
+    private LeaderCall.Answer<R> worse(LeaderCall.Answer<?> outcome) {
       return outcome instanceof LeaderCall.Answer.Unclear || failure.isEmpty()
           ? outcome.error()
           : failure.get();

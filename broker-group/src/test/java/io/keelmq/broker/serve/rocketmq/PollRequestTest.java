@@ -6,6 +6,8 @@ import io.grpc.Deadline;
 import io.keelmq.rocketmq.v2.ReceiveMessageRequest;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 class PollRequestTest {
 
@@ -31,6 +33,22 @@ class PollRequestTest {
 
     assertEquals(15_000, waitMillis(poll, 20));
     assertEquals(PollRequest.MAX_WAIT_MILLIS, waitMillis(poll, 33));
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "true, 5000, 256",
+    "true, 200, 100",
+    "true, 40, 32",
+    "true, 1, 1",
+    "true, -1, 0",
+    "false, 512, 32"
+  })
+  void aLargeBatchOfAPushConsumerDoesNotFillItsCache(boolean push, int asked, int expected)
+      throws PollRequest.InvalidRequest {
+    var poll = TestSdk.receive("g", "t").setAutoRenew(push).setBatchSize(asked).build();
+
+    assertEquals(expected, PollRequest.of(poll, "5.2.0", null, false).messages());
   }
 
   private static long waitMillis(ReceiveMessageRequest.Builder poll, long deadlineSeconds)

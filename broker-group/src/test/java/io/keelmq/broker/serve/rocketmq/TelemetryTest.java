@@ -158,7 +158,8 @@ class TelemetryTest {
             .toList();
     assertEquals(18, pauses.size());
     assertEquals(List.of(1_800L, 3_600L, 7_200L), pauses.subList(15, 18));
-    assertEquals(32, unheard.getSubscription().getReceiveBatchSize());
+    assertEquals(32, ordered.getSubscription().getReceiveBatchSize());
+    assertEquals(512, unheard.getSubscription().getReceiveBatchSize());
     assertEquals(20, unheard.getSubscription().getLongPollingTimeout().getSeconds());
   }
 

@@ -13,6 +13,8 @@ public final class Host implements Scheduler {
   private final World world;
   private final String name;
   private boolean alive = true;
+  private int poolTasks;
+  private int openTimers;
 
   public Host(World world, String name) {
     this.world = world;
@@ -52,7 +54,22 @@ public final class Host implements Scheduler {
 
   /** Runs a task soon, as a pool of threads does: a later task may overtake it. */
   public void inPool(Runnable task) {
+    poolTasks++;
     after(world.upToMillis(world.chance(0.02) ? 20 : 1), task);
+  }
+
+  /** The number of tasks that were passed to pools. */
+  public int poolTasks() {
+    return poolTasks;
+  }
+
+  /** The number of timer tasks that have neither run nor been cancelled. */
+  public int openTimers() {
+    return openTimers;
+  }
+
+  void countTimers(int change) {
+    openTimers += change;
   }
 
   public ScheduledExecutorService timer() {

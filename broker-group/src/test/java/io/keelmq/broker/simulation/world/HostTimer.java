@@ -83,6 +83,12 @@ final class HostTimer extends AbstractExecutorService implements ScheduledExecut
     Scheduled(Callable<V> task, long dueNanos) {
       super(task);
       this.dueNanos = dueNanos;
+      host.countTimers(1);
+    }
+
+    @Override
+    protected void done() {
+      host.countTimers(-1);
     }
 
     /** Ends the run. A real timer would hide the failure in its future. */

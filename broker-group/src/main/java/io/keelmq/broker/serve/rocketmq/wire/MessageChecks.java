@@ -100,7 +100,8 @@ public final class MessageChecks {
 
   /** Without the empty keys that Go's and Rust's SDKs send if there is no key. */
   public static List<String> keysOf(SystemProperties system) {
-    return system.getKeysList().stream().filter(key -> !key.isEmpty()).toList();
+    List<String> keys = system.getKeysList();
+    return keys.contains("") ? keys.stream().filter(key -> !key.isEmpty()).toList() : keys;
   }
 
   private static Optional<Status> properties(Message message) {
@@ -253,7 +254,12 @@ public final class MessageChecks {
   }
 
   private static boolean hasControl(String text) {
-    return text.chars().anyMatch(Character::isISOControl);
+    for (int i = 0; i < text.length(); i++) {
+      if (Character.isISOControl(text.charAt(i))) {
+        return true;
+      }
+    }
+    return false;
   }
 
   private static Optional<Status> refuse(Code code, String message) {

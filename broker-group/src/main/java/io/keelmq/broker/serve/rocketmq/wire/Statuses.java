@@ -41,10 +41,13 @@ public final class Statuses {
 
   /** The status of a response with several results. */
   public static Status ofAll(List<Status> results) {
-    Code first = results.get(0).getCode();
-    return results.stream().allMatch(result -> result.getCode() == first)
-        ? results.get(0)
-        : of(Code.MULTIPLE_RESULTS, "the results differ: see each entry");
+    Status first = results.get(0);
+    for (Status result : results) {
+      if (result.getCode() != first.getCode()) {
+        return of(Code.MULTIPLE_RESULTS, "the results differ: see each entry");
+      }
+    }
+    return first;
   }
 
   /** SDKs know only these codes. */
