@@ -1,5 +1,6 @@
 package io.keelmq.broker;
 
+import io.keelmq.broker.state.codec.CompressedRecords;
 import io.keelmq.broker.state.model.StateRecords.StoredRun;
 import java.nio.ByteBuffer;
 import java.util.Optional;
@@ -26,8 +27,18 @@ public interface MessageLog {
    */
   Optional<ByteBuffer> entry(long index);
 
-  /** The bytes of a run from byte 0 on, skipped records included. Otherwise like {@link #entry}. */
+  /**
+   * The plain records of a run from byte 0 on, skipped ones included. Otherwise like {@link
+   * #entry}.
+   */
   default Optional<ByteBuffer> records(StoredRun run) {
-    return entry(run.logIndex()).map(run::in);
+    return run.isCompressed()
+        ? stored(run).map(stored -> CompressedRecords.inflate(stored, run.bytes()))
+        : stored(run);
+  }
+
+  /** Like {@link #records}, but they may be {@link CompressedRecords}, which no client can read. */
+  default Optional<ByteBuffer> stored(StoredRun run) {
+    return entry(run.logIndex()).map(run::storedIn);
   }
 }

@@ -76,7 +76,7 @@ class ArchitectureTest {
           broker.state.table            broker.state.model
           broker.state.topics           broker.state.model broker.state.rows broker.state.table
 
-          broker                        broker.state.machine broker.state.model
+          broker                        broker.state.codec broker.state.machine broker.state.model
           broker.memory
           broker.sizes                  broker broker.state.machine broker.state.model
 
@@ -148,6 +148,7 @@ class ArchitectureTest {
           broker.serve.remoting.members broker.serve.remoting broker.serve.rpc broker.state.model
           broker.serve.remoting.members common remoting rocketmq route v1
           broker.serve.remoting.message broker.serve.rpc common remoting rocketmq v1
+          broker.serve.remoting.send    broker.state.codec
           broker.serve.remoting.send    access broker broker.serve.admin broker.serve.api
           broker.serve.remoting.send    broker.serve.offsets broker.serve.publish
           broker.serve.remoting.send    broker.serve.remoting broker.serve.remoting.members
@@ -248,8 +249,8 @@ class ArchitectureTest {
           com.google.protobuf.   broker.serve.rocketmq.wire broker.serve.rpc broker.sizes
           com.google.protobuf.   broker.state.codec client client.consume client.json client.publish
           com.google.protobuf.   client.read common edge.guard remoting remoting.transport
-          com.github.luben.      broker.serve.remoting.message
-          net.jpountz.           broker.serve.remoting.message
+          com.github.luben.      broker.serve.remoting.message broker.state.codec
+          net.jpountz.           broker.serve.remoting.message broker.state.codec
           org.apache.rocketmq.   client.migrate
           picocli.               client.cli client.cli.access client.cli.base client.cli.bench
           picocli.               client.cli.cluster client.cli.messages client.cli.topics

@@ -15,7 +15,7 @@ import java.util.function.Predicate;
 
 /**
  * The size of stored messages, as storage quotas and size limits count it: the bytes of their own
- * records.
+ * records in the log.
  *
  * <p>A row has the size of its batch. That is the size of its messages, except for dead letters,
  * which point into the batch that they were sent in. Their records are measured in the log. Their
@@ -44,9 +44,9 @@ public final class QueueSizes {
   /** Empty if the log entry cannot be read at the moment. May read from disk. */
   public static OptionalInt bytes(MessageLog log, StoredRun run) {
     if (!isPart(run)) {
-      return OptionalInt.of(run.bytes());
+      return OptionalInt.of(run.storedBytes());
     }
-    Optional<ByteBuffer> stored = log.records(run);
+    Optional<ByteBuffer> stored = log.stored(run);
     if (stored.isEmpty()) {
       return OptionalInt.empty();
     }
@@ -67,7 +67,7 @@ public final class QueueSizes {
             queue,
             bounds,
             run -> {
-              excess[0] += run.bytes();
+              excess[0] += run.storedBytes();
               return !stopped.getAsBoolean();
             });
     return new Excess(
@@ -101,7 +101,7 @@ public final class QueueSizes {
             if (run.firstOffset() > to[0] || endOf(run) >= bounds.endOffset()) {
               return false;
             }
-            excess[0] -= run.bytes();
+            excess[0] -= run.storedBytes();
             to[0] = endOf(run);
             return !stopped.getAsBoolean() && excess[0] > 0;
           });

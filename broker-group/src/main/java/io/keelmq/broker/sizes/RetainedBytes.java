@@ -122,7 +122,7 @@ public final class RetainedBytes {
 
   private static double bytesOfOne(StateView state, Queue queue, long offset) {
     return state.runs(queue.topicId(), queue.number(), offset, 1).stream()
-        .mapToDouble(run -> (double) run.bytes() / (run.skip() + run.count()))
+        .mapToDouble(run -> (double) run.storedBytes() / (run.skip() + run.count()))
         .sum();
   }
 }

@@ -175,6 +175,13 @@ class MixedLevelsTest {
       assertEquals(ConsumptionKind.LEASE, kindAfterAMove(cluster, "before"));
 
       assertFalse(storesAChecksum(cluster, "unsummed"));
+      var compressed =
+          StateScript.batch(
+              "zip", 1, new Command.Run("unsummed", 0, 1, 0, 90, List.of()).storedAs(10));
+      assertInstanceOf(
+          ProposalOutcome.NotProposed.class,
+          ReplicaCluster.propose(cluster.leader(), compressed, ByteBuffer.allocate(10))
+              .get(ReplicaCluster.DEADLINE_SECONDS, SECONDS));
       cluster.close("n3");
       cluster.set("n3", options -> options.withVersion(level6));
       cluster.open("n3");
@@ -182,6 +189,8 @@ class MixedLevelsTest {
       commands.forEach(cluster::apply);
       assertEquals(ConsumptionKind.OFFSET, kindAfterAMove(cluster, "after"));
       assertTrue(storesAChecksum(cluster, "summed"));
+      assertInstanceOf(
+          Reply.Stored.class, cluster.apply(compressed, ByteBuffer.allocate(10)).reply());
 
       cluster.commonState();
       assertTrue(cluster.replica("n3").state().topic("t").orElseThrow().isSealed(0));

@@ -1,6 +1,7 @@
 package io.keelmq.chaos.golden;
 
 import com.google.protobuf.ByteString;
+import io.keelmq.broker.state.codec.CompressedRecords;
 import io.keelmq.broker.state.machine.StateView;
 import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.Command.Candidates;
@@ -28,6 +29,7 @@ import io.keelmq.broker.state.model.Subscription;
 import io.keelmq.broker.state.model.Topic;
 import io.keelmq.broker.state.model.TopicType;
 import io.keelmq.local.Waiting;
+import io.keelmq.v1.CompressedBody;
 import io.keelmq.v1.Message;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -113,6 +115,7 @@ final class GoldenContent {
     continuedQueue();
     startedOffsets();
     deduplicatedTopic();
+    compressedBodies();
     apply(new Command.SetLimits("topics", 300_000));
     send(TopicType.NORMAL, 0, 30);
     sendByMessageId(TopicType.FIFO, 1, 5);
@@ -506,6 +509,41 @@ final class GoldenContent {
         new Command.SendMessages(ids, List.of(run, run)),
         record,
         record.duplicate());
+  }
+
+  /** Stores a body of each method in a queue, and as a half message. */
+  private void compressedBodies() {
+    String name = "golden-compressed";
+    replica.apply(Reply.TopicSettings.class, new Command.CreateTopic(name, TopicType.MIXED, 1, 0));
+    byte[] plain =
+        Message.newBuilder()
+            .setMessageId("compressed")
+            .setBody(ByteString.copyFromUtf8("a".repeat(100)))
+            .build()
+            .toByteArray();
+    // By the number of the method. Other versions of the libraries would write other bytes.
+    List<String> bodies =
+        List.of(
+            "789c4b4ca43d00007a4725e5",
+            "04224d186040820b0000001f6101004b50616161616100000000",
+            "28b52ffd206423030061");
+    for (int method = 0; method < bodies.size(); method++) {
+      var body =
+          CompressedBody.newBuilder()
+              .setMethodValue(method)
+              .setData(ByteString.fromHex(bodies.get(method)));
+      byte[] stored = CompressedRecords.smallest(plain, body.build());
+      for (Placing placing : List.of(Placing.AT_ONCE, Placing.onCommit(86_400_000))) {
+        var run =
+            new Run(name, 0, 1, 0, 1 + plain.length, List.of(), placing)
+                .storedAs(1 + stored.length);
+        replica.apply(
+            Reply.Stored.class,
+            new Command.SendMessages(
+                new Command.ProducerSequence(producer, 1, ++sequence), List.of(run)),
+            ByteBuffer.allocate(run.storedBytes()).put((byte) stored.length).put(stored).flip());
+      }
+    }
   }
 
   /** Changes how the topic of a type is spread. */

@@ -189,9 +189,8 @@ final class GoldenManifest {
 
   /** Read through the log, as a reader receives them. */
   private String bytes(StoredRun run) {
-    ByteBuffer entry = replica.log().entry(run.logIndex()).orElseThrow();
     var checksum = new CRC32C();
-    checksum.update(entry.slice(run.position(), run.bytes()));
+    checksum.update(replica.log().records(run).orElseThrow());
     return "%d %08x".formatted(run.bytes(), checksum.getValue());
   }
 

@@ -208,7 +208,7 @@ final class KeyIndex {
     for (StoredRun run : runs) {
       long from = Math.max(firstOffset, run.firstOffset());
       long to = Math.min(firstOffset + BLOCK_MESSAGES, RecordSource.endOf(run));
-      records.seek(run, from);
+      records.seekNames(run, from);
       for (long offset = from; offset < to; offset++) {
         records.next().forEachName(add);
       }

@@ -16,8 +16,8 @@ import java.util.function.Supplier;
  * applied entry. If this disk still has another entry at that index, the result is empty.
  *
  * <p>Readers and consumers take a large run in many parts, and several may take the same one. So
- * what was read is cached until the next garbage collection, which takes no memory from anything
- * else.
+ * what was read or inflated is cached until the next garbage collection, which takes no memory from
+ * anything else.
  */
 public final class CommittedLog implements MessageLog {
 
@@ -62,9 +62,9 @@ public final class CommittedLog implements MessageLog {
   @Override
   public Optional<ByteBuffer> recordsInMemory(StoredRun run) {
     Applied found = referent(applied.get((int) (run.logIndex() % APPLIED_SLOTS)));
-    return found == null || found.index() != run.logIndex()
+    return found == null || found.index() != run.logIndex() || run.isCompressed()
         ? Optional.empty()
-        : Optional.of(run.in(found.entry()));
+        : Optional.of(run.storedIn(found.entry()));
   }
 
   @Override
@@ -72,13 +72,31 @@ public final class CommittedLog implements MessageLog {
     return find(new Part(index, WHOLE_ENTRY, WHOLE_ENTRY), () -> reader.read(index));
   }
 
+  @Override
+  public Optional<ByteBuffer> records(StoredRun run) {
+    return run.isCompressed()
+        ? find(new Part(run.logIndex(), run.position(), run.bytes()), () -> inflated(run))
+        : stored(run);
+  }
+
   /**
    * Reads only the run if its checksum confirms the bytes. Otherwise the whole entry is read, which
    * distinguishes damage from an entry of another term, and reports it.
    */
   @Override
-  public Optional<ByteBuffer> records(StoredRun run) {
-    return alone(run).or(() -> MessageLog.super.records(run));
+  public Optional<ByteBuffer> stored(StoredRun run) {
+    return alone(run).or(() -> MessageLog.super.stored(run));
+  }
+
+  private Optional<LogRecord> inflated(StoredRun run) {
+    OptionalLong term = reader.term(run.logIndex());
+    return term.isEmpty()
+        ? Optional.empty()
+        : MessageLog.super
+            .records(run)
+            .map(
+                plain ->
+                    new LogRecord(run.logIndex(), term.getAsLong(), LogRecord.Type.DATA, plain));
   }
 
   private Optional<ByteBuffer> alone(StoredRun run) {
@@ -86,10 +104,10 @@ public final class CommittedLog implements MessageLog {
       return Optional.empty();
     }
     return find(
-        new Part(run.logIndex(), run.position(), run.bytes()),
+        new Part(run.logIndex(), run.position(), run.storedBytes()),
         () ->
             reader.readPart(
-                run.logIndex(), run.position(), run.bytes(), run.checksum().getAsInt()));
+                run.logIndex(), run.position(), run.storedBytes(), run.checksum().getAsInt()));
   }
 
   private Optional<ByteBuffer> find(Part part, Supplier<Optional<LogRecord>> read) {

@@ -46,10 +46,10 @@ public final class PendingCommand {
     long declared = 0;
     if (proposal.command() instanceof Command.SendMessages send) {
       for (Command.Run run : send.runs()) {
-        if (run.bytes() < 0) {
-          throw new IllegalArgumentException("a run of " + run.bytes() + " bytes");
+        if (run.storedBytes() < 0) {
+          throw new IllegalArgumentException("a run of " + run.storedBytes() + " bytes");
         }
-        declared += run.bytes();
+        declared += run.storedBytes();
       }
     } else if (proposal.command() instanceof Command.RelocateBodies relocate) {
       declared = relocate.bodies().stream().mapToLong(Command.Body::bytes).sum();

@@ -47,7 +47,7 @@ record BodyRow(
         row.key().queue(),
         run.firstOffset(),
         run.address(),
-        run.bytes(),
+        run.storedBytes(),
         run.count(),
         run.source().isPresent(),
         QueueSizes.isPart(run));

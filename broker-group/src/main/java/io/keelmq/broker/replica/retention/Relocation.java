@@ -88,7 +88,7 @@ final class Relocation {
                   of(places, new Place(held.address(), held.bytes())).held().add(held.key());
                 } else {
                   var run = BodyAddresses.run(row.key(), row.value());
-                  of(places, new Place(run.run().address(), run.run().bytes()))
+                  of(places, new Place(run.run().address(), run.run().storedBytes()))
                       .runs()
                       .add(run.key());
                 }

@@ -25,7 +25,7 @@ final class PendingBytes {
     counted +=
         page.stream()
             .filter(held -> held.run().source().isEmpty())
-            .mapToLong(held -> held.run().bytes())
+            .mapToLong(held -> held.run().storedBytes())
             .sum();
     if (page.size() < RUNS_PER_READ) {
       lastTotal = counted;

@@ -181,11 +181,12 @@ final class SendCall implements LeaderCall.AtLeader<SendResponse> {
     for (int i = 0; i < sends.size(); i++) {
       SendRun send = sends.get(i);
       if (copies.get(i).isEmpty()) {
-        for (byte[] message : send.serialized()) {
+        List<byte[]> stored = recordsToStore(send);
+        for (byte[] message : stored) {
           records.add(varint(message.length));
           records.add(ByteBuffer.wrap(message));
         }
-        runs.addAll(runs(send, queue));
+        runs.addAll(runs(send, stored, queue));
         clients.add(send.request().getClientId());
       }
     }
@@ -213,11 +214,18 @@ final class SendCall implements LeaderCall.AtLeader<SendResponse> {
         && rejected.reason() == Rejection.TOPIC_CHANGED;
   }
 
-  private List<Command.Run> runs(SendRun send, int queue) {
+  private List<byte[]> recordsToStore(SendRun send) {
+    return !send.compressed().isEmpty()
+            && allows(Feature.COMPRESSED_BODIES)
+        ? send.smallestRecords()
+        : send.serialized();
+  }
+
+  private List<Command.Run> runs(SendRun send, List<byte[]> stored, int queue) {
     List<byte[]> messages = send.serialized();
     String id = send.request().getMessage().getMessageId();
     if (messages.size() == 1 || allows(Feature.BATCH_IDS)) {
-      return List.of(commandRun(send.request(), queue, messages, id));
+      return List.of(commandRun(send.request(), queue, messages, id).storedAs(bytesOf(stored)));
     }
     // Each message needs a run and an id of its own. Those of the application may be equal.
     String idOfRest = UUID.nameUUIDFromBytes(id.getBytes(StandardCharsets.UTF_8)) + "/";
@@ -230,18 +238,22 @@ final class SendCall implements LeaderCall.AtLeader<SendResponse> {
   }
 
   private Command.Run commandRun(SendRequest send, int queue, List<byte[]> itsMessages, String id) {
-    int bytes = 0;
-    for (byte[] message : itsMessages) {
-      bytes += CodedOutputStream.computeByteArraySizeNoTag(message);
-    }
     return new Command.Run(
         request.getTopic(),
         send.hasQueue() ? send.getQueue() : queue,
         itsMessages.size(),
         0,
-        bytes,
+        bytesOf(itsMessages),
         List.of(id),
         new Command.Placing(send.getDeliverAtMillis(), send.getHalf(), send.getFirstCheckMillis()));
+  }
+
+  private static int bytesOf(List<byte[]> records) {
+    int bytes = 0;
+    for (int i = 0; i < records.size(); i++) {
+      bytes += CodedOutputStream.computeByteArraySizeNoTag(records.get(i));
+    }
+    return bytes;
   }
 
   /** In a run's records, each message follows its length. */

@@ -2,13 +2,17 @@ package io.keelmq.broker.serve.publish;
 
 import io.keelmq.broker.serve.rpc.RequestChecks;
 import io.keelmq.broker.serve.rpc.RpcError;
+import io.keelmq.broker.state.codec.CompressedRecords;
 import io.keelmq.broker.state.model.Names;
+import io.keelmq.v1.CompressedBody;
 import io.keelmq.v1.Message;
 import io.keelmq.v1.SendBatchRequest;
 import io.keelmq.v1.SendRequest;
 import io.keelmq.v1.SendRunsRequest;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Stream;
 
@@ -18,11 +22,15 @@ import java.util.stream.Stream;
  * @param request has the first message, whose ids identify the whole run
  * @param rest empty unless the send is a batch
  * @param serialized all messages; the arrays are never changed
- * @param later further sends to the same topic, which share the call and have ids of their own.
- *     Plain ones may name another queue
+ * @param compressed by the index of a message: its body as the producer has sent it
+ * @param later further sends to the same topic, which share the call and have ids of their own. Plain ones may name another queue
  */
 public record SendRun(
-    SendRequest request, List<Message> rest, List<byte[]> serialized, List<SendRun> later) {
+    SendRequest request,
+    List<Message> rest,
+    List<byte[]> serialized,
+    Map<Integer, CompressedBody> compressed,
+    List<SendRun> later) {
 
   /**
    * Begins a client id that is a hash of the messages. A repeat of such a send may name another
@@ -38,11 +46,11 @@ public record SendRun(
     var serialized = new ArrayList<byte[]>(1 + rest.size());
     serialized.add(request.getMessage().toByteArray());
     rest.forEach(message -> serialized.add(message.toByteArray()));
-    return new SendRun(request, rest, serialized, List.of());
+    return new SendRun(request, rest, serialized, Map.of(), List.of());
   }
 
   static SendRun of(SendBatchRequest batch) {
-    return of(batch.getFirst(), batch.getRestList());
+    return of(batch.getFirst(), batch.getRestList()).with(batch.getCompressedMap());
   }
 
   static SendRun of(SendRunsRequest runs) {
@@ -50,7 +58,11 @@ public record SendRun(
   }
 
   SendBatchRequest toBatch() {
-    return SendBatchRequest.newBuilder().setFirst(request).addAllRest(rest).build();
+    return SendBatchRequest.newBuilder()
+        .setFirst(request)
+        .addAllRest(rest)
+        .putAllCompressed(compressed)
+        .build();
   }
 
   SendRunsRequest toRuns() {
@@ -60,20 +72,40 @@ public record SendRun(
         .build();
   }
 
+  public SendRun with(Map<Integer, CompressedBody> bodies) {
+    return bodies.isEmpty() && compressed.isEmpty()
+        ? this
+        : new SendRun(request, rest, serialized, bodies, later);
+  }
+
+  /** The messages, each with its compressed body if that saves space. */
+  List<byte[]> smallestRecords() {
+    var records = new ArrayList<byte[]>(serialized.size());
+    for (byte[] message : serialized) {
+      CompressedBody body = compressed.get(records.size());
+      records.add(body == null ? message : CompressedRecords.smallest(message, body));
+    }
+    return records;
+  }
+
   public SendRun followedBy(List<SendRun> others) {
-    return new SendRun(request, rest, serialized, others);
+    return new SendRun(request, rest, serialized, compressed, others);
   }
 
   /** One batch with the messages of all. The ids of the other sends are not remembered. */
   public SendRun joinedWith(List<SendRun> others) {
     var messages = new ArrayList<>(rest);
     var bytes = new ArrayList<>(serialized);
+    var bodies = new HashMap<>(compressed);
     for (SendRun other : others) {
+      if (!other.compressed.isEmpty()) {
+        other.compressed.forEach((index, body) -> bodies.put(bytes.size() + index, body));
+      }
       messages.add(other.request.getMessage());
       messages.addAll(other.rest);
       bytes.addAll(other.serialized);
     }
-    return new SendRun(request, messages, bytes, List.of());
+    return new SendRun(request, messages, bytes, bodies, List.of());
   }
 
   /** This send and the later ones, each by itself. */
@@ -120,10 +152,12 @@ public record SendRun(
   }
 
   public SendRun from(String clientId) {
-    return new SendRun(request.toBuilder().setClientId(clientId).build(), rest, serialized, later);
+    return new SendRun(
+        request.toBuilder().setClientId(clientId).build(), rest, serialized, compressed, later);
   }
 
   public SendRun to(int queue) {
-    return new SendRun(request.toBuilder().setQueue(queue).build(), rest, serialized, later);
+    return new SendRun(
+        request.toBuilder().setQueue(queue).build(), rest, serialized, compressed, later);
   }
 }

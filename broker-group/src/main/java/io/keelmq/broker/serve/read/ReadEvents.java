@@ -55,8 +55,7 @@ final class ReadEvents {
     StoredRun joined = runs.next();
     while (runs.hasNext() && joined.bytes() < maxBytes) {
       StoredRun run = runs.next();
-      if (run.logIndex() != joined.logIndex()
-          || run.position() != joined.position() + joined.bytes()
+      if (!joined.adjoins(run)
           || run.firstOffset() != RecordSource.endOf(joined)
           || run.firstOffset() >= cursor.end
           || isPart(joined)

@@ -29,8 +29,17 @@ public final class RunRecords {
 
   /** Goes to before the message with this offset. */
   public void seek(StoredRun run, long offset) throws NotReadable {
-    records = log.records(run).orElseThrow(() -> new NotReadable(run.logIndex()));
-    end = run.bytes();
+    seekIn(log.records(run), run, offset);
+  }
+
+  /** Like {@link #seek}, for a caller that reads only ids and keys. No body is inflated. */
+  public void seekNames(StoredRun run, long offset) throws NotReadable {
+    seekIn(log.stored(run), run, offset);
+  }
+
+  private void seekIn(Optional<ByteBuffer> found, StoredRun run, long offset) throws NotReadable {
+    records = found.orElseThrow(() -> new NotReadable(run.logIndex()));
+    end = records.limit();
     at = RecordCut.skip(records, 0, end, run.skip() + offset - run.firstOffset());
   }
 

@@ -176,6 +176,7 @@ final class CommandDecoder {
               run.getQueue(),
               run.getCount(),
               position,
+              run.getRecordBytes() + run.getSavedBytes(),
               run.getRecordBytes(),
               run.getMessageIdsList(),
               new Command.Placing(

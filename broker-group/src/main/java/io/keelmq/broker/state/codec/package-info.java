@@ -1,5 +1,6 @@
 /**
  * Encodes commands as the bytes of a log entry, and decodes them. Stateless. The layout is
- * described in {@code log_command.proto}.
+ * described in {@code log_command.proto}, and that of compressed bodies in {@code
+ * CompressedRecords}.
  */
 package io.keelmq.broker.state.codec;

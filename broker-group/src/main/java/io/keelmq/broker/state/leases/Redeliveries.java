@@ -181,6 +181,7 @@ public final class Redeliveries {
         run.logIndex(),
         run.position(),
         run.bytes(),
+        run.storedBytes(),
         run.timeMillis(),
         run.skip(),
         run.source()

@@ -23,7 +23,11 @@ public final class BodyAddresses {
    */
   public record OfRun(RunKey key, StoredRun run) {}
 
-  /** A row of {@link Table#HELD}. */
+  /**
+   * A row of {@link Table#HELD}.
+   *
+   * @param bytes as they are stored
+   */
   public record OfHeld(HeldKey key, BodyAddress address, int bytes, boolean isRetry) {}
 
   private BodyAddresses() {}
@@ -38,6 +42,6 @@ public final class BodyAddresses {
     var in = new RowReader(key);
     var name = new HeldKey(in.int64(), new HeldId(in.int64(), in.int32()));
     var row = Rows.held(value);
-    return new OfHeld(name, row.address(name.held()), row.bytes(), row.source().isPresent());
+    return new OfHeld(name, row.address(name.held()), row.storedBytes(), row.source().isPresent());
   }
 }

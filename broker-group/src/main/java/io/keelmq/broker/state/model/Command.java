@@ -196,7 +196,8 @@ public sealed interface Command {
    *
    * @param count number of messages, from 1
    * @param position of the first record, in bytes from the start of the entry
-   * @param bytes size of all records, including the length in front of each
+   * @param bytes size of all plain records, including the length in front of each
+   * @param storedBytes their size in the entry, which is less if bodies are compressed
    * @param messageIds one id for the whole run with {@link ClientMessageIds}; otherwise empty
    * @param placing when the run gets its offsets
    * @param checksum the {@link RunChecksum}; computed when the entry is decoded, like the position
@@ -207,6 +208,7 @@ public sealed interface Command {
       int count,
       int position,
       int bytes,
+      int storedBytes,
       List<String> messageIds,
       Placing placing,
       OptionalInt checksum) {
@@ -223,7 +225,7 @@ public sealed interface Command {
         int bytes,
         List<String> messageIds,
         Placing placing) {
-      this(topic, queue, count, position, bytes, messageIds, placing, OptionalInt.empty());
+      this(topic, queue, count, position, bytes, bytes, messageIds, placing, OptionalInt.empty());
     }
 
     /** A run that gets its offsets when it is stored. */
@@ -233,7 +235,24 @@ public sealed interface Command {
     }
 
     public Run withoutChecksum() {
-      return new Run(topic, queue, count, position, bytes, messageIds, placing);
+      return new Run(
+          topic,
+          queue,
+          count,
+          position,
+          bytes,
+          storedBytes,
+          messageIds,
+          placing,
+          OptionalInt.empty());
+    }
+
+    /** This run, if its records take that many bytes of the entry. */
+    public Run storedAs(int entryBytes) {
+      return entryBytes == storedBytes
+          ? this
+          : new Run(
+              topic, queue, count, position, bytes, entryBytes, messageIds, placing, checksum);
     }
   }
 
@@ -267,6 +286,11 @@ public sealed interface Command {
 
     @Override
     public int neededLevel() {
+      for (int i = 0; i < runs.size(); i++) {
+        if (runs.get(i).storedBytes() != runs.get(i).bytes()) {
+          return Feature.COMPRESSED_BODIES.level();
+        }
+      }
       if (dedup instanceof ClientMessageIds ids) {
         if (!ids.laterClientIds().isEmpty() || ids.topicVersion().isPresent()) {
           return Feature.DEDUPLICATED_TOPICS.level();

@@ -80,6 +80,9 @@ public enum Feature {
   /** The row of a run has the {@link RunChecksum} of its records. */
   RUN_CHECKSUMS(6),
 
+  /** A run can be stored with compressed bodies. */
+  COMPRESSED_BODIES(6),
+
   /** An operator sets each {@link Capacity}. A repeated send passes that of message ids. */
   SET_LIMITS(6),
 

@@ -17,11 +17,13 @@ public final class StateRecords {
    * change at any time. A reader that finds nothing there must look up the run again.
    *
    * @param position of the first record, in bytes from the start of the entry
-   * @param bytes size of all records, including skipped ones and the length in front of each
+   * @param bytes size of all records as readers get them, including skipped ones and the length in
+   *     front of each
+   * @param storedBytes their size in the entry, which is less if bodies are compressed
    * @param timeMillis log time at which the messages got their offsets
    * @param skip number of records at {@code position} to skip before the first message
    * @param source the original position of a dead letter or a retry
-   * @param checksum of all {@code bytes}; empty if they were stored without {@link
+   * @param checksum of all {@code storedBytes}; empty if they were stored without {@link
    *     Feature#RUN_CHECKSUMS}
    */
   public record StoredRun(
@@ -30,6 +32,7 @@ public final class StateRecords {
       long logIndex,
       int position,
       int bytes,
+      int storedBytes,
       long timeMillis,
       int skip,
       Optional<Source> source,
@@ -50,6 +53,7 @@ public final class StateRecords {
           logIndex,
           position,
           bytes,
+          bytes,
           timeMillis,
           skip,
           source,
@@ -65,9 +69,13 @@ public final class StateRecords {
       return new BodyAddress(logIndex, position);
     }
 
-    /** The bytes of the run in the entry that contains it. */
-    public ByteBuffer in(ByteBuffer entry) {
-      return entry.slice(position, bytes);
+    public boolean isCompressed() {
+      return storedBytes != bytes;
+    }
+
+    /** The bytes of the run in the entry that contains it. They may be compressed. */
+    public ByteBuffer storedIn(ByteBuffer entry) {
+      return entry.slice(position, storedBytes);
     }
 
     /** Some of the messages, for a row of another queue that points to their bytes. */
@@ -78,6 +86,7 @@ public final class StateRecords {
           logIndex,
           position,
           bytes,
+          storedBytes,
           timeMillis,
           skip + (int) (first - firstOffset),
           Optional.of(from),
@@ -93,6 +102,7 @@ public final class StateRecords {
           logIndex,
           position,
           bytes,
+          storedBytes,
           timeMillis,
           skip + cut,
           source.map(first -> first.plus(cut)),
@@ -106,13 +116,25 @@ public final class StateRecords {
           to.logIndex(),
           to.position(),
           bytes,
+          storedBytes,
           timeMillis,
           skip,
           source,
           checksum);
     }
 
-    /** This run and the one whose offsets and bytes directly follow it, as one. */
+    /**
+     * Whether the bytes of both can be read as one. Compressed runs stay apart: a run is inflated
+     * as a whole, and the runs of one entry can have gigabytes.
+     */
+    public boolean adjoins(StoredRun next) {
+      return next.logIndex == logIndex
+          && next.position == position + storedBytes
+          && !isCompressed()
+          && !next.isCompressed();
+    }
+
+    /** This run and one with the next offsets that it {@link #adjoins}, as one. */
     public StoredRun followedBy(StoredRun next) {
       OptionalInt both =
           checksum.isPresent() && next.checksum.isPresent()
@@ -125,6 +147,7 @@ public final class StateRecords {
           logIndex,
           position,
           bytes + next.bytes,
+          storedBytes + next.storedBytes,
           timeMillis,
           skip,
           source,

@@ -73,13 +73,14 @@ public final class Rows {
    * @param dueMillis log time of its delivery, or of its next transaction check
    * @param checks the transaction checks so far
    * @param moved address of the records after a relocation; if empty, the run's id contains it
-   * @param skip as in {@link StoredRun}, like {@code source} and {@code checksum}. A run with a
-   *     source is a retry, and has {@code moved} from the start
+   * @param skip as in {@link StoredRun}, like the sizes, {@code source} and {@code checksum}. A run
+   *     with a source is a retry, and has {@code moved} from the start
    */
   public record HeldRow(
       int queue,
       int count,
       int bytes,
+      int storedBytes,
       long storedMillis,
       long dueMillis,
       boolean half,
@@ -95,7 +96,18 @@ public final class Rows {
 
     public HeldRow dueAt(long nextMillis, Checks now) {
       return new HeldRow(
-          queue, count, bytes, storedMillis, nextMillis, half, now, moved, skip, source, checksum);
+          queue,
+          count,
+          bytes,
+          storedBytes,
+          storedMillis,
+          nextMillis,
+          half,
+          now,
+          moved,
+          skip,
+          source,
+          checksum);
     }
 
     /** A half run after its commit, as long as it has no offset. */
@@ -104,6 +116,7 @@ public final class Rows {
           queue,
           count,
           bytes,
+          storedBytes,
           storedMillis,
           timeMillis,
           false,
@@ -119,6 +132,7 @@ public final class Rows {
           queue,
           count,
           bytes,
+          storedBytes,
           storedMillis,
           dueMillis,
           half,
@@ -298,8 +312,8 @@ public final class Rows {
             .int64(run.logIndex())
             .int64(run.timeMillis())
             .int32(run.position())
-            .int32(run.bytes());
-    count(out, run.count(), run.checksum());
+            .int32(run.storedBytes());
+    count(out, run.count(), run.checksum(), run.bytes() - run.storedBytes());
     // Omitted in most rows, as in those of versions without the field.
     source(out, run.skip(), run.source());
     return out.done();
@@ -308,9 +322,22 @@ public final class Rows {
   /** Added to the count of a run if a checksum follows it. The end of the row is taken. */
   private static final int HAS_CHECKSUM = 1 << 31;
 
-  private static void count(RowWriter out, int count, OptionalInt checksum) {
-    out.int32(checksum.isPresent() ? count | HAS_CHECKSUM : count);
+  /** Added likewise if the number of bytes that compression saves follows, after the checksum. */
+  private static final int IS_COMPRESSED = 1 << 30;
+
+  private static final int COUNT_FLAGS = HAS_CHECKSUM | IS_COMPRESSED;
+
+  private static void count(RowWriter out, int count, OptionalInt checksum, int savedBytes) {
+    out.int32(
+        count | (checksum.isPresent() ? HAS_CHECKSUM : 0) | (savedBytes != 0 ? IS_COMPRESSED : 0));
     checksum.ifPresent(out::int32);
+    if (savedBytes != 0) {
+      out.int32(savedBytes);
+    }
+  }
+
+  private static int savedBytes(RowReader in, int count) {
+    return (count & IS_COMPRESSED) == 0 ? 0 : in.int32();
   }
 
   private static OptionalInt checksum(RowReader in, int count) {
@@ -351,16 +378,18 @@ public final class Rows {
     long logIndex = in.int64();
     long timeMillis = in.int64();
     int position = in.int32();
-    int bytes = in.int32();
+    int storedBytes = in.int32();
     int count = in.int32();
     OptionalInt checksum = checksum(in, count);
+    int savedBytes = savedBytes(in, count);
     int skip = in.hasMore() ? in.int32() : 0;
     return new StoredRun(
         firstOffset,
-        count & ~HAS_CHECKSUM,
+        count & ~COUNT_FLAGS,
         logIndex,
         position,
-        bytes,
+        storedBytes + savedBytes,
+        storedBytes,
         timeMillis,
         skip,
         source(in),
@@ -456,8 +485,8 @@ public final class Rows {
 
   public static byte[] held(HeldRow held) {
     var out = new RowWriter(48).int32(held.queue());
-    count(out, held.count(), held.checksum());
-    out.int32(held.bytes()).int64(held.storedMillis()).int64(held.dueMillis());
+    count(out, held.count(), held.checksum(), held.bytes() - held.storedBytes());
+    out.int32(held.storedBytes()).int64(held.storedMillis()).int64(held.dueMillis());
     Checks checks = held.checks();
     if (checks.asked() == checks.heard()) {
       out.int8(held.half() ? HALF : DELAYED).int8(checks.asked());
@@ -474,7 +503,8 @@ public final class Rows {
     int queue = in.int32();
     int count = in.int32();
     OptionalInt checksum = checksum(in, count);
-    int bytes = in.int32();
+    int savedBytes = savedBytes(in, count);
+    int storedBytes = in.int32();
     long storedMillis = in.int64();
     long dueMillis = in.int64();
     int kind = in.int8();
@@ -488,8 +518,9 @@ public final class Rows {
     int skip = in.hasMore() ? in.int32() : 0;
     return new HeldRow(
         queue,
-        count & ~HAS_CHECKSUM,
-        bytes,
+        count & ~COUNT_FLAGS,
+        storedBytes + savedBytes,
+        storedBytes,
         storedMillis,
         dueMillis,
         kind != DELAYED,

@@ -296,7 +296,10 @@ public final class Sends {
       if (run.queue() < 0 || (topic.spread().isEmpty() && !topic.has(run.queue()))) {
         return Optional.of(ConsumerGroups.queueNotFound(topic, run.queue()));
       }
-      if (run.count() < 1 || run.bytes() < run.count() || run.position() < 0) {
+      if (run.count() < 1
+          || run.storedBytes() < run.count()
+          || run.bytes() < run.storedBytes()
+          || run.position() < 0) {
         return invalid(
             "a run of "
                 + run.count()

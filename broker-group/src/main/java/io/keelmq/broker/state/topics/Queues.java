@@ -121,12 +121,16 @@ public final class Queues {
             entry.index(),
             run.position(),
             run.bytes(),
+            run.storedBytes(),
             entry.timeMillis(),
             0,
             Optional.empty(),
             run.checksum());
     StoredRun stored =
-        adjacent(entry, topic, run, queue).map(last -> last.followedBy(added)).orElse(added);
+        lastRunOfEntry(entry, topic, run.queue(), queue)
+            .filter(last -> last.adjoins(added))
+            .map(last -> last.followedBy(added))
+            .orElse(added);
     long end = first + run.count();
     tables.put(
         Table.RUNS, Keys.run(topic.id(), run.queue(), stored.firstOffset()), Rows.run(stored));
@@ -166,6 +170,7 @@ public final class Queues {
                   run.logIndex(),
                   run.position(),
                   run.bytes(),
+                  run.storedBytes(),
                   entry.timeMillis(),
                   run.skip(),
                   run.source(),
@@ -244,16 +249,15 @@ public final class Queues {
     return rows;
   }
 
-  /** The queue's last run, if {@code run} directly follows it in the same entry. */
-  private Optional<StoredRun> adjacent(
-      LogEntryInfo entry, Topic topic, Command.Run run, QueueRow queue) {
+  /** The queue's last run, if this entry has stored it. */
+  private Optional<StoredRun> lastRunOfEntry(
+      LogEntryInfo entry, Topic topic, int number, QueueRow queue) {
     if (queue.lastRunIndex() != entry.index()) {
       return Optional.empty();
     }
     return tables
-        .get(Table.RUNS, Keys.run(topic.id(), run.queue(), queue.lastRun()))
-        .map(row -> Rows.run(queue.lastRun(), row))
-        .filter(last -> last.position() + last.bytes() == run.position());
+        .get(Table.RUNS, Keys.run(topic.id(), number, queue.lastRun()))
+        .map(row -> Rows.run(queue.lastRun(), row));
   }
 
   private static Deadline trimDeadline(Topic topic, int queue, long storedMillis) {

@@ -50,7 +50,7 @@ public final class Relocations {
     Optional<StoredRun> found =
         tables.get(Table.RUNS, row).map(value -> Rows.run(key.firstOffset(), value));
     found
-        .filter(run -> run.address().equals(body.from()) && run.bytes() == body.bytes())
+        .filter(run -> run.address().equals(body.from()) && run.storedBytes() == body.bytes())
         // A run in the same entry may still be extended.
         .filter(run -> run.logIndex() < to.logIndex())
         .ifPresent(run -> tables.put(Table.RUNS, row, Rows.run(run.movedTo(to))));
@@ -59,7 +59,8 @@ public final class Relocations {
   private void moveHeld(Command.HeldKey key, Command.Body body, BodyAddress to) {
     Optional<HeldRow> found = HeldMessages.find(tables, key.topicId(), key.held());
     found
-        .filter(row -> row.address(key.held()).equals(body.from()) && row.bytes() == body.bytes())
+        .filter(
+            row -> row.address(key.held()).equals(body.from()) && row.storedBytes() == body.bytes())
         .ifPresent(
             row ->
                 tables.put(

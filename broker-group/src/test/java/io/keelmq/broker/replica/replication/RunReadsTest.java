@@ -22,6 +22,8 @@ import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -109,6 +111,32 @@ class RunReadsTest {
   }
 
   @Test
+  void readsOnlyTheStoredBytesOfACompressedRun() {
+    script.raised().topic("t", 1);
+    // The length, the marks of zstd and of 100 bytes, and the field of the body.
+    byte[] record = HexFormat.of().parseHex("10" + "00020064" + "7a0a28b52ffd206423030061");
+    send(record, run("t", 0, 103).storedAs(record.length));
+    long before = disk.bytesRead();
+
+    ByteBuffer plain = served.records(stored("t", 0, 0)).orElseThrow();
+
+    assertEquals(ByteBuffer.wrap(HexFormat.of().parseHex("667a64" + "61".repeat(100))), plain);
+    assertEquals(record.length, disk.bytesRead() - before);
+    assertEquals(ByteBuffer.wrap(record), served.stored(stored("t", 0, 0)).orElseThrow());
+  }
+
+  @Test
+  void aCompressedRunSharesNoRow() {
+    script.raised().topic("t", 1);
+    Command.Run compressed = run("t", 0, 4 << 20).storedAs(BYTES);
+    send(run("t", 0, BYTES), compressed, compressed, run("t", 0, BYTES));
+
+    for (int offset = 0; offset < 4; offset++) {
+      assertEquals(BYTES, stored("t", 0, offset).storedBytes());
+    }
+  }
+
+  @Test
   void readsARunOfAnEarlierLevelWithItsEntry() {
     script.raisedTo(5).topic("t", 2);
     send(run("t", 0, BYTES), run("t", 1, BYTES));
@@ -152,12 +180,16 @@ class RunReadsTest {
   }
 
   private void send(Command.Run... runs) {
+    byte[] records = new byte[Arrays.stream(runs).mapToInt(Command.Run::storedBytes).sum()];
+    random.nextBytes(records);
+    send(records, runs);
+  }
+
+  private void send(byte[] records, Command.Run... runs) {
     while (log.last() < script.log.size()) {
       append(ByteBuffer.allocate(1));
     }
     var send = StateScript.batch("p", ++sequence, runs);
-    byte[] records = new byte[send.runs().stream().mapToInt(Command.Run::bytes).sum()];
-    random.nextBytes(records);
     ByteBuffer entry =
         LogEntryBytes.encode(
             1,
@@ -187,7 +219,8 @@ class RunReadsTest {
     long bytes = disk.bytesRead() - before;
     for (int i = 0; i < runs.length; i++) {
       assertEquals(
-          runs[i].in(log.reader().read(runs[i].logIndex()).orElseThrow().data()), found.get(i));
+          runs[i].storedIn(log.reader().read(runs[i].logIndex()).orElseThrow().data()),
+          found.get(i));
     }
     return bytes;
   }

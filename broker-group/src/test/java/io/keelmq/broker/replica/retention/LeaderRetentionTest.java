@@ -17,6 +17,7 @@ import io.keelmq.broker.state.model.StateRecords.HeldRun;
 import io.keelmq.broker.state.model.StateRecords.QueueBounds;
 import io.keelmq.broker.state.model.StateRecords.StoredRun;
 import io.keelmq.broker.state.model.TopicType;
+import io.keelmq.broker.state.testing.StateScript;
 import io.keelmq.testing.Progress;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -135,6 +136,35 @@ class LeaderRetentionTest {
       cluster.send(30);
     }
     cluster.group.apply(new Command.AlterTopic(TOPIC, OptionalInt.empty(), OptionalLong.of(1)));
+  }
+
+  @Test
+  void compressedRunsMoveAsTheyAreStored() throws Exception {
+    try (var cluster = begin(LeaderRetentionTest::hurried)) {
+      for (int level = 3; level <= Feature.COMPRESSED_BODIES.level(); level++) {
+        cluster.group.apply(new Command.RaiseLevel(level, "test"));
+      }
+      cluster.group.apply(new Command.CreateTopic(LATER, TopicType.MIXED, 1, 0));
+      ByteBuffer record = ReplicaCluster.record("retention inflates nothing");
+      for (var placing : List.of(Command.Placing.AT_ONCE, Command.Placing.onCommit(3_600_000))) {
+        var run =
+            new Command.Run(LATER, 0, 1, 0, 4 << 20, List.of(), placing).storedAs(record.limit());
+        cluster.group.apply(
+            StateScript.batch("half-" + placing.half(), 1, run), record.duplicate());
+      }
+      var leader = cluster.group.leader();
+      long sent = held(leader).get(0).run().logIndex();
+      cluster.send(300);
+      cluster.group.apply(new Command.AlterTopic(TOPIC, OptionalInt.empty(), OptionalLong.of(1)));
+      cluster.snapshotTwice(leader);
+
+      cluster.group.until(() -> leader.status().logFirstIndex() > sent);
+
+      for (StoredRun run : List.of(runs(leader, LATER).get(0), held(leader).get(0).run())) {
+        assertEquals(4 << 20, run.bytes());
+        assertEquals(Optional.of(record), leader.log().stored(run));
+      }
+    }
   }
 
   @Test

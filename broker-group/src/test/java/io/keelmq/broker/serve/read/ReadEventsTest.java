@@ -56,7 +56,7 @@ class ReadEventsTest {
 
   private ReadBatch batch(ReadCursor cursor, LongFunction<String> topicNames) {
     StoredRun run = ReadEvents.nextRun(cursor, 1_000);
-    return ReadEvents.batch(cursor, run, run.in(entry), 1_000, topicNames);
+    return ReadEvents.batch(cursor, run, run.storedIn(entry), 1_000, topicNames);
   }
 
   private StoredRun letter(long first, int count, int skip, Source source) {

@@ -139,9 +139,10 @@ public final class ScriptedGroup {
   /** Copies the bytes of a stored or pending run to the end of the log and frees the old ones. */
   public void relocate(StoredRun run, List<Command.RunKey> runs, List<Command.HeldKey> held) {
     ByteBuffer entry = raft.replicas().get(0).log().entry(run.logIndex()).orElseThrow();
-    var body = new Command.Body(run.address(), 0, run.bytes(), runs, held);
+    var body = new Command.Body(run.address(), 0, run.storedBytes(), runs, held);
     apply(new Command.RaiseLevel(Feature.RELOCATED_BODIES.level(), "test"));
-    apply(new Command.RelocateBodies(List.of(body)), entry.slice(run.position(), run.bytes()));
+    apply(
+        new Command.RelocateBodies(List.of(body)), entry.slice(run.position(), run.storedBytes()));
     droppedEntries.add(run.logIndex());
   }
 

@@ -171,15 +171,36 @@ class RowsTest {
     byte[] ofHeld =
         hex("00000001 80000005 cafe0001 00000032 0000000000000007 0000000000000008 00 00");
     var checksum = OptionalInt.of(0xcafe0001);
-    var run = new StoredRun(3, 5, 9, 100, 50, 1_000_000, 2, Optional.empty(), checksum);
+    var run = new StoredRun(3, 5, 9, 100, 50, 50, 1_000_000, 2, Optional.empty(), checksum);
     var held =
         new Rows.HeldRow(
-            1, 5, 50, 7, 8, false, Checks.NONE, Optional.empty(), 0, Optional.empty(), checksum);
+            1,
+            5,
+            50,
+            50,
+            7,
+            8,
+            false,
+            Checks.NONE,
+            Optional.empty(),
+            0,
+            Optional.empty(),
+            checksum);
 
     assertArrayEquals(ofRun, Rows.run(run));
     assertEquals(run, Rows.run(3, ofRun));
     assertArrayEquals(ofHeld, Rows.held(held));
     assertEquals(held, Rows.held(ofHeld));
+  }
+
+  @Test
+  void writesTheSavedBytesAfterTheChecksum() {
+    byte[] row =
+        hex("0000000000000009 0000000000000007 00000064 00000032 c0000005 00000001 00000010");
+    var run = new StoredRun(3, 5, 9, 100, 66, 50, 7, 0, Optional.empty(), OptionalInt.of(1));
+
+    assertArrayEquals(row, Rows.run(run));
+    assertEquals(run, Rows.run(3, row));
   }
 
   @Test

@@ -5,10 +5,12 @@ import static io.keelmq.common.MessageLimits.MAX_BODY_BYTES;
 import com.google.protobuf.ByteString;
 import io.keelmq.broker.serve.remoting.message.Compression;
 import io.keelmq.broker.serve.rpc.InFlightBytes;
+import io.keelmq.broker.state.codec.CompressedBodies;
 import io.keelmq.common.Sizes;
 import io.keelmq.remoting.RemotingException;
 import io.keelmq.remoting.ResponseCode;
 import io.keelmq.server.Scheduler;
+import io.keelmq.v1.CompressedBody;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
@@ -28,6 +30,22 @@ final class Inflation {
 
   private static final int MAX_WAITING = 8_192;
 
+  /**
+   * @param compressed present if the log can store it in place of the plain body
+   */
+  record Inflated(ByteString plain, Optional<CompressedBody> compressed) {
+
+    static Inflated of(Compression method, ByteString body, ByteString plain) {
+      var sent =
+          CompressedBody.newBuilder()
+              .setMethod(CompressedBody.Method.valueOf(method.name()))
+              .setData(body)
+              .build();
+      boolean keep = body.size() < plain.size() && CompressedBodies.canRestore(sent, plain);
+      return new Inflated(plain, keep ? Optional.of(sent) : Optional.empty());
+    }
+  }
+
   private final InFlightBytes memory;
   private final ExecutorService threads;
 
@@ -37,16 +55,16 @@ final class Inflation {
   }
 
   /**
-   * @return the plain body, which counts against the budget until {@link #release}
+   * @return its plain body counts against the budget until {@link #release}
    * @throws RemotingException also in the result
    */
-  CompletableFuture<ByteString> inflate(Compression method, ByteString body) {
+  CompletableFuture<Inflated> inflate(Compression method, ByteString body) {
     // The other methods allocate megabytes even for a small body.
     if (method == Compression.ZLIB && body.size() <= MAX_INLINE_BYTES && !memory.isFull()) {
       Optional<ByteString> plain = method.inflate(body, MAX_INLINE_BYTES);
       if (plain.isPresent()) {
         memory.add(plain.get().size());
-        return CompletableFuture.completedFuture(plain.get());
+        return CompletableFuture.completedFuture(Inflated.of(method, body, plain.get()));
       }
     }
     var job = new Job(method, body);
@@ -66,7 +84,7 @@ final class Inflation {
   private final class Job implements Runnable {
     private final Compression method;
     private final ByteString body;
-    private final CompletableFuture<ByteString> result = new CompletableFuture<>();
+    private final CompletableFuture<Inflated> result = new CompletableFuture<>();
 
     Job(Compression method, ByteString body) {
       this.method = method;
@@ -91,7 +109,7 @@ final class Inflation {
       try {
         ByteString plain = method.inflate(body, MAX_BODY_BYTES).orElseThrow(Inflation::tooLarge);
         memory.add(plain.size());
-        result.complete(plain);
+        result.complete(Inflated.of(method, body, plain));
       } catch (RemotingException e) {
         result.completeExceptionally(e);
       } catch (LinkageError e) {

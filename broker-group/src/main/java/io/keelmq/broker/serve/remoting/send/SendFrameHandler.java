@@ -24,6 +24,7 @@ import io.keelmq.remoting.ResponseCode;
 import io.keelmq.route.QueueChains;
 import io.keelmq.route.TopicLayout;
 import io.keelmq.v1.Code;
+import io.keelmq.v1.CompressedBody;
 import io.keelmq.v1.SendResponse;
 import java.net.InetSocketAddress;
 import java.util.HashMap;
@@ -116,6 +117,7 @@ final class SendFrameHandler implements Handler {
     private final QueueCalls calls;
     private final StoreHost storeHost;
     private final CompletableFuture<Answer> answer = new CompletableFuture<>();
+    private Map<Integer, CompressedBody> compressed = Map.of();
 
     Call(Request request, QueueCalls calls, StoreHost storeHost) {
       this.request = request;
@@ -140,7 +142,9 @@ final class SendFrameHandler implements Handler {
       return inflation
           .inflate(send.compression().get(), body)
           .thenApply(
-              plain -> {
+              inflated -> {
+                ByteString plain = inflated.plain();
+                inflated.compressed().ifPresent(sent -> compressed = Map.of(0, sent));
                 var unused = answer.whenComplete((any, failure) -> inflation.release(plain));
                 request.permit().inflated(send.topic(), Math.max(0, plain.size() - body.size()));
                 return send.withPlainBody(plain);
@@ -149,7 +153,7 @@ final class SendFrameHandler implements Handler {
 
     private void store(Send send, TopicLayout layout) {
       int position = topics.position(send, layout);
-      SendRun run = SendRun.of(send.first(), send.rest());
+      SendRun run = SendRun.of(send.first(), send.rest()).with(compressed);
       run.checkMessages()
           .ifPresent(
               why -> {

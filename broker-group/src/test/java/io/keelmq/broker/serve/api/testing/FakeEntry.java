@@ -40,14 +40,15 @@ public record FakeEntry(Command command, ByteBuffer bytes) {
     for (Command.Run run : send.runs()) {
       runs.add(
           new Command.Run(
-              run.topic(),
-              run.queue(),
-              run.count(),
-              position,
-              run.bytes(),
-              run.messageIds(),
-              run.placing()));
-      position += run.bytes();
+                  run.topic(),
+                  run.queue(),
+                  run.count(),
+                  position,
+                  run.bytes(),
+                  run.messageIds(),
+                  run.placing())
+              .storedAs(run.storedBytes()));
+      position += run.storedBytes();
     }
     return new Command.SendMessages(send.dedup(), runs);
   }

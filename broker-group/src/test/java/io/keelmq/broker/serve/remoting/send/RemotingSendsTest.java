@@ -457,7 +457,7 @@ class RemotingSendsTest {
   }
 
   @Test
-  void compressedAndLargeBodiesAreStoredPlainAndInOrder() throws IOException {
+  void compressedAndLargeBodiesAreReadPlainAndInOrder() throws IOException {
     String large = "x".repeat(Inflation.MAX_INLINE_BYTES + 1);
     var lz4 = new ByteArrayOutputStream();
     try (var out = new LZ4FrameOutputStream(lz4)) {

@@ -122,8 +122,8 @@ final class SendCluster {
     var messages = new ArrayList<Message>();
     long topicId = group.state().topic(topic).orElseThrow().id();
     for (StateRecords.StoredRun run : group.state().runs(topicId, queue, 0, 1_000)) {
-      ByteBuffer entry = group.replica(0).log().entry(run.logIndex()).orElseThrow();
-      InputStream in = ByteString.copyFrom(entry.slice(run.position(), run.bytes())).newInput();
+      ByteBuffer records = group.replica(0).log().records(run).orElseThrow();
+      InputStream in = ByteString.copyFrom(records).newInput();
       for (int i = 0; i < run.count(); i++) {
         messages.add(Message.parseDelimitedFrom(in));
       }
