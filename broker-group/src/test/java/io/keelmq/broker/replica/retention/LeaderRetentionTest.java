@@ -158,10 +158,12 @@ class LeaderRetentionTest {
       cluster.group.apply(new Command.AlterTopic(TOPIC, OptionalInt.empty(), OptionalLong.of(1)));
       cluster.snapshotTwice(leader);
 
-      cluster.group.until(() -> leader.status().logFirstIndex() > sent);
+      cluster.group.until(() -> runs(leader, LATER).get(0).logIndex() > sent);
+      cluster.group.until(() -> held(leader).get(0).run().logIndex() > sent);
 
       for (StoredRun run : List.of(runs(leader, LATER).get(0), held(leader).get(0).run())) {
         assertEquals(4 << 20, run.bytes());
+        cluster.group.until(() -> leader.log().stored(run).isPresent());
         assertEquals(Optional.of(record), leader.log().stored(run));
       }
     }
