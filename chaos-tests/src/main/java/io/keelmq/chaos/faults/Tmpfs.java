@@ -1,5 +1,6 @@
 package io.keelmq.chaos.faults;
 
+import io.keelmq.local.SystemCommand;
 import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.io.UncheckedIOException;

@@ -1,8 +1,6 @@
 package io.keelmq.chaos.live;
 
-import io.keelmq.chaos.network.Forwarder;
 import io.keelmq.chaos.network.Network;
-import io.keelmq.chaos.network.Sandbox;
 import io.keelmq.chaos.power.PowerDisks;
 import io.keelmq.chaos.report.Part;
 import io.keelmq.chaos.report.Progress;
@@ -14,8 +12,10 @@ import io.keelmq.local.ClusterFailure;
 import io.keelmq.local.ClusterFolder;
 import io.keelmq.local.ClusterOptions;
 import io.keelmq.local.Distribution;
+import io.keelmq.local.Forwarder;
 import io.keelmq.local.Node;
 import io.keelmq.local.PortPlan;
+import io.keelmq.local.Sandbox;
 import io.keelmq.sdk.SdkLoad.Client;
 import java.io.IOException;
 import java.io.UncheckedIOException;

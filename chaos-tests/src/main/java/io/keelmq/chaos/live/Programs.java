@@ -1,7 +1,6 @@
 package io.keelmq.chaos.live;
 
 import io.keelmq.chaos.faults.Faults;
-import io.keelmq.chaos.network.Forwarder;
 import io.keelmq.chaos.report.ClientTrace;
 import io.keelmq.chaos.report.Episode;
 import io.keelmq.chaos.report.Part;
@@ -13,6 +12,7 @@ import io.keelmq.client.KeelClient;
 import io.keelmq.client.KeelException;
 import io.keelmq.common.Json;
 import io.keelmq.local.ClusterFailure;
+import io.keelmq.local.Forwarder;
 import io.keelmq.local.LocalCluster;
 import io.keelmq.local.NodeStatus;
 import io.keelmq.local.Waiting;

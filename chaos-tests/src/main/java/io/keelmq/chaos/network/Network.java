@@ -1,8 +1,9 @@
 package io.keelmq.chaos.network;
 
-import io.keelmq.chaos.faults.SystemCommand;
 import io.keelmq.local.ClusterFailure;
 import io.keelmq.local.Node;
+import io.keelmq.local.Sandbox;
+import io.keelmq.local.SystemCommand;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;

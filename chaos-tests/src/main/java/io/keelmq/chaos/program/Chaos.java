@@ -1,10 +1,8 @@
 package io.keelmq.chaos.program;
 
 import io.keelmq.chaos.drills.Drills;
-import io.keelmq.chaos.faults.SystemCommand;
 import io.keelmq.chaos.golden.GoldenFolder;
 import io.keelmq.chaos.live.LiveRounds;
-import io.keelmq.chaos.network.Sandbox;
 import io.keelmq.chaos.report.ChaosReport;
 import io.keelmq.chaos.report.Part;
 import io.keelmq.chaos.report.Progress;
@@ -15,6 +13,8 @@ import io.keelmq.client.KeelException;
 import io.keelmq.common.Json;
 import io.keelmq.local.ClusterFailure;
 import io.keelmq.local.LocalProgram;
+import io.keelmq.local.Sandbox;
+import io.keelmq.local.SystemCommand;
 import io.keelmq.sdk.MissingTool;
 import io.keelmq.sdk.SdkLoad.Client;
 import java.io.IOException;

@@ -5,8 +5,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
-import io.keelmq.chaos.faults.SystemCommand;
-import io.keelmq.chaos.network.Sandbox;
+import io.keelmq.local.Sandbox;
+import io.keelmq.local.SystemCommand;
 import io.keelmq.local.Waiting;
 import io.keelmq.sdk.Processes;
 import io.keelmq.testing.Seeds;

@@ -1,12 +1,13 @@
-package io.keelmq.chaos.network;
+package io.keelmq.local;
 
 import io.keelmq.common.Daemons;
-import io.keelmq.local.Node;
 import java.io.IOException;
+import java.io.InputStream;
 import java.io.UncheckedIOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -15,7 +16,9 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.locks.LockSupport;
 import java.util.function.Predicate;
+import java.util.function.ToIntFunction;
 import org.apache.commons.io.IOUtils;
 
 /**
@@ -26,20 +29,36 @@ import org.apache.commons.io.IOUtils;
 public final class Forwarder implements AutoCloseable {
 
   private static final int BACKLOG = 50;
+  private static final int BUFFER_BYTES = 128 << 10;
 
   private final ServerSocket server;
+  private final ToIntFunction<Node> target;
+  private final long delayNanos;
   private final ThreadFactory threads = Daemons.named("keelmq-forwarder");
   private final Set<Socket> sockets = ConcurrentHashMap.newKeySet();
   private final AtomicInteger connections = new AtomicInteger();
 
-  private Forwarder(ServerSocket server) {
+  private Forwarder(ServerSocket server, ToIntFunction<Node> target, Duration delay) {
     this.server = server;
+    this.target = target;
+    this.delayNanos = delay.toNanos();
   }
 
   /** Opens a free port. Connections wait until {@link #leadTo} is called. */
   public static Forwarder open() {
+    return open(Node::clientPort, Duration.ZERO);
+  }
+
+  /**
+   * The same for any port of the brokers.
+   *
+   * @param delay in each direction. Bytes that arrive while earlier ones wait are delayed up to
+   *     twice as long.
+   */
+  public static Forwarder open(ToIntFunction<Node> target, Duration delay) {
     try {
-      return new Forwarder(new ServerSocket(0, BACKLOG, InetAddress.getByName(Node.HOST)));
+      return new Forwarder(
+          new ServerSocket(0, BACKLOG, InetAddress.getByName(Node.HOST)), target, delay);
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
@@ -105,11 +124,11 @@ public final class Forwarder implements AutoCloseable {
     copy(client, broker.get());
   }
 
-  private static Optional<Socket> connect(List<Node> brokers, Predicate<Node> isWanted) {
+  private Optional<Socket> connect(List<Node> brokers, Predicate<Node> isWanted) {
     for (Node broker : brokers) {
       try {
         if (isWanted.test(broker)) {
-          return Optional.of(new Socket(broker.host(), broker.clientPort()));
+          return Optional.of(new Socket(broker.host(), target.applyAsInt(broker)));
         }
       } catch (IOException e) {
         // It is dead, and the next one is tried.
@@ -121,12 +140,34 @@ public final class Forwarder implements AutoCloseable {
   private void copy(Socket from, Socket to) {
     try {
       to.setTcpNoDelay(true);
-      from.getInputStream().transferTo(to.getOutputStream());
+      InputStream input = from.getInputStream();
+      var buffer = new byte[BUFFER_BYTES];
+      // Bytes that were in the socket when the last delay began, and so need no other.
+      int delayed = 0;
+      int read;
+      while ((read =
+              input.read(buffer, 0, delayed > 0 ? Math.min(delayed, BUFFER_BYTES) : BUFFER_BYTES))
+          >= 0) {
+        if (delayed > 0) {
+          delayed -= read;
+        } else {
+          delayed = input.available();
+          delay();
+        }
+        to.getOutputStream().write(buffer, 0, read);
+      }
     } catch (IOException e) {
       // One side has left, and the other one learns it below.
     }
     reset(to);
     reset(from);
+  }
+
+  private void delay() {
+    long due = System.nanoTime() + delayNanos;
+    for (long left = delayNanos; left > 0; left = due - System.nanoTime()) {
+      LockSupport.parkNanos(left);
+    }
   }
 
   private void reset(Socket socket) {

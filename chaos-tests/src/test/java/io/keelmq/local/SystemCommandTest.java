@@ -1,9 +1,8 @@
-package io.keelmq.chaos.faults;
+package io.keelmq.local;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
-import io.keelmq.local.ClusterFailure;
 import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Test;

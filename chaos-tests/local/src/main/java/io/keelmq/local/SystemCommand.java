@@ -1,7 +1,6 @@
-package io.keelmq.chaos.faults;
+package io.keelmq.local;
 
 import io.keelmq.common.Daemons;
-import io.keelmq.local.ClusterFailure;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
@@ -37,7 +36,8 @@ public final class SystemCommand {
     return output(command, LIMIT);
   }
 
-  static String output(List<String> command, Duration limit) {
+  /** The same with another time limit than a minute. */
+  public static String output(List<String> command, Duration limit) {
     try {
       Process process = new ProcessBuilder(command).redirectErrorStream(true).start();
       // A read has no time limit, so another thread does it.

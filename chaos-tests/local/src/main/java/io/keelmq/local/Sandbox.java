@@ -1,7 +1,5 @@
-package io.keelmq.chaos.network;
+package io.keelmq.local;
 
-import io.keelmq.chaos.faults.SystemCommand;
-import io.keelmq.local.ClusterFailure;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.lang.management.ManagementFactory;
