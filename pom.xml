@@ -230,6 +230,7 @@
               <includes>
                 <include>src/main/java/**/*.java</include>
                 <include>src/test/java/**/*.java</include>
+                <include>src/test/compare/*.java</include>
                 <include>src/test/remoting/**/*.java</include>
               </includes>
               <googleJavaFormat><version>1.28.0</version></googleJavaFormat>

@@ -3,11 +3,13 @@ package io.keelmq.bench;
 import io.keelmq.bench.access.FairnessBench;
 import io.keelmq.bench.access.ManyClientsBench;
 import io.keelmq.bench.access.SecurityCostBench;
+import io.keelmq.bench.compare.CompareBench;
 import io.keelmq.bench.growth.FlatCostBench;
 import io.keelmq.bench.growth.IdleBench;
 import io.keelmq.bench.growth.LostMajorityBench;
 import io.keelmq.bench.growth.ManyTopicsBench;
 import io.keelmq.bench.growth.ScalingBench;
+import io.keelmq.bench.load.MachineLoad;
 import io.keelmq.bench.recovery.CatchUpBench;
 import io.keelmq.bench.recovery.FailoverBench;
 import io.keelmq.bench.recovery.StartBench;
@@ -38,6 +40,7 @@ import picocli.CommandLine.Option;
     subcommands = {
       LockedMessageGroupBench.class,
       CatchUpBench.class,
+      CompareBench.class,
       FailoverBench.class,
       FairnessBench.class,
       FlatCostBench.class,

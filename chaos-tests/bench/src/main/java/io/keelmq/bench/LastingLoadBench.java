@@ -1,6 +1,7 @@
 package io.keelmq.bench;
 
 import io.keelmq.bench.load.Fill;
+import io.keelmq.bench.load.MachineLoad;
 import io.keelmq.client.KeelClient;
 import io.keelmq.common.Json;
 import io.keelmq.local.LocalCluster;

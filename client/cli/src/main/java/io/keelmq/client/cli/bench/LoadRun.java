@@ -3,7 +3,6 @@ package io.keelmq.client.cli.bench;
 import io.keelmq.client.KeelException;
 import io.keelmq.client.OutgoingMessage;
 import io.keelmq.client.Producer;
-import io.keelmq.client.Receipt;
 import io.keelmq.common.Daemons;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -55,7 +54,8 @@ public final class LoadRun implements AutoCloseable {
       long maxFailures,
       Duration afterFailure) {
 
-    Settings(String topic, int bodyBytes, int inFlight, double perSecond) {
+    /** With random bodies. */
+    public Settings(String topic, int bodyBytes, int inFlight, double perSecond) {
       this(
           number -> inTurn(topic, randomBodies(number, bodyBytes)),
           inFlight,
@@ -72,8 +72,32 @@ public final class LoadRun implements AutoCloseable {
     default void failed(Throwable failure) {}
   }
 
+  /** Takes the messages of one thread: a {@link Producer}, or the client of another broker. */
+  public interface Sink {
+    /**
+     * May block.
+     *
+     * @param dueNanos the scheduled time of the send
+     */
+    CompletableFuture<?> send(OutgoingMessage message, long dueNanos);
+
+    default void close() {}
+  }
+
+  private record ProducerSink(Producer producer) implements Sink {
+    @Override
+    public CompletableFuture<?> send(OutgoingMessage message, long dueNanos) {
+      return producer.send(message);
+    }
+
+    @Override
+    public void close() {
+      producer.close();
+    }
+  }
+
   private final Settings settings;
-  private final List<Producer> sinks;
+  private final List<Sink> sinks;
   private final Outcomes outcomes;
   private final Queue<String> troubles = new ConcurrentLinkedQueue<>();
   private final List<Thread> threads = new ArrayList<>();
@@ -99,6 +123,10 @@ public final class LoadRun implements AutoCloseable {
   }
 
   public LoadRun(Settings settings, List<Producer> sinks, Outcomes outcomes) {
+    this(settings, outcomes, sinks.stream().map(ProducerSink::new).toList());
+  }
+
+  public LoadRun(Settings settings, Outcomes outcomes, List<? extends Sink> sinks) {
     this.settings = settings;
     this.sinks = List.copyOf(sinks);
     this.outcomes = outcomes;
@@ -119,7 +147,7 @@ public final class LoadRun implements AutoCloseable {
     latency = new Recorder(MAX_LATENCY_NANOS, 3);
     budget.set(messages);
     for (int i = 0; i < sinks.size(); i++) {
-      Producer sink = sinks.get(i);
+      Sink sink = sinks.get(i);
       int number = i;
       var thread = Daemons.thread(() -> produce(sink, number), "keelmq-bench-" + i);
       thread.setUncaughtExceptionHandler(
@@ -145,7 +173,7 @@ public final class LoadRun implements AutoCloseable {
     recording = true;
   }
 
-  boolean finished() {
+  public boolean finished() {
     return threads.stream().noneMatch(Thread::isAlive);
   }
 
@@ -201,10 +229,10 @@ public final class LoadRun implements AutoCloseable {
   @Override
   public void close() {
     ending = true;
-    sinks.forEach(Producer::close);
+    sinks.forEach(Sink::close);
   }
 
-  private void produce(Producer sink, int number) {
+  private void produce(Sink sink, int number) {
     LongFunction<OutgoingMessage> messages = settings.messages.apply(number);
     double interval =
         settings.perSecond == 0
@@ -234,11 +262,11 @@ public final class LoadRun implements AutoCloseable {
     }
   }
 
-  private void send(Producer sink, OutgoingMessage message, long since) {
+  private void send(Sink sink, OutgoingMessage message, long since) {
     boolean counts = recording;
-    CompletableFuture<Receipt> receipt;
+    CompletableFuture<?> receipt;
     try {
-      receipt = sink.send(message);
+      receipt = sink.send(message, since);
     } catch (KeelException e) {
       settled(since, counts, e);
       return;

@@ -1,0 +1,35 @@
+package io.keelmq.bench.compare;
+
+import io.keelmq.common.Json;
+
+/**
+ * A measurement in a round.
+ *
+ * @param counts false if it is repeated
+ */
+record Attempt(String contender, ComparedLoad load, int round, Measurement result, boolean counts) {
+
+  String line() {
+    return "round "
+        + round
+        + "  "
+        + contender
+        + "  "
+        + load
+        + "  "
+        + result.text()
+        + (counts ? "" : "  (is repeated)");
+  }
+
+  Json json() {
+    Json json =
+        new Json()
+            .put("contender", contender)
+            .put("load", load.toString())
+            .put("round", round)
+            .put("counts", counts)
+            .put("error", result.error());
+    result.figures().forEach((name, value) -> json.put(name, value.doubleValue()));
+    return json;
+  }
+}

@@ -1,0 +1,90 @@
+package io.keelmq.bench.compare;
+
+import io.keelmq.local.ClusterFailure;
+import io.keelmq.local.Distribution;
+import io.keelmq.local.SystemCommand;
+import java.io.File;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+
+/**
+ * A client, with its {@link Adapter}. The adapters of other projects' clients are compiled at run
+ * time, so the build does not depend on them.
+ */
+enum ClientLibrary {
+  KEELMQ(KeelAdapter.class.getName(), 1, 20_000),
+  REMOTING("RemotingAdapter", 8, 1_000),
+  SDK("SdkAdapter", 8, 512),
+  KAFKA("KafkaAdapter", 1, 20_000);
+
+  private static final Duration PREPARE_WITHIN = Duration.ofMinutes(15);
+
+  final String adapter;
+
+  /** Of a topic. */
+  final int queues;
+
+  /** The most asynchronous sends without a receipt. */
+  final int inFlight;
+
+  ClientLibrary(String adapter, int queues, int inFlight) {
+    this.adapter = adapter;
+    this.queues = queues;
+    this.inFlight = inFlight;
+  }
+
+  /**
+   * The class path of the library. It includes RocketMQ's or Kafka's servers, which the first call
+   * downloads.
+   */
+  String fetch() {
+    return switch (this) {
+      case KEELMQ -> Distribution.find().home() + "/lib/*";
+      case REMOTING -> tool("rocketmq");
+      case SDK -> inCheckout("target/sdk/java/rocketmq-client-java-5.2.0.jar");
+      case KAFKA -> tool("kafka");
+    };
+  }
+
+  /** Compiles the adapter into a folder, and returns the class path of a {@link Driver}. */
+  String compile(Path folder) {
+    if (this == KEELMQ) {
+      return fetch();
+    }
+    // The client comes first, so that it runs with its own versions of Netty and Protobuf.
+    String classPath = String.join(File.pathSeparator, folder.toString(), fetch(), KEELMQ.fetch());
+    var javac = new ArrayList<>(List.of(Jvms.program("javac")));
+    Distribution.QUICK_START.forEach(option -> javac.add("-J" + option));
+    javac.addAll(
+        List.of(
+            "-proc:none",
+            "-d",
+            folder.toString(),
+            "-cp",
+            classPath,
+            inCheckout("src/test/compare/" + adapter + ".java")));
+    SystemCommand.output(javac, PREPARE_WITHIN);
+    return classPath;
+  }
+
+  private static String tool(String name) {
+    List<String> command = List.of(inCheckout("../scripts/tools"), name);
+    // Only the first call can have Maven's messages before the folder.
+    SystemCommand.output(command, PREPARE_WITHIN);
+    return SystemCommand.output(command) + "/lib/*";
+  }
+
+  private static String inCheckout(String name) {
+    Path file = Path.of(System.getProperty("keelmq.module", ""), name).toAbsolutePath().normalize();
+    if (!Files.exists(file)) {
+      throw new ClusterFailure(
+          ClusterFailure.Kind.PRECONDITION,
+          "the clients of RocketMQ and Kafka need scripts/bench of a built checkout: there is no "
+              + file);
+    }
+    return file.toString();
+  }
+}

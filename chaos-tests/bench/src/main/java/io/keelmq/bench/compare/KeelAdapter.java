@@ -1,0 +1,47 @@
+package io.keelmq.bench.compare;
+
+import io.keelmq.client.KeelClient;
+import io.keelmq.client.OutgoingMessage;
+import io.keelmq.client.Producer;
+import io.keelmq.client.Reader;
+import io.keelmq.client.StartAt;
+import java.nio.ByteBuffer;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
+
+/** KeelMQ's own client. Its consumer is a reader, which stores no position. */
+public final class KeelAdapter implements Adapter {
+
+  private final String topic;
+  private final KeelClient client;
+  private final Producer producer;
+
+  public KeelAdapter(Setup setup) {
+    topic = setup.topic();
+    client = KeelClient.connect(setup.endpoints());
+    producer = client.producer().bufferBytes(64L << 20).open();
+  }
+
+  @Override
+  public CompletableFuture<?> send(byte[] body) {
+    return producer.send(OutgoingMessage.of(topic, body));
+  }
+
+  @Override
+  public AutoCloseable consume(String group, Consumer<ByteBuffer> listener) {
+    Reader reader = client.reader(topic).from(StartAt.earliest()).follow(true).open();
+    return Adapter.polling(
+        () ->
+            reader
+                .poll(Duration.ofMillis(100))
+                .forEach(each -> listener.accept(ByteBuffer.wrap(each.bodyBytes()))),
+        reader);
+  }
+
+  @Override
+  public void close() {
+    producer.close();
+    client.close();
+  }
+}

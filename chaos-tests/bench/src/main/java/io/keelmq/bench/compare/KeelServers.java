@@ -1,0 +1,69 @@
+package io.keelmq.bench.compare;
+
+import io.keelmq.bench.load.ClusterBench;
+import io.keelmq.client.KeelClient;
+import io.keelmq.local.ClientBootstrap;
+import io.keelmq.local.ClusterOptions;
+import io.keelmq.local.Distribution;
+import io.keelmq.local.Forwarder;
+import io.keelmq.local.LocalCluster;
+import io.keelmq.local.Node;
+import io.keelmq.local.PortPlan;
+import io.keelmq.local.Release;
+import io.keelmq.local.Seed;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+
+/** Three brokers of KeelMQ and a name server. */
+record KeelServers(LocalCluster cluster, List<Long> pids) implements Servers {
+
+  static KeelServers start(Contender contender, Path folder) {
+    Distribution distribution = contender.home().orElseGet(Distribution::find);
+    var jvm = new ArrayList<>(contender.jvm());
+    jvm.add("-D" + SlowSyncBroker.MILLIS + "=" + contender.syncMillis());
+    var options =
+        new ClusterOptions(
+            folder,
+            distribution,
+            3,
+            1,
+            new PortPlan.Free(Seed.fresh().random()),
+            contender.settings(),
+            jvm,
+            Map.of(),
+            contender.syncMillis() > 0 ? Optional.of(SlowSyncBroker.class) : Optional.empty());
+    var cluster = LocalCluster.create(options, new ClientBootstrap());
+    if (contender.roundTripMillis() > 0) {
+      for (Node broker : cluster.brokers()) {
+        var relay =
+            Forwarder.open(
+                Node::raftPort, Duration.ofMillis(contender.roundTripMillis()).dividedBy(2));
+        relay.leadTo(List.of(broker), any -> true);
+        var settings = new HashMap<>(contender.settings());
+        settings.put("raft.advertised", relay.address());
+        cluster.install(broker, new Release(distribution, settings));
+      }
+    }
+    cluster.start(DEADLINE);
+    ClusterBench.awaitNewestLevel(cluster);
+    return new KeelServers(cluster, cluster.nodes().stream().map(cluster::pid).toList());
+  }
+
+  @Override
+  public String endpoints() {
+    return cluster.endpoints();
+  }
+
+  /** Waits for all replicas first, because they may elect a leader after a suspension. */
+  void createTopic(String topic, int queues) {
+    cluster.awaitReady(cluster.nodes(), DEADLINE);
+    try (var client = KeelClient.connect(endpoints())) {
+      client.admin().createTopic(topic, queues);
+    }
+  }
+}

@@ -1,0 +1,44 @@
+package io.keelmq.bench.compare;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+
+import io.keelmq.local.ClusterFailure;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import org.junit.jupiter.api.Test;
+
+class ContenderTest {
+
+  @Test
+  void readsOptions() {
+    assertEquals(
+        new Contender(
+            Contender.Kind.KEELMQ_SDK,
+            "slow",
+            List.of("-Da=b", "-Xmx1g"),
+            List.of("-Xint"),
+            Map.of("log.sync", "os"),
+            Optional.empty(),
+            2,
+            1),
+        Contender.parse(
+            "keelmq-sdk,name=slow,jvm=-Da=b,jvm=-Xmx1g,client-jvm=-Xint,set=log.sync=os,sync-ms=2,round-trip-ms=1"));
+  }
+
+  @Test
+  void refusesWhatItCannotApply() {
+    for (String text :
+        List.of(
+            "",
+            "nats",
+            "kafka,sync-ms=2",
+            "keelmq,sync-ms=x",
+            "keelmq,name=../a",
+            "keelmq,set=a",
+            "keelmq,")) {
+      assertThrows(ClusterFailure.class, () -> Contender.parse(text), text);
+    }
+  }
+}
