@@ -78,7 +78,8 @@ public record Distribution(Path home) {
         main.map(Distribution::jarOrFolder).stream().toList());
   }
 
-  private static Path jarOrFolder(Class<?> type) {
+  /** The entry of the class path that has a class. */
+  public static Path jarOrFolder(Class<?> type) {
     return Path.of(URI.create(type.getProtectionDomain().getCodeSource().getLocation().toString()));
   }
 

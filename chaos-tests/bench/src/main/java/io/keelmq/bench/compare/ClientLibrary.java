@@ -1,5 +1,6 @@
 package io.keelmq.bench.compare;
 
+import com.google.gson.Gson;
 import io.keelmq.local.ClusterFailure;
 import io.keelmq.local.Distribution;
 import io.keelmq.local.SystemCommand;
@@ -54,8 +55,10 @@ enum ClientLibrary {
     if (this == KEELMQ) {
       return fetch();
     }
-    // The client comes first, so that it runs with its own versions of Netty and Protobuf.
-    String classPath = String.join(File.pathSeparator, folder.toString(), fetch(), KEELMQ.fetch());
+    // The client runs with its own Netty and Protobuf. But its Gson is too old for records.
+    String gson = Distribution.jarOrFolder(Gson.class).toString();
+    String classPath =
+        String.join(File.pathSeparator, folder.toString(), gson, fetch(), KEELMQ.fetch());
     var javac = new ArrayList<>(List.of(Jvms.program("javac")));
     Distribution.QUICK_START.forEach(option -> javac.add("-J" + option));
     javac.addAll(
