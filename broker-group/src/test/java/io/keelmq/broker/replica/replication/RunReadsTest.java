@@ -123,6 +123,9 @@ class RunReadsTest {
     assertEquals(ByteBuffer.wrap(HexFormat.of().parseHex("667a64" + "61".repeat(100))), plain);
     assertEquals(record.length, disk.bytesRead() - before);
     assertEquals(ByteBuffer.wrap(record), served.stored(stored("t", 0, 0)).orElseThrow());
+
+    served.applied(log.last(), served.entry(log.last()).orElseThrow());
+    assertEquals(Optional.empty(), served.recordsInMemory(stored("t", 0, 0)));
   }
 
   @Test
