@@ -29,8 +29,9 @@ import java.util.stream.Collectors;
 
 /**
  * The Remoting clients of all brokers, as the leader of the first broker group knows them in one
- * term. A consumer is a member for as long as any broker reports it. Thread-safe: its lock guards
- * all changes. The members of one group are read without it, so an event loop may do that.
+ * term. A consumer is a member for as long as any broker reports it; but see {@link
+ * Entry#leftElsewhere}. Thread-safe: its lock guards all changes. The members of one group are read
+ * without it, so an event loop may do that.
  */
 final class ClientRoster {
 
@@ -72,6 +73,12 @@ final class ClientRoster {
   private static final class Entry {
     final Run run;
     final ReportedConnection connection;
+
+    /**
+     * The groups that its client has left on another connection. A client tells only the brokers of
+     * its route, so these do not count while this connection is quiet.
+     */
+    final Set<String> leftElsewhere = new HashSet<>();
 
     Entry(Run run, ReportedConnection connection) {
       this.run = run;
@@ -181,13 +188,42 @@ final class ClientRoster {
         fits = false;
         continue;
       }
+      var entry = new Entry(run, connection);
       if (old != null) {
         before.add(remove(old));
+        entry.leftElsewhere.addAll(old.leftElsewhere);
+        entry.leftElsewhere.retainAll(groups(entry));
       }
-      add(new Entry(run, connection));
+      add(entry);
+      shareLeaves(entry, old == null ? Set.of() : groups(old));
     }
     before.forEach(this::leaveSilentBrokers);
     return fits;
+  }
+
+  /** Notes at the client's other connections which groups it has left or joined on this one. */
+  private void shareLeaves(Entry entry, Set<String> before) {
+    Set<String> now = groups(entry);
+    if (now.equals(before)) {
+      return;
+    }
+    for (Entry other : List.copyOf(ofClient(entry.connection.getClientId()))) {
+      if (other != entry && other.connection.getUser().equals(entry.connection.getUser())) {
+        other.leftElsewhere.removeAll(now);
+        for (String group : groups(other)) {
+          if (before.contains(group) && !now.contains(group)) {
+            other.leftElsewhere.add(group);
+          }
+        }
+        hideLeftGroups(other);
+      }
+    }
+  }
+
+  private void hideLeftGroups(Entry entry) {
+    if (entry.connection.getQuiet()) {
+      entry.leftElsewhere.forEach(group -> leave(entry, group));
+    }
   }
 
   /** A client that has left a live broker does not stay a member because of a dead one. */
@@ -376,6 +412,7 @@ final class ClientRoster {
       byGroup.computeIfAbsent(consumer.getGroup(), first -> new HashMap<>()).put(entry, consumer);
       touched.add(consumer.getGroup());
     }
+    hideLeftGroups(entry);
   }
 
   private Entry remove(Entry entry) {
@@ -385,13 +422,15 @@ final class ClientRoster {
         entry.connection.getClientId(),
         (id, entries) -> entries.remove(entry) && entries.isEmpty() ? null : entries);
     owners.removed(entry.connection);
-    for (String group : groups(entry)) {
-      byGroup.computeIfPresent(
-          group,
-          (same, entries) -> entries.remove(entry) != null && entries.isEmpty() ? null : entries);
-      touched.add(group);
-    }
+    groups(entry).forEach(group -> leave(entry, group));
     return entry;
+  }
+
+  private void leave(Entry entry, String group) {
+    byGroup.computeIfPresent(
+        group,
+        (same, entries) -> entries.remove(entry) != null && entries.isEmpty() ? null : entries);
+    touched.add(group);
   }
 
   private Set<Entry> ofClient(String clientId) {

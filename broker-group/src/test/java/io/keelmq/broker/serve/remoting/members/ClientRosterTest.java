@@ -116,6 +116,22 @@ class ClientRosterTest {
   }
 
   @Test
+  void aMemberThatUnregisteredElsewhereLeavesWithItsFirstMissedHeartbeat() {
+    Peer before = cluster.one.join("a", "orders");
+    cluster.two.join("a", "orders").unregister("consumerGroup", GROUP);
+    cluster.one.join("b", "orders");
+    Peer b = cluster.two.join("b", "orders");
+
+    cluster.pass(46);
+    assertEquals(List.of("b"), cluster.members());
+    b.unregister("consumerGroup", GROUP);
+    assertEquals(List.of(), cluster.roster.groups());
+
+    before.beat();
+    assertEquals(List.of("a"), cluster.members());
+  }
+
+  @Test
   void aSilentMemberLeavesAfterTwoMinutesAndReturnsWithAHeartbeat() {
     Peer a = cluster.one.join("a", "orders");
 
