@@ -34,13 +34,17 @@ public final class RemotingSocket extends MemoryConnection {
   private boolean open = true;
 
   public RemotingSocket(Host client, Host broker, Handlers handlers) {
+    this(client, broker, handlers, client.world().chance(0.3));
+  }
+
+  public RemotingSocket(Host client, Host broker, Handlers handlers, boolean isOldCpp) {
     super(broker);
     this.client = client;
     this.broker = broker;
     this.handlers = handlers;
     this.world = client.world();
     // Those of the C++ clients 1.2.4 and 2.2.
-    this.version = world.chance(0.3) ? 63 : 333;
+    this.version = isOldCpp ? 63 : 333;
     this.requests = new Lane(broker);
     this.responses = new Lane(client);
   }

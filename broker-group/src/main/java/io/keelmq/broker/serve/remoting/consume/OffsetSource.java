@@ -36,15 +36,38 @@ final class OffsetSource {
   private long nextOffset = -1;
   private long lastPulled = -1;
 
+  /** Where this connection has last told the client to go on, in any answer. */
+  private long lastGiven = -1;
+
+  /** Of all that were given or pulled here. Late requests from before a reset stay within it. */
+  private long highest = -1;
+
   /** The offset that the client has chosen, if it did that on another connection. */
   private OptionalLong chosenElsewhere = OptionalLong.empty();
 
   /**
    * The old C++ client goes past a failed message even if its send-back is lost with a connection.
-   * So the offset that it brings to a new one must not be committed.
+   * So the offset that it brings from another one must not be committed.
    */
-  boolean isInDoubt(Frame frame) {
-    return !hasGroupOffset && frame.isOfOldCpp();
+  boolean isInDoubt(Frame frame, long offset) {
+    return (!hasGroupOffset || offset > lastGiven) && frame.isOfOldCpp();
+  }
+
+  /** The doubt lasts until the client gets its group's offset, whatever else it is given. */
+  void doubt() {
+    hasGroupOffset = false;
+    checked = false;
+  }
+
+  /** Whether a client that cannot seek must have got this offset on another connection. */
+  boolean isFromElsewhere(long offset) {
+    return stored == Stored.KNOWN && offset > highest;
+  }
+
+  /** The next pull counts as the first. */
+  void cameBack() {
+    doubt();
+    stored = Stored.NOT_ASKED;
   }
 
   /** The client has asked for its group's offset. */
@@ -76,7 +99,8 @@ final class OffsetSource {
   }
 
   /** The client has been given its group's offset. */
-  void told() {
+  void told(long offset) {
+    gave(offset);
     hasGroupOffset = true;
     stored = Stored.KNOWN;
   }
@@ -89,6 +113,7 @@ final class OffsetSource {
   boolean pulled(Pulls.Query query, Optional<Lookup> lookup) {
     checked &= query.offset() == nextOffset && lookup.equals(lastLookup);
     lastLookup = lookup;
+    highest = Math.max(highest, query.offset());
     boolean wasLookedUp = lookup.filter(it -> it.offset() == query.offset()).isPresent();
     boolean isFallback =
         !checked
@@ -107,12 +132,19 @@ final class OffsetSource {
     return isFallback;
   }
 
-  void checked() {
+  void checked(long start) {
+    gave(start);
     hasGroupOffset = true;
     checked = true;
   }
 
   void answered(long next) {
     nextOffset = next;
+    gave(next);
+  }
+
+  private void gave(long offset) {
+    lastGiven = offset;
+    highest = Math.max(highest, offset);
   }
 }

@@ -89,14 +89,14 @@ final class Offsets {
                 session.take(position);
                 Answer answer = answer(request, position);
                 if (answer.is(ResponseCode.SUCCESS)) {
-                  session.source.told();
+                  session.source.told(position.committed().orElse(0));
                 }
                 return answer;
               }
               if (Failures.isConflict(failure)) {
                 // The client goes on to pull, and learns of the conflict there.
                 session.conflicted();
-                session.source.told();
+                session.source.told(0);
                 return offset(0);
               }
               if (RemotingErrors.needsOperator(failure) && request.frame().takesOffsetErrors()) {
@@ -149,9 +149,11 @@ final class Offsets {
       if (ConsumedQueue.isOfTools(request)) {
         return CompletableFuture.completedFuture(Answer.OK);
       }
-      if (session.source.isInDoubt(request.frame())
-          && offset > 0
-          && members.member(connection, at.group()).map(Member::isPush).orElse(true)) {
+      boolean mayBePush = members.member(connection, at.group()).map(Member::isPush).orElse(true);
+      if (mayBePush) {
+        Sessions.of(connection).noteReturn(session, offset);
+      }
+      if (mayBePush && offset > 0 && session.source.isInDoubt(request.frame(), offset)) {
         throw new RemotingException(
             ResponseCode.NOT_AVAILABLE,
             "this C++ client has reconnected, and goes on at its group's offset");
@@ -208,6 +210,7 @@ final class Offsets {
     Connection connection = request.connection();
     if (session.source.isBroughtAlong(Sessions.of(connection).lookupBefore(session.at, offset))
         && session.position().filter(position -> position.isResetBefore(offset)).isPresent()) {
+      session.missedReset();
       // The next commit asks again, because a client that only commits is never moved by a pull.
       session.forgetPosition();
       request.ignored(Cause.COMMIT_IGNORED, WAS_RESET);

@@ -127,7 +127,7 @@ final class Pull {
   }
 
   private void goOnAt(long start) {
-    session.source.checked();
+    session.source.checked(start);
     if (query.reader() == Pulls.Reader.MEMBER_IN_DOUBT) {
       session.movedBack(start);
     }

@@ -163,16 +163,23 @@ final class Pulls {
         Math.max(0, Math.min(waitMillis, MAX_WAIT_MILLIS)));
   }
 
+  /** Also notes in the session if the offset is from another connection. */
   private static Reader reader(Request request, QueueSession session, Optional<Member> member) {
     if (member.filter(Member::broadcast).isPresent() || ConsumedQueue.isOfTools(request)) {
       return Reader.OTHER;
     }
     long commitOffset = request.number("commitOffset", 0);
-    if (commitOffset > 0 && session.source.isInDoubt(request.frame())) {
-      return Reader.MEMBER_IN_DOUBT;
+    long offset = request.number("queueOffset");
+    if (member.map(Member::isPush).orElse(commitOffset > 0)) {
+      Sessions.of(request.connection()).noteReturn(session, offset);
+    }
+    if (session.source.isInDoubt(request.frame(), offset)) {
+      session.source.doubt();
+      if (commitOffset > 0) {
+        return Reader.MEMBER_IN_DOUBT;
+      }
     }
     // A tool's question makes a client read the offset that it lacks, but it keeps its fallback.
-    long offset = request.number("queueOffset");
     boolean readTooLate =
         commitOffset > 0
             && commitOffset < offset

@@ -78,9 +78,13 @@ final class QueueSession {
 
   /** The client takes the queue, and keeps no offset from before. */
   void take(ChainPosition found) {
-    begin(found.epochs());
     origin = Optional.empty();
     isOfEarlierTopic = false;
+    goOnIn(found);
+  }
+
+  private void goOnIn(ChainPosition found) {
+    begin(found.epochs());
     knownEnd = found.endOffset();
     position = Optional.of(found);
     noted = QueueStart.NO_PULL;
@@ -89,7 +93,7 @@ final class QueueSession {
   /** The client uses the queue with an offset that it has not read on this connection. */
   void arrive(ChainPosition found) {
     if (position.isEmpty()) {
-      take(found);
+      goOnIn(found);
     }
   }
 

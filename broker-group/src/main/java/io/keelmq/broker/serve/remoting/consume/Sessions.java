@@ -76,6 +76,17 @@ final class Sessions {
     return session;
   }
 
+  /** A push consumer that has read on at another broker arrives again, as on a new connection. */
+  void noteReturn(QueueSession session, long offset) {
+    // After a seek, an arrival would take the new epochs without a check for a missed reset.
+    if (session.pulls()
+        && session.source.isFromElsewhere(offset)
+        && lookupBefore(session.at, offset).filter(OffsetSource.Lookup::checksSeek).isEmpty()) {
+      session.source.cameBack();
+      session.forgetPosition();
+    }
+  }
+
   void lookedUpFirst(String topic, int id) {
     askedFirst.put(new Queue(topic, id), true);
     trim(askedFirst);

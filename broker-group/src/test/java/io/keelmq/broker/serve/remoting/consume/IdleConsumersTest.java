@@ -33,7 +33,10 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** What a consumer without messages costs the follower to which it is connected. */
+/**
+ * What a consumer without messages costs the follower to which it is connected, and how it comes
+ * back there.
+ */
 class IdleConsumersTest {
 
   private static final int QUEUES = 80;
@@ -211,6 +214,83 @@ class IdleConsumersTest {
     List.copyOf(reads).forEach(Runnable::run);
     assertAll(ResponseCode.SUCCESS, waiting.stream().map(cluster::await).toList());
     assertEquals(2, reads.size(), "one task reads and encodes");
+  }
+
+  @Test
+  void anOldCppConsumerThatComesBackGoesOnAtTheOffsetOfItsGroup() throws Exception {
+    takeQueueAndLeave(true);
+
+    commitAt(1);
+    assertEquals(0, committed());
+    assertEquals("0", pullAt(1).fields().get("nextBeginOffset"));
+
+    assertTrue(pullAt(0).is(ResponseCode.SUCCESS));
+    commitAt(1);
+    assertEquals(1, committed());
+  }
+
+  @Test
+  void aResetThatWasObeyedElsewhereIsNotRepeated() throws Exception {
+    takeQueueAndLeave(false);
+    resetToStart();
+    cluster.group.apply(new Command.NotePull("g", "t", 0, 0, 1));
+
+    assertAll(ResponseCode.NOTHING_NEW, List.of(pullAt(1)));
+    commitAt(1);
+    assertEquals(1, committed());
+  }
+
+  @Test
+  void aResetThatWasMissedElsewhereMovesTheConsumer() throws Exception {
+    takeQueueAndLeave(false);
+    resetToStart();
+
+    commitAt(1);
+    assertAll(ResponseCode.OFFSET_OUT_OF_RANGE, List.of(pullAt(1)));
+    commitAt(1);
+    assertEquals(0, committed());
+  }
+
+  /** The connection stays open, and does not deliver the message at offset 0. */
+  private void takeQueueAndLeave(boolean isOldCpp) throws Exception {
+    socket =
+        new RemotingSocket(
+            cluster.process(FOLLOWER), cluster.process(FOLLOWER), handlers, isOldCpp);
+    assertAll(ResponseCode.SUCCESS, List.of(ask(RequestCode.GET_OFFSET, fields(0))));
+    pullAt(0);
+    send(0);
+  }
+
+  private void resetToStart() {
+    cluster.group.apply(new Command.SeekOffsets("g", "t", List.of(new Command.QueueOffset(0, 0))));
+  }
+
+  private long committed() {
+    long topicId = cluster.group.state().topic("t").orElseThrow().id();
+    return cluster.group.state().committed("g", topicId, 0).orElseThrow();
+  }
+
+  private void commitAt(long offset) {
+    socket.tell(RequestCode.SET_OFFSET, fieldsAt(offset));
+    cluster.advance(Duration.ofSeconds(2));
+  }
+
+  private Answer pullAt(long offset) {
+    return ask(RequestCode.PULL, fieldsAt(offset));
+  }
+
+  private Answer ask(RequestCode code, Map<String, String> fields) {
+    var answer = new CompletableFuture<Answer>();
+    socket.ask(code, fields, Duration.ofSeconds(30), answer::complete);
+    return cluster.await(answer);
+  }
+
+  private static Map<String, String> fieldsAt(long offset) {
+    var fields = new HashMap<>(fields(0));
+    fields.put("queueOffset", Long.toString(offset));
+    fields.put("commitOffset", Long.toString(offset));
+    fields.put("sysFlag", "7");
+    return fields;
   }
 
   /** Returns 100 ms after the request. */
