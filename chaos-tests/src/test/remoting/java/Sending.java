@@ -124,12 +124,16 @@ final class Sending {
     DefaultMQProducer producer = scenario.producer();
     Message message = scenario.message("again");
     var places = new TreeSet<String>();
-    // More sends than entries in the route, so that both broker names get some.
     for (int i = 0; i < 20; i++) {
       if (i == 12) {
         scenario.ask("move");
       }
       SendResult sent = producer.send(message);
+      // The second broker name has a few adjacent entries in the route. With these sends between
+      // them, those of the object go round the whole route, in steps too short to miss that name.
+      for (int skipped = 0; skipped < 2; skipped++) {
+        producer.send(scenario.message("between"));
+      }
       places.add(sent.getMessageQueue().getQueueId() + "/" + sent.getQueueOffset());
     }
     scenario.saw("messages of 20 sends", places.size());

@@ -8,7 +8,10 @@ import io.keelmq.local.LocalCluster;
 import io.keelmq.local.Node;
 import io.keelmq.local.ScratchCluster;
 import io.keelmq.remoting.BrokerNames;
+import io.keelmq.remoting.RequestCode;
 import io.keelmq.testing.ManyPrograms;
+import io.keelmq.testing.Progress;
+import io.keelmq.testing.RemotingTestClient;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.nio.file.Files;
@@ -202,6 +205,13 @@ class SdkTest {
       // The broker of the first rank gets the first name if it leads a group.
       if (!its.equals(cluster.leader())) {
         client.admin().transferLeadership("g0", its.id());
+      }
+      for (Node nameServer : cluster.nameServers()) {
+        try (var tool = RemotingTestClient.connect(nameServer.clientPort())) {
+          Progress.until(
+              () -> tool.call(RequestCode.GET_CLUSTER.number(), Map.of()).text(),
+              found -> found.contains("{0:\"" + its.client()));
+        }
       }
       load.start(remoting);
       load.awaitSends();

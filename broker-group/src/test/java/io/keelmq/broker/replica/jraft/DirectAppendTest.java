@@ -4,6 +4,7 @@ import static java.util.concurrent.TimeUnit.SECONDS;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.alipay.sofa.jraft.Node;
 import com.alipay.sofa.jraft.NodeManager;
@@ -81,6 +82,10 @@ class DirectAppendTest {
 
       waits.set(false);
       cluster.until(() -> cluster.send("small").index() > 0 && followersWithReaders(cluster) == 0);
+
+      long last = cluster.send("last").index();
+      cluster.awaitApplied(last);
+      assertTrue(cluster.commonState().index() >= last);
     }
   }
 
