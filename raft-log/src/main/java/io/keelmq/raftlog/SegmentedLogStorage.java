@@ -42,6 +42,12 @@ public final class SegmentedLogStorage implements LogStorage {
   private final Consumer<ByteBuffer> arrivals;
   private final Predicate<LogRecord> startsSegment;
 
+  /**
+   * The last record of the log, or null if it is data. JRaft gets that entry for its term at each
+   * heartbeat, on a thread that must not read a file.
+   */
+  private volatile LogRecord specialAtEnd;
+
   public SegmentedLogStorage(SegmentedLog log) {
     this(log, () -> false, data -> {});
   }
@@ -81,7 +87,9 @@ public final class SegmentedLogStorage implements LogStorage {
       log.configurations()
           .forEach(
               index -> {
-                LogEntry entry = decodeSpecial(reader.read(index).orElseThrow());
+                LogRecord record = reader.read(index).orElseThrow();
+                specialAtEnd = index == log.last() ? record : null;
+                LogEntry entry = decodeSpecial(record);
                 options.getConfigurationManager().add(configuration(entry));
               });
       return true;
@@ -176,6 +184,10 @@ public final class SegmentedLogStorage implements LogStorage {
     }
     arrived(records);
     log.append(records, startsSegment);
+    if (!records.isEmpty()) {
+      LogRecord last = records.get(records.size() - 1);
+      specialAtEnd = last.type() == LogRecord.Type.DATA ? null : last;
+    }
   }
 
   private void arrived(List<LogRecord> records) {
@@ -237,6 +249,10 @@ public final class SegmentedLogStorage implements LogStorage {
   }
 
   private Optional<LogEntry> entry(LogReader.EntryHead head) {
+    LogRecord kept = specialAtEnd;
+    if (kept != null && kept.index() == head.index() && kept.term() == head.term()) {
+      return Optional.of(decodeSpecial(kept));
+    }
     return head.type() == LogRecord.Type.DATA
         ? Optional.of(new StoredEntry(this, head.index(), head.term()))
         : reader.read(head.index()).map(SegmentedLogStorage::decodeSpecial);

@@ -70,6 +70,24 @@ class SegmentedLogStorageTest {
   }
 
   @Test
+  void aConfigurationAtTheEndIsNotReadFromItsFile() {
+    var log = open(fs);
+    var writer = new SegmentedLogStorage(log);
+    writer.appendEntry(configuration(1, 1, "a:1", null));
+    writer.truncateSuffix(0);
+    assertNull(writer.getEntry(1));
+    writer.appendEntry(configuration(1, 2, "b:1", null));
+    var restarted = new SegmentedLogStorage(log);
+    configurations(restarted);
+
+    log.close();
+
+    assertEquals(new LogId(1, 2), writer.getEntry(1).getId());
+    assertEquals(List.of(PeerId.parsePeer("b:1")), restarted.getEntry(1).getPeers());
+    assertNull(new SegmentedLogStorage(log).getEntry(1), "the file is closed");
+  }
+
+  @Test
   void initSkipsTruncatedConfigurations() {
     var storage = storage(fs);
     storage.appendEntry(configuration(1, 1, "a:1", null));
