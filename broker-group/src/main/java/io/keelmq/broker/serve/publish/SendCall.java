@@ -79,6 +79,14 @@ final class SendCall implements LeaderCall.AtLeader<SendResponse> {
     }
   }
 
+  /** A refused batch may be split, and its parts have ids that would not be recognized. */
+  @Override
+  public boolean isConclusive(Code refusal) {
+    return sends.stream().allMatch(send -> send.rest().isEmpty())
+        ? LeaderCall.AtLeader.super.isConclusive(refusal)
+        : refusal == Code.QUEUE_MOVED || refusal == Code.TOPIC_NOT_FOUND;
+  }
+
   private boolean allows(Feature feature) {
     return context.replica().state().caching().features().allows(feature);
   }
@@ -215,8 +223,7 @@ final class SendCall implements LeaderCall.AtLeader<SendResponse> {
   }
 
   private List<byte[]> recordsToStore(SendRun send) {
-    return !send.compressed().isEmpty()
-            && allows(Feature.COMPRESSED_BODIES)
+    return !send.compressed().isEmpty() && allows(Feature.COMPRESSED_BODIES)
         ? send.smallestRecords()
         : send.serialized();
   }

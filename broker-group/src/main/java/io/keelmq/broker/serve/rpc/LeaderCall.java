@@ -72,6 +72,14 @@ public final class LeaderCall<Q, R> {
   @FunctionalInterface
   public interface AtLeader<R> {
     void run(Consumer<Answer<R>> done);
+
+    /**
+     * Whether the caller may get this refusal after an unclear attempt. One that is made before a
+     * repeat is recognized says nothing about that attempt.
+     */
+    default boolean isConclusive(Code refusal) {
+      return refusal != Code.TOO_MANY_REQUESTS && refusal != Code.DISK_FULL;
+    }
   }
 
   private static final Logger LOG = LoggerFactory.getLogger(LeaderCall.class);
@@ -326,7 +334,7 @@ public final class LeaderCall<Q, R> {
       caller.onNext(done.response());
       caller.onCompleted();
     } else if (answer instanceof Answer.Refused<R> refused) {
-      end(refused.why());
+      refused(refused.why());
     } else {
       if (answer instanceof Answer.NotDone<R> notDone) {
         lastWhy = notDone.why();
@@ -339,6 +347,18 @@ public final class LeaderCall<Q, R> {
       } else {
         hold();
       }
+    }
+  }
+
+  private void refused(RpcError why) {
+    lastWhy = why;
+    if (!unclear || atLeader.isConclusive(why.code())) {
+      end(why);
+    } else if (why.code() == Code.TOO_MANY_REQUESTS) {
+      // A later attempt can still find out the outcome.
+      hold();
+    } else {
+      giveUp();
     }
   }
 

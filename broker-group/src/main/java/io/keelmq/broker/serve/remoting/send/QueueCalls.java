@@ -166,7 +166,7 @@ final class QueueCalls {
     boolean isOutage =
         RemotingErrors.of(failure).code() == ResponseCode.NOT_AVAILABLE
             && RemotingErrors.codeOf(failure) != Code.TOO_MANY_REQUESTS;
-    if (!isOutage && sends.size() > 1) {
+    if (!isOutage && !SharedCalls.mayBeStored(failure) && sends.size() > 1) {
       repeatOneByOne(lane, sends);
       return;
     }

@@ -140,14 +140,21 @@ record SharedCalls(RemotingContext context, Executor loop) {
       for (int i = 1; i < parts.size(); i++) {
         parts.get(i).done().accept(response.getLater(i - 1), null);
       }
-    } else if (RemotingErrors.of(failure).code() == ResponseCode.NOT_AVAILABLE
-        && RemotingErrors.codeOf(failure) != Code.QUEUE_MOVED) {
+    } else if (mayBeStored(failure)
+        || (RemotingErrors.of(failure).code() == ResponseCode.NOT_AVAILABLE
+            && RemotingErrors.codeOf(failure) != Code.QUEUE_MOVED)) {
       parts.forEach(part -> part.done().accept(null, failure));
     } else {
       // The refusal may concern only one queue. Each run keeps its messages and its ids, so it is
       // recognized if an earlier attempt has stored it.
       parts.forEach(this::startAlone);
     }
+  }
+
+  /** Such a call must not be split: joined sends are stored under the id of the first one. */
+  static boolean mayBeStored(Throwable failure) {
+    Code code = RemotingErrors.codeOf(failure);
+    return code == Code.OUTCOME_UNKNOWN || code == Code.INTERNAL;
   }
 
   private void call(

@@ -36,6 +36,7 @@ import io.keelmq.v1.Message;
 import java.io.ByteArrayOutputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashMap;
@@ -156,6 +157,30 @@ class RemotingSendsTest {
     }
 
     assertInOrder(calls);
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {1, 2})
+  void joinedSendsAreNotSplitAfterAnUnclearAttempt(int queues) throws IOException {
+    topic += queues;
+    CLUSTER.group.apply(new Command.CreateTopic(topic, TopicType.MIXED, queues, 0));
+    RemotingTestClient client = CLUSTER.connect(1);
+    // The stream to the leader ends. A single call reports an overload as a refusal.
+    CLUSTER.brokers.advance(Duration.ofSeconds(2));
+    CLUSTER.group.pauseApply(true);
+    List<Integer> calls = inTurn(client, queues, 3 * queues);
+    CLUSTER.brokers.runUntil(() -> CLUSTER.group.queuedSends() > 0);
+
+    CLUSTER.group.lead(-1);
+    CLUSTER.group.pauseApply(false);
+    CLUSTER.group.overload(true);
+    CLUSTER.group.lead(0);
+    String first = client.response(calls.get(0)).toString();
+    CLUSTER.group.overload(false);
+    calls.subList(1, calls.size()).forEach(client::response);
+
+    assertEquals(3, bodies().size());
+    assertTrue(first.contains("it may have been applied"), first);
   }
 
   @Test
