@@ -19,6 +19,7 @@ import io.keelmq.broker.serve.remoting.RemotingDrain;
 import io.keelmq.broker.serve.rocketmq.RocketmqProtocols;
 import io.keelmq.broker.serve.rpc.Peers;
 import io.keelmq.broker.serve.rpc.PortContext;
+import io.keelmq.broker.state.codec.CompressedBodies;
 import io.keelmq.broker.state.model.Effect;
 import io.keelmq.edge.guard.AccessRules;
 import io.keelmq.edge.guard.EdgeSecurity;
@@ -158,6 +159,7 @@ final class Broker {
    */
   void start(boolean ownsProcess) throws IOException, UnusableFolderException {
     warnOfUnsafeSettings();
+    scheduler.thread("load-zstd", Broker::loadZstd).start();
     certificates.load();
     if (options.security().tls().onOpsPort()) {
       ops.useTls(certificates.https());
@@ -187,6 +189,15 @@ final class Broker {
         options.opsListen().host(),
         ops.port(),
         readiness().role());
+  }
+
+  private static void loadZstd() {
+    try {
+      CompressedBodies.loadLibrary();
+    } catch (LinkageError | RuntimeException e) {
+      LOG.warn(
+          "the library for zstd bodies cannot be loaded; check java.io.tmpdir: {}", e.toString());
+    }
   }
 
   private void warnOfUnsafeSettings() {

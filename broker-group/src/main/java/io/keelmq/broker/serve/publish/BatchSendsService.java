@@ -2,12 +2,14 @@ package io.keelmq.broker.serve.publish;
 
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
+import io.keelmq.broker.serve.rpc.RpcError;
 import io.keelmq.broker.serve.rpc.ServerContext;
 import io.keelmq.v1.BatchSendsGrpc;
 import io.keelmq.v1.SendBatchRequest;
 import io.keelmq.v1.SendResponse;
 import io.keelmq.v1.SendRunsRequest;
 import io.keelmq.v1.log.LocateSend;
+import java.util.function.Consumer;
 
 /** {@code keelmq.v1.BatchSends}: serves the sends of other brokers. Thread-safe. */
 public final class BatchSendsService extends BatchSendsGrpc.BatchSendsImplBase {
@@ -36,9 +38,12 @@ public final class BatchSendsService extends BatchSendsGrpc.BatchSendsImplBase {
 
   private void send(SendRun run, StreamObserver<SendResponse> caller) {
     ((ServerCallStreamObserver<SendResponse>) caller).setOnCancelHandler(() -> {});
+    Consumer<RpcError> refuse = why -> caller.onError(context.refuse(why));
     run.check()
         .ifPresentOrElse(
-            why -> caller.onError(context.refuse(why)),
-            () -> OwnerSend.start(context, run, caller));
+            refuse,
+            () ->
+                ForwardedBodies.check(
+                    context, run, right -> OwnerSend.start(context, right, caller), refuse));
   }
 }

@@ -161,9 +161,17 @@ public final class OwnerSend implements StreamObserver<SendResponse> {
 
   private static LeaderCall.AtLeader<SendResponse> checked(ServerContext owner, SendRun run) {
     Optional<RpcError> wrong = run.check();
-    return wrong.isEmpty()
+    if (wrong.isPresent()) {
+      return done -> done.accept(new LeaderCall.Answer.Refused<>(wrong.get()));
+    }
+    return run.bytesToCompare() == 0
         ? new SendCall(owner, run)
-        : done -> done.accept(new LeaderCall.Answer.Refused<>(wrong.get()));
+        : done ->
+            ForwardedBodies.check(
+                owner,
+                run,
+                right -> new SendCall(owner, right).run(done),
+                why -> done.accept(new LeaderCall.Answer.NotDone<>(why)));
   }
 
   private void attempt() {

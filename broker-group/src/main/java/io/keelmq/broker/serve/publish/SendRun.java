@@ -2,6 +2,7 @@ package io.keelmq.broker.serve.publish;
 
 import io.keelmq.broker.serve.rpc.RequestChecks;
 import io.keelmq.broker.serve.rpc.RpcError;
+import io.keelmq.broker.state.codec.CompressedBodies;
 import io.keelmq.broker.state.codec.CompressedRecords;
 import io.keelmq.broker.state.model.Names;
 import io.keelmq.v1.CompressedBody;
@@ -23,7 +24,8 @@ import java.util.stream.Stream;
  * @param rest empty unless the send is a batch
  * @param serialized all messages; the arrays are never changed
  * @param compressed by the index of a message: its body as the producer has sent it
- * @param later further sends to the same topic, which share the call and have ids of their own. Plain ones may name another queue
+ * @param later further sends to the same topic, which share the call and have ids of their own.
+ *     Plain ones may name another queue
  */
 public record SendRun(
     SendRequest request,
@@ -76,6 +78,36 @@ public record SendRun(
     return bodies.isEmpty() && compressed.isEmpty()
         ? this
         : new SendRun(request, rest, serialized, bodies, later);
+  }
+
+  /** The bytes that {@link #withoutWrongBodies} handles at most; 0 if no body is compressed. */
+  long bytesToCompare() {
+    long bytes = 0;
+    if (!compressed.isEmpty()) {
+      bytes = bytes();
+      for (CompressedBody body : compressed.values()) {
+        bytes += body.getData().size();
+      }
+    }
+    for (int i = 0; i < later.size(); i++) {
+      bytes += later.get(i).bytesToCompare();
+    }
+    return bytes;
+  }
+
+  /** Keeps only the compressed bodies that inflate to their plain ones. */
+  SendRun withoutWrongBodies() {
+    var right = new HashMap<Integer, CompressedBody>();
+    for (int i = 0; i < serialized.size(); i++) {
+      CompressedBody body = compressed.get(i);
+      Message message = i == 0 ? request.getMessage() : rest.get(i - 1);
+      if (body != null && CompressedBodies.inflatesTo(body, message.getBody())) {
+        right.put(i, body);
+      }
+    }
+    var others = new ArrayList<>(later);
+    others.replaceAll(SendRun::withoutWrongBodies);
+    return new SendRun(request, rest, serialized, right, others);
   }
 
   /** The messages, each with its compressed body if that saves space. */

@@ -28,21 +28,34 @@ public final class CompressedBodies {
   private CompressedBodies() {}
 
   /**
+   * Loads zstd's library, which takes a temporary file. At the first read the disk may be full.
+   *
+   * @throws LinkageError if that fails; each read of such a body tries again
+   */
+  public static void loadLibrary() {
+    Native.load();
+  }
+
+  /**
    * Whether readers would get the plain body. A stream also accepts rare forms, such as a skippable
    * LZ4 frame before the data. Those must be stored plain.
    *
    * @param plain what the stream of the method has returned
    */
   public static boolean canRestore(CompressedBody body, ByteString plain) {
-    if (body.getMethod() == CompressedBody.Method.ZLIB) {
-      // Its stream uses the same decoder.
-      return true;
-    }
+    // The stream of zlib uses the same decoder.
+    return body.getMethod() == CompressedBody.Method.ZLIB || inflatesTo(body, plain);
+  }
+
+  /**
+   * Like {@link #canRestore}, for any bytes. It inflates no more than the size of the plain body.
+   */
+  public static boolean inflatesTo(CompressedBody body, ByteString plain) {
     var restored = ByteBuffer.allocate(plain.size());
     try {
       inflate(body.getMethod(), body.getData().asReadOnlyByteBuffer().slice(), restored);
       return restored.flip().equals(plain.asReadOnlyByteBuffer());
-    } catch (IOException rareForm) {
+    } catch (IOException unreadable) {
       return false;
     }
   }

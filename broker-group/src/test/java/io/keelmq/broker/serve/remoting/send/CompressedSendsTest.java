@@ -23,7 +23,10 @@ import io.keelmq.rocketmq.v2.ReceiveMessageResponse;
 import io.keelmq.testing.RemotingTestClient;
 import io.keelmq.testing.RemotingTestClient.Received;
 import io.keelmq.testing.Seeds;
+import io.keelmq.v1.BatchSendsGrpc;
+import io.keelmq.v1.CompressedBody;
 import io.keelmq.v1.ReadRequest;
+import io.keelmq.v1.SendBatchRequest;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -214,6 +217,34 @@ class CompressedSendsTest {
 
     assertTrue(accepted > 0, "without a checksum, a changed literal is another valid body");
     assertEquals(accepted, read(topic).size());
+  }
+
+  @Test
+  void aWrongForwardedBodyIsStoredPlain() throws IOException {
+    var leader = BatchSendsGrpc.newBlockingStub(CLUSTER.brokers.channel(0));
+    var sent = new ArrayList<ByteString>();
+    for (ByteString body : List.of(BODY, ByteString.copyFrom(new byte[100 << 10]))) {
+      byte[] another = zlib(ByteString.copyFromUtf8("x".repeat(body.size())));
+      for (byte[] data : List.of(new byte[9], another, zlib(body))) {
+        var batch =
+            SendBatchRequest.newBuilder()
+                .putCompressed(
+                    0, CompressedBody.newBuilder().setData(ByteString.copyFrom(data)).build());
+        batch
+            .getFirstBuilder()
+            .setClientId("c")
+            .setTopic(topic)
+            .setQueue(0)
+            .getMessageBuilder()
+            .setMessageId("m" + sent.size())
+            .setBody(body);
+        assertEquals(sent.size(), leader.sendBatch(batch.build()).getOffset());
+        sent.add(body);
+      }
+    }
+
+    assertEquals(sent, read(topic));
+    assertEquals(2, runs(CLUSTER).stream().filter(StoredRun::isCompressed).count());
   }
 
   @Test
