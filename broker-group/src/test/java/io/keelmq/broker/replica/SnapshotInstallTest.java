@@ -87,6 +87,21 @@ class SnapshotInstallTest {
   }
 
   @Test
+  void deletesAnInstalledSnapshotAfterTheNextOne() throws Exception {
+    try (var cluster = new SnapshotCluster(folder, 3).begin()) {
+      String away = leaveBehind(cluster, 10);
+      var back = cluster.group.open(away);
+      awaitInstalls(cluster, back, 1);
+      cluster.assertAllEqual();
+      Path installed = cluster.published(away).get(0);
+
+      cluster.snapshotTwice(back);
+
+      assertFalse(cluster.published(away).contains(installed));
+    }
+  }
+
+  @Test
   void servesReadersWhileItIsReplaced() throws Exception {
     try (var cluster = new SnapshotCluster(folder, 3).begin()) {
       String away = leaveBehind(cluster, 40);

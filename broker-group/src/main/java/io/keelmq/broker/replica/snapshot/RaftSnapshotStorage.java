@@ -10,6 +10,7 @@ import com.alipay.sofa.jraft.storage.snapshot.SnapshotCopier;
 import com.alipay.sofa.jraft.storage.snapshot.SnapshotReader;
 import com.alipay.sofa.jraft.storage.snapshot.SnapshotWriter;
 import com.alipay.sofa.jraft.storage.snapshot.local.LocalSnapshotStorage;
+import com.alipay.sofa.jraft.util.Utils;
 import com.google.protobuf.Message;
 import io.keelmq.broker.replica.datadir.SnapshotSeal;
 import io.keelmq.raftlog.SegmentedLog;
@@ -22,6 +23,8 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicReference;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -55,6 +58,9 @@ public final class RaftSnapshotStorage extends LocalSnapshotStorage {
 
   /** Guards that a reader has its loan as soon as it is open. */
   private final Object opening = new Object();
+
+  /** The reader of the snapshot that was downloaded last; see {@link #openToInstall}. */
+  private final AtomicReference<SnapshotReader> installed = new AtomicReference<>();
 
   private volatile SnapshotDownload download;
   private volatile long verifiedIndex;
@@ -119,6 +125,7 @@ public final class RaftSnapshotStorage extends LocalSnapshotStorage {
 
   @Override
   public SnapshotWriter create(boolean fromEmpty) {
+    Utils.closeQuietly(installed.getAndSet(null));
     SnapshotWriter made = super.create(fromEmpty);
     if (made == null) {
       return null;
@@ -144,6 +151,17 @@ public final class RaftSnapshotStorage extends LocalSnapshotStorage {
       SnapshotReader reader = getLastSnapshotIndex() == 0 ? null : super.open();
       return reader == null ? null : new OpenSnapshot(reader);
     }
+  }
+
+  /**
+   * JRaft does not close this reader after it has installed the snapshot, whose links would then
+   * keep deleted segments on the disk (SnapshotExecutorImpl.onSnapshotLoadDone, seen in 1.4.1). So
+   * it is closed when the next snapshot begins, which is never during an installation.
+   */
+  SnapshotReader openToInstall() {
+    SnapshotReader reader = open();
+    installed.set(reader);
+    return reader;
   }
 
   Path folderOf(long index) {
@@ -240,6 +258,7 @@ public final class RaftSnapshotStorage extends LocalSnapshotStorage {
 
     private final SnapshotReader reader;
     private final SnapshotLoans.Loan loan;
+    private final AtomicBoolean closed = new AtomicBoolean();
 
     /** Its number in {@link #senders}; 0 while nothing is sent. */
     private long sender;
@@ -302,12 +321,15 @@ public final class RaftSnapshotStorage extends LocalSnapshotStorage {
 
     @Override
     public void shutdown() {
-      loan.end();
-      reader.shutdown();
+      Utils.closeQuietly(this);
     }
 
     @Override
     public void close() throws IOException {
+      // A second release would make JRaft delete a snapshot that is still needed.
+      if (closed.getAndSet(true)) {
+        return;
+      }
       if (sender != 0) {
         FileService.getInstance().removeReader(sender);
         senders.remove(sender);

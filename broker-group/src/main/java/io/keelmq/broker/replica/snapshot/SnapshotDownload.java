@@ -181,7 +181,7 @@ final class SnapshotDownload extends SnapshotCopier {
     Failpoint.DOWNLOAD_PUBLISHED.hit();
     storage.verified(index);
     storage.seal(index);
-    SnapshotReader opened = storage.open();
+    SnapshotReader opened = storage.openToInstall();
     if (opened == null || opened.load().getLastIncludedIndex() != index) {
       throw new IOException("the snapshot at " + index + " could not be published");
     }

@@ -278,7 +278,9 @@ final class SimulatedReplica implements Replica {
 
       @Override
       public Optional<ByteBuffer> recordsInMemory(StoredRun run) {
-        return appliedIndex - run.logIndex() < ENTRIES_IN_MEMORY && !run.isCompressed() ? records(run) : Optional.empty();
+        return appliedIndex - run.logIndex() < ENTRIES_IN_MEMORY && !run.isCompressed()
+            ? records(run)
+            : Optional.empty();
       }
     };
   }
