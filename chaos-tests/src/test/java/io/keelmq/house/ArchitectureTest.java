@@ -139,7 +139,7 @@ class ArchitectureTest {
           broker.serve.read             route server v1
           broker.serve.remoting         broker.serve.cluster broker.serve.rpc
           broker.serve.remoting         common remoting rocketmq route server v1
-          broker.serve.remoting.consume broker access rocketmq
+          broker.serve.remoting.consume access broker broker.state.machine rocketmq
           broker.serve.remoting.consume broker.serve.api broker.serve.offsets broker.serve.read
           broker.serve.remoting.consume broker.serve.remoting broker.serve.remoting.members
           broker.serve.remoting.consume broker.serve.remoting.message broker.serve.rpc
