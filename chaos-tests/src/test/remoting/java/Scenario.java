@@ -203,11 +203,15 @@ record Scenario(String nameServers, String title, String name) {
     return new String(message.getBody(), StandardCharsets.UTF_8);
   }
 
+  /** A negative key counts from the end of the producer's list of queues. */
   static SendResult sendByKey(DefaultMQProducer producer, Message message, int key)
       throws Exception {
     return ordered(
         () ->
-            producer.send(message, (queues, same, none) -> queues.get(key % queues.size()), null));
+            producer.send(
+                message,
+                (queues, same, none) -> queues.get(Math.floorMod(key, queues.size())),
+                null));
   }
 
   /** The client does not repeat an ordered send during an election, so the application does. */

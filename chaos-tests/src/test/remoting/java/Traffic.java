@@ -26,8 +26,12 @@ final class Traffic {
   private final DefaultMQProducer producer;
 
   Traffic(Scenario scenario) throws Exception {
+    this(scenario, scenario.producer());
+  }
+
+  Traffic(Scenario scenario, DefaultMQProducer producer) {
     this.scenario = scenario;
-    this.producer = scenario.producer();
+    this.producer = producer;
   }
 
   Stored send(String body, int key) throws Exception {
@@ -44,7 +48,8 @@ final class Traffic {
   List<Stored> round(String name) throws Exception {
     var sent = new ArrayList<Stored>();
     for (int i = 0; i < ROUND; i++) {
-      sent.add(send(name + i, i));
+      // The second half goes to the end of the list, which has the second broker name.
+      sent.add(send(name + i, i < QUEUES ? i : i - ROUND));
     }
     return sent;
   }
