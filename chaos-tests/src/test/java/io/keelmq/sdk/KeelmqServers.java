@@ -5,8 +5,13 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import io.keelmq.access.Need;
 import io.keelmq.bench.access.SecureSetup;
 import io.keelmq.client.Admin;
+import io.keelmq.client.KeelException;
 import io.keelmq.local.LocalCluster;
 import io.keelmq.local.Node;
+import io.keelmq.remoting.BrokerNames;
+import io.keelmq.remoting.RequestCode;
+import io.keelmq.testing.Progress;
+import io.keelmq.testing.RemotingTestClient;
 import io.keelmq.v1.AccessRule.Action;
 import io.keelmq.v1.Deduplication;
 import io.keelmq.v1.QueueProgress;
@@ -14,12 +19,16 @@ import io.keelmq.v1.QueueState;
 import io.keelmq.v1.Spread;
 import io.keelmq.v1.Topic;
 import io.keelmq.v1.TopicType;
+import java.net.InetAddress;
+import java.net.UnknownHostException;
 import java.util.Collections;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.OptionalLong;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 
 /**
  * A cluster of KeelMQ for scenarios.
@@ -128,6 +137,42 @@ record KeelmqServers(LocalCluster cluster, Admin admin, List<String> groups, boo
       ScenarioServers.awaitThat(
           "the rule at " + address,
           () -> admin.describeServer(address, false).getAccessVersion() >= version);
+    }
+  }
+
+  /** The brokers by their rank for the Remoting clients of this machine. */
+  List<Node> ranked() throws UnknownHostException {
+    Map<String, Node> brokers =
+        cluster.brokers().stream()
+            .collect(Collectors.toMap(node -> node.client().toString(), node -> node));
+    return BrokerNames.rank(InetAddress.getByName(Node.HOST), brokers.keySet()).stream()
+        .map(brokers::get)
+        .toList();
+  }
+
+  /** Returns when the broker leads the first group. */
+  void makeLeader(String node) {
+    Progress.untilDespite(
+        KeelException.class,
+        () ->
+            cluster.leader().id().equals(node)
+                ? node
+                : admin.transferLeadership("g0", node).getLeaderNode(),
+        node::equals);
+  }
+
+  /** Makes the broker of the first rank a leader. Returns when all name servers name it first. */
+  void routeByRank() throws UnknownHostException {
+    Node first = ranked().get(0);
+    for (Node nameServer : cluster.nameServers()) {
+      try (var tool = RemotingTestClient.connect(nameServer.clientPort())) {
+        Progress.until(
+            () -> {
+              makeLeader(first.id());
+              return tool.call(RequestCode.GET_CLUSTER.number(), Map.of()).text();
+            },
+            found -> found.contains("{0:\"" + first.client()));
+      }
     }
   }
 

@@ -4,16 +4,12 @@ import io.keelmq.client.KeelClient;
 import io.keelmq.local.LocalCluster;
 import io.keelmq.local.Node;
 import io.keelmq.local.ScratchCluster;
-import io.keelmq.remoting.BrokerNames;
 import io.keelmq.testing.ManyPrograms;
 import java.io.IOException;
-import java.net.InetAddress;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.concurrent.TimeUnit;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -51,7 +47,6 @@ class OracleTest {
   static void start() {
     var settings = new HashMap<String, String>();
     settings.put("raft.election.timeout", "5s");
-    settings.put("balance.leaders", "off");
     settings.put("remoting.drain", "0s");
     scratch = ScratchCluster.create(options -> options.withBrokerSettings(settings));
     cluster = scratch.cluster();
@@ -107,16 +102,12 @@ class OracleTest {
   @TestFactory
   @Order(4)
   Stream<DynamicTest> consumersStartWhileTheirBrokerGroupIsDown() throws Exception {
-    Map<String, Node> brokers =
-        cluster.brokers().stream()
-            .collect(Collectors.toMap(node -> node.client().toString(), node -> node));
-    List<String> route = BrokerNames.rank(InetAddress.getByName(Node.HOST), brokers.keySet());
-    // The last broker is in no route while another one leads a group.
-    Node host = brokers.get(route.get(2));
-    if (host.equals(cluster.leader())) {
-      keel.admin().transferLeadership("g0", brokers.get(route.get(0)).id());
-    }
+    var servers = KeelmqServers.atRest(cluster, keel.admin());
+    Node host = servers.ranked().get(2);
     keel.admin().addBrokerGroup("g2", List.of(host.id()), 1, ScenarioServers.WITHIN);
+    // The last broker is in no route while another one leads a group. The balancer keeps that so:
+    // it gives each broker one of the three groups.
+    servers.routeByRank();
 
     return compare(
         Stream.concat(JAVA.stream(), OTHERS.stream())

@@ -7,34 +7,30 @@ import io.keelmq.client.KeelClient;
 import io.keelmq.local.LocalCluster;
 import io.keelmq.local.Node;
 import io.keelmq.local.ScratchCluster;
-import io.keelmq.remoting.BrokerNames;
-import io.keelmq.remoting.RequestCode;
 import io.keelmq.testing.ManyPrograms;
-import io.keelmq.testing.Progress;
-import io.keelmq.testing.RemotingTestClient;
 import java.io.IOException;
-import java.net.InetAddress;
 import java.nio.file.Files;
 import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.DynamicContainer;
 import org.junit.jupiter.api.DynamicTest;
 import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestFactory;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Goal: all features of RocketMQ's own, unmodified SDKs work. Method: fetch each SDK from its
@@ -186,35 +182,29 @@ class SdkTest {
   }
 
   /** Calls may fail here. {@code scripts/chaos} checks which ones do, on a machine with time. */
-  @Test
+  @ParameterizedTest
+  @ValueSource(strings = {"leader", "follower"})
   @Timeout(value = 50, unit = TimeUnit.MINUTES)
-  void aRemotingClientLosesNothingWhenItsBrokerIsKilled() throws Exception {
-    SdkLoad.Client remoting = SdkLoad.Client.of(RemotingJava.V4_9);
+  void aRemotingClientLosesNothingWhenItsBrokerIsKilled(String role) throws Exception {
+    var remoting =
+        new SdkLoad.Client(
+            role + "-remoting", Optional.empty(), RemotingJava.V4_9.program("Faults"));
     // The other programs must not see the kill.
     threads.shutdown();
     assertTrue(threads.awaitTermination(2 * PATIENCE_MINUTES, TimeUnit.MINUTES));
     LocalCluster cluster = scratch.cluster();
-    Map<String, Node> brokers =
-        cluster.brokers().stream()
-            .collect(Collectors.toMap(node -> node.client().toString(), node -> node));
-    Node its =
-        brokers.get(BrokerNames.rank(InetAddress.getByName(Node.HOST), brokers.keySet()).get(0));
     try (var client = KeelClient.connect(cluster.endpoints());
         var load =
             new SdkLoad(cluster, client, SdkLoad.BUSY_MACHINE_TIMEOUT, SLOWDOWN, Toolchain.BUILD)) {
-      // The broker of the first rank gets the first name if it leads a group.
-      if (!its.equals(cluster.leader())) {
-        client.admin().transferLeadership("g0", its.id());
-      }
-      for (Node nameServer : cluster.nameServers()) {
-        try (var tool = RemotingTestClient.connect(nameServer.clientPort())) {
-          Progress.until(
-              () -> tool.call(RequestCode.GET_CLUSTER.number(), Map.of()).text(),
-              found -> found.contains("{0:\"" + its.client()));
-        }
-      }
+      var servers = KeelmqServers.atRest(cluster, client.admin());
+      Node its = servers.ranked().get(0);
+      servers.routeByRank();
       load.start(remoting);
       load.awaitSends();
+      if (role.equals("follower")) {
+        // The client keeps its route for 30 s. The next one has the same two brokers.
+        servers.makeLeader(servers.ranked().get(1).id());
+      }
 
       cluster.kill(its);
       cluster.startNode(its);
