@@ -45,6 +45,7 @@ final class Scenarios49 {
     all.put("switch", Scenarios49::onOffOn);
     all.put("mqadmin", Inspecting::run);
     all.put("limits", AtLimits::run);
+    all.put("lead", scenario -> new Leading(scenario).run());
     return all;
   }
 

@@ -106,7 +106,8 @@ final class ScenarioRunner {
   private void serve(ScenarioRun run, String request, String topic, Runnable answer)
       throws Exception {
     ScenarioServers servers = run.servers();
-    switch (request) {
+    String[] words = request.split(" ", 2);
+    switch (words[0]) {
       case "begin-move" -> servers.beginMove(topic);
       case "end-move" -> servers.endMove(topic);
       case "move" -> {
@@ -119,6 +120,7 @@ final class ScenarioRunner {
               .denyConsuming(run.environment().get("ACCESS_KEY"), topic, request.equals("deny"));
       case "more-groups" -> ((KeelmqServers) servers).admin().setLimit("consumer-groups", 1_000);
       case "more-locks" -> ((KeelmqServers) servers).admin().setLimit("queue-locks", 1_000);
+      case "lead" -> ((KeelmqServers) servers).makeLeader(words[1]);
       case "committed" -> ScenarioServers.awaitThat("commits", () -> servers.isCommitted(topic));
       case "dead" ->
           ScenarioServers.awaitThat("a dead letter", () -> servers.hasMessages("%DLQ%" + topic));
