@@ -14,13 +14,14 @@ import java.time.Duration;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.Map;
+import java.util.Optional;
 import java.util.TreeMap;
 import java.util.function.Consumer;
 
 /**
  * A clustering push consumer of the Remoting protocol, with the habits that can skip messages. It
- * takes its queues one by one, replaces its connection after a timeout, and may end without a
- * commit.
+ * takes its queues one by one, replaces its connection after a timeout, goes to another broker and
+ * back, and may end without a commit.
  */
 public final class RemotingConsumer implements Member {
   private static final Duration TIMEOUT = Duration.ofSeconds(3);
@@ -42,6 +43,10 @@ public final class RemotingConsumer implements Member {
   private final Map<Integer, Long> offsets = new TreeMap<>();
 
   private RemotingSocket socket;
+
+  /** The connection that it has left open at its previous broker. */
+  private Optional<RemotingSocket> previous = Optional.empty();
+
   private boolean joined;
 
   /** Rises when it leaves, so that the work of that life ends. */
@@ -73,10 +78,16 @@ public final class RemotingConsumer implements Member {
       life++;
       offsets.clear();
       socket.close();
+      previous.ifPresent(RemotingSocket::close);
     }
   }
 
   private void round() {
+    if (client.world().chance(0.1)) {
+      RemotingSocket left = socket;
+      socket = previous.orElseGet(client::connect);
+      previous = Optional.of(left);
+    }
     commit();
     for (int id = 0; id < client.layout(group.topic()).chains().size(); id++) {
       if (!offsets.containsKey(id) && client.world().chance(0.5)) {
