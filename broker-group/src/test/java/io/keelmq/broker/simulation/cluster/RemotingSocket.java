@@ -81,6 +81,7 @@ public final class RemotingSocket extends MemoryConnection {
         Frame.Kind.REQUEST,
         code,
         fields,
+        ByteString.EMPTY,
         answer ->
             responses.add(
                 world.latency(),
@@ -92,27 +93,33 @@ public final class RemotingSocket extends MemoryConnection {
   }
 
   public void tell(RequestCode code, Map<String, String> fields) {
-    send(Frame.Kind.ONEWAY, code, fields, answer -> {});
+    send(Frame.Kind.ONEWAY, code, fields, ByteString.EMPTY, answer -> {});
+  }
+
+  /** Announces a clustering push consumer. */
+  public void heartbeat(String group) {
+    String body = "{\"clientID\":\"c\",\"consumerDataSet\":[{\"groupName\":\"" + group + "\"}]}";
+    send(
+        Frame.Kind.REQUEST,
+        RequestCode.HEARTBEAT,
+        Map.of(),
+        ByteString.copyFromUtf8(body),
+        answer -> {});
   }
 
   private void send(
-      Frame.Kind kind, RequestCode code, Map<String, String> fields, Consumer<Answer> answered) {
+      Frame.Kind kind,
+      RequestCode code,
+      Map<String, String> fields,
+      ByteString body,
+      Consumer<Answer> answered) {
     note(code.name(), fields);
     // A guard that refuses the request for an offset is silent too.
     if (world.chance(world.rates().loss() * (code == RequestCode.GET_OFFSET ? 30 : 1))) {
       return;
     }
     var frame =
-        new Frame(
-            Frame.Encoding.JSON,
-            kind,
-            code.number(),
-            "CPP",
-            version,
-            0,
-            "",
-            fields,
-            ByteString.EMPTY);
+        new Frame(Frame.Encoding.JSON, kind, code.number(), "CPP", version, 0, "", fields, body);
     var request = new Request(code, frame, this, NameScope.GLOBAL, Permit.ALL);
     requests.add(
         world.latency(),

@@ -3,6 +3,7 @@ package io.keelmq.broker.serve.remoting.consume;
 import io.keelmq.remoting.Frame;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.concurrent.TimeUnit;
 
 /**
  * Tells whether the offset of a pull is a <i>fallback</i>: the client has no stored offset, or
@@ -23,6 +24,15 @@ final class OffsetSource {
     MISSING,
     KNOWN
   }
+
+  /**
+   * The old C++ client commits each queue every 5 s, and its pulls wait 15 s. It gives a pull up
+   * after 30 s, and keeps a route for as long.
+   */
+  private static final long MAX_SILENCE_NANOS = TimeUnit.SECONDS.toNanos(20);
+
+  /** Of the old C++ client's last request. */
+  private long heardNanos;
 
   /** Whether the client has got its group's offset on this connection. */
   private boolean hasGroupOffset;
@@ -50,7 +60,23 @@ final class OffsetSource {
    * So the offset that it brings from another one must not be committed.
    */
   boolean isInDoubt(Frame frame, long offset) {
-    return (!hasGroupOffset || offset > lastGiven) && frame.isOfOldCpp();
+    return offset > 0 && (!hasGroupOffset || offset > lastGiven) && frame.isOfOldCpp();
+  }
+
+  /**
+   * Notes a request of the old C++ client. After a silence, it may have missed the last answer and
+   * got the same messages from another broker. Its offsets do not show that.
+   */
+  void heard(long nowNanos) {
+    if (nowNanos - heardNanos > MAX_SILENCE_NANOS) {
+      doubt();
+    }
+    heardNanos = nowNanos;
+  }
+
+  /** Whether a pull continues the answers that began with the group's offset. */
+  boolean followsOn(long offset) {
+    return hasGroupOffset && offset == lastGiven;
   }
 
   /** The doubt lasts until the client gets its group's offset, whatever else it is given. */
@@ -59,7 +85,7 @@ final class OffsetSource {
     checked = false;
   }
 
-  /** Whether a client that cannot seek must have got this offset on another connection. */
+  /** Whether a client that has not sought must have got this offset on another connection. */
   boolean isFromElsewhere(long offset) {
     return stored == Stored.KNOWN && offset > highest;
   }

@@ -80,6 +80,7 @@ final class Offsets {
     ConsumedQueue at = ConsumedQueue.of(request);
     QueueSession session = Sessions.of(request.connection()).at(at);
     Sessions.of(request.connection()).askedOffset(at);
+    heard(request, session);
     return flush(session)
         .thenCompose(flushed -> queues.known(at.topic()))
         .thenCompose(known -> queues.position(at, isOfConsumer(request, at)))
@@ -106,6 +107,13 @@ final class Offsets {
               return request.unanswered(RemotingErrors.of(failure));
             },
             request.connection().loop());
+  }
+
+  /** See {@link OffsetSource#heard}. */
+  void heard(Request request, QueueSession session) {
+    if (request.frame().isOfOldCpp()) {
+      session.source.heard(context.port().now());
+    }
   }
 
   /** Tools and monitors read offsets too, and start no group. */
@@ -137,26 +145,35 @@ final class Offsets {
     }
   }
 
-  CompletionStage<Answer> set(Request request, ConsumedQueue at) {
+  /** Returns the offset of a commit. One that is refused here must not close retries either. */
+  long checkCommit(Request request, QueueSession session) {
     long offset = request.number("commitOffset");
     if (offset < 0) {
       throw RemotingErrors.of(RpcError.invalid("commitOffset=" + offset + ": expected 0 or more"));
     }
     Connection connection = request.connection();
-    QueueSession session = Sessions.of(connection).at(at);
+    ConsumedQueue at = session.at;
     members.committed(connection, at.group(), at.topic(), at.queue(), offset);
-    if (request.frame().kind() == Frame.Kind.ONEWAY) {
-      if (ConsumedQueue.isOfTools(request)) {
-        return CompletableFuture.completedFuture(Answer.OK);
-      }
-      boolean mayBePush = members.member(connection, at.group()).map(Member::isPush).orElse(true);
-      if (mayBePush) {
-        Sessions.of(connection).noteReturn(session, offset);
-      }
-      if (mayBePush && offset > 0 && session.source.isInDoubt(request.frame(), offset)) {
+    if (request.frame().kind() == Frame.Kind.ONEWAY
+        && !ConsumedQueue.isOfTools(request)
+        && members.member(connection, at.group()).map(Member::isPush).orElse(true)) {
+      heard(request, session);
+      Sessions.of(connection).noteReturn(session, offset);
+      if (session.source.isInDoubt(request.frame(), offset)) {
         throw new RemotingException(
             ResponseCode.NOT_AVAILABLE,
             "this C++ client has reconnected, and goes on at its group's offset");
+      }
+    }
+    return offset;
+  }
+
+  CompletionStage<Answer> set(Request request, QueueSession session, long offset) {
+    Connection connection = request.connection();
+    ConsumedQueue at = session.at;
+    if (request.frame().kind() == Frame.Kind.ONEWAY) {
+      if (ConsumedQueue.isOfTools(request)) {
+        return CompletableFuture.completedFuture(Answer.OK);
       }
       if (session.watch.isPresent() && session.watch.get().makesNeedless(offset)) {
         return CompletableFuture.completedFuture(Answer.OK);
@@ -211,8 +228,10 @@ final class Offsets {
     if (session.source.isBroughtAlong(Sessions.of(connection).lookupBefore(session.at, offset))
         && session.position().filter(position -> position.isResetBefore(offset)).isPresent()) {
       session.missedReset();
-      // The next commit asks again, because a client that only commits is never moved by a pull.
-      session.forgetPosition();
+      if (members.member(connection, session.at.group()).filter(Member::isPush).isEmpty()) {
+        // The next commit asks again, because a client that only commits is never moved by a pull.
+        session.forgetPosition();
+      }
       request.ignored(Cause.COMMIT_IGNORED, WAS_RESET);
       return CompletableFuture.completedFuture(Answer.OK);
     }

@@ -129,9 +129,9 @@ final class Pull {
   private void goOnAt(long start) {
     session.source.checked(start);
     if (query.reader() == Pulls.Reader.MEMBER_IN_DOUBT) {
+      // It gets no messages, because the client may have given this pull up.
       session.movedBack(start);
-    }
-    if (start == query.offset()) {
+    } else if (start == query.offset()) {
       begin();
       return;
     }

@@ -37,7 +37,7 @@ final class Pulls {
   enum Reader {
     MEMBER,
     MEMBER_WITHOUT_OFFSET,
-    /** See {@link OffsetSource#isInDoubt}. */
+    /** See {@link OffsetSource#isInDoubt} and {@link QueueSession#isBeyondMove}. */
     MEMBER_IN_DOUBT,
     /** A tool, or a broadcast consumer. */
     OTHER
@@ -110,7 +110,8 @@ final class Pulls {
       return CompletableFuture.completedFuture(
           Pull.answer(ResponseCode.NOTHING_MATCHED, "", query.offset(), 0, query.offset()));
     }
-    long commitOffset = (flags & HAS_COMMIT) == 0 ? -1 : request.number("commitOffset", -1);
+    long brought = (flags & HAS_COMMIT) == 0 ? -1 : request.number("commitOffset", -1);
+    long commitOffset = session.source.isInDoubt(request.frame(), brought) ? -1 : brought;
     CompletableFuture<FilterText> filter = filter(request, at, flags);
     CompletableFuture<?> known = queues.known(at.topic());
     if (!open.allows(1)) {
@@ -139,7 +140,11 @@ final class Pulls {
           .ifPresent(
               position -> Starts.checkArrival(session, position, query.offset(), commitOffset > 0));
     }
-    session.pulled(query.offset());
+    if (query.reader() == Reader.MEMBER_IN_DOUBT) {
+      session.pulledInDoubt();
+    } else {
+      session.pulled(query.offset());
+    }
     boolean isFallback = session.source.pulled(query, lookup);
     if (isMember && commitOffset >= 0 && !isFallback) {
       offsets.commitOfPull(connection, session, commitOffset);
@@ -155,7 +160,7 @@ final class Pulls {
 
     return new Query(
         session.at,
-        reader(request, session, member),
+        reader(request, session, member, flags),
         (flags & LITE) != 0,
         request.number("queueOffset"),
         Math.min(maxMessages, context.options().pullMessages()),
@@ -164,18 +169,25 @@ final class Pulls {
   }
 
   /** Also notes in the session if the offset is from another connection. */
-  private static Reader reader(Request request, QueueSession session, Optional<Member> member) {
+  private Reader reader(Request request, QueueSession session, Optional<Member> member, int flags) {
     if (member.filter(Member::broadcast).isPresent() || ConsumedQueue.isOfTools(request)) {
       return Reader.OTHER;
     }
     long commitOffset = request.number("commitOffset", 0);
     long offset = request.number("queueOffset");
-    if (member.map(Member::isPush).orElse(commitOffset > 0)) {
+    boolean isPush = member.map(Member::isPush).orElse(commitOffset > 0);
+    if (isPush || (flags & LITE) != 0) {
       Sessions.of(request.connection()).noteReturn(session, offset);
     }
-    if (session.source.isInDoubt(request.frame(), offset)) {
+    offsets.heard(request, session);
+    if (isPush && session.isBeyondMove(offset)) {
       session.source.doubt();
-      if (commitOffset > 0) {
+      return Reader.MEMBER_IN_DOUBT;
+    }
+    if (request.frame().isOfOldCpp() && !session.source.followsOn(offset)) {
+      session.source.doubt();
+      // Pull consumers send 0, and choose their offsets themselves.
+      if (commitOffset != 0) {
         return Reader.MEMBER_IN_DOUBT;
       }
     }

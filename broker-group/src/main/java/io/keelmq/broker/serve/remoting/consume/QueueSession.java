@@ -80,21 +80,30 @@ final class QueueSession {
   void take(ChainPosition found) {
     origin = Optional.empty();
     isOfEarlierTopic = false;
+    begin(found.epochs());
     goOnIn(found);
   }
 
   private void goOnIn(ChainPosition found) {
-    begin(found.epochs());
     knownEnd = found.endOffset();
     position = Optional.of(found);
     noted = QueueStart.NO_PULL;
   }
 
-  /** The client uses the queue with an offset that it has not read on this connection. */
+  /**
+   * The client uses the queue with an offset that it has not read on this connection. If it has
+   * pulled here before, it keeps its epochs: nothing shows whether it has obeyed a reset elsewhere.
+   */
   void arrive(ChainPosition found) {
-    if (position.isEmpty()) {
-      goOnIn(found);
+    if (position.isPresent()) {
+      return;
     }
+    if (pulls) {
+      found.epochs().forEach(epochs::putIfAbsent);
+    } else {
+      begin(found.epochs());
+    }
+    goOnIn(found);
   }
 
   Optional<ChainPosition> position() {
@@ -223,6 +232,16 @@ final class QueueSession {
   void movedBack(long offset) {
     movedFrom = offset;
     movedTo = offset;
+  }
+
+  /** Whether a client that cannot seek may have missed the answer that moved it. */
+  boolean isBeyondMove(long offset) {
+    return movedFrom != NONE && offset > movedTo;
+  }
+
+  /** The offset is not the application's choice, so it does not end a move. */
+  void pulledInDoubt() {
+    pulls = true;
   }
 
   void pulled(long offset) {

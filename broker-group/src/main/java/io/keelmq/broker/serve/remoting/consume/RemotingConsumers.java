@@ -127,9 +127,10 @@ public final class RemotingConsumers implements Function<GrpcServers.Shared, Grp
 
   private CompletionStage<Answer> commit(Request request) {
     ConsumedQueue at = ConsumedQueue.of(request);
-    CompletableFuture<Void> marked =
-        retries.committed(request.connection(), at, request.number("commitOffset"));
-    CompletionStage<Answer> set = offsets.set(request, at);
+    QueueSession session = Sessions.of(request.connection()).at(at);
+    long offset = offsets.checkCommit(request, session);
+    CompletableFuture<Void> marked = retries.committed(request.connection(), at, offset);
+    CompletionStage<Answer> set = offsets.set(request, session, offset);
     return marked.isDone() ? set : marked.thenCombine(set, (closed, answer) -> answer);
   }
 

@@ -76,9 +76,8 @@ final class Sessions {
     return session;
   }
 
-  /** A push consumer that has read on at another broker arrives again, as on a new connection. */
+  /** A consumer that has read on at another broker gets the checks of a new connection too. */
   void noteReturn(QueueSession session, long offset) {
-    // After a seek, an arrival would take the new epochs without a check for a missed reset.
     if (session.pulls()
         && session.source.isFromElsewhere(offset)
         && lookupBefore(session.at, offset).filter(OffsetSource.Lookup::checksSeek).isEmpty()) {

@@ -94,8 +94,12 @@ record Starts(
     long chosen = query.offset();
     session.take(position);
     if (position.committed().isPresent() || position.links().isEmpty()) {
-      return CompletableFuture.completedFuture(
-          Math.min(chosen, position.committed().orElse(position.firstOffset())));
+      long start = Math.min(chosen, position.committed().orElse(position.firstOffset()));
+      if (query.reader() == Pulls.Reader.MEMBER_IN_DOUBT) {
+        // At once, because a commit can arrive before the pull's next step.
+        session.movedBack(start);
+      }
+      return CompletableFuture.completedFuture(start);
     }
     CompletableFuture<Long> found =
         withoutOffset(session.at, position, Math.min(chosen, position.lowestPull()));

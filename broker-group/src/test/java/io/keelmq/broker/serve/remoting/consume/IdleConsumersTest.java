@@ -32,6 +32,8 @@ import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * What a consumer without messages costs the follower to which it is connected, and how it comes
@@ -45,6 +47,7 @@ class IdleConsumersTest {
   private final Handlers handlers = new Handlers();
   private final ApiCluster cluster = new ApiCluster(1, 2, this::serve);
   private RemotingSocket socket;
+  private int producers;
 
   private void serve(ApiCluster starting, int node, GrpcServers server) {
     var context =
@@ -57,9 +60,11 @@ class IdleConsumersTest {
             starting.routes(),
             "n" + node,
             HostPort.parse("127.0.0.1:1"));
-    var consumers =
-        new RemotingConsumers(context, new RemotingMembers(context, Duration.ofMinutes(1)));
+    var members = new RemotingMembers(context, Duration.ofMinutes(1));
+    var consumers = new RemotingConsumers(context, members);
+    members.addTo(node == FOLLOWER ? handlers : new Handlers());
     consumers.addTo(node == FOLLOWER ? handlers : new Handlers());
+    members.addTo(server);
     server.add(consumers);
   }
 
@@ -229,15 +234,143 @@ class IdleConsumersTest {
     assertEquals(1, committed());
   }
 
+  /**
+   * It has given the pull up, got the message from another broker, and lost its send-back there.
+   */
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void anOldCppConsumerMayHaveMissedTheAnswerBeforeItsSilence(boolean commitsFirst)
+      throws Exception {
+    takeQueueAndLeave(true);
+    pullAt(0);
+    cluster.advance(Duration.ofSeconds(30));
+
+    if (commitsFirst) {
+      commitAt(1);
+    }
+
+    assertGoesOnAt(0, pullAt(1));
+  }
+
   @Test
-  void aResetThatWasObeyedElsewhereIsNotRepeated() throws Exception {
-    takeQueueAndLeave(false);
-    resetToStart();
-    cluster.group.apply(new Command.NotePull("g", "t", 0, 0, 1));
+  void anOldCppConsumerThatPullsWithinTheLastAnswerHasMissedIt() throws Exception {
+    takeQueueAndLeave(true);
+    send(0);
+    assertGoesOnAt(2, pullAt(0));
+
+    assertGoesOnAt(0, pullAt(1));
+  }
+
+  @Test
+  void aPullThatArrivesAfterAStallMakesNoLaterOffsetTrusted() throws Exception {
+    takeQueueAndLeave(true);
+    pullAt(0);
+    commitAt(1);
+    send(0);
+    cluster.advance(Duration.ofSeconds(30));
+
+    pullAt(1);
+    commitAt(2);
+
+    assertEquals(1, committed());
+  }
+
+  @Test
+  void anOldCppPullCommitsNothingBeyondItsOwnOffset() throws Exception {
+    takeQueueAndLeave(true);
+    Map<String, String> ledBackElsewhere = fieldsAt(0);
+    ledBackElsewhere.put("commitOffset", "1");
+
+    assertGoesOnAt(1, ask(RequestCode.PULL, ledBackElsewhere));
+  }
+
+  @Test
+  void aSlowOldCppConsumerThatStaysGetsNoCopies() throws Exception {
+    takeQueueAndLeave(true);
+    pullAt(0);
+    cluster.group.elect(FOLLOWER);
+    for (int i = 0; i < 12; i++) {
+      commitAt(0);
+      cluster.advance(Duration.ofSeconds(3));
+    }
 
     assertAll(ResponseCode.NOTHING_NEW, List.of(pullAt(1)));
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void thePullOfAnotherMemberHidesNoReset(boolean commitsFirst) throws Exception {
+    takeQueueAndLeave(false);
+    resetToStart();
+    anotherMemberPulls();
+
+    if (commitsFirst) {
+      commitAt(1);
+    }
+
+    assertGoesOnAt(0, pullAt(1));
+  }
+
+  @Test
+  void aNewConnectionRemembersTheResetThatItsPushConsumerHasMissed() throws Exception {
+    send(0);
+    resetToStart();
+    connect(false);
+    socket.heartbeat("g");
+
+    commitAt(1);
+    anotherMemberPulls();
+    commitAt(1);
+
+    assertEquals(0, committed());
+  }
+
+  @Test
+  void aPushConsumerThatMissesTheAnswerWithAResetIsMovedAgain() throws Exception {
+    takeQueueAndLeave(false);
+    resetToStart();
+    assertGoesOnAt(0, pullAt(1));
+
+    assertGoesOnAt(0, pullAt(1));
+    assertGoesOnAt(1, pullAt(0));
     commitAt(1);
     assertEquals(1, committed());
+  }
+
+  @Test
+  void aResetThatWasObeyedElsewhereRepeatsNothingThatIsCommitted() throws Exception {
+    takeQueueAndLeave(false);
+    RemotingSocket first = socket;
+    resetToStart();
+    connect(false);
+    pullAt(0);
+    commitAt(1);
+    socket = first;
+
+    assertEquals("1", pullAt(1).fields().get("nextBeginOffset"));
+    assertAll(ResponseCode.NOTHING_NEW, List.of(pullAt(1)));
+    assertEquals(1, committed());
+  }
+
+  @Test
+  void aLiteConsumerThatHasFallenBackElsewhereIsLedBack() throws Exception {
+    var lite = new HashMap<>(fields(0));
+    lite.putAll(Map.of("consumerGroup", "lite", "sysFlag", "22"));
+    connect(false);
+    RemotingSocket first = socket;
+    ask(RequestCode.GET_OFFSET, lite);
+    // The first pull at an offset only confirms it.
+    ask(RequestCode.PULL, lite);
+    ask(RequestCode.PULL, lite);
+    send(0);
+    connect(false);
+    ask(RequestCode.GET_OFFSET, lite);
+    socket = first;
+
+    lite.put("queueOffset", "1");
+    ask(RequestCode.PULL, lite);
+
+    assertEquals("0", ask(RequestCode.PULL, lite).fields().get("nextBeginOffset"));
   }
 
   @Test
@@ -253,9 +386,7 @@ class IdleConsumersTest {
 
   /** The connection stays open, and does not deliver the message at offset 0. */
   private void takeQueueAndLeave(boolean isOldCpp) throws Exception {
-    socket =
-        new RemotingSocket(
-            cluster.process(FOLLOWER), cluster.process(FOLLOWER), handlers, isOldCpp);
+    connect(isOldCpp);
     assertAll(ResponseCode.SUCCESS, List.of(ask(RequestCode.GET_OFFSET, fields(0))));
     pullAt(0);
     send(0);
@@ -263,6 +394,17 @@ class IdleConsumersTest {
 
   private void resetToStart() {
     cluster.group.apply(new Command.SeekOffsets("g", "t", List.of(new Command.QueueOffset(0, 0))));
+  }
+
+  private void anotherMemberPulls() {
+    cluster.group.apply(new Command.NotePull("g", "t", 0, 0, 1));
+  }
+
+  /** Also checks that the group stays at offset 0. */
+  private void assertGoesOnAt(long offset, Answer answer) {
+    assertEquals(Long.toString(offset), answer.fields().get("nextBeginOffset"), answer::toString);
+    cluster.advance(Duration.ofSeconds(2));
+    assertEquals(0, committed());
   }
 
   private long committed() {
@@ -308,7 +450,7 @@ class IdleConsumersTest {
   }
 
   private void send(int queue, Message.Builder message) throws Exception {
-    TestProducer producer = TestProducer.open(cluster.asyncStreams(0), "p" + queue, 0);
+    TestProducer producer = TestProducer.open(cluster.asyncStreams(0), "p" + producers++, 0);
     producer.opened();
     producer.publish(1, ApiCluster.run("t", queue, List.of(message.build())));
     producer.receipt();
@@ -316,6 +458,12 @@ class IdleConsumersTest {
 
   private void connect() {
     socket = new RemotingSocket(cluster.process(FOLLOWER), cluster.process(FOLLOWER), handlers);
+  }
+
+  private void connect(boolean isOldCpp) {
+    socket =
+        new RemotingSocket(
+            cluster.process(FOLLOWER), cluster.process(FOLLOWER), handlers, isOldCpp);
   }
 
   private void commit() {
