@@ -74,8 +74,8 @@ final class Sending {
     var results = new ArrayList<CompletableFuture<SendResult>>();
     for (int i = 0; i < 20; i++) {
       var result = new CompletableFuture<SendResult>();
-      producer.send(
-          scenario.message("async-" + i),
+      Message message = scenario.message("async-" + i);
+      var callback =
           new SendCallback() {
             @Override
             public void onSuccess(SendResult sent) {
@@ -86,7 +86,14 @@ final class Sending {
             public void onException(Throwable failure) {
               result.completeExceptionally(failure);
             }
-          });
+          };
+      if (i == 19) {
+        // The end of the list has the second broker name, which few other sends reach.
+        producer.send(
+            message, (queues, same, none) -> queues.get(queues.size() - 1), null, callback);
+      } else {
+        producer.send(message, callback);
+      }
       results.add(result);
       bodies.add("async-" + i);
     }

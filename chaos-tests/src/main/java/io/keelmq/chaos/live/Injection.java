@@ -86,10 +86,12 @@ final class Injection {
   }
 
   /**
+   * @param settleTime between the choice of the leader and the fault
    * @throws IllegalStateException if the cluster or a client does not recover
    */
-  Episode run(Duration lasts) throws IOException {
+  Episode run(Duration settleTime, Duration lasts) throws IOException {
     prepare();
+    Waiting.pause(settleTime);
     Election before = leader();
     Map<String, Integer> connections = connections();
     // Otherwise each fault would begin at the same point between two heartbeats.

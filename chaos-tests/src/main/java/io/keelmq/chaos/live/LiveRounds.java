@@ -175,6 +175,6 @@ public final class LiveRounds {
         () ->
             "fault %d, %s: %d sent, %d failed"
                 .formatted(number, fault.label(), programs.oks(), programs.fails()));
-    programs.add(new Injection(bed, random, fault, victim, number).run(options.faultLasts()));
+    programs.add(new Injection(bed, random, fault, victim, number).run(options.settleTime(), options.faultLasts()));
   }
 }

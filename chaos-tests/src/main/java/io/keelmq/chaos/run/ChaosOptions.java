@@ -51,6 +51,13 @@ public final class ChaosOptions {
   private int seconds = 15;
 
   @Option(
+      names = "--settle",
+      paramLabel = "SECONDS",
+      description =
+          "The wait before each fault, after its leader is chosen. RocketMQ's clients need 30 to learn of that leader (default: 0).")
+  private int settleSeconds;
+
+  @Option(
       names = "--seed",
       paramLabel = "N",
       description = "Seed of all random choices (default: a new one).")
@@ -110,6 +117,7 @@ public final class ChaosOptions {
     require(rounds.orElse(1) > 0, "--rounds: expected at least 1");
     require(requestSeconds > 0, "--request-seconds: expected at least 1");
     require(seconds >= 0, "--seconds: expected at least 0");
+    require(settleSeconds >= 0, "--settle: expected at least 0");
     require(groups >= 1 && groups <= MAX_GROUPS, "--groups: expected 1 to " + MAX_GROUPS);
     require(
         CLIENTS.containsAll(clients) || clients.equals(List.of("none")),
@@ -189,6 +197,10 @@ public final class ChaosOptions {
 
   public Duration faultLasts() {
     return Duration.ofSeconds(seconds);
+  }
+
+  public Duration settleTime() {
+    return Duration.ofSeconds(settleSeconds);
   }
 
   public Duration requestTimeout() {

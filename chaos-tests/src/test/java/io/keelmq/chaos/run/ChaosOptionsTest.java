@@ -77,6 +77,7 @@ class ChaosOptionsTest {
       --rounds 0                   | --rounds
       --seconds -1                 | --seconds
       --groups 17                  | --groups
+      --settle -1                  | --settle
       --request-seconds 0          | --request-seconds
       """)
   void refusesWrongOptions(String line, String message) {
