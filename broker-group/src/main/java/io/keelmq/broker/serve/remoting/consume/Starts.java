@@ -10,9 +10,9 @@ import java.util.ArrayList;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * Finds where a consumer must go on whose offset is a fallback; see {@link OffsetSource}. The
- * result is never after the client's choice, so a consumer can still start at the first message or
- * at an earlier time. Runs on the loops of the connections.
+ * Finds where a consumer must go on whose offset is a fallback; see {@link OffsetSource}. Only a
+ * reset leads past the client's choice, so a consumer can still start at the first message or at an
+ * earlier time. Runs on the loops of the connections.
  */
 record Starts(
     RemotingContext context,
@@ -91,11 +91,13 @@ record Starts(
    */
   private CompletableFuture<Long> ofMember(
       Connection connection, QueueSession session, ChainPosition position, Pulls.Query query) {
-    long chosen = query.offset();
+    boolean isInDoubt = query.reader() == Pulls.Reader.MEMBER_IN_DOUBT;
+    // The session takes the new epochs, so the client's commits would undo a reset that skips.
+    long chosen = isInDoubt ? session.resetIn(position).orElse(query.offset()) : query.offset();
     session.take(position);
     if (position.committed().isPresent() || position.links().isEmpty()) {
       long start = Math.min(chosen, position.committed().orElse(position.firstOffset()));
-      if (query.reader() == Pulls.Reader.MEMBER_IN_DOUBT) {
+      if (isInDoubt) {
         // At once, because a commit can arrive before the pull's next step.
         session.movedBack(start);
       }

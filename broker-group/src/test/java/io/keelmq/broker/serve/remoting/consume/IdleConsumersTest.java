@@ -285,6 +285,19 @@ class IdleConsumersTest {
   }
 
   @Test
+  void anOldCppConsumerObeysAForwardResetAfterItsSilence() throws Exception {
+    takeQueueAndLeave(true);
+    pullAt(0);
+    send(0);
+    cluster.group.apply(new Command.SeekOffsets("g", "t", List.of(new Command.QueueOffset(0, 2))));
+    cluster.advance(Duration.ofSeconds(30));
+
+    assertEquals("2", pullAt(1).fields().get("nextBeginOffset"));
+    commitAt(1);
+    assertEquals(2, committed());
+  }
+
+  @Test
   void aSlowOldCppConsumerThatStaysGetsNoCopies() throws Exception {
     takeQueueAndLeave(true);
     pullAt(0);
