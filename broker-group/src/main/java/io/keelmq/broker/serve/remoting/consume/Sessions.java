@@ -78,12 +78,17 @@ final class Sessions {
 
   /** A consumer that has read on at another broker gets the checks of a new connection too. */
   void noteReturn(QueueSession session, long offset) {
-    if (session.pulls()
-        && session.source.isFromElsewhere(offset)
-        && lookupBefore(session.at, offset).filter(OffsetSource.Lookup::checksSeek).isEmpty()) {
+    if (session.pulls() && session.source.isFromElsewhere(offset) && !sought(session.at, offset)) {
       session.source.cameBack();
       session.forgetPosition();
     }
+  }
+
+  /** A seek to a time finds its offset with one lookup, and checks it with a later one. */
+  private boolean sought(ConsumedQueue at, long offset) {
+    Stream<OffsetSource.Lookup> latest = latestFirst(new Queue(at.topic(), at.queue())).limit(1);
+    return latest.anyMatch(OffsetSource.Lookup::checksSeek)
+        || lookupOf(at, offset).filter(OffsetSource.Lookup::checksSeek).isPresent();
   }
 
   void lookedUpFirst(String topic, int id) {

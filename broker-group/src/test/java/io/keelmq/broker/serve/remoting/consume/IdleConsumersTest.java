@@ -387,6 +387,32 @@ class IdleConsumersTest {
   }
 
   @Test
+  void aSeekToATimeIsNoReturn() throws Exception {
+    var lite = new HashMap<>(fields(0));
+    lite.putAll(Map.of("consumerGroup", "lite", "sysFlag", "22"));
+    connect(false);
+    RemotingSocket first = socket;
+    ask(RequestCode.GET_OFFSET, lite);
+    ask(RequestCode.PULL, lite);
+    ask(RequestCode.PULL, lite);
+    send(0);
+    // Another consumer finds no offset, so the queue awaits a pull.
+    connect(false);
+    ask(RequestCode.GET_OFFSET, lite);
+    socket = first;
+
+    lite.put("timestamp", Long.toString(Long.MAX_VALUE));
+    assertEquals("1", ask(RequestCode.FIND_OFFSET, lite).fields().get("offset"));
+    send(0);
+    ask(RequestCode.GET_FIRST_OFFSET, lite);
+    ask(RequestCode.GET_END_OFFSET, lite);
+    lite.put("queueOffset", "1");
+    ask(RequestCode.PULL, lite);
+
+    assertEquals("2", ask(RequestCode.PULL, lite).fields().get("nextBeginOffset"));
+  }
+
+  @Test
   void aResetThatWasMissedElsewhereMovesTheConsumer() throws Exception {
     takeQueueAndLeave(false);
     resetToStart();
