@@ -175,6 +175,8 @@ public final class LiveRounds {
         () ->
             "fault %d, %s: %d sent, %d failed"
                 .formatted(number, fault.label(), programs.oks(), programs.fails()));
-    programs.add(new Injection(bed, random, fault, victim, number).run(options.settleTime(), options.faultLasts()));
+    programs.add(
+        new Injection(bed, random, fault, victim, number)
+            .run(options.settleTime(), options.faultLasts()));
   }
 }

@@ -19,8 +19,12 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
-/** Three brokers of KeelMQ and a name server. */
-record KeelServers(LocalCluster cluster, List<Long> pids) implements Servers {
+/**
+ * Three brokers of KeelMQ and a name server.
+ *
+ * @param leader of the warm-up. Only this broker has compiled the code of a leader
+ */
+record KeelServers(LocalCluster cluster, List<Long> pids, Node leader) implements Servers {
 
   static KeelServers start(Contender contender, Path folder) {
     Distribution distribution = contender.home().orElseGet(Distribution::find);
@@ -51,7 +55,8 @@ record KeelServers(LocalCluster cluster, List<Long> pids) implements Servers {
     }
     cluster.start(DEADLINE);
     ClusterBench.awaitNewestLevel(cluster);
-    return new KeelServers(cluster, cluster.nodes().stream().map(cluster::pid).toList());
+    return new KeelServers(
+        cluster, cluster.nodes().stream().map(cluster::pid).toList(), cluster.leader());
   }
 
   @Override
@@ -59,10 +64,14 @@ record KeelServers(LocalCluster cluster, List<Long> pids) implements Servers {
     return cluster.endpoints();
   }
 
-  /** Waits for all replicas first, because they may elect a leader after a suspension. */
+  /** Restores the leader first, because the replicas elect one after a suspension. */
   void createTopic(String topic, int queues) {
     cluster.awaitReady(cluster.nodes(), DEADLINE);
     try (var client = KeelClient.connect(endpoints())) {
+      if (!leader.equals(cluster.leader())) {
+        client.admin().transferLeadership("g0", leader.id());
+        cluster.awaitReady(cluster.nodes(), DEADLINE);
+      }
       client.admin().createTopic(topic, queues);
     }
   }
