@@ -367,18 +367,7 @@ class IdleConsumersTest {
 
   @Test
   void aLiteConsumerThatHasFallenBackElsewhereIsLedBack() throws Exception {
-    var lite = new HashMap<>(fields(0));
-    lite.putAll(Map.of("consumerGroup", "lite", "sysFlag", "22"));
-    connect(false);
-    RemotingSocket first = socket;
-    ask(RequestCode.GET_OFFSET, lite);
-    // The first pull at an offset only confirms it.
-    ask(RequestCode.PULL, lite);
-    ask(RequestCode.PULL, lite);
-    send(0);
-    connect(false);
-    ask(RequestCode.GET_OFFSET, lite);
-    socket = first;
+    Map<String, String> lite = pullWhileAnotherConnectionFindsNoOffset();
 
     lite.put("queueOffset", "1");
     ask(RequestCode.PULL, lite);
@@ -388,18 +377,7 @@ class IdleConsumersTest {
 
   @Test
   void aSeekToATimeIsNoReturn() throws Exception {
-    var lite = new HashMap<>(fields(0));
-    lite.putAll(Map.of("consumerGroup", "lite", "sysFlag", "22"));
-    connect(false);
-    RemotingSocket first = socket;
-    ask(RequestCode.GET_OFFSET, lite);
-    ask(RequestCode.PULL, lite);
-    ask(RequestCode.PULL, lite);
-    send(0);
-    // Another consumer finds no offset, so the queue awaits a pull.
-    connect(false);
-    ask(RequestCode.GET_OFFSET, lite);
-    socket = first;
+    Map<String, String> lite = pullWhileAnotherConnectionFindsNoOffset();
 
     lite.put("timestamp", Long.toString(Long.MAX_VALUE));
     assertEquals("1", ask(RequestCode.FIND_OFFSET, lite).fields().get("offset"));
@@ -433,6 +411,23 @@ class IdleConsumersTest {
 
   private void resetToStart() {
     cluster.group.apply(new Command.SeekOffsets("g", "t", List.of(new Command.QueueOffset(0, 0))));
+  }
+
+  /** The queue then awaits a pull. Returns the fields of the lite consumer's requests. */
+  private Map<String, String> pullWhileAnotherConnectionFindsNoOffset() throws Exception {
+    var lite = new HashMap<>(fields(0));
+    lite.putAll(Map.of("consumerGroup", "lite", "sysFlag", "22"));
+    connect(false);
+    RemotingSocket first = socket;
+    ask(RequestCode.GET_OFFSET, lite);
+    // The first pull at an offset only confirms it.
+    ask(RequestCode.PULL, lite);
+    ask(RequestCode.PULL, lite);
+    send(0);
+    connect(false);
+    ask(RequestCode.GET_OFFSET, lite);
+    socket = first;
+    return lite;
   }
 
   private void anotherMemberPulls() {
