@@ -57,6 +57,7 @@ final class AllConsumers {
   private void listQueues() throws Exception {
     DefaultLitePullConsumer consumer = assigningConsumer();
     consumer.start();
+    Scenario.bePatientInLookups(consumer);
     for (String topic : TOPICS) {
       consumer.fetchMessageQueues(program.name(topic)).forEach(queue -> positions.put(queue, 0L));
     }

@@ -303,6 +303,7 @@ final class Consuming {
         scenario.configured(new DefaultMQPullConsumer(scenario.name(), Scenario.signature()));
     consumer.setConsumerPullTimeoutMillis(Scenario.TIMEOUT_MILLIS);
     consumer.start();
+    Scenario.bePatientInLookups(consumer);
     List<MessageQueue> queues =
         consumer.fetchSubscribeMessageQueues(scenario.name()).stream().sorted().toList();
     scenario.saw("queues", ids(queues));

@@ -40,6 +40,7 @@ final class Leading implements RPCHook {
     consumer.setConsumeThreadMax(1);
     consumer.subscribe(scenario.name(), "*");
     Collection<MessageExt> got = Scenario.listen(consumer);
+    Scenario.bePatientInLookups(consumer);
 
     for (String step : System.getenv("STEPS").split(";")) {
       String[] words = step.split(" ");

@@ -20,6 +20,8 @@ import org.apache.rocketmq.client.consumer.listener.MessageListenerConcurrently;
 import org.apache.rocketmq.client.consumer.rebalance.AllocateMessageQueueAveragely;
 import org.apache.rocketmq.client.exception.MQBrokerException;
 import org.apache.rocketmq.client.exception.MQClientException;
+import org.apache.rocketmq.client.impl.MQClientManager;
+import org.apache.rocketmq.client.impl.factory.MQClientInstance;
 import org.apache.rocketmq.client.producer.DefaultMQProducer;
 import org.apache.rocketmq.client.producer.SendResult;
 import org.apache.rocketmq.common.consumer.ConsumeFromWhere;
@@ -52,6 +54,8 @@ record Scenario(String nameServers, String title, String name) {
 
   /** Runs scenarios at the same time, prints a line for each, and ends the process. */
   static void runAll(String[] args, Map<String, Steps> all) throws InterruptedException {
+    System.setProperty(
+        "com.rocketmq.remoting.client.connect.timeout", Integer.toString(TIMEOUT_MILLIS));
     Runner.start();
     List<String> wanted = List.of(args).subList(2, args.length);
     List<Thread> threads =
@@ -133,6 +137,22 @@ record Scenario(String nameServers, String title, String name) {
     return client;
   }
 
+  /**
+   * Sets the timeout of a started client's lookups of queues and offsets. No setting changes their
+   * default of 6 s, which includes a new connection and its TLS handshake.
+   */
+  static void bePatientInLookups(ClientConfig client) throws ReflectiveOperationException {
+    for (var method : MQClientManager.class.getMethods()) {
+      // Its name differs between versions.
+      if (method.getReturnType() == MQClientInstance.class && method.getParameterCount() == 1) {
+        var instance = (MQClientInstance) method.invoke(MQClientManager.getInstance(), client);
+        instance.getMQAdminImpl().setTimeoutMillis(TIMEOUT_MILLIS);
+        return;
+      }
+    }
+    throw new NoSuchMethodException("MQClientManager cannot find the instance of a client");
+  }
+
   DefaultMQProducer producer() throws Exception {
     return started(new DefaultMQProducer(name, signature()));
   }
@@ -146,6 +166,7 @@ record Scenario(String nameServers, String title, String name) {
       producer.setInstanceName(ProcessHandle.current().pid() + "#" + System.nanoTime());
     }
     producer.start();
+    bePatientInLookups(producer);
     await("a route for " + name, () -> hasRoute(producer));
     return producer;
   }

@@ -75,6 +75,7 @@ final class Scenarios49 {
     first.setConsumeFromWhere(ConsumeFromWhere.CONSUME_FROM_FIRST_OFFSET);
     first.setAutoCommit(false);
     first.start();
+    Scenario.bePatientInLookups(first);
     Collection<MessageQueue> queues = first.fetchMessageQueues(scenario.name());
     first.assign(queues);
     List<Traffic.Stored> sent = traffic.aroundAMove("a", "b", "c");
@@ -131,6 +132,7 @@ final class Scenarios49 {
     consumer.setMessageModel(
         Enum.valueOf(consumer.getMessageModel().getDeclaringClass(), "BROADCASTING"));
     consumer.start();
+    Scenario.bePatientInLookups(consumer);
     consumer.assign(consumer.fetchMessageQueues(scenario.name()));
     List<Traffic.Stored> sent = traffic.round("a");
     stored.complete(null);
@@ -139,12 +141,13 @@ final class Scenarios49 {
 
   private static DefaultLitePullConsumer startedAt(
       Map<Integer, Long> offsets, Collection<MessageQueue> queues, DefaultLitePullConsumer consumer)
-      throws MQClientException {
+      throws MQClientException, ReflectiveOperationException {
     consumer.setAutoCommit(false);
     consumer.assign(queues);
     // A seek races with the pulls that are under way.
     consumer.pause(queues);
     consumer.start();
+    Scenario.bePatientInLookups(consumer);
     for (MessageQueue queue : queues) {
       consumer.seek(queue, offsets.get(queue.getQueueId()));
     }
