@@ -696,6 +696,26 @@ class RemotingConsumersTest {
     }
   }
 
+  @Test
+  void aRefusedCommitOfAnOldCppConsumerClosesNoRetry() throws IOException {
+    String topic = topic(false, "a", "b");
+    try (var other = new Reader(0, topic);
+        var reader = new Reader(0, topic)) {
+      String retries = "%RETRY%" + reader.group;
+      reader.client.asOldCpp();
+      reader.sendBack(other.read(0));
+      assertEquals("0a", reader.read(0, "topic", retries).body());
+
+      reader.client.oneway(
+          SET_OFFSET.number(), reader.fields("topic", retries, "commitOffset", "2"), NO_BODY);
+      // This retry reaches the log after all that the commit has caused.
+      reader.sendBack(other.read(1));
+      assertEquals("1b", other.read(1, "topic", retries).body());
+
+      assertEquals("0a", other.read(0, "topic", retries).body());
+    }
+  }
+
   /** Pull consumers always send the commit 0. */
   @ParameterizedTest
   @ValueSource(strings = {"-1", "0"})
