@@ -46,6 +46,11 @@ final class Faults implements TransactionListener {
   private final String nameServers;
   private final String prefix;
   private final DefaultMQProducer producer;
+
+  // These sends must survive a kill, so each thread has its own connections. The client ignores the
+  // reset of a connection that another thread has just replaced, and its open calls time out.
+  private final DefaultMQProducer normalSends;
+  private final DefaultMQProducer delayedSends;
   private final TransactionMQProducer transactions;
 
   /** When each commit was sent whose outcome is not known yet. */
@@ -66,6 +71,8 @@ final class Faults implements TransactionListener {
     this.nameServers = nameServers;
     this.prefix = prefix;
     this.producer = new DefaultMQProducer(prefix);
+    this.normalSends = new DefaultMQProducer(prefix + "-normal");
+    this.delayedSends = new DefaultMQProducer(prefix + "-delay");
     this.transactions = new TransactionMQProducer(prefix + "-transaction");
   }
 
@@ -92,8 +99,7 @@ final class Faults implements TransactionListener {
 
   private void run(Consumers consumers) throws Exception {
     transactions.setTransactionListener(this);
-    for (DefaultMQProducer each : List.of(producer, transactions)) {
-
+    for (DefaultMQProducer each : List.of(producer, normalSends, delayedSends, transactions)) {
       each.setSendMsgTimeout(TIMEOUT_MILLIS);
       configured(each).start();
     }
@@ -192,7 +198,7 @@ final class Faults implements TransactionListener {
   private void normal(int number) {
     Message message =
         message("normal", (number % RETRY_EVERY == 1 ? "retry-" : "normal-") + number);
-    send("send-normal", message, () -> producer.send(message));
+    send("send-normal", message, () -> normalSends.send(message));
   }
 
   /** The client makes one attempt. The application repeats it, because a gap would break order. */
@@ -231,7 +237,7 @@ final class Faults implements TransactionListener {
   private void delayed(int number) {
     Message message = message("delay", "delay-" + number);
     message.setDelayTimeLevel(ONE_SECOND_LEVEL);
-    send("send-delay", message, () -> producer.send(message));
+    send("send-delay", message, () -> delayedSends.send(message));
   }
 
   private void transaction(int number) {
