@@ -24,12 +24,18 @@ final class JsonReader {
   private static final int USUAL_ESCAPED_CHARS = 96;
 
   private final byte[] bytes;
+  private final int maxValues;
   private int at;
   private int depth;
   private int values;
 
   JsonReader(byte[] bytes) {
+    this(bytes, MAX_VALUES);
+  }
+
+  JsonReader(byte[] bytes, int maxValues) {
     this.bytes = bytes;
+    this.maxValues = maxValues;
   }
 
   RemotingJson object() {
@@ -86,8 +92,8 @@ final class JsonReader {
 
   /** Empty for {@code null}. */
   Optional<Object> value() {
-    if (++values > MAX_VALUES) {
-      throw expected("at most " + MAX_VALUES + " values");
+    if (++values > maxValues) {
+      throw expected("at most " + maxValues + " values");
     }
     if (isAt('"')) {
       return Optional.of(text());

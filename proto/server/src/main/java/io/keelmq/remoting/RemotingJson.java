@@ -25,7 +25,12 @@ public final class RemotingJson {
    * @throws RemotingException if the bytes are not one object, or exceed the reader's bounds
    */
   public static RemotingJson parse(ByteString bytes) {
-    var reader = new JsonReader(bytes.toByteArray());
+    return parse(bytes, JsonReader.MAX_VALUES);
+  }
+
+  /** The same with another bound on the number of values. */
+  public static RemotingJson parse(ByteString bytes, int maxValues) {
+    var reader = new JsonReader(bytes.toByteArray(), maxValues);
     RemotingJson json = reader.object();
     reader.end();
     return json;
@@ -55,6 +60,13 @@ public final class RemotingJson {
   /** The keys that are queues, in their order. */
   public List<MessageQueue> queues() {
     return keys(MessageQueue.class);
+  }
+
+  /** A copy in which numbers that are keys are texts. Writers differ in whether they quote them. */
+  public RemotingJson withTextKeys() {
+    var copy = new RemotingJson();
+    members.forEach((key, value) -> copy.put(key.toString(), value));
+    return copy;
   }
 
   public boolean has(String name) {

@@ -1,0 +1,45 @@
+package io.keelmq.client.migrate.rocketmq;
+
+import io.keelmq.remoting.RemotingJson;
+import java.util.List;
+
+/**
+ * The consumers of a group that are connected to one broker of RocketMQ.
+ *
+ * @param consumeType {@code CONSUME_PASSIVELY} (push), {@code CONSUME_ACTIVELY} (pull) or {@code
+ *     CONSUME_POP}
+ */
+public record Consumers(
+    List<Client> clients,
+    boolean broadcasting,
+    String consumeType,
+    List<Subscription> subscriptions) {
+  /**
+   * @param version the position in RocketMQ's list of its versions
+   */
+  public record Client(String id, String language, int version) {
+    public static Client of(RemotingJson json) {
+      return new Client(
+          json.findText("clientId").orElse(""),
+          json.findScalar("language").orElse(""),
+          json.smallNumber("version"));
+    }
+  }
+
+  public record Subscription(String topic, String expression, boolean filterClass) {
+    private static Subscription of(RemotingJson json) {
+      return new Subscription(
+          json.text("topic"),
+          json.findText("subString").orElse("*"),
+          json.isTrue("classFilterMode"));
+    }
+  }
+
+  static Consumers of(RemotingJson json) {
+    return new Consumers(
+        json.objects("connectionSet").stream().map(Client::of).toList(),
+        json.findText("messageModel").orElse("").equals("BROADCASTING"),
+        json.findText("consumeType").orElse(""),
+        List.copyOf(Tables.objects(json, "subscriptionTable", Subscription::of).values()));
+  }
+}
