@@ -19,8 +19,6 @@ public record GroupConfig(
     List<Long> retryDelaysMillis,
     boolean mayBroadcast,
     Map<String, String> attributes) {
-  /** RocketMQ's list stands for delay levels, and the first retry has level 3. */
-  private static final int UNUSED_DELAYS = 2;
 
   private static final int MAX_EXPONENT = 32;
 
@@ -42,8 +40,7 @@ public record GroupConfig(
     }
     RemotingJson values = policy.object(member);
     if (!exponential) {
-      List<Long> next = values.numbers("next");
-      return next.subList(Math.max(0, Math.min(UNUSED_DELAYS, next.size() - 1)), next.size());
+      return values.numbers("next");
     }
     return IntStream.rangeClosed(0, MAX_EXPONENT)
         .mapToDouble(

@@ -1,5 +1,7 @@
 package io.keelmq.client.migrate.rocketmq;
 
+import io.keelmq.remoting.MessageQueue;
+import io.keelmq.remoting.RemotingJson;
 import io.keelmq.remoting.RequestCode;
 import io.keelmq.remoting.ResponseCode;
 import java.io.IOException;
@@ -58,6 +60,23 @@ public final class Rocketmq implements AutoCloseable {
 
     public int code() {
       return code;
+    }
+  }
+
+  /** The messages of a queue. {@code lastStoreMillis} is not positive if it has none. */
+  public record Range(long firstOffset, long endOffset, long lastStoreMillis) {
+    private static Map<Integer, Range> byQueue(RemotingJson table) {
+      var ranges = new TreeMap<Integer, Range>();
+      for (MessageQueue queue : table.queues()) {
+        RemotingJson range = table.object(queue);
+        ranges.put(
+            queue.queueId(),
+            new Range(
+                range.number("minOffset"),
+                range.number("maxOffset"),
+                range.number("lastUpdateTimestamp")));
+      }
+      return ranges;
     }
   }
 
@@ -123,6 +142,12 @@ public final class Rocketmq implements AutoCloseable {
             .json(json -> Tables.objects(json, "subscriptionGroupTable", GroupConfig::of));
     groups.keySet().removeIf(Rocketmq::isOwnGroup);
     return groups;
+  }
+
+  /** By queue. Version 4 leaves out the queues beyond {@link TopicConfig#writeQueues}. */
+  public Map<Integer, Range> ranges(String broker, String topic) throws IOException {
+    return ask(broker, RequestCode.GET_TOPIC_STATUS, Map.of("topic", topic))
+        .json(json -> Range.byQueue(json.object("offsetTable")));
   }
 
   public long firstOffset(String broker, String topic, int queue) throws IOException {
