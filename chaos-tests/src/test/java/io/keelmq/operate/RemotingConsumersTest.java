@@ -20,13 +20,17 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.ByteString;
 import io.keelmq.client.Admin;
+import io.keelmq.client.Imports;
 import io.keelmq.client.KeelClient;
 import io.keelmq.client.RequestRejected;
 import io.keelmq.client.StartAt;
 import io.keelmq.client.cli.CommandRun;
+import io.keelmq.client.doctor.Examination;
+import io.keelmq.client.doctor.NetworkProbe;
 import io.keelmq.embedded.TestCluster;
 import io.keelmq.embedded.TestClusters;
 import io.keelmq.remoting.BrokerNames;
@@ -50,6 +54,8 @@ import java.net.Socket;
 import java.net.SocketTimeoutException;
 import java.nio.ByteBuffer;
 import java.time.Duration;
+import java.time.Instant;
+import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashMap;
@@ -509,6 +515,30 @@ class RemotingConsumersTest {
       reader.ask(PULL, reader.pull(1));
       assertHas(reader.ask(PULL, reader.pull(0)).remark(), "keelmq group convert");
       assertHas(reader.ask(LOCK_QUEUES, Map.of(), reader.body()).remark(), "keelmq group convert");
+      assertHas(
+          Examination.once(new NetworkProbe(keel, InstantSource.system())).findings().toString(),
+          "SUBSCRIPTION_REFUSED, subject=" + reader.group);
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void takesAnImportedLeaseGroupWithItsOffsetAndRetry(boolean relayed) throws IOException {
+    try (var reader = new Reader(0, topic(relayed, "a"))) {
+      reader.produce("failed");
+      admin.createConsumerGroup(reader.group, ConsumerGroupKind.LEASE);
+      Imports imports = admin.imports();
+      assertTrue(imports.setOffsets(reader.group, reader.topic, Map.of(0, 2L)));
+      long failed = imports.find(reader.topic, "failed").orElseThrow().offset();
+      imports.addRetries(
+          reader.group, reader.topic, 0, List.of(new Imports.Retry(failed, 3, Instant.EPOCH)));
+
+      assertEquals("2", reader.offset());
+
+      Stored retry =
+          reader.read(0, "topic", "%RETRY%" + reader.group, "queueId", relayed ? "1" : "0");
+      assertEquals("failed 3", retry.body() + " " + retry.reconsumeTimes());
+      assertFalse(imports.setOffsets(reader.group, reader.topic, Map.of(0, 0L)));
     }
   }
 

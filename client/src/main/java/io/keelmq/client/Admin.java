@@ -367,6 +367,11 @@ public final class Admin {
     }
   }
 
+  /** The calls with which a tool brings consumer groups from another system. */
+  public Imports imports() {
+    return new Imports(this, spread());
+  }
+
   private SpreadQueries spread() {
     return new SpreadQueries(core, timeout);
   }

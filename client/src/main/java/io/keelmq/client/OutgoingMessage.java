@@ -31,6 +31,10 @@ public final class OutgoingMessage {
   private final String messageId;
   private final String traceContext;
   private final boolean gzip;
+  private final int flag;
+  private final String bornHost;
+  private final String producerGroup;
+  private final long dueTimeMillis;
   private final long bornTimeMillis;
   private final int queue;
   private final int priority;
@@ -51,6 +55,10 @@ public final class OutgoingMessage {
     messageId = from.messageId;
     traceContext = from.traceContext;
     gzip = from.gzip;
+    flag = from.flag;
+    bornHost = from.bornHost;
+    producerGroup = from.producerGroup;
+    dueTimeMillis = from.dueTimeMillis;
     bornTimeMillis = from.bornTimeMillis;
     queue = from.queue;
     priority = from.priority;
@@ -83,6 +91,10 @@ public final class OutgoingMessage {
     copy.messageId = messageId;
     copy.traceContext = traceContext;
     copy.gzip = gzip;
+    copy.flag = flag;
+    copy.bornHost = bornHost;
+    copy.producerGroup = producerGroup;
+    copy.dueTimeMillis = dueTimeMillis;
     copy.bornTimeMillis = bornTimeMillis;
     copy.queue = queue;
     copy.priority = priority;
@@ -134,6 +146,26 @@ public final class OutgoingMessage {
     return gzip;
   }
 
+  /** See {@link Builder#flag}. */
+  public int flag() {
+    return flag;
+  }
+
+  /** Empty if there is none. */
+  public String bornHost() {
+    return bornHost;
+  }
+
+  /** Empty if there is none. */
+  public String producerGroup() {
+    return producerGroup;
+  }
+
+  /** See {@link Builder#dueTime}. */
+  public Optional<Instant> dueTime() {
+    return dueTimeMillis == 0 ? Optional.empty() : Optional.of(Instant.ofEpochMilli(dueTimeMillis));
+  }
+
   public OptionalInt queue() {
     return queue == NO_QUEUE ? OptionalInt.empty() : OptionalInt.of(queue);
   }
@@ -180,6 +212,10 @@ public final class OutgoingMessage {
     private String messageId = "";
     private String traceContext = "";
     private boolean gzip;
+    private int flag;
+    private String bornHost = "";
+    private String producerGroup = "";
+    private long dueTimeMillis;
     private long bornTimeMillis;
     private int queue = NO_QUEUE;
     private int priority;
@@ -263,6 +299,39 @@ public final class OutgoingMessage {
     /** For {@link ReadMessage#traceContext}, such as a W3C traceparent. At most 1,024 bytes. */
     public Builder traceContext(String traceContext) {
       this.traceContext = Objects.requireNonNull(traceContext, "traceContext");
+      return this;
+    }
+
+    /** A number of the application, which Remoting consumers read with {@code getFlag}. */
+    public Builder flag(int flag) {
+      this.flag = flag;
+      return this;
+    }
+
+    /**
+     * For a copy: the name or IPv4 address of the first producer. It counts towards the bytes of
+     * the trace context.
+     */
+    public Builder bornHost(String bornHost) {
+      this.bornHost = Objects.requireNonNull(bornHost, "bornHost");
+      return this;
+    }
+
+    /**
+     * For a copy: the Remoting producer group of its transaction. It counts towards the bytes of
+     * the trace context.
+     */
+    public Builder producerGroup(String producerGroup) {
+      this.producerGroup = Objects.requireNonNull(producerGroup, "producerGroup");
+      return this;
+    }
+
+    /**
+     * For a copy: the delivery time that RocketMQ's consumers see. Only {@link #deliverAt} delays
+     * the message.
+     */
+    public Builder dueTime(Instant time) {
+      dueTimeMillis = time.toEpochMilli();
       return this;
     }
 

@@ -26,7 +26,7 @@ public sealed class ReadMessage permits ConsumedMessage {
   private static final int BODY_TAG =
       Message.BODY_FIELD_NUMBER << 3 | WireFormat.WIRETYPE_LENGTH_DELIMITED;
 
-  private static final String TOPIC_OF_COPY = "RETRY_TOPIC";
+  static final String TOPIC_OF_COPY = "RETRY_TOPIC";
 
   private final String topic;
   private final int queue;

@@ -163,6 +163,8 @@ class MixedLevelsTest {
               new Command.CreateTopic("once", TopicType.NORMAL, 1, 0, 0, false, Deduplication.ON),
               new Command.StartOffsets("started", "once", 0),
               new Command.NotePull("started", "once", 0, 0, 0),
+              new Command.ImportOffsets("started", "t", List.of()),
+              new Command.ImportRetries("started", "once", 0, List.of()),
               new Command.SetOffsets("started", "once", List.of(new Command.Commit(0, 0, 0, 1))),
               new Command.LocateSend("once", 0, 1, "c", "m", OptionalInt.of(0)));
       for (Command command : commands) {

@@ -459,6 +459,19 @@ final class GoldenContent {
     apply(new Command.StartOffsets("golden-started", topic.name(), 0));
     apply(new Command.NotePull("golden-seeking", topic.name(), 0, 1, 0));
     apply(
+        new Command.CreateConsumerGroup(
+            "golden-imported", ConsumerGroupSettings.of(ConsumptionKind.LEASE)));
+    long end = replica.replica().state().bounds(topic.id(), 0).endOffset();
+    apply(
+        new Command.ImportOffsets(
+            "golden-imported", topic.name(), List.of(new Command.QueueOffset(0, end))));
+    apply(
+        new Command.ImportRetries(
+            "golden-imported",
+            topic.name(),
+            0,
+            List.of(new Command.ImportedRetry(end - 1, 2, 0, 0))));
+    apply(
         new Command.SetOffsets(
             "golden-started", topic.name(), List.of(new Command.Commit(0, 1, 0, topic.id()))));
   }

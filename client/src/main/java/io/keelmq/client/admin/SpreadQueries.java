@@ -22,6 +22,8 @@ import io.keelmq.v1.GetOffsetsRequest;
 import io.keelmq.v1.GetOffsetsResponse;
 import io.keelmq.v1.GroupFilter;
 import io.keelmq.v1.GroupMember;
+import io.keelmq.v1.ImportOffsetsRequest;
+import io.keelmq.v1.ImportOffsetsResponse;
 import io.keelmq.v1.ListConsumersRequest;
 import io.keelmq.v1.ListTopicsRequest;
 import io.keelmq.v1.QueueProgress;
@@ -53,6 +55,9 @@ public record SpreadQueries(ClientCore core, Duration timeout) {
 
   /** Calls that name no group go to the first one, as in a cluster with one group. */
   private static final List<String> FIRST = List.of("");
+
+  private static final Comparator<QueueProgress> BY_QUEUE =
+      Comparator.comparing(QueueProgress::getTopic).thenComparingInt(QueueProgress::getQueue);
 
   /** Waits for the first routes: without them, the first group would pass for the whole cluster. */
   private RouteTable routes() {
@@ -302,9 +307,12 @@ public record SpreadQueries(ClientCore core, Duration timeout) {
     parts.stream()
         .flatMap(part -> part.getQueuesList().stream())
         .map(SpreadQueries::withLag)
-        .sorted(
-            Comparator.comparing(QueueProgress::getTopic).thenComparingInt(QueueProgress::getQueue))
+        .sorted(BY_QUEUE)
         .forEach(whole::addQueues);
+    parts.stream()
+        .flatMap(part -> part.getImportedList().stream())
+        .sorted(BY_QUEUE)
+        .forEach(whole::addImported);
     var filters = new LinkedHashMap<GroupFilter, GroupFilter>();
     parts.stream()
         .flatMap(part -> part.getFiltersList().stream())
@@ -355,6 +363,26 @@ public record SpreadQueries(ClientCore core, Duration timeout) {
     }
     return new CommittedOffsets(
         parts.stream().mapToLong(GetOffsetsResponse::getEpoch).sum(), offsets);
+  }
+
+  /** Calls the broker groups without an offset too, so that they begin at their first messages. */
+  public boolean importOffsets(String consumerGroup, String topic, Map<Integer, Long> offsets) {
+    Collection<String> groups = groupsOf(topic);
+    Map<String, Map<Integer, Long>> byGroup = byGroup(core.routes().topic(topic), groups, offsets);
+    Function<String, ImportOffsetsRequest> part =
+        group -> {
+          var request =
+              ImportOffsetsRequest.newBuilder().setConsumerGroup(consumerGroup).setTopic(topic);
+          byGroup
+              .getOrDefault(group, Map.of())
+              .forEach(
+                  (queue, offset) -> request.addOffsetsBuilder().setQueue(queue).setOffset(offset));
+          return request.build();
+        };
+    return ask(groups, AdminGrpc.getImportOffsetsMethod(), Calls.Repeat.NAMED_CHANGE, part)
+        .values()
+        .stream()
+        .noneMatch(ImportOffsetsResponse::getBegun);
   }
 
   public void commit(String consumerGroup, String topic, long epoch, Map<Integer, Long> offsets) {

@@ -49,11 +49,13 @@ final class MessageChecks {
           "message group of %d bytes: expected at most %d"
               .formatted(utf8(message.messageGroup()), MAX_MESSAGE_GROUP_BYTES));
     }
-    if (utf8(message.traceContext()) > MAX_ORIGIN_BYTES) {
+    int originBytes =
+        utf8(message.traceContext()) + utf8(message.bornHost()) + utf8(message.producerGroup());
+    if (originBytes > MAX_ORIGIN_BYTES) {
       throw new RequestRejected(
           Code.MESSAGE_PROPERTIES_TOO_LARGE,
-          "trace context of %,d bytes: expected at most %,d"
-              .formatted(utf8(message.traceContext()), MAX_ORIGIN_BYTES));
+          "born host, producer group and trace context of %,d bytes: expected at most %,d"
+              .formatted(originBytes, MAX_ORIGIN_BYTES));
     }
     checkTag(message.tag());
     checkKeys(message);

@@ -6,6 +6,7 @@ import io.keelmq.client.OutgoingMessage;
 import io.keelmq.v1.Message;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
+import java.time.Instant;
 
 /** Serializes messages, each after its length, as they are sent, stored and read. Stateless. */
 final class Records {
@@ -43,6 +44,10 @@ final class Records {
         && message.messageGroup().isEmpty()
         && message.traceContext().isEmpty()
         && !message.isGzip()
+        && message.flag() == 0
+        && message.bornHost().isEmpty()
+        && message.producerGroup().isEmpty()
+        && message.dueTime().isEmpty()
         && message.priority() == 0
         && message.keys().isEmpty()
         && message.properties().isEmpty();
@@ -69,6 +74,10 @@ final class Records {
             .setMessageGroup(from.messageGroup())
             .setTraceContext(from.traceContext())
             .setGzip(from.isGzip())
+            .setFlag(from.flag())
+            .setBornHost(from.bornHost())
+            .setProducerGroup(from.producerGroup())
+            .setDueMillis(from.dueTime().map(Instant::toEpochMilli).orElse(0L))
             .setPriority(from.priority());
     if (!from.keys().isEmpty()) {
       head.addAllKeys(from.keys());

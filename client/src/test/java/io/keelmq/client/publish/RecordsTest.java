@@ -7,6 +7,7 @@ import io.keelmq.client.OutgoingMessage;
 import io.keelmq.v1.Message;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
+import java.time.Instant;
 import java.util.List;
 import java.util.Random;
 import java.util.function.Supplier;
@@ -36,6 +37,11 @@ class RecordsTest {
         assertWrites(expected.toBuilder().setPriority(2), plain.get().priority(2));
         assertWrites(expected.toBuilder().setMessageGroup("g"), plain.get().messageGroup("g"));
         assertWrites(expected.toBuilder().setTraceContext("c"), plain.get().traceContext("c"));
+        assertWrites(expected.toBuilder().setFlag(7), plain.get().flag(7));
+        assertWrites(expected.toBuilder().setBornHost("h"), plain.get().bornHost("h"));
+        assertWrites(expected.toBuilder().setProducerGroup("p"), plain.get().producerGroup("p"));
+        assertWrites(
+            expected.toBuilder().setDueMillis(5), plain.get().dueTime(Instant.ofEpochMilli(5)));
         assertWrites(expected.toBuilder().putProperties("p", "v"), plain.get().property("p", "v"));
       }
     }

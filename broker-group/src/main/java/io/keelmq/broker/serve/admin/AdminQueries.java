@@ -8,6 +8,7 @@ import io.keelmq.broker.state.model.ConsumptionKind;
 import io.keelmq.broker.state.model.FilterText;
 import io.keelmq.broker.state.model.OffsetSet;
 import io.keelmq.broker.state.model.StateRecords;
+import io.keelmq.broker.state.model.Subscription;
 import io.keelmq.broker.state.model.Topic;
 import io.keelmq.v1.Code;
 import io.keelmq.v1.ConsumerGroupDescription;
@@ -15,13 +16,14 @@ import io.keelmq.v1.GetOffsetsResponse;
 import io.keelmq.v1.GroupFilter;
 import io.keelmq.v1.ListConsumerGroupsResponse;
 import io.keelmq.v1.ListTopicsResponse;
-import io.keelmq.v1.QueueOffset;
 import io.keelmq.v1.QueueProgress;
 import io.keelmq.v1.QueueState;
 import io.keelmq.v1.TopicDescription;
 import java.util.HashMap;
 import java.util.List;
+import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.stream.Stream;
 
 /**
  * Builds responses from the applied state. Stateless. Callers must ensure that the state is recent
@@ -80,6 +82,13 @@ final class AdminQueries {
                             + " does not exist: create it, or let its first consumer do so"));
     var description =
         ConsumerGroupDescription.newBuilder().setConsumerGroup(ReplyMapper.group(group));
+    for (QueueLag lag : QueueLag.ofImported(state, group)) {
+      long retries =
+          state.importedRetries(
+              new Subscription(lag.topic().id(), group.id(), lag.progress().queue()));
+      description.addImported(
+          progress(group, lag).toBuilder().setRetrying(retries).setLag(lag.lag() + retries));
+    }
     QueueLag.of(state, group).forEach(lag -> description.addQueues(progress(group, lag)));
     description.getQueuesList().stream()
         .map(QueueProgress::getTopic)
@@ -149,15 +158,17 @@ final class AdminQueries {
     int inheritsFrom = state.inheritsFrom(topic.id()).orElse(Integer.MAX_VALUE);
     var unknown = new TreeSet<>(topic.readableQueues()).tailSet(inheritsFrom);
     var response = GetOffsetsResponse.newBuilder().setEpoch(state.epoch(consumerGroup, topic.id()));
-    for (StateRecords.Progress progress : state.progress(consumerGroup)) {
-      if (progress.topicId() == topic.id()) {
-        response.addOffsets(
-            QueueOffset.newBuilder()
-                .setQueue(progress.queue())
-                .setOffset(progress.committedOffset()));
-        unknown.remove(progress.queue());
-      }
-    }
+    var offsets = new TreeMap<Integer, Long>();
+    state.consumerGroup(consumerGroup).stream()
+        .flatMap(
+            group ->
+                Stream.concat(
+                    state.imported(group).stream(), state.progress(group, topic.id()).stream()))
+        .filter(progress -> progress.topicId() == topic.id())
+        .forEach(progress -> offsets.put(progress.queue(), progress.committedOffset()));
+    offsets.forEach(
+        (queue, offset) -> response.addOffsetsBuilder().setQueue(queue).setOffset(offset));
+    unknown.removeAll(offsets.keySet());
     if (!unknown.isEmpty()) {
       // A reader would start at its default offset, and could skip messages.
       throw new ReadStarts.InvalidRequest(

@@ -54,6 +54,10 @@ import io.keelmq.v1.GetOffsetsResponse;
 import io.keelmq.v1.GetReplicaStatusRequest;
 import io.keelmq.v1.HostGroupRequest;
 import io.keelmq.v1.HostGroupResponse;
+import io.keelmq.v1.ImportOffsetsRequest;
+import io.keelmq.v1.ImportOffsetsResponse;
+import io.keelmq.v1.ImportRetriesRequest;
+import io.keelmq.v1.ImportRetriesResponse;
 import io.keelmq.v1.JoinReplicaRequest;
 import io.keelmq.v1.JoinReplicaResponse;
 import io.keelmq.v1.ListAccessRequest;
@@ -227,6 +231,32 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
         AdminGrpc.getFinishDeadLettersMethod(),
         request,
         () -> new QueueCleaning(context).finish(request));
+  }
+
+  @Override
+  public void importOffsets(
+      ImportOffsetsRequest request, StreamObserver<ImportOffsetsResponse> caller) {
+    change(
+        caller,
+        groupAndTopic(request.getConsumerGroup(), request.getTopic())
+            .or(() -> ImportChanges.check(request))
+            .or(() -> context.checkWhole(request.getTopic())),
+        AdminGrpc.getImportOffsetsMethod(),
+        request,
+        () -> new ImportChanges(context).offsets(request));
+  }
+
+  @Override
+  public void importRetries(
+      ImportRetriesRequest request, StreamObserver<ImportRetriesResponse> caller) {
+    change(
+        caller,
+        groupAndTopic(request.getConsumerGroup(), request.getTopic())
+            .or(() -> ImportChanges.check(request))
+            .or(() -> context.checkWhole(request.getTopic())),
+        AdminGrpc.getImportRetriesMethod(),
+        request,
+        () -> new ImportChanges(context).retries(request));
   }
 
   @Override

@@ -2,7 +2,6 @@ package io.keelmq.broker.serve.admin;
 
 import io.keelmq.broker.serve.read.ReadStarts;
 import io.keelmq.broker.serve.read.RunRecords;
-import io.keelmq.broker.serve.rpc.LeaderCall.Answer;
 import io.keelmq.broker.serve.rpc.LeaderCall.AtLeader;
 import io.keelmq.broker.serve.rpc.RequestChecks;
 import io.keelmq.broker.serve.rpc.RpcError;
@@ -33,12 +32,6 @@ import java.util.function.Supplier;
  */
 record QueueCleaning(ServerContext context) {
 
-  /** Reads the state, and returns the rest of a call. */
-  @FunctionalInterface
-  private interface Plan<R> {
-    AtLeader<R> of(StateView state) throws ReadStarts.InvalidRequest, RunRecords.NotReadable;
-  }
-
   static Optional<RpcError> check(FinishDeadLettersRequest request) {
     return request.getFromOffset() < 0 || request.getToOffset() < request.getFromOffset()
         ? Optional.of(RpcError.invalid("expected offsets from 0, the lower one first"))
@@ -47,9 +40,10 @@ record QueueCleaning(ServerContext context) {
 
   AtLeader<PurgeQueueResponse> purge(PurgeQueueRequest request) {
     int queue = request.getQueue();
-    return planned(
+    return PlannedChange.of(
+        context,
         state -> {
-          Topic topic = topicWith(state, request.getTopic(), queue);
+          Topic topic = PlannedChange.topicWith(state, request.getTopic(), queue);
           long end = state.bounds(topic.id(), queue).endOffset();
           if (request.getToOffset() < 0 || request.getToOffset() > end) {
             throw new ReadStarts.InvalidRequest(
@@ -70,9 +64,12 @@ record QueueCleaning(ServerContext context) {
 
   AtLeader<FinishDeadLettersResponse> finish(FinishDeadLettersRequest request) {
     int queue = request.getQueue();
-    return planned(
+    return PlannedChange.of(
+        context,
         state -> {
-          Topic topic = topicWith(state, Names.DEAD_LETTERS + request.getConsumerGroup(), queue);
+          Topic topic =
+              PlannedChange.topicWith(
+                  state, Names.DEAD_LETTERS + request.getConsumerGroup(), queue);
           StateRecords.QueueBounds bounds = state.bounds(topic.id(), queue);
           long end = Math.min(request.getToOffset(), bounds.endOffset());
           if (request.getNewestMillis() > 0 && request.getNewestMillis() < Long.MAX_VALUE) {
@@ -140,35 +137,11 @@ record QueueCleaning(ServerContext context) {
         .toList();
   }
 
-  private static Topic topicWith(StateView state, String name, int queue)
-      throws ReadStarts.InvalidRequest {
-    Topic topic = ReadStarts.topic(state, name);
-    if (!topic.has(queue)) {
-      throw new ReadStarts.InvalidRequest(Code.QUEUE_NOT_FOUND, topic.explainMissing(queue));
-    }
-    return topic;
-  }
-
   private <R> AtLeader<R> propose(Command command, Supplier<R> response) {
     return AdminChanges.propose(
         context,
         Optional.empty(),
         command,
         reply -> reply instanceof Reply.Done ? Optional.of(response.get()) : Optional.empty());
-  }
-
-  private <R> AtLeader<R> planned(Plan<R> plan) {
-    return done ->
-        context.atReadPoint(
-            () -> {
-              try {
-                plan.of(context.replica().state()).run(done);
-              } catch (ReadStarts.InvalidRequest invalid) {
-                done.accept(new Answer.Refused<>(invalid.why()));
-              } catch (RunRecords.NotReadable e) {
-                done.accept(new Answer.NotDone<>(RpcError.noLeader(e.getMessage())));
-              }
-            },
-            why -> done.accept(new Answer.NotDone<>(why)));
   }
 }

@@ -6,6 +6,7 @@ import io.keelmq.broker.state.model.ConsumptionKind;
 import io.keelmq.broker.state.model.StateRecords.ConsumerGroup;
 import io.keelmq.broker.state.model.StateRecords.Progress;
 import io.keelmq.broker.state.model.StateRecords.QueueBounds;
+import io.keelmq.broker.state.model.Subscription;
 import io.keelmq.broker.state.model.Topic;
 import io.keelmq.route.QueueChains;
 import io.keelmq.v1.TopicUse;
@@ -17,6 +18,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * Finds the messages that keep a broker group in the cluster. A message is needed until retention
@@ -35,11 +37,11 @@ final class NeededMessages {
     var consumers = new HashMap<Long, List<Reading>>();
     for (ConsumerGroup group : state.consumerGroups()) {
       Map<Long, Map<Integer, Long>> offsets =
-          state.progress(group.name()).stream()
+          Stream.concat(state.imported(group).stream(), state.progress(group.name()).stream())
               .collect(
                   Collectors.groupingBy(
                       Progress::topicId,
-                      Collectors.toMap(Progress::queue, Progress::committedOffset)));
+                      Collectors.toMap(Progress::queue, Progress::committedOffset, Math::min)));
       var topicIds = new TreeSet<>(offsets.keySet());
       if (group.kind() == ConsumptionKind.OFFSET) {
         // A group that has started without a commit may keep its offsets elsewhere.
@@ -144,7 +146,9 @@ final class NeededMessages {
     boolean hasConsumed(StateView state, long topicId, int queue) {
       QueueBounds bounds = state.bounds(topicId, queue);
       return Math.max(bounds.firstOffset(), offsets.getOrDefault(queue, 0L)) >= bounds.endOffset()
+          && state.importedRetries(new Subscription(topicId, group.id(), queue)) == 0
           && (group.kind() != ConsumptionKind.LEASE
+              || state.isImported(group.id(), topicId)
               || state.isConsumed(group.id(), topicId, queue));
     }
   }

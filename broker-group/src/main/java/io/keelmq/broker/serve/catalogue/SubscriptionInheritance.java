@@ -68,9 +68,11 @@ final class SubscriptionInheritance {
             ? state.consumerGroups()
             : state.consumerGroup(request.getConsumerGroup()).stream().toList();
     for (ConsumerGroup group : groups) {
-      if (state.isSubscribed(group.id(), topicId.get())) {
+      boolean isImported = state.isImported(group.id(), topicId.get());
+      if (isImported || state.isSubscribed(group.id(), topicId.get())) {
         response
             .addSubscriptionsBuilder()
+            .setImported(isImported)
             .setConsumerGroup(ReplyMapper.group(group))
             .setStartQueues(state.startQueues(group.id(), topicId.get()).orElse(0))
             .setStartMillis(startMillis(state, group, topicId.get()));
@@ -164,7 +166,9 @@ final class SubscriptionInheritance {
         earliest.merge(
             one.getConsumerGroup().getConsumerGroup(),
             one,
-            BinaryOperator.minBy(Comparator.comparingInt(TopicSubscription::getStartQueues)));
+            BinaryOperator.minBy(
+                Comparator.comparing(TopicSubscription::getImported)
+                    .thenComparingInt(TopicSubscription::getStartQueues)));
       }
     }
     StateView state = context.replica().state();
@@ -183,12 +187,14 @@ final class SubscriptionInheritance {
             commands.add(new Command.CreateConsumerGroup(name, settings));
           }
           commands.add(
-              new Command.InheritSubscription(
-                  topic.id(),
-                  name,
-                  settings.kind(),
-                  reported.getStartQueues(),
-                  reported.getStartMillis()));
+              reported.getImported()
+                  ? new Command.ImportOffsets(name, topic.name(), List.of())
+                  : new Command.InheritSubscription(
+                      topic.id(),
+                      name,
+                      settings.kind(),
+                      reported.getStartQueues(),
+                      reported.getStartMillis()));
         });
     return commands;
   }

@@ -41,14 +41,23 @@ record OffsetsAtLeader(ServerContext context) {
   AtLeader<GetPositionResponse> position(GetPositionRequest request) {
     return atReadPoint(
         done -> {
+          if (request.getStarts() && isImported(state().caching(), request)) {
+            // The import may move the offset until the group has begun, so it is read afterwards.
+            start(request, new Answer.Final<>(GetPositionResponse.getDefaultInstance()))
+                .run(
+                    begun -> {
+                      if (begun instanceof Answer.Final) {
+                        position(request).run(done);
+                      } else {
+                        done.accept(begun);
+                      }
+                    });
+            return;
+          }
           boolean isStart = isStart(state(), request);
           Answer<GetPositionResponse> found = position(state(), request, isStart);
           if (found instanceof Answer.Final && isStart) {
-            var start =
-                new Command.StartOffsets(
-                    request.getConsumerGroup(), request.getTopic(), request.getQueue());
-            asOffsetGroup(start.consumerGroup(), start.topic(), propose(start, reply -> found))
-                .run(done);
+            start(request, found).run(done);
           } else {
             done.accept(found);
           }
@@ -58,6 +67,24 @@ record OffsetsAtLeader(ServerContext context) {
   /** Any replica has the leader's answer after a read point, if the request starts nothing. */
   Answer<GetPositionResponse> appliedPosition(GetPositionRequest request) {
     return position(state().caching(), request, false);
+  }
+
+  private AtLeader<GetPositionResponse> start(
+      GetPositionRequest request, Answer<GetPositionResponse> answer) {
+    var start =
+        new Command.StartOffsets(
+            request.getConsumerGroup(), request.getTopic(), request.getQueue());
+    return asOffsetGroup(start.consumerGroup(), start.topic(), propose(start, reply -> answer));
+  }
+
+  private static boolean isImported(StateView state, GetPositionRequest request) {
+    Optional<Topic> topic =
+        state.topic(request.getTopic()).filter(its -> its.has(request.getQueue()));
+    return topic.isPresent()
+        && state
+            .consumerGroup(request.getConsumerGroup())
+            .filter(group -> state.isImported(group.id(), topic.get().id()))
+            .isPresent();
   }
 
   private static boolean isStart(StateView state, GetPositionRequest request) {

@@ -55,6 +55,7 @@ public final class ReplyMapper {
       case TOPIC_CHANGED,
           ACCESS_CHANGED,
           NOT_CONVERTIBLE,
+          NOT_IMPORTING,
           LIMIT_REACHED,
           MEMBERSHIP,
           FEATURE_LEVEL ->

@@ -20,6 +20,8 @@ import io.keelmq.v1.log.DeleteConsumerGroup;
 import io.keelmq.v1.log.DeleteTopic;
 import io.keelmq.v1.log.HeardChecks;
 import io.keelmq.v1.log.HeldForwarded;
+import io.keelmq.v1.log.ImportOffsets;
+import io.keelmq.v1.log.ImportRetries;
 import io.keelmq.v1.log.LogBody;
 import io.keelmq.v1.log.LogCommand;
 import io.keelmq.v1.log.LogEndTransaction;
@@ -125,6 +127,8 @@ final class CommandDecoder {
       case PUT_ACCESS -> CatalogueCodec.decode(index, log.getPutAccess());
       case REMOVE_BROKER_GROUP -> CatalogueCodec.decode(index, log.getRemoveBrokerGroup());
       case EARLIER_QUEUES_CONSUMED -> CatalogueCodec.decode(index, log.getEarlierQueuesConsumed());
+      case IMPORT_OFFSETS -> importOffsets(known(log.getImportOffsets()));
+      case IMPORT_RETRIES -> importRetries(known(log.getImportRetries()));
       case NOTE_PULL -> OffsetCodec.decode(known(log.getNotePull()));
       case START_OFFSETS -> OffsetCodec.decode(known(log.getStartOffsets()));
       case START_SUBSCRIPTION -> CatalogueCodec.decode(index, log.getStartSubscription());
@@ -342,6 +346,28 @@ final class CommandDecoder {
   private Command seek(SeekOffsets log) {
     return new Command.SeekOffsets(
         log.getConsumerGroup(), log.getTopic(), offsets(log.getOffsetsList()));
+  }
+
+  private Command importOffsets(ImportOffsets log) {
+    return new Command.ImportOffsets(
+        log.getConsumerGroup(), log.getTopic(), offsets(log.getOffsetsList()));
+  }
+
+  private Command importRetries(ImportRetries log) {
+    return new Command.ImportRetries(
+        log.getConsumerGroup(),
+        log.getTopic(),
+        log.getQueue(),
+        log.getRetriesList().stream()
+            .map(this::known)
+            .map(
+                retry ->
+                    new Command.ImportedRetry(
+                        retry.getOffset(),
+                        retry.getFailedAttempts(),
+                        retry.getDueMillis(),
+                        retry.getMessageGroupHash()))
+            .toList());
   }
 
   private Command recall(RecallMessage log) {

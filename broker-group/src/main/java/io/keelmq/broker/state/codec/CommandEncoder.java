@@ -19,6 +19,7 @@ import io.keelmq.v1.log.DeleteTopic;
 import io.keelmq.v1.log.GroupKind;
 import io.keelmq.v1.log.HeardChecks;
 import io.keelmq.v1.log.HeldForwarded;
+import io.keelmq.v1.log.ImportOffsets;
 import io.keelmq.v1.log.LogCommand;
 import io.keelmq.v1.log.LogEndTransaction;
 import io.keelmq.v1.log.LogHeardCheck;
@@ -134,6 +135,20 @@ public final class CommandEncoder {
     @Override
     public LogCommand.Builder visit(Command.NotePull note) {
       return log.setNotePull(OffsetCodec.encode(note));
+    }
+
+    @Override
+    public LogCommand.Builder visit(Command.ImportOffsets imported) {
+      return log.setImportOffsets(
+          ImportOffsets.newBuilder()
+              .setConsumerGroup(imported.consumerGroup())
+              .setTopic(imported.topic())
+              .addAllOffsets(offsets(imported.offsets())));
+    }
+
+    @Override
+    public LogCommand.Builder visit(Command.ImportRetries imported) {
+      return log.setImportRetries(OffsetCodec.encode(imported));
     }
 
     @Override

@@ -4,6 +4,7 @@ import static io.keelmq.broker.state.codec.CommandDecoder.refuseUnknownFields;
 
 import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.LockOwner;
+import io.keelmq.v1.log.ImportRetries;
 import io.keelmq.v1.log.MarkRetries;
 import io.keelmq.v1.log.NotePull;
 import io.keelmq.v1.log.OpenGroupTopic;
@@ -63,6 +64,22 @@ public final class OffsetCodec {
 
   static Command.StartOffsets decode(StartOffsets log) {
     return new Command.StartOffsets(log.getConsumerGroup(), log.getTopic(), log.getQueue());
+  }
+
+  static ImportRetries encode(Command.ImportRetries command) {
+    var log =
+        ImportRetries.newBuilder()
+            .setConsumerGroup(command.consumerGroup())
+            .setTopic(command.topic())
+            .setQueue(command.queue());
+    for (Command.ImportedRetry retry : command.retries()) {
+      log.addRetriesBuilder()
+          .setOffset(retry.offset())
+          .setFailedAttempts(retry.failedAttempts())
+          .setDueMillis(retry.dueMillis())
+          .setMessageGroupHash(retry.messageGroupHash());
+    }
+    return log.build();
   }
 
   public static NotePull encode(Command.NotePull command) {

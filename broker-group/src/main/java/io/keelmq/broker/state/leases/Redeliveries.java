@@ -1,5 +1,6 @@
 package io.keelmq.broker.state.leases;
 
+import io.keelmq.broker.state.model.Command.ImportedRetry;
 import io.keelmq.broker.state.model.ConsumptionKind;
 import io.keelmq.broker.state.model.Effect;
 import io.keelmq.broker.state.model.LeaseId;
@@ -9,6 +10,7 @@ import io.keelmq.broker.state.model.OffsetSet;
 import io.keelmq.broker.state.model.Outcome;
 import io.keelmq.broker.state.model.Rejection;
 import io.keelmq.broker.state.model.StateRecords.ConsumerGroup;
+import io.keelmq.broker.state.model.StateRecords.Cursor;
 import io.keelmq.broker.state.model.StateRecords.Source;
 import io.keelmq.broker.state.model.StateRecords.StoredRun;
 import io.keelmq.broker.state.model.Subscription;
@@ -29,7 +31,7 @@ import java.util.stream.Collectors;
 /**
  * Gives dead letters back to their consumer group, and to no other. In a lease group the original
  * message becomes ready again, with all its attempts. A group of kind offset gets the letter in its
- * retry topic. Nothing is copied.
+ * retry topic. Nothing is copied. Imported retries reach a lease group in the same way.
  *
  * <p>Owned by the apply thread.
  */
@@ -69,11 +71,7 @@ public final class Redeliveries {
     boolean isFull =
         byQueue(group, letters).keySet().stream()
             .flatMap(at -> Subscriptions.cursor(tables, at).stream())
-            // Half of each limit, so that the group can still take new messages.
-            .anyMatch(
-                cursor ->
-                    cursor.batches() >= Limits.MAX_BATCHES_PER_QUEUE / 2
-                        || cursor.blocked() >= Limits.MAX_BLOCKED_PER_QUEUE / 2);
+            .anyMatch(Redeliveries::isFull);
     return isFull
         ? Optional.of(
             Outcome.rejected(
@@ -123,6 +121,34 @@ public final class Redeliveries {
     return delivered;
   }
 
+  /** At half of each limit, so that the group can still take new messages. */
+  public static boolean isFull(Cursor cursor) {
+    return cursor.batches() >= Limits.MAX_BATCHES_PER_QUEUE / 2
+        || cursor.blocked() >= Limits.MAX_BLOCKED_PER_QUEUE / 2;
+  }
+
+  /**
+   * Gives retries to a subscribed lease group, except those of messages that it gets anyway.
+   *
+   * @param retries of retained messages, ascending
+   */
+  public List<Effect> retry(LogEntryInfo entry, Subscription at, List<ImportedRetry> retries) {
+    LeaseStep step = leases.begin(entry);
+    QueueLeases queue = step.open(at).orElseThrow();
+    OffsetSet all = OffsetSet.of(retries.stream().mapToLong(ImportedRetry::offset).toArray());
+    OffsetSet outstanding = LeaseQueries.outstanding(tables, at, queue.generation(), all);
+    for (ImportedRetry retry : retries) {
+      add(
+          queue,
+          queue.isFifo() ? retry.messageGroupHash() : 0,
+          OffsetSet.of(retry.offset()).minus(outstanding),
+          // The other system has promised one more attempt.
+          Math.min(retry.failedAttempts(), queue.maxAttempts() - 1),
+          retry.dueMillis());
+    }
+    return step.end();
+  }
+
   private static Map<Subscription, List<Letter>> byQueue(
       ConsumerGroup group, List<Letter> letters) {
     return letters.stream()
@@ -151,20 +177,22 @@ public final class Redeliveries {
     }
     // After a reset, the group gets some of them anyway.
     OffsetSet outstanding = LeaseQueries.outstanding(tables, queue.at(), queue.generation(), all);
-    byMessageGroup.forEach((hash, offsets) -> makeReady(queue, hash, offsets.minus(outstanding)));
+    byMessageGroup.forEach((hash, offsets) -> add(queue, hash, offsets.minus(outstanding), 0, 0));
   }
 
-  private static void makeReady(QueueLeases queue, long hash, OffsetSet offsets) {
+  private static void add(
+      QueueLeases queue, long hash, OffsetSet offsets, int attempts, long dueMillis) {
     if (offsets.isEmpty()) {
       return;
     }
     if (hash != 0 && queue.messageGroups().isHeld(hash)) {
       // A row for each: rows of blocked messages must not overlap.
-      offsets.forEach(offset -> queue.messageGroups().block(hash, OffsetSet.of(offset), 0));
+      offsets.forEach(offset -> queue.messageGroups().block(hash, OffsetSet.of(offset), attempts));
       return;
     }
     LeaseId id = queue.nextId();
-    queue.add(LeaseBatch.ready(id, offsets, 0, hash));
+    LeaseBatch ready = LeaseBatch.ready(id, offsets, attempts, hash);
+    queue.add(dueMillis > queue.nowMillis() ? ready.waiting(dueMillis) : ready);
     if (hash != 0) {
       queue.messageGroups().hold(hash, id);
     }

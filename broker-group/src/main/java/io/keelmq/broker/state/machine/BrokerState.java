@@ -20,6 +20,7 @@ import io.keelmq.broker.state.model.Rejection;
 import io.keelmq.broker.state.model.Reply;
 import io.keelmq.broker.state.model.Topic;
 import io.keelmq.broker.state.offsets.Conversions;
+import io.keelmq.broker.state.offsets.ImportedRetries;
 import io.keelmq.broker.state.offsets.QueueLocks;
 import io.keelmq.broker.state.offsets.Retries;
 import io.keelmq.broker.state.rows.Capacities;
@@ -102,6 +103,7 @@ public final class BrokerState {
   private final RetryMarks retryMarks;
   private final RetryDrops retryDrops;
   private final Conversions conversions;
+  private final ImportedRetries importedRetries;
   private final FinishedLetters finishedLetters;
 
   private Applied applied;
@@ -158,9 +160,10 @@ public final class BrokerState {
     this.levels = new FeatureLevels(this.tables);
     this.relocations = new Relocations(this.tables);
     this.trims = new Trims(this.tables);
-    this.finishedLetters =
-        new FinishedLetters(
-            this.tables, trims, new Redeliveries(this.tables, leases, queues, retryTopics));
+    var redeliveries = new Redeliveries(this.tables, leases, queues, retryTopics);
+    this.finishedLetters = new FinishedLetters(this.tables, trims, redeliveries);
+    this.importedRetries =
+        new ImportedRetries(this.tables, deadlines, retryTopics, held, redeliveries, messageIds);
   }
 
   /**
@@ -228,7 +231,9 @@ public final class BrokerState {
   }
 
   private Outcome decide(LogEntryInfo entry, Command command) {
-    return levels.allow(command) ? command.accept(new Rules(entry)) : levels.refused(command);
+    return levels.allow(command)
+        ? deadlines.finish(entry, command.accept(new Rules(entry)))
+        : levels.refused(command);
   }
 
   /** Gives each command of an entry to the part of the state that decides it. */
@@ -402,6 +407,19 @@ public final class BrokerState {
     }
 
     @Override
+    public Outcome visit(Command.ImportOffsets imported) {
+      return groups.importOffsets(imported);
+    }
+
+    @Override
+    public Outcome visit(Command.ImportRetries imported) {
+      return groups.inTopic(
+          imported.consumerGroup(),
+          imported.topic(),
+          (topic, group) -> importedRetries.add(entry, topic, group, imported));
+    }
+
+    @Override
     public Outcome visit(Command.StartSubscription start) {
       return groups.start(entry, start);
     }
@@ -516,15 +534,31 @@ public final class BrokerState {
         if (!mayChange.getAsBoolean()) {
           break;
         }
-        deadlines.remove(deadline);
-        serve(entry, step, timer, unlocked, deadline).ifPresent(deadlines::add);
+        if (deadline.kind() != Deadlines.Kind.IMPORTED_RETRIES) {
+          deadlines.remove(deadline);
+          serve(entry, step, timer, unlocked, deadline).ifPresent(deadlines::add);
+        }
       }
     }
     var effects = new ArrayList<Effect>(step.end());
     effects.addAll(heldStep.end());
     effects.addAll(unlocked);
+    serveImportedRetries(entry, due, effects);
     deadlines.earliest().ifPresent(time -> effects.add(new Effect.DueAt(time)));
     return new Outcome(new Reply.Done(), effects);
+  }
+
+  /**
+   * Serves one queue. It comes last, because it reads rows that the other steps write at their end.
+   */
+  private void serveImportedRetries(LogEntryInfo entry, List<Deadline> due, List<Effect> effects) {
+    for (Deadline deadline : due) {
+      if (deadline.kind() == Deadlines.Kind.IMPORTED_RETRIES) {
+        deadlines.remove(deadline);
+        importedRetries.step(entry, deadline, () -> ordinal++, effects).ifPresent(deadlines::add);
+        return;
+      }
+    }
   }
 
   /**
@@ -549,6 +583,7 @@ public final class BrokerState {
           case SWEEP_TOPIC -> topics.sweep(deadline.id(), Limits.SWEEP_ROWS);
           case SWEEP_CONSUMER_GROUP -> groups.sweep(deadline.id(), Limits.SWEEP_ROWS);
           case DROP_RETRIES -> retryDrops.step(deadline.id());
+          case IMPORTED_RETRIES -> throw new IllegalStateException("served after the others");
           case HELD, TURN -> {
             timer.accept(deadline);
             yield true;

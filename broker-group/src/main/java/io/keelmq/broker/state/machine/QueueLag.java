@@ -87,8 +87,17 @@ public final class QueueLag {
 
   /** Of all queues of the topics that the group consumes, by topic id and queue. */
   public static List<QueueLag> of(StateView state, ConsumerGroup group) {
+    return of(state, group, state.progress(group.name()));
+  }
+
+  /** The same for the topics with imported offsets, without their retries. */
+  public static List<QueueLag> ofImported(StateView state, ConsumerGroup group) {
+    return of(state, group, state.imported(group));
+  }
+
+  private static List<QueueLag> of(StateView state, ConsumerGroup group, List<Progress> progress) {
     var lags = new ArrayList<QueueLag>();
-    state.progress(group.name()).stream()
+    progress.stream()
         .collect(Collectors.groupingBy(Progress::topicId, TreeMap::new, Collectors.toList()))
         .forEach(
             (topicId, rows) ->

@@ -41,6 +41,7 @@ import io.keelmq.broker.state.model.Subscription;
 import io.keelmq.broker.state.model.Topic;
 import io.keelmq.broker.state.model.WantedBy;
 import io.keelmq.broker.state.offsets.Conversions;
+import io.keelmq.broker.state.offsets.ImportedRetries;
 import io.keelmq.broker.state.offsets.QueueLocks;
 import io.keelmq.broker.state.rows.Capacities;
 import io.keelmq.broker.state.rows.CatalogueRows;
@@ -301,6 +302,31 @@ public final class StateView {
                       topicId, queue, epoch, lowestOutstanding(group.id(), topicId, queue)))
           .toList();
     }
+    return committedProgress(group, topicId, epoch);
+  }
+
+  /**
+   * The offsets at which a consumer group will begin in the topics to which it is not subscribed
+   * yet. They move to {@link #progress} when it begins, so read these first.
+   */
+  public List<Progress> imported(ConsumerGroup group) {
+    return Subscriptions.importedTopics(tables, group.id()).stream()
+        .flatMap(
+            topic -> committedProgress(group, topic.id(), epoch(group.name(), topic.id())).stream())
+        .toList();
+  }
+
+  /** See {@link Subscriptions#isImported}. */
+  public boolean isImported(long groupId, long topicId) {
+    return Subscriptions.isImported(tables, groupId, topicId);
+  }
+
+  /** See {@link ImportedRetries#count}. */
+  public long importedRetries(Subscription at) {
+    return ImportedRetries.count(tables, at);
+  }
+
+  private List<Progress> committedProgress(ConsumerGroup group, long topicId, long epoch) {
     return committed(group.id(), topicId).entrySet().stream()
         .map(at -> new Progress(topicId, at.getKey(), epoch, at.getValue()))
         .toList();
@@ -317,10 +343,13 @@ public final class StateView {
         .orElse(QueueStart.NONE);
   }
 
-  /** The offset of a consumer group of kind offset in one queue, as in {@link #progress}. */
+  /**
+   * The offset of a consumer group of kind offset in one queue, as in {@link #progress} or {@link
+   * #imported}.
+   */
   public OptionalLong committed(String consumerGroup, long topicId, int queue) {
     return consumerGroup(consumerGroup)
-        .filter(group -> isSubscribed(group.id(), topicId))
+        .filter(group -> Subscriptions.hasPosition(tables, group.id(), topicId))
         .flatMap(
             group ->
                 tables

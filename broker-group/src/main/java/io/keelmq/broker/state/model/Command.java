@@ -80,6 +80,10 @@ public sealed interface Command {
 
     R visit(NotePull note);
 
+    R visit(ImportOffsets offsets);
+
+    R visit(ImportRetries retries);
+
     R visit(SubscriptionAnnounced announced);
 
     R visit(EndSubscription end);
@@ -912,6 +916,57 @@ public sealed interface Command {
       return visitor.visit(this);
     }
   }
+
+  /**
+   * Sets where a consumer group will begin in a topic. It is not a use of the group, so the first
+   * consumer still decides the kind. Rejected once the group is subscribed. Reply: {@link
+   * Reply.Done}.
+   *
+   * @param offsets may be empty. A queue that no command names begins at its first message
+   */
+  record ImportOffsets(String consumerGroup, String topic, List<QueueOffset> offsets)
+      implements Command {
+    public ImportOffsets {
+      offsets = List.copyOf(offsets);
+    }
+
+    @Override
+    public int neededLevel() {
+      return Feature.IMPORTED_GROUPS.level();
+    }
+
+    @Override
+    public <R> R accept(Visitor<R> visitor) {
+      return visitor.visit(this);
+    }
+  }
+
+  /**
+   * Delivers messages again to a consumer group, as soon as it is subscribed and they are due.
+   * Reply: {@link Reply.Done}.
+   */
+  record ImportRetries(String consumerGroup, String topic, int queue, List<ImportedRetry> retries)
+      implements Command {
+    public ImportRetries {
+      retries = List.copyOf(retries);
+    }
+
+    @Override
+    public int neededLevel() {
+      return Feature.IMPORTED_GROUPS.level();
+    }
+
+    @Override
+    public <R> R accept(Visitor<R> visitor) {
+      return visitor.visit(this);
+    }
+  }
+
+  /**
+   * @param failedAttempts from 1
+   * @param messageGroupHash 0 without a message group
+   */
+  record ImportedRetry(long offset, int failedAttempts, long dueMillis, long messageGroupHash) {}
 
   /**
    * Commits offsets, also lower ones. Creates the consumer group, or makes an unused one a group of

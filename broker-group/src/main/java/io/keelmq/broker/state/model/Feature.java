@@ -101,6 +101,9 @@ public enum Feature {
    */
   OFFSET_START(6),
 
+  /** A consumer group gets offsets and retries from another system before it has a kind. */
+  IMPORTED_GROUPS(6),
+
   /**
    * A topic can store equal Remoting sends once, and broker groups find the sends of each other.
    */

@@ -237,6 +237,9 @@ public final class Limits {
   /** Dead letters that one command finishes. */
   public static final int MAX_FINISHED_AT_ONCE = 200;
 
+  /** Imported retries that one command stores, or that one step gives to their consumer group. */
+  public static final int IMPORTED_RETRIES_AT_ONCE = 100;
+
   /** Separate ranges of finished dead letters between the open ones of a queue. */
   public static final int MAX_FINISHED_RANGES = 4_096;
 

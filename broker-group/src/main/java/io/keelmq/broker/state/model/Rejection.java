@@ -39,6 +39,8 @@ public enum Rejection {
   NOT_CONVERTIBLE(26),
   /** A {@link Capacity} is used up, and waiting a moment does not help. */
   LIMIT_REACHED(27),
+  /** The consumer group has begun to consume the topic, or has no imported offsets in it. */
+  NOT_IMPORTING(30),
   /** The state of the group's members does not allow the change. */
   MEMBERSHIP(40),
   /** The group has not reached the feature level that the command needs. */
@@ -63,6 +65,6 @@ public enum Rejection {
         return rejection;
       }
     }
-    throw new IllegalArgumentException("rejection " + code + ": expected 1 to 27, 40 or 41");
+    throw new IllegalArgumentException("rejection " + code + " is not known");
   }
 }

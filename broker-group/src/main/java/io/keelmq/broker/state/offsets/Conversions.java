@@ -196,7 +196,8 @@ public final class Conversions {
   }
 
   private long consumed(Subscription at, ConsumptionKind kind) {
-    if (kind == ConsumptionKind.OFFSET) {
+    if (kind == ConsumptionKind.OFFSET
+        || Subscriptions.isImported(tables, at.groupId(), at.topicId())) {
       byte[] key = Keys.committed(at.topicId(), at.groupId(), at.queue());
       return Rows.int64(tables.get(Table.CATALOG, key), 0);
     }

@@ -4,6 +4,8 @@ import io.keelmq.broker.state.model.Effect;
 import io.keelmq.broker.state.model.Feature;
 import io.keelmq.broker.state.model.HeldId;
 import io.keelmq.broker.state.model.LeaseId;
+import io.keelmq.broker.state.model.LogEntryInfo;
+import io.keelmq.broker.state.model.Outcome;
 import io.keelmq.broker.state.model.Subscription;
 import io.keelmq.broker.state.table.OldestRows;
 import io.keelmq.broker.state.table.RowReader;
@@ -11,6 +13,7 @@ import io.keelmq.broker.state.table.RowWriter;
 import io.keelmq.broker.state.table.Table;
 import io.keelmq.broker.state.table.TableReads;
 import io.keelmq.broker.state.table.Tables;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -38,6 +41,8 @@ public final class Deadlines {
     SWEEP_LEASES(6),
     LOCK(7),
     DROP_RETRIES(8),
+    /** Gives the imported retries of a queue to their consumer group. */
+    IMPORTED_RETRIES(12),
     /** The next turn of a topic's {@link Timers}. */
     TURN(9);
 
@@ -53,7 +58,7 @@ public final class Deadlines {
           return kind;
         }
       }
-      throw new IllegalStateException("stored deadline of kind " + code + ", expected 1 to 9");
+      throw new IllegalStateException("stored deadline of kind " + code + " is not known");
     }
   }
 
@@ -78,9 +83,13 @@ public final class Deadlines {
     }
 
     public static Deadline ofLock(long timeMillis, Subscription at) {
+      return of(timeMillis, Kind.LOCK, at);
+    }
+
+    public static Deadline of(long timeMillis, Kind kind, Subscription at) {
       return new Deadline(
           timeMillis,
-          Kind.LOCK,
+          kind,
           at.topicId(),
           at.queue(),
           new LeaseSubject(at.groupId(), 0, LeaseSubject.NONE.lease()));
@@ -132,6 +141,9 @@ public final class Deadlines {
   private final OldestRows oldest;
   private final OldestRows oldestRetention;
 
+  /** Empty between two commands. */
+  private final List<Deadline> dueAtOnce = new ArrayList<>();
+
   public Deadlines(Tables tables) {
     this.tables = tables;
     this.oldest = new OldestRows(tables, Table.DEADLINES, new byte[0], END);
@@ -144,6 +156,25 @@ public final class Deadlines {
     tables.put(Table.DEADLINES, key, new byte[0]);
     (apart ? oldestRetention : oldest).added(key);
     return new Effect.DueAt(deadline.timeMillis());
+  }
+
+  /**
+   * Adds a deadline that is due at once, for a step that many commands share. {@link #finish} gives
+   * it its time and its effect.
+   */
+  public void addDue(Kind kind, Subscription at) {
+    dueAtOnce.add(Deadline.of(0, kind, at));
+  }
+
+  /** Ends a command. */
+  public Outcome finish(LogEntryInfo entry, Outcome outcome) {
+    if (dueAtOnce.isEmpty()) {
+      return outcome;
+    }
+    var effects = new ArrayList<>(outcome.effects());
+    dueAtOnce.forEach(deadline -> effects.add(add(deadline.at(entry.timeMillis()))));
+    dueAtOnce.clear();
+    return new Outcome(outcome.reply(), effects);
   }
 
   public void remove(Deadline deadline) {
@@ -234,6 +265,9 @@ public final class Deadlines {
   }
 
   private static boolean hasConsumerGroup(Kind kind) {
-    return kind == Kind.LEASE || kind == Kind.SWEEP_LEASES || kind == Kind.LOCK;
+    return kind == Kind.LEASE
+        || kind == Kind.SWEEP_LEASES
+        || kind == Kind.LOCK
+        || kind == Kind.IMPORTED_RETRIES;
   }
 }

@@ -36,6 +36,12 @@ public final class LeaseKeys {
   /** The generation in which the group has consumed the queues that this one replaced. */
   static final char EARLIER_CONSUMED = 'E';
 
+  /** An imported retry that the group has not got yet. */
+  public static final char IMPORTED_RETRY = 'I';
+
+  /** The number of those retries. */
+  public static final char IMPORTED_COUNT = 'J';
+
   /** The message groups that wait for the queues that this one replaced. */
   static final char AWAITED = 'H';
 
@@ -46,7 +52,7 @@ public final class LeaseKeys {
   public static final char START_QUEUES = 'B';
 
   /** The log time at which the group started, in any broker group. Stored at {@link #NO_QUEUE}. */
-  static final char START_TIME = 'T';
+  public static final char START_TIME = 'T';
 
   /** The generation of the cursors after a subscription has ended. Stored at {@link #NO_QUEUE}. */
   public static final char FIRST_GENERATION = 'X';
@@ -89,6 +95,14 @@ public final class LeaseKeys {
 
   public static byte[] undecidedStart(Subscription at) {
     return of(at, UNDECIDED_START, 0).done();
+  }
+
+  public static byte[] importedRetry(Subscription at, long offset) {
+    return of(at, IMPORTED_RETRY, 8).int64(offset).done();
+  }
+
+  public static byte[] importedRetryCount(Subscription at) {
+    return of(at, IMPORTED_COUNT, 0).done();
   }
 
   public static byte[] queueStart(Subscription at) {

@@ -69,6 +69,8 @@ import java.util.Arrays;
  *            E                                generation in which the earlier queues are consumed
  *            U                                start at the latest message that may still be undone
  *            P                                kind offset: lowest pull, and whether one is awaited
+ *            I offset                         an imported retry that the group has not got yet
+ *            J                                number of those
  *            H generation                     message groups that wait for the earlier queues
  *            L generation, index, ordinal     batch that is leased or ready
  *            R generation, first offset, L    ready batches by offset

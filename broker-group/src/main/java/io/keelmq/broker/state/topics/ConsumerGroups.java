@@ -37,6 +37,7 @@ import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.function.BiConsumer;
 import java.util.function.BiFunction;
+import java.util.stream.IntStream;
 
 /**
  * Consumer groups, and the committed offsets of those of kind {@link ConsumptionKind#OFFSET}. A
@@ -191,15 +192,30 @@ public final class ConsumerGroups {
   /** Whether a group of the other kind becomes one of this kind when it is used so. */
   private boolean mayTake(GroupRow group, ConsumptionKind kind) {
     return (kind == ConsumptionKind.LEASE
-            || group.settings().equals(ConsumerGroupSettings.of(ConsumptionKind.LEASE)))
+            || group.settings().equals(ConsumerGroupSettings.of(ConsumptionKind.LEASE))
+            || (group.kind() != kind
+                && !Subscriptions.importedTopics(tables, group.id()).isEmpty()))
         && kindFollowsUse()
         && isUnused(tables, group);
   }
 
-  /** Whether the group has neither committed offsets nor a subscription at any topic. */
+  /**
+   * Whether the group has neither committed offsets nor a subscription at any topic. Imported
+   * offsets do not count.
+   */
   private static boolean isUnused(TableReads tables, GroupRow group) {
     byte[] epochs = Keys.epochs(group.id());
-    return tables.range(Table.CATALOG, epochs, Keys.after(epochs), 1).isEmpty();
+    // The first row decides for most groups that are in use.
+    return IntStream.of(1, Topics.MOST)
+        .allMatch(
+            limit ->
+                tables.range(Table.CATALOG, epochs, Keys.after(epochs), limit).stream()
+                    .allMatch(
+                        row ->
+                            Subscriptions.isImported(
+                                tables,
+                                group.id(),
+                                new RowReader(row.key()).skip(epochs.length).int64())));
   }
 
   public void put(LogEntryInfo entry, String name, long id, ConsumerGroupSettings settings) {
@@ -572,6 +588,39 @@ public final class ConsumerGroups {
       subscriptions.earlierConsumed(at, command.generation());
     }
     return Outcome.of(new Reply.Done());
+  }
+
+  public Outcome importOffsets(Command.ImportOffsets command) {
+    return inTopic(
+        command.consumerGroup(),
+        command.topic(),
+        (topic, group) -> {
+          if (Subscriptions.exists(tables, group.id(), topic.id())) {
+            return Outcome.rejected(
+                Rejection.NOT_IMPORTING,
+                "consumer group " + group.name() + " has begun to consume topic " + topic.name());
+          }
+          Optional<Outcome> wrong =
+              command.offsets().isEmpty() ? Optional.empty() : check(topic, command.offsets());
+          if (wrong.isPresent()) {
+            return wrong.get();
+          }
+          subscriptions.startImport(topic, group);
+          command.offsets().forEach(to -> putOffset(topic, group.id(), to.queue(), to.offset()));
+          return Outcome.of(new Reply.Done());
+        });
+  }
+
+  /** Makes a change if the consumer group and the topic exist. */
+  public Outcome inTopic(
+      String name, String topicName, BiFunction<Topic, ConsumerGroup, Outcome> change) {
+    Optional<Topic> topic = Topics.find(tables, topicName);
+    if (topic.isEmpty()) {
+      return Topics.notFound(topicName);
+    }
+    return findNamed(tables, name)
+        .map(group -> change.apply(topic.get(), group))
+        .orElseGet(() -> notFound(name));
   }
 
   public Outcome seek(LogEntryInfo entry, Command.SeekOffsets command) {

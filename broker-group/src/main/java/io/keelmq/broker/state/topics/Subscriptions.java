@@ -29,6 +29,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * Where consumer groups start in the queues of a topic. A group's first subscription sets the start
@@ -39,6 +40,9 @@ import java.util.stream.Collectors;
  * it is known that no other broker group has an earlier one. Queues in which it skips messages
  * deliver nothing until then, so that their cursors can still move back.
  *
+ * <p>An <i>imported</i> start has committed offsets, but no subscription. The first subscription,
+ * of either kind, begins at them. It counts as older than all queues and messages of the topic.
+ *
  * <p>Owned by the apply thread.
  */
 public final class Subscriptions {
@@ -47,6 +51,9 @@ public final class Subscriptions {
   private static final byte[] TENTATIVE = {1};
 
   private static final byte[] DECIDED = {};
+
+  /** The start time of an imported group; 0 would mean that it is not known. */
+  private static final long BEFORE_ALL_MILLIS = 1;
 
   private final Tables tables;
   private final Deadlines deadlines;
@@ -60,13 +67,37 @@ public final class Subscriptions {
     return storedEpoch(tables, groupId, topicId, -1) >= 0;
   }
 
+  /** Whether the group has imported offsets in the topic, and is not subscribed yet. */
+  public static boolean isImported(TableReads tables, long groupId, long topicId) {
+    return !exists(tables, groupId, topicId) && hasStartQueues(tables, groupId, topicId);
+  }
+
+  /** Whether the group is subscribed or imported. It stays true while an imported group begins. */
+  public static boolean hasPosition(TableReads tables, long groupId, long topicId) {
+    return exists(tables, groupId, topicId) || hasStartQueues(tables, groupId, topicId);
+  }
+
+  private static boolean hasStartQueues(TableReads tables, long groupId, long topicId) {
+    return tables.get(Table.LEASES, LeaseKeys.startQueues(topicId, groupId)).isPresent();
+  }
+
+  /** The existing topics for which {@link #isImported} holds, by id. */
+  public static List<Topic> importedTopics(TableReads tables, long groupId) {
+    return topics(tables, groupId, false)
+        .filter(topic -> hasStartQueues(tables, groupId, topic.id()))
+        .toList();
+  }
+
   /** The existing topics to which a group is subscribed, by id. */
   public static List<Topic> topics(TableReads tables, long groupId) {
+    return topics(tables, groupId, true).toList();
+  }
+
+  private static Stream<Topic> topics(TableReads tables, long groupId, boolean subscribed) {
     byte[] epochs = Keys.epochs(groupId);
     return tables.range(Table.CATALOG, epochs, Keys.after(epochs), Topics.most(tables)).stream()
-        .filter(row -> new RowReader(row.value()).int64() >= 0)
-        .flatMap(row -> Topics.find(tables, new RowReader(row.key()).skip(9).int64()).stream())
-        .toList();
+        .filter(row -> (new RowReader(row.value()).int64() >= 0) == subscribed)
+        .flatMap(row -> Topics.find(tables, new RowReader(row.key()).skip(9).int64()).stream());
   }
 
   /** Survives the end of a subscription, so that a reader of that one stays fenced. */
@@ -141,6 +172,57 @@ public final class Subscriptions {
         .toList();
   }
 
+  /** Gives a group that is not subscribed an imported start, unless it has one. */
+  void startImport(Topic topic, ConsumerGroup group) {
+    if (!isImported(tables, group.id(), topic.id())) {
+      putStartQueues(topic, group, 0);
+      putStartTime(topic, group, BEFORE_ALL_MILLIS);
+      // The sweep of a deleted group finds its topics by this row.
+      putEpoch(topic, group, ~epoch(tables, group.id(), topic.id()));
+    }
+  }
+
+  private void beginImported(Topic topic, ConsumerGroup group) {
+    putEpoch(topic, group, epoch(tables, group.id(), topic.id()));
+    for (int queue : topic.ownQueues()) {
+      var at = new Subscription(topic.id(), group.id(), queue);
+      byte[] key = Keys.committed(topic.id(), group.id(), queue);
+      long offset =
+          Rows.int64(
+              tables.get(Table.CATALOG, key), Queues.find(tables, topic.id(), queue).firstOffset());
+      if (group.kind() == ConsumptionKind.LEASE) {
+        put(at, startAt(tables, at, offset));
+        deleteIfPresent(Table.CATALOG, key);
+      } else {
+        tables.put(Table.CATALOG, key, Rows.int64(offset));
+      }
+      wakeImportedRetries(at);
+    }
+  }
+
+  private void endImport(Topic topic, ConsumerGroup group) {
+    for (int queue : topic.ownQueues()) {
+      var at = new Subscription(topic.id(), group.id(), queue);
+      deleteOffset(at);
+      wakeImportedRetries(at);
+    }
+    deleteStart(topic, group);
+    if (epoch(tables, group.id(), topic.id()) == 0) {
+      // The group has never consumed the topic, and this row would count as a use.
+      tables.delete(Table.CATALOG, Keys.epoch(group.id(), topic.id()));
+    }
+  }
+
+  private void wakeImportedRetries(Subscription at) {
+    if (tables.get(Table.LEASES, LeaseKeys.importedRetryCount(at)).isPresent()) {
+      deadlines.addDue(Deadlines.Kind.IMPORTED_RETRIES, at);
+    }
+  }
+
+  private void putEpoch(Topic topic, ConsumerGroup group, long stored) {
+    tables.put(Table.CATALOG, Keys.epoch(group.id(), topic.id()), Rows.int64(stored));
+  }
+
   /** Subscribes a group of either kind. Does nothing if the group is already subscribed. */
   public void subscribe(Topic topic, ConsumerGroup group) {
     subscribe(topic, group, 0);
@@ -153,7 +235,9 @@ public final class Subscriptions {
           ? decide(topic, group, startMillis)
           : List.of();
     }
-    if (startMillis == 0) {
+    if (startMillis == 0 && isImported(tables, group.id(), topic.id())) {
+      tables.put(Table.CATALOG, Keys.unannounced(topic.id(), group.id()), DECIDED);
+    } else if (startMillis == 0) {
       startUnannounced(topic, group, entry.timeMillis());
     }
     subscribe(topic, group, startMillis);
@@ -206,6 +290,10 @@ public final class Subscriptions {
     if (exists(tables, group.id(), topic.id())) {
       return;
     }
+    if (isImported(tables, group.id(), topic.id())) {
+      beginImported(topic, group);
+      return;
+    }
     if (AddedQueues.first(tables, topic.id()).isPresent()) {
       // A queue that has not opened gets all its messages after the group has started.
       int opening = topic.spread().map(spread -> spread.moves().opening()).orElse(-1);
@@ -228,6 +316,10 @@ public final class Subscriptions {
       int inheritsFrom,
       int reported,
       long startMillis) {
+    if (isImported(tables, group.id(), topic.id())) {
+      beginImported(topic, group);
+      return List.of();
+    }
     int startQueues = reported == 0 ? inheritsFrom : reported;
     if (!exists(tables, group.id(), topic.id())) {
       putStartQueues(topic, group, startQueues);
@@ -271,10 +363,7 @@ public final class Subscriptions {
    * @param startMillis the latest messages are those stored after this log time; 0: after now
    */
   private void begin(Topic topic, ConsumerGroup group, int firstWhole, long startMillis) {
-    tables.put(
-        Table.CATALOG,
-        Keys.epoch(group.id(), topic.id()),
-        Rows.int64(epoch(tables, group.id(), topic.id())));
+    putEpoch(topic, group, epoch(tables, group.id(), topic.id()));
     boolean leases = group.kind() == ConsumptionKind.LEASE;
     if (startMillis > 0 && (leases || FeatureLevels.read(tables).allows(Feature.OFFSET_START))) {
       putStartTime(topic, group, startMillis);
@@ -313,6 +402,9 @@ public final class Subscriptions {
    * that follows begins with a higher generation, so that it never meets them.
    */
   public List<Effect> end(LogEntryInfo entry, Topic topic, ConsumerGroup group) {
+    if (isImported(tables, group.id(), topic.id())) {
+      endImport(topic, group);
+    }
     if (!exists(tables, group.id(), topic.id())) {
       return List.of();
     }
@@ -328,11 +420,9 @@ public final class Subscriptions {
       }
       deleteIfPresent(Table.LEASES, LeaseKeys.cursor(at));
       deleteIfPresent(Table.LEASES, LeaseKeys.undecidedStart(at));
-      deleteIfPresent(Table.LEASES, LeaseKeys.queueStart(at));
-      deleteIfPresent(Table.CATALOG, Keys.committed(topic.id(), group.id(), queue));
+      deleteOffset(at);
     }
-    deleteIfPresent(Table.LEASES, LeaseKeys.startQueues(topic.id(), group.id()));
-    deleteIfPresent(Table.LEASES, LeaseKeys.startTime(topic.id(), group.id()));
+    deleteStart(topic, group);
     announced(topic.id(), group.id());
     // The newest number stays, because filter numbers are never reused.
     for (var filter : ConsumerGroupFilters.all(tables, topic.id(), group.id())) {
@@ -342,8 +432,18 @@ public final class Subscriptions {
         Table.LEASES, LeaseKeys.firstGeneration(topic.id(), group.id()), Rows.int64(generation));
     // The row stays, because the sweep of a deleted group finds its topics by it.
     long epoch = epoch(tables, group.id(), topic.id()) + 1;
-    tables.put(Table.CATALOG, Keys.epoch(group.id(), topic.id()), Rows.int64(~epoch));
+    putEpoch(topic, group, ~epoch);
     return effects;
+  }
+
+  private void deleteOffset(Subscription at) {
+    deleteIfPresent(Table.LEASES, LeaseKeys.queueStart(at));
+    deleteIfPresent(Table.CATALOG, Keys.committed(at.topicId(), at.groupId(), at.queue()));
+  }
+
+  private void deleteStart(Topic topic, ConsumerGroup group) {
+    deleteIfPresent(Table.LEASES, LeaseKeys.startQueues(topic.id(), group.id()));
+    deleteIfPresent(Table.LEASES, LeaseKeys.startTime(topic.id(), group.id()));
   }
 
   private void deleteIfPresent(Table table, byte[] key) {

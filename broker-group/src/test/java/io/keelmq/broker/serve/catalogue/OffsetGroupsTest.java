@@ -3,7 +3,9 @@ package io.keelmq.broker.serve.catalogue;
 import static io.keelmq.broker.serve.catalogue.TwoGroups.refused;
 import static io.keelmq.broker.state.testing.StateScript.batch;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.keelmq.broker.serve.api.testing.ApiCluster;
 import io.keelmq.broker.serve.api.testing.TestConsumer;
@@ -13,12 +15,15 @@ import io.keelmq.broker.state.model.Command.Commit;
 import io.keelmq.broker.state.model.ConsumptionKind;
 import io.keelmq.broker.state.model.LockOwner;
 import io.keelmq.common.StatusDetails;
+import io.keelmq.v1.AlterTopicRequest;
 import io.keelmq.v1.Code;
 import io.keelmq.v1.ConsumerGroupKind;
 import io.keelmq.v1.ConvertConsumerGroupRequest;
 import io.keelmq.v1.CreateTopicRequest;
 import io.keelmq.v1.DeleteConsumerGroupRequest;
 import io.keelmq.v1.DrainBrokerGroupRequest;
+import io.keelmq.v1.ImportOffsetsRequest;
+import io.keelmq.v1.ImportRetriesRequest;
 import io.keelmq.v1.ListHeldRequest;
 import io.keelmq.v1.Message;
 import java.util.List;
@@ -195,5 +200,87 @@ class OffsetGroupsTest {
     assertEquals(Code.CONSUMER_GROUP_KIND_CONFLICT, member.error().getCode());
     assertEquals(OptionalLong.of(0), get(calls.position("g", "t", queueIn("g0"))).committed());
     assertEquals(OptionalLong.of(1), get(calls.position("g", "t", queueIn("g1"))).committed());
+  }
+
+  private boolean hasBegunAtImport(String home, long offset) {
+    var request = ImportOffsetsRequest.newBuilder().setConsumerGroup("g").setTopic("t");
+    request.addOffsetsBuilder().setQueue(queueIn(home)).setOffset(offset);
+    return groups.admin(home).importOffsets(request.build()).getBegun();
+  }
+
+  /** Each queue has the messages a, b and c, and the group has passed the first two. */
+  private void importGroup() {
+    groups.createConsumerGroup("g", true);
+    for (String home : List.of("g0", "g1")) {
+      List.of("a", "b", "c").forEach(id -> groups.send(home, "t", home + id));
+      assertFalse(hasBegunAtImport(home, 2));
+    }
+  }
+
+  @Test
+  void anImportedGroupTakesKindOffsetInAllBrokerGroups() throws Exception {
+    importGroup();
+    assertEquals(OptionalLong.of(2), get(calls.position("g", "t", queueIn("g1"))).committed());
+    assertFalse(hasBegunAtImport("g1", 2));
+
+    for (String home : List.of("g1", "g0")) {
+      assertEquals(
+          OptionalLong.of(2), get(calls.position("g", "t", queueIn(home), true)).committed());
+      assertTrue(hasBegunAtImport(home, 3));
+      assertEquals(
+          ConsumptionKind.OFFSET, groups.first.state().consumerGroup("g").orElseThrow().kind());
+    }
+  }
+
+  @Test
+  void anImportedLeaseGroupBeginsInAllBrokerGroups() {
+    importGroup();
+
+    TestConsumer member = groups.consume("g1", "g", "t");
+
+    assertEquals(List.of("g1c"), TestConsumer.bodies(member.delivery()));
+    assertTrue(hasBegunAtImport("g0", 3));
+    assertEquals(List.of("g0c"), TestConsumer.bodies(groups.consume("g0", "g", "t").delivery()));
+
+    var request =
+        ImportRetriesRequest.newBuilder()
+            .setConsumerGroup("g")
+            .setTopic("t")
+            .setQueue(queueIn("g1"));
+    request.addRetriesBuilder().setOffset(1).setFailedAttempts(3);
+    groups.admin("g1").importRetries(request.build());
+    groups.second.apply(new Command.AdvanceTime());
+    var retry = member.delivery();
+    assertEquals("[g1b] 4", TestConsumer.bodies(retry) + " " + retry.getAttempt());
+    request.getRetriesBuilder(0).setOffset(3);
+    refused(Code.OFFSET_OUT_OF_RANGE, () -> groups.admin("g1").importRetries(request.build()));
+  }
+
+  @Test
+  void anImportedGroupNeedsAllOfAQueueThatAnotherBrokerGroupAdds() throws Exception {
+    groups.createTopic("grows", "g0");
+    groups.createConsumerGroup("g", true);
+    groups
+        .admin("g0")
+        .importOffsets(
+            ImportOffsetsRequest.newBuilder().setConsumerGroup("g").setTopic("grows").build());
+
+    groups
+        .admin()
+        .alterTopic(
+            AlterTopicRequest.newBuilder()
+                .setTopic("grows")
+                .setQueues(2)
+                .addAllGroups(List.of("g0", "g1"))
+                .build());
+    groups.cluster.runUntil(
+        () -> groups.second.state().topic("grows").filter(topic -> topic.takes(1)).isPresent());
+    groups.send("g1", "grows", "m");
+
+    assertEquals(OptionalLong.of(0), get(calls.position("g", "grows", 1)).committed());
+    assertFalse(TwoGroups.isSubscribed(groups.second, "g", "grows"));
+    assertTrue(
+        NeededMessages.use(groups.second.state()).stream()
+            .anyMatch(use -> !use.getConsumedOrDefault("g", true)));
   }
 }

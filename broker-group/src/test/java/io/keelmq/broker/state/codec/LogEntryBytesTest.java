@@ -106,6 +106,8 @@ class LogEntryBytesTest {
           new Command.StartSubscription("g", "t", 1_234),
           new Command.StartOffsets("g", "t", 1),
           new Command.NotePull("g", "t", 1, 2, 3),
+          new Command.ImportOffsets("g", "t", List.of(new Command.QueueOffset(1, 2))),
+          new Command.ImportRetries("g", "t", 1, List.of(new Command.ImportedRetry(2, 3, 4, -5))),
           new Command.SetOffsets("g", "t", List.of(new Command.Commit(1, 2, 3, 4))),
           new Command.SubscriptionAnnounced(3, 4),
           new Command.EndSubscription("g", "t"),

@@ -89,6 +89,9 @@ public final class LeaseRowChecks {
         || letter == LeaseKeys.FILTER
         || letter == LeaseKeys.START_QUEUES
         || letter == LeaseKeys.QUEUE_START
+        || letter == LeaseKeys.START_TIME
+        || letter == LeaseKeys.IMPORTED_RETRY
+        || letter == LeaseKeys.IMPORTED_COUNT
         || letter == LeaseKeys.FIRST_GENERATION) {
       return;
     }

@@ -7,6 +7,7 @@ import io.keelmq.client.ReadMessage;
 import io.keelmq.client.Receipt;
 import io.keelmq.client.RequestRejected;
 import io.keelmq.v1.Code;
+import io.keelmq.v1.ConsumerGroupDescription;
 import io.keelmq.v1.Message;
 import io.keelmq.v1.QueueProgress;
 import java.util.List;
@@ -35,18 +36,20 @@ public record Resending(
   /** Sends with a client, which it asks at most once for the topics of the group. */
   public static Resending with(Supplier<Admin> admin, String group, Optional<String> to) {
     var topics = new AtomicReference<List<String>>();
-    Supplier<List<String>> ask =
-        () ->
-            admin.get().describeConsumerGroup(group).getQueuesList().stream()
-                .map(QueueProgress::getTopic)
-                .distinct()
-                .toList();
+    Supplier<List<String>> ask = () -> topicsOf(admin.get().describeConsumerGroup(group));
     return new Resending(
         group,
         to,
         (topic, queue, message) ->
             admin.get().sendOnce(DeadLetterCopies.CLIENT_ID, topic, queue, message),
         () -> topics.updateAndGet(known -> known == null ? ask.get() : known));
+  }
+
+  private static List<String> topicsOf(ConsumerGroupDescription group) {
+    return Stream.concat(group.getQueuesList().stream(), group.getImportedList().stream())
+        .map(QueueProgress::getTopic)
+        .distinct()
+        .toList();
   }
 
   /** As {@link io.keelmq.client.Admin#sendOnce} with {@link DeadLetterCopies#CLIENT_ID}. */

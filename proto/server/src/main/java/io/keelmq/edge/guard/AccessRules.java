@@ -207,6 +207,13 @@ public final class AccessRules {
         AdminGrpc.getPurgeQueueMethod(),
         (request, needs) -> needs.topic(request.getTopic(), DELETE));
     change(AdminGrpc.getFinishDeadLettersMethod(), AccessRules::finish);
+    // Like commits, these come too often for the audit log.
+    call(
+        AdminGrpc.getImportOffsetsMethod(),
+        (request, needs) -> imports(request.getConsumerGroup(), request.getTopic(), needs));
+    call(
+        AdminGrpc.getImportRetriesMethod(),
+        (request, needs) -> imports(request.getConsumerGroup(), request.getTopic(), needs));
     change(
         AdminGrpc.getPauseConsumerGroupMethod(),
         (request, needs) -> needs.group(request.getConsumerGroup(), UPDATE));
@@ -270,6 +277,11 @@ public final class AccessRules {
         InspectGrpc.getPreviewSeekMethod(),
         (request, needs) -> needs.both(request.getConsumerGroup(), request.getTopic(), SUB, GET));
     call(InspectGrpc.getExplainMessageMethod(), AccessRules::explain);
+  }
+
+  private static void imports(String group, String topic, Needs needs) {
+    needs.group(group, UPDATE);
+    needs.topic(topic, SUB);
   }
 
   private static void finish(FinishDeadLettersRequest request, Needs needs) {

@@ -288,6 +288,19 @@ class BodiesTest {
     assertTrue(answer("super_user: true", backup).startsWith("OK"));
   }
 
+  @ParameterizedTest
+  @CsvSource({"ImportOffsets", "ImportRetries"})
+  void anImportNeedsUpdateOnTheGroupAndSubOnTheTopic(String method) throws Exception {
+    var call = new Way("keelmq.v1.Admin/" + method, "consumer_group: 'g' topic: 't'", "");
+    String group = "rules { resource: 'Group:g' actions: UPDATE } ";
+    String topic = "rules { resource: 'Topic:t' actions: SUB } ";
+
+    assertTrue(answer(group + topic, call).startsWith("OK"));
+    assertTrue(
+        answer(group.replace("UPDATE", "SUB") + topic, call).startsWith("PERMISSION_DENIED"));
+    assertTrue(answer(group + topic.replace("SUB", "GET"), call).startsWith("PERMISSION_DENIED"));
+  }
+
   @Test
   void convertingAGroupNeedsUpdateOnTheGroup() throws Exception {
     var convert =

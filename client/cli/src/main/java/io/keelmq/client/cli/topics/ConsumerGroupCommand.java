@@ -281,14 +281,15 @@ public final class ConsumerGroupCommand extends ParentCommand {
                   ConsumerGroupProgress.queues(
                       toJson(description.getConsumerGroup()),
                       description,
-                      description.getQueuesList());
+                      ConsumerGroupProgress.all(description));
               ConsumerGroupFilters.filters(object, description, description.getFiltersList());
               out().line(ConsumerGroupFilters.members(object, description).toString());
               return TopicCommand.end(description.getUnreachableGroupsList());
             }
             print(this, List.of(description.getConsumerGroup()));
             out().line("");
-            ConsumerGroupProgress.table(description, description.getQueuesList()).print(out());
+            ConsumerGroupProgress.table(description, ConsumerGroupProgress.all(description))
+                .print(out());
             ConsumerGroupProgress.printNotes(out(), description, any -> true);
             ConsumerGroupFilters.print(out(), description, description.getFiltersList());
             ConsumerGroupFilters.printMembers(out(), description);
@@ -317,7 +318,7 @@ public final class ConsumerGroupCommand extends ParentCommand {
           cluster -> {
             ConsumerGroupDescription description = cluster.inspector().consumerGroup(name);
             List<QueueProgress> queues =
-                description.getQueuesList().stream()
+                ConsumerGroupProgress.all(description).stream()
                     .filter(queue -> topic == null || queue.getTopic().equals(topic))
                     .toList();
             List<GroupFilter> filters =

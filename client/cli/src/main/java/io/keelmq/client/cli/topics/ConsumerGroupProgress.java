@@ -11,13 +11,22 @@ import java.util.List;
 import java.util.TreeMap;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /** The progress of a consumer group in its queues, as text and as JSON. */
 final class ConsumerGroupProgress {
 
   private ConsumerGroupProgress() {}
 
-  /** Prints what the table does not show: expired messages, and queues that wait for others. */
+  /** The queues that the group consumes, and then those with imported offsets. */
+  static List<QueueProgress> all(ConsumerGroupDescription group) {
+    return Stream.concat(group.getQueuesList().stream(), group.getImportedList().stream()).toList();
+  }
+
+  /**
+   * Prints what the table does not show: expired messages, imported offsets, and queues that wait
+   * for others.
+   */
   static void printNotes(Output out, ConsumerGroupDescription group, Predicate<String> topics) {
     group.getQueuesList().stream()
         .filter(queue -> topics.test(queue.getTopic()) && queue.getExpired() > 0)
@@ -31,6 +40,13 @@ final class ConsumerGroupProgress {
                 out.line(
                     "expired %,d: retention deleted them from %s before the group consumed them"
                         .formatted(expired, topic)));
+    group.getImportedList().stream()
+        .map(QueueProgress::getTopic)
+        .distinct()
+        .filter(topics)
+        .forEach(
+            topic ->
+                out.line("imported: the offsets in " + topic + " wait for the first consumer"));
     EarlierQueueWaits.of(group, topics).forEach(out::line);
   }
 

@@ -6,11 +6,13 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.ByteString;
 import io.keelmq.client.DeadLetterCopies;
+import io.keelmq.client.Imports;
 import io.keelmq.client.ReadMessage;
 import io.keelmq.client.cli.CommandLineRun;
 import io.keelmq.v1.ConsumerGroupKind;
 import io.keelmq.v1.Message;
 import java.util.List;
+import java.util.Map;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -41,6 +43,25 @@ class DlqCommandTest {
         .map(ReadMessage::message)
         .filter(message -> message.containsProperties(DeadLetterCopies.ORIGINAL_ID))
         .toList();
+  }
+
+  @Test
+  void listsAndResendsAnImportedLetterBeforeTheFirstConsumer() {
+    keelmq.broker.admin().createConsumerGroup("billing", ConsumerGroupKind.LEASE);
+    Imports imports = keelmq.broker.admin().imports();
+    imports.setOffsets("billing", "orders", Map.of());
+    Message letter = Message.newBuilder().setMessageId("a").setFlag(7).build();
+
+    imports.addDeadLetter("billing", "orders", 17, letter, "broker-a/0@0");
+    imports.addDeadLetter("billing", "orders", 17, letter, "broker-a/0@0");
+
+    assertEquals(0, keelmq.run("dlq list billing".split(" ")));
+    assertEquals(2, keelmq.outLines().size());
+    assertTrue(keelmq.outLines().get(1).matches(".* orders +17 .*"), keelmq::out);
+    assertEquals(0, keelmq.run("dlq resend billing --all".split(" ")));
+    assertEquals(List.of(7), copies().stream().map(Message::getFlag).toList());
+    assertEquals(0, keelmq.run("group lag billing -o json".split(" ")));
+    assertTrue(keelmq.out().contains("\"lag\":1,"), keelmq::out);
   }
 
   @Test

@@ -1,0 +1,106 @@
+package io.keelmq.broker.serve.admin;
+
+import io.keelmq.broker.ProposalOutcome;
+import io.keelmq.broker.serve.read.ReadStarts;
+import io.keelmq.broker.serve.read.RunRecords;
+import io.keelmq.broker.serve.rpc.LeaderCall;
+import io.keelmq.broker.serve.rpc.LeaderCall.Answer;
+import io.keelmq.broker.serve.rpc.LeaderCall.AtLeader;
+import io.keelmq.broker.serve.rpc.RequestChecks;
+import io.keelmq.broker.serve.rpc.RpcError;
+import io.keelmq.broker.serve.rpc.ServerContext;
+import io.keelmq.broker.state.machine.StateView;
+import io.keelmq.broker.state.model.Command;
+import io.keelmq.broker.state.model.Limits;
+import io.keelmq.broker.state.model.Rejection;
+import io.keelmq.broker.state.model.Reply;
+import io.keelmq.broker.state.model.StateRecords.StoredRun;
+import io.keelmq.broker.state.model.Topic;
+import io.keelmq.v1.Code;
+import io.keelmq.v1.ImportOffsetsRequest;
+import io.keelmq.v1.ImportOffsetsResponse;
+import io.keelmq.v1.ImportRetriesRequest;
+import io.keelmq.v1.ImportRetriesResponse;
+import java.util.ArrayList;
+import java.util.Optional;
+
+/**
+ * Stores the offsets and retries that a consumer group had in another system, on the leader.
+ * Thread-safe.
+ */
+record ImportChanges(ServerContext context) {
+  static Optional<RpcError> check(ImportOffsetsRequest request) {
+    return request.getOffsetsCount() == 0
+        ? Optional.empty()
+        : RequestChecks.offsets(request.getOffsetsList());
+  }
+
+  static Optional<RpcError> check(ImportRetriesRequest request) {
+    return request.getRetriesCount() <= Limits.IMPORTED_RETRIES_AT_ONCE
+        ? Optional.empty()
+        : Optional.of(
+            RpcError.invalid(
+                request.getRetriesCount()
+                    + " retries: expected at most "
+                    + Limits.IMPORTED_RETRIES_AT_ONCE));
+  }
+
+  AtLeader<ImportOffsetsResponse> offsets(ImportOffsetsRequest request) {
+    var command =
+        new Command.ImportOffsets(
+            request.getConsumerGroup(),
+            request.getTopic(),
+            request.getOffsetsList().stream()
+                .map(to -> new Command.QueueOffset(to.getQueue(), to.getOffset()))
+                .toList());
+    return done -> context.replica().propose(command, outcome -> done.accept(answer(outcome)));
+  }
+
+  private static Answer<ImportOffsetsResponse> answer(ProposalOutcome outcome) {
+    boolean hasBegun =
+        outcome instanceof ProposalOutcome.Applied applied
+            && applied.reply() instanceof Reply.Rejected rejected
+            && rejected.reason() == Rejection.NOT_IMPORTING;
+    var answer = new Answer.Final<>(ImportOffsetsResponse.newBuilder().setBegun(hasBegun).build());
+    return hasBegun ? answer : LeaderCall.answer(outcome, reply -> answer);
+  }
+
+  AtLeader<ImportRetriesResponse> retries(ImportRetriesRequest request) {
+    return PlannedChange.of(
+        context,
+        state ->
+            AdminChanges.propose(
+                context,
+                Optional.empty(),
+                command(state, request),
+                CatalogueChanges.done(ImportRetriesResponse.getDefaultInstance())));
+  }
+
+  /** The state machine reads no records, and a FIFO group needs their message groups. */
+  private Command command(StateView state, ImportRetriesRequest request)
+      throws ReadStarts.InvalidRequest, RunRecords.NotReadable {
+    int queue = request.getQueue();
+    Topic topic = PlannedChange.topicWith(state, request.getTopic(), queue);
+    var records = new RunRecords(context.replica().log());
+    var retries = new ArrayList<Command.ImportedRetry>();
+    for (ImportRetriesRequest.Retry retry : request.getRetriesList()) {
+      long offset = retry.getOffset();
+      Optional<StoredRun> run =
+          offset < 0 ? Optional.empty() : RunRecords.runAt(state, topic.id(), queue, offset);
+      if (run.isEmpty()) {
+        throw new ReadStarts.InvalidRequest(
+            Code.OFFSET_OUT_OF_RANGE,
+            "queue %d of topic %s has no message at offset %d"
+                .formatted(queue, topic.name(), offset));
+      }
+      records.seek(run.get(), offset);
+      retries.add(
+          new Command.ImportedRetry(
+              offset,
+              retry.getFailedAttempts(),
+              retry.getDueMillis(),
+              records.next().messageGroupHash()));
+    }
+    return new Command.ImportRetries(request.getConsumerGroup(), topic.name(), queue, retries);
+  }
+}

@@ -1,0 +1,301 @@
+package io.keelmq.broker.state.offsets;
+
+import io.keelmq.broker.state.leases.Redeliveries;
+import io.keelmq.broker.state.model.Capacity;
+import io.keelmq.broker.state.model.Command;
+import io.keelmq.broker.state.model.Command.ImportedRetry;
+import io.keelmq.broker.state.model.ConsumptionKind;
+import io.keelmq.broker.state.model.Effect;
+import io.keelmq.broker.state.model.Limits;
+import io.keelmq.broker.state.model.LogEntryInfo;
+import io.keelmq.broker.state.model.Names;
+import io.keelmq.broker.state.model.Outcome;
+import io.keelmq.broker.state.model.Rejection;
+import io.keelmq.broker.state.model.Reply;
+import io.keelmq.broker.state.model.StateRecords.ConsumerGroup;
+import io.keelmq.broker.state.model.StateRecords.Source;
+import io.keelmq.broker.state.model.StateRecords.StoredRun;
+import io.keelmq.broker.state.model.Subscription;
+import io.keelmq.broker.state.model.Topic;
+import io.keelmq.broker.state.rows.Capacities;
+import io.keelmq.broker.state.rows.Deadlines;
+import io.keelmq.broker.state.rows.Deadlines.Deadline;
+import io.keelmq.broker.state.rows.LeaseKeys;
+import io.keelmq.broker.state.rows.Rows;
+import io.keelmq.broker.state.sends.MessageIds;
+import io.keelmq.broker.state.table.RowReader;
+import io.keelmq.broker.state.table.RowWriter;
+import io.keelmq.broker.state.table.Table;
+import io.keelmq.broker.state.table.TableReads;
+import io.keelmq.broker.state.table.Tables;
+import io.keelmq.broker.state.topics.ConsumerGroups;
+import io.keelmq.broker.state.topics.HeldMessages;
+import io.keelmq.broker.state.topics.Queues;
+import io.keelmq.broker.state.topics.RetryTopics;
+import io.keelmq.broker.state.topics.Subscriptions;
+import io.keelmq.broker.state.topics.Topics;
+import java.util.Collections;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.IntSupplier;
+
+/**
+ * Messages that a consumer group has failed to process in another system. The form of a retry
+ * depends on the kind of its group, which may be undecided. So each waits in a row until the group
+ * is subscribed. Bounded steps then turn the rows into lease batches, or into pending messages of
+ * the retry topic.
+ *
+ * <p>Owned by the apply thread.
+ */
+public record ImportedRetries(
+    Tables tables,
+    Deadlines deadlines,
+    RetryTopics retryTopics,
+    HeldMessages held,
+    Redeliveries redeliveries,
+    MessageIds messageIds) {
+  /** The pause before the next step when the retries do not fit. */
+  private static final long PAUSE_MILLIS = 10_000;
+
+  /** Repeats are recognized among the message ids, as in {@link Retries}. */
+  private static final String CLIENT = "import";
+
+  /** The number of retries that the group has not got yet. */
+  public static long count(TableReads tables, Subscription at) {
+    return Rows.int64(tables.get(Table.LEASES, LeaseKeys.importedRetryCount(at)), 0);
+  }
+
+  public Outcome add(
+      LogEntryInfo entry, Topic topic, ConsumerGroup group, Command.ImportRetries command) {
+    if (!topic.has(command.queue())) {
+      return ConsumerGroups.queueNotFound(topic, command.queue());
+    }
+    var at = new Subscription(topic.id(), group.id(), command.queue());
+    Optional<Outcome> refusal = check(at, command).or(() -> checkCapacity(at, command.retries()));
+    if (refusal.isPresent()) {
+      return refusal.get();
+    }
+
+    long before = count(tables, at);
+    putCount(at, before + countNew(at, command.retries()));
+    for (ImportedRetry retry : command.retries()) {
+      if (find(at, retry.offset()).map(ImportedRetry::failedAttempts).orElse(0)
+          < retry.failedAttempts()) {
+        put(entry, at, retry);
+      }
+    }
+    // A subscribed group with earlier rows has its deadline already.
+    if (before == 0 && Subscriptions.exists(tables, group.id(), topic.id())) {
+      deadlines.addDue(Deadlines.Kind.IMPORTED_RETRIES, at);
+    }
+    return Outcome.of(new Reply.Done());
+  }
+
+  private Optional<Outcome> check(Subscription at, Command.ImportRetries command) {
+    if (command.retries().size() > Limits.IMPORTED_RETRIES_AT_ONCE
+        || command.retries().stream().anyMatch(retry -> retry.failedAttempts() < 1)) {
+      return Optional.of(
+          Outcome.rejected(
+              Rejection.INVALID,
+              "expected at most "
+                  + Limits.IMPORTED_RETRIES_AT_ONCE
+                  + " retries, each with a failed attempt"));
+    }
+    if (command.topic().startsWith(Names.RETRIES)) {
+      return Optional.of(
+          Outcome.rejected(
+              Rejection.INVALID, "a retry names its original topic, not " + command.topic()));
+    }
+    if (!Subscriptions.hasPosition(tables, at.groupId(), at.topicId())) {
+      return Optional.of(
+          Outcome.rejected(
+              Rejection.NOT_IMPORTING,
+              "consumer group "
+                  + command.consumerGroup()
+                  + " has no offsets in topic "
+                  + command.topic()
+                  + ": import them first"));
+    }
+    return command.retries().stream()
+        .filter(retry -> !isRetained(at, retry))
+        .findFirst()
+        .map(
+            retry ->
+                Outcome.rejected(
+                    Rejection.OFFSET_OUT_OF_RANGE,
+                    "queue "
+                        + at.queue()
+                        + " of topic "
+                        + command.topic()
+                        + " has no message at offset "
+                        + retry.offset()));
+  }
+
+  private Optional<Outcome> checkCapacity(Subscription at, List<ImportedRetry> retries) {
+    return count(tables, at) + countNew(at, retries)
+            <= Capacities.limit(tables, Capacity.PENDING_PER_TOPIC)
+        ? Optional.empty()
+        : Optional.of(
+            Capacities.reached(
+                tables,
+                Capacity.PENDING_PER_TOPIC,
+                "too many imported retries wait for their consumer group: start its consumers"));
+  }
+
+  /**
+   * Gives the next retries of a queue to their group, or deletes them if it has given up the topic.
+   *
+   * @param ordinals numbers that no message id of the entry has
+   * @param effects the resulting effects are added to it
+   * @return the deadline of the next step, if there is more to do
+   */
+  public Optional<Deadline> step(
+      LogEntryInfo entry, Deadline due, IntSupplier ordinals, List<Effect> effects) {
+    Subscription at = due.subscription();
+    // The sweep of a deleted topic takes the rows along.
+    if (Topics.find(tables, at.topicId()).isEmpty()
+        || Subscriptions.isImported(tables, at.groupId(), at.topicId())) {
+      return Optional.empty();
+    }
+    List<ImportedRetry> next =
+        tables
+            .range(
+                Table.LEASES,
+                LeaseKeys.importedRetry(at, 0),
+                LeaseKeys.importedRetry(at, Long.MAX_VALUE),
+                Limits.IMPORTED_RETRIES_AT_ONCE)
+            .stream()
+            .map(row -> read(row.value()))
+            .toList();
+    List<ImportedRetry> wanted =
+        next.stream()
+            .filter(retry -> isRetained(at, retry))
+            .filter(retry -> messageIds.find(at.groupId(), CLIENT, id(at, retry)).isEmpty())
+            .toList();
+    Optional<ConsumerGroup> group = ConsumerGroups.find(tables, at.groupId());
+    if (!wanted.isEmpty()
+        && group.isPresent()
+        && Subscriptions.exists(tables, at.groupId(), at.topicId())) {
+      if (!fit(entry, group.get(), at, wanted.size())) {
+        return Optional.of(due.at(entry.timeMillis() + PAUSE_MILLIS));
+      }
+      deliver(entry, group.get(), at, wanted, ordinals, effects);
+    }
+    next.forEach(retry -> tables.delete(Table.LEASES, LeaseKeys.importedRetry(at, retry.offset())));
+    long left = next.isEmpty() ? 0 : count(tables, at) - next.size();
+    putCount(at, left);
+    return left > 0 ? Optional.of(due.at(entry.timeMillis())) : Optional.empty();
+  }
+
+  private boolean fit(LogEntryInfo entry, ConsumerGroup group, Subscription at, int retries) {
+    if (messageIds.checkCapacity(entry, retries).isPresent()) {
+      return false;
+    }
+    return group.kind() == ConsumptionKind.LEASE
+        ? !Redeliveries.isFull(Subscriptions.cursor(tables, at).orElseThrow())
+        : retryTopics
+            .checkOpen(group.name())
+            .or(
+                () ->
+                    held.checkCapacity(Collections.nCopies(retries, Names.RETRIES + group.name())))
+            .isEmpty();
+  }
+
+  private void deliver(
+      LogEntryInfo entry,
+      ConsumerGroup group,
+      Subscription at,
+      List<ImportedRetry> retries,
+      IntSupplier ordinals,
+      List<Effect> effects) {
+    if (group.kind() == ConsumptionKind.LEASE) {
+      effects.addAll(redeliveries.retry(entry, at, retries));
+    }
+    for (ImportedRetry retry : retries) {
+      int ordinal = ordinals.getAsInt();
+      if (group.kind() == ConsumptionKind.OFFSET) {
+        held.holdRetry(
+            entry,
+            ordinal,
+            retryTopics.open(entry, group, effects),
+            message(at, retry),
+            Math.max(entry.timeMillis(), retry.dueMillis()),
+            effects);
+      }
+      messageIds.remember(
+          entry,
+          ordinal,
+          at.groupId(),
+          CLIENT,
+          id(at, retry),
+          new MessageIds.Place(at.queue(), retry.offset(), Optional.empty()));
+    }
+  }
+
+  private StoredRun message(Subscription at, ImportedRetry retry) {
+    var source = new Source(at.topicId(), at.queue(), retry.offset());
+    return Queues.runAt(tables, at.topicId(), at.queue(), retry.offset())
+        .orElseThrow()
+        .part(retry.offset(), 1, source.withReconsumeTimes(retry.failedAttempts()));
+  }
+
+  private boolean isRetained(Subscription at, ImportedRetry retry) {
+    var queue = Queues.find(tables, at.topicId(), at.queue());
+    return retry.offset() >= queue.firstOffset() && retry.offset() < queue.endOffset();
+  }
+
+  /**
+   * The end of a subscription drops its retries and raises the epoch, so they can be imported
+   * again.
+   */
+  private String id(Subscription at, ImportedRetry retry) {
+    long epoch = Subscriptions.epoch(tables, at.groupId(), at.topicId());
+    return at.topicId()
+        + "-"
+        + at.queue()
+        + "-"
+        + retry.offset()
+        + "-"
+        + retry.failedAttempts()
+        + "-"
+        + epoch;
+  }
+
+  private long countNew(Subscription at, List<ImportedRetry> retries) {
+    return retries.stream()
+        .map(ImportedRetry::offset)
+        .distinct()
+        .filter(offset -> find(at, offset).isEmpty())
+        .count();
+  }
+
+  private void putCount(Subscription at, long count) {
+    if (count > 0) {
+      tables.put(Table.LEASES, LeaseKeys.importedRetryCount(at), Rows.int64(count));
+    } else {
+      tables.delete(Table.LEASES, LeaseKeys.importedRetryCount(at));
+    }
+  }
+
+  private Optional<ImportedRetry> find(Subscription at, long offset) {
+    return tables.get(Table.LEASES, LeaseKeys.importedRetry(at, offset)).map(ImportedRetries::read);
+  }
+
+  private void put(LogEntryInfo entry, Subscription at, ImportedRetry retry) {
+    long dueMillis = Math.min(retry.dueMillis(), entry.timeMillis() + Limits.MAX_INVISIBLE_MILLIS);
+    tables.put(
+        Table.LEASES,
+        LeaseKeys.importedRetry(at, retry.offset()),
+        new RowWriter(28)
+            .int64(retry.offset())
+            .int32(retry.failedAttempts())
+            .int64(dueMillis)
+            .int64(retry.messageGroupHash())
+            .done());
+  }
+
+  private static ImportedRetry read(byte[] row) {
+    var in = new RowReader(row);
+    return new ImportedRetry(in.int64(), in.int32(), in.int64(), in.int64());
+  }
+}
