@@ -131,6 +131,9 @@ class ArchitectureTest {
           broker.serve.offsets          broker broker.serve.catalogue broker.serve.rpc
           broker.serve.offsets          broker.state.codec broker.state.machine broker.state.model
           broker.serve.offsets          common v1 v1.log
+          broker.serve.polls            broker broker.serve.catalogue broker.serve.consume
+          broker.serve.polls            broker.serve.rpc broker.state.machine broker.state.model
+          broker.serve.polls            common edge.memory server v1
           broker.serve.publish          broker broker.serve.rpc broker.state.machine
           broker.serve.publish          broker.state.model common edge.memory route server v1
           broker.serve.publish          broker.state.codec v1.log
@@ -155,12 +158,13 @@ class ArchitectureTest {
           broker.serve.remoting.send    broker.serve.remoting.message broker.serve.rpc
           broker.serve.remoting.send    broker.state.model common remoting rocketmq route server v1
           broker.serve.rocketmq         broker broker.serve.admin broker.serve.api
-          broker.serve.rocketmq         broker.serve.catalogue broker.serve.consume
+          broker.serve.rocketmq         broker.serve.consume broker.serve.polls
           broker.serve.rocketmq         broker.serve.publish broker.serve.read
           broker.serve.rocketmq         broker.serve.rocketmq.wire broker.serve.rpc
           broker.serve.rocketmq         broker.state.machine broker.state.model common
           broker.serve.rocketmq         edge.connections edge.guard rocketmq rocketmq.v2 route
-          broker.serve.rocketmq         access edge.memory server v1
+          broker.serve.rocketmq         access server v1
+          broker.serve.rocketmq.wire    broker.serve.polls
           broker.serve.rocketmq.wire    broker.serve.consume broker.serve.rpc broker.state.machine
           broker.serve.rocketmq.wire    broker.state.model common rocketmq rocketmq.v2 v1
           broker.serve.rpc              broker broker.memory broker.state.codec broker.state.machine
@@ -235,7 +239,7 @@ class ArchitectureTest {
           io.grpc.               broker.serve.cluster broker.serve.consume broker.serve.offsets
           io.grpc.               broker.serve.publish broker.serve.read broker.serve.remoting
           io.grpc.               broker.serve.remoting.consume broker.serve.remoting.members
-          io.grpc.               broker.serve.remoting.send broker.serve.rocketmq
+          io.grpc.               broker.serve.polls broker.serve.remoting.send broker.serve.rocketmq
           io.grpc.               broker.serve.rocketmq.wire broker.serve.rpc client client.admin
           io.grpc.               client.consume client.publish client.read client.route common
           io.grpc.               edge.connections edge.guard edge.memory nameserver

@@ -2,7 +2,7 @@ package io.keelmq.broker.serve.rocketmq;
 
 import io.keelmq.broker.Leadership;
 import io.keelmq.broker.serve.consume.DeliveryPlanners;
-import io.keelmq.broker.serve.rocketmq.wire.ReceiptHandle;
+import io.keelmq.broker.serve.polls.ReceiptHandle;
 import io.keelmq.broker.serve.rpc.ServerContext;
 import io.keelmq.v1.PollsGrpc;
 import io.keelmq.v1.ReportReachedRequest;

@@ -4,6 +4,8 @@ import io.grpc.Context;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import io.keelmq.broker.serve.api.GrpcServers;
+import io.keelmq.broker.serve.polls.OpenPolls;
+import io.keelmq.broker.serve.polls.PollClient;
 import io.keelmq.broker.serve.rocketmq.wire.CallerChecks;
 import io.keelmq.broker.serve.rocketmq.wire.Statuses;
 import io.keelmq.broker.serve.rpc.ClientLimits;
@@ -77,7 +79,7 @@ final class MessagingService extends MessagingServiceGrpc.MessagingServiceImplBa
   // A field, because removing the callback takes the same object that was added.
   private final Runnable groupAdded = this::followGroups;
   private final Heartbeats messageState;
-  private final Set<ReceiveCall> polls = ConcurrentHashMap.newKeySet();
+  private final OpenPolls polls;
   private final Set<TelemetrySession> streams = ConcurrentHashMap.newKeySet();
   private volatile boolean stopping;
 
@@ -89,6 +91,7 @@ final class MessagingService extends MessagingServiceGrpc.MessagingServiceImplBa
       InstantSource wall) {
     this.served = served;
     this.limits = served.context().port().clientLimits();
+    this.polls = new OpenPolls(limits);
     this.groups = groups;
     this.wall = wall;
     this.sends = new SendHandler(shared.context(), served.topics(), options, wall);
@@ -164,7 +167,8 @@ final class MessagingService extends MessagingServiceGrpc.MessagingServiceImplBa
     boolean forwarded = LeaderForwarder.isForwarded();
     PollRequest wanted;
     try {
-      Optional<Status> refusal = CallerChecks.clientId(caller.clientId()).or(this::full);
+      Optional<Status> refusal =
+          CallerChecks.clientId(caller.clientId()).or(() -> polls.full().map(Statuses::of));
       if (refusal.isPresent()) {
         throw new PollRequest.InvalidRequest(refusal.get());
       }
@@ -187,18 +191,12 @@ final class MessagingService extends MessagingServiceGrpc.MessagingServiceImplBa
         .seen(caller.clientId(), caller.language(), caller.version(), caller.firstHost());
     List<ServiceContext> polled =
         forwarded ? List.of(served) : groups.polled(request, caller, served);
-    if (polled.size() == 1) {
-      start(poll(polled.get(0), caller, request, wanted, client));
-    } else {
-      new SpreadPoll(
-              served.context(),
-              wanted,
-              client,
-              polled,
-              (group, its, part) -> poll(group, caller, request, its, part),
-              this::start)
-          .start();
-    }
+    polls.start(
+        polled.stream()
+            .map(group -> new ReceiveCall(group, settles, wall, caller, request, wanted))
+            .toList(),
+        wanted.waitMillis(),
+        PollClient.of(client));
   }
 
   private static ReceiveMessageRequest withinQuotas(ReceiveMessageRequest request) {
@@ -207,45 +205,6 @@ final class MessagingService extends MessagingServiceGrpc.MessagingServiceImplBa
     return allowed < request.getBatchSize()
         ? request.toBuilder().setBatchSize((int) allowed).build()
         : request;
-  }
-
-  private ReceiveCall poll(
-      ServiceContext group,
-      Caller caller,
-      ReceiveMessageRequest request,
-      PollRequest wanted,
-      ServerCallStreamObserver<ReceiveMessageResponse> client) {
-    var call = new ReceiveCall[1];
-    call[0] =
-        new ReceiveCall(
-            group,
-            settles,
-            wall,
-            caller,
-            request,
-            wanted,
-            client,
-            () -> {
-              if (polls.remove(call[0])) {
-                limits.polls.release(1);
-              }
-            });
-    return call[0];
-  }
-
-  private void start(ReceiveCall poll) {
-    polls.add(poll);
-    limits.polls.add(1);
-    poll.start();
-    if (stopping) {
-      poll.stop();
-    }
-  }
-
-  private Optional<Status> full() {
-    return limits.polls.allows(1)
-        ? Optional.empty()
-        : Optional.of(Statuses.of(limits.polls.refusal()));
   }
 
   @Override
@@ -331,7 +290,7 @@ final class MessagingService extends MessagingServiceGrpc.MessagingServiceImplBa
   void stop() {
     stopping = true;
     groups.forget(groupAdded);
-    polls.forEach(ReceiveCall::stop);
+    polls.stop();
     streams.forEach(TelemetrySession::stop);
   }
 }

@@ -28,7 +28,6 @@ import java.util.concurrent.TimeUnit;
  * @param attemptId from the client, or created for this call, so that a new leader finds the leases
  *     that the call was granted
  * @param waitMillis maximum time to wait for a message
- * @param releases whether the poll only finds the leases of its attempt id again, to release them
  */
 record PollRequest(
     Resource group,
@@ -38,8 +37,7 @@ record PollRequest(
     long invisibleMillis,
     boolean kept,
     String attemptId,
-    long waitMillis,
-    boolean releases) {
+    long waitMillis) {
 
   /** What a push consumer asks for while its cache has that much capacity. */
   static final int MAX_PUSH_BATCH = 512;
@@ -91,8 +89,7 @@ record PollRequest(
         ownAttempt ? request.getAttemptId() : UUID.randomUUID().toString(),
         forwarded
             ? Math.max(0, Times.millis(request.getLongPollingTimeout()))
-            : waitMillis(request, version, deadline),
-        false);
+            : waitMillis(request, version, deadline));
   }
 
   /**
@@ -166,14 +163,13 @@ record PollRequest(
     return Math.min(wait, left - margin);
   }
 
-  /** The same attempt again, for messages that it was granted before. */
-  PollRequest withoutWait() {
-    return new PollRequest(
-        group, topic, filter, messages, invisibleMillis, kept, attemptId, 0, true);
-  }
-
-  /** The attempt id as stored in the state. */
-  String storedAttemptId() {
-    return PolledLeases.stored(attemptId, kept);
+  PollOptions options(String clientId, boolean reportedLater) {
+    return new PollOptions(
+        clientId,
+        PolledLeases.stored(attemptId, kept),
+        filter,
+        invisibleMillis,
+        messages,
+        reportedLater);
   }
 }

@@ -1,6 +1,9 @@
 package io.keelmq.broker.serve.rocketmq;
 
 import io.keelmq.broker.serve.consume.DeliveryPlanners;
+import io.keelmq.broker.serve.polls.ConsumerGroupCreator;
+import io.keelmq.broker.serve.polls.PolledGroups;
+import io.keelmq.broker.serve.polls.SharedAcks;
 import io.keelmq.broker.serve.rpc.RocketmqOptions;
 import io.keelmq.broker.serve.rpc.ServerContext;
 import io.keelmq.rocketmq.Caller;
@@ -8,7 +11,6 @@ import io.keelmq.rocketmq.RouteShaper;
 import io.keelmq.rocketmq.v2.ReceiveMessageRequest;
 import io.keelmq.rocketmq.v2.Resource;
 import io.keelmq.route.TopicLayout;
-import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -16,7 +18,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
@@ -42,11 +43,7 @@ final class ServedBrokerGroups {
 
   private final RocketmqOptions options;
   private final Map<String, Polled> polled = new ConcurrentHashMap<>();
-  private final Map<String, ServiceContext> here = new ConcurrentSkipListMap<>();
-
-  /** Groups without a replica here, as far as clients have used them through this broker. */
-  private final Map<String, ServiceContext> elsewhere = new ConcurrentHashMap<>();
-
+  private final PolledGroups<ServiceContext> groups = new PolledGroups<>(this::withoutReplica);
   private final List<Runnable> listeners = new CopyOnWriteArrayList<>();
 
   /** The open telemetry streams of all groups. */
@@ -57,12 +54,12 @@ final class ServedBrokerGroups {
   }
 
   void add(ServiceContext group) {
-    here.put(group.context().group(), group);
+    groups.add(group);
     listeners.forEach(Runnable::run);
   }
 
   void remove(ServiceContext group) {
-    here.remove(group.context().group(), group);
+    groups.remove(group);
   }
 
   /** Adds a listener for new groups on this broker. */
@@ -82,22 +79,10 @@ final class ServedBrokerGroups {
     if (group.equals(asked.context().group())) {
       return Optional.of(asked);
     }
-    ServiceContext own = here.get(group);
-    return own != null && own.context().initialized()
-        ? Optional.of(own)
-        : asked.context().groups().context(group).map(this::elsewhere);
+    return groups.of(group, asked.context().groups());
   }
 
-  private ServiceContext elsewhere(ServerContext context) {
-    return elsewhere.compute(
-        context.group(),
-        (name, known) ->
-            known != null && known.context().equals(context) ? known : newContext(context));
-  }
-
-  /** Such a group never leads here, so its planners stay empty and its calls are forwarded. */
-  private ServiceContext newContext(ServerContext context) {
-    var planners = new DeliveryPlanners(context, context.port().calls());
+  private ServiceContext withoutReplica(ServerContext context, DeliveryPlanners planners) {
     return new ServiceContext(
         context,
         planners,
@@ -160,18 +145,11 @@ final class ServedBrokerGroups {
 
   /** The groups with a replica on this broker, in the order of their names. */
   List<ServiceContext> hosted() {
-    return List.copyOf(here.values());
+    return groups.hosted();
   }
 
   /** All groups that clients have used through this broker. */
   List<ServiceContext> all() {
-    var all = new ArrayList<>(here.values());
-    elsewhere.forEach(
-        (name, group) -> {
-          if (!here.containsKey(name)) {
-            all.add(group);
-          }
-        });
-    return all;
+    return groups.all();
   }
 }

@@ -2,6 +2,9 @@ package io.keelmq.broker.serve.rocketmq;
 
 import io.keelmq.broker.serve.consume.DeliveryPlanners;
 import io.keelmq.broker.serve.consume.PollingClients;
+import io.keelmq.broker.serve.polls.ConsumerGroupCreator;
+import io.keelmq.broker.serve.polls.PolledGroup;
+import io.keelmq.broker.serve.polls.SharedAcks;
 import io.keelmq.broker.serve.publish.TransactionChecks;
 import io.keelmq.broker.serve.rpc.ServerContext;
 import java.util.Optional;
@@ -18,7 +21,8 @@ record ServiceContext(
     ConsumerGroupCreator groups,
     DeliveredPolls reached,
     SharedAcks acks,
-    Optional<TransactionChecks> checks) {
+    Optional<TransactionChecks> checks)
+    implements PolledGroup {
 
   PollingClients clients() {
     return planners.clients();

@@ -2,6 +2,7 @@ package io.keelmq.broker.serve.rocketmq;
 
 import io.keelmq.broker.ReadPoint;
 import io.keelmq.broker.serve.consume.PollOptions;
+import io.keelmq.broker.serve.polls.ConsumerGroupCreator;
 import io.keelmq.broker.serve.rocketmq.wire.ResourceChecks;
 import io.keelmq.broker.serve.rocketmq.wire.Statuses;
 import io.keelmq.broker.serve.rocketmq.wire.Times;

@@ -3,9 +3,10 @@ package io.keelmq.broker.serve.rocketmq;
 import io.grpc.Context;
 import io.grpc.MethodDescriptor;
 import io.grpc.stub.StreamObserver;
+import io.keelmq.broker.serve.polls.ReceiptHandle;
+import io.keelmq.broker.serve.polls.Settling;
 import io.keelmq.broker.serve.rocketmq.wire.CallerChecks;
 import io.keelmq.broker.serve.rocketmq.wire.ErrorsForGo;
-import io.keelmq.broker.serve.rocketmq.wire.ReceiptHandle;
 import io.keelmq.broker.serve.rocketmq.wire.ResourceChecks;
 import io.keelmq.broker.serve.rocketmq.wire.Statuses;
 import io.keelmq.broker.serve.rocketmq.wire.Times;
@@ -177,13 +178,13 @@ final class SettleHandler {
     var response = AckMessageResponse.newBuilder();
     var statuses = new ArrayList<Status>(results.size());
     for (int i = 0; i < results.size(); i++) {
-      statuses.add(results.get(i).status());
+      statuses.add(status(results.get(i)));
       AckMessageEntry entry = request.getEntries(i);
       response.addEntries(
           AckMessageResultEntry.newBuilder()
               .setMessageId(entry.getMessageId())
               .setReceiptHandle(entry.getReceiptHandle())
-              .setStatus(results.get(i).status()));
+              .setStatus(status(results.get(i))));
     }
     return response.setStatus(Statuses.ofAll(statuses)).build();
   }
@@ -250,7 +251,7 @@ final class SettleHandler {
   private static ChangeInvisibleDurationResponse changed(
       ChangeInvisibleDurationRequest request, Settling.Result result) {
     return ChangeInvisibleDurationResponse.newBuilder()
-        .setStatus(result.status())
+        .setStatus(status(result))
         .setReceiptHandle(
             result.handle().map(ReceiptHandle::encode).orElse(request.getReceiptHandle()))
         .build();
@@ -280,8 +281,12 @@ final class SettleHandler {
             List.of(handle),
             Command.SettlementKind.DEAD_LETTER,
             0),
-        results -> response.apply(results.get(0).status()),
+        results -> response.apply(status(results.get(0))),
         caller);
+  }
+
+  private static Status status(Settling.Result result) {
+    return result.handle().isPresent() ? Statuses.OK : Statuses.of(Settling.NOT_SETTLED);
   }
 
   private static Optional<Status> check(Caller from, AckMessageRequest request) {

@@ -5,8 +5,8 @@
  * heartbeats as calls of this protocol.
  *
  * <p>Handlers run on the event loop and never block there. Imports the packages that serve clients
- * ({@code admin}, {@code api}, {@code consume}, {@code publish}, {@code read}, {@code rpc}), {@code
- * filter}, {@code model}, {@code state}, {@code io.keelmq.common}, {@code io.keelmq.rocketmq}, the
- * generated protocols and gRPC.
+ * ({@code admin}, {@code api}, {@code consume}, {@code polls}, {@code publish}, {@code read},
+ * {@code rpc}), {@code filter}, {@code model}, {@code state}, {@code io.keelmq.common}, {@code
+ * io.keelmq.rocketmq}, the generated protocols and gRPC.
  */
 package io.keelmq.broker.serve.rocketmq;

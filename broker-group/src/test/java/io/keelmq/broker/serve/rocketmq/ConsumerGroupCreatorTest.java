@@ -8,6 +8,7 @@ import io.keelmq.broker.serve.api.testing.ApiCluster;
 import io.keelmq.broker.serve.catalogue.CatalogueFollower;
 import io.keelmq.broker.serve.catalogue.SharedConsumerGroups;
 import io.keelmq.broker.serve.catalogue.TwoGroups;
+import io.keelmq.broker.serve.polls.ConsumerGroupCreator;
 import io.keelmq.broker.serve.rpc.LeaderCall;
 import io.keelmq.broker.serve.rpc.RocketmqOptions;
 import io.keelmq.broker.state.machine.StateView;

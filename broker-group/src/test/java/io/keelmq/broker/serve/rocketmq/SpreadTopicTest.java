@@ -5,8 +5,8 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.keelmq.broker.serve.api.testing.ApiCluster;
+import io.keelmq.broker.serve.polls.ReceiptHandle;
 import io.keelmq.broker.serve.rocketmq.wire.HeldHandle;
-import io.keelmq.broker.serve.rocketmq.wire.ReceiptHandle;
 import io.keelmq.broker.simulation.cluster.ScriptedGroup;
 import io.keelmq.rocketmq.RouteShaper;
 import io.keelmq.rocketmq.v2.Code;

@@ -1,6 +1,7 @@
 package io.keelmq.broker.serve.rocketmq.wire;
 
 import io.keelmq.broker.serve.consume.LeaseKey;
+import io.keelmq.broker.serve.polls.ReceiptHandle;
 import io.keelmq.broker.state.machine.StateView;
 import io.keelmq.broker.state.model.StateRecords;
 import io.keelmq.broker.state.model.Topic;

@@ -3,6 +3,7 @@ package io.keelmq.broker.serve.rocketmq.wire;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.keelmq.broker.serve.consume.LeaseKey;
+import io.keelmq.broker.serve.polls.ReceiptHandle;
 import io.keelmq.broker.serve.rpc.HeldName;
 import io.keelmq.broker.state.model.HeldId;
 import io.keelmq.broker.state.model.LeaseId;

@@ -1,9 +1,8 @@
-package io.keelmq.broker.serve.rocketmq;
+package io.keelmq.broker.serve.polls;
 
 import io.keelmq.broker.ProposalOutcome;
 import io.keelmq.broker.serve.consume.DeliveryPlanners;
 import io.keelmq.broker.serve.consume.LeaseKey;
-import io.keelmq.broker.serve.rocketmq.wire.ReceiptHandle;
 import io.keelmq.broker.serve.rpc.LeaderCall;
 import io.keelmq.broker.serve.rpc.ReplyMapper;
 import io.keelmq.broker.serve.rpc.ServerContext;
@@ -24,7 +23,7 @@ import java.util.function.Consumer;
  *
  * <p>Thread-safe: guarded by its lock, under which no callback runs.
  */
-final class SharedAcks {
+public final class SharedAcks {
 
   /**
    * Acknowledgements here that have no outcome yet. Further ones get commands of their own, which
@@ -51,7 +50,7 @@ final class SharedAcks {
 
   private int open;
 
-  SharedAcks(ServerContext context, DeliveryPlanners planners) {
+  public SharedAcks(ServerContext context, DeliveryPlanners planners) {
     this.context = context;
     this.planners = planners;
   }

@@ -1,8 +1,6 @@
-package io.keelmq.broker.serve.rocketmq;
+package io.keelmq.broker.serve.polls;
 
 import io.keelmq.broker.serve.consume.DeliveryPlanners;
-import io.keelmq.broker.serve.rocketmq.wire.ReceiptHandle;
-import io.keelmq.broker.serve.rocketmq.wire.Statuses;
 import io.keelmq.broker.serve.rpc.LeaderCall;
 import io.keelmq.broker.serve.rpc.RpcError;
 import io.keelmq.broker.serve.rpc.ServerContext;
@@ -13,8 +11,7 @@ import io.keelmq.broker.state.model.OffsetSet;
 import io.keelmq.broker.state.model.Reply;
 import io.keelmq.broker.state.model.StateRecords;
 import io.keelmq.broker.state.model.Topic;
-import io.keelmq.rocketmq.v2.Code;
-import io.keelmq.rocketmq.v2.Status;
+import io.keelmq.v1.Code;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
@@ -36,7 +33,7 @@ import java.util.function.Function;
  *     then not the client's fault
  * @param answer creates the response from one result for each handle
  */
-record Settling<R>(
+public record Settling<R>(
     ServerContext context,
     DeliveryPlanners planners,
     SharedAcks acks,
@@ -49,7 +46,7 @@ record Settling<R>(
     implements LeaderCall.AtLeader<R> {
 
   /** A consumer group and a topic that it reads. */
-  record Target(String group, String topic) {}
+  public record Target(String group, String topic) {}
 
   private record KnownTarget(Target names, long groupId, Topic topic) {
 
@@ -61,16 +58,20 @@ record Settling<R>(
     }
   }
 
-  /** The result for one message; {@code handle} is its name from now on. */
-  record Result(Status status, Optional<ReceiptHandle> handle) {}
+  /**
+   * The result for one message.
+   *
+   * @param handle its name from now on; absent if it was not settled, for {@link #NOT_SETTLED}
+   */
+  public record Result(Optional<ReceiptHandle> handle) {}
 
-  private static final Result INVALID =
-      new Result(
-          Statuses.of(
-              Code.INVALID_RECEIPT_HANDLE,
-              "the receipt handle is not of this group and topic, or its lease has expired and"
-                  + " the message goes to other consumers"),
-          Optional.empty());
+  public static final RpcError NOT_SETTLED =
+      new RpcError(
+          Code.LEASE_NOT_FOUND,
+          "the receipt handle is not of this group and topic, or its lease has expired and"
+              + " the message goes to other consumers");
+
+  private static final Result INVALID = new Result(Optional.empty());
 
   private record Queue(Target target, int queue, int generation) {}
 
@@ -229,14 +230,13 @@ record Settling<R>(
     if (settled.messages() > 0) {
       planners.settled(handle.groupId(), handle.topicId(), handle.lease(), taken(handle, settled));
       return new Result(
-          Statuses.OK,
           Optional.of(
               settled
                   .lease()
                   .map(id -> handle.with(handle.lease().withId(id), settled.deadlineMillis()))
                   .orElse(handle)));
     }
-    return hasTime(handle) ? new Result(Statuses.OK, Optional.of(handle)) : INVALID;
+    return hasTime(handle) ? new Result(Optional.of(handle)) : INVALID;
   }
 
   private boolean hasTime(ReceiptHandle handle) {
@@ -343,7 +343,7 @@ record Settling<R>(
         } else if (found.response() == SharedAcks.Found.NONE && !hasTime(part.handle())) {
           results[part.index()] = INVALID;
         } else {
-          results[part.index()] = new Result(Statuses.OK, Optional.of(part.handle()));
+          results[part.index()] = new Result(Optional.of(part.handle()));
           if (found.response() != SharedAcks.Found.ALL) {
             notFound.add(part);
           }

@@ -1,4 +1,4 @@
-package io.keelmq.broker.serve.rocketmq;
+package io.keelmq.broker.serve.polls;
 
 import io.keelmq.broker.Proposal;
 import io.keelmq.broker.serve.catalogue.SharedConsumerGroups;
@@ -23,7 +23,7 @@ import java.util.function.Consumer;
  * @param shared makes new consumer groups known in all broker groups; absent if this broker has no
  *     replica of the group
  */
-record ConsumerGroupCreator(
+public record ConsumerGroupCreator(
     ServerContext context, RocketmqOptions options, Optional<SharedConsumerGroups> shared) {
 
   private static final LeaderCall.Answer<Boolean> READY = new LeaderCall.Answer.Final<>(true);
@@ -33,7 +33,7 @@ record ConsumerGroupCreator(
    *
    * @param done called once, on any thread
    */
-  void subscribe(String groupName, Topic topic, Consumer<LeaderCall.Answer<Boolean>> done) {
+  public void subscribe(String groupName, Topic topic, Consumer<LeaderCall.Answer<Boolean>> done) {
     if (shared.isPresent()) {
       shared.get().find(groupName, settings(topic), () -> subscribeKnown(groupName, topic, done));
     } else {
@@ -58,7 +58,7 @@ record ConsumerGroupCreator(
   }
 
   /** Whether a group that is first used on such a topic is FIFO. */
-  boolean createsFifo(boolean fifoTopic) {
+  public boolean createsFifo(boolean fifoTopic) {
     return options.newGroupsFollowFifo() && fifoTopic;
   }
 

@@ -1,4 +1,4 @@
-package io.keelmq.broker.serve.rocketmq.wire;
+package io.keelmq.broker.serve.polls;
 
 import java.io.ByteArrayOutputStream;
 import java.nio.ByteBuffer;
@@ -15,7 +15,7 @@ import java.util.zip.CRC32;
  * version, the numbers as varints, the text, and a checksum. Any replica can read the handles of
  * another one. Stateless.
  */
-final class Handles {
+public final class Handles {
 
   private static final int VERSION = 1;
   private static final int CHECKSUM_BYTES = 4;
@@ -23,11 +23,11 @@ final class Handles {
   /** Longer than any handle that this class writes. */
   private static final int MAX_CHARACTERS = 1_024;
 
-  record Content(List<Long> numbers, String text) {}
+  public record Content(List<Long> numbers, String text) {}
 
   private Handles() {}
 
-  static String write(char kind, String text, long... numbers) {
+  public static String write(char kind, String text, long... numbers) {
     var bytes = new ByteArrayOutputStream(64);
     bytes.write(kind);
     bytes.write(VERSION);
@@ -45,7 +45,7 @@ final class Handles {
   }
 
   /** Empty unless the handle has this kind, this version and at least {@code count} numbers. */
-  static Optional<Content> read(char kind, int count, String handle) {
+  public static Optional<Content> read(char kind, int count, String handle) {
     if (handle.isEmpty() || handle.length() > MAX_CHARACTERS) {
       return Optional.empty();
     }

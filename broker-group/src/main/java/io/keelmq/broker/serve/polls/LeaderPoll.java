@@ -1,18 +1,12 @@
-package io.keelmq.broker.serve.rocketmq;
+package io.keelmq.broker.serve.polls;
 
 import io.keelmq.broker.Leadership;
 import io.keelmq.broker.serve.consume.Poll;
-import io.keelmq.broker.serve.consume.PollOptions;
-import io.keelmq.broker.serve.rocketmq.wire.DeliveredMessages;
 import io.keelmq.broker.serve.rpc.LeaderCall;
 import io.keelmq.broker.serve.rpc.RpcError;
 import io.keelmq.broker.state.model.StateRecords;
 import io.keelmq.broker.state.model.Topic;
-import io.keelmq.rocketmq.Caller;
-import io.keelmq.rocketmq.v2.Message;
-import io.keelmq.rocketmq.v2.Status;
 import io.keelmq.v1.Delivery;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 
@@ -20,34 +14,35 @@ import java.util.Optional;
  * A poll at the leader: subscribes the group, joins the planner, and converts the messages. Used in
  * the serial executor of its call; the planner calls it on its own thread.
  */
-final class LeaderPoll implements Poll.Listener {
+final class LeaderPoll<F> implements Poll.Listener {
 
   /** Called once with the outcome of the poll, on any thread. */
-  interface Events {
+  interface Events<F> {
 
-    /** The receiver must call {@link #taken} or {@link #lost} afterwards. */
-    void found(LeaderPoll from, List<Message> messages);
+    /**
+     * Without messages there are no frames. The receiver must call {@link #taken} or {@link #lost}
+     * afterwards.
+     */
+    void found(LeaderPoll<F> from, List<F> frames);
 
-    /** The topic does not exist, or no leader confirmed that it does. */
-    void noTopic(LeaderPoll from, Status why);
+    /** The protocol refuses the topic or the consumer group. */
+    void unresolved(LeaderPoll<F> from, F why);
 
-    void refused(LeaderPoll from, RpcError why);
+    void refused(LeaderPoll<F> from, RpcError why);
 
     /**
      * The messages that were found cannot be sent. The receiver must call {@link #lost} afterwards.
      */
-    void stuck(LeaderPoll from, RpcError why);
+    void stuck(LeaderPoll<F> from, RpcError why);
 
     /** Another attempt, here or at another replica, may succeed. */
-    void broken(LeaderPoll from, RpcError why);
+    void broken(LeaderPoll<F> from, RpcError why);
   }
 
-  private final ServiceContext served;
-  private final PollRequest wanted;
-  private final Caller caller;
-  private final boolean reportedLater;
+  private final PolledGroup served;
+  private final PollTranslation<F> wanted;
   private final Leadership leadership;
-  private final Events events;
+  private final Events<F> events;
   private volatile Optional<Poll> poll = Optional.empty();
   private volatile List<String> handles = List.of();
   private volatile boolean endSoon;
@@ -56,37 +51,25 @@ final class LeaderPoll implements Poll.Listener {
   private Optional<StateRecords.ConsumerGroup> group = Optional.empty();
   private Optional<Topic> topic = Optional.empty();
 
-  /**
-   * @param reportedLater whether another replica will report that the messages have reached the
-   *     client
-   */
-  LeaderPoll(
-      ServiceContext served,
-      PollRequest wanted,
-      Caller caller,
-      boolean reportedLater,
-      Leadership leadership,
-      Events events) {
-    this.served = served;
+  LeaderPoll(PollTranslation<F> wanted, Leadership leadership, Events<F> events) {
+    this.served = wanted.group();
     this.wanted = wanted;
-    this.caller = caller;
-    this.reportedLater = reportedLater;
     this.leadership = leadership;
     this.events = events;
   }
 
   void start() {
 
-    served.topics().find(wanted.topic(), caller, this::subscribe, why -> events.noTopic(this, why));
+    wanted.resolve(this::subscribe, why -> events.unresolved(this, why));
   }
 
-  private void subscribe(TopicLookup.Found found) {
-    topic = served.context().replica().state().topic(found.name());
+  private void subscribe(Settling.Target found) {
+    topic = served.context().replica().state().topic(found.topic());
     if (topic.isEmpty()) {
       events.broken(this, RpcError.noLeader("the topic is not known in this broker group yet"));
       return;
     }
-    groupName = found.group(wanted.group());
+    groupName = found.group();
     if (served.groups().isKnownSubscriber(groupName, topic.get())) {
       join();
     } else {
@@ -119,16 +102,7 @@ final class LeaderPoll implements Poll.Listener {
       events.broken(this, RpcError.noLeader("the consumer group was deleted again"));
       return;
     }
-    var joined =
-        new Poll(
-            new PollOptions(
-                caller.clientId(),
-                wanted.storedAttemptId(),
-                wanted.filter(),
-                wanted.invisibleMillis(),
-                wanted.messages(),
-                reportedLater),
-            this);
+    var joined = new Poll(wanted.options(), this);
     poll = Optional.of(joined);
     joined.start(served.planners(), groupName, topic.get().name());
     // These calls have no effect before the poll exists, so repeat them.
@@ -145,7 +119,7 @@ final class LeaderPoll implements Poll.Listener {
     poll.ifPresent(Poll::endSoon);
   }
 
-  /** One receipt handle for each lease that was found. */
+  /** See {@link PollTranslation.Found}. */
   List<String> handles() {
     return handles;
   }
@@ -163,26 +137,13 @@ final class LeaderPoll implements Poll.Listener {
 
   @Override
   public void found(List<Delivery> deliveries) {
-    var delivered =
-        new DeliveredMessages(
-            served.context().nameForIds(),
-            served.context().replica().state(),
-            group.get(),
-            topic.get(),
-            wanted.topic(),
-            caller.sdk(),
-            leadership.leaderAddress().orElse(""));
-    var messages = new ArrayList<Message>();
-    var leased = new ArrayList<String>();
-    for (Delivery delivery : deliveries) {
-      List<Message> its = delivered.of(delivery, wanted.kept(), wanted.invisibleMillis());
-      messages.addAll(its);
-      if (!its.isEmpty()) {
-        leased.add(its.get(0).getSystemProperties().getReceiptHandle());
-      }
+    if (deliveries.isEmpty()) {
+      events.found(this, List.of());
+      return;
     }
-    handles = leased;
-    events.found(this, messages);
+    PollTranslation.Found<F> found = wanted.found(group.get(), topic.get(), leadership, deliveries);
+    handles = found.handles();
+    events.found(this, found.frames());
   }
 
   @Override

@@ -1,4 +1,4 @@
-package io.keelmq.broker.serve.rocketmq.wire;
+package io.keelmq.broker.serve.polls;
 
 import io.keelmq.broker.serve.consume.LeaseKey;
 import io.keelmq.broker.state.model.LeaseId;

@@ -1,16 +1,12 @@
-package io.keelmq.broker.serve.rocketmq;
+package io.keelmq.broker.serve.polls;
 
 import io.grpc.Context;
 import io.grpc.SynchronizationContext;
-import io.grpc.stub.ServerCallStreamObserver;
 import io.keelmq.broker.serve.rpc.ServerContext;
-import io.keelmq.rocketmq.v2.Code;
-import io.keelmq.rocketmq.v2.ReceiveMessageResponse;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
-import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -23,7 +19,7 @@ import org.slf4j.LoggerFactory;
  *
  * <p>Fields that are not final are owned by {@link #serial}, a serial executor.
  */
-final class SpreadPoll {
+final class SpreadPoll<F> {
 
   /** How long the first group is asked alone. A simple consumer with much to do needs no other. */
   private static final long ALONE_MILLIS = 20;
@@ -31,10 +27,8 @@ final class SpreadPoll {
   private static final Logger LOG = LoggerFactory.getLogger(SpreadPoll.class);
 
   private final ServerContext context;
-  private final PollRequest wanted;
-  private final ServerCallStreamObserver<ReceiveMessageResponse> client;
-  private final PartPolls newPoll;
-  private final Consumer<ReceiveCall> begin;
+  private final PollClient<F> client;
+  private final OpenPolls polls;
   private final List<Part> parts = new ArrayList<>();
 
   /** The user of the call, without its end. */
@@ -49,37 +43,21 @@ final class SpreadPoll {
 
   /**
    * @param groups in the order in which to ask them
-   * @param newPoll creates a poll of one group, which answers the given client
-   * @param begin starts a poll
    */
   SpreadPoll(
-      ServerContext context,
-      PollRequest wanted,
-      ServerCallStreamObserver<ReceiveMessageResponse> client,
-      List<ServiceContext> groups,
-      PartPolls newPoll,
-      Consumer<ReceiveCall> begin) {
-    this.context = context;
+      List<? extends PollTranslation<F>> groups,
+      long waitMillis,
+      PollClient<F> client,
+      OpenPolls polls) {
+    this.context = groups.get(0).group().context();
     this.client = client;
-    this.wanted = wanted;
-    this.newPoll = newPoll;
-    this.begin = begin;
-    groups.forEach(group -> parts.add(new Part(group, wanted)));
-  }
-
-  /** Creates the poll of one group. */
-  @FunctionalInterface
-  interface PartPolls {
-    ReceiveCall of(
-        ServiceContext group,
-        PollRequest wanted,
-        ServerCallStreamObserver<ReceiveMessageResponse> client);
+    this.polls = polls;
+    groups.forEach(wanted -> parts.add(new Part(wanted, waitMillis, false)));
   }
 
   /** Called on the event loop, before the call returns to it. */
   void start() {
-    client.setOnCancelHandler(() -> serial.execute(this::cancelled));
-    client.setOnCloseHandler(() -> serial.execute(this::reached));
+    client.watch(() -> serial.execute(this::cancelled), () -> serial.execute(this::reached));
     startNext();
     try {
       serial.schedule(this::startAll, ALONE_MILLIS, TimeUnit.MILLISECONDS, context.timer());
@@ -89,7 +67,7 @@ final class SpreadPoll {
   }
 
   private void startNext() {
-    begin.accept(parts.get(started++).poll);
+    polls.begin(parts.get(started++).poll);
   }
 
   private void startAll() {
@@ -117,15 +95,14 @@ final class SpreadPoll {
     over = true;
     chosen.chosen = true;
     parts.subList(0, started).stream().filter(part -> part != chosen).forEach(this::release);
-    chosen.frames.forEach(client::onNext);
-    client.onCompleted();
+    client.answer(chosen.frames);
   }
 
   private void release(Part part) {
     part.cancelled.run();
     if (!part.ended) {
       // As the poll is over, it gives back what it finds.
-      callContext.run(() -> begin.accept(new Part(part.group, wanted.withoutWait()).poll));
+      callContext.run(() -> polls.begin(new Part(part.wanted, 0, true).poll));
     }
   }
 
@@ -135,7 +112,7 @@ final class SpreadPoll {
     if (!over && ended == parts.size()) {
       over = true;
       part.chosen = true;
-      client.onError(why);
+      client.fail(why);
     } else if (!over) {
       startAll();
     }
@@ -157,87 +134,43 @@ final class SpreadPoll {
   }
 
   /** What the poll of one group sees as its client. */
-  private final class Part extends ServerCallStreamObserver<ReceiveMessageResponse> {
-    private final ServiceContext group;
-    private final ReceiveCall poll;
-    private final List<ReceiveMessageResponse> frames = new ArrayList<>();
+  private final class Part implements PollClient<F> {
+    private final PollTranslation<F> wanted;
+    private final PollCall<F> poll;
+    private volatile List<F> frames = List.of();
     private volatile Runnable cancelled = () -> {};
     private volatile Runnable closed = () -> {};
     private boolean ended;
     private boolean chosen;
 
-    Part(ServiceContext group, PollRequest request) {
-      this.group = group;
-      this.poll = newPoll.of(group, request, this);
+    Part(PollTranslation<F> wanted, long waitMillis, boolean releases) {
+      this.wanted = wanted;
+      this.poll = new PollCall<>(wanted, waitMillis, releases, this, polls::ended);
     }
 
     boolean hasMessages() {
-      return frames.stream().anyMatch(ReceiveMessageResponse::hasMessage);
+      return !wanted.handles(frames).isEmpty();
     }
 
     boolean foundNothing() {
-      return frames.stream()
-          .anyMatch(frame -> frame.getStatus().getCode() == Code.MESSAGE_NOT_FOUND);
+      return wanted.isNothing(frames);
     }
 
     @Override
-    public void onNext(ReceiveMessageResponse frame) {
-      frames.add(frame);
+    public void watch(Runnable onCancel, Runnable onSent) {
+      cancelled = onCancel;
+      closed = onSent;
     }
 
     @Override
-    public void onError(Throwable failure) {
-      serial.execute(() -> failed(this, failure));
-    }
-
-    @Override
-    public void onCompleted() {
+    public void answer(List<F> response) {
+      frames = response;
       serial.execute(() -> answered(this));
     }
 
     @Override
-    public void setOnCancelHandler(Runnable handler) {
-      cancelled = handler;
-    }
-
-    @Override
-    public void setOnCloseHandler(Runnable handler) {
-      closed = handler;
-    }
-
-    @Override
-    public boolean isCancelled() {
-      return client.isCancelled();
-    }
-
-    @Override
-    public boolean isReady() {
-      return client.isReady();
-    }
-
-    @Override
-    public void setOnReadyHandler(Runnable handler) {
-      // A poll does not wait for its client.
-    }
-
-    @Override
-    public void setCompression(String compression) {
-      client.setCompression(compression);
-    }
-
-    @Override
-    public void setMessageCompression(boolean enable) {
-      client.setMessageCompression(enable);
-    }
-
-    @Override
-    public void disableAutoInboundFlowControl() {
-      // There is only one request, and it has arrived.
-    }
-
-    @Override
-    public void request(int count) {
-      // There is only one request, and it has arrived.
+    public void fail(Throwable failure) {
+      serial.execute(() -> failed(this, failure));
     }
   }
 }

@@ -1,0 +1,65 @@
+package io.keelmq.broker.serve.polls;
+
+import io.grpc.CallOptions;
+import io.grpc.Channel;
+import io.grpc.ClientCall;
+import io.grpc.stub.StreamObserver;
+import io.keelmq.broker.Leadership;
+import io.keelmq.broker.serve.consume.PollOptions;
+import io.keelmq.broker.serve.rpc.RpcError;
+import io.keelmq.broker.state.model.StateRecords;
+import io.keelmq.broker.state.model.Topic;
+import io.keelmq.v1.Delivery;
+import java.util.List;
+import java.util.function.Consumer;
+
+/**
+ * One poll of one broker group, in the terms of its protocol. Called on any thread.
+ *
+ * @param <F> a frame of the response
+ */
+public interface PollTranslation<F> {
+
+  /**
+   * A response with messages.
+   *
+   * @param handles for {@link #sent}
+   */
+  record Found<F>(List<F> frames, List<String> handles) {}
+
+  PolledGroup group();
+
+  /** The attempt id is never empty: by it, a new leader finds the leases of this poll. */
+  PollOptions options();
+
+  /** Finds the stored names, at the leader. Calls one of the two callbacks once. */
+  void resolve(Consumer<Settling.Target> found, Consumer<F> refused);
+
+  /** Starts the same poll at the leader, under the same attempt id. */
+  ClientCall<?, F> forward(
+      Channel leader, CallOptions options, long waitMillis, StreamObserver<F> response);
+
+  /**
+   * Runs at the leader, on a thread that may read rows.
+   *
+   * @param deliveries not empty
+   */
+  Found<F> found(
+      StateRecords.ConsumerGroup group, Topic topic, Leadership leader, List<Delivery> deliveries);
+
+  /** The response when no message has arrived. */
+  List<F> nothing();
+
+  boolean isNothing(List<F> frames);
+
+  F refusal(RpcError why);
+
+  /** The receipt handles of all messages in a response. */
+  List<String> handles(List<F> frames);
+
+  /** A response has left this broker for the client. */
+  void sent(List<String> handles);
+
+  /** Gives back messages that cannot reach the client. If it fails, their leases expire. */
+  void release(List<String> handles);
+}
