@@ -529,9 +529,8 @@ class RemotingConsumersTest {
       admin.createConsumerGroup(reader.group, ConsumerGroupKind.LEASE);
       Imports imports = admin.imports();
       assertTrue(imports.setOffsets(reader.group, reader.topic, Map.of(0, 2L)));
-      long failed = imports.find(reader.topic, "failed").orElseThrow().offset();
       imports.addRetries(
-          reader.group, reader.topic, 0, List.of(new Imports.Retry(failed, 3, Instant.EPOCH)));
+          reader.group, reader.topic, 0, List.of(new Imports.Retry(1, 3, Instant.EPOCH)));
 
       assertEquals("2", reader.offset());
 

@@ -1,18 +1,14 @@
 package io.keelmq.client;
 
-import io.keelmq.client.admin.SpreadInspector;
 import io.keelmq.client.admin.SpreadQueries;
 import io.keelmq.common.ResourceNames;
 import io.keelmq.v1.AdminGrpc;
 import io.keelmq.v1.Code;
-import io.keelmq.v1.FindMessagesRequest;
-import io.keelmq.v1.FindMessagesResponse;
 import io.keelmq.v1.ImportRetriesRequest;
 import io.keelmq.v1.Message;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.OptionalInt;
 
 /**
@@ -52,26 +48,6 @@ public final class Imports {
    */
   public boolean setOffsets(String consumerGroup, String topic, Map<Integer, Long> offsets) {
     return spread.importOffsets(consumerGroup, topic, offsets);
-  }
-
-  /** The newest message with this id; empty if none is retained. */
-  public Optional<MessagePlace> find(String topic, String messageId) {
-    if (messageId.isEmpty()) {
-      return Optional.empty();
-    }
-    var request =
-        FindMessagesRequest.newBuilder()
-            .setTopic(topic)
-            .setMessageId(messageId)
-            .setBackward(true)
-            .setMax(1)
-            .setMaxBodyBytes(0)
-            .build();
-    FindMessagesResponse found =
-        new SpreadInspector(spread.core(), spread.timeout()).findAll(request, soFar -> true);
-    return found.getMessagesList().stream()
-        .findFirst()
-        .map(message -> new MessagePlace(topic, message.getQueue(), message.getOffset()));
   }
 
   /**

@@ -33,7 +33,6 @@ public final class OutgoingMessage {
   private final boolean gzip;
   private final int flag;
   private final String bornHost;
-  private final String producerGroup;
   private final long dueTimeMillis;
   private final long bornTimeMillis;
   private final int queue;
@@ -57,7 +56,6 @@ public final class OutgoingMessage {
     gzip = from.gzip;
     flag = from.flag;
     bornHost = from.bornHost;
-    producerGroup = from.producerGroup;
     dueTimeMillis = from.dueTimeMillis;
     bornTimeMillis = from.bornTimeMillis;
     queue = from.queue;
@@ -93,7 +91,6 @@ public final class OutgoingMessage {
     copy.gzip = gzip;
     copy.flag = flag;
     copy.bornHost = bornHost;
-    copy.producerGroup = producerGroup;
     copy.dueTimeMillis = dueTimeMillis;
     copy.bornTimeMillis = bornTimeMillis;
     copy.queue = queue;
@@ -156,11 +153,6 @@ public final class OutgoingMessage {
     return bornHost;
   }
 
-  /** Empty if there is none. */
-  public String producerGroup() {
-    return producerGroup;
-  }
-
   /** See {@link Builder#dueTime}. */
   public Optional<Instant> dueTime() {
     return dueTimeMillis == 0 ? Optional.empty() : Optional.of(Instant.ofEpochMilli(dueTimeMillis));
@@ -214,7 +206,6 @@ public final class OutgoingMessage {
     private boolean gzip;
     private int flag;
     private String bornHost = "";
-    private String producerGroup = "";
     private long dueTimeMillis;
     private long bornTimeMillis;
     private int queue = NO_QUEUE;
@@ -314,15 +305,6 @@ public final class OutgoingMessage {
      */
     public Builder bornHost(String bornHost) {
       this.bornHost = Objects.requireNonNull(bornHost, "bornHost");
-      return this;
-    }
-
-    /**
-     * For a copy: the Remoting producer group of its transaction. It counts towards the bytes of
-     * the trace context.
-     */
-    public Builder producerGroup(String producerGroup) {
-      this.producerGroup = Objects.requireNonNull(producerGroup, "producerGroup");
       return this;
     }
 

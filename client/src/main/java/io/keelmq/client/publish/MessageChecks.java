@@ -49,12 +49,11 @@ final class MessageChecks {
           "message group of %d bytes: expected at most %d"
               .formatted(utf8(message.messageGroup()), MAX_MESSAGE_GROUP_BYTES));
     }
-    int originBytes =
-        utf8(message.traceContext()) + utf8(message.bornHost()) + utf8(message.producerGroup());
+    int originBytes = utf8(message.traceContext()) + utf8(message.bornHost());
     if (originBytes > MAX_ORIGIN_BYTES) {
       throw new RequestRejected(
           Code.MESSAGE_PROPERTIES_TOO_LARGE,
-          "born host, producer group and trace context of %,d bytes: expected at most %,d"
+          "born host and trace context of %,d bytes: expected at most %,d"
               .formatted(originBytes, MAX_ORIGIN_BYTES));
     }
     checkTag(message.tag());

@@ -46,7 +46,6 @@ final class Records {
         && !message.isGzip()
         && message.flag() == 0
         && message.bornHost().isEmpty()
-        && message.producerGroup().isEmpty()
         && message.dueTime().isEmpty()
         && message.priority() == 0
         && message.keys().isEmpty()
@@ -76,7 +75,6 @@ final class Records {
             .setGzip(from.isGzip())
             .setFlag(from.flag())
             .setBornHost(from.bornHost())
-            .setProducerGroup(from.producerGroup())
             .setDueMillis(from.dueTime().map(Instant::toEpochMilli).orElse(0L))
             .setPriority(from.priority());
     if (!from.keys().isEmpty()) {

@@ -39,7 +39,6 @@ class RecordsTest {
         assertWrites(expected.toBuilder().setTraceContext("c"), plain.get().traceContext("c"));
         assertWrites(expected.toBuilder().setFlag(7), plain.get().flag(7));
         assertWrites(expected.toBuilder().setBornHost("h"), plain.get().bornHost("h"));
-        assertWrites(expected.toBuilder().setProducerGroup("p"), plain.get().producerGroup("p"));
         assertWrites(
             expected.toBuilder().setDueMillis(5), plain.get().dueTime(Instant.ofEpochMilli(5)));
         assertWrites(expected.toBuilder().putProperties("p", "v"), plain.get().property("p", "v"));
