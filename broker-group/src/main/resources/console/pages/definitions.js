@@ -128,7 +128,7 @@ export function definitions() {
     spaced(
       "Apply a file",
       html`<p class="quiet">
-          A file creates and changes topics, consumer groups, users, rules and quotas. It has no secrets, and deletes
+          A file creates and changes topics, consumer groups, users, rules and quotas. It replaces no secret, and deletes
           nothing.
         </p>
         <label>File<input type="file" @change=${choose} /></label>

@@ -28,6 +28,7 @@ import java.util.OptionalInt;
 import java.util.UUID;
 import java.util.stream.Stream;
 import java.util.zip.GZIPOutputStream;
+import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -110,6 +111,34 @@ class DefinitionsTest {
   }
 
   @Test
+  void givesAUserOnlyItsFirstSecretAndNeverShowsIt() throws IOException {
+    apply("{'user':'old'}").succeeded();
+    String file =
+        "{'user':'old','secret':'correct-horse'}\n{'user':'new','secret':'correct-horse'}";
+
+    String printed = apply(file).succeeded() + export();
+
+    assertFalse(printed.contains("horse"), printed);
+    assertEquals("changed 0, unchanged 2", last(apply(file.replace("correct", "other"))));
+    for (String user : List.of("old", "new")) {
+      Awaitility.await("all servers know the secret")
+          .atMost(Operator.DEADLINE)
+          .until(() -> as(user, "", "topic", "list").exitCode() == 0);
+    }
+  }
+
+  @Test
+  void pausesAndResumesAGroupOnlyIfItsLineSaysSo() throws IOException {
+    apply("{'group':'resting','paused':true}").succeeded();
+
+    assertFalse(export().contains("paused"));
+    assertEquals("changed 0, unchanged 1", last(apply("{'group':'resting'}")));
+    assertHas(
+        apply("{'group':'resting','paused':false}").succeeded().get(1), "paused true -> false");
+    assertEquals("changed 0, unchanged 1", last(apply("{'group':'resting','paused':false}")));
+  }
+
+  @Test
   void reportsAllConflictsAndChangesNothing() throws IOException {
     apply("{'topic':'a'}\n{'topic':'b'}\n{'topic':'c'}\n{'group':'a'}\n{'group':'b','fifo':true}")
         .succeeded();
@@ -183,8 +212,8 @@ class DefinitionsTest {
                 "lease only",
                 "{'quota':'Group:x','send_bytes':1}",
                 "only receives",
-                "{'user':'x','secret':'y'}",
-                "unknown field",
+                "{'user':'x','secret':' '}",
+                "secret: expected 1 to",
                 "{'name':'x'}",
                 "one of the fields",
                 "{",

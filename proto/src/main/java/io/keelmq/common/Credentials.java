@@ -34,6 +34,11 @@ public record Credentials(String accessKey, String secret) {
   public static final String SECRET_FILE_VARIABLE = "KEELMQ_SECRET_FILE";
   public static final String SECRET_VARIABLE = "KEELMQ_SECRET";
 
+  private static final int MAX_SECRET_LENGTH = 1_024;
+
+  /** What {@link #isSecret} asks for, for error messages. */
+  public static final String SECRET_RULE = "1 to " + MAX_SECRET_LENGTH + " characters";
+
   private static final long MAX_FILE_BYTES = 4_096;
 
   private static final DateTimeFormatter TIME =
@@ -52,6 +57,11 @@ public record Credentials(String accessKey, String secret) {
       throw new IllegalArgumentException(
           "the secret of access key " + accessKey + " is empty: expected the one in users.file");
     }
+  }
+
+  /** Whether a cluster's catalogue takes it as the secret of a user. */
+  public static boolean isSecret(String text) {
+    return !text.isBlank() && text.length() <= MAX_SECRET_LENGTH;
   }
 
   /**

@@ -44,7 +44,6 @@ final class AccessPlan {
   }
 
   private static final int MAX_SECRETS = 2;
-  private static final int MAX_SECRET_LENGTH = 1_024;
   private static final Pattern SUBJECT =
       Pattern.compile(
           "(?i)(?:(topic|group):([%|\\w-]{1,300})|user:(" + Credentials.ACCESS_KEY + "))");
@@ -117,9 +116,8 @@ final class AccessPlan {
   }
 
   private Optional<Command> addSecret(User.Builder user, String secret) throws InvalidRequest {
-    if (secret.isBlank() || secret.length() > MAX_SECRET_LENGTH) {
-      throw new IllegalArgumentException(
-          "secret: expected 1 to " + MAX_SECRET_LENGTH + " characters");
+    if (!Credentials.isSecret(secret)) {
+      throw new IllegalArgumentException("secret: expected " + Credentials.SECRET_RULE);
     }
     if (accounts.secrets(user.build()).contains(secret)) {
       return Optional.empty();

@@ -16,7 +16,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Stream;
 
-/** The consumer groups of a file: their settings, without their offsets or other state. */
+/** The consumer groups of a file: their settings and whether they are paused. */
 record ConsumerGroups(Admin admin) implements Kind<ConsumerGroup> {
   private static final int DEFAULT_ATTEMPTS = 17;
   private static final int MAX_ATTEMPTS = 1_000;
@@ -72,6 +72,7 @@ record ConsumerGroups(Admin admin) implements Kind<ConsumerGroup> {
     if (leases && !isLease(base)) {
       group.setMaxAttempts(DEFAULT_ATTEMPTS).setFilterKeepMillis(DEFAULT_FILTER_KEEP.toMillis());
     }
+    line.flag("paused").ifPresent(group::setPaused);
     line.flag("fifo").ifPresent(group::setFifo);
     line.choice("from", "earliest", "latest")
         .ifPresent(from -> group.setFromLatest(from.equals("latest")));
@@ -91,6 +92,14 @@ record ConsumerGroups(Admin admin) implements Kind<ConsumerGroup> {
 
   @Override
   public Map<String, Object> settings(ConsumerGroup group) {
+    Map<String, Object> fields = exported(group);
+    fields.put("paused", group.getPaused());
+    return fields;
+  }
+
+  /** Without the pause, so that applying an old export does not resume a group. */
+  @Override
+  public Map<String, Object> exported(ConsumerGroup group) {
     var fields = new LinkedHashMap<String, Object>();
     fields.put("kind", kind(group));
     if (isLease(group)) {
@@ -141,9 +150,16 @@ record ConsumerGroups(Admin admin) implements Kind<ConsumerGroup> {
   @Override
   public void store(Optional<ConsumerGroup> present, ConsumerGroup wanted) {
     if (present.isEmpty()) {
-      admin.createConsumerGroup(wanted);
-      return;
+      admin.createConsumerGroup(wanted.toBuilder().clearPaused().build());
+    } else if (!exported(present.get()).equals(exported(wanted))) {
+      alter(wanted);
     }
+    if (wanted.getPaused() != present.map(ConsumerGroup::getPaused).orElse(false)) {
+      admin.pauseConsumerGroup(name(wanted), wanted.getPaused());
+    }
+  }
+
+  private void alter(ConsumerGroup wanted) {
     var change =
         AlterConsumerGroupRequest.newBuilder()
             .setConsumerGroup(name(wanted))

@@ -95,7 +95,7 @@ public final class Definitions {
   private static <T> void write(Kind<T> kind, List<String> lines) {
     for (T thing : kind.present()) {
       Json line = kind.naming(thing);
-      kind.settings(thing).forEach((name, value) -> put(line, name, value));
+      kind.exported(thing).forEach((name, value) -> put(line, name, value));
       lines.add(line.toString());
     }
   }

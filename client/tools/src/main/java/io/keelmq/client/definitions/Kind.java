@@ -33,6 +33,11 @@ interface Kind<T> {
   /** The other fields, in order. A value is a text, a number, a flag or a list of texts. */
   Map<String, Object> settings(T thing);
 
+  /** The settings that an export has. */
+  default Map<String, Object> exported(T thing) {
+    return settings(thing);
+  }
+
   /** Why a file cannot make this change, and what to do instead. */
   Optional<String> conflict(Optional<T> now, T wanted);
 

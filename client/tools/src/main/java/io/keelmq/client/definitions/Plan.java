@@ -107,7 +107,7 @@ public final class Plan {
     conflicts.add(new Row("conflict", kind, name, reason));
   }
 
-  /** Only a limit of a quota can be absent. */
+  /** Only a secret or a limit of a quota can be absent. */
   private static String text(Map<String, Object> settings, String field) {
     return settings.getOrDefault(field, "none").toString();
   }
