@@ -196,6 +196,7 @@ class ArchitectureTest {
           client.cli                    client client.cli.access client.cli.base client.cli.bench
           client.cli                    client.cli.cluster client.cli.messages client.cli.topics
           client.cli                    client.definitions client.migrate common v1
+          client.cli                    client.migrate.plan client.migrate.rocketmq
           client.cli.access             access client client.cli.base common edge.guard server.tls
           client.cli.access             v1
           client.cli.base               client client.bulk client.doctor common tls v1
@@ -210,6 +211,8 @@ class ArchitectureTest {
           client.doctor                 client common v1
           client.json                   remoting
           client.migrate                client v1
+          client.migrate.plan           access client client.definitions client.migrate.rocketmq
+          client.migrate.plan           common remoting route v1
           client.migrate.rocketmq       remoting v1
           client.otel                   client
           client.publish                client client.route common route v1

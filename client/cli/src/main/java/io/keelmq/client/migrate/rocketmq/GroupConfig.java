@@ -1,6 +1,8 @@
 package io.keelmq.client.migrate.rocketmq;
 
 import io.keelmq.remoting.RemotingJson;
+import io.keelmq.v1.ConsumerGroup;
+import io.keelmq.v1.ConsumerGroupKind;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.IntStream;
@@ -21,6 +23,10 @@ public record GroupConfig(
     Map<String, String> attributes) {
 
   private static final int MAX_EXPONENT = 32;
+  private static final int MAX_ATTEMPTS = 1_000;
+  private static final int MAX_DELAYS = 32;
+  private static final long MIN_DELAY_MILLIS = 1_000;
+  private static final long MAX_DELAY_MILLIS = 12 * 3_600_000L;
 
   static GroupConfig of(RemotingJson json) {
     return new GroupConfig(
@@ -30,6 +36,21 @@ public record GroupConfig(
         json.has("groupRetryPolicy") ? delays(json.object("groupRetryPolicy")) : List.of(),
         json.isTrue("consumeBroadcastEnable"),
         Tables.texts(json, "attributes"));
+  }
+
+  /** The lease group that comes closest within KeelMQ's limits. A pause is a call of its own. */
+  public ConsumerGroup asGroup(String name) {
+    return ConsumerGroup.newBuilder()
+        .setConsumerGroup(name)
+        .setKind(ConsumerGroupKind.LEASE)
+        .setFifo(orderly)
+        .setMaxAttempts((int) Math.max(1, Math.min(MAX_ATTEMPTS, maxRetries + 1L)))
+        .addAllRetryDelaysMillis(
+            retryDelaysMillis.stream()
+                .limit(MAX_DELAYS)
+                .map(millis -> Math.max(MIN_DELAY_MILLIS, Math.min(MAX_DELAY_MILLIS, millis)))
+                .toList())
+        .build();
   }
 
   private static List<Long> delays(RemotingJson policy) {

@@ -1,0 +1,161 @@
+package io.keelmq.client.migrate.plan;
+
+import io.keelmq.access.Need;
+import io.keelmq.access.Rights;
+import io.keelmq.client.migrate.rocketmq.Rocketmq;
+import io.keelmq.common.Credentials;
+import io.keelmq.common.Json;
+import io.keelmq.remoting.RemotingJson;
+import io.keelmq.v1.AccessRule;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.function.Function;
+import java.util.stream.Collectors;
+
+/** Defines RocketMQ's users with their secrets and rules. */
+record UserLines(Rocketmq source, Draft draft) {
+  private static final int LIST_USERS = 3005;
+  private static final int LIST_POLICIES = 3010;
+
+  /**
+   * No file is read by default, because an installation comes with sample accounts whose secrets
+   * are public.
+   */
+  void define(List<SourceBroker> brokers, List<Path> aclFiles) throws IOException {
+    if (aclFiles.isEmpty() && brokers.stream().anyMatch(broker -> broker.isOn("aclEnable"))) {
+      draft.report(Difference.USERS_MISSING, "aclEnable=true", "");
+    }
+    var accounts = new ArrayList<Account>();
+    var plain = new PlainAcl(SourceBroker.having(brokers, SourceBroker::topics).keySet(), draft);
+    for (Path file : aclFiles) {
+      try {
+        List<Account> ofFile = plain.accounts(source.readYaml(file));
+        if (ofFile.isEmpty()) {
+          draft.report(Difference.USERS_MISSING, file.toString(), "it has no accounts");
+        }
+        accounts.addAll(ofFile);
+      } catch (IllegalArgumentException e) {
+        throw new IOException(file + ": " + e.getMessage(), e);
+      }
+    }
+    accounts.addAll(ofAllBrokers(brokers));
+    for (List<Account> namesakes :
+        accounts.stream()
+            .distinct()
+            .collect(Collectors.groupingBy(Account::name, TreeMap::new, Collectors.toList()))
+            .values()) {
+      if (namesakes.size() == 1) {
+        define(namesakes.get(0));
+      } else {
+        draft.report(
+            Difference.USERS_MISSING,
+            namesakes.get(0).toString(),
+            "it has several definitions that differ");
+      }
+    }
+  }
+
+  /** A user of only some brokers would gain its rights on the messages of the others. */
+  private List<Account> ofAllBrokers(List<SourceBroker> brokers) throws IOException {
+    var counts = new HashMap<Account, Integer>();
+    for (SourceBroker broker : brokers) {
+      ofBroker(broker.name()).forEach(account -> counts.merge(account, 1, Integer::sum));
+    }
+    var agreed = new ArrayList<Account>();
+    counts.forEach(
+        (account, count) -> {
+          if (count == brokers.size()) {
+            agreed.add(account);
+          } else {
+            draft.report(
+                Difference.USERS_MISSING, account.toString(), "it is not the same on all brokers");
+          }
+        });
+    return agreed;
+  }
+
+  private List<Account> ofBroker(String broker) throws IOException {
+    var rules = new HashMap<String, List<AccessRule>>();
+    list(
+            broker,
+            LIST_POLICIES,
+            "rights",
+            acl -> {
+              String user = acl.text("subject").replaceFirst("^User:", "");
+              return Map.entry(
+                  user,
+                  new Policies(user, source.clusters(), draft).rules(acl.objects("policies")));
+            })
+        .forEach(ofUser -> rules.put(ofUser.getKey(), ofUser.getValue()));
+    return list(
+        broker,
+        LIST_USERS,
+        "users",
+        user ->
+            new Account(
+                user.text("username"),
+                user.findText("password").orElse(""),
+                user.findText("userType").orElse("").equalsIgnoreCase("Super"),
+                user.findText("userStatus").orElse("").equalsIgnoreCase("disable"),
+                rules.getOrDefault(user.text("username"), List.of())));
+  }
+
+  private <T> List<T> list(
+      String broker, int request, String subject, Function<RemotingJson, T> reader)
+      throws IOException {
+    return draft
+        .examine(subject, () -> source.ask(broker, request, Map.of()).jsonList(reader))
+        .orElse(List.of());
+  }
+
+  private void define(Account account) {
+    String subject = account.toString();
+    if (!Credentials.ACCESS_KEY.matcher(account.name()).matches()
+        || !Credentials.isSecret(account.secret())) {
+      draft.report(
+          Difference.USERS_MISSING,
+          subject,
+          "its secret is unknown, or its name or secret is not valid here");
+      return;
+    }
+    draft.define(
+        new Json()
+            .put("user", account.name())
+            .put("type", account.superUser() ? "super" : "normal")
+            .put("status", account.disabled() ? "disabled" : "enabled")
+            .put("secret", account.secret()));
+    if (account.rules().isEmpty() && !account.superUser()) {
+      draft.report(Difference.FEWER_RIGHTS, subject, "it has no rules, so it may do nothing");
+    }
+    if (account.rules().size() > Rights.MAX_RULES) {
+      draft.report(
+          Difference.FEWER_RIGHTS,
+          subject,
+          "only %d of its %d rules fit: use prefixes"
+              .formatted(Rights.MAX_RULES, account.rules().size()));
+    }
+    if (account.rules().stream().anyMatch(AccessRule::getDeny)) {
+      draft.report(Difference.DENIALS, subject, "");
+    }
+    // Denials come first, so that neither the limit nor an apply that stops halfway widens a right.
+    account.rules().stream()
+        .sorted(Comparator.comparing(rule -> !rule.getDeny()))
+        .limit(Rights.MAX_RULES)
+        .forEach(rule -> draft.define(line(account.name(), rule)));
+  }
+
+  private static Json line(String user, AccessRule rule) {
+    return new Json()
+        .put("rule", rule.getResource())
+        .put("user", user)
+        .putTexts("actions", rule.getActionsList().stream().map(Need::text).toList())
+        .putTexts("from", rule.getSourceIpsList())
+        .put("decision", rule.getDeny() ? "deny" : "allow");
+  }
+}
