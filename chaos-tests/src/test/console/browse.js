@@ -88,8 +88,13 @@ async function empty() {
   await page.getByRole("alert").waitFor();
   await picture("refused");
   await type("Name", "fresh");
-  await page.getByLabel("Type").selectOption("mixed");
+  await page.getByLabel("Type").selectOption("fifo");
   await press("Create");
+  await press("Settings");
+  await page.getByLabel("Change the type to mixed").check();
+  await press("Save");
+  await closed();
+  await sees("mixed");
   await press("Send message");
   await type("Body", "größe");
   await type("Properties", "color=red");
@@ -110,6 +115,11 @@ async function empty() {
   await go("topic?topic=fresh");
   await press("Browse messages");
   await sees("größe");
+  await go("messages?topic=fresh&sql=color%3Dred");
+  await sees("needs single quotes");
+  await go(`messages?topic=fresh&key=%20&ignoreCase=true&text=${encodeURIComponent("GRÖ")}`);
+  await sees("größe");
+  await picture("any case");
   await page.getByRole("link", { name: "console-" }).click();
   await sees("color");
   await go("topic?topic=fresh");

@@ -20,8 +20,8 @@ export const choice = (label, name, values) =>
   >`;
 
 /** Its field is absent unless it is checked. @param {string} label @param {string} name */
-export const checkBox = (label, name) =>
-  html`<label class="check"><input type="checkbox" name=${name} value="true" />${label}</label>`;
+export const checkBox = (label, name, checked = false) =>
+  html`<label class="check"><input type="checkbox" name=${name} value="true" ?checked=${checked} />${label}</label>`;
 
 /** @param {string} label @param {string} name @param {number} rows */
 export const textArea = (label, name, rows, hint = "") =>

@@ -3,7 +3,7 @@ import { html } from "../lib/lit-html.js";
 import { ask, reason, redraw, refresh, session } from "../api.js";
 import { exportMessages } from "../export.js";
 import { DEAD_LETTERS, attempts, bytesOf, count, hasFailed, originalTopic, size, textOf, time } from "../format.js";
-import { choice, dialog, field, onSubmit } from "../forms.js";
+import { checkBox, choice, dialog, field, onSubmit } from "../forms.js";
 import { address, alert, button, card, heading, messageLink, only } from "../parts.js";
 import { table } from "../table.js";
 import { later } from "../later.js";
@@ -14,6 +14,7 @@ import { letterVerbs, onAllLetters, onLetters } from "./letters.js";
 const PAGE = 50;
 const MAX_SHOWN = 1_000;
 const PREVIEW_BYTES = 200;
+const QUOTES = "In Properties, a text needs single quotes: region = 'eu'. Without them, eu names another property.";
 
 /** Each takes up to a second. Then the operator decides whether to go on. */
 const CALLS_PER_SEARCH = 10;
@@ -108,6 +109,7 @@ export function messages(params) {
         ${button("Export", () => offerExport(params))} ${verbs.map((verb) => onAllLetters(verb, params.topic))}
       </div>`,
       messageTable(tail && !browses ? rows.toReversed() : rows, mayDecide, verbs, restart),
+      only(params.sql && !rows.length && !busy, html`<p class="quiet">${QUOTES}</p>`),
     );
   let error = "";
   names.update();
@@ -172,10 +174,15 @@ function form(params, topics, restart, suggest) {
       field("Until", "to", params.to, "now"),
       field("Queue", "queue", params.queue, "all"),
       field("Offset", "offset", params.offset),
+      checkBox("Ignore the case of the text", "ignoreCase", params.ignoreCase === "true"),
     ]}
     <button class="primary">Search</button>
   </form>`;
 }
+
+/** @param {Found} row @param {Found[]} rows */
+const idLink = (row, rows) =>
+  row.pending ? pendingLink(row, rows) : messageLink(row, row.message.messageId || "(none)");
 
 /** @param {Found} found */
 const preview = ({ message, bodyBytes }) =>
@@ -193,7 +200,8 @@ function messageTable(rows, mayDecide, verbs, changed) {
       head: "Message id",
       value: (row) => row.message.messageId,
       narrow: true,
-      show: (row) => (row.pending ? pendingLink(row, rows) : messageLink(row, row.message.messageId || "(none)")),
+      // The ids of one Remoting producer differ only at their end.
+      show: (row) => html`<div class="tail">${idLink(row, rows)}</div>`,
     },
   ];
   if (rows.some((row) => row.message.keys.length))

@@ -115,7 +115,7 @@ export function createTopic() {
 }
 
 /** @param {TopicSettings} settings @param {number} queues */
-function alter({ topic, retentionMillis, retentionBytes }, queues) {
+function alter({ topic, type, retentionMillis, retentionBytes }, queues) {
   /** @type {Fields} */
   const now = {
     queues: String(queues),
@@ -123,7 +123,11 @@ function alter({ topic, retentionMillis, retentionBytes }, queues) {
     bytes: exactSize(retentionBytes) || "unlimited",
   };
   const hint = html`<p class="quiet">Queues can only be added, and keys then move between them.</p>`;
-  dialog(`Settings of ${topic}`, [limitFields(now), hint], "Save", async (fields) => {
+  const mixing = only(
+    ["NORMAL", "FIFO", "DELAY", "TRANSACTION"].includes(type) && !isOfGroup(topic),
+    checkBox("Change the type to mixed. This cannot be undone.", "mixed"),
+  );
+  dialog(`Settings of ${topic}`, [limitFields(now), hint, mixing], "Save", async (fields) => {
     // Only what was edited: another operator may have changed the rest meanwhile.
     const change = Object.entries({
       ...fields,

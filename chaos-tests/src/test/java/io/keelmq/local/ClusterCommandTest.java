@@ -80,6 +80,8 @@ class ClusterCommandTest {
 
     assertEquals(5, other.exitCode);
     assertTrue(other.err.contains("--brokers 5 wanted, 1 found"), other.err);
+    assertEquals(0, cluster("start", "--set", "auto=true").exitCode);
+    assertTrue(cluster("start", "--set", "a=b").err.contains("remoting.create.topics=on"));
   }
 
   @Test

@@ -139,6 +139,17 @@ class DefinitionsTest {
   }
 
   @Test
+  void aFileAndTheCommandMakeTopicsMixed() throws IOException {
+    apply("{'topic':'by-file'}\n{'topic':'by-command','type':'fifo'}").succeeded();
+
+    apply("{'topic':'by-file','type':'mixed'}").succeeded();
+    anna("", "topic", "alter", "by-command", "--type", "mixed").succeeded();
+
+    anna("", "send", "--topic", "by-file", "--delay", "1h", "later").succeeded();
+    anna("", "send", "--topic", "by-command", "--delay", "1h", "later").succeeded();
+  }
+
+  @Test
   void reportsAllConflictsAndChangesNothing() throws IOException {
     apply("{'topic':'a'}\n{'topic':'b'}\n{'topic':'c'}\n{'group':'a'}\n{'group':'b','fifo':true}")
         .succeeded();

@@ -73,6 +73,7 @@ import io.keelmq.v1.TopicType;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.time.InstantSource;
 import java.util.HashMap;
 import java.util.List;
@@ -155,6 +156,20 @@ class RemotingToolsTest {
   @AfterAll
   static void stop() {
     Optional.ofNullable(root).ifPresent(KeelClient::close);
+  }
+
+  @Test
+  void makesATopicMixedAndRefusesCompaction() {
+    admin.createTopic("retyped", TopicType.FIFO, 2, Duration.ZERO);
+    var fields = new HashMap<>(topic("retyped", 2, 6));
+
+    fields.put("attributes", "+cleanup.policy=COMPACTION");
+    assertRefused("compaction is not supported", call(PUT_TOPIC, fields));
+    fields.put("attributes", "+message.type=MIXED,+cleanup.policy=DELETE");
+    ok(call(PUT_TOPIC, fields));
+
+    assertEquals(TopicType.MIXED, admin.describeTopic("retyped").getTopic().getType());
+    admin.deleteTopic("retyped");
   }
 
   @Test

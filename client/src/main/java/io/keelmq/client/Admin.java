@@ -177,9 +177,20 @@ public final class Admin {
     return spread().alter(request.setCountsOpenQueues(true).build());
   }
 
-  /** Changes the settings that are present in the request. Its origin is ignored. */
+  /**
+   * Changes the settings that are present in the request. Its origin is ignored. The type can only
+   * become {@code MIXED}.
+   */
   public Topic alterTopic(AlterTopicRequest change) {
-    return spread().alter(change.toBuilder().setOrigin(core.calls().newOrigin()).build());
+    Topic altered = spread().alter(change.toBuilder().setOrigin(core.calls().newOrigin()).build());
+    if (change.hasType() && altered.getType() != change.getType()) {
+      throw new RequestRejected(
+          Code.PRECONDITION_FAILED,
+          "the brokers ignored the type of topic "
+              + change.getTopic()
+              + ": upgrade them all, then set it again");
+    }
+    return altered;
   }
 
   private AlterTopicRequest.Builder topicChange(

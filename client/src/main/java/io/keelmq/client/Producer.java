@@ -67,7 +67,7 @@ public final class Producer implements AutoCloseable {
    * TRANSACTION. The receipt has the id for the commit. Otherwise as {@link #send}.
    *
    * <p>While it is undecided, the group checks with producers that were opened with {@link
-   * Builder#onCheck}, this or another one: first after 6 s or {@link
+   * Builder#onCheck}, this or another one: by default first after 6 s or {@link
    * OutgoingMessage.Builder#firstCheck}, then every 30 s. It is rolled back after 15 checks with
    * such a producer connected, or about 22 hours without one.
    */

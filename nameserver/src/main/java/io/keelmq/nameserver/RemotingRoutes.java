@@ -332,7 +332,7 @@ final class RemotingRoutes {
         name.equals(BrokerNames.DEFAULT_TOPIC)
             ? "topics are not created by sending: use keelmq topic create, or set"
                 + " remoting.create.topics=on"
-            : "topic %.300s does not exist: create it with keelmq topic create".formatted(name));
+            : BrokerNames.whyMissing(name));
   }
 
   private static Answer ok(RemotingJson body) {

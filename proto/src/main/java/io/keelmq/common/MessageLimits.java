@@ -16,5 +16,11 @@ public final class MessageLimits {
   /** The born host and the trace context together. */
   public static final int MAX_ORIGIN_BYTES = 1_024;
 
+  /** Ends the name of a property for Remoting clients, so no name has it. */
+  public static final char AFTER_NAME = 1;
+
+  /** Ends a property for Remoting clients, so no tag, key or property has it. */
+  public static final char AFTER_VALUE = 2;
+
   private MessageLimits() {}
 }

@@ -255,6 +255,7 @@ final class Broker {
     if (!options.sharesFairly()) {
       servers.port().quietSenders().ignore();
     }
+    servers.port().setChecks(options.checks());
     var rocketmq = new RocketmqProtocols(options.rocketmq(), wall);
     var access =
         new AccessUpdates(

@@ -112,6 +112,10 @@ final class BrokerMetrics {
         "keelmq_dropped_transaction_checks_total",
         "transaction checks that were due without a connected producer",
         api::checksDropped);
+    metrics.counter(
+        "keelmq_late_commits_total",
+        "commits that this leader refused, because their half message was rolled back",
+        api.lateCommits::total);
   }
 
   /**

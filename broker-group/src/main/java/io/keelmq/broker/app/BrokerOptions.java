@@ -5,6 +5,7 @@ import io.keelmq.broker.replica.datadir.ScrubPolicy;
 import io.keelmq.broker.replica.datadir.StorageLimits;
 import io.keelmq.broker.replica.retention.RetentionPolicy;
 import io.keelmq.broker.replica.snapshot.SnapshotPolicy;
+import io.keelmq.broker.serve.rpc.CheckOptions;
 import io.keelmq.broker.serve.rpc.RocketmqOptions;
 import io.keelmq.broker.state.model.LevelRange;
 import io.keelmq.common.HostPort;
@@ -64,6 +65,7 @@ record BrokerOptions(
     boolean sharesFairly,
     SecurityOptions security,
     RocketmqOptions rocketmq,
+    CheckOptions checks,
     RemotingOptions remoting,
     InspectOptions inspect,
     boolean hasConsole,
@@ -132,6 +134,7 @@ record BrokerOptions(
               OWN_KEYS,
               SecurityOptions.KEYS,
               RocketmqOptions.KEYS,
+              CheckOptions.KEYS,
               RemotingOptions.KEYS,
               InspectOptions.KEYS)
           .flatMap(List::stream)
@@ -201,6 +204,7 @@ record BrokerOptions(
         settings.oneOf("send.fair", ON, OFF).equals(ON),
         SecurityOptions.of(settings),
         RocketmqOptions.of(settings),
+        CheckOptions.of(settings),
         RemotingOptions.of(settings),
         InspectOptions.of(settings),
         settings.oneOf("console", ON, OFF).equals(ON),

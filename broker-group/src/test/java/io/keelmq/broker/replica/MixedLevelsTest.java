@@ -161,6 +161,7 @@ class MixedLevelsTest {
               new Command.MarkRetries("g", List.of(0L), true),
               new Command.SetLimits("topics", 300_000),
               new Command.CreateTopic("once", TopicType.NORMAL, 1, 0, 0, false, Deduplication.ON),
+              new Command.AlterTopic("once", TopicType.MIXED),
               new Command.StartOffsets("started", "once", 0),
               new Command.NotePull("started", "once", 0, 0, 0),
               new Command.ImportOffsets("started", "t", List.of()),

@@ -5,6 +5,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.TreeMap;
 import java.util.concurrent.Callable;
 import java.util.concurrent.atomic.AtomicBoolean;
 import picocli.CommandLine;
@@ -109,12 +110,19 @@ final class ClusterStartCommand implements Callable<Integer> {
             count,
             nameServers == null ? 2 : nameServers,
             ClusterCommand.ports(portOffset, ports == Ports.free),
-            settings,
+            withDefaults(),
             List.of(),
             Map.of(),
             Optional.empty());
     ClusterOptions.replicas(count, groups);
     return LocalCluster.create(options, new ClientBootstrap());
+  }
+
+  /** RocketMQ's quick start and examples create no topics. */
+  private Map<String, String> withDefaults() {
+    var all = new TreeMap<>(settings);
+    all.putIfAbsent("remoting.create.topics", "on");
+    return all;
   }
 
   /** Opens an existing cluster. Its options cannot change, because its members agreed on them. */
@@ -126,7 +134,9 @@ final class ClusterStartCommand implements Callable<Integer> {
       int first = new PortPlan.Offset(portOffset).place(1, 1).get(0).clientPort();
       requireSame("first port by --port-offset", first, cluster.nodes().get(0).clientPort());
     }
-    if (!settings.isEmpty() && !settings.equals(cluster.brokerSettings())) {
+    if (!settings.isEmpty()
+        && !settings.equals(cluster.brokerSettings())
+        && !withDefaults().equals(cluster.brokerSettings())) {
       throw otherCluster("--set " + settings, cluster.brokerSettings().toString());
     }
     return cluster;

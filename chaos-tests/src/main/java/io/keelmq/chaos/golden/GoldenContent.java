@@ -3,6 +3,7 @@ package io.keelmq.chaos.golden;
 import com.google.protobuf.ByteString;
 import io.keelmq.broker.state.codec.CompressedRecords;
 import io.keelmq.broker.state.machine.StateView;
+import io.keelmq.broker.state.model.CheckSchedule;
 import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.Command.Candidates;
 import io.keelmq.broker.state.model.Command.FromCursor;
@@ -116,6 +117,7 @@ final class GoldenContent {
     startedOffsets();
     deduplicatedTopic();
     compressedBodies();
+    changedType();
     apply(new Command.SetLimits("topics", 300_000));
     send(TopicType.NORMAL, 0, 30);
     sendByMessageId(TopicType.FIFO, 1, 5);
@@ -522,6 +524,20 @@ final class GoldenContent {
         new Command.SendMessages(ids, List.of(run, run)),
         record,
         record.duplicate());
+  }
+
+  /** A normal topic takes a half message that has a schedule, and then becomes mixed. */
+  private void changedType() {
+    String name = "golden-changed";
+    replica.apply(Reply.TopicSettings.class, new Command.CreateTopic(name, TopicType.NORMAL, 1, 0));
+    ByteBuffer record = record();
+    var placing = new Placing(0, true, 86_400_000, new CheckSchedule(60_000, 300), true);
+    var run = new Run(name, 0, 1, 0, record.remaining(), List.of("scheduled"), placing);
+    replica.apply(
+        Reply.Stored.class,
+        new Command.SendMessages(new Command.ClientMessageIds("golden-client"), List.of(run)),
+        record);
+    replica.apply(Reply.TopicSettings.class, new Command.AlterTopic(name, TopicType.MIXED));
   }
 
   /** Stores a body of each method in a queue, and as a half message. */

@@ -208,6 +208,10 @@ public record SpreadInspector(ClientCore core, Duration timeout) implements Insp
   }
 
   private static void requireSupport(FindMessagesRequest request, FindMessagesResponse part) {
+    if (request.getIgnoreCase() && !part.getIgnoredCase()) {
+      throw new RequestRejected(
+          Code.PRECONDITION_FAILED, "a leader cannot ignore case: upgrade the brokers");
+    }
     if (!part.hasRemaining()
         && (request.getBackward() || !request.getText().isEmpty() || !request.getSql().isEmpty())) {
       throw new RequestRejected(

@@ -8,6 +8,7 @@ import static io.keelmq.common.MessageLimits.MAX_PROPERTIES_BYTES;
 
 import io.keelmq.client.OutgoingMessage;
 import io.keelmq.client.RequestRejected;
+import io.keelmq.common.MessageLimits;
 import io.keelmq.v1.Code;
 import java.nio.charset.StandardCharsets;
 import java.util.Map;
@@ -65,10 +66,10 @@ final class MessageChecks {
     if (tag.isEmpty()) {
       return;
     }
-    if (tag.isBlank() || tag.chars().anyMatch(Character::isISOControl)) {
+    if (tag.isBlank() || tag.indexOf(MessageLimits.AFTER_VALUE) >= 0) {
       throw new RequestRejected(
           Code.ILLEGAL_MESSAGE_TAG,
-          "tag \"" + tag + "\": expected a word without control characters");
+          "tag \"" + tag + "\": expected a word without the character U+0002");
     }
   }
 

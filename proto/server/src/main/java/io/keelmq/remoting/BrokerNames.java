@@ -25,7 +25,18 @@ public final class BrokerNames {
 
   public static final String TRACE_TOPIC = "RMQ_SYS_TRACE_TOPIC";
 
+  /** Begins the name of one of RocketMQ's light queues. */
+  public static final String LIGHT_QUEUES = "%LMQ%";
+
   private BrokerNames() {}
+
+  /** The remark for a client that names a topic which does not exist. */
+  public static String whyMissing(String topic) {
+    return topic.startsWith(LIGHT_QUEUES)
+        ? "%.300s is a light queue, and these are not supported: use a topic with tags"
+            .formatted(topic)
+        : "topic %.300s does not exist: create it with keelmq topic create".formatted(topic);
+  }
 
   public static String replyTopic(String cluster) {
     return cluster + "_REPLY_TOPIC";

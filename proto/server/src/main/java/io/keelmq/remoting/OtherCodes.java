@@ -43,7 +43,11 @@ public final class OtherCodes {
     command("acl list", 52, 54, 3009, 3010);
     reason(
         "a server reads its settings from its file, at its start", 25, 318, 319, 1009, 1010, 2004);
-    reason("name servers store nothing", 100, 101, 219);
+    reason(
+        "name servers store nothing, so MQTT (rocketmq-mqtt) is not supported either",
+        100,
+        101,
+        219);
     reason("a RocketMQ broker cannot join a KeelMQ cluster", 103, 104, 904);
     reason(
         "Remoting consumers pull; RocketMQ's gRPC SDKs share queues as POP does",

@@ -32,7 +32,8 @@ public record RemotingOptions(
     boolean hasVipPort,
     Duration drain,
     Duration youngQueue,
-    int pullMessages) {
+    int pullMessages,
+    DelayLevels delayLevels) {
 
   private static final String ON = "on";
   private static final String OFF = "off";
@@ -52,6 +53,7 @@ public record RemotingOptions(
   public static final List<Settings.Key> KEYS =
       List.of(
           SWITCH,
+          DelayLevels.KEY,
           Settings.key(CLUSTER, "DefaultCluster", "name of the cluster in RocketMQ's tools"),
           Settings.key(ADDRESS, "", "one address for Remoting clients that leads to any broker"),
           Settings.key(LEADER_FIRST, ON, "on: Remoting clients go to a leader; off: to any broker"),
@@ -88,7 +90,8 @@ public record RemotingOptions(
         isOn(settings, VIP),
         settings.duration(DRAIN, Duration.ZERO, Duration.ofMinutes(10)),
         settings.duration(YOUNG, Duration.ZERO, Duration.ofDays(3_650)),
-        settings.integer(PULL, 1, 1_024));
+        settings.integer(PULL, 1, 1_024),
+        DelayLevels.of(settings));
   }
 
   /** The value of {@link #SWITCH}. */

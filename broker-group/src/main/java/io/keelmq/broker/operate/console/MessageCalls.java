@@ -26,10 +26,11 @@ record MessageCalls(Supplier<KeelClient> client, InstantSource wall) {
     var search =
         FindMessagesRequest.newBuilder()
             .setTopic(given.text("topic").strip())
-            .setKey(given.text("key"))
-            .setMessageId(given.text("id"))
+            .setKey(given.text("key").strip())
+            .setMessageId(given.text("id").strip())
             .setTags(given.text("tags"))
             .setText(given.text("text"))
+            .setIgnoreCase(given.flag("ignoreCase"))
             .setSql(given.text("sql"))
             .setPending(!given.text("pending").isEmpty());
     millis(given, "from", "From").ifPresent(search::setFromMillis);

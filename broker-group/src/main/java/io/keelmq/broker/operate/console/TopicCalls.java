@@ -6,6 +6,7 @@ import io.keelmq.client.bulk.Cleaning;
 import io.keelmq.client.bulk.Selection;
 import io.keelmq.common.Quantities;
 import io.keelmq.route.TopicLayout;
+import io.keelmq.v1.AlterTopicRequest;
 import io.keelmq.v1.PreviewTopicChangeRequest;
 import io.keelmq.v1.ReadFrom;
 import io.keelmq.v1.Topic;
@@ -14,11 +15,8 @@ import io.keelmq.v1.TopicLoss;
 import io.keelmq.v1.TopicType;
 import java.time.Duration;
 import java.time.InstantSource;
-import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.OptionalInt;
-import java.util.OptionalLong;
 import java.util.function.Supplier;
 
 /** The forms that create, change, purge and delete a topic. Thread-safe; the calls block. */
@@ -66,13 +64,15 @@ record TopicCalls(Supplier<KeelClient> client, InstantSource wall) {
 
   void alter(Arguments given) {
     Form form = Form.of(given);
-    ConsoleChanges.admin(client)
-        .alterTopicByOpenQueues(
-            given.text("topic"),
-            form.queues().map(OptionalInt::of).orElse(OptionalInt.empty()),
-            form.retention(),
-            form.bytes().map(OptionalLong::of).orElse(OptionalLong.empty()),
-            List.of());
+    var change =
+        AlterTopicRequest.newBuilder().setTopic(given.text("topic")).setCountsOpenQueues(true);
+    form.queues().ifPresent(change::setQueues);
+    form.retention().map(Duration::toMillis).ifPresent(change::setRetentionMillis);
+    form.bytes().ifPresent(change::setRetentionBytes);
+    if (given.flag("mixed")) {
+      change.setType(TopicType.MIXED);
+    }
+    ConsoleChanges.admin(client).alterTopic(change.build());
   }
 
   Map<String, Object> previewDelete(Arguments given) {

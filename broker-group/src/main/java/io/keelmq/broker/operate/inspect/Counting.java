@@ -30,8 +30,7 @@ final class Counting {
   /** The fields about the delayed and half messages of a topic. */
   static TopicActivity.Builder pending(StateView state, Topic topic) {
     var activity = TopicActivity.newBuilder();
-    if (!(topic.type().takesDelayed() || topic.type().takesHalf())
-        || state.heldCounts().waiting() == 0) {
+    if (state.heldCounts().waiting() == 0) {
       return activity;
     }
     List<StateRecords.HeldRun> runs =

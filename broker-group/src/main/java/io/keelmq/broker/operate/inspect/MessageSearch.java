@@ -121,6 +121,7 @@ final class MessageSearch {
       throw new ReadStarts.InvalidRequest(
           Code.QUEUE_NOT_FOUND, topic.explainMissing(request.getQueue()));
     }
+    answer.setIgnoredCase(request.getIgnoreCase());
     if (request.getPending()) {
       return answer.setComplete(searchPending()).setRemaining(0).build();
     }

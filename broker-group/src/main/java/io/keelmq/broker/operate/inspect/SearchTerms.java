@@ -14,6 +14,7 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.Optional;
+import java.util.regex.Pattern;
 
 /** Compares records with the conditions of a search, the cheapest first. For one thread. */
 final class SearchTerms {
@@ -30,6 +31,9 @@ final class SearchTerms {
   /** One character for each byte, so that the JDK's search for a substring finds bytes. */
   private final String text;
 
+  /** Replaces {@link #text} if the search ignores case. */
+  private final Optional<Pattern> anyCase;
+
   private boolean hasName;
 
   SearchTerms(FindMessagesRequest request) throws ReadStarts.InvalidRequest {
@@ -43,6 +47,13 @@ final class SearchTerms {
         StandardCharsets.UTF_8.encode(
             request.getMessageId().isEmpty() ? request.getKey() : request.getMessageId());
     this.text = request.getTextBytes().toString(StandardCharsets.ISO_8859_1);
+    this.anyCase =
+        request.getIgnoreCase()
+            ? Optional.of(
+                Pattern.compile(
+                    request.getText(),
+                    Pattern.LITERAL | Pattern.CASE_INSENSITIVE | Pattern.UNICODE_CASE))
+            : Optional.empty();
   }
 
   /** What the index can look for; empty if the search has neither an id nor a key. */
@@ -71,9 +82,10 @@ final class SearchTerms {
 
   private boolean hasText(RecordHead.Body body) {
     ByteString stored = UnsafeByteOperations.unsafeWrap(body.bytes());
-    return (body.gzip() ? unpacked(stored) : stored)
-        .toString(StandardCharsets.ISO_8859_1)
-        .contains(text);
+    ByteString plain = body.gzip() ? unpacked(stored) : stored;
+    return anyCase.isPresent()
+        ? anyCase.get().matcher(plain.toStringUtf8()).find()
+        : plain.toString(StandardCharsets.ISO_8859_1).contains(text);
   }
 
   /** A body that is damaged, or larger than a message can be, is searched as it is stored. */

@@ -219,8 +219,9 @@ final class TopicMetrics {
         activity.getTopicsList().stream()
             .filter(
                 each ->
-                    Set.of(TopicType.DELAY, TopicType.TRANSACTION, TopicType.MIXED)
-                        .contains(each.getType()))
+                    each.getDelayed() + each.getHalf() > 0
+                        || Set.of(TopicType.DELAY, TopicType.TRANSACTION, TopicType.MIXED)
+                            .contains(each.getType()))
             .sorted(Comparator.comparingLong(each -> -each.getDelayed() - each.getHalf()))
             .toList();
     gauges(

@@ -62,7 +62,11 @@ record BrokerFigures(ToolCluster cluster, String version, Path dataFolder, long 
         flushDiskType=SYNC_FLUSH
         keelmqNode=%s
         listenPort=%s
+        messageDelayLevel=%s
         timerMaxDelaySec=%s
+        transactionCheckInterval=%s
+        transactionCheckMax=%s
+        transactionTimeOut=%s
         """
             .formatted(
                 context.options().createsTopics(),
@@ -71,7 +75,11 @@ record BrokerFigures(ToolCluster cluster, String version, Path dataFolder, long 
                 BrokerNames.FIRST,
                 context.node(),
                 context.address().port(),
-                context.rocketmq().maxDelay().toSeconds());
+                context.options().delayLevels().text(),
+                context.rocketmq().maxRemotingDelay().toSeconds(),
+                context.port().checks().schedule().intervalMillis(),
+                context.port().checks().schedule().maxChecks(),
+                context.port().checks().firstOfRemoting().toMillis());
     return Answer.OK.withBody(ByteString.copyFromUtf8(properties));
   }
 

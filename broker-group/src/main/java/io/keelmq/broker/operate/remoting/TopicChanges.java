@@ -8,14 +8,14 @@ import io.keelmq.remoting.Answer;
 import io.keelmq.remoting.Request;
 import io.keelmq.route.TopicLayout;
 import io.keelmq.v1.AccessRule.Action;
+import io.keelmq.v1.AlterTopicRequest;
 import io.keelmq.v1.BrokerGroup;
 import io.keelmq.v1.Code;
 import io.keelmq.v1.Topic;
 import io.keelmq.v1.TopicDescription;
+import io.keelmq.v1.TopicType;
 import java.util.List;
 import java.util.Optional;
-import java.util.OptionalInt;
-import java.util.OptionalLong;
 import java.util.concurrent.TimeUnit;
 
 /**
@@ -36,16 +36,17 @@ final class TopicChanges {
     checkName(name);
     TopicConfig wanted = TopicConfig.of(request);
     Topic topic = find(name).or(() -> create(request, name, wanted)).orElseGet(() -> winner(name));
-    if (wanted.grows(topic)) {
+    if (wanted.grows(topic) || wanted.mixes(topic)) {
       request.permit().require(Need.topic(name, Action.UPDATE));
-      cluster
-          .admin()
-          .alterTopicByOpenQueues(
-              name,
-              OptionalInt.of(wanted.writeQueues()),
-              Optional.empty(),
-              OptionalLong.empty(),
-              List.of());
+      var change =
+          AlterTopicRequest.newBuilder()
+              .setTopic(name)
+              .setQueues(wanted.writeQueues())
+              .setCountsOpenQueues(true);
+      if (wanted.mixes(topic)) {
+        change.setType(TopicType.MIXED);
+      }
+      cluster.admin().alterTopic(change.build());
     }
     awaitRoute(name, wanted.writeQueues());
     return Answer.OK;

@@ -10,6 +10,7 @@ import io.keelmq.v1.Topic;
 import io.keelmq.v1.TopicType;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 
 /**
  * A topic's settings in RocketMQ's terms. Immutable.
@@ -19,6 +20,11 @@ import java.util.Optional;
 record TopicConfig(int readQueues, int writeQueues, Optional<TopicType> type) {
   private static final int READ_AND_WRITE = 6;
   private static final String TYPE = "message.type";
+  private static final String COMPACTION = "+cleanup.policy=COMPACTION";
+
+  /** Attributes that every topic has. */
+  private static final Set<String> DEFAULTS =
+      Set.of("+cleanup.policy=DELETE", "+queue.type=SimpleCQ");
 
   /**
    * @throws RemotingException for a setting that a topic of KeelMQ cannot have
@@ -37,7 +43,11 @@ record TopicConfig(int readQueues, int writeQueues, Optional<TopicType> type) {
     }
     Optional<TopicType> type = Optional.empty();
     for (String attribute : request.find("attributes").orElse("").split(",", -1)) {
-      if (!attribute.isBlank()) {
+      if (attribute.strip().equals(COMPACTION)) {
+        throw ToolCluster.refusal(
+            "compaction is not supported: a topic deletes messages only by age or size");
+      }
+      if (!attribute.isBlank() && !DEFAULTS.contains(attribute.strip())) {
         type = type(attribute.strip());
       }
     }
@@ -68,6 +78,7 @@ record TopicConfig(int readQueues, int writeQueues, Optional<TopicType> type) {
     TopicType present = topic.getType();
     if (type.isPresent()
         && type.get() != present
+        && !mixes(topic)
         && !(type.get() == TopicType.NORMAL && present == TopicType.MIXED)) {
       throw ToolCluster.refusal(
           "topic %s has the type %s, which cannot change to %s: create another topic"
@@ -81,6 +92,11 @@ record TopicConfig(int readQueues, int writeQueues, Optional<TopicType> type) {
     }
     checkReadQueues(QueueChains.of(topic).size() - open);
     return writeQueues > open;
+  }
+
+  /** Whether a topic is to become one of type MIXED. */
+  boolean mixes(Topic topic) {
+    return type.equals(Optional.of(TopicType.MIXED)) && topic.getType() != TopicType.MIXED;
   }
 
   RemotingJson json(String name) {

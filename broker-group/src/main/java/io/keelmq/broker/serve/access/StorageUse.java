@@ -65,7 +65,7 @@ final class StorageUse {
                   group, first -> new TopicSelection(topic -> !paying(meters, topic).isEmpty()));
           for (Topic topic : meters.isEmpty() ? List.<Topic>of() : topics.in(state)) {
             List<Meter> paying = paying(meters, topic);
-            if (topic.type().takesDelayed() || topic.type().takesHalf()) {
+            if (state.heldCounts().waiting() > 0) {
               var key = new Pending(group, topic.id());
               seen.add(key);
               long bytes =

@@ -176,6 +176,9 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
   @Override
   public void alterTopic(AlterTopicRequest request, StreamObserver<Topic> caller) {
     Optional<RpcError> refusal = RequestChecks.topic(request.getTopic());
+    if (refusal.isEmpty() && request.hasType()) {
+      refusal = RequestChecks.changedType(request.getType());
+    }
     if (refusal.isEmpty() && request.hasQueues()) {
       refusal = RequestChecks.queues(request.getQueues());
     }

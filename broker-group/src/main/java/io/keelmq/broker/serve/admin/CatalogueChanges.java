@@ -217,6 +217,9 @@ final class CatalogueChanges {
                     : Optional.empty(),
                 request.hasDeduplication()
                     ? Optional.of(Deduplication.ofCode(request.getDeduplicationValue()))
+                    : Optional.empty(),
+                request.hasType()
+                    ? Optional.of(ReplyMapper.type(request.getType()))
                     : Optional.empty()),
             CatalogueChanges::topic);
     return done -> {

@@ -6,6 +6,7 @@ import io.keelmq.broker.serve.rpc.LeaderCall;
 import io.keelmq.broker.serve.rpc.ReplyMapper;
 import io.keelmq.broker.serve.rpc.ServerContext;
 import io.keelmq.broker.state.model.Command;
+import io.keelmq.v1.Code;
 import io.keelmq.v1.EndTransactionRequest;
 import io.keelmq.v1.EndTransactionResponse;
 import io.keelmq.v1.Origin;
@@ -55,6 +56,12 @@ public final class HeldChanges {
       StreamObserver<EndTransactionResponse> caller) {
     // Without an origin: the state machine remembers its decisions for longer than its replies, and
     // there may be more decisions than it can keep replies for.
+    LeaderCall.AtLeader<EndTransactionResponse> decide =
+        AdminChanges.propose(
+            holder,
+            Optional.empty(),
+            new Command.EndTransaction(topic, message.id(), commit),
+            ReplyMapper::decided);
     LeaderCall.start(
         holder,
         StreamsGrpc.getEndTransactionMethod(),
@@ -63,11 +70,17 @@ public final class HeldChanges {
             .setHeldId(message.toString())
             .setCommit(commit)
             .build(),
-        AdminChanges.propose(
-            holder,
-            Optional.empty(),
-            new Command.EndTransaction(topic, message.id(), commit),
-            ReplyMapper::decided),
+        done ->
+            decide.run(
+                answer -> {
+                  // The only precondition of a commit is that its message was not rolled back.
+                  if (commit
+                      && answer instanceof LeaderCall.Answer.Refused<?> refused
+                      && refused.why().code() == Code.PRECONDITION_FAILED) {
+                    holder.stats().lateCommits.add(topic, message, holder.now());
+                  }
+                  done.accept(answer);
+                }),
         caller);
   }
 }

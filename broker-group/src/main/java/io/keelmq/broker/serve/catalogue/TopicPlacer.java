@@ -8,6 +8,7 @@ import io.keelmq.broker.serve.rpc.ServerContext;
 import io.keelmq.broker.state.machine.StateView;
 import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.Deduplication;
+import io.keelmq.broker.state.model.Feature;
 import io.keelmq.broker.state.model.Limits;
 import io.keelmq.broker.state.model.Names;
 import io.keelmq.broker.state.model.Rejection;
@@ -130,6 +131,13 @@ public final class TopicPlacer {
    * the background. A topic that is whole in the first group is spread by this.
    */
   public LeaderCall.AtLeader<io.keelmq.v1.Topic> alter(AlterTopicRequest request) {
+    // A group of an earlier level would skip this change of the topic, and all later ones.
+    return request.hasType()
+        ? others.ifAllAllow(Feature.CHANGED_TYPES, alterNow(request))
+        : alterNow(request);
+  }
+
+  private LeaderCall.AtLeader<io.keelmq.v1.Topic> alterNow(AlterTopicRequest request) {
     return done -> {
       Runnable change =
           () ->
@@ -200,7 +208,7 @@ public final class TopicPlacer {
     return new Step.Propose(
         new Command.PlaceTopic(
             topic.name(),
-            topic.type(),
+            request.hasType() ? ReplyMapper.type(request.getType()) : topic.type(),
             request.hasRetentionMillis() ? request.getRetentionMillis() : topic.retentionMillis(),
             request.hasRetentionBytes() ? request.getRetentionBytes() : topic.retentionBytes(),
             grown,

@@ -28,7 +28,10 @@ final class LocalTarget implements PublishTarget {
   @Override
   public void publish(PendingBatch batch, int copy) {
     CountedSend.propose(
-        context, batch.command(producer), batch.records(), outcome -> report(batch, copy, outcome));
+        context,
+        batch.command(context, producer),
+        batch.records(),
+        outcome -> report(batch, copy, outcome));
   }
 
   private void report(PendingBatch batch, int copy, ProposalOutcome outcome) {

@@ -1,6 +1,7 @@
 package io.keelmq.broker.serve.publish;
 
 import io.keelmq.broker.serve.rpc.RpcError;
+import io.keelmq.broker.serve.rpc.ServerContext;
 import io.keelmq.broker.state.model.Command;
 import io.keelmq.v1.Batch;
 import io.keelmq.v1.BatchReceipt;
@@ -119,7 +120,7 @@ final class PendingBatch {
     unclear = true;
   }
 
-  Command.SendMessages command(OpenProducer producer) {
+  Command.SendMessages command(ServerContext leader, OpenProducer producer) {
     var runs = new ArrayList<Command.Run>(batch().getRunsCount());
     for (Run run : batch().getRunsList()) {
       runs.add(
@@ -130,8 +131,7 @@ final class PendingBatch {
               0,
               run.getRecords().size(),
               List.of(),
-              new Command.Placing(
-                  run.getDeliverAtMillis(), run.getHalf(), run.getFirstCheckMillis())));
+              Placings.of(leader, run)));
     }
     return new Command.SendMessages(
         new Command.ProducerSequence(

@@ -252,7 +252,7 @@ final class SendCall implements LeaderCall.AtLeader<SendResponse> {
         0,
         bytesOf(itsMessages),
         List.of(id),
-        new Command.Placing(send.getDeliverAtMillis(), send.getHalf(), send.getFirstCheckMillis()));
+        Placings.of(context, send));
   }
 
   private static int bytesOf(List<byte[]> records) {

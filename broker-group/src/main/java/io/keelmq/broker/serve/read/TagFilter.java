@@ -9,6 +9,7 @@ import java.util.Arrays;
 import java.util.Optional;
 import java.util.SortedSet;
 import java.util.TreeSet;
+import java.util.stream.Collectors;
 
 /**
  * Selects messages by tag: all of them ({@code *} or an empty expression), or those with one of
@@ -54,7 +55,11 @@ public final class TagFilter implements MessageFilter {
     if (words.isEmpty()) {
       return ALL_TAGS;
     }
-    String joined = String.join(SEPARATOR, words);
+    // Without a space, the last '|' of a tag would be read as the start of the separator.
+    String joined =
+        words.stream()
+            .map(tag -> tag.endsWith("|") ? tag + " " : tag)
+            .collect(Collectors.joining(SEPARATOR));
     return joined.equals(ALL_TAGS) ? ALL_TAGS + SEPARATOR : joined;
   }
 
@@ -74,11 +79,7 @@ public final class TagFilter implements MessageFilter {
     if (tags.size() > MAX_TAGS) {
       return illegal("names " + tags.size() + " tags, at most " + MAX_TAGS + " are allowed");
     }
-    for (String tag : tags) {
-      if (tag.indexOf('|') >= 0 || tag.chars().anyMatch(Character::isISOControl)) {
-        return illegal("has a tag with a '|' or a control character, which no message has");
-      }
-    }
+
     return Optional.empty();
   }
 

@@ -202,8 +202,6 @@ public record RemotingContext(
   }
 
   public static RemotingException noTopic(String name) {
-    return new RemotingException(
-        ResponseCode.NO_TOPIC,
-        "topic %.300s does not exist: create it with keelmq topic create".formatted(name));
+    return new RemotingException(ResponseCode.NO_TOPIC, BrokerNames.whyMissing(name));
   }
 }

@@ -122,7 +122,8 @@ public final class SendHandler {
                     + expected.stream().map(MessageType::name).collect(Collectors.joining(", "))
                     + " messages, and this one is "
                     + type
-                    + " by its properties"));
+                    + " by its properties. "
+                    + ReplyMapper.MIXED_ADVICE));
         return;
       }
     }

@@ -20,6 +20,7 @@ public final class ApiStats {
   public final LongAdder republished = new LongAdder();
   public final LongAdder checksAsked = new LongAdder();
   public final LongAdder checksDropped = new LongAdder();
+  public final LateCommits lateCommits = new LateCommits();
   public final LongAdder parkedReaders = new LongAdder();
   public final LongAdder openReaders = new LongAdder();
   public final LongAdder openProducers = new LongAdder();

@@ -58,6 +58,7 @@ public final class PortContext {
   private final Set<Runnable> expiries = ConcurrentHashMap.newKeySet();
 
   private volatile Executor bodyReads;
+  private volatile CheckOptions checks = CheckOptions.DEFAULTS;
 
   public PortContext(Scheduler scheduler, Timing timing, MemoryBudget memory) {
     this.scheduler = scheduler;
@@ -103,6 +104,14 @@ public final class PortContext {
 
   public void readBodiesOn(Executor executor) {
     bodyReads = executor;
+  }
+
+  public CheckOptions checks() {
+    return checks;
+  }
+
+  public void setChecks(CheckOptions options) {
+    checks = options;
   }
 
   public LongSupplier nanoClock() {

@@ -1,5 +1,7 @@
 package io.keelmq.broker.serve.rpc;
 
+import static io.keelmq.common.MessageLimits.AFTER_NAME;
+import static io.keelmq.common.MessageLimits.AFTER_VALUE;
 import static io.keelmq.common.MessageLimits.MAX_BODY_BYTES;
 import static io.keelmq.common.MessageLimits.MAX_MESSAGE_GROUP_BYTES;
 import static io.keelmq.common.MessageLimits.MAX_MESSAGE_ID_BYTES;
@@ -176,6 +178,10 @@ public final class RecordScan {
     boolean ascii = text(length, "message_group");
     if (length > 0) {
       word(ascii, length, Code.ILLEGAL_MESSAGE_GROUP, "message_group");
+      if (hasControls(ascii, length)) {
+        throw new Wrong(
+            Code.ILLEGAL_MESSAGE_GROUP, "the message_group contains a control character");
+      }
     }
     at += length;
   }
@@ -214,12 +220,13 @@ public final class RecordScan {
         int key = length(end);
         named = key > 0;
         propertiesBytes += key;
-        noControls(text(key, "property"), key, Code.ILLEGAL_MESSAGE_PROPERTY_KEY, "property");
+        propertyText(key);
+        without(AFTER_NAME, key, Code.ILLEGAL_MESSAGE_PROPERTY_KEY, "name of a property");
         at += key;
       } else if (tag == (2 << 3 | LENGTH)) {
         int value = length(end);
         propertiesBytes += value;
-        propertyValue(value);
+        propertyText(value);
         at += value;
       } else {
         skip(tag, end);
@@ -230,15 +237,9 @@ public final class RecordScan {
     }
   }
 
-  /** A value may be formatted text, such as JSON with line breaks. */
-  private void propertyValue(int length) {
-    if (hasControls(text(length, "property"), length)
-        && string(length)
-            .chars()
-            .anyMatch(c -> Character.isISOControl(c) && "\t\n\r".indexOf(c) < 0)) {
-      throw new Wrong(
-          Code.ILLEGAL_MESSAGE_PROPERTY_KEY, "the property value contains a control character");
-    }
+  private void propertyText(int length) {
+    text(length, "property");
+    without(AFTER_VALUE, length, Code.ILLEGAL_MESSAGE_PROPERTY_KEY, "property");
   }
 
   private void body(int length) {
@@ -253,13 +254,13 @@ public final class RecordScan {
     at += length;
   }
 
-  /** Requires a text that is not blank and has no control characters. */
+  /** Requires a text that is not blank and that Remoting clients can read. */
   private void word(boolean ascii, int length, Code code, String name) {
-    noControls(ascii, length, code, name);
+    without(AFTER_VALUE, length, code, name);
     boolean blank = true;
     if (ascii) {
       for (int i = at; blank && i < at + length; i++) {
-        blank = bytes[i] == ' ';
+        blank = Character.isWhitespace(bytes[i]);
       }
     } else {
       blank = string(length).isBlank();
@@ -269,13 +270,20 @@ public final class RecordScan {
     }
   }
 
-  private void noControls(boolean ascii, int length, Code code, String name) {
-    if (hasControls(ascii, length)) {
-      throw new Wrong(code, "the " + name + " contains a control character");
+  private void without(char separator, int length, Code code, String name) {
+    boolean found = false;
+    for (int i = at; i < at + length; i++) {
+      found |= bytes[i] == separator;
+    }
+    if (found) {
+      throw new Wrong(
+          code,
+          "the %s contains U+%04X, which Remoting clients read as a separator"
+              .formatted(name, (int) separator));
     }
   }
 
-  // No branches in the loop, which runs over every name of every message.
+  // No branches in the loop, which runs over the message group of every message.
   @SuppressWarnings("ShortCircuitBoolean")
   private boolean hasControls(boolean ascii, int length) {
     if (!ascii) {

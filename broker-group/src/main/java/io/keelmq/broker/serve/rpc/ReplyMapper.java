@@ -21,10 +21,15 @@ import java.util.Optional;
 /** Converts replies of the state machine to {@code keelmq.v1}. */
 public final class ReplyMapper {
 
+  public static final String MIXED_ADVICE =
+      "`keelmq topic alter NAME --type mixed` lets a topic take normal, ordered, delayed and half messages";
+
   private ReplyMapper() {}
 
   public static RpcError refusal(Reply.Rejected rejected) {
-    return new RpcError(code(rejected.reason()), rejected.message());
+    // The texts of the state machine change only with a feature level.
+    String advice = rejected.reason() == Rejection.MESSAGE_TYPE_CONFLICT ? ". " + MIXED_ADVICE : "";
+    return new RpcError(code(rejected.reason()), rejected.message() + advice);
   }
 
   static Code code(Rejection reason) {

@@ -302,6 +302,12 @@ public final class RequestChecks {
         .or(() -> deduplication(topic.getDeduplication()));
   }
 
+  public static Optional<RpcError> changedType(TopicType wanted) {
+    return wanted == TopicType.UNRECOGNIZED || wanted == TopicType.TOPIC_TYPE_UNSPECIFIED
+        ? refuse(Code.INVALID_ARGUMENT, "type: expected MIXED, or the topic's present type")
+        : FINE;
+  }
+
   public static Optional<RpcError> deduplication(Deduplication wanted) {
     return wanted == Deduplication.UNRECOGNIZED
         ? Optional.of(RpcError.invalid("deduplication: expected the default, on or off"))

@@ -10,7 +10,8 @@ import java.util.List;
 /**
  * The operator's settings for RocketMQ's clients of both protocols. Immutable.
  *
- * @param maxDelay maximum delay of a message
+ * @param maxDelay maximum delay of a message from a gRPC SDK
+ * @param maxRemotingDelay the same for Remoting clients, whose delay levels it does not limit
  * @param newGroupsFromLatest whether groups that their first consumer creates begin after the
  *     existing messages, instead of with the earliest retained one
  * @param newGroupsFollowFifo whether such groups are FIFO if their first topic is
@@ -19,15 +20,21 @@ import java.util.List;
  */
 public record RocketmqOptions(
     Duration maxDelay,
+    Duration maxRemotingDelay,
     boolean newGroupsFromLatest,
     boolean newGroupsFollowFifo,
     Namespaces namespaces,
     ResolveNames resolveNames) {
 
-  /** The defaults of RocketMQ's proxy, except that a new group misses no message. */
+  /** The defaults of RocketMQ, except that a new group misses no message. */
   public static final RocketmqOptions DEFAULTS =
       new RocketmqOptions(
-          Duration.ofHours(24), false, false, Namespaces.FALLBACK, ResolveNames.AUTO);
+          Duration.ofHours(24),
+          Duration.ofDays(3),
+          false,
+          false,
+          Namespaces.FALLBACK,
+          ResolveNames.AUTO);
 
   private static final String DELAY = "delay.max";
   private static final String BEGIN = "group.begin";
@@ -37,7 +44,10 @@ public record RocketmqOptions(
 
   public static final List<Settings.Key> KEYS =
       List.of(
-          Settings.key(DELAY, "24h", "how far ahead RocketMQ clients may delay a message"),
+          Settings.key(
+              DELAY,
+              "",
+              "longest delay for RocketMQ clients; default: 3d for Remoting, 24h for gRPC SDKs"),
           Settings.key(
               BEGIN,
               EARLIEST,
@@ -54,10 +64,18 @@ public record RocketmqOptions(
    */
   public static RocketmqOptions of(Settings settings) {
     return new RocketmqOptions(
-        settings.duration(DELAY, Duration.ofSeconds(1), Duration.ofMillis(Limits.MAX_DELAY_MILLIS)),
+        maxDelay(settings, DEFAULTS.maxDelay),
+        maxDelay(settings, DEFAULTS.maxRemotingDelay),
         settings.oneOf(BEGIN, EARLIEST, LATEST).equals(LATEST),
         settings.oneOf(FIFO, "on", "off").equals("on"),
         Namespaces.of(settings),
         ResolveNames.of(settings));
+  }
+
+  private static Duration maxDelay(Settings settings, Duration unset) {
+    return settings.isSet(DELAY)
+        ? settings.duration(
+            DELAY, Duration.ofSeconds(1), Duration.ofMillis(Limits.MAX_DELAY_MILLIS))
+        : unset;
   }
 }

@@ -1,6 +1,7 @@
 package io.keelmq.broker.state.codec;
 
 import com.google.protobuf.Message;
+import io.keelmq.broker.state.model.CheckSchedule;
 import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.Command.ClientMessageIds;
 import io.keelmq.broker.state.model.Command.SendDedup;
@@ -184,7 +185,13 @@ final class CommandDecoder {
               run.getRecordBytes(),
               run.getMessageIdsList(),
               new Command.Placing(
-                  run.getDeliverAtMillis(), run.getHalf(), run.getFirstCheckMillis()),
+                  run.getDeliverAtMillis(),
+                  run.getHalf(),
+                  run.getFirstCheckMillis(),
+                  run.hasMaxChecks()
+                      ? new CheckSchedule(run.getCheckIntervalMillis(), run.getMaxChecks())
+                      : CheckSchedule.DEFAULT,
+                  run.getAnyTopicType()),
               checksum(run.getRecordBytes())));
       position += run.getRecordBytes();
     }
@@ -252,7 +259,8 @@ final class CommandDecoder {
               : OptionalLong.of(log.getRetentionMillis()),
           log.hasRetentionBytes() ? OptionalLong.of(log.getRetentionBytes()) : OptionalLong.empty(),
           log.hasBrokerChoosesQueue() ? Optional.of(log.getBrokerChoosesQueue()) : Optional.empty(),
-          log.hasDeduplication() ? Optional.of(deduplication(log)) : Optional.empty());
+          log.hasDeduplication() ? Optional.of(deduplication(log)) : Optional.empty(),
+          log.getTypeValue() == 0 ? Optional.empty() : Optional.of(type(log)));
     }
     try {
       return new Command.CreateTopic(
@@ -263,6 +271,14 @@ final class CommandDecoder {
           log.getRetentionBytes(),
           log.getBrokerChoosesQueue(),
           deduplication(log));
+    } catch (IllegalArgumentException e) {
+      throw unreadable(e.getMessage());
+    }
+  }
+
+  private TopicType type(PutTopic log) {
+    try {
+      return TopicType.ofCode(log.getTypeValue());
     } catch (IllegalArgumentException e) {
       throw unreadable(e.getMessage());
     }

@@ -1,5 +1,6 @@
 package io.keelmq.broker.state.codec;
 
+import io.keelmq.broker.state.model.CheckSchedule;
 import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.Command.ClientMessageIds;
 import io.keelmq.broker.state.model.Command.ProducerSequence;
@@ -372,18 +373,28 @@ public final class CommandEncoder {
     }
     for (Command.Run run : send.runs()) {
       log.addRuns(
-          RunHeader.newBuilder()
+          placed(run.placing())
               .setTopic(run.topic())
               .setQueue(run.queue())
               .setCount(run.count())
               .setRecordBytes(run.storedBytes())
               .setSavedBytes(run.bytes() - run.storedBytes())
-              .addAllMessageIds(run.messageIds())
-              .setDeliverAtMillis(run.placing().deliverAtMillis())
-              .setHalf(run.placing().half())
-              .setFirstCheckMillis(run.placing().firstCheckMillis()));
+              .addAllMessageIds(run.messageIds()));
     }
     return log.build();
+  }
+
+  private static RunHeader.Builder placed(Command.Placing placing) {
+    var log =
+        RunHeader.newBuilder()
+            .setDeliverAtMillis(placing.deliverAtMillis())
+            .setHalf(placing.half())
+            .setFirstCheckMillis(placing.firstCheckMillis())
+            .setAnyTopicType(placing.anyTopicType());
+    CheckSchedule schedule = placing.schedule();
+    return schedule.isDefault()
+        ? log
+        : log.setCheckIntervalMillis(schedule.intervalMillis()).setMaxChecks(schedule.maxChecks());
   }
 
   private static HeardChecks heard(Command.HeardChecks heard) {
@@ -477,6 +488,7 @@ public final class CommandEncoder {
                 alter.retentionMillis().isPresent() && retention == SAME_RETENTION
                     ? -2
                     : retention);
+    alter.type().ifPresent(type -> log.setTypeValue(type.code()));
     alter.retentionBytes().ifPresent(log::setRetentionBytes);
     alter.brokerChoosesQueue().ifPresent(log::setBrokerChoosesQueue);
     alter.deduplication().map(Deduplication::code).ifPresent(log::setDeduplicationValue);

@@ -267,10 +267,22 @@ public sealed interface Command {
    * @param half whether the run gets its offsets when its transaction is committed
    * @param firstCheckMillis for half messages, the time from storing the run to its first
    *     transaction check; 0: {@link Limits#FIRST_CHECK_MILLIS}
+   * @param schedule of the later checks
+   * @param anyTopicType whether the run may be delayed or half whatever type its topic has
    */
-  record Placing(long deliverAtMillis, boolean half, long firstCheckMillis) {
+  record Placing(
+      long deliverAtMillis,
+      boolean half,
+      long firstCheckMillis,
+      CheckSchedule schedule,
+      boolean anyTopicType) {
 
     public static final Placing AT_ONCE = new Placing(0, false, 0);
+
+    /** One that every feature level has. */
+    public Placing(long deliverAtMillis, boolean half, long firstCheckMillis) {
+      this(deliverAtMillis, half, firstCheckMillis, CheckSchedule.DEFAULT, false);
+    }
 
     public static Placing at(long deliverAtMillis) {
       return new Placing(deliverAtMillis, false, 0);
@@ -293,6 +305,13 @@ public sealed interface Command {
       for (int i = 0; i < runs.size(); i++) {
         if (runs.get(i).storedBytes() != runs.get(i).bytes()) {
           return Feature.COMPRESSED_BODIES.level();
+        }
+        Placing placing = runs.get(i).placing();
+        if (placing.anyTopicType()) {
+          return Feature.ANY_TOPIC_TYPE.level();
+        }
+        if (!placing.schedule().isDefault()) {
+          return Feature.CHECK_SCHEDULES.level();
         }
       }
       if (dedup instanceof ClientMessageIds ids) {
@@ -384,16 +403,36 @@ public sealed interface Command {
       OptionalLong retentionMillis,
       OptionalLong retentionBytes,
       Optional<Boolean> brokerChoosesQueue,
-      Optional<Deduplication> deduplication)
+      Optional<Deduplication> deduplication,
+      Optional<TopicType> type)
       implements Command {
 
-    /** Does not change the settings for Remoting sends. */
+    /** Changes only the type. */
+    public AlterTopic(String topic, TopicType type) {
+      this(
+          topic,
+          OptionalInt.empty(),
+          OptionalLong.empty(),
+          OptionalLong.empty(),
+          Optional.empty(),
+          Optional.empty(),
+          Optional.of(type));
+    }
+
+    /** Changes neither the type nor the settings for Remoting sends. */
     public AlterTopic(
         String topic,
         OptionalInt queues,
         OptionalLong retentionMillis,
         OptionalLong retentionBytes) {
-      this(topic, queues, retentionMillis, retentionBytes, Optional.empty(), Optional.empty());
+      this(
+          topic,
+          queues,
+          retentionMillis,
+          retentionBytes,
+          Optional.empty(),
+          Optional.empty(),
+          Optional.empty());
     }
 
     /** Does not change the size limit of queues. */
@@ -403,6 +442,9 @@ public sealed interface Command {
 
     @Override
     public int neededLevel() {
+      if (type.isPresent()) {
+        return Feature.CHANGED_TYPES.level();
+      }
       if (deduplication.isPresent()) {
         return Feature.DEDUPLICATED_TOPICS.level();
       }

@@ -83,6 +83,18 @@ public enum Feature {
   /** A run can be stored with compressed bodies. */
   COMPRESSED_BODIES(6),
 
+  /** A send can ask that its delayed or half messages pass whatever type the topic has. */
+  ANY_TOPIC_TYPE(6),
+
+  /** A topic can become one of type {@link TopicType#MIXED}. */
+  CHANGED_TYPES(6),
+
+  /** A half message brings its {@link CheckSchedule}. */
+  CHECK_SCHEDULES(6),
+
+  /** A batch under one id has up to {@link Limits#MAX_BATCH_MESSAGES} messages. */
+  LARGE_BATCHES(6),
+
   /** An operator sets each {@link Capacity}. A repeated send passes that of message ids. */
   SET_LIMITS(6),
 

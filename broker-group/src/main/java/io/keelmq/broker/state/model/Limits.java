@@ -58,6 +58,10 @@ public final class Limits {
   public static final int MAX_VERSION = 63;
 
   public static final int MAX_MESSAGES = 4_096;
+
+  /** Of a command with one run under one id. RocketMQ's 4 MiB hold fewer messages that have ids. */
+  public static final int MAX_BATCH_MESSAGES = 65_536;
+
   public static final int MAX_PRODUCER_ID = 64;
   public static final int MAX_CLIENT_ID = 255;
   public static final int MAX_MESSAGE_ID = 128;
@@ -85,7 +89,7 @@ public final class Limits {
 
   /**
    * Transaction checks that producers receive and do not answer before a half message is rolled
-   * back.
+   * back, unless it has another {@link CheckSchedule}.
    */
   public static final int MAX_CHECKS = 15;
 

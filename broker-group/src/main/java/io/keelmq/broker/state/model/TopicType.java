@@ -30,6 +30,13 @@ public enum TopicType {
     return this == TRANSACTION || this == MIXED;
   }
 
+  /** A queue of a priority topic is a priority, so such a topic keeps its type. */
+  public boolean canBecome(TopicType other) {
+    return other == this
+        || (other == MIXED
+            && (this == NORMAL || this == FIFO || this == DELAY || this == TRANSACTION));
+  }
+
   /** The feature level that a group must have reached to contain such a topic. */
   public int neededLevel() {
     return this == MIXED ? Feature.MIXED_TOPICS.level() : LevelRange.FIRST;

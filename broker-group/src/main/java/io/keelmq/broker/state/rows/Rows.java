@@ -2,6 +2,7 @@ package io.keelmq.broker.state.rows;
 
 import io.keelmq.broker.state.model.Applied;
 import io.keelmq.broker.state.model.BodyAddress;
+import io.keelmq.broker.state.model.CheckSchedule;
 import io.keelmq.broker.state.model.Checks;
 import io.keelmq.broker.state.model.ConsumerGroupSettings;
 import io.keelmq.broker.state.model.ConsumptionKind;
@@ -120,7 +121,8 @@ public final class Rows {
           storedMillis,
           timeMillis,
           false,
-          checks,
+          // Only a half row has a format for checks that were missed, or that have a schedule.
+          Checks.NONE,
           moved,
           skip,
           source,
@@ -482,13 +484,20 @@ public final class Rows {
   private static final int HALF = 1;
 
   private static final int HALF_WITH_CHECKS = 2;
+  private static final int HALF_WITH_SCHEDULE = 3;
 
   public static byte[] held(HeldRow held) {
     var out = new RowWriter(48).int32(held.queue());
     count(out, held.count(), held.checksum(), held.bytes() - held.storedBytes());
     out.int32(held.storedBytes()).int64(held.storedMillis()).int64(held.dueMillis());
     Checks checks = held.checks();
-    if (checks.asked() == checks.heard()) {
+    if (!checks.schedule().isDefault()) {
+      out.int8(HALF_WITH_SCHEDULE)
+          .int8(checks.missed())
+          .int32(checks.asked())
+          .int32(checks.heard());
+      out.int32(checks.schedule().intervalMillis()).int32(checks.schedule().maxChecks());
+    } else if (checks.asked() == checks.heard()) {
       out.int8(held.half() ? HALF : DELAYED).int8(checks.asked());
     } else {
       out.int8(HALF_WITH_CHECKS).int8(checks.missed()).int32(checks.asked()).int8(checks.heard());
@@ -510,9 +519,12 @@ public final class Rows {
     int kind = in.int8();
     int last = in.int8();
     Checks checks =
-        kind == HALF_WITH_CHECKS
-            ? new Checks(in.int32(), in.int8(), last)
-            : new Checks(last, last, 0);
+        switch (kind) {
+          case HALF_WITH_SCHEDULE ->
+              new Checks(in.int32(), in.int32(), last, new CheckSchedule(in.int32(), in.int32()));
+          case HALF_WITH_CHECKS -> new Checks(in.int32(), in.int8(), last, CheckSchedule.DEFAULT);
+          default -> new Checks(last, last, 0, CheckSchedule.DEFAULT);
+        };
     Optional<BodyAddress> moved =
         in.hasMore() ? Optional.of(new BodyAddress(in.int64(), in.int32())) : Optional.empty();
     int skip = in.hasMore() ? in.int32() : 0;

@@ -313,14 +313,25 @@ public final class Sends {
       }
       messages += run.count();
     }
-    if (messages > Limits.MAX_MESSAGES) {
-      return invalid(messages + " messages: expected at most " + Limits.MAX_MESSAGES);
+    if (messages > Limits.MAX_MESSAGES && messages > maxMessages(send)) {
+      return invalid(messages + " messages: expected at most " + maxMessages(send));
     }
     Optional<Outcome> wrongIds =
         send.dedup() instanceof Command.ClientMessageIds ids
             ? checkIds(ids, send.runs())
             : Optional.empty();
     return wrongIds.or(() -> checkPlaces(entry, send, topics));
+  }
+
+  /** A batch under one id changes the same few rows with any number of messages. */
+  private int maxMessages(Command.SendMessages send) {
+    boolean isOneBatch =
+        send.dedup() instanceof Command.ClientMessageIds
+            && send.runs().size() == 1
+            && send.runs().get(0).placing().equals(Command.Placing.AT_ONCE);
+    return isOneBatch && FeatureLevels.read(tables).allows(Feature.LARGE_BATCHES)
+        ? Limits.MAX_BATCH_MESSAGES
+        : Limits.MAX_MESSAGES;
   }
 
   /** Rejects new messages for queues that take none. Repeats keep the queue of the first copy. */

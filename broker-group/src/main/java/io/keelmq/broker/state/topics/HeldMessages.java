@@ -90,10 +90,14 @@ public final class HeldMessages {
               + Limits.MAX_FIRST_CHECK_MILLIS
               + ", and 0 for what is not half");
     }
-    if (placing.deliverAtMillis() != 0 && !topic.type().takesDelayed()) {
+    if (placing.half() ? !placing.schedule().isValid() : !placing.schedule().isDefault()) {
+      return reject(
+          Rejection.INVALID, "the schedule of checks is out of range, or the run is not half");
+    }
+    if (placing.deliverAtMillis() != 0 && !placing.anyTopicType() && !topic.type().takesDelayed()) {
       return conflict(topic, "delayed messages", TopicType.DELAY);
     }
-    if (placing.half() && !topic.type().takesHalf()) {
+    if (placing.half() && !placing.anyTopicType() && !topic.type().takesHalf()) {
       return conflict(topic, "half messages", TopicType.TRANSACTION);
     }
     // A difference, because the sum of two times may overflow.
@@ -174,7 +178,7 @@ public final class HeldMessages {
             entry.timeMillis(),
             due,
             placing.half(),
-            Checks.NONE,
+            Checks.planned(placing.schedule()),
             Optional.empty(),
             0,
             Optional.empty(),

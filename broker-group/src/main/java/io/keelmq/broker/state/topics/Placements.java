@@ -217,15 +217,9 @@ public final class Placements {
   }
 
   private Outcome change(LogEntryInfo entry, Topic before, Topic wanted) {
-    if (wanted.type() != before.type()) {
-      return Outcome.rejected(
-          Rejection.INVALID,
-          "topic "
-              + before.name()
-              + " is of type "
-              + before.type()
-              + ", which cannot become "
-              + wanted.type());
+    Optional<Outcome> wrong = topics.checkType(before, wanted.type());
+    if (wrong.isPresent()) {
+      return wrong.get();
     }
     Spread from = before(before, wanted);
     Spread to = wanted.spread().orElseThrow();

@@ -3,6 +3,7 @@ package io.keelmq.broker.state.topics;
 import io.keelmq.broker.state.model.Capacity;
 import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.Effect;
+import io.keelmq.broker.state.model.Feature;
 import io.keelmq.broker.state.model.Limits;
 import io.keelmq.broker.state.model.LogEntryInfo;
 import io.keelmq.broker.state.model.Names;
@@ -10,12 +11,14 @@ import io.keelmq.broker.state.model.Outcome;
 import io.keelmq.broker.state.model.Rejection;
 import io.keelmq.broker.state.model.Reply;
 import io.keelmq.broker.state.model.Topic;
+import io.keelmq.broker.state.model.TopicType;
 import io.keelmq.broker.state.rows.Capacities;
 import io.keelmq.broker.state.rows.CatalogueRows;
 import io.keelmq.broker.state.rows.Counters;
 import io.keelmq.broker.state.rows.Deadlines;
 import io.keelmq.broker.state.rows.Deadlines.Deadline;
 import io.keelmq.broker.state.rows.Deadlines.Kind;
+import io.keelmq.broker.state.rows.FeatureLevels;
 import io.keelmq.broker.state.rows.LeaseSweeps;
 import io.keelmq.broker.state.rows.Rows;
 import io.keelmq.broker.state.table.Keys;
@@ -205,7 +208,10 @@ public final class Topics {
               + queues
               + ": queues can be added, not taken away");
     }
-    wrong = checkRetention(before.name(), retentionMillis, retentionBytes);
+    TopicType type = command.type().orElse(before.type());
+    wrong =
+        checkRetention(before.name(), retentionMillis, retentionBytes)
+            .or(() -> checkType(before, type));
     if (wrong.isPresent()) {
       return wrong.get();
     }
@@ -215,7 +221,7 @@ public final class Topics {
         new Topic(
             before.id(),
             before.name(),
-            before.type(),
+            type,
             queues,
             retentionMillis,
             retentionBytes,
@@ -223,6 +229,25 @@ public final class Topics {
             command.brokerChoosesQueue().orElse(before.brokerChoosesQueue()),
             command.deduplication().orElse(before.deduplication()),
             before.growths()));
+  }
+
+  /** A dead letter topic keeps its type, because each broker group creates its part by itself. */
+  Optional<Outcome> checkType(Topic before, TopicType wanted) {
+    boolean mayChange =
+        FeatureLevels.read(tables).allows(Feature.CHANGED_TYPES)
+            && !before.name().startsWith(Names.DEAD_LETTERS);
+    if (mayChange ? before.type().canBecome(wanted) : wanted == before.type()) {
+      return Optional.empty();
+    }
+    return Optional.of(
+        Outcome.rejected(
+            Rejection.INVALID,
+            "topic "
+                + before.name()
+                + " is of type "
+                + before.type()
+                + ", which cannot become "
+                + wanted));
   }
 
   /** Replaces the settings of a topic. */

@@ -9,6 +9,7 @@ import io.grpc.StatusRuntimeException;
 import io.keelmq.broker.serve.api.testing.ApiCluster;
 import io.keelmq.broker.serve.api.testing.SocketCluster;
 import io.keelmq.broker.serve.api.testing.TestProducer;
+import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.TopicType;
 import io.keelmq.common.Credentials;
 import io.keelmq.common.StatusDetails;
@@ -111,6 +112,7 @@ class RestrictedUserTest {
 
   @Test
   void itsDelayedMessagesCountAsStorage() {
+    cluster.group.raised().apply(new Command.CreateTopic("shop-normal", TopicType.NORMAL, 1, 0));
     restrict();
     security
         .quotas()
@@ -119,7 +121,8 @@ class RestrictedUserTest {
     SendRequest send =
         SendRequest.newBuilder()
             .setClientId("c")
-            .setTopic("shop-t")
+            .setTopic("shop-normal")
+            .setAnyTopicType(true)
             .setDeliverAtMillis(cluster.group.timeMillis() + 3_600_000)
             .setMessage(
                 Message.newBuilder()

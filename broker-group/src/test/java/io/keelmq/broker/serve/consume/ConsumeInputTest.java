@@ -75,8 +75,6 @@ class ConsumeInputTest {
             Map.entry(fine().setTopic("no/slash"), Code.ILLEGAL_TOPIC),
             Map.entry(fine().setTopic("absent"), Code.TOPIC_NOT_FOUND),
             Map.entry(fine().setTags("||"), Code.ILLEGAL_FILTER_EXPRESSION),
-            Map.entry(fine().setTags("a|b"), Code.ILLEGAL_FILTER_EXPRESSION),
-            Map.entry(fine().setTags("a\nb"), Code.ILLEGAL_FILTER_EXPRESSION),
             Map.entry(fine().setTags(tooManyTags), Code.ILLEGAL_FILTER_EXPRESSION),
             Map.entry(fine().setTags("x".repeat(16_385)), Code.ILLEGAL_FILTER_EXPRESSION),
             Map.entry(fine().setSql("a = 1"), Code.INVALID_ARGUMENT),

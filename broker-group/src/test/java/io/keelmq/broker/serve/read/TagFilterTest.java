@@ -56,4 +56,14 @@ class TagFilterTest {
     String star = TagFilter.of("*||").text().orElseThrow().expression();
     assertTrue(takes(star, "*") && !takes(star, "a"));
   }
+
+  @Test
+  void aTagMayHaveBarsAndControlCharacters() {
+    String stored = TagFilter.of("eu|paid || a| || |b || c\7d").text().orElseThrow().expression();
+
+    for (String tag : List.of("eu|paid", "a|", "|b", "c\7d")) {
+      assertTrue(takes(stored, tag), tag);
+    }
+    assertTrue(!takes(stored, "eu") && !takes(stored, "a") && !takes(stored, "b"));
+  }
 }

@@ -122,8 +122,9 @@ class RequestChecksTest {
         Code.MESSAGE_PROPERTIES_TOO_LARGE,
         of(m -> m.setTag("t").addKeys("k").putProperties("k", "v".repeat(32_765))));
     assertEquals(Code.ILLEGAL_MESSAGE_PROPERTY_KEY, of(m -> m.putProperties("", "v")));
-    assertEquals(Code.ILLEGAL_MESSAGE_PROPERTY_KEY, of(m -> m.putProperties("a\tb", "v")));
-    assertEquals(Code.ILLEGAL_MESSAGE_PROPERTY_KEY, of(m -> m.putProperties("a", "v\u0007")));
+    assertEquals(Code.ILLEGAL_MESSAGE_PROPERTY_KEY, of(m -> m.putProperties("a\1b", "v")));
+    assertEquals(Code.ILLEGAL_MESSAGE_PROPERTY_KEY, of(m -> m.putProperties("a", "v\2")));
+    assertEquals(Code.OK, of(m -> m.setTag("a\7").addKeys("k\n").putProperties("a\tb", "v\1")));
     assertEquals(Code.OK, of(m -> m.putProperties("json", "{\r\n\t}")));
     assertEquals(Code.OK, of(m -> m.putProperties("größe", "日本")));
   }
@@ -139,11 +140,11 @@ class RequestChecksTest {
     assertEquals(Code.OK, of(m -> m.setMessageId("i".repeat(128))));
     assertEquals(Code.ILLEGAL_MESSAGE_ID, of(m -> m.setMessageId("i".repeat(129))));
     assertEquals(Code.OK, of(m -> m.setTag("a b|ü")));
-    for (String tag : List.of(" ", "a\nb", "\u00a0\u0085")) {
+    for (String tag : List.of(" ", "\t", "a\2b", "\u00a0\2")) {
       assertEquals(Code.ILLEGAL_MESSAGE_TAG, of(m -> m.setTag(tag)), tag);
     }
     assertEquals(Code.OK, of(m -> m.addAllKeys(Collections.nCopies(1_000, "a b"))));
-    for (String key : List.of("", "  ", "a\u007f", "\u3000")) {
+    for (String key : List.of("", "  ", "a\2", "\u3000")) {
       assertEquals(Code.ILLEGAL_MESSAGE_KEY, of(m -> m.addKeys(key)), key);
     }
     assertEquals(Code.OK, of(m -> m.setMessageGroup("g".repeat(63))));

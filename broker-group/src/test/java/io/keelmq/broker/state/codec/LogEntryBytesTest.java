@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.UnknownFieldSet;
 import io.keelmq.broker.state.codec.LogEntryBytes.Placed;
+import io.keelmq.broker.state.model.CheckSchedule;
 import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.Command.Candidates;
 import io.keelmq.broker.state.model.Command.QueueOffset;
@@ -65,6 +66,7 @@ class LogEntryBytesTest {
   private static final List<Command> COMMANDS =
       List.of(
           new Command.CreateTopic("t", TopicType.FIFO, 4, 0),
+          new Command.AlterTopic("t", TopicType.MIXED),
           new Command.AlterTopic("t", OptionalInt.of(8), OptionalLong.empty()),
           new Command.AlterTopic("t", OptionalInt.empty(), OptionalLong.of(0)),
           new Command.DeleteTopic("t"),
@@ -395,6 +397,7 @@ class LogEntryBytesTest {
             Command.Placing.at(1_700_000_000_000L),
             Command.Placing.onCommit(0),
             Command.Placing.onCommit(90_000),
+            new Command.Placing(0, true, 1, new CheckSchedule(2_000, 300), true),
             new Command.Placing(-1, true, -1));
     var runs = placings.stream().map(one -> new Run("a", 0, 1, 0, 0, List.of(), one)).toList();
     var send = new Command.SendMessages(new Command.ProducerSequence("p", 1, 2), runs);

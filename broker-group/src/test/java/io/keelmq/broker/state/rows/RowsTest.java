@@ -2,7 +2,9 @@ package io.keelmq.broker.state.rows;
 
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 
+import io.keelmq.broker.state.model.CheckSchedule;
 import io.keelmq.broker.state.model.Checks;
 import io.keelmq.broker.state.model.ConsumerGroupSettings;
 import io.keelmq.broker.state.model.ConsumptionKind;
@@ -292,6 +294,29 @@ class RowsTest {
               .map(row -> HexFormat.of().formatHex(row.key()))
               .toList(),
           oldest.below(to, 2).stream().map(row -> HexFormat.of().formatHex(row.key())).toList());
+    }
+  }
+
+  @Test
+  void aCommittedRowIsNotHalfWhateverItsChecksWere() {
+    for (Checks checks : List.of(Checks.NONE.ask(), Checks.planned(new CheckSchedule(2_000, 3)))) {
+      var half =
+          new Rows.HeldRow(
+              0,
+              1,
+              9,
+              9,
+              1,
+              2,
+              true,
+              checks,
+              Optional.empty(),
+              0,
+              Optional.empty(),
+              OptionalInt.empty());
+
+      assertEquals(half, Rows.held(Rows.held(half)));
+      assertFalse(Rows.held(Rows.held(half.committedAt(3))).half());
     }
   }
 }

@@ -39,6 +39,7 @@ public final class LevelFive {
               OptionalLong.empty(),
               OptionalLong.empty(),
               Optional.of(false),
+              Optional.empty(),
               Optional.empty()),
           new Command.PlaceTopic(
               "placed",

@@ -8,6 +8,7 @@ import static io.keelmq.broker.state.testing.StateScript.time;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.keelmq.broker.state.model.CheckSchedule;
 import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.Command.HeardCheck;
 import io.keelmq.broker.state.model.Command.Placing;
@@ -44,10 +45,12 @@ class HeardChecksTest {
   }
 
   private void send() {
+    send(Placing.onCommit(0));
+  }
+
+  private void send(Placing placing) {
     var stored =
-        expect(
-            Reply.Stored.class,
-            script.apply(batch("p", 1, held("deals", 0, 100, Placing.onCommit(0)))));
+        expect(Reply.Stored.class, script.apply(batch("p", 1, held("deals", 0, 100, placing))));
     half = stored.held().get(0).orElseThrow();
   }
 
@@ -120,6 +123,36 @@ class HeardChecksTest {
     ask();
 
     assertEquals(new HeldCounts(0, 1), script.view.heldCounts());
+  }
+
+  @Test
+  void aScheduleSetsIntervalAndCount() {
+    var placing = new Placing(0, true, 0, new CheckSchedule(2_000, 300), false);
+    expectRejected(
+        Rejection.FEATURE_LEVEL, script.apply(batch("p", 1, held("deals", 0, 100, placing))));
+    script.raised();
+    send(placing);
+
+    for (int check = 1; check <= 300; check++) {
+      ask();
+      hear(check);
+    }
+    assertEquals(time(Limits.FIRST_CHECK_MILLIS + 300 * 2_000), run().dueMillis());
+    ask();
+
+    assertEquals(new HeldCounts(0, 1), script.view.heldCounts());
+  }
+
+  @Test
+  void aShortScheduleStillWaitsForAbsentProducers() {
+    script.raised();
+    send(new Placing(0, true, 0, new CheckSchedule(1_000, 1), false));
+
+    for (int check = 1; check <= Limits.MAX_MISSED_CHECKS; check++) {
+      ask();
+    }
+
+    assertEquals(21, (run().dueMillis() - time(0)) / (60 * MINUTE));
   }
 
   @Test

@@ -21,12 +21,15 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 
 /** The topics of a file. Those of dead letters and retries belong to their consumer groups. */
 record Topics(Admin admin, Inspector inspector) implements Kind<Topic> {
   private static final int DEFAULT_QUEUES = 4;
   private static final Duration MAX_RETENTION = Duration.ofDays(366_000);
   private static final long MAX_RETENTION_BYTES = 1L << 50;
+  private static final Set<TopicType> MIXABLE =
+      Set.of(TopicType.NORMAL, TopicType.FIFO, TopicType.DELAY, TopicType.TRANSACTION);
 
   @Override
   public String word() {
@@ -111,7 +114,8 @@ record Topics(Admin admin, Inspector inspector) implements Kind<Topic> {
       return Optional.empty();
     }
     Topic now = present.get();
-    if (now.getType() != wanted.getType()) {
+    if (now.getType() != wanted.getType()
+        && !(wanted.getType() == TopicType.MIXED && MIXABLE.contains(now.getType()))) {
       return Optional.of("its type is %s, and cannot become %s".formatted(type(now), type(wanted)));
     }
     if (wanted.getQueues() < now.getQueues()) {
@@ -134,6 +138,9 @@ record Topics(Admin admin, Inspector inspector) implements Kind<Topic> {
     }
     Topic now = present.get();
     var change = AlterTopicRequest.newBuilder().setTopic(wanted.getTopic());
+    if (wanted.getType() != now.getType()) {
+      change.setType(wanted.getType());
+    }
     if (wanted.getQueues() != now.getQueues()) {
       change.setQueues(wanted.getQueues()).setCountsOpenQueues(true);
     }

@@ -8,7 +8,6 @@ import io.keelmq.broker.serve.remoting.RemotingContext;
 import io.keelmq.broker.serve.remoting.RemotingErrors;
 import io.keelmq.broker.serve.remoting.members.ClientDirectory;
 import io.keelmq.broker.serve.remoting.members.Member;
-import io.keelmq.broker.serve.remoting.message.Delays;
 import io.keelmq.broker.serve.remoting.message.MessageAddress;
 import io.keelmq.broker.serve.remoting.message.Placement;
 import io.keelmq.broker.serve.remoting.message.Sources;
@@ -166,7 +165,10 @@ record SendBacks(
             found.queue(),
             found.offset(),
             times + 1,
-            Delays.millisOfLevel(wish.level() == 0 ? FIRST_LEVEL + times : wish.level()));
+            context
+                .options()
+                .delayLevels()
+                .millisOf(wish.level() == 0 ? FIRST_LEVEL + times : wish.level()));
   }
 
   private CompletableFuture<List<Found>> find(Wish wish, MessageAddress address) {

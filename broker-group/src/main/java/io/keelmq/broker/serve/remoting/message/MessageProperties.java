@@ -1,5 +1,8 @@
 package io.keelmq.broker.serve.remoting.message;
 
+import static io.keelmq.common.MessageLimits.AFTER_NAME;
+import static io.keelmq.common.MessageLimits.AFTER_VALUE;
+
 import io.keelmq.v1.Message;
 import java.nio.charset.StandardCharsets;
 import java.util.Comparator;
@@ -40,9 +43,6 @@ public final class MessageProperties {
 
   /** A stored message has their length in 16 bits, with a sign. */
   static final int MAX_BYTES = Short.MAX_VALUE;
-
-  private static final char AFTER_NAME = 1;
-  private static final char AFTER_VALUE = 2;
 
   private MessageProperties() {}
 

@@ -1,5 +1,6 @@
 package io.keelmq.broker.serve.remoting.message;
 
+import com.google.common.collect.Lists;
 import com.google.protobuf.ByteString;
 import io.keelmq.common.MessageLimits;
 import io.keelmq.remoting.RemotingException;
@@ -39,25 +40,34 @@ public record SentMessage(int flag, Map<String, String> properties, ByteString b
   }
 
   /**
-   * Reads the body of a batch. The bodies of its messages are slices of it.
+   * Reads the body of a batch. The bodies of its messages are slices of it. The list parses a
+   * message at each access, because the properties of many small messages take many times the
+   * memory of their frame.
    *
    * @throws RemotingException unless it has 1 to {@code maxMessages} whole messages
    */
   public static List<SentMessage> ofBatch(ByteString batch, int maxMessages) {
-    var messages = new ArrayList<SentMessage>();
+    record Place(int flag, int bodyAt, int bodyEnd, int propertiesAt, int end) {}
+    var places = new ArrayList<Place>();
     ByteBuffer in = batch.asReadOnlyByteBuffer();
     do {
-      if (messages.size() == maxMessages) {
+      if (places.size() == maxMessages) {
         throw illegal("the batch has more than " + maxMessages + " messages: split it");
       }
       int at = skip(in, UNUSED_BYTES + 2 * Integer.BYTES) + UNUSED_BYTES;
       int flag = in.getInt(at);
       int bodyAt = skip(in, in.getInt(at + Integer.BYTES));
-      ByteString body = batch.substring(bodyAt, in.position());
+      int bodyEnd = in.position();
       int propertiesAt = skip(in, in.getShort(skip(in, Short.BYTES)));
-      messages.add(of(flag, batch.substring(propertiesAt, in.position()).toStringUtf8(), body));
+      places.add(new Place(flag, bodyAt, bodyEnd, propertiesAt, in.position()));
     } while (in.hasRemaining());
-    return messages;
+    return Lists.transform(
+        places,
+        place ->
+            of(
+                place.flag(),
+                batch.substring(place.propertiesAt(), place.end()).toStringUtf8(),
+                batch.substring(place.bodyAt(), place.bodyEnd())));
   }
 
   public Optional<String> property(String name) {
@@ -90,7 +100,9 @@ public record SentMessage(int flag, Map<String, String> properties, ByteString b
       case MessageProperties.KEYS -> addKeys(value, record);
       case MessageProperties.MESSAGE_GROUP -> {
         // RocketMQ has no limit here, and a Remoting producer chooses the queue itself.
-        if (!value.isBlank() && utf8Bytes(value) <= MessageLimits.MAX_MESSAGE_GROUP_BYTES) {
+        if (!value.isBlank()
+            && utf8Bytes(value) <= MessageLimits.MAX_MESSAGE_GROUP_BYTES
+            && value.chars().noneMatch(Character::isISOControl)) {
           record.setMessageGroup(value);
         } else {
           record.putProperties(name, value);

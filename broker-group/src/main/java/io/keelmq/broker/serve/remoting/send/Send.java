@@ -5,6 +5,7 @@ import com.google.common.hash.Hashing;
 import com.google.protobuf.ByteString;
 import io.keelmq.access.SenderMark;
 import io.keelmq.broker.serve.publish.SendRun;
+import io.keelmq.broker.serve.remoting.RemotingContext;
 import io.keelmq.broker.serve.remoting.message.Compression;
 import io.keelmq.broker.serve.remoting.message.Delays;
 import io.keelmq.broker.serve.remoting.message.MessageProperties;
@@ -18,13 +19,12 @@ import io.keelmq.remoting.RequestCode;
 import io.keelmq.remoting.ResponseCode;
 import io.keelmq.v1.Message;
 import io.keelmq.v1.SendRequest;
-import java.time.Duration;
-import java.util.ArrayList;
 import java.util.Base64;
 import java.util.List;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
 import java.util.function.Supplier;
 
 /**
@@ -54,11 +54,7 @@ record Send(
    * @throws RemotingException if the request is malformed
    */
   static Send of(
-      Request request,
-      String bornHost,
-      long nowMillis,
-      Duration maxDelay,
-      Supplier<String> newIds) {
+      Request request, String bornHost, RemotingContext context, Supplier<String> newIds) {
     boolean isBatch = request.code() == RequestCode.SEND_BATCH || request.isTrue("batch");
     String properties = request.find("properties").orElse("");
     SentMessage whole = SentMessage.of(request.smallNumber("flag", 0), properties, request.body());
@@ -67,28 +63,19 @@ record Send(
       throw illegal("a batch cannot be compressed");
     }
     List<SentMessage> messages =
-        isBatch ? SentMessage.ofBatch(request.body(), Limits.MAX_MESSAGES) : List.of(whole);
-    var records = new ArrayList<Message.Builder>(messages.size());
+        isBatch ? SentMessage.ofBatch(request.body(), Limits.MAX_BATCH_MESSAGES) : List.of(whole);
     long bornMillis = request.number("bornTimestamp", 0);
-    for (SentMessage message : messages) {
-      if (message.property(LIGHT_QUEUES).filter(queues -> !queues.isBlank()).isPresent()) {
-        throw illegal(
-            "light queues are not supported: remove the property "
-                + LIGHT_QUEUES
-                + ", and send to a topic with a tag");
-      }
-      if (isBatch && (isHalf(message) || Delays.dueMillis(message, nowMillis, maxDelay) != 0)) {
-        throw illegal("a batch cannot have delayed or half messages: send them one by one");
-      }
-      Message.Builder record =
-          message.toRecord().setBornTimeMillis(bornMillis).setBornHost(bornHost);
-      record.setPriority(clamp(message.number(PRIORITY).orElse(0), 0, Limits.MAX_QUEUES));
-      records.add(record.getMessageId().isEmpty() ? record.setMessageId(newIds.get()) : record);
-    }
+    Function<SentMessage, Message.Builder> toRecord =
+        message -> {
+          if (isBatch && (isHalf(message) || dueMillis(message, context) != 0)) {
+            throw illegal("a batch cannot have delayed or half messages: send them one by one");
+          }
+          return record(message, newIds).setBornTimeMillis(bornMillis).setBornHost(bornHost);
+        };
 
     String topic = request.topic("topic");
     var first = SendRequest.newBuilder().setTopic(topic);
-    Message.Builder record = records.get(0);
+    Message.Builder record = toRecord.apply(messages.get(0));
     Optional<String> retryingGroup = BrokerNames.groupOfRetries(topic);
     if (retryingGroup.isPresent()) {
       record.setReconsumeTimes(Math.max(0, request.smallNumber("reconsumeTimes", 0)));
@@ -99,7 +86,7 @@ record Send(
       first.setTopic(Names.DEAD_LETTERS + retryingGroup.get());
       record.removeProperties(MessageProperties.DELAY_LEVEL);
     } else if (retryingGroup.isEmpty() && isHalf(whole)) {
-      first.setHalf(true).setFirstCheckMillis(firstCheckMillis(whole));
+      first.setHalf(true).setFirstCheckMillis(firstCheckMillis(whole, context));
       record.setSenderMark(SenderMark.of(request.permit().user(), record.getMessageId()));
       record.setProducerGroup(
           request
@@ -109,15 +96,20 @@ record Send(
                       .property(MessageProperties.PRODUCER_GROUP)
                       .orElseGet(() -> request.text("producerGroup"))));
     } else {
-      record.setDueMillis(Delays.dueMillis(whole, nowMillis, maxDelay));
+      record.setDueMillis(dueMillis(whole, context));
       first.setDeliverAtMillis(record.getDueMillis());
     }
-    if (isBatch && (first.getHalf() || first.getDeliverAtMillis() != 0)) {
+    boolean isPending = first.getHalf() || first.getDeliverAtMillis() != 0;
+    // RocketMQ checks the type of a topic only in the proxy for its gRPC SDKs.
+    first.setAnyTopicType(isPending);
+    if (isBatch && isPending) {
       throw illegal("a batch cannot be delayed or half: send its messages one by one");
     }
     return new Send(
         first.setMessage(record).build(),
-        isBatch ? records.stream().skip(1).map(Message.Builder::build).toList() : List.of(),
+        isBatch
+            ? messages.stream().skip(1).map(toRecord).map(Message.Builder::build).toList()
+            : List.of(),
         retryingGroup.isPresent() ? -1 : request.smallNumber("queueId", -1),
         compression,
         retryingGroup.isPresent() ? List.of() : messages);
@@ -163,14 +155,36 @@ record Send(
         SendRun.CONTENT_ID + Base64.getEncoder().encodeToString(hash.hash().asBytes()));
   }
 
+  private static Message.Builder record(SentMessage message, Supplier<String> newIds) {
+    if (message.property(LIGHT_QUEUES).filter(queues -> !queues.isBlank()).isPresent()) {
+      throw illegal(
+          "light queues are not supported: remove the property "
+              + LIGHT_QUEUES
+              + ", and send to a topic with a tag");
+    }
+    Message.Builder record = message.toRecord();
+    record.setPriority(clamp(message.number(PRIORITY).orElse(0), 0, Limits.MAX_QUEUES));
+    return record.getMessageId().isEmpty() ? record.setMessageId(newIds.get()) : record;
+  }
+
+  private static long dueMillis(SentMessage message, RemotingContext context) {
+    return Delays.dueMillis(
+        message,
+        context.wall().millis(),
+        context.options().delayLevels(),
+        context.rocketmq().maxRemotingDelay());
+  }
+
   private static boolean isHalf(SentMessage message) {
     return message.property(MessageProperties.HALF).filter(Boolean::parseBoolean).isPresent();
   }
 
-  /** 0 stands for the default, as -1 does in RocketMQ. */
-  private static long firstCheckMillis(SentMessage message) {
+  /** A negative time stands for the default, as in RocketMQ. */
+  private static long firstCheckMillis(SentMessage message, RemotingContext context) {
     long millis = TimeUnit.SECONDS.toMillis(message.number(FIRST_CHECK_SECONDS).orElse(-1));
-    return millis < 0 ? 0 : clamp(millis, 1, Limits.MAX_FIRST_CHECK_MILLIS);
+    return millis < 0
+        ? context.port().checks().firstOfRemoting().toMillis()
+        : clamp(millis, 1, Limits.MAX_FIRST_CHECK_MILLIS);
   }
 
   private static int clamp(long value, long least, long most) {

@@ -60,13 +60,7 @@ final class SendFrameHandler implements Handler {
     Connection connection = request.connection();
     Producer producer =
         connection.attachment(Producer.class, () -> new Producer(context, connection));
-    Send send =
-        Send.of(
-            request,
-            producer.host,
-            context.wall().millis(),
-            context.rocketmq().maxDelay(),
-            topics.origins()::nextText);
+    Send send = Send.of(request, producer.host, context, topics.origins()::nextText);
     if (send.first().getHalf()) {
       checks.register(request, send.message().getProducerGroup());
       HalfTopics.of(connection).add(send.topic());

@@ -113,6 +113,7 @@ record SendTopics(RemotingContext context, Origins origins) {
     return context.options().createsTopics()
         && ResourceNames.isTopic(name)
         && !name.startsWith(Names.DEAD_LETTERS)
+        && !name.startsWith(BrokerNames.LIGHT_QUEUES)
         && !request.text("topic").equals(BrokerNames.DEFAULT_TOPIC);
   }
 

@@ -187,7 +187,8 @@ public final class MessageChecks {
             "delivery in "
                 + ahead(Times.millis(at) - nowMillis, maxDelayMillis)
                 + ": at most "
-                + Durations.exact(java.time.Duration.ofMillis(maxDelayMillis)))
+                + Durations.exact(java.time.Duration.ofMillis(maxDelayMillis))
+                + ", unless the brokers' setting delay.max is raised")
         : FINE;
   }
 

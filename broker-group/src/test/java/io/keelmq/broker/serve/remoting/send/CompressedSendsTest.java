@@ -15,7 +15,6 @@ import io.keelmq.broker.serve.rpc.StoredRecord;
 import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.Deduplication;
 import io.keelmq.broker.state.model.LevelRange;
-import io.keelmq.broker.state.model.Limits;
 import io.keelmq.broker.state.model.StateRecords.StoredRun;
 import io.keelmq.broker.state.model.TopicType;
 import io.keelmq.rocketmq.v2.ReceiveMessageRequest;
@@ -120,7 +119,7 @@ class CompressedSendsTest {
   @Test
   void aHalfMessageIsCheckedAndCommitted() throws IOException {
     client.call(SEND, fields(ZLIB, "TRAN_MSG\1true"), zlib(BODY));
-    passTime(Limits.FIRST_CHECK_MILLIS);
+    passTime(SendCluster.FIRST_CHECK_MILLIS);
 
     Received check = client.request(39);
     client.call(37, Map.of("transactionId", check.field("transactionId"), "commitOrRollback", "8"));

@@ -10,6 +10,7 @@ import com.google.protobuf.ByteString;
 import io.keelmq.broker.serve.remoting.message.MessageAddress;
 import io.keelmq.broker.serve.remoting.message.MessageProperties;
 import io.keelmq.broker.serve.remoting.message.ReadMessage;
+import io.keelmq.broker.serve.rpc.CheckOptions;
 import io.keelmq.broker.state.machine.StateView;
 import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.Deduplication;
@@ -28,6 +29,7 @@ import io.keelmq.rocketmq.v2.ReceiveMessageResponse;
 import io.keelmq.rocketmq.v2.Resource;
 import io.keelmq.rocketmq.v2.SendMessageRequest;
 import io.keelmq.rocketmq.v2.SystemProperties;
+import io.keelmq.server.Settings;
 import io.keelmq.testing.RemotingTestClient;
 import io.keelmq.testing.RemotingTestClient.Received;
 import io.keelmq.v1.ClientRefusal;
@@ -54,6 +56,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInfo;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Remoting producers. Node 0 leads, and each test has a topic with its own name. */
@@ -80,6 +83,8 @@ class RemotingSendsTest {
     CLUSTER.group.overloadPercent(0);
     CLUSTER.group.pauseApply(false);
     CLUSTER.disconnectAll();
+    CLUSTER.group.apply(new Command.SetLimits("pending-per-topic", 1_000));
+    setChecksOfLeader();
   }
 
   @AfterAll
@@ -250,8 +255,8 @@ class RemotingSendsTest {
 
   @Test
   void aRefusedSendDoesNotFailThoseThatShareItsCall() {
-    topic += "-normal";
-    CLUSTER.group.apply(new Command.CreateTopic(topic, TopicType.NORMAL, 1, 0));
+    CLUSTER.group.apply(new Command.SetLimits("pending-per-topic", 1));
+    place(atFollower.call(SEND, fields("DELAY=19"), "fills the topic"));
     CLUSTER.group.pauseApply(true);
     List<Integer> before = burst(0, 2);
     int delayed = atFollower.send(SEND, fields("DELAY=1"), bytes("m"));
@@ -260,7 +265,7 @@ class RemotingSendsTest {
     CLUSTER.group.pauseApply(false);
 
     assertEquals("0@1", place(atFollower.response(before.get(1))));
-    assertEquals(ILLEGAL_MESSAGE, atFollower.response(delayed).code());
+    assertTrue(atFollower.response(delayed).remark().contains("too many messages wait"));
     assertEquals("0@2", place(atFollower.response(after.get(0))));
   }
 
@@ -502,7 +507,7 @@ class RemotingSendsTest {
 
   @Test
   void refusesWhatCanNeverBeStoredAndContinues() throws IOException {
-    CLUSTER.group.apply(new Command.CreateTopic("plain", TopicType.NORMAL, 1, 0));
+
     byte[] bomb = zlib(new byte[MessageLimits.MAX_BODY_BYTES + 1]);
 
     assertRefused("inflates to more", fields("", "sysFlag", "1"), bomb);
@@ -512,9 +517,84 @@ class RemotingSendsTest {
     assertRefused("whole number", fields("DELAY=soon"), bytes("m"));
     assertRefused("delivery in", fields("TIMER_DELAY_SEC=" + Long.MAX_VALUE), bytes("m"));
     assertRefused("properties take", fields("a=" + "x".repeat(32_767)), bytes("m"));
-    assertRefused("delayed messages", fields("DELAY=1", "topic", "plain"), bytes("m"));
+    assertRefused("delay.max", fields("TIMER_DELAY_SEC=259201"), bytes("m"));
+    assertRefused("split it", fields("", "batch", "true"), batchOf(Limits.MAX_BATCH_MESSAGES + 1));
+    assertTrue(
+        atLeader.call(SEND, fields("", "topic", "%LMQ%z"), "m").remark().contains("light queue"));
     assertEquals(1, atLeader.call(SEND, fields("", "queueId", "99"), "m").code());
     assertEquals("0@0", place(atLeader.call(SEND, fields("DELAY=0"), "m")));
+  }
+
+  @ParameterizedTest
+  @EnumSource(names = {"NORMAL", "FIFO", "DELAY", "TRANSACTION", "PRIORITY"})
+  void aTopicOfAnyTypeTakesDelayedAndHalfMessages(TopicType type) throws IOException {
+    topic += type;
+    CLUSTER.group.apply(new Command.CreateTopic(topic, type, 1, 0));
+
+    place(atFollower.call(SEND, fields("DELAY=3"), "delayed"));
+    end(atFollower.call(SEND, fields("TRAN_MSG=true"), "half"), 8);
+    passTime(10_000);
+
+    assertEquals(List.of("half", "delayed"), bodies());
+  }
+
+  @Test
+  void levelFiveKeepsItsRules() throws IOException {
+    var old = new SendCluster(5, "off");
+    try {
+      old.group.apply(new Command.CreateTopic(topic, TopicType.DELAY, 1, 0));
+      RemotingTestClient client = old.connect(1);
+
+      place(client.call(SEND, fields("DELAY=1"), "m"));
+      assertTrue(client.call(SEND, fields("TRAN_MSG=true"), "m").remark().contains("--type mixed"));
+      assertTrue(
+          client
+              .call(SEND, fields("", "batch", "true"), batchOf(4_097))
+              .remark()
+              .contains("at most 4096"));
+    } finally {
+      old.disconnectAll();
+      old.stop();
+    }
+  }
+
+  @Test
+  void aBatchOfManySmallMessagesIsOneRun() throws IOException {
+    place(atFollower.call(SEND, fields("", "batch", "true"), batchOf(Limits.MAX_BATCH_MESSAGES)));
+
+    StateView state = CLUSTER.group.state();
+    assertEquals(1, state.runs(state.topic(topic).orElseThrow().id(), 0, 0, 9).size());
+    assertEquals(Limits.MAX_BATCH_MESSAGES, bodies().size());
+  }
+
+  @Test
+  void timersReachThreeDaysAndLevelsFollowTheirSetting() {
+    for (String delay : List.of("TIMER_DELAY_SEC=259200", "DELAY=19", "DELAY=20")) {
+      place(atFollower.call(SEND, fields(delay), "m"));
+    }
+
+    assertEquals(
+        List.of(3L, 7L, 7L),
+        pending(topic).stream()
+            .map(held -> Math.round((held.dueMillis() - held.run().timeMillis()) / 86_400_000.0))
+            .toList());
+  }
+
+  @Test
+  void aHalfMessageKeepsTheScheduleOfTheLeaderThatStoredIt() {
+    setChecksOfLeader("transaction.check.interval=2m", "transaction.check.max=1");
+    place(atFollower.call(SEND, fields("TRAN_MSG=true"), "m"));
+    setChecksOfLeader();
+
+    passTime(20_000);
+    assertEquals(0, pending(topic).get(0).checks());
+    passTime(10_000);
+    atFollower.request(39);
+    CLUSTER.brokers.runUntil(() -> pending(topic).get(0).heard() == 1);
+    passTime(60_000);
+    assertEquals(1, pending(topic).size());
+    passTime(60_000);
+    assertEquals(List.of(), pending(topic));
   }
 
   @Test
@@ -543,7 +623,7 @@ class RemotingSendsTest {
     atLeader.call(
         SEND, fields("TRAN_MSG=true;PGROUP=others;CHECK_IMMUNITY_TIME_IN_SECONDS=9999"), "x");
 
-    passTime(Limits.FIRST_CHECK_MILLIS);
+    passTime(SendCluster.FIRST_CHECK_MILLIS);
 
     Received check = atFollower.request(39);
     ReadMessage message = ReadMessage.all(ByteString.copyFrom(check.body())).get(0);
@@ -567,7 +647,11 @@ class RemotingSendsTest {
     assertEquals(0, endByAddress(atLeader, halves.get(2), 8).code());
 
     assertEquals(List.of("here", "elsewhere"), bodies());
+    long late = CLUSTER.brokers.stats(0).lateCommits.total();
     assertTrue(endByAddress(atLeader, halves.get(1), 8).remark().contains("rolled back before"));
+    end(halves.get(0), 8);
+    assertEquals(1, endByAddress(atFollower, halves.get(0), 12).code());
+    assertEquals(late + 1, CLUSTER.brokers.stats(0).lateCommits.total());
     assertTrue(
         endByAddress(atLeader, atLeader.call(SEND, fields(""), "plain"), 8)
             .remark()
@@ -577,7 +661,7 @@ class RemotingSendsTest {
   @Test
   void aCheckIsAnsweredByItsAddress() throws IOException {
     place(atFollower.call(SEND, fields("UNIQ_KEY=A;TRAN_MSG=true"), "checked"));
-    passTime(Limits.FIRST_CHECK_MILLIS);
+    passTime(SendCluster.FIRST_CHECK_MILLIS);
     var answer = new HashMap<>(atFollower.request(39).fields());
     answer.putAll(Map.of("transactionId", "A", "commitOrRollback", "8"));
 
@@ -597,7 +681,7 @@ class RemotingSendsTest {
     place(sender.call(SEND, fields("TRAN_MSG=true", "ns", "a"), "half"));
     sender.close();
 
-    passTime(Limits.FIRST_CHECK_MILLIS);
+    passTime(SendCluster.FIRST_CHECK_MILLIS);
 
     ReadMessage checked =
         ReadMessage.all(ByteString.copyFrom(atFollower.request(39).body())).get(0);
@@ -792,6 +876,18 @@ class RemotingSendsTest {
   private static void passTime(long millis) {
     CLUSTER.group.passTime(millis);
     CLUSTER.group.apply(new Command.AdvanceTime());
+  }
+
+  private static void setChecksOfLeader(String... settings) {
+    CLUSTER
+        .brokers
+        .context(0)
+        .port()
+        .setChecks(CheckOptions.of(Settings.parse(CheckOptions.KEYS, settings)));
+  }
+
+  private static byte[] batchOf(int messages) throws IOException {
+    return batch(Collections.nCopies(messages, "m").toArray(String[]::new));
   }
 
   private static byte[] batch(String... bodies) throws IOException {

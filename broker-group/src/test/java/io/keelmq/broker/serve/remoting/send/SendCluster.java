@@ -40,6 +40,9 @@ final class SendCluster {
 
   static final int NODES = 3;
 
+  /** The default for Remoting producers. */
+  static final long FIRST_CHECK_MILLIS = 30_000;
+
   private final List<EdgeSecurity> securities =
       Stream.generate(EdgeSecurity::none).limit(NODES).toList();
   final ApiCluster brokers;
@@ -63,6 +66,9 @@ final class SendCluster {
                 Settings.parse(
                     RemotingOptions.KEYS,
                     "remoting.create.topics=on",
+                    "remoting.delay.levels="
+                        + RemotingOptions.DEFAULTS.delayLevels().text()
+                        + " 7d",
                     "remoting.deduplicate=" + deduplicate)),
             RocketmqOptions.of(Settings.parse(RocketmqOptions.KEYS, "namespaces=prefix")),
             cluster.logTime(),

@@ -13,6 +13,7 @@ import io.keelmq.broker.serve.rpc.HeldName;
 import io.keelmq.broker.state.model.HeldId;
 import io.keelmq.fuzz.Fuzz;
 import io.keelmq.remoting.RemotingException;
+import io.keelmq.remoting.RemotingOptions;
 import java.io.ByteArrayOutputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
@@ -44,7 +45,12 @@ class SendFuzzTest {
                   MessageProperties.parse(MessageProperties.format(message.properties())));
               return message
                   .toRecord()
-                  .setDueMillis(Delays.dueMillis(message, 1_000, Duration.ofDays(1)))
+                  .setDueMillis(
+                      Delays.dueMillis(
+                          message,
+                          1_000,
+                          RemotingOptions.DEFAULTS.delayLevels(),
+                          Duration.ofDays(1)))
                   .build();
             });
   }
@@ -62,7 +68,7 @@ class SendFuzzTest {
 
     Fuzz.of(List.of(batch.toByteArray()))
         .refusing(RemotingException.class)
-        .bytes(bytes -> SentMessage.ofBatch(ByteString.copyFrom(bytes), 100));
+        .bytes(bytes -> List.copyOf(SentMessage.ofBatch(ByteString.copyFrom(bytes), 100)));
   }
 
   @Test

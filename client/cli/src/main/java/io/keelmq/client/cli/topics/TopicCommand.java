@@ -247,6 +247,12 @@ public final class TopicCommand extends ParentCommand {
     Integer queues;
 
     @Option(
+        names = "--type",
+        paramLabel = "TYPE",
+        description = "mixed: also take the messages of other types. This cannot be undone")
+    Type type;
+
+    @Option(
         names = "--retention",
         paramLabel = "TIME",
         converter = Converters.Retention.class,
@@ -282,13 +288,14 @@ public final class TopicCommand extends ParentCommand {
     @Override
     public Integer call() {
       if (queues == null
+          && type == null
           && retention == null
           && retentionBytes == null
           && queueChoice == null
           && deduplicate == null
           && groups.isEmpty()) {
         throw CliError.usage(
-            "nothing to change: give --queues, --retention, --retention-bytes, --queue-choice, --deduplicate or --groups");
+            "nothing to change: give --queues, --type, --retention, --retention-bytes, --queue-choice, --deduplicate or --groups");
       }
       var change =
           AlterTopicRequest.newBuilder()
@@ -299,6 +306,9 @@ public final class TopicCommand extends ParentCommand {
       if (queues != null) {
         checkQueues(queues);
         change.setQueues(queues);
+      }
+      if (type != null) {
+        change.setType(type.value);
       }
       if (retention != null) {
         change.setRetentionMillis(retention.toMillis());
