@@ -113,6 +113,7 @@ class ArchitectureTest {
           broker.serve.admin            broker broker.serve.access broker.serve.catalogue
           broker.serve.admin            broker.serve.publish broker.serve.read broker.serve.rpc
           broker.serve.admin            broker.state.machine broker.state.model common server v1
+          broker.serve.admin            broker.state.codec
           broker.serve.api              broker broker.memory broker.serve.access broker.serve.admin
           broker.serve.api              broker.serve.catalogue broker.serve.cluster
           broker.serve.api              broker.serve.consume broker.serve.offsets
@@ -136,7 +137,7 @@ class ArchitectureTest {
           broker.serve.polls            common edge.memory server v1
           broker.serve.publish          broker broker.serve.rpc broker.state.machine
           broker.serve.publish          broker.state.model common edge.memory route server v1
-          broker.serve.publish          broker.state.codec v1.log
+          broker.serve.publish          broker.state.codec v1.log broker.serve.read
           broker.serve.read             broker broker.serve.filter broker.serve.rpc
           broker.serve.read             broker.state.machine broker.state.model common edge.guard
           broker.serve.read             route server v1

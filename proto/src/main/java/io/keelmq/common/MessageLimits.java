@@ -13,6 +13,12 @@ public final class MessageLimits {
   public static final int MAX_MESSAGE_ID_BYTES = 128;
   public static final int MAX_MESSAGE_GROUP_BYTES = 63;
 
+  /**
+   * The name of a message in a lite topic. It is stored as the message group, so brokers accept one
+   * of this size.
+   */
+  public static final int MAX_LITE_NAME_BYTES = 64;
+
   /** The born host and the trace context together. */
   public static final int MAX_ORIGIN_BYTES = 1_024;
 

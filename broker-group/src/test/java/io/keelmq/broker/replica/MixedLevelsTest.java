@@ -20,11 +20,14 @@ import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.ConsumptionKind;
 import io.keelmq.broker.state.model.Deduplication;
 import io.keelmq.broker.state.model.LevelRange;
+import io.keelmq.broker.state.model.LiteBinding;
+import io.keelmq.broker.state.model.LiteStart;
 import io.keelmq.broker.state.model.Reply;
 import io.keelmq.broker.state.model.Spread;
 import io.keelmq.broker.state.model.StateRecords;
 import io.keelmq.broker.state.model.TopicType;
 import io.keelmq.broker.state.testing.LevelFive;
+import io.keelmq.broker.state.testing.LiteScript;
 import io.keelmq.broker.state.testing.Spreads;
 import io.keelmq.broker.state.testing.StateScript;
 import io.keelmq.raftlog.LogRecord;
@@ -160,6 +163,16 @@ class MixedLevelsTest {
               place,
               new Command.MarkRetries("g", List.of(0L), true),
               new Command.SetLimits("topics", 300_000),
+              LiteScript.createTopic(0, 0),
+              LiteScript.createGroup("lite", LiteBinding.to(LiteScript.TOPIC), 3),
+              new Command.SubscribeNames(
+                  "lite",
+                  LiteScript.TOPIC,
+                  "c",
+                  List.of("a"),
+                  List.of(),
+                  false,
+                  LiteStart.CONTINUE),
               new Command.CreateTopic("once", TopicType.NORMAL, 1, 0, 0, false, Deduplication.ON),
               new Command.AlterTopic("once", TopicType.MIXED),
               new Command.StartOffsets("started", "once", 0),

@@ -22,6 +22,9 @@ import io.keelmq.broker.state.model.FilterText;
 import io.keelmq.broker.state.model.HeldId;
 import io.keelmq.broker.state.model.LeaseId;
 import io.keelmq.broker.state.model.LevelRange;
+import io.keelmq.broker.state.model.Limits;
+import io.keelmq.broker.state.model.LiteBinding;
+import io.keelmq.broker.state.model.LiteStart;
 import io.keelmq.broker.state.model.LockOwner;
 import io.keelmq.broker.state.model.OffsetSet;
 import io.keelmq.broker.state.model.Reply;
@@ -37,6 +40,7 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
+import java.util.EnumSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
@@ -81,7 +85,7 @@ final class GoldenContent {
     replica.apply(
         Reply.TopicSettings.class,
         new Command.CreateTopic("golden-by-size", TopicType.NORMAL, 1, 0, 1 << 20));
-    for (TopicType type : TopicType.values()) {
+    for (TopicType type : EnumSet.range(TopicType.NORMAL, TopicType.MIXED)) {
       replica.apply(
           Reply.TopicSettings.class,
           new Command.CreateTopic(topic(type), type, 2, type == TopicType.NORMAL ? 0 : 86_400_000));
@@ -118,6 +122,7 @@ final class GoldenContent {
     deduplicatedTopic();
     compressedBodies();
     changedType();
+    liteTopic();
     apply(new Command.SetLimits("topics", 300_000));
     send(TopicType.NORMAL, 0, 30);
     sendByMessageId(TopicType.FIFO, 1, 5);
@@ -538,6 +543,48 @@ final class GoldenContent {
         new Command.SendMessages(new Command.ClientMessageIds("golden-client"), List.of(run)),
         record);
     replica.apply(Reply.TopicSettings.class, new Command.AlterTopic(name, TopicType.MIXED));
+  }
+
+  /** A name with a subscriber and a suspended lease. */
+  private void liteTopic() {
+    String name = topic(TopicType.LITE);
+    replica.apply(
+        Reply.TopicSettings.class,
+        new Command.CreateTopic(
+            name,
+            TopicType.LITE,
+            1,
+            0,
+            0,
+            false,
+            Deduplication.DEFAULT,
+            Limits.MAX_LITE_EXPIRY_MILLIS));
+    apply(
+        new Command.CreateConsumerGroup(
+            name, ConsumerGroupSettings.of(ConsumptionKind.LEASE).boundTo(LiteBinding.to(name))));
+    apply(
+        new Command.SubscribeNames(
+            name, name, "c", List.of("a"), List.of(), false, LiteStart.FIRST));
+    ByteBuffer record = record();
+    Run run = new Run(name, 0, 1, 0, record.remaining(), List.of("m")).withLiteNames(List.of("a"));
+    replica.apply(
+        Reply.Stored.class,
+        new Command.SendMessages(new Command.ClientMessageIds("a"), List.of(run)),
+        record);
+    var grant = new Command.FromNames(List.of(new Command.Candidates(1, OffsetSet.of(0))));
+    Reply.Leased leased =
+        replica.apply(
+            Reply.Leased.class,
+            new Command.GrantLeases(
+                name, name, 0, 0, "c", "", Limits.MAX_INVISIBLE_MILLIS, List.of(grant)));
+    var suspend =
+        new Command.Settlement(
+            Command.SettlementKind.SUSPEND,
+            leased.leases().get(0).id(),
+            OffsetSet.EMPTY,
+            Limits.MAX_INVISIBLE_MILLIS);
+    replica.apply(
+        Reply.Settled.class, new Command.SettleLeases(name, name, 0, 0, List.of(suspend)));
   }
 
   /** Stores a body of each method in a queue, and as a half message. */

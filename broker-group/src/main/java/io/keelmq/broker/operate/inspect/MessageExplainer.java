@@ -6,6 +6,7 @@ import io.keelmq.broker.serve.read.MessageGroupHash;
 import io.keelmq.broker.serve.read.ReadStarts;
 import io.keelmq.broker.serve.read.RecordHead;
 import io.keelmq.broker.serve.read.RunRecords;
+import io.keelmq.broker.state.machine.LiteView;
 import io.keelmq.broker.state.machine.RetryView;
 import io.keelmq.broker.state.machine.StateView;
 import io.keelmq.broker.state.model.ConsumptionKind;
@@ -270,6 +271,11 @@ final class MessageExplainer {
     if (own.isPresent()) {
       return inBatch(group, own.get());
     }
+    boolean selectsNames = group.settings().selectsNames(topic);
+    LiteView lite = state.lite(topic.id());
+    if (selectsNames && lite.nameId(offset).isEmpty()) {
+      return standing(State.DONE, "Its name has expired, so the group does not get it any more.");
+    }
     if (state.isStartUndecided(at)) {
       return standing(
           State.QUEUED,
@@ -280,11 +286,13 @@ final class MessageExplainer {
         .isEmpty()) {
       return settled(group, last);
     }
+    long lockHash =
+        selectsNames ? lite.nameId(offset).orElse(MessageGroupHash.NONE) : messageGroupHash;
     Optional<OpenBatch> lock =
-        messageGroupHash == MessageGroupHash.NONE
+        lockHash == MessageGroupHash.NONE
             ? Optional.empty()
             : state.findBatch(
-                at, cursor.generation(), batch -> batch.messageGroupHash() == messageGroupHash);
+                at, cursor.generation(), batch -> batch.messageGroupHash() == lockHash);
     if (lock.isPresent()) {
       return standing(
           State.MESSAGE_GROUP_LOCKED,
@@ -293,6 +301,13 @@ final class MessageExplainer {
                   message.getMessageGroup(),
                   lock.get().batch().offsets().first(),
                   inBatch(group, lock.get()).getReason()));
+    }
+    if (selectsNames) {
+      int subscribers = lite.subscribers(group.id(), message.getMessageGroup()).size();
+      return standing(
+          State.QUEUED,
+          "It waits for a subscriber of its name %s. The group has %d."
+              .formatted(message.getMessageGroup(), subscribers));
     }
     List<String> earlier = earlierQueues(group);
     Optional<List<Long>> awaited = state.awaitedMessageGroups(at, cursor.generation());

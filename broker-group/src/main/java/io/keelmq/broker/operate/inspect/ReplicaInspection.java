@@ -385,7 +385,7 @@ final class ReplicaInspection {
     return group.kind() == ConsumptionKind.LEASE
         && !group.settings().fifo()
         && topic.isPresent()
-        && topic.get().activity().getType() == TopicType.FIFO;
+        && List.of(TopicType.FIFO, TopicType.LITE).contains(topic.get().activity().getType());
   }
 
   TopicLoss preview(PreviewTopicChangeRequest request, BooleanSupplier isLate)

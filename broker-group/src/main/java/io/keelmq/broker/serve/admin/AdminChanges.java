@@ -7,6 +7,7 @@ import io.keelmq.broker.serve.rpc.LeaderCall;
 import io.keelmq.broker.serve.rpc.ReplyMapper;
 import io.keelmq.broker.serve.rpc.RpcError;
 import io.keelmq.broker.serve.rpc.ServerContext;
+import io.keelmq.broker.state.codec.LiteCodec;
 import io.keelmq.broker.state.machine.StateView;
 import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.CommandOrigin;
@@ -127,7 +128,7 @@ public final class AdminChanges {
       return Optional.empty();
     }
     long millis = group.getFilterKeepMillis();
-    if (group.getKind() != ConsumerGroupKind.LEASE) {
+    if (group.getKind() != ConsumerGroupKind.LEASE && !group.hasLite()) {
       return Optional.of(
           RpcError.invalid("filter_keep_millis is a setting of groups of kind LEASE"));
     }
@@ -186,6 +187,9 @@ public final class AdminChanges {
                 : OptionalInt.empty(),
             request.hasRetryDelays()
                 ? Optional.of(request.getRetryDelays().getMillisList())
+                : Optional.empty(),
+            request.hasLite()
+                ? Optional.of(LiteCodec.binding(request.getLite()))
                 : Optional.empty());
     return propose(
         origin,

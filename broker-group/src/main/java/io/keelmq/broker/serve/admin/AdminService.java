@@ -67,6 +67,8 @@ import io.keelmq.v1.ListConsumerGroupsRequest;
 import io.keelmq.v1.ListConsumerGroupsResponse;
 import io.keelmq.v1.ListHeldRequest;
 import io.keelmq.v1.ListHeldResponse;
+import io.keelmq.v1.ListLiteNamesRequest;
+import io.keelmq.v1.ListLiteNamesResponse;
 import io.keelmq.v1.ListReplicasRequest;
 import io.keelmq.v1.ListReplicasResponse;
 import io.keelmq.v1.ListTopicsRequest;
@@ -91,6 +93,8 @@ import io.keelmq.v1.SetLimitRequest;
 import io.keelmq.v1.SetLimitResponse;
 import io.keelmq.v1.StartReplicaRequest;
 import io.keelmq.v1.StartReplicaResponse;
+import io.keelmq.v1.SyncLiteNamesRequest;
+import io.keelmq.v1.SyncLiteNamesResponse;
 import io.keelmq.v1.TakeSnapshotRequest;
 import io.keelmq.v1.TakeSnapshotResponse;
 import io.keelmq.v1.Topic;
@@ -298,6 +302,11 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
         RequestChecks.consumerGroup(group.getConsumerGroup())
             .or(() -> RequestChecks.kind(group.getKind()))
             .or(() -> changes.checkFilterKeep(group))
+            .or(
+                () ->
+                    group.hasLite()
+                        ? RequestChecks.topic(group.getLite().getTopic())
+                        : Optional.empty())
             .or(() -> AdminChanges.checkRetryDelays(group.getRetryDelaysMillisCount()))
             .or(catalogue::checkIsFirst),
         AdminGrpc.getCreateConsumerGroupMethod(),
@@ -313,6 +322,11 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
         caller,
         RequestChecks.consumerGroup(request.getConsumerGroup())
             .or(() -> AdminChanges.checkRetryDelays(request.getRetryDelays().getMillisCount()))
+            .or(
+                () ->
+                    request.hasLite()
+                        ? RequestChecks.topic(request.getLite().getTopic())
+                        : Optional.empty())
             .or(catalogue::checkIsFirst),
         AdminGrpc.getAlterConsumerGroupMethod(),
         request.toBuilder().setOrigin(origin).build(),
@@ -430,6 +444,26 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
 
   private static Optional<RpcError> groupAndTopic(String consumerGroup, String topic) {
     return RequestChecks.consumerGroup(consumerGroup).or(() -> RequestChecks.topic(topic));
+  }
+
+  @Override
+  public void syncLiteNames(
+      SyncLiteNamesRequest request, StreamObserver<SyncLiteNamesResponse> caller) {
+    change(
+        caller,
+        LiteSync.check(request).or(catalogue::checkIsFirst),
+        AdminGrpc.getSyncLiteNamesMethod(),
+        request,
+        () -> new LiteSync(context, request));
+  }
+
+  @Override
+  public void listLiteNames(
+      ListLiteNamesRequest request, StreamObserver<ListLiteNamesResponse> caller) {
+    query(
+        caller,
+        LiteListing.check(request).or(catalogue::checkIsFirst),
+        state -> LiteListing.page(state, request));
   }
 
   @Override

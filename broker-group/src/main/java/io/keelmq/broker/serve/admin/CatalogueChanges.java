@@ -119,12 +119,23 @@ final class CatalogueChanges {
                     Code.TOPIC_EXISTS,
                     "topic " + topic.getTopic() + " holds the retries of a consumer group"))
             .run(done);
+      } else if (isLite(request)) {
+        createHere(origin, topic.toBuilder().clearQueues().build(), 1).run(done);
       } else if (placer.spreads(request) || isInCatalogue(topic.getTopic())) {
         placer.create(request).run(done);
       } else {
         createHere(origin, topic, DEFAULT_QUEUES).run(done);
       }
     };
+  }
+
+  /**
+   * Such a topic gets one queue here, whatever defaults a tool has sent. A request that names
+   * another broker group is left to the placer, whose command is rejected.
+   */
+  private boolean isLite(CreateTopicRequest request) {
+    return request.getTopic().getType() == io.keelmq.v1.TopicType.LITE
+        && request.getGroupsList().stream().allMatch(context.group()::equals);
   }
 
   private LeaderCall.AtLeader<Topic> createHere(Origin origin, Topic topic, int defaultQueues) {
@@ -137,7 +148,8 @@ final class CatalogueChanges {
             topic.getRetentionMillis(),
             topic.getRetentionBytes(),
             topic.getBrokerChoosesQueue(),
-            Deduplication.ofCode(topic.getDeduplicationValue())),
+            Deduplication.ofCode(topic.getDeduplicationValue()),
+            topic.getLiteExpiryMillis()),
         CatalogueChanges::topic);
   }
 
@@ -220,7 +232,10 @@ final class CatalogueChanges {
                     : Optional.empty(),
                 request.hasType()
                     ? Optional.of(ReplyMapper.type(request.getType()))
-                    : Optional.empty()),
+                    : Optional.empty(),
+                request.hasLiteExpiryMillis()
+                    ? OptionalLong.of(request.getLiteExpiryMillis())
+                    : OptionalLong.empty()),
             CatalogueChanges::topic);
     return done -> {
       // Naming broker groups spreads a topic that is in one of them.

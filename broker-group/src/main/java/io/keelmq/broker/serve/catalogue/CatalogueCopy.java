@@ -104,7 +104,12 @@ record CatalogueCopy(String group, StateView state) {
 
   private List<Command> copy(ConsumerGroup wanted) {
     String name = wanted.getConsumerGroup();
-    ConsumerGroupSettings settings = ReplyMapper.settings(wanted);
+    // Only the first broker group has lite topics, so a binding need not wait for the level here.
+    ConsumerGroupSettings settings =
+        ReplyMapper.settings(
+            state.features().allows(Feature.LITE_TOPICS)
+                ? wanted
+                : wanted.toBuilder().clearLite().build());
     Optional<ConsumerGroupSettings> present =
         state.consumerGroup(name).map(StateRecords.ConsumerGroup::settings);
     if (present.filter(settings::equals).isPresent()) {
@@ -115,7 +120,8 @@ record CatalogueCopy(String group, StateView state) {
             name,
             OptionalLong.of(settings.filterKeepMillis()),
             OptionalInt.of(settings.maxAttempts()),
-            Optional.of(settings.retryDelaysMillis()));
+            Optional.of(settings.retryDelaysMillis()),
+            settings.lite());
     return List.of(
         present.filter(now -> now.with(alter).equals(settings)).isPresent()
             ? alter

@@ -161,6 +161,9 @@ public final class TopicPlacer {
               Code.TOPIC_NOT_FOUND, "topic %s does not exist".formatted(request.getTopic())));
     }
     Topic topic = present.get();
+    if (request.getLiteExpiryMillis() != 0 && !topic.isLite()) {
+      return new Step.Refuse(RpcError.invalid(topic.whyNotLite()));
+    }
     if (topic.spread().isPresent() && !topic.isInCatalogue()) {
       return new Step.Refuse(
           RpcError.invalid(

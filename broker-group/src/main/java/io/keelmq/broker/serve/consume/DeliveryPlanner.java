@@ -7,6 +7,7 @@ import io.keelmq.broker.serve.rpc.InFlightBytes;
 import io.keelmq.broker.serve.rpc.RpcError;
 import io.keelmq.broker.serve.rpc.ServerContext;
 import io.keelmq.broker.serve.rpc.Traffic;
+import io.keelmq.broker.state.model.ConsumerGroupSettings;
 import io.keelmq.broker.state.model.ConsumptionKind;
 import io.keelmq.broker.state.model.StateRecords;
 import io.keelmq.broker.state.model.Topic;
@@ -63,6 +64,13 @@ final class DeliveryPlanner {
   private final PolledLeases polled;
   private final PlannerClients clients;
   private final PlannerQueues queues;
+
+  /**
+   * Present if the group selects names of the topic. It then is the source instead of the queues.
+   */
+  private final Optional<PlannerNames> names;
+
+  private final PlanSource source;
   private final ConsumerGroupMembers members = new ConsumerGroupMembers();
   private final PlannerFilters filters;
   private final PlannerStreams streams;
@@ -111,7 +119,11 @@ final class DeliveryPlanner {
             mail,
             this::refuse,
             this::end);
-    this.streams = new PlannerStreams(context, unsent, filters, members);
+    this.names =
+        group.settings().selectsNames(topic)
+            ? Optional.of(new PlannerNames(context, key, mail))
+            : Optional.empty();
+    this.streams = new PlannerStreams(context, unsent, filters, members, names);
     var records = new RecordSource(context.replica().log());
     this.planning =
         new Planning(
@@ -137,7 +149,13 @@ final class DeliveryPlanner {
     this.clients = new PlannerClients(context, settles, polled, key.groupId(), key.topicId());
     var deliveries =
         new LeaseDeliveries(
-            context, key, new Traffic.Key(topic.name(), group.name()), records, clients, unsent);
+            context,
+            key,
+            new Traffic.Key(topic.name(), group.name()),
+            records,
+            clients,
+            unsent,
+            topic.isLite());
     this.queues =
         new PlannerQueues(
             context,
@@ -148,6 +166,7 @@ final class DeliveryPlanner {
             filters,
             streams,
             mail);
+    this.source = names.isPresent() ? names.get() : queues;
     this.grants =
         new GrantsInFlight(
             context,
@@ -155,7 +174,7 @@ final class DeliveryPlanner {
             this.topic,
             leadership.term(),
             unsent,
-            queues,
+            source,
             clients,
             deliveries,
             streams,
@@ -220,6 +239,15 @@ final class DeliveryPlanner {
   void readied(int queue, long fromOffset) {
     mail.readied(queue, fromOffset);
     wake();
+  }
+
+  /** Called on the listener thread when a name of a lite topic may have messages to deliver. */
+  void named(String name) {
+    if (names.isPresent()) {
+      mail.named(name);
+      // Also without a waiting consumer, so that the names do not pile up.
+      mail.call();
+    }
   }
 
   private void wake() {
@@ -288,6 +316,9 @@ final class DeliveryPlanner {
       end(RpcError.noLeader("this replica is not the leader any more"));
     }
     mail.takeNotes(queues);
+    if (names.isPresent()) {
+      mail.takeNames().forEach(names.get()::activate);
+    }
     if (queues.isOutgrown()) {
       refresh();
     }
@@ -364,8 +395,21 @@ final class DeliveryPlanner {
         .state()
         .consumerGroup(key.groupId())
         .filter(
-            now -> now.kind() != ConsumptionKind.LEASE || now.settings().fifo() != planning.fifo())
+            now ->
+                now.kind() != ConsumptionKind.LEASE
+                    || now.settings().fifo() != planning.fifo()
+                    || selectsNames(now.settings()) != names.isPresent())
         .isPresent();
+  }
+
+  /** A deleted topic counts as no change: it has an error of its own. */
+  private boolean selectsNames(ConsumerGroupSettings settings) {
+    return settings.lite().isPresent()
+        && planning
+            .state()
+            .topic(key.topicId())
+            .map(settings::selectsNames)
+            .orElse(names.isPresent());
   }
 
   private boolean runTasks() {
@@ -397,6 +441,18 @@ final class DeliveryPlanner {
   }
 
   private void attached(Attachment stream) {
+    if (names.isPresent() && !stream.filter().takesAll()) {
+      stream.gone = true;
+      stream
+          .consumer()
+          .refused(
+              new RpcError(
+                  Code.ILLEGAL_FILTER_EXPRESSION,
+                  "consumer group "
+                      + consumerGroup
+                      + " selects messages by name: leave out the filter"));
+      return;
+    }
     if (stream.isPoll()) {
       stream.again.addAll(polled.attach(stream));
       add(stream);
@@ -466,8 +522,8 @@ final class DeliveryPlanner {
     if (!streams.anybodyWaits() || !grants.hasCapacity()) {
       return false;
     }
-    boolean again = streams.anybodyIsOwed();
-    Optional<Attachment> next = streams.next();
+    Optional<Attachment> owed = streams.nextOwed();
+    Optional<Attachment> next = owed.isPresent() ? owed : source.next();
     if (next.isEmpty()) {
       return false;
     }
@@ -480,12 +536,12 @@ final class DeliveryPlanner {
       return false;
     }
     context.stats().plannerRuns.increment();
-    if (again) {
+    if (owed.isPresent()) {
       grants.deliverAgain(stream, stream.again.remove());
       grants.decided(stream);
     } else {
       Optional<GrantPlan> plan =
-          queues.plan(stream, Math.min(GRANT_BYTES, MAX_UNSENT_BYTES - stream.unsentBytes));
+          source.plan(stream, Math.min(GRANT_BYTES, MAX_UNSENT_BYTES - stream.unsentBytes));
       if (plan.isEmpty()) {
         return true;
       }

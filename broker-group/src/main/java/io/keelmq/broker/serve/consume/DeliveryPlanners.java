@@ -208,6 +208,12 @@ public final class DeliveryPlanners {
         if (planner != null) {
           planner.readied(ready.queue(), ready.fromOffset());
         }
+      } else if (effect instanceof Effect.LiteNameGrew grew) {
+        ofTopic
+            .getOrDefault(grew.topicId(), Set.of())
+            .forEach(planner -> planner.named(grew.name()));
+      } else if (effect instanceof Effect.LiteNameReady ready) {
+        find(ready.groupId(), ready.topicId()).ifPresent(planner -> planner.named(ready.name()));
       } else if (effect instanceof Effect.GroupResumed resumed) {
         planners.forEach(
             (key, planner) -> {

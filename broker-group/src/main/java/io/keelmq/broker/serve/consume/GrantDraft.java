@@ -1,6 +1,7 @@
 package io.keelmq.broker.serve.consume;
 
 import io.keelmq.broker.serve.read.MessageGroupHash;
+import io.keelmq.broker.serve.read.RecordSource;
 import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.LeaseId;
 import io.keelmq.broker.state.model.Limits;
@@ -82,6 +83,42 @@ final class GrantDraft {
 
   long bytesLeft() {
     return wantedBytes - bytes;
+  }
+
+  /** A number of messages and their approximate size. */
+  record Fit(int messages, long bytes) {}
+
+  /**
+   * How many of the wanted messages in these runs fit into the bytes that are left. The first
+   * always does.
+   */
+  Fit fit(OffsetSet wanted, List<StoredRun> its) {
+    long used = 0;
+    int count = 0;
+    for (StoredRun run : its) {
+      long each = bytesEach(run);
+      int of = wanted.between(run.firstOffset(), RecordSource.endOf(run)).size();
+      long capacity = Math.max(count == 0 ? 1 : 0, (bytesLeft() - used) / each);
+      int taken = (int) Math.min(of, capacity);
+      count += taken;
+      used += taken * each;
+      if (taken < of) {
+        break;
+      }
+    }
+    return new Fit(count, used);
+  }
+
+  static long bytesEach(StoredRun run) {
+    return Math.max(1, run.bytes() / (run.skip() + run.count()));
+  }
+
+  /** Adds a grant of the next messages of a name in a lite topic. */
+  void addOfName(Command.Candidates next, long moreBytes, List<StoredRun> its) {
+    messages += next.offsets().size();
+    bytes += moreBytes;
+    parts++;
+    end(new Command.FromNames(List.of(next)), its);
   }
 
   /**
@@ -226,7 +263,7 @@ final class GrantDraft {
     return taken;
   }
 
-  GrantPlan plan(PlannedQueue queue, int generation, Attachment consumer, int judgedUpTo) {
+  GrantPlan plan(int queue, int generation, Attachment consumer, int judgedUpTo) {
     hashes.remove(MessageGroupHash.NONE);
     return new GrantPlan(
         queue,

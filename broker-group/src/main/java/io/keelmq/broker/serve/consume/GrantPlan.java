@@ -19,7 +19,7 @@ import java.util.Set;
  * @param judgedUpTo number of the group's newest filter that messages were compared with
  */
 record GrantPlan(
-    PlannedQueue queue,
+    int queue,
     int generation,
     Attachment consumer,
     int messages,

@@ -36,7 +36,7 @@ final class GrantsInFlight {
   private final String topic;
   private final long term;
   private final InFlightBytes unsent;
-  private final PlannerQueues queues;
+  private final PlanSource source;
   private final PlannerClients clients;
   private final LeaseDeliveries deliveries;
   private final PlannerStreams streams;
@@ -62,7 +62,7 @@ final class GrantsInFlight {
       String topic,
       long term,
       InFlightBytes unsent,
-      PlannerQueues queues,
+      PlanSource source,
       PlannerClients clients,
       LeaseDeliveries deliveries,
       PlannerStreams streams,
@@ -73,7 +73,7 @@ final class GrantsInFlight {
     this.topic = topic;
     this.term = term;
     this.unsent = unsent;
-    this.queues = queues;
+    this.source = source;
     this.clients = clients;
     this.deliveries = deliveries;
     this.streams = streams;
@@ -108,7 +108,7 @@ final class GrantsInFlight {
             new Command.GrantLeases(
                 consumerGroup,
                 topic,
-                plan.queue().queue(),
+                plan.queue(),
                 plan.generation(),
                 stream.clientId(),
                 stream.attemptId(),
@@ -156,7 +156,7 @@ final class GrantsInFlight {
     } else {
       rejected(plan, applied.reply());
     }
-    queues.ended(plan, leased, judged);
+    source.ended(plan, leased, judged);
     decided(stream);
   }
 
@@ -174,7 +174,7 @@ final class GrantsInFlight {
 
   private void deliver(GrantPlan plan, Reply.Lease lease) {
     Attachment stream = plan.consumer();
-    var key = new LeaseKey(plan.queue().queue(), plan.generation(), lease.id());
+    var key = new LeaseKey(plan.queue(), plan.generation(), lease.id());
     if (lease.offsets().size() > stream.credit) {
       // A message group became free between plan and grant, so more was leased than requested.
       clients.release(key, lease.offsets());
@@ -226,7 +226,7 @@ final class GrantsInFlight {
         "group={} topic={} queue={} a grant was rejected: {}",
         consumerGroup,
         topic,
-        plan.queue().queue(),
+        plan.queue(),
         why.message());
     pause();
   }

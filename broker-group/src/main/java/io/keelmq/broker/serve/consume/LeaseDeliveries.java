@@ -4,6 +4,7 @@ import io.keelmq.broker.serve.read.RecordSource;
 import io.keelmq.broker.serve.rpc.InFlightBytes;
 import io.keelmq.broker.serve.rpc.ServerContext;
 import io.keelmq.broker.serve.rpc.Traffic;
+import io.keelmq.broker.state.machine.LiteView;
 import io.keelmq.broker.state.machine.StateView;
 import io.keelmq.broker.state.model.Names;
 import io.keelmq.broker.state.model.OffsetSet;
@@ -75,6 +76,7 @@ final class LeaseDeliveries {
   private final RecordSource records;
   private final PlannerClients clients;
   private final InFlightBytes unsent;
+  private final boolean isLite;
   private final ArrayDeque<Stalled> stalled = new ArrayDeque<>();
 
   LeaseDeliveries(
@@ -83,13 +85,15 @@ final class LeaseDeliveries {
       Traffic.Key labels,
       RecordSource records,
       PlannerClients clients,
-      InFlightBytes unsent) {
+      InFlightBytes unsent,
+      boolean isLite) {
     this.context = context;
     this.key = key;
     this.labels = labels;
     this.records = records;
     this.clients = clients;
     this.unsent = unsent;
+    this.isLite = isLite;
   }
 
   /** Delivers a lease, or releases it if its consumer takes no more. */
@@ -228,6 +232,10 @@ final class LeaseDeliveries {
               .setFirst(found.offsets().rangeFirst(range))
               .setCount(
                   (int) (found.offsets().rangeEnd(range) - found.offsets().rangeFirst(range))));
+    }
+    if (isLite) {
+      LiteView lite = context.replica().state().lite(key.topicId());
+      found.offsets().forEach(offset -> delivery.addLiteOffsets(lite.number(offset)));
     }
     to.unsentBytes += bytes;
     unsent.add(bytes);

@@ -360,24 +360,12 @@ final class PlannedQueue {
   private boolean take(Planning in, GrantDraft draft, Batch batch, OffsetSet live, OffsetSet gone) {
     OffsetSet wanted = live.lowest(draft.messagesLeft());
     List<StoredRun> its = RecordSource.runs(in.state(), in.topicId(), queue, wanted);
-    long bytes = 0;
-    int count = 0;
-    for (StoredRun run : its) {
-      long each = bytesEach(run);
-      int of = wanted.between(run.firstOffset(), RecordSource.endOf(run)).size();
-      long capacity = Math.max(count == 0 ? 1 : 0, (draft.bytesLeft() - bytes) / each);
-      int taken = (int) Math.min(of, capacity);
-      count += taken;
-      bytes += taken * each;
-      if (taken < of) {
-        break;
-      }
-    }
-    OffsetSet taken = count == 0 ? OffsetSet.EMPTY : wanted.lowest(count);
+    GrantDraft.Fit fit = draft.fit(wanted, its);
+    OffsetSet taken = wanted.lowest(fit.messages());
     if (taken.isEmpty() && gone.isEmpty()) {
       return false;
     }
-    draft.addReady(batch, taken, bytes, gone, its);
+    draft.addReady(batch, taken, fit.bytes(), gone, its);
     return true;
   }
 
@@ -450,10 +438,6 @@ final class PlannedQueue {
     return RecordCut.skip(records, 0, run.bytes(), run.skip() + toOffset - run.firstOffset());
   }
 
-  private static long bytesEach(StoredRun run) {
-    return Math.max(1, run.bytes() / (run.skip() + run.count()));
-  }
-
   private void planFromCursor(
       Planning in,
       MessageFilter filter,
@@ -511,7 +495,7 @@ final class PlannedQueue {
       if (run.isEmpty()) {
         return;
       }
-      long each = bytesEach(run.get());
+      long each = GrantDraft.bytesEach(run.get());
       long capacity = Math.min(draft.messagesLeft(), Math.max(1, draft.bytesLeft() / each));
       long end =
           Math.min(
@@ -622,7 +606,7 @@ final class PlannedQueue {
   }
 
   private GrantPlan reserve(Planning in, GrantDraft draft, Attachment consumer) {
-    GrantPlan plan = draft.plan(this, generation, consumer, in.filters().newest());
+    GrantPlan plan = draft.plan(queue, generation, consumer, in.filters().newest());
     grantsInFlight++;
     if (plan.fromCursor()) {
       cursorGrantsInFlight++;

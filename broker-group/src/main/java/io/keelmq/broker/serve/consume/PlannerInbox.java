@@ -4,9 +4,11 @@ import io.keelmq.broker.serve.rpc.ServerContext;
 import java.util.ArrayDeque;
 import java.util.BitSet;
 import java.util.HashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
@@ -39,6 +41,9 @@ final class PlannerInbox {
 
   /** By queue, the offset below which no batch became ready. */
   private final Map<Integer, Long> readied = new HashMap<>();
+
+  /** The names of a lite topic that may have messages. Each pass takes them all. */
+  private Set<String> names = new LinkedHashSet<>();
 
   private boolean closed;
 
@@ -119,6 +124,17 @@ final class PlannerInbox {
   /** Records that a queue may have ready batches. Does not request a pass. */
   synchronized void readied(int queue, long fromOffset) {
     readied.merge(queue, fromOffset, Math::min);
+  }
+
+  /** Records that a name may have messages. Does not request a pass. */
+  synchronized void named(String name) {
+    names.add(name);
+  }
+
+  synchronized Set<String> takeNames() {
+    Set<String> taken = names;
+    names = new LinkedHashSet<>();
+    return taken;
   }
 
   synchronized boolean hasNotes() {

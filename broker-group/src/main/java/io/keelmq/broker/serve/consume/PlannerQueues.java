@@ -22,7 +22,7 @@ import org.slf4j.LoggerFactory;
  * The queues of a planner's topic: which of them may have messages, and which one is next. An
  * inactive queue costs one unset bit. Owned by the planner's pass.
  */
-final class PlannerQueues {
+final class PlannerQueues implements PlanSource {
 
   /** On PRIORITY topics, one of this many plans uses the next queue, whatever its priority. */
   private static final int GUARD_EVERY = 8;
@@ -160,8 +160,19 @@ final class PlannerQueues {
     }
   }
 
+  @Override
+  public Optional<Attachment> next() {
+    for (FilterUse use : filters.uses()) {
+      if (use.hasWaiting() && !use.active.isEmpty()) {
+        return Optional.of(use.waiting.iterator().next());
+      }
+    }
+    return Optional.empty();
+  }
+
   /** Plans the next messages for one consumer, from the next queue. */
-  Optional<GrantPlan> plan(Attachment stream, long bytes) {
+  @Override
+  public Optional<GrantPlan> plan(Attachment stream, long bytes) {
     BitSet active = stream.use().active;
     PlannedQueue queue = queues.get(pick(stream.use()));
     if (isStartUndecided(queue.queue())
@@ -327,12 +338,14 @@ final class PlannerQueues {
   }
 
   /** Ends a plan, see {@link PlannedQueue#ended}. */
-  void ended(GrantPlan plan, int leased, boolean applied) {
-    long pauseMillis = plan.queue().ended(plan, leased, applied);
+  @Override
+  public void ended(GrantPlan plan, int leased, boolean applied) {
+    PlannedQueue queue = queues.get(plan.queue());
+    long pauseMillis = queue.ended(plan, leased, applied);
     if (pauseMillis > 0) {
-      activateLater(plan.queue().queue(), pauseMillis);
-    } else if (planning.fifo() || !plan.queue().wentAsPlanned(plan)) {
-      activate(plan.queue().queue());
+      activateLater(plan.queue(), pauseMillis);
+    } else if (planning.fifo() || !queue.wentAsPlanned(plan)) {
+      activate(plan.queue());
     }
   }
 }

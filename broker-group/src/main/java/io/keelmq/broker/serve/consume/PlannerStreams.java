@@ -35,6 +35,7 @@ final class PlannerStreams {
 
   private final PlannerFilters filters;
   private final ConsumerGroupMembers members;
+  private final Optional<PlannerNames> names;
 
   /** Number of consumers that can take messages. The filters have the consumers themselves. */
   private int waiting;
@@ -55,11 +56,13 @@ final class PlannerStreams {
       ServerContext context,
       InFlightBytes unsent,
       PlannerFilters filters,
-      ConsumerGroupMembers members) {
+      ConsumerGroupMembers members,
+      Optional<PlannerNames> names) {
     this.context = context;
     this.unsent = unsent;
     this.filters = filters;
     this.members = members;
+    this.names = names;
   }
 
   void add(Attachment stream) {
@@ -94,8 +97,9 @@ final class PlannerStreams {
     return open.stream().anyMatch(stream -> stream.unsentBytes > 0);
   }
 
-  boolean anybodyIsOwed() {
-    return !owed.isEmpty();
+  /** The next waiting consumer whose client has leases to be delivered again. */
+  Optional<Attachment> nextOwed() {
+    return owed.isEmpty() ? Optional.empty() : Optional.of(owed.iterator().next());
   }
 
   Optional<Attachment> any() {
@@ -109,19 +113,6 @@ final class PlannerStreams {
 
   List<Attachment> all() {
     return new ArrayList<>(open);
-  }
-
-  /** Returns the next consumer to serve. Empty if no queue may have messages for a waiting one. */
-  Optional<Attachment> next() {
-    if (!owed.isEmpty()) {
-      return Optional.of(owed.iterator().next());
-    }
-    for (FilterUse use : filters.uses()) {
-      if (use.hasWaiting() && !use.active.isEmpty()) {
-        return Optional.of(use.waiting.iterator().next());
-      }
-    }
-    return Optional.empty();
   }
 
   /** Returns a filter that matches the record and has waiting consumers. */
@@ -143,6 +134,9 @@ final class PlannerStreams {
     if (stream.use().waiting.add(stream)) {
       waiting++;
       context.stats().parkedConsumers.increment();
+    }
+    if (names.isPresent()) {
+      names.get().await(stream);
     }
     if (!stream.again.isEmpty()) {
       owed.add(stream);

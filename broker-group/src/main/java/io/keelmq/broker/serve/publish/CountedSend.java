@@ -79,6 +79,9 @@ final class CountedSend {
     if (run.placing().deliverAtMillis() != 0) {
       return "delay";
     }
+    if (!run.liteNames().isEmpty()) {
+      return "lite";
+    }
     return context
             .groups()
             .topic(run.topic())

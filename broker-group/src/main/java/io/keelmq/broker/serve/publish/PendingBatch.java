@@ -123,7 +123,7 @@ final class PendingBatch {
   Command.SendMessages command(ServerContext leader, OpenProducer producer) {
     var runs = new ArrayList<Command.Run>(batch().getRunsCount());
     for (Run run : batch().getRunsList()) {
-      runs.add(
+      var plain =
           new Command.Run(
               run.getTopic(),
               run.getQueue(),
@@ -131,7 +131,8 @@ final class PendingBatch {
               0,
               run.getRecords().size(),
               List.of(),
-              Placings.of(leader, run)));
+              Placings.of(leader, run));
+      runs.add(LiteRuns.named(leader, plain, run.getRecords()));
     }
     return new Command.SendMessages(
         new Command.ProducerSequence(

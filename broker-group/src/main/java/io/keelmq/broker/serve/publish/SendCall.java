@@ -232,7 +232,11 @@ final class SendCall implements LeaderCall.AtLeader<SendResponse> {
     List<byte[]> messages = send.serialized();
     String id = send.request().getMessage().getMessageId();
     if (messages.size() == 1 || allows(Feature.BATCH_IDS)) {
-      return List.of(commandRun(send.request(), queue, messages, id).storedAs(bytesOf(stored)));
+      return List.of(
+          LiteRuns.named(
+              context,
+              commandRun(send.request(), queue, messages, id).storedAs(bytesOf(stored)),
+              send));
     }
     // Each message needs a run and an id of its own. Those of the application may be equal.
     String idOfRest = UUID.nameUUIDFromBytes(id.getBytes(StandardCharsets.UTF_8)) + "/";

@@ -2,6 +2,7 @@ package io.keelmq.broker.serve.read;
 
 import io.keelmq.broker.serve.rpc.RecordScan;
 import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
 import java.util.function.Consumer;
 
 /**
@@ -94,6 +95,13 @@ public final class RecordHead {
    */
   public ByteBuffer message() {
     return entry.slice(from, end - from);
+  }
+
+  /** Empty if there is none. */
+  public String messageGroup() {
+    return groupLength == 0
+        ? ""
+        : StandardCharsets.UTF_8.decode(entry.slice(groupFrom, groupLength)).toString();
   }
 
   public long messageGroupHash() {

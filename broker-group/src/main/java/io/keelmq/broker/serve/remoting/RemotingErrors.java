@@ -90,6 +90,7 @@ public final class RemotingErrors {
           ILLEGAL_MESSAGE_KEY,
           ILLEGAL_MESSAGE_PROPERTY_KEY,
           ILLEGAL_MESSAGE_GROUP,
+          ILLEGAL_LITE_NAME,
           ILLEGAL_DELIVERY_TIME,
           MESSAGE_BODY_TOO_LARGE,
           MESSAGE_PROPERTIES_TOO_LARGE,

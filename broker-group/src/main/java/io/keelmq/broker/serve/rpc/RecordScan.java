@@ -3,7 +3,7 @@ package io.keelmq.broker.serve.rpc;
 import static io.keelmq.common.MessageLimits.AFTER_NAME;
 import static io.keelmq.common.MessageLimits.AFTER_VALUE;
 import static io.keelmq.common.MessageLimits.MAX_BODY_BYTES;
-import static io.keelmq.common.MessageLimits.MAX_MESSAGE_GROUP_BYTES;
+import static io.keelmq.common.MessageLimits.MAX_LITE_NAME_BYTES;
 import static io.keelmq.common.MessageLimits.MAX_MESSAGE_ID_BYTES;
 import static io.keelmq.common.MessageLimits.MAX_ORIGIN_BYTES;
 import static io.keelmq.common.MessageLimits.MAX_PROPERTIES_BYTES;
@@ -166,13 +166,13 @@ public final class RecordScan {
   }
 
   private void messageGroup(int length) {
-    if (length > MAX_MESSAGE_GROUP_BYTES) {
+    if (length > MAX_LITE_NAME_BYTES) {
       throw new Wrong(
           Code.ILLEGAL_MESSAGE_GROUP,
           "message_group has "
               + length
               + " bytes, at most "
-              + MAX_MESSAGE_GROUP_BYTES
+              + MAX_LITE_NAME_BYTES
               + " are allowed");
     }
     boolean ascii = text(length, "message_group");

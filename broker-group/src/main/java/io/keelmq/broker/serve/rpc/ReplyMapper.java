@@ -3,6 +3,7 @@ package io.keelmq.broker.serve.rpc;
 import io.keelmq.broker.ProposalOutcome;
 import io.keelmq.broker.state.codec.CatalogueCodec;
 import io.keelmq.broker.state.codec.DeduplicationCodec;
+import io.keelmq.broker.state.codec.LiteCodec;
 import io.keelmq.broker.state.model.ConsumerGroupSettings;
 import io.keelmq.broker.state.model.ConsumptionKind;
 import io.keelmq.broker.state.model.Rejection;
@@ -57,6 +58,9 @@ public final class ReplyMapper {
       case HELD_NOT_FOUND -> Code.HELD_NOT_FOUND;
       case TRANSACTION_DECIDED -> Code.PRECONDITION_FAILED;
       case QUEUE_MOVED -> Code.QUEUE_MOVED;
+      case ILLEGAL_LITE_NAME -> Code.ILLEGAL_LITE_NAME;
+      case TOO_MANY_LITE_NAMES -> Code.TOO_MANY_LITE_NAMES;
+      case TOO_MANY_LITE_SUBSCRIPTIONS -> Code.TOO_MANY_LITE_SUBSCRIPTIONS;
       case TOPIC_CHANGED,
           ACCESS_CHANGED,
           NOT_CONVERTIBLE,
@@ -111,6 +115,7 @@ public final class ReplyMapper {
             .setQueues(topic.queues())
             .setRetentionMillis(topic.retentionMillis())
             .setRetentionBytes(topic.retentionBytes())
+            .setLiteExpiryMillis(topic.liteExpiryMillis())
             .addAllGrowths(DeduplicationCodec.encode(topic.growths()))
             .setBrokerChoosesQueue(topic.brokerChoosesQueue())
             .setDeduplicationValue(topic.deduplication().code());
@@ -139,6 +144,7 @@ public final class ReplyMapper {
       case TRANSACTION -> TopicType.TRANSACTION;
       case PRIORITY -> TopicType.PRIORITY;
       case MIXED -> TopicType.MIXED;
+      case LITE -> TopicType.LITE;
     };
   }
 
@@ -151,6 +157,7 @@ public final class ReplyMapper {
       case TRANSACTION -> io.keelmq.broker.state.model.TopicType.TRANSACTION;
       case PRIORITY -> io.keelmq.broker.state.model.TopicType.PRIORITY;
       case MIXED -> io.keelmq.broker.state.model.TopicType.MIXED;
+      case LITE -> io.keelmq.broker.state.model.TopicType.LITE;
       case UNRECOGNIZED -> throw new IllegalArgumentException("topic type was not checked");
     };
   }
@@ -175,11 +182,16 @@ public final class ReplyMapper {
           .addAllRetryDelaysMillis(settings.retryDelaysMillis())
           .setFilterKeepMillis(settings.filterKeepMillis());
     }
+    settings.lite().map(LiteCodec::binding).ifPresent(group::setLite);
     return group.build();
   }
 
   /** Converts from protobuf. An unspecified kind is OFFSET. */
   public static ConsumerGroupSettings settings(ConsumerGroup group) {
+    if (group.hasLite()) {
+      return settings(group.toBuilder().clearLite().setKind(ConsumerGroupKind.LEASE).build())
+          .boundTo(LiteCodec.binding(group.getLite()));
+    }
     return group.getKind() == ConsumerGroupKind.LEASE
         ? new ConsumerGroupSettings(
             ConsumptionKind.LEASE,

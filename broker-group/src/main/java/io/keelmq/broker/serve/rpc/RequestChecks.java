@@ -288,6 +288,9 @@ public final class RequestChecks {
       return refuse(
           Code.INVALID_ARGUMENT, "topic type " + topic.getTypeValue() + " is not known here");
     }
+    if (topic.getLiteExpiryMillis() != 0 && topic.getType() != TopicType.LITE) {
+      return refuse(Code.INVALID_ARGUMENT, "only topics of type LITE have names that expire");
+    }
     // 0 stands for the default.
     if (topic.getQueues() != 0) {
       refusal = queues(topic.getQueues());

@@ -108,6 +108,7 @@ final class CommandDecoder {
               known(log.getSubscribeGroup()).getConsumerGroup(),
               log.getSubscribeGroup().getTopic());
       case GRANT_LEASES -> leases.grant(log.getGrantLeases());
+      case SUBSCRIBE_NAMES -> LiteCodec.decode(index, log.getSubscribeNames());
       case UPDATE_FILTERS -> update(known(log.getUpdateFilters()));
       case ALTER_CONSUMER_GROUP -> alterGroup(known(log.getAlterConsumerGroup()));
       case FINISH_DEAD_LETTERS -> leases.finish(log.getFinishDeadLetters());
@@ -192,7 +193,8 @@ final class CommandDecoder {
                       ? new CheckSchedule(run.getCheckIntervalMillis(), run.getMaxChecks())
                       : CheckSchedule.DEFAULT,
                   run.getAnyTopicType()),
-              checksum(run.getRecordBytes())));
+              checksum(run.getRecordBytes()),
+              run.getLiteNamesCount() == 0 ? List.of() : run.getLiteNamesList()));
       position += run.getRecordBytes();
     }
     return new Command.SendMessages(dedup(log), runs);
@@ -260,7 +262,10 @@ final class CommandDecoder {
           log.hasRetentionBytes() ? OptionalLong.of(log.getRetentionBytes()) : OptionalLong.empty(),
           log.hasBrokerChoosesQueue() ? Optional.of(log.getBrokerChoosesQueue()) : Optional.empty(),
           log.hasDeduplication() ? Optional.of(deduplication(log)) : Optional.empty(),
-          log.getTypeValue() == 0 ? Optional.empty() : Optional.of(type(log)));
+          log.getTypeValue() == 0 ? Optional.empty() : Optional.of(type(log)),
+          log.hasLiteExpiryMillis()
+              ? OptionalLong.of(log.getLiteExpiryMillis())
+              : OptionalLong.empty());
     }
     try {
       return new Command.CreateTopic(
@@ -270,7 +275,8 @@ final class CommandDecoder {
           log.getRetentionMillis(),
           log.getRetentionBytes(),
           log.getBrokerChoosesQueue(),
-          deduplication(log));
+          deduplication(log),
+          log.getLiteExpiryMillis());
     } catch (IllegalArgumentException e) {
       throw unreadable(e.getMessage());
     }
@@ -304,14 +310,15 @@ final class CommandDecoder {
     return new Command.PauseConsumerGroup(log.getConsumerGroup(), log.getPaused());
   }
 
-  private static Command alterGroup(AlterConsumerGroup log) {
+  private Command alterGroup(AlterConsumerGroup log) {
     return new Command.AlterConsumerGroup(
         log.getConsumerGroup(),
         log.getKeepsFilterTime()
             ? OptionalLong.empty()
             : OptionalLong.of(log.getFilterKeepMillis()),
         log.hasMaxAttempts() ? OptionalInt.of(log.getMaxAttempts()) : OptionalInt.empty(),
-        log.getSetsRetryDelays() ? Optional.of(log.getRetryDelaysMillisList()) : Optional.empty());
+        log.getSetsRetryDelays() ? Optional.of(log.getRetryDelaysMillisList()) : Optional.empty(),
+        log.hasLite() ? Optional.of(LiteCodec.binding(known(log.getLite()))) : Optional.empty());
   }
 
   private Command convert(ConvertConsumerGroup log) {
@@ -333,7 +340,10 @@ final class CommandDecoder {
               log.hasFilterKeepMillis()
                   ? log.getFilterKeepMillis()
                   : ConsumerGroupSettings.DEFAULT_FILTER_KEEP_MILLIS,
-              log.getRetryDelaysMillisList()));
+              log.getRetryDelaysMillisList(),
+              log.hasLite()
+                  ? Optional.of(LiteCodec.binding(known(log.getLite())))
+                  : Optional.empty()));
     } catch (IllegalArgumentException e) {
       throw unreadable(e.getMessage());
     }

@@ -318,6 +318,11 @@ public final class CommandEncoder {
     }
 
     @Override
+    public LogCommand.Builder visit(Command.SubscribeNames subscribe) {
+      return log.setSubscribeNames(LiteCodec.encode(subscribe));
+    }
+
+    @Override
     public LogCommand.Builder visit(Command.SettleLeases settle) {
       return log.setSettleLeases(LeaseCommands.encode(settle));
     }
@@ -379,7 +384,8 @@ public final class CommandEncoder {
               .setCount(run.count())
               .setRecordBytes(run.storedBytes())
               .setSavedBytes(run.bytes() - run.storedBytes())
-              .addAllMessageIds(run.messageIds()));
+              .addAllMessageIds(run.messageIds())
+              .addAllLiteNames(run.liteNames()));
     }
     return log.build();
   }
@@ -432,6 +438,7 @@ public final class CommandEncoder {
             .setKeepsFilterTime(alter.filterKeepMillis().isEmpty())
             .setSetsRetryDelays(alter.retryDelaysMillis().isPresent());
     alter.filterKeepMillis().ifPresent(log::setFilterKeepMillis);
+    alter.lite().map(LiteCodec::binding).ifPresent(log::setLite);
     alter.maxAttempts().ifPresent(log::setMaxAttempts);
     alter.retryDelaysMillis().ifPresent(log::addAllRetryDelaysMillis);
     return log.build();
@@ -447,6 +454,7 @@ public final class CommandEncoder {
             .setMaxAttempts(loggedAttempts(settings))
             .setFromLatest(settings.fromLatest())
             .addAllRetryDelaysMillis(settings.retryDelaysMillis());
+    settings.lite().map(LiteCodec::binding).ifPresent(log::setLite);
     if (settings.filterKeepMillis() != ConsumerGroupSettings.DEFAULT_FILTER_KEEP_MILLIS) {
       // The default is omitted, so that versions without the field can read the command.
       log.setFilterKeepMillis(settings.filterKeepMillis());
@@ -464,6 +472,9 @@ public final class CommandEncoder {
     if (create.retentionBytes() != 0) {
       // The default is omitted, so that versions without the field can read the command.
       log.setRetentionBytes(create.retentionBytes());
+    }
+    if (create.liteExpiryMillis() != 0) {
+      log.setLiteExpiryMillis(create.liteExpiryMillis());
     }
     if (create.brokerChoosesQueue()) {
       log.setBrokerChoosesQueue(true);
@@ -489,6 +500,7 @@ public final class CommandEncoder {
                     ? -2
                     : retention);
     alter.type().ifPresent(type -> log.setTypeValue(type.code()));
+    alter.liteExpiryMillis().ifPresent(log::setLiteExpiryMillis);
     alter.retentionBytes().ifPresent(log::setRetentionBytes);
     alter.brokerChoosesQueue().ifPresent(log::setBrokerChoosesQueue);
     alter.deduplication().map(Deduplication::code).ifPresent(log::setDeduplicationValue);

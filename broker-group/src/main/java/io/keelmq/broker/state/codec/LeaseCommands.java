@@ -47,7 +47,7 @@ final class LeaseCommands {
   }
 
   private static GrantLeases.Grant encode(Grant grant) {
-    var log = GrantLeases.Grant.newBuilder();
+    var log = GrantLeases.Grant.newBuilder().setFromNames(grant instanceof Command.FromNames);
     if (grant instanceof Command.FromCursor from) {
       log.setFromOffset(from.fromOffset()).setToOffset(from.toOffset());
     } else if (grant instanceof Command.FromReady ready) {
@@ -114,6 +114,7 @@ final class LeaseCommands {
       case RELEASE -> SettleLeases.Kind.RELEASE;
       case DEAD_LETTER -> SettleLeases.Kind.DEAD_LETTER;
       case DISOWN -> SettleLeases.Kind.DISOWN;
+      case SUSPEND -> SettleLeases.Kind.SUSPEND;
     };
   }
 
@@ -145,6 +146,9 @@ final class LeaseCommands {
 
   private Grant grant(GrantLeases.Grant log) {
     List<Candidates> candidates = candidates(log.getCandidatesList());
+    if (log.getFromNames()) {
+      return new Command.FromNames(candidates);
+    }
     List<Waits> waits = new ArrayList<>(log.getWaitsCount());
     for (LogWaits one : log.getWaitsList()) {
       waits.add(
@@ -196,6 +200,7 @@ final class LeaseCommands {
       case RELEASE -> SettlementKind.RELEASE;
       case DEAD_LETTER -> SettlementKind.DEAD_LETTER;
       case DISOWN -> SettlementKind.DISOWN;
+      case SUSPEND -> SettlementKind.SUSPEND;
       case KIND_UNSPECIFIED, UNRECOGNIZED ->
           throw CommandDecoder.unreadable(index, "a settlement of kind " + value);
     };

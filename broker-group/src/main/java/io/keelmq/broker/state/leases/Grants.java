@@ -1,5 +1,6 @@
 package io.keelmq.broker.state.leases;
 
+import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.Command.Candidates;
 import io.keelmq.broker.state.model.Command.FromCursor;
 import io.keelmq.broker.state.model.Command.FromReady;
@@ -20,6 +21,7 @@ import io.keelmq.broker.state.model.Topic;
 import io.keelmq.broker.state.model.WantedBy;
 import io.keelmq.broker.state.rows.FeatureLevels;
 import io.keelmq.broker.state.rows.LeaseBatch;
+import io.keelmq.broker.state.rows.LiteRows.NameRow;
 import io.keelmq.broker.state.table.Tables;
 import io.keelmq.broker.state.topics.ConsumerGroupFilters;
 import io.keelmq.broker.state.topics.ConsumerGroups;
@@ -124,7 +126,16 @@ public final class Grants {
     long gapLeft = Limits.MAX_GRANT_SPAN;
     for (int i = 0; i < granting.command().grants().size(); i++) {
       Grant grant = granting.command().grants().get(i);
-      if (grant instanceof FromCursor fromCursor) {
+      Optional<LitePositions> lite = granting.queue().lite();
+      if (lite.isPresent() != (grant instanceof Command.FromNames)) {
+        // The group's binding has changed since the grant was planned.
+        continue;
+      }
+      if (lite.isPresent()) {
+        for (Candidates candidates : grant.candidates()) {
+          fromName(granting, i, lite.get(), candidates);
+        }
+      } else if (grant instanceof FromCursor fromCursor) {
         gapLeft -= fromCursor(granting, i, fromCursor, gapLeft);
       } else {
         fromReady(granting, i, (FromReady) grant);
@@ -237,6 +248,26 @@ public final class Grants {
       queue.messageGroups().hold(hash, id);
     }
     return taken;
+  }
+
+  /**
+   * The limits of the queue do not apply: each name has one batch at most, and those without a
+   * subscriber must not hold up the others.
+   */
+  private static void fromName(
+      Granting granting, int number, LitePositions lite, Candidates candidates) {
+    Optional<NameRow> name =
+        lite.subscribed(granting.command().clientId(), candidates.messageGroupHash());
+    if (name.isEmpty()) {
+      return;
+    }
+    Optional<LeaseBatch> holder = lite.progress().holder(name.get());
+    if (holder.isPresent()) {
+      fromReady(
+          granting, number, new FromReady(holder.get().id(), List.of(candidates), OffsetSet.EMPTY));
+    } else if (lite.take(name.get(), candidates.offsets())) {
+      lease(granting, number, candidates.offsets(), 1, name.get().id());
+    }
   }
 
   private static void fromReady(Granting granting, int number, FromReady grant) {

@@ -119,7 +119,9 @@ public final class LeaseQueries {
       var rows = tables.range(Table.LEASES, from, Keys.after(all), PAGE);
       for (var row : rows) {
         LeaseBatch batch = LeaseRows.batch(LeaseKeys.batchId(row.key()), row.value());
-        if (batch.state() == LeaseBatch.State.LEASED && batches.size() < limit) {
+        boolean isHidden =
+            batch.state() == LeaseBatch.State.LEASED || batch.state() == LeaseBatch.State.SUSPENDED;
+        if (isHidden && batches.size() < limit) {
           batches.add(batch.view());
         }
       }
@@ -192,6 +194,10 @@ public final class LeaseQueries {
     if (cursor.isEmpty()) {
       return 0;
     }
+    Optional<LiteProgress> lite = LiteProgress.find(tables, at);
+    if (lite.isPresent()) {
+      return lite.get().totals().lowestOffset();
+    }
     long[] lowest = {cursor.get().nextOffset()};
     int generation = cursor.get().generation();
     if (cursor.get().batches() > 0) {
@@ -231,6 +237,10 @@ public final class LeaseQueries {
         Subscriptions.cursor(tables, at).filter(found -> found.generation() == generation);
     if (cursor.isEmpty() || wanted.isEmpty()) {
       return OffsetSet.EMPTY;
+    }
+    Optional<LiteProgress> lite = LiteProgress.find(tables, at);
+    if (lite.isPresent()) {
+      return lite.get().outstanding(wanted);
     }
     OffsetSet[] found = {wanted.between(cursor.get().nextOffset(), Long.MAX_VALUE)};
     // Blocked messages are read first: if they are unlocked in the meantime, they become the newest

@@ -104,6 +104,8 @@ public final class LeaseStep {
       queue.waitingMessages().expire(batch);
     } else if (batch.state() == LeaseBatch.State.EXHAUSTED) {
       queue.deadLetterMore(batch);
+    } else if (batch.state() == LeaseBatch.State.SUSPENDED) {
+      Settlements.release(queue, batch, batch.offsets());
     } else if (batch.hash() != 0) {
       // Messages of a message group are processed in order, so the attempt counts for the first one
       // only.
@@ -128,6 +130,10 @@ public final class LeaseStep {
 
   LeaseId nextId() {
     return ids.get();
+  }
+
+  void add(Effect effect) {
+    effects.add(effect);
   }
 
   void add(Deadline deadline) {

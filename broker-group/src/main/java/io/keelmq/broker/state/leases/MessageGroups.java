@@ -3,6 +3,7 @@ package io.keelmq.broker.state.leases;
 import io.keelmq.broker.state.model.LeaseId;
 import io.keelmq.broker.state.model.Limits;
 import io.keelmq.broker.state.model.OffsetSet;
+import io.keelmq.broker.state.model.Subscription;
 import io.keelmq.broker.state.rows.LeaseBatch;
 import io.keelmq.broker.state.rows.LeaseKeys;
 import io.keelmq.broker.state.rows.LeaseRows;
@@ -10,7 +11,9 @@ import io.keelmq.broker.state.rows.LeaseRows.BlockedRow;
 import io.keelmq.broker.state.rows.LeaseRows.MessageGroupRow;
 import io.keelmq.broker.state.table.Keys;
 import io.keelmq.broker.state.table.Table;
+import io.keelmq.broker.state.table.TableReads;
 import io.keelmq.broker.state.table.Tables;
+import java.util.List;
 import java.util.Optional;
 
 /**
@@ -95,6 +98,36 @@ final class MessageGroups {
     var batch = LeaseBatch.ready(queue.nextId(), next, first.attempt(), hash);
     queue.add(batch);
     put(hash, new MessageGroupRow(batch.id(), row.firstBlocked(), row.lastBlocked()));
+  }
+
+  /** Deletes the batch and the blocked messages of a name in a lite topic, if it has any. */
+  void drop(long nameId) {
+    Optional<MessageGroupRow> lock = find(nameId);
+    if (lock.isEmpty()) {
+      return;
+    }
+    queue.find(lock.get().holder()).ifPresent(queue::remove);
+    for (TableReads.Row row :
+        blockedRows(tables, queue.at(), queue.generation(), nameId, lock.get())) {
+      queue.addBlocked(-LeaseRows.blocked(row.value()).offsets().size());
+      tables.delete(Table.LEASES, row.key());
+    }
+    tables.delete(Table.LEASES, key(nameId));
+  }
+
+  /**
+   * All rows of the blocked messages of such a name. It never has more messages unsettled than one
+   * grant can lease.
+   */
+  static List<TableReads.Row> blockedRows(
+      TableReads tables, Subscription at, int generation, long nameId, MessageGroupRow lock) {
+    return lock.hasBlocked()
+        ? tables.range(
+            Table.LEASES,
+            LeaseKeys.blocked(at, generation, nameId, lock.firstBlocked()),
+            LeaseKeys.blocked(at, generation, nameId, lock.lastBlocked() + 1),
+            Limits.MAX_GRANT_MESSAGES)
+        : List.of();
   }
 
   /**

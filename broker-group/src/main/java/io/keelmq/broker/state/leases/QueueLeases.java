@@ -35,6 +35,7 @@ final class QueueLeases {
   private final Subscription at;
   private final MessageGroups messageGroups;
   private final WaitingMessages waitingMessages;
+  private final Optional<LitePositions> lite;
   private final Cursor before;
 
   private long nextOffset;
@@ -73,6 +74,10 @@ final class QueueLeases {
     this.waitingBatches = cursor.waitingBatches();
     this.skipped = cursor.skipped();
     this.unclaimed = cursor.unclaimed();
+    this.lite =
+        group.settings().selectsNames(topic)
+            ? Optional.of(new LitePositions(tables, step, this, cursor))
+            : Optional.empty();
   }
 
   Topic topic() {
@@ -118,6 +123,11 @@ final class QueueLeases {
 
   WaitingMessages waitingMessages() {
     return waitingMessages;
+  }
+
+  /** Present if the group selects names of the topic. */
+  Optional<LitePositions> lite() {
+    return lite;
   }
 
   LeaseId nextId() {
@@ -169,6 +179,7 @@ final class QueueLeases {
     remove(batch);
     if (batch.hash() != 0) {
       messageGroups.free(batch.hash());
+      lite.ifPresent(names -> names.offer(batch.hash()));
     }
   }
 
@@ -235,6 +246,11 @@ final class QueueLeases {
       tables.put(Table.LEASES, LeaseKeys.cursor(at), LeaseRows.cursor(after));
     }
     waitingMessages.end();
+    if (lite.isPresent()) {
+      long unsettled = leased + ready + blocked;
+      long settled = before.leased() + before.ready() + before.blocked() - unsettled;
+      lite.get().end(Math.max(0, settled), unsettled);
+    }
   }
 
   private void change(Optional<LeaseBatch> old, Optional<LeaseBatch> now) {
@@ -273,6 +289,7 @@ final class QueueLeases {
     // With another id or other filters, it is a new batch for readers of the index.
     if (now.isPresent() && (!same || now.get().offsets().size() > old.get().offsets().size())) {
       madeReadyFrom = Math.min(madeReadyFrom, now.get().offsets().first());
+      lite.ifPresent(names -> names.offer(now.get().hash()));
     }
     if (same && old.get().offsets().first() == now.get().offsets().first()) {
       return;

@@ -16,6 +16,7 @@ import io.keelmq.broker.state.model.StateRecords.StoredRun;
 import io.keelmq.broker.state.model.Subscription;
 import io.keelmq.broker.state.model.Topic;
 import io.keelmq.broker.state.rows.LeaseBatch;
+import io.keelmq.broker.state.rows.LiteIndex;
 import io.keelmq.broker.state.table.Tables;
 import io.keelmq.broker.state.topics.Queues;
 import io.keelmq.broker.state.topics.RetryIndex;
@@ -69,9 +70,8 @@ public final class Redeliveries {
       return retryTopics.checkOpen(group.name());
     }
     boolean isFull =
-        byQueue(group, letters).keySet().stream()
-            .flatMap(at -> Subscriptions.cursor(tables, at).stream())
-            .anyMatch(Redeliveries::isFull);
+        byQueue(group, letters).entrySet().stream()
+            .anyMatch(ofQueue -> lacksCapacity(ofQueue.getKey(), ofQueue.getValue()));
     return isFull
         ? Optional.of(
             Outcome.rejected(
@@ -80,6 +80,20 @@ public final class Redeliveries {
                     + group.name()
                     + " has too many messages outstanding: continue when it has consumed some"))
         : Optional.empty();
+  }
+
+  private boolean lacksCapacity(Subscription at, List<Letter> letters) {
+    Optional<LiteProgress> lite = LiteProgress.find(tables, at);
+    if (lite.isPresent()) {
+      var index = new LiteIndex(tables, at.topicId());
+      return letters.stream()
+          .flatMap(letter -> index.nameAt(letter.sourceOffset()).stream())
+          .distinct()
+          .anyMatch(
+              name ->
+                  lite.get().unsettled(name).size() + letters.size() > Limits.MAX_GRANT_MESSAGES);
+    }
+    return Subscriptions.cursor(tables, at).filter(Redeliveries::isFull).isPresent();
   }
 
   /**
@@ -112,6 +126,7 @@ public final class Redeliveries {
         List<Letter> retained =
             ofQueue.getValue().stream()
                 .filter(letter -> letter.sourceOffset() >= queue.firstOffset())
+                .flatMap(letter -> withLeaseHash(queue, letter).stream())
                 .toList();
         makeReady(queue, retained);
         delivered = delivered.plus(offsets(retained));
@@ -147,6 +162,15 @@ public final class Redeliveries {
           retry.dueMillis());
     }
     return step.end();
+  }
+
+  /** A group that selects names locks them by their ids. Empty if the name has expired. */
+  private Optional<Letter> withLeaseHash(QueueLeases queue, Letter letter) {
+    return queue.lite().isEmpty()
+        ? Optional.of(letter)
+        : new LiteIndex(tables, queue.at().topicId())
+            .nameAt(letter.sourceOffset())
+            .map(name -> new Letter(letter.offset(), letter.run(), name.id()));
   }
 
   private static Map<Subscription, List<Letter>> byQueue(
@@ -185,6 +209,7 @@ public final class Redeliveries {
     if (offsets.isEmpty()) {
       return;
     }
+    queue.lite().ifPresent(names -> names.reopened(offsets.first()));
     if (hash != 0 && queue.messageGroups().isHeld(hash)) {
       // A row for each: rows of blocked messages must not overlap.
       offsets.forEach(offset -> queue.messageGroups().block(hash, OffsetSet.of(offset), attempts));

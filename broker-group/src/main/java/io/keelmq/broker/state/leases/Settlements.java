@@ -42,6 +42,8 @@ public final class Settlements {
           SettlementKind.NACK,
           Effect.Step.RETURNED,
           SettlementKind.RELEASE,
+          Effect.Step.RELEASED,
+          SettlementKind.SUSPEND,
           Effect.Step.RELEASED);
 
   private final Tables tables;
@@ -97,6 +99,9 @@ public final class Settlements {
       case ACK -> queue.take(batch, chosen);
       case NACK -> nack(queue, batch, chosen, settlement);
       case RELEASE -> release(queue, batch, chosen);
+      case SUSPEND -> {
+        return suspend(queue, batch, chosen, settlement.millis());
+      }
       case DEAD_LETTER -> {
         queue.take(batch, chosen);
         queue.deadLetter(chosen, new Failure(batch.attempt(), settlement.error()));
@@ -174,7 +179,7 @@ public final class Settlements {
   }
 
   /** Released messages get a new lease id, so that their consumer cannot settle them. */
-  private static void release(QueueLeases queue, LeaseBatch batch, OffsetSet chosen) {
+  static void release(QueueLeases queue, LeaseBatch batch, OffsetSet chosen) {
     LeaseBatch released = batch.unowned().madeReady().after(batch.attempt() - 1);
     if (batch.hash() == 0) {
       queue.take(batch, chosen);
@@ -191,6 +196,22 @@ public final class Settlements {
       queue.messageGroups().block(batch.hash(), rest, batch.attempt() - 1);
       queue.replace(batch, batch.with(below));
     }
+  }
+
+  /**
+   * The batch of a message group rests as a whole. It keeps its id, because acknowledgements of its
+   * earlier messages may still be on the way.
+   */
+  private static SettledPart suspend(
+      QueueLeases queue, LeaseBatch batch, OffsetSet chosen, long millis) {
+    long deadline = queue.nowMillis() + millis;
+    LeaseBatch part =
+        apart(
+            queue,
+            batch,
+            batch.hash() == 0 ? chosen : batch.offsets(),
+            batch.suspendedUntil(deadline));
+    return new SettledPart(chosen.size(), Optional.of(part.id()), deadline);
   }
 
   private static SettledPart disown(QueueLeases queue, LeaseBatch batch, long millis) {
@@ -249,7 +270,7 @@ public final class Settlements {
                 Rejection.INVALID, "an error has at most " + Limits.MAX_ERROR + " characters"));
       }
       long millis = settlement.millis();
-      if (settlement.kind() == SettlementKind.NACK
+      if ((settlement.kind() == SettlementKind.NACK || settlement.kind() == SettlementKind.SUSPEND)
           && (millis < 0 || millis > Limits.MAX_INVISIBLE_MILLIS)) {
         return invisibleRejected(millis, 0);
       }

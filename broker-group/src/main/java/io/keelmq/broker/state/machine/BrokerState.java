@@ -5,6 +5,8 @@ import io.keelmq.broker.state.leases.FinishedLetters;
 import io.keelmq.broker.state.leases.Grants;
 import io.keelmq.broker.state.leases.LeaseStep;
 import io.keelmq.broker.state.leases.Leases;
+import io.keelmq.broker.state.leases.LiteSubscriptions;
+import io.keelmq.broker.state.leases.LiteSweep;
 import io.keelmq.broker.state.leases.Redeliveries;
 import io.keelmq.broker.state.leases.Settlements;
 import io.keelmq.broker.state.model.Applied;
@@ -31,6 +33,7 @@ import io.keelmq.broker.state.rows.FeatureLevels;
 import io.keelmq.broker.state.rows.LeaseSweeps;
 import io.keelmq.broker.state.rows.Rows;
 import io.keelmq.broker.state.rows.Timers;
+import io.keelmq.broker.state.sends.LiteSends;
 import io.keelmq.broker.state.sends.MessageIds;
 import io.keelmq.broker.state.sends.Producers;
 import io.keelmq.broker.state.sends.Sends;
@@ -61,6 +64,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 
 /**
  * The state machine of a broker group. It makes every decision that clients can observe.
@@ -89,6 +93,7 @@ public final class BrokerState {
   private final Leases leases;
   private final ConsumerGroupFilters filters;
   private final Grants grants;
+  private final LiteSubscriptions liteSubscriptions;
   private final AwaitedMessageGroups awaited;
   private final Settlements settlements;
   private final MessageIds messageIds;
@@ -143,11 +148,18 @@ public final class BrokerState {
     this.leases = new Leases(this.tables, deadlines, deadLetters);
     this.filters = new ConsumerGroupFilters(this.tables);
     this.grants = new Grants(this.tables, leases);
+    this.liteSubscriptions = new LiteSubscriptions(this.tables, counters, deadlines, leases);
     this.awaited = new AwaitedMessageGroups(this.tables, leases);
     this.settlements = new Settlements(this.tables, leases);
     this.messageIds = new MessageIds(this.tables, counters);
     this.sends =
-        new Sends(this.tables, queues, held, new Producers(this.tables, counters), messageIds);
+        new Sends(
+            this.tables,
+            queues,
+            held,
+            new Producers(this.tables, counters),
+            messageIds,
+            new LiteSends(this.tables, counters, deadlines));
     this.locks = new QueueLocks(this.tables, counters, deadlines, groups);
     this.retries =
         new Retries(
@@ -270,7 +282,8 @@ public final class BrokerState {
 
     @Override
     public Outcome visit(Command.AlterTopic alter) {
-      return topics.alter(entry, alter);
+      return withLiteSweeps(
+          entry, topics.alter(entry, alter), Topics.find(tables, alter.topic()).stream());
     }
 
     @Override
@@ -388,7 +401,11 @@ public final class BrokerState {
 
     @Override
     public Outcome visit(Command.SeekOffsets seek) {
-      return retryDrops.afterReset(entry, seek, groups.seek(entry, seek));
+      return retryDrops.afterReset(
+          entry,
+          seek,
+          withLiteSweeps(
+              entry, groups.seek(entry, seek), Topics.find(tables, seek.topic()).stream()));
     }
 
     @Override
@@ -450,6 +467,11 @@ public final class BrokerState {
     }
 
     @Override
+    public Outcome visit(Command.SubscribeNames subscribe) {
+      return liteSubscriptions.apply(entry, subscribe);
+    }
+
+    @Override
     public Outcome visit(Command.AlterConsumerGroup alter) {
       return groups.alter(entry, alter);
     }
@@ -501,7 +523,10 @@ public final class BrokerState {
 
     @Override
     public Outcome visit(Command.TrimQueues trim) {
-      return retryDrops.afterTrim(entry, trim, trims.apply(entry, trim));
+      return withLiteSweeps(
+          entry,
+          retryDrops.afterTrim(entry, trim, trims.apply(entry, trim)),
+          trim.trims().stream().flatMap(one -> Topics.find(tables, one.topicId()).stream()));
     }
 
     @Override
@@ -515,6 +540,20 @@ public final class BrokerState {
       messageIds.readLimit();
       return outcome;
     }
+  }
+
+  /** Lets the rows of lite topics follow a change of their messages, expiry or consumer groups. */
+  private Outcome withLiteSweeps(LogEntryInfo entry, Outcome outcome, Stream<Topic> changed) {
+    if (outcome.reply() instanceof Reply.Rejected) {
+      return outcome;
+    }
+    var effects = new ArrayList<>(outcome.effects());
+    changed
+        .filter(Topic::isLite)
+        .forEach(
+            topic ->
+                effects.add(deadlines.add(Deadline.ofLiteSweep(entry.timeMillis(), topic.id()))));
+    return new Outcome(outcome.reply(), effects);
   }
 
   private Outcome advanceTime(LogEntryInfo entry) {
@@ -574,12 +613,23 @@ public final class BrokerState {
     boolean done =
         switch (deadline.kind()) {
           case QUEUE_RETENTION -> {
-            Optional<Deadline> next =
-                Topics.find(tables, deadline.id())
-                    .flatMap(topic -> queues.trim(entry, topic, deadline.queue()));
-            next.ifPresent(deadlines::add);
+            Optional<Topic> found = Topics.find(tables, deadline.id());
+            found
+                .flatMap(topic -> queues.trim(entry, topic, deadline.queue()))
+                .ifPresent(deadlines::add);
+            found
+                .filter(Topic::isLite)
+                .map(topic -> Deadline.ofLiteSweep(entry.timeMillis(), topic.id()))
+                .ifPresent(deadlines::add);
             yield true;
           }
+          case LITE_SWEEP -> {
+            Topics.find(tables, deadline.id())
+                .flatMap(topic -> new LiteSweep(tables, step, topic).run())
+                .ifPresent(deadlines::add);
+            yield true;
+          }
+          case LITE_CLIENTS -> liteSubscriptions.expire(deadline);
           case SWEEP_TOPIC -> topics.sweep(deadline.id(), Limits.SWEEP_ROWS);
           case SWEEP_CONSUMER_GROUP -> groups.sweep(deadline.id(), Limits.SWEEP_ROWS);
           case DROP_RETRIES -> retryDrops.step(deadline.id());

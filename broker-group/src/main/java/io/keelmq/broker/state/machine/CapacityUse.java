@@ -36,6 +36,8 @@ public record CapacityUse(long used, String topic) {
       case CONSUMER_GROUPS -> counted(tables, Counters.CONSUMER_GROUPS);
       case PENDING -> counted(tables, Counters.HELD);
       case QUEUE_LOCKS -> counted(tables, Counters.LOCKS);
+      case LITE_NAMES -> counted(tables, Counters.LITE_NAMES);
+      case LITE_SUBSCRIPTIONS -> counted(tables, Counters.LITE_SUBSCRIPTIONS);
       case PENDING_PER_TOPIC -> fullestTopic(tables);
       case MESSAGE_IDS -> new CapacityUse(MessageIds.recent(tables, nowMillis));
       case PRODUCERS -> recent(tables, Producers.firstInUse(nowMillis));

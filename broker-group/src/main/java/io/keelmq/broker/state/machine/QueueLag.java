@@ -11,6 +11,7 @@ import io.keelmq.broker.state.model.StateRecords.Progress;
 import io.keelmq.broker.state.model.StateRecords.QueueBounds;
 import io.keelmq.broker.state.model.Subscription;
 import io.keelmq.broker.state.model.Topic;
+import io.keelmq.broker.state.rows.LiteRows.ProgressRow;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -62,14 +63,29 @@ public final class QueueLag {
     this.group = group;
     this.topic = topic;
     this.progress = progress;
-    this.cursor =
+    Cursor stored =
         (group.kind() == ConsumptionKind.LEASE
                 ? state.cursor(group.id(), topic.id(), progress.queue())
                 : Optional.<Cursor>empty())
             .orElse(new Cursor(0, progress.committedOffset(), 0, 0, 0, 0));
+    Optional<ProgressRow> lite =
+        group.settings().selectsNames(topic)
+            ? Optional.of(state.lite(topic.id()).progress(group.id()).totals())
+            : Optional.empty();
+    this.cursor =
+        lite.map(
+                totals ->
+                    new Cursor(
+                        stored.generation(),
+                        totals.passed(),
+                        stored.batches(),
+                        stored.leased(),
+                        stored.ready(),
+                        stored.blocked()))
+            .orElse(stored);
     this.bounds = state.bounds(topic.id(), progress.queue());
     Counts all = before(bounds.endOffset());
-    Counts deleted = before(bounds.firstOffset());
+    Counts deleted = lite.isPresent() ? Counts.NONE : before(bounds.firstOffset());
     this.retries = state.retries(group.name());
     long next = Math.max(bounds.firstOffset(), cursor.nextOffset());
     long closed = Math.min(retries.closedFrom(topic, next), all.unread() - deleted.unread());
@@ -82,7 +98,9 @@ public final class QueueLag {
             all.leased(),
             Math.max(0, all.blocked() - deleted.blocked()),
             Math.max(0, all.waiting() - deleted.waiting()));
-    this.expired = hasStarted ? all.total() - retained.total() - closed : 0;
+    this.expired =
+        lite.map(ProgressRow::lost)
+            .orElse(hasStarted ? all.total() - retained.total() - closed : 0);
   }
 
   /** Of all queues of the topics that the group consumes, by topic id and queue. */
@@ -136,7 +154,10 @@ public final class QueueLag {
     return progress;
   }
 
-  /** Of an offset group, a cursor at its committed offset. */
+  /**
+   * Of an offset group, a cursor at its committed offset. Of a group that selects names, a cursor
+   * as far from the end as it has unread messages.
+   */
   public Cursor cursor() {
     return cursor;
   }
@@ -179,8 +200,16 @@ public final class QueueLag {
     return expired;
   }
 
-  /** The part of {@link #counts} whose offsets are below {@code offset}. */
+  /**
+   * The part of {@link #counts} whose offsets are below {@code offset}. For a group that selects
+   * names, it may be too high.
+   */
   public long lagBefore(long offset) {
+    if (group.settings().selectsNames(topic)) {
+      return offset >= bounds.endOffset()
+          ? lag()
+          : Math.min(lag(), Math.max(0, offset - progress.committedOffset()));
+    }
     Counts below = before(Math.min(offset, bounds.endOffset()));
     Counts deleted = before(bounds.firstOffset());
     return Math.max(0, below.total() - (deleted.total() - deleted.leased()));

@@ -3,6 +3,7 @@ package io.keelmq.broker.state.machine;
 import io.keelmq.broker.state.leases.AwaitedMessageGroups;
 import io.keelmq.broker.state.leases.FinishedLetters;
 import io.keelmq.broker.state.leases.LeaseQueries;
+import io.keelmq.broker.state.leases.LiteSubscriptions;
 import io.keelmq.broker.state.model.Applied;
 import io.keelmq.broker.state.model.Capacity;
 import io.keelmq.broker.state.model.Command;
@@ -225,6 +226,16 @@ public final class StateView {
   /** The retained offsets of a dead letter topic's queue that are finished. */
   public OffsetSet finishedLetters(Topic topic, int queue) {
     return FinishedLetters.find(tables, topic, queue);
+  }
+
+  public LiteView lite(long topicId) {
+    return new LiteView(tables, topicId);
+  }
+
+  /** Why a consumer group cannot select names of a topic; empty if it can. */
+  public Optional<Reply.Rejected> refusesNames(String consumerGroup, String topic) {
+    return LiteSubscriptions.checkBinding(tables, consumerGroup, topic)
+        .map(refusal -> (Reply.Rejected) refusal.reply());
   }
 
   public RetryView retries(String consumerGroup) {

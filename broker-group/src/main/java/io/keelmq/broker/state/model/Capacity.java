@@ -20,7 +20,11 @@ public enum Capacity {
   PRODUCERS("producers", 10_000, 100_000, 1, 1_000_000),
   /** Stored replies. The command that raises this limit needs one too. */
   RECENT_CHANGES("recent-changes", 100_000, 1_000_000, 1_000, 10_000_000),
-  QUEUE_LOCKS("queue-locks", 1_000_000, 1_000_000, 1, 100_000_000);
+  QUEUE_LOCKS("queue-locks", 1_000_000, 1_000_000, 1, 100_000_000),
+  /** The names of all lite topics. */
+  LITE_NAMES("lite-names", 0, 10_000_000, 1, 1_000_000_000),
+  /** Each pair of a client and a name counts. A leader may have them all in memory. */
+  LITE_SUBSCRIPTIONS("lite-subscriptions", 0, 1_000_000, 1, 100_000_000);
 
   private final String label;
   private final long fixed;

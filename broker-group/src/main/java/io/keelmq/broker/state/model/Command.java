@@ -94,6 +94,8 @@ public sealed interface Command {
 
     R visit(UpdateFilters update);
 
+    R visit(SubscribeNames subscribe);
+
     R visit(AlterConsumerGroup alter);
 
     R visit(PauseConsumerGroup pause);
@@ -205,6 +207,7 @@ public sealed interface Command {
    * @param messageIds one id for the whole run with {@link ClientMessageIds}; otherwise empty
    * @param placing when the run gets its offsets
    * @param checksum the {@link RunChecksum}; computed when the entry is decoded, like the position
+   * @param liteNames for a lite topic, the name of each message; otherwise empty
    */
   record Run(
       String topic,
@@ -215,10 +218,35 @@ public sealed interface Command {
       int storedBytes,
       List<String> messageIds,
       Placing placing,
-      OptionalInt checksum) {
+      OptionalInt checksum,
+      List<String> liteNames) {
 
     public Run {
       messageIds = List.copyOf(messageIds);
+      liteNames = List.copyOf(liteNames);
+    }
+
+    public Run(
+        String topic,
+        int queue,
+        int count,
+        int position,
+        int bytes,
+        int storedBytes,
+        List<String> messageIds,
+        Placing placing,
+        OptionalInt checksum) {
+      this(
+          topic,
+          queue,
+          count,
+          position,
+          bytes,
+          storedBytes,
+          messageIds,
+          placing,
+          checksum,
+          List.of());
     }
 
     public Run(
@@ -248,7 +276,13 @@ public sealed interface Command {
           storedBytes,
           messageIds,
           placing,
-          OptionalInt.empty());
+          OptionalInt.empty(),
+          liteNames);
+    }
+
+    public Run withLiteNames(List<String> names) {
+      return new Run(
+          topic, queue, count, position, bytes, storedBytes, messageIds, placing, checksum, names);
     }
 
     /** This run, if its records take that many bytes of the entry. */
@@ -256,7 +290,16 @@ public sealed interface Command {
       return entryBytes == storedBytes
           ? this
           : new Run(
-              topic, queue, count, position, bytes, entryBytes, messageIds, placing, checksum);
+              topic,
+              queue,
+              count,
+              position,
+              bytes,
+              entryBytes,
+              messageIds,
+              placing,
+              checksum,
+              liteNames);
     }
   }
 
@@ -313,6 +356,9 @@ public sealed interface Command {
         if (!placing.schedule().isDefault()) {
           return Feature.CHECK_SCHEDULES.level();
         }
+        if (!runs.get(i).liteNames().isEmpty()) {
+          return Feature.LITE_TOPICS.level();
+        }
       }
       if (dedup instanceof ClientMessageIds ids) {
         if (!ids.laterClientIds().isEmpty() || ids.topicVersion().isPresent()) {
@@ -346,8 +392,29 @@ public sealed interface Command {
       long retentionMillis,
       long retentionBytes,
       boolean brokerChoosesQueue,
-      Deduplication deduplication)
+      Deduplication deduplication,
+      long liteExpiryMillis)
       implements Command {
+
+    /** A topic without names that expire. */
+    public CreateTopic(
+        String topic,
+        TopicType type,
+        int queues,
+        long retentionMillis,
+        long retentionBytes,
+        boolean brokerChoosesQueue,
+        Deduplication deduplication) {
+      this(
+          topic,
+          type,
+          queues,
+          retentionMillis,
+          retentionBytes,
+          brokerChoosesQueue,
+          deduplication,
+          0);
+    }
 
     /** A topic with the default deduplication. */
     public CreateTopic(
@@ -380,6 +447,9 @@ public sealed interface Command {
 
     @Override
     public int neededLevel() {
+      if (liteExpiryMillis != 0) {
+        return Feature.LITE_TOPICS.level();
+      }
       if (deduplication != Deduplication.DEFAULT) {
         return Feature.DEDUPLICATED_TOPICS.level();
       }
@@ -404,8 +474,29 @@ public sealed interface Command {
       OptionalLong retentionBytes,
       Optional<Boolean> brokerChoosesQueue,
       Optional<Deduplication> deduplication,
-      Optional<TopicType> type)
+      Optional<TopicType> type,
+      OptionalLong liteExpiryMillis)
       implements Command {
+
+    /** Does not change the expiry of names. */
+    public AlterTopic(
+        String topic,
+        OptionalInt queues,
+        OptionalLong retentionMillis,
+        OptionalLong retentionBytes,
+        Optional<Boolean> brokerChoosesQueue,
+        Optional<Deduplication> deduplication,
+        Optional<TopicType> type) {
+      this(
+          topic,
+          queues,
+          retentionMillis,
+          retentionBytes,
+          brokerChoosesQueue,
+          deduplication,
+          type,
+          OptionalLong.empty());
+    }
 
     /** Changes only the type. */
     public AlterTopic(String topic, TopicType type) {
@@ -444,6 +535,9 @@ public sealed interface Command {
     public int neededLevel() {
       if (type.isPresent()) {
         return Feature.CHANGED_TYPES.level();
+      }
+      if (liteExpiryMillis.isPresent()) {
+        return Feature.LITE_TOPICS.level();
       }
       if (deduplication.isPresent()) {
         return Feature.DEDUPLICATED_TOPICS.level();
@@ -825,6 +919,9 @@ public sealed interface Command {
 
     @Override
     public int neededLevel() {
+      if (settings.lite().isPresent()) {
+        return Feature.LITE_TOPICS.level();
+      }
       return Math.max(
           Names.levelOfConsumerGroup(consumerGroup),
           settings.isOfFirstLevel() ? LevelRange.FIRST : Feature.GROUP_FILTERS.level());
@@ -841,10 +938,20 @@ public sealed interface Command {
       String consumerGroup,
       OptionalLong filterKeepMillis,
       OptionalInt maxAttempts,
-      Optional<List<Long>> retryDelaysMillis)
+      Optional<List<Long>> retryDelaysMillis,
+      Optional<LiteBinding> lite)
       implements Command {
     public AlterConsumerGroup {
       retryDelaysMillis = retryDelaysMillis.map(List::copyOf);
+    }
+
+    /** Does not change the binding. */
+    public AlterConsumerGroup(
+        String consumerGroup,
+        OptionalLong filterKeepMillis,
+        OptionalInt maxAttempts,
+        Optional<List<Long>> retryDelaysMillis) {
+      this(consumerGroup, filterKeepMillis, maxAttempts, retryDelaysMillis, Optional.empty());
     }
 
     /** Changes only how long filters are kept. */
@@ -854,7 +961,7 @@ public sealed interface Command {
 
     @Override
     public int neededLevel() {
-      return Feature.GROUP_FILTERS.level();
+      return (lite.isPresent() ? Feature.LITE_TOPICS : Feature.GROUP_FILTERS).level();
     }
 
     @Override
@@ -1143,7 +1250,7 @@ public sealed interface Command {
 
     @Override
     public int neededLevel() {
-      return Feature.CONVERTED_GROUPS.level();
+      return (settings.lite().isPresent() ? Feature.LITE_TOPICS : Feature.CONVERTED_GROUPS).level();
     }
 
     @Override
@@ -1276,7 +1383,7 @@ public sealed interface Command {
   }
 
   /** The source of candidates. */
-  sealed interface Grant permits FromCursor, FromReady {
+  sealed interface Grant permits FromCursor, FromReady, FromNames {
     List<Candidates> candidates();
 
     List<Waits> waits();
@@ -1333,6 +1440,59 @@ public sealed interface Command {
   }
 
   /**
+   * Grants the next messages of names in a lite topic. A group that selects names gets only this
+   * kind of grant, and no other group gets it. A name is skipped if the client has not subscribed
+   * to it, if it has a lease, or if other messages are its next ones.
+   *
+   * @param candidates each has the id of a name as its hash
+   */
+  record FromNames(List<Candidates> candidates) implements Grant {
+
+    public FromNames {
+      candidates = List.copyOf(candidates);
+    }
+
+    @Override
+    public List<Waits> waits() {
+      return List.of();
+    }
+  }
+
+  /**
+   * Changes the names of a lite topic that a client gets, and renews all its subscriptions for
+   * {@link Limits#LITE_CLIENT_MILLIS}. Reply: {@link Reply.Done}, also for a repeat.
+   *
+   * @param restores whether the changes only restore the client's set. They then take no name from
+   *     another client, and move no position
+   * @param start for the added names that the client does not have yet
+   */
+  record SubscribeNames(
+      String consumerGroup,
+      String topic,
+      String clientId,
+      List<String> added,
+      List<String> removed,
+      boolean restores,
+      LiteStart start)
+      implements Command {
+
+    public SubscribeNames {
+      added = List.copyOf(added);
+      removed = List.copyOf(removed);
+    }
+
+    @Override
+    public int neededLevel() {
+      return Feature.LITE_TOPICS.level();
+    }
+
+    @Override
+    public <R> R accept(Visitor<R> visitor) {
+      return visitor.visit(this);
+    }
+  }
+
+  /**
    * Leases messages that a planner found deliverable. Each offset is checked separately. Reply:
    * {@link Reply.Leased}, with fewer messages than requested if some are not available.
    *
@@ -1374,6 +1534,11 @@ public sealed interface Command {
 
     @Override
     public int neededLevel() {
+      for (Grant grant : grants) {
+        if (grant instanceof FromNames) {
+          return Feature.LITE_TOPICS.level();
+        }
+      }
       return judgedUpTo != 0 || grants.stream().anyMatch(grant -> !grant.waits().isEmpty())
           ? Feature.GROUP_FILTERS.level()
           : LevelRange.FIRST;
@@ -1445,13 +1610,19 @@ public sealed interface Command {
      * now, unless it expires sooner, and cannot be extended. A client that knows of it can still
      * settle it.
      */
-    DISOWN
+    DISOWN,
+
+    /**
+     * Like {@link #RELEASE}, but only after {@code millis}. Until then the message can be settled,
+     * but not extended. In a message group, this applies to the whole lease.
+     */
+    SUSPEND
   }
 
   /**
    * @param offsets empty: all remaining messages of the lease
-   * @param millis with {@link SettlementKind#NACK}, {@link SettlementKind#EXTEND} and {@link
-   *     SettlementKind#DISOWN}
+   * @param millis with {@link SettlementKind#NACK}, {@link SettlementKind#SUSPEND}, {@link
+   *     SettlementKind#EXTEND} and {@link SettlementKind#DISOWN}
    * @param error for the messages that become dead letters; may be empty
    */
   record Settlement(
@@ -1476,12 +1647,16 @@ public sealed interface Command {
 
     @Override
     public int neededLevel() {
+      int level = LevelRange.FIRST;
       for (Settlement settlement : settlements) {
+        if (settlement.kind() == SettlementKind.SUSPEND) {
+          return Feature.LITE_TOPICS.level();
+        }
         if (!settlement.error().isEmpty()) {
-          return Feature.FINISHED_DEAD_LETTERS.level();
+          level = Feature.FINISHED_DEAD_LETTERS.level();
         }
       }
-      return LevelRange.FIRST;
+      return level;
     }
 
     @Override

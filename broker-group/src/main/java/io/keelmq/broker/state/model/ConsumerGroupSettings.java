@@ -1,6 +1,7 @@
 package io.keelmq.broker.state.model;
 
 import java.util.List;
+import java.util.Optional;
 
 /**
  * The settings of a consumer group. All but the kind apply to groups of kind {@link
@@ -13,6 +14,7 @@ import java.util.List;
  * @param filterKeepMillis how long messages wait for a filter after its last client has left
  * @param retryDelaysMillis the pause after each failed attempt; the last one repeats. Clients apply
  *     it. Empty: their default
+ * @param lite present if the group is bound to a lite topic
  */
 public record ConsumerGroupSettings(
     ConsumptionKind kind,
@@ -20,7 +22,8 @@ public record ConsumerGroupSettings(
     int maxAttempts,
     boolean fromLatest,
     long filterKeepMillis,
-    List<Long> retryDelaysMillis) {
+    List<Long> retryDelaysMillis,
+    Optional<LiteBinding> lite) {
 
   /** The first delivery and 16 retries, as in RocketMQ. */
   public static final int DEFAULT_MAX_ATTEMPTS = 17;
@@ -30,6 +33,17 @@ public record ConsumerGroupSettings(
 
   public ConsumerGroupSettings {
     retryDelaysMillis = List.copyOf(retryDelaysMillis);
+  }
+
+  public ConsumerGroupSettings(
+      ConsumptionKind kind,
+      boolean fifo,
+      int maxAttempts,
+      boolean fromLatest,
+      long filterKeepMillis,
+      List<Long> retryDelaysMillis) {
+    this(
+        kind, fifo, maxAttempts, fromLatest, filterKeepMillis, retryDelaysMillis, Optional.empty());
   }
 
   public ConsumerGroupSettings(
@@ -58,7 +72,27 @@ public record ConsumerGroupSettings(
         change.maxAttempts().orElse(maxAttempts),
         fromLatest,
         change.filterKeepMillis().orElse(filterKeepMillis),
-        change.retryDelaysMillis().orElse(retryDelaysMillis));
+        change.retryDelaysMillis().orElse(retryDelaysMillis),
+        change.lite().or(() -> lite));
+  }
+
+  /** These settings for a FIFO group of kind lease with a binding. */
+  public ConsumerGroupSettings boundTo(LiteBinding binding) {
+    return new ConsumerGroupSettings(
+        ConsumptionKind.LEASE,
+        true,
+        maxAttempts,
+        fromLatest,
+        filterKeepMillis,
+        retryDelaysMillis,
+        Optional.of(binding));
+  }
+
+  /** Whether each client gets only the names of this topic to which it has subscribed. */
+  public boolean selectsNames(Topic topic) {
+    return topic.isLite()
+        && lite.filter(binding -> !binding.wildcard() && binding.topic().equals(topic.name()))
+            .isPresent();
   }
 
   /** Whether versions before feature level 4 have all settings that are used. */
@@ -75,6 +109,7 @@ public record ConsumerGroupSettings(
             + maxAttempts
             + " attempts, from "
             + (fromLatest ? "latest" : "earliest")
+            + lite.map(binding -> ", bound to lite topic " + binding.topic()).orElse("")
             + (retryDelaysMillis.isEmpty() ? "" : ", retried after " + retryDelaysMillis + " ms")
             + (filterKeepMillis == DEFAULT_FILTER_KEEP_MILLIS
                 ? ""

@@ -28,6 +28,19 @@ public sealed interface Effect {
   /** A sealed queue has a due message, which the leader has to forward. */
   record OutboxGrew() implements Effect {}
 
+  /** A name of a lite topic has new messages. */
+  record LiteNameGrew(long topicId, String name) implements Effect {}
+
+  /** A consumer group may have messages of a name to deliver, apart from new ones. */
+  record LiteNameReady(long groupId, long topicId, String name) implements Effect {}
+
+  /**
+   * A client of an exclusive group has lost a name to another one. Every replica gets this effect,
+   * because the client may be connected to any.
+   */
+  record LiteNameTaken(String consumerGroup, String topic, String name, String clientId)
+      implements Effect {}
+
   /** A step in the delivery of messages. */
   enum Step {
     DELIVERED,

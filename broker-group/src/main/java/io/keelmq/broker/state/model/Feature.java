@@ -101,6 +101,12 @@ public enum Feature {
   /** The timers of each topic have a line of their own, and so have the deadlines of retention. */
   TOPIC_TIMERS(6),
 
+  /**
+   * Topics of type {@link TopicType#LITE}, consumer groups that select their names, and suspended
+   * leases.
+   */
+  LITE_TOPICS(6),
+
   /** A queue that replaces another continues its offsets for Remoting clients. */
   CONTINUED_QUEUES(6),
 

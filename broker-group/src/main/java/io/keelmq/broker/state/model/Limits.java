@@ -238,6 +238,38 @@ public final class Limits {
    */
   public static final int DEAD_LETTER_ROWS = 200;
 
+  /** The length of a name in a lite topic. */
+  public static final int MAX_LITE_NAME = 64;
+
+  /** Thirty days, as in RocketMQ. */
+  public static final long MAX_LITE_EXPIRY_MILLIS = 30L * 24 * 3_600_000;
+
+  /** A name may expire this much later than its time. */
+  public static final long LITE_EXPIRY_INTERVAL_MILLIS = 1_000;
+
+  /** The highest value of {@link LiteBinding#clientQuota}. */
+  public static final int MAX_LITE_CLIENT_QUOTA = 50_000;
+
+  /** The clients of one consumer group that share a name. Each message wakes them all. */
+  public static final int MAX_LITE_SUBSCRIBERS = 1_000;
+
+  /**
+   * The consumer groups that select names of one topic. Each deleted message is looked up in all.
+   */
+  public static final int MAX_LITE_GROUPS = 256;
+
+  /** The positions that one step of deleting such messages reads. */
+  public static final int LITE_SWEEP_POSITIONS = 4_000;
+
+  /** The names that one command adds to clients or takes from them. */
+  public static final int MAX_LITE_CHANGES = 256;
+
+  /** How long a silent client keeps its names, as in RocketMQ. Clients renew them every 30 s. */
+  public static final long LITE_CLIENT_MILLIS = 180_000;
+
+  /** It may keep them this much longer. */
+  public static final long LITE_CLIENT_INTERVAL_MILLIS = 10_000;
+
   /** Dead letters that one command finishes. */
   public static final int MAX_FINISHED_AT_ONCE = 200;
 

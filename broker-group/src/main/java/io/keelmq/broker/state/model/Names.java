@@ -1,6 +1,7 @@
 package io.keelmq.broker.state.model;
 
 import java.util.List;
+import java.util.Optional;
 
 /**
  * The rules for names in the state machine, which change only with a feature level. Clients and
@@ -62,6 +63,22 @@ public final class Names {
     return isName(name, Limits.MAX_BROKER_GROUP_NAME)
         && name.indexOf('%') < 0
         && name.indexOf('|') < 0;
+  }
+
+  /** A name in a lite topic: {@code ^[a-zA-Z0-9_-]{1,64}$} */
+  public static boolean isLiteName(String name) {
+    return isName(name, Limits.MAX_LITE_NAME) && name.indexOf('%') < 0 && name.indexOf('|') < 0;
+  }
+
+  /** The error for the first text that is not such a name; empty if all are. */
+  public static Optional<String> checkLiteNames(List<String> names) {
+    return names.stream()
+        .filter(name -> !isLiteName(name))
+        .findFirst()
+        .map(
+            name ->
+                "\"%.80s\" is not a name for a lite topic: expected 1 to %s of letters, digits, _ and -"
+                    .formatted(name.replaceAll("[^ -~]", "?"), Limits.MAX_LITE_NAME));
   }
 
   /** Printable ASCII, 1 to {@code maxLength} characters. */

@@ -41,6 +41,9 @@ public enum Rejection {
   LIMIT_REACHED(27),
   /** The consumer group has begun to consume the topic, or has no imported offsets in it. */
   NOT_IMPORTING(30),
+  ILLEGAL_LITE_NAME(33),
+  TOO_MANY_LITE_NAMES(34),
+  TOO_MANY_LITE_SUBSCRIPTIONS(35),
   /** The state of the group's members does not allow the change. */
   MEMBERSHIP(40),
   /** The group has not reached the feature level that the command needs. */

@@ -16,6 +16,7 @@ import java.util.stream.IntStream;
  * @param spread which broker group has each queue; empty if this group has them all
  * @param brokerChoosesQueue whether brokers ignore the queue that a Remoting producer has chosen
  * @param growths those that were recent at the last growth, oldest first
+ * @param liteExpiryMillis in a lite topic, how long a name lasts after its last send; 0: for ever
  */
 public record Topic(
     long id,
@@ -27,10 +28,43 @@ public record Topic(
     Optional<Spread> spread,
     boolean brokerChoosesQueue,
     Deduplication deduplication,
-    List<Growth> growths) {
+    List<Growth> growths,
+    long liteExpiryMillis) {
+
+  /**
+   * The only queue of a lite topic. Its names are consumed independently, so more would gain
+   * nothing.
+   */
+  public static final int LITE_QUEUE = 0;
 
   public Topic {
     growths = List.copyOf(growths);
+  }
+
+  /** A topic without names that expire. */
+  public Topic(
+      long id,
+      String name,
+      TopicType type,
+      int queues,
+      long retentionMillis,
+      long retentionBytes,
+      Optional<Spread> spread,
+      boolean brokerChoosesQueue,
+      Deduplication deduplication,
+      List<Growth> growths) {
+    this(
+        id,
+        name,
+        type,
+        queues,
+        retentionMillis,
+        retentionBytes,
+        spread,
+        brokerChoosesQueue,
+        deduplication,
+        growths,
+        0);
   }
 
   /** A topic whose producers choose their queues. */
@@ -59,6 +93,15 @@ public record Topic(
   public Topic(
       long id, String name, TopicType type, int queues, long retentionMillis, long retentionBytes) {
     this(id, name, type, queues, retentionMillis, retentionBytes, Optional.empty());
+  }
+
+  public boolean isLite() {
+    return type == TopicType.LITE;
+  }
+
+  /** The error for a request about the names of a topic of another type. */
+  public String whyNotLite() {
+    return "topic " + name + " is of type " + type + ": only topics of type LITE have names";
   }
 
   /** Whether this broker group has the queue. */
@@ -135,7 +178,8 @@ public record Topic(
         spread,
         brokerChoosesQueue,
         deduplication,
-        growths);
+        growths,
+        liteExpiryMillis);
   }
 
   public Topic withId(long other) {
@@ -149,6 +193,7 @@ public record Topic(
         spread,
         brokerChoosesQueue,
         deduplication,
-        growths);
+        growths,
+        liteExpiryMillis);
   }
 }

@@ -8,7 +8,9 @@ public enum TopicType {
   TRANSACTION(4),
   PRIORITY(5),
   /** Normal, ordered (with a message group), delayed and half messages in one topic. */
-  MIXED(6);
+  MIXED(6),
+  /** Ordered messages whose message groups are names, to which each consumer subscribes. */
+  LITE(7);
 
   private static final TopicType[] ALL = values();
 
@@ -39,6 +41,9 @@ public enum TopicType {
 
   /** The feature level that a group must have reached to contain such a topic. */
   public int neededLevel() {
+    if (this == LITE) {
+      return Feature.LITE_TOPICS.level();
+    }
     return this == MIXED ? Feature.MIXED_TOPICS.level() : LevelRange.FIRST;
   }
 
@@ -51,6 +56,6 @@ public enum TopicType {
         return type;
       }
     }
-    throw new IllegalArgumentException("topic type " + code + ": expected 1 to 6");
+    throw new IllegalArgumentException("topic type " + code + ": expected 1 to 7");
   }
 }

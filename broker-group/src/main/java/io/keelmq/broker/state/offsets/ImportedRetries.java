@@ -67,6 +67,11 @@ public record ImportedRetries(
 
   public Outcome add(
       LogEntryInfo entry, Topic topic, ConsumerGroup group, Command.ImportRetries command) {
+    if (topic.isLite()) {
+      return Outcome.rejected(
+          Rejection.MESSAGE_TYPE_CONFLICT,
+          "retries cannot be imported into topic " + topic.name() + ", which is of type LITE");
+    }
     if (!topic.has(command.queue())) {
       return ConsumerGroups.queueNotFound(topic, command.queue());
     }

@@ -78,6 +78,8 @@ public final class Capacities {
           case MESSAGE_IDS, PRODUCERS, RECENT_CHANGES -> Rejection.TOO_MANY;
           case TOPICS, CONSUMER_GROUPS, PENDING, PENDING_PER_TOPIC, QUEUE_LOCKS ->
               Rejection.LIMIT_REACHED;
+          case LITE_NAMES -> Rejection.TOO_MANY_LITE_NAMES;
+          case LITE_SUBSCRIPTIONS -> Rejection.TOO_MANY_LITE_SUBSCRIPTIONS;
         };
     return Outcome.rejected(
         reason,

@@ -17,6 +17,8 @@ public final class Counters {
   public static final String PRODUCERS = "producers";
   public static final String MESSAGE_IDS = "ids";
   public static final String REPLIES = "replies";
+  public static final String LITE_NAMES = "lite names";
+  public static final String LITE_SUBSCRIPTIONS = "lite subscriptions";
 
   /** Delayed and half runs. */
   public static final String HELD = "held";

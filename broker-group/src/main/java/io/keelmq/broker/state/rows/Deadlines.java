@@ -41,6 +41,10 @@ public final class Deadlines {
     SWEEP_LEASES(6),
     LOCK(7),
     DROP_RETRIES(8),
+    /** The deletion of old names and rows of a lite topic. */
+    LITE_SWEEP(15),
+    /** The end of the subscriptions of silent clients in a lite topic. */
+    LITE_CLIENTS(16),
     /** Gives the imported retries of a queue to their consumer group. */
     IMPORTED_RETRIES(12),
     /** The next turn of a topic's {@link Timers}. */
@@ -80,6 +84,14 @@ public final class Deadlines {
 
     public static Deadline ofHeld(long timeMillis, long topicId, HeldId held) {
       return new Deadline(timeMillis, Kind.HELD, topicId, 0, LeaseSubject.NONE, Optional.of(held));
+    }
+
+    public static Deadline ofLiteSweep(long timeMillis, long topicId) {
+      return new Deadline(timeMillis, Kind.LITE_SWEEP, topicId, 0);
+    }
+
+    public static Deadline ofLiteClients(long timeMillis, Subscription at) {
+      return of(timeMillis, Kind.LITE_CLIENTS, at);
     }
 
     public static Deadline ofLock(long timeMillis, Subscription at) {
@@ -217,7 +229,7 @@ public final class Deadlines {
   }
 
   private boolean isApart(Deadline deadline) {
-    return deadline.kind() == Kind.QUEUE_RETENTION
+    return (deadline.kind() == Kind.QUEUE_RETENTION || deadline.kind() == Kind.LITE_SWEEP)
         && FeatureLevels.read(tables).allows(Feature.TOPIC_TIMERS);
   }
 
@@ -268,6 +280,7 @@ public final class Deadlines {
     return kind == Kind.LEASE
         || kind == Kind.SWEEP_LEASES
         || kind == Kind.LOCK
+        || kind == Kind.LITE_CLIENTS
         || kind == Kind.IMPORTED_RETRIES;
   }
 }

@@ -34,7 +34,9 @@ public record LeaseBatch(
     /** Pending dead letters, which one command could not move. */
     EXHAUSTED(3),
     /** Like {@link #READY}, but only for consumers with a matching filter. */
-    WAITING(4);
+    WAITING(4),
+    /** Hidden until the deadline, and then released. Its last consumer can still settle it. */
+    SUSPENDED(5);
 
     private final int code;
 
@@ -52,7 +54,7 @@ public record LeaseBatch(
           return state;
         }
       }
-      throw new IllegalStateException("stored batch in state " + code + ", expected 1 to 4");
+      throw new IllegalStateException("stored batch in state " + code + ", expected 1 to 5");
     }
   }
 
@@ -139,6 +141,10 @@ public record LeaseBatch(
   /** The same batch, hidden from all consumers until {@code millis}. */
   public LeaseBatch waiting(long millis) {
     return new LeaseBatch(id, State.LEASED, offsets, attempt, hash, "", "", millis);
+  }
+
+  public LeaseBatch suspendedUntil(long millis) {
+    return new LeaseBatch(id, State.SUSPENDED, offsets, attempt, hash, "", "", millis);
   }
 
   public LeaseBatch leasedUntil(long millis) {

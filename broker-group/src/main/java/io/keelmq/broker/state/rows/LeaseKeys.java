@@ -65,7 +65,16 @@ public final class LeaseKeys {
 
   /** Rows that are void when the queue has a newer generation. */
   static final char[] OF_GENERATION = {
-    BATCH, READY, MESSAGE_GROUP, BLOCKED, WAITING, WAITING_FOR, WAITING_COUNT, AWAITED
+    BATCH,
+    READY,
+    MESSAGE_GROUP,
+    BLOCKED,
+    WAITING,
+    WAITING_FOR,
+    WAITING_COUNT,
+    AWAITED,
+    LiteKeys.POSITION,
+    LiteKeys.PROGRESS
   };
 
   /** Bytes before a key's letter. */
@@ -245,7 +254,7 @@ public final class LeaseKeys {
     return of(at, letter, 4 + more).int32(generation);
   }
 
-  private static RowWriter of(Subscription at, char letter, int more) {
+  static RowWriter of(Subscription at, char letter, int more) {
     return new RowWriter(PREFIX_BYTES + 1 + more)
         .int64(at.topicId())
         .int64(at.groupId())

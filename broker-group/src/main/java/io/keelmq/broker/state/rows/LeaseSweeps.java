@@ -79,6 +79,10 @@ public final class LeaseSweeps {
         // A group of kind offset has only this row until its first commit.
         tables.delete(Table.CATALOG, Keys.epoch(at.groupId(), at.topicId()));
         left--;
+      } else if (letter == LiteKeys.NAME || letter == LiteKeys.SUBSCRIBER) {
+        new Counters(tables)
+            .add(letter == LiteKeys.NAME ? Counters.LITE_NAMES : Counters.LITE_SUBSCRIPTIONS, -1);
+        left--;
       } else if (letter == LeaseKeys.BATCH || letter == LeaseKeys.WAITING) {
         int generation = in.int32();
         LeaseBatch batch = LeaseRows.batch(LeaseKeys.batchId(row.key()), row.value());

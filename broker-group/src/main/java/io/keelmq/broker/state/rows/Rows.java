@@ -10,6 +10,7 @@ import io.keelmq.broker.state.model.Deduplication;
 import io.keelmq.broker.state.model.Growth;
 import io.keelmq.broker.state.model.HeldId;
 import io.keelmq.broker.state.model.LeaseId;
+import io.keelmq.broker.state.model.LiteBinding;
 import io.keelmq.broker.state.model.Rejection;
 import io.keelmq.broker.state.model.Reply;
 import io.keelmq.broker.state.model.Spread;
@@ -200,6 +201,9 @@ public final class Rows {
           .varint(topic.growths().size());
       topic.growths().forEach(growth -> out.int32(growth.headsBefore()).int64(growth.timeMillis()));
     }
+    if (topic.isLite()) {
+      out.int64(topic.liteExpiryMillis());
+    }
     out.int32(topic.queues()).int64(topic.retentionMillis());
     // Omitted in most rows, as in those of versions without the fields.
     if (topic.retentionBytes() != 0 || topic.spread().isPresent()) {
@@ -281,17 +285,20 @@ public final class Rows {
         growths.add(new Growth(in.int32(), in.int64()));
       }
     }
+    TopicType plainType = TopicType.ofCode(type & ~(BROKER_CHOOSES_QUEUE | HAS_DEDUPLICATION));
+    long liteExpiryMillis = plainType == TopicType.LITE ? in.int64() : 0;
     return new Topic(
         id,
         name,
-        TopicType.ofCode(type & ~(BROKER_CHOOSES_QUEUE | HAS_DEDUPLICATION)),
+        plainType,
         in.int32(),
         in.int64(),
         in.hasMore() ? in.int64() : 0,
         in.hasMore() ? Optional.of(spread(in)) : Optional.empty(),
         (type & BROKER_CHOOSES_QUEUE) != 0,
         deduplication,
-        growths);
+        growths,
+        liteExpiryMillis);
   }
 
   public static byte[] queue(QueueRow queue) {
@@ -401,12 +408,19 @@ public final class Rows {
   /** Added to the code of a group's kind, because the end of its row is taken by the delays. */
   private static final int PAUSED = 0x40;
 
+  /** Added likewise if the binding to a lite topic follows the kind. Feature level 6. */
+  private static final int IS_BOUND = 0x10;
+
   public static byte[] group(GroupRow group) {
     var settings = group.settings();
     var out =
         new RowWriter(15)
             .int64(group.id())
-            .int8(settings.kind().code() | (group.paused() ? PAUSED : 0));
+            .int8(
+                settings.kind().code()
+                    | (group.paused() ? PAUSED : 0)
+                    | (settings.lite().isPresent() ? IS_BOUND : 0));
+    settings.lite().ifPresent(binding -> binding(out, binding));
     if (settings.kind() == ConsumptionKind.LEASE) {
       out.int8(settings.fifo() ? 1 : 0)
           .int32(settings.maxAttempts())
@@ -424,8 +438,10 @@ public final class Rows {
     var in = new RowReader(row);
     long id = in.int64();
     int code = in.int8();
-    ConsumptionKind kind = ConsumptionKind.ofCode(code & ~PAUSED);
+    ConsumptionKind kind = ConsumptionKind.ofCode(code & ~(PAUSED | IS_BOUND));
     boolean paused = (code & PAUSED) != 0;
+    Optional<LiteBinding> lite =
+        (code & IS_BOUND) == 0 ? Optional.empty() : Optional.of(binding(in));
     if (!in.hasMore()) {
       return new GroupRow(id, ConsumerGroupSettings.of(kind), paused);
     }
@@ -437,8 +453,23 @@ public final class Rows {
             in.int32(),
             in.int8() == 1,
             in.hasMore() ? in.int64() : ConsumerGroupSettings.DEFAULT_FILTER_KEEP_MILLIS,
-            remainingNumbers(in)),
+            remainingNumbers(in),
+            lite),
         paused);
+  }
+
+  private static void binding(RowWriter out, LiteBinding binding) {
+    out.text(binding.topic())
+        .int8(binding.exclusive() ? 1 : 0)
+        .int8(binding.wildcard() ? 1 : 0)
+        .int32(binding.clientQuota())
+        .int8(binding.rewindOnTakeover() ? 1 : 0)
+        .int8(binding.rewindOnUnsubscribe() ? 1 : 0);
+  }
+
+  private static LiteBinding binding(RowReader in) {
+    return new LiteBinding(
+        in.text(), in.int8() == 1, in.int8() == 1, in.int32(), in.int8() == 1, in.int8() == 1);
   }
 
   private static List<Long> remainingNumbers(RowReader in) {

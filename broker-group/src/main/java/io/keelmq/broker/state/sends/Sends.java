@@ -37,14 +37,21 @@ public final class Sends {
   private final Producers producers;
   private final MessageIds messageIds;
   private final HeldMessages held;
+  private final LiteSends lite;
 
   public Sends(
-      Tables tables, Queues queues, HeldMessages held, Producers producers, MessageIds messageIds) {
+      Tables tables,
+      Queues queues,
+      HeldMessages held,
+      Producers producers,
+      MessageIds messageIds,
+      LiteSends lite) {
     this.tables = tables;
     this.queues = queues;
     this.held = held;
     this.producers = producers;
     this.messageIds = messageIds;
+    this.lite = lite;
   }
 
   /**
@@ -176,11 +183,15 @@ public final class Sends {
       LogEntryInfo entry, Topic topic, Command.Run sent, List<Effect> effects) {
     Command.Run run =
         FeatureLevels.read(tables).allows(Feature.RUN_CHECKSUMS) ? sent : sent.withoutChecksum();
-    return HeldMessages.waits(entry, run.placing())
-        ? new MessageIds.Place(
-            run.queue(), Reply.Stored.HELD, Optional.of(held.hold(entry, topic, run, effects)))
-        : new MessageIds.Place(
-            run.queue(), queues.append(entry, topic, run, effects), Optional.empty());
+    if (HeldMessages.waits(entry, run.placing())) {
+      return new MessageIds.Place(
+          run.queue(), Reply.Stored.HELD, Optional.of(held.hold(entry, topic, run, effects)));
+    }
+    long firstOffset = queues.append(entry, topic, run, effects);
+    if (topic.isLite()) {
+      lite.append(entry, topic, firstOffset, run.liteNames(), effects);
+    }
+    return new MessageIds.Place(run.queue(), firstOffset, Optional.empty());
   }
 
   private static List<Optional<HeldId>> orNone(List<Optional<HeldId>> names) {
@@ -282,6 +293,7 @@ public final class Sends {
       return invalid(send.runs().size() + " runs: expected 1 to " + Limits.MAX_RUNS);
     }
     long messages = 0;
+    boolean hasLite = false;
     for (var run : send.runs()) {
       Topic topic = topics.get(run.topic());
       if (topic == null) {
@@ -312,6 +324,7 @@ public final class Sends {
         return misplaced;
       }
       messages += run.count();
+      hasLite |= topic.isLite();
     }
     if (messages > Limits.MAX_MESSAGES && messages > maxMessages(send)) {
       return invalid(messages + " messages: expected at most " + maxMessages(send));
@@ -320,7 +333,8 @@ public final class Sends {
         send.dedup() instanceof Command.ClientMessageIds ids
             ? checkIds(ids, send.runs())
             : Optional.empty();
-    return wrongIds.or(() -> checkPlaces(entry, send, topics));
+    Optional<Outcome> wrong = wrongIds.or(() -> checkPlaces(entry, send, topics));
+    return hasLite && wrong.isEmpty() ? lite.check(send.runs(), topics) : wrong;
   }
 
   /** A batch under one id changes the same few rows with any number of messages. */

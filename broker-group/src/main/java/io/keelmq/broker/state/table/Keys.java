@@ -84,6 +84,19 @@ import java.util.Arrays;
  *            B                                at queue -1: the topic's queues when the group started
  *            T                                at queue -1: the log time at which the group started
  *            X                                at queue -1: first generation after an ended subscription
+ *            p generation                     lite topic: the group's totals over all names
+ *            c generation, name id            lite topic: the group's position in a name
+ *            s name, client id                at queue -1: a subscription to a name
+ *            u client id, name                at queue -1: the same by client
+ *            k client id                      at queue -1: its number of names, and its deadline
+ *            e deadline, client id            at queue -1: those clients by deadline
+ *            topic id, 0, -1, in a lite topic, followed by:
+ *            x                                its totals, and how far it is swept
+ *            g                                the consumer groups that have positions
+ *            n name                           name id
+ *            i name id                        name, first and next number
+ *            m name id, number                offset
+ *            o offset                         name id, number, log time
  * HELD       topic id, log index, position    delayed or half run, by its first address; a retry
  * </pre>
  */

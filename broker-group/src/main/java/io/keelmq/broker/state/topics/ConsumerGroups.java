@@ -7,6 +7,7 @@ import io.keelmq.broker.state.model.ConsumptionKind;
 import io.keelmq.broker.state.model.Effect;
 import io.keelmq.broker.state.model.Feature;
 import io.keelmq.broker.state.model.Limits;
+import io.keelmq.broker.state.model.LiteBinding;
 import io.keelmq.broker.state.model.LogEntryInfo;
 import io.keelmq.broker.state.model.Names;
 import io.keelmq.broker.state.model.Outcome;
@@ -38,6 +39,7 @@ import java.util.OptionalInt;
 import java.util.function.BiConsumer;
 import java.util.function.BiFunction;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 
 /**
  * Consumer groups, and the committed offsets of those of kind {@link ConsumptionKind#OFFSET}. A
@@ -152,12 +154,15 @@ public final class ConsumerGroups {
         && FeatureLevels.read(tables).allows(Feature.LOCKS_AND_RETRIES);
   }
 
-  /** Ignores how long filters are kept, and retry delays that the caller has left out. */
+  /**
+   * Ignores how long filters are kept, and retry delays or a binding that the caller has left out.
+   */
   public static boolean isSame(ConsumerGroupSettings present, ConsumerGroupSettings wanted) {
     return present.kind() == wanted.kind()
         && present.fifo() == wanted.fifo()
         && present.maxAttempts() == wanted.maxAttempts()
         && present.fromLatest() == wanted.fromLatest()
+        && (wanted.lite().isEmpty() || wanted.lite().equals(present.lite()))
         && (wanted.retryDelaysMillis().isEmpty()
             || wanted.retryDelaysMillis().equals(present.retryDelaysMillis()));
   }
@@ -176,12 +181,48 @@ public final class ConsumerGroups {
               + " is of kind offset, which has neither filters nor attempts");
     }
     ConsumerGroupSettings altered = settings.with(command);
-    Optional<Outcome> invalid = check(altered);
+    Optional<Outcome> invalid = check(altered).or(() -> checkRebinding(found.get(), altered));
     if (invalid.isPresent()) {
       return invalid.get();
     }
     put(entry, command.consumerGroup(), found.get().id(), altered);
     return Outcome.of(new Reply.Done());
+  }
+
+  /** Positions in names and the cursor of a queue cannot replace each other. */
+  private Optional<Outcome> checkRebinding(GroupRow group, ConsumerGroupSettings wanted) {
+    return Stream.concat(group.settings().lite().stream(), wanted.lite().stream())
+        .flatMap(binding -> Topics.find(tables, binding.topic()).stream())
+        .filter(
+            topic ->
+                group.settings().selectsNames(topic) != wanted.selectsNames(topic)
+                    && Subscriptions.exists(tables, group.id(), topic.id()))
+        .findFirst()
+        .map(
+            topic ->
+                Outcome.rejected(
+                    Rejection.NOT_CONVERTIBLE,
+                    "the consumer group consumes topic "
+                        + topic.name()
+                        + ", so it cannot begin or cease to select its names: remove the topic from the group first"));
+  }
+
+  private static Optional<Outcome> checkBinding(LiteBinding binding, boolean fifo) {
+    if (!fifo) {
+      return Optional.of(
+          Outcome.rejected(
+              Rejection.INVALID,
+              "only a FIFO group can be bound to a lite topic: create the group with its binding"));
+    }
+    return binding.clientQuota() >= 1 && binding.clientQuota() <= Limits.MAX_LITE_CLIENT_QUOTA
+        ? Topics.checkName(binding.topic())
+        : Optional.of(
+            Outcome.rejected(
+                Rejection.INVALID,
+                "a quota of "
+                    + binding.clientQuota()
+                    + " names: expected 1 to "
+                    + Limits.MAX_LITE_CLIENT_QUOTA));
   }
 
   /** Whether an unused group takes the kind that its first consumer needs. */
@@ -808,7 +849,7 @@ public final class ConsumerGroups {
                     + settings.filterKeepMillis()
                     + " ms: expected 0 to "
                     + Limits.MAX_FILTER_KEEP_MILLIS))
-        : Optional.empty();
+        : settings.lite().flatMap(binding -> checkBinding(binding, settings.fifo()));
   }
 
   private static Outcome noLeases(String name) {

@@ -11,6 +11,7 @@ import io.keelmq.broker.state.model.Reply;
 import io.keelmq.broker.state.model.Spread;
 import io.keelmq.broker.state.model.StateRecords.BrokerGroups;
 import io.keelmq.broker.state.model.Topic;
+import io.keelmq.broker.state.model.TopicType;
 import io.keelmq.broker.state.rows.CatalogueRows;
 import io.keelmq.broker.state.rows.FeatureLevels;
 import io.keelmq.broker.state.table.Tables;
@@ -43,6 +44,11 @@ public final class Placements {
   }
 
   public Outcome apply(LogEntryInfo entry, PlaceTopic command) {
+    if (command.type() == TopicType.LITE) {
+      return Outcome.rejected(
+          Rejection.INVALID,
+          "a topic of type LITE stays in the first broker group: leave out the broker groups");
+    }
     Optional<Outcome> wrong =
         check(command)
             .or(() -> check(command.spread()))

@@ -17,6 +17,7 @@ import io.keelmq.broker.state.rows.Deadlines.Deadline;
 import io.keelmq.broker.state.rows.FeatureLevels;
 import io.keelmq.broker.state.rows.LeaseKeys;
 import io.keelmq.broker.state.rows.LeaseRows;
+import io.keelmq.broker.state.rows.LiteKeys;
 import io.keelmq.broker.state.rows.Rows;
 import io.keelmq.broker.state.table.Keys;
 import io.keelmq.broker.state.table.RowReader;
@@ -499,6 +500,7 @@ public final class Subscriptions {
     if (before.batches() > 0
         || before.blocked() > 0
         || before.waitingBatches() > 0
+        || tables.get(Table.LEASES, LiteKeys.progress(at, before.generation())).isPresent()
         || tables.get(Table.LEASES, LeaseKeys.awaited(at, before.generation())).isPresent()) {
       deadlines.add(Deadline.sweepOf(entry.timeMillis(), at, before.generation() + 1));
       effects.add(new Effect.DueAt(entry.timeMillis()));

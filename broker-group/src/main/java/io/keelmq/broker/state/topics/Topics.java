@@ -97,6 +97,13 @@ public final class Topics {
             .or(() -> checkQueues(command.queues()))
             .or(
                 () ->
+                    checkLite(
+                        command.topic(),
+                        command.type(),
+                        command.queues(),
+                        command.liteExpiryMillis()))
+            .or(
+                () ->
                     checkRetention(
                         command.topic(), command.retentionMillis(), command.retentionBytes()))
             // Another group's topic could have the same name.
@@ -126,7 +133,8 @@ public final class Topics {
             Optional.empty(),
             command.brokerChoosesQueue(),
             command.deduplication(),
-            List.of()));
+            List.of(),
+            command.liteExpiryMillis()));
   }
 
   static Outcome exists(Topic topic) {
@@ -187,8 +195,11 @@ public final class Topics {
     int queues = command.queues().orElse(before.queues());
     long retentionMillis = command.retentionMillis().orElse(before.retentionMillis());
     long retentionBytes = command.retentionBytes().orElse(before.retentionBytes());
+    long liteExpiryMillis = command.liteExpiryMillis().orElse(before.liteExpiryMillis());
     Optional<Outcome> wrong =
-        RetryTopics.checkChange(tables, before.name()).or(() -> checkQueues(queues));
+        RetryTopics.checkChange(tables, before.name())
+            .or(() -> checkQueues(queues))
+            .or(() -> checkLite(before.name(), before.type(), queues, liteExpiryMillis));
     if (wrong.isPresent()) {
       return wrong.get();
     }
@@ -228,7 +239,8 @@ public final class Topics {
             before.spread(),
             command.brokerChoosesQueue().orElse(before.brokerChoosesQueue()),
             command.deduplication().orElse(before.deduplication()),
-            before.growths()));
+            before.growths(),
+            liteExpiryMillis));
   }
 
   /** A dead letter topic keeps its type, because each broker group creates its part by itself. */
@@ -363,6 +375,7 @@ public final class Topics {
         && topic.queues() == command.queues()
         && topic.retentionMillis() == command.retentionMillis()
         && topic.retentionBytes() == command.retentionBytes()
+        && topic.liteExpiryMillis() == command.liteExpiryMillis()
         && (topic.brokerChoosesQueue() || !command.brokerChoosesQueue())
         && command.deduplication().accepts(topic);
   }
@@ -374,6 +387,9 @@ public final class Topics {
         + topic.queues()
         + " queues, retention "
         + (topic.retentionMillis() == 0 ? "for ever" : topic.retentionMillis() + " ms")
+        + (topic.liteExpiryMillis() == 0
+            ? ""
+            : ", names expire after " + topic.liteExpiryMillis() + " ms")
         + (topic.retentionBytes() == 0
             ? ""
             : ", at most " + topic.retentionBytes() + " bytes a queue");
@@ -395,6 +411,29 @@ public final class Topics {
     return queues >= 1 && queues <= Limits.MAX_QUEUES
         ? Optional.empty()
         : reject(Rejection.INVALID, queues + " queues: expected 1 to " + Limits.MAX_QUEUES);
+  }
+
+  private static Optional<Outcome> checkLite(
+      String topic, TopicType type, int queues, long expiryMillis) {
+    if (type != TopicType.LITE) {
+      return expiryMillis == 0
+          ? Optional.empty()
+          : reject(Rejection.INVALID, "only topics of type LITE have names that expire");
+    }
+    if (topic.startsWith(Names.DEAD_LETTERS) || topic.startsWith(Names.RETRIES)) {
+      return reject(Rejection.INVALID, "a topic of dead letters or retries cannot be of type LITE");
+    }
+    if (queues != 1) {
+      return reject(Rejection.INVALID, "a topic of type LITE has one queue, not " + queues);
+    }
+    return expiryMillis >= 0 && expiryMillis <= Limits.MAX_LITE_EXPIRY_MILLIS
+        ? Optional.empty()
+        : reject(
+            Rejection.INVALID,
+            "names expire after "
+                + expiryMillis
+                + " ms: expected 0 (never) to "
+                + Limits.MAX_LITE_EXPIRY_MILLIS);
   }
 
   static Optional<Outcome> checkRetention(String topic, long millis, long bytes) {

@@ -28,7 +28,7 @@ final class ConformanceTable implements AutoCloseable {
     cluster = new ApiCluster(1, 3);
     TestSdk.recordMembers(cluster, 3);
     for (TopicType type : TopicType.values()) {
-      cluster.createTopic(type.name(), type, 2);
+      cluster.createTopic(type.name(), type, type == TopicType.LITE ? 1 : 2);
     }
     sdk = new TestSdk(cluster, 1, "client-1");
   }

@@ -62,7 +62,7 @@ class FuzzTest {
     cluster = new ApiCluster(SEED, 3);
     TestSdk.recordMembers(cluster, 3);
     for (TopicType type : TopicType.values()) {
-      cluster.createTopic(type.name(), type, 2);
+      cluster.createTopic(type.name(), type, type == TopicType.LITE ? 1 : 2);
     }
   }
 

@@ -147,9 +147,9 @@ class RequestChecksTest {
     for (String key : List.of("", "  ", "a\2", "\u3000")) {
       assertEquals(Code.ILLEGAL_MESSAGE_KEY, of(m -> m.addKeys(key)), key);
     }
-    assertEquals(Code.OK, of(m -> m.setMessageGroup("g".repeat(63))));
+    assertEquals(Code.OK, of(m -> m.setMessageGroup("g".repeat(64))));
     assertEquals(Code.OK, of(m -> m.setMessageGroup("")));
-    assertEquals(Code.ILLEGAL_MESSAGE_GROUP, of(m -> m.setMessageGroup("g".repeat(64))));
+    assertEquals(Code.ILLEGAL_MESSAGE_GROUP, of(m -> m.setMessageGroup("g".repeat(65))));
     assertEquals(Code.ILLEGAL_MESSAGE_GROUP, of(m -> m.setMessageGroup(" ")));
     assertEquals(Code.ILLEGAL_MESSAGE_GROUP, of(m -> m.setMessageGroup("a\u0001")));
   }

@@ -9,6 +9,7 @@ import io.keelmq.broker.simulation.oracle.Subscription;
 import io.keelmq.broker.state.model.Limits;
 import io.keelmq.v1.AddBrokerGroupRequest;
 import io.keelmq.v1.AdminGrpc;
+import io.keelmq.v1.AlterConsumerGroupRequest;
 import io.keelmq.v1.AlterTopicRequest;
 import io.keelmq.v1.Code;
 import io.keelmq.v1.ConsumerGroup;
@@ -20,6 +21,7 @@ import io.keelmq.v1.DrainBrokerGroupRequest;
 import io.keelmq.v1.Origin;
 import io.keelmq.v1.PauseConsumerGroupRequest;
 import io.keelmq.v1.PurgeQueueRequest;
+import io.keelmq.v1.SyncLiteNamesRequest;
 import io.keelmq.v1.TopicType;
 import java.util.ArrayList;
 import java.util.List;
@@ -149,6 +151,43 @@ public final class Operator {
         CreateConsumerGroupRequest.newBuilder()
             .setOrigin(origin())
             .setConsumerGroup(wanted)
+            .build(),
+        () -> {});
+  }
+
+  /** Asks for what tools ask by default: several queues in all broker groups. */
+  public void createLiteTopic(ModelTopic topic) {
+    var request = CreateTopicRequest.newBuilder().setOrigin(origin()).setSpread(true);
+    request.getTopicBuilder().setTopic(topic.name()).setType(TopicType.LITE).setQueues(8);
+    topic.addQueues(1);
+    change(AdminGrpc.getCreateTopicMethod(), request.build(), () -> {});
+  }
+
+  /** Binds an existing FIFO group to its topic. */
+  public void bind(Subscription group, boolean exclusive, boolean wildcard) {
+    var request =
+        AlterConsumerGroupRequest.newBuilder()
+            .setOrigin(origin())
+            .setConsumerGroup(group.consumerGroup());
+    request
+        .getLiteBuilder()
+        .setTopic(group.topic().name())
+        .setExclusive(exclusive)
+        .setWildcard(wildcard);
+    change(AdminGrpc.getAlterConsumerGroupMethod(), request.build(), () -> {});
+  }
+
+  /** Changes the names of a lite topic that a member gets. */
+  public void syncNames(
+      Subscription group, String member, SyncLiteNamesRequest.Action action, List<String> names) {
+    change(
+        AdminGrpc.getSyncLiteNamesMethod(),
+        SyncLiteNamesRequest.newBuilder()
+            .setConsumerGroup(group.consumerGroup())
+            .setTopic(group.topic().name())
+            .setClientId(member)
+            .setAction(action)
+            .addAllNames(names)
             .build(),
         () -> {});
   }

@@ -253,6 +253,11 @@ public final class ScriptedGroup {
     return raft.replicas().get(node).rowsRead();
   }
 
+  /** All rows that a replica has read, scanned or changed. */
+  public int rowWork(int node) {
+    return raft.replicas().get(node).rowWork();
+  }
+
   /** The same for lookups in memory. */
   public int cachedRowsRead(int node) {
     return raft.replicas().get(node).cachedRowsRead();

@@ -294,6 +294,10 @@ final class SimulatedReplica implements Replica {
     return tables.reads();
   }
 
+  int rowWork() {
+    return tables.work();
+  }
+
   int cachedRowsRead() {
     return tables.cachedReads();
   }

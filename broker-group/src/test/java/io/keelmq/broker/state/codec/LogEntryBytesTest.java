@@ -22,12 +22,15 @@ import io.keelmq.broker.state.model.FilterText;
 import io.keelmq.broker.state.model.Growth;
 import io.keelmq.broker.state.model.HeldId;
 import io.keelmq.broker.state.model.LeaseId;
+import io.keelmq.broker.state.model.LiteBinding;
+import io.keelmq.broker.state.model.LiteStart;
 import io.keelmq.broker.state.model.LockOwner;
 import io.keelmq.broker.state.model.OffsetSet;
 import io.keelmq.broker.state.model.Reply;
 import io.keelmq.broker.state.model.Spread;
 import io.keelmq.broker.state.model.Subscription;
 import io.keelmq.broker.state.model.TopicType;
+import io.keelmq.broker.state.testing.LiteScript;
 import io.keelmq.broker.state.testing.Spreads;
 import io.keelmq.broker.state.testing.StateScript;
 import io.keelmq.testing.Seeds;
@@ -99,6 +102,28 @@ class LogEntryBytesTest {
           new Command.CatalogueFollowed(Long.MAX_VALUE),
           new Command.DrainBrokerGroup("g1", true),
           new Command.SetLimits("topics", 7),
+          LiteScript.createTopic(1, 2),
+          LiteScript.alterExpiry(0),
+          LiteScript.createGroup("g", new LiteBinding("t", true, false, 7, true, false), 3),
+          LiteScript.rebind("g", new LiteBinding("t", false, true, 7, false, true)),
+          new Command.SubscribeNames(
+              "g",
+              "t",
+              "c",
+              List.of("a", "b"),
+              List.of("c"),
+              true,
+              new LiteStart(LiteStart.Kind.BACK, 5)),
+          new Command.GrantLeases(
+              "g",
+              "t",
+              0,
+              1,
+              "c",
+              "",
+              1_000,
+              List.of(
+                  new Command.FromNames(List.of(new Command.Candidates(3, OffsetSet.of(2, 9)))))),
           new Command.PutAccess(0, "user anna", ByteBuffer.wrap(new byte[] {1, 2, 3})),
           new Command.RemoveBrokerGroup("g1", 77),
           new Command.EarlierQueuesConsumed(new Subscription(3, 4, 5), 6),

@@ -23,6 +23,7 @@ import io.keelmq.broker.state.model.StateRecords.Source;
 import io.keelmq.broker.state.model.Subscription;
 import io.keelmq.broker.state.rows.LeaseBatch;
 import io.keelmq.broker.state.table.Tables;
+import io.keelmq.broker.state.testing.LeaseScript;
 import io.keelmq.broker.state.testing.MapTables;
 import io.keelmq.broker.state.testing.StateScript;
 import java.util.ArrayList;
@@ -310,7 +311,7 @@ final class LeasePlay {
   }
 
   private Settlement settlement(String topic, String group, int queue) {
-    var kinds = SettlementKind.values();
+    var kinds = LeaseScript.FIRST_SETTLEMENTS.toArray(SettlementKind[]::new);
     SettlementKind kind =
         random.nextInt(3) == 0 ? SettlementKind.ACK : kinds[random.nextInt(kinds.length)];
     long wait =

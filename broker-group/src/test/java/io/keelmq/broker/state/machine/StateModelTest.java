@@ -28,6 +28,7 @@ import io.keelmq.broker.state.model.Reply;
 import io.keelmq.broker.state.model.Spread;
 import io.keelmq.broker.state.model.StateRecords;
 import io.keelmq.broker.state.model.TopicType;
+import io.keelmq.broker.state.testing.LeaseScript;
 import io.keelmq.broker.state.testing.MapTables;
 import io.keelmq.broker.state.testing.Spreads;
 import io.keelmq.broker.state.testing.StateScript;
@@ -525,7 +526,7 @@ class StateModelTest {
   }
 
   private Command randomSettlements(String group, String topic) {
-    var kinds = SettlementKind.values();
+    var kinds = LeaseScript.FIRST_SETTLEMENTS.toArray(SettlementKind[]::new);
     var settlements = new ArrayList<Settlement>();
     for (int i = random.nextInt(5); i >= 0; i--) {
       settlements.add(

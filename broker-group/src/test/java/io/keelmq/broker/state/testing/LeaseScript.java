@@ -12,6 +12,7 @@ import io.keelmq.broker.state.model.Outcome;
 import io.keelmq.broker.state.model.Reply;
 import io.keelmq.broker.state.model.StateRecords;
 import java.util.ArrayList;
+import java.util.EnumSet;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -27,6 +28,10 @@ public final class LeaseScript {
   public static final String TOPIC = "orders";
   public static final String GROUP = "billing";
   public static final long INVISIBLE_MILLIS = 30_000;
+
+  /** Those that every feature level has. */
+  public static final List<SettlementKind> FIRST_SETTLEMENTS =
+      List.copyOf(EnumSet.range(SettlementKind.ACK, SettlementKind.DISOWN));
 
   public final StateScript script;
   private final Map<Long, Long> messageGroups = new HashMap<>();

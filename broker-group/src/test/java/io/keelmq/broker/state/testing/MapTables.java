@@ -29,6 +29,7 @@ public final class MapTables implements Tables {
   private int changes;
   private int reads;
   private int cachedReads;
+  private int scanned;
   private int deletedRowsWalked;
 
   public MapTables() {
@@ -66,6 +67,11 @@ public final class MapTables implements Tables {
   /** The number of rows that were looked up in memory. */
   public int cachedReads() {
     return cachedReads;
+  }
+
+  /** All rows that were read, scanned, passed or changed. */
+  public int work() {
+    return reads + scanned + deletedRowsWalked + changes;
   }
 
   public int rows(Table table) {
@@ -147,6 +153,7 @@ public final class MapTables implements Tables {
             .limit(limit)
             .map(entry -> new Row(entry.getKey(), entry.getValue()))
             .toList();
+    scanned += 1 + rows.size();
     byte[] end = rows.size() == limit ? rows.get(limit - 1).key() : toKey;
     deletedRowsWalked += deleted.get(table).subSet(fromKey, end).size();
     return rows;

@@ -246,6 +246,7 @@ public final class MessageChecks {
       case DELAY -> List.of(MessageType.DELAY);
       case TRANSACTION -> List.of(MessageType.TRANSACTION);
       case PRIORITY -> List.of(MessageType.PRIORITY);
+      case LITE -> List.of(MessageType.FIFO);
       case MIXED -> RouteShaper.MIXED;
     };
   }

@@ -47,7 +47,8 @@ public record FakeEntry(Command command, ByteBuffer bytes) {
                   run.bytes(),
                   run.messageIds(),
                   run.placing())
-              .storedAs(run.storedBytes()));
+              .storedAs(run.storedBytes())
+              .withLiteNames(run.liteNames()));
       position += run.storedBytes();
     }
     return new Command.SendMessages(send.dedup(), runs);

@@ -1,0 +1,205 @@
+package io.keelmq.broker.serve.admin;
+
+import io.keelmq.broker.serve.rpc.LeaderCall;
+import io.keelmq.broker.serve.rpc.LeaderCall.Answer;
+import io.keelmq.broker.serve.rpc.ReplyMapper;
+import io.keelmq.broker.serve.rpc.RequestChecks;
+import io.keelmq.broker.serve.rpc.RpcError;
+import io.keelmq.broker.serve.rpc.ServerContext;
+import io.keelmq.broker.state.codec.LiteCodec;
+import io.keelmq.broker.state.machine.LiteView;
+import io.keelmq.broker.state.machine.StateView;
+import io.keelmq.broker.state.model.Command;
+import io.keelmq.broker.state.model.Limits;
+import io.keelmq.broker.state.model.LiteBinding;
+import io.keelmq.broker.state.model.Names;
+import io.keelmq.broker.state.model.Reply;
+import io.keelmq.broker.state.model.StateRecords.ConsumerGroup;
+import io.keelmq.broker.state.model.Topic;
+import io.keelmq.v1.Code;
+import io.keelmq.v1.LiteStart;
+import io.keelmq.v1.SyncLiteNamesRequest;
+import io.keelmq.v1.SyncLiteNamesRequest.Action;
+import io.keelmq.v1.SyncLiteNamesResponse;
+import java.util.ArrayList;
+import java.util.Iterator;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Consumer;
+
+/**
+ * Changes the names of a lite topic that a client gets. Runs at the leader of the first broker
+ * group. Clients repeat their whole set every 30 s, so only the difference goes into the log.
+ * Immutable.
+ */
+public final class LiteSync implements LeaderCall.AtLeader<SyncLiteNamesResponse> {
+
+  private final ServerContext context;
+  private final SyncLiteNamesRequest request;
+
+  /**
+   * @param request has passed {@link #check}
+   */
+  public LiteSync(ServerContext context, SyncLiteNamesRequest request) {
+    this.context = context;
+    this.request = request;
+  }
+
+  /** Returns what is wrong with a request, whatever the state is. */
+  public static Optional<RpcError> check(SyncLiteNamesRequest request) {
+    if (request.getClientId().isEmpty()
+        || request.getClientIdBytes().size() > Limits.MAX_CLIENT_ID) {
+      return Optional.of(
+          RpcError.invalid("client_id: expected 1 to " + Limits.MAX_CLIENT_ID + " bytes"));
+    }
+    if (request.getAction() == Action.ACTION_UNSPECIFIED
+        || request.getAction() == Action.UNRECOGNIZED) {
+      return Optional.of(RpcError.invalid("action: expected ADD, REMOVE or REPLACE"));
+    }
+    LiteStart start = request.getStart();
+    if (start.getKind() == LiteStart.Kind.UNRECOGNIZED
+        || (start.getKind() != LiteStart.Kind.CONTINUE && request.getAction() != Action.ADD)) {
+      return Optional.of(RpcError.invalid("start: expected a known kind, and only with ADD"));
+    }
+    if (start.getValue() < 0) {
+      return Optional.of(
+          new RpcError(
+              Code.ILLEGAL_OFFSET, "start at " + start.getValue() + ": expected 0 or more"));
+    }
+    if (request.getNamesCount() > Limits.MAX_LITE_CLIENT_QUOTA) {
+      return Optional.of(
+          new RpcError(
+              Code.TOO_MANY_LITE_SUBSCRIPTIONS,
+              request.getNamesCount()
+                  + " names: expected at most "
+                  + Limits.MAX_LITE_CLIENT_QUOTA));
+    }
+    return RequestChecks.consumerGroup(request.getConsumerGroup())
+        .or(() -> RequestChecks.topic(request.getTopic()))
+        .or(
+            () ->
+                Names.checkLiteNames(request.getNamesList())
+                    .map(why -> new RpcError(Code.ILLEGAL_LITE_NAME, why)));
+  }
+
+  @Override
+  public void run(Consumer<Answer<SyncLiteNamesResponse>> done) {
+    context.atReadPoint(() -> decide(done), why -> done.accept(new Answer.NotDone<>(why)));
+  }
+
+  private void decide(Consumer<Answer<SyncLiteNamesResponse>> done) {
+    StateView state = context.replica().state();
+    Optional<Topic> topic = state.topic(request.getTopic());
+    Optional<ConsumerGroup> group = state.consumerGroup(request.getConsumerGroup());
+    Optional<LiteBinding> binding =
+        group
+            .flatMap(found -> found.settings().lite())
+            .filter(bound -> bound.topic().equals(request.getTopic()));
+    if (request.getAction() != Action.ADD && binding.filter(LiteBinding::wildcard).isPresent()) {
+      // The clients of a wildcard group repeat their empty sets too.
+      done.accept(new Answer.Final<>(SyncLiteNamesResponse.getDefaultInstance()));
+      return;
+    }
+    Optional<Reply.Rejected> refusal =
+        state.refusesNames(request.getConsumerGroup(), request.getTopic());
+    if (refusal.isPresent()) {
+      done.accept(new Answer.Refused<>(ReplyMapper.refusal(refusal.get())));
+    } else if (topic.isEmpty() || binding.isEmpty()) {
+      done.accept(
+          new Answer.NotDone<>(
+              new RpcError(
+                  Code.PRECONDITION_FAILED,
+                  "the topic or the consumer group has just changed: try again")));
+    } else {
+      var response = SyncLiteNamesResponse.newBuilder();
+      List<Command> commands =
+          switch (request.getAction()) {
+            case ADD -> commands(request.getNamesList(), true);
+            case REMOVE -> commands(request.getNamesList(), false);
+            default ->
+                replacing(
+                    state.lite(topic.get().id()),
+                    group.orElseThrow().id(),
+                    binding.get(),
+                    response);
+          };
+      propose(commands.iterator(), response.build(), done);
+    }
+  }
+
+  /**
+   * @param response gets the names that other clients keep
+   */
+  private List<Command> replacing(
+      LiteView lite, long groupId, LiteBinding binding, SyncLiteNamesResponse.Builder response) {
+    var unwanted = new LinkedHashSet<>(lite.namesOf(groupId, request.getClientId()));
+    boolean hasNames = !unwanted.isEmpty();
+    var missing = new ArrayList<String>();
+    for (String name : new LinkedHashSet<>(request.getNamesList())) {
+      if (unwanted.remove(name)) {
+        continue;
+      }
+      if (binding.exclusive()
+          && lite.subscribers(groupId, name).stream()
+              .anyMatch(other -> !other.equals(request.getClientId()))) {
+        response.addTakenNames(name);
+      } else {
+        missing.add(name);
+      }
+    }
+    var commands = new ArrayList<>(commands(List.copyOf(unwanted), false));
+    if (commands.isEmpty() && hasNames) {
+      // This renews the client's names, even if a limit refuses the missing ones.
+      commands.add(command(List.of(), List.of()));
+    }
+    commands.addAll(commands(missing, true));
+    return commands;
+  }
+
+  private List<Command> commands(List<String> names, boolean adds) {
+    List<String> distinct = names.stream().distinct().toList();
+    var commands = new ArrayList<Command>();
+    for (int from = 0; from < distinct.size(); from += Limits.MAX_LITE_CHANGES) {
+      List<String> part =
+          distinct.subList(from, Math.min(distinct.size(), from + Limits.MAX_LITE_CHANGES));
+      commands.add(adds ? command(part, List.of()) : command(List.of(), part));
+    }
+    return commands;
+  }
+
+  private Command command(List<String> added, List<String> removed) {
+    return new Command.SubscribeNames(
+        request.getConsumerGroup(),
+        request.getTopic(),
+        request.getClientId(),
+        added,
+        removed,
+        request.getAction() == Action.REPLACE,
+        LiteCodec.start(request.getStart()));
+  }
+
+  /**
+   * Proposes one command at a time, so that a large set does not delay the messages of other
+   * clients.
+   */
+  private void propose(
+      Iterator<Command> commands,
+      SyncLiteNamesResponse response,
+      Consumer<Answer<SyncLiteNamesResponse>> done) {
+    if (!commands.hasNext()) {
+      done.accept(new Answer.Final<>(response));
+      return;
+    }
+    AdminChanges.propose(
+            context, Optional.empty(), commands.next(), CatalogueChanges.done(response))
+        .run(
+            answer -> {
+              if (answer instanceof Answer.Final) {
+                propose(commands, response, done);
+              } else {
+                done.accept(answer);
+              }
+            });
+  }
+}

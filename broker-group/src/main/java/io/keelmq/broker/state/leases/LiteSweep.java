@@ -1,0 +1,127 @@
+package io.keelmq.broker.state.leases;
+
+import io.keelmq.broker.state.model.Limits;
+import io.keelmq.broker.state.model.Subscription;
+import io.keelmq.broker.state.model.Topic;
+import io.keelmq.broker.state.rows.Counters;
+import io.keelmq.broker.state.rows.Deadlines.Deadline;
+import io.keelmq.broker.state.rows.LiteIndex;
+import io.keelmq.broker.state.rows.LiteKeys;
+import io.keelmq.broker.state.rows.LiteRows.EntryRow;
+import io.keelmq.broker.state.rows.LiteRows.IndexRow;
+import io.keelmq.broker.state.rows.LiteRows.NameRow;
+import io.keelmq.broker.state.rows.Rows;
+import io.keelmq.broker.state.table.Table;
+import io.keelmq.broker.state.table.Tables;
+import io.keelmq.broker.state.topics.Queues;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * One step that deletes old rows of a lite topic. Two offsets move through its queue: one follows
+ * retention and deletes the rows of messages, and one follows the time of expiry. A name ends when
+ * either passes its last message. So the work is the same for each message, and an idle name costs
+ * none.
+ *
+ * <p>Owned by the apply thread, for one command.
+ */
+public final class LiteSweep {
+
+  private final Tables tables;
+  private final Topic topic;
+  private final long nowMillis;
+  private final LiteIndex index;
+  private final List<LitePositions> groups = new ArrayList<>();
+  private IndexRow totals;
+
+  public LiteSweep(Tables tables, LeaseStep step, Topic topic) {
+    this.tables = tables;
+    this.topic = topic;
+    this.nowMillis = step.nowMillis();
+    this.index = new LiteIndex(tables, topic.id());
+    this.totals = index.totals();
+    for (long groupId : LiteGroups.of(tables, topic)) {
+      step.open(Subscription.ofLite(topic.id(), groupId))
+          .flatMap(QueueLeases::lite)
+          .ifPresent(groups::add);
+    }
+  }
+
+  /** Returns the deadline of the next step; empty if there is nothing to wait for. */
+  public Optional<Deadline> run() {
+    Optional<LitePositions> counting =
+        groups.stream().filter(LitePositions::isCounting).findFirst();
+    if (counting.isPresent()) {
+      counting.get().count(Limits.SWEEP_ROWS);
+      return atOnce();
+    }
+    Optional<Deadline> next = sweep();
+    tables.put(Table.LEASES, LiteKeys.index(topic.id()), totals.encode());
+    return next;
+  }
+
+  private Optional<Deadline> sweep() {
+    Rows.QueueRow queue = Queues.find(tables, topic.id(), Topic.LITE_QUEUE);
+    int messages =
+        Math.max(1, Math.min(Limits.SWEEP_ROWS, Limits.LITE_SWEEP_POSITIONS / (groups.size() + 1)));
+    for (int i = 0; i < messages; i++) {
+      if (totals.sweptOffset() < queue.firstOffset()) {
+        trim(totals.sweptOffset());
+        continue;
+      }
+      if (topic.liteExpiryMillis() == 0 || totals.agedOffset() == queue.endOffset()) {
+        return Optional.empty();
+      }
+      EntryRow oldest = index.entry(totals.agedOffset()).orElseThrow();
+      long expiresMillis = oldest.timeMillis() + topic.liteExpiryMillis();
+      if (expiresMillis > nowMillis) {
+        // Rounded up, so that a busy topic does not take a step for each message.
+        long interval = Limits.LITE_EXPIRY_INTERVAL_MILLIS;
+        return Optional.of(
+            Deadline.ofLiteSweep(
+                expiresMillis + Math.floorMod(-expiresMillis, interval), topic.id()));
+      }
+      index
+          .name(oldest.nameId())
+          .filter(name -> name.end() == oldest.number() + 1)
+          .ifPresent(this::delete);
+      totals = totals.at(totals.sweptOffset(), totals.agedOffset() + 1);
+    }
+    return atOnce();
+  }
+
+  private void trim(long offset) {
+    EntryRow entry = index.entry(offset).orElseThrow();
+    index.name(entry.nameId()).ifPresent(name -> trimFirst(name, offset));
+    tables.delete(Table.LEASES, LiteKeys.offset(topic.id(), entry.nameId(), entry.number()));
+    tables.delete(Table.LEASES, LiteKeys.entry(topic.id(), offset));
+    totals = totals.at(offset + 1, totals.agedOffset());
+  }
+
+  private void trimFirst(NameRow name, long offset) {
+    if (name.first() + 1 == name.end()) {
+      delete(name);
+      return;
+    }
+    groups.forEach(group -> group.trimmed(name, offset));
+    tables.put(
+        Table.LEASES,
+        LiteKeys.name(topic.id(), name.id()),
+        name.between(name.first() + 1, name.end()).encode());
+    totals = totals.plus(0, -1);
+  }
+
+  /** The rows of its messages stay until retention passes them. Its subscriptions stay too. */
+  private void delete(NameRow name) {
+    groups.forEach(group -> group.deleted(name));
+    tables.delete(Table.LEASES, LiteKeys.nameId(topic.id(), name.name()));
+    tables.delete(Table.LEASES, LiteKeys.name(topic.id(), name.id()));
+    new Counters(tables).add(Counters.LITE_NAMES, -1);
+    totals = totals.plus(-1, name.first() - name.end());
+  }
+
+  private Optional<Deadline> atOnce() {
+    return Optional.of(Deadline.ofLiteSweep(nowMillis, topic.id()));
+  }
+}

@@ -1,0 +1,78 @@
+package io.keelmq.broker.state.rows;
+
+import io.keelmq.broker.state.model.OffsetSet;
+import io.keelmq.broker.state.rows.LiteRows.EntryRow;
+import io.keelmq.broker.state.rows.LiteRows.IndexRow;
+import io.keelmq.broker.state.rows.LiteRows.NameRow;
+import io.keelmq.broker.state.table.RowReader;
+import io.keelmq.broker.state.table.Table;
+import io.keelmq.broker.state.table.TableReads;
+import java.util.Optional;
+
+/**
+ * Reads the names of a lite topic, and finds their messages in its queue. The rows have offsets and
+ * no addresses, so relocated bodies do not change them.
+ *
+ * <p>Thread-safe if its rows are. Other threads use it while the apply thread deletes rows.
+ */
+public record LiteIndex(TableReads tables, long topicId) {
+
+  public IndexRow totals() {
+    return get(LiteKeys.index(topicId)).map(IndexRow::decode).orElse(IndexRow.EMPTY);
+  }
+
+  public Optional<NameRow> name(String name) {
+    return get(LiteKeys.nameId(topicId, name)).flatMap(id -> name(new RowReader(id).int64()));
+  }
+
+  public Optional<NameRow> name(long id) {
+    return get(LiteKeys.name(topicId, id)).map(row -> NameRow.decode(id, row));
+  }
+
+  public Optional<EntryRow> entry(long offset) {
+    return get(LiteKeys.entry(topicId, offset)).map(EntryRow::decode);
+  }
+
+  /** Empty if the message is deleted, or its name has expired. */
+  public Optional<NameRow> nameAt(long offset) {
+    return entry(offset).flatMap(entry -> name(entry.nameId()));
+  }
+
+  /** The offset of a message; -1 if it is deleted. */
+  public long offset(NameRow name, long number) {
+    return Rows.int64(get(LiteKeys.offset(topicId, name.id(), number)), -1);
+  }
+
+  /** The offsets of up to {@code limit} messages of a name, from a number on. */
+  public OffsetSet offsets(NameRow name, long fromNumber, int limit) {
+    if (fromNumber >= name.end() || limit < 1) {
+      return OffsetSet.EMPTY;
+    }
+    byte[] from = LiteKeys.offset(topicId, name.id(), fromNumber);
+    byte[] to = LiteKeys.offset(topicId, name.id(), name.end());
+    return OffsetSet.of(
+        tables.range(Table.LEASES, from, to, limit).stream()
+            .mapToLong(row -> new RowReader(row.value()).int64())
+            .toArray());
+  }
+
+  /** The number of a name's first message at or after an offset; its end if there is none. */
+  public long numberAt(NameRow name, long offset) {
+    long low = name.first();
+    // A name that was created at the offset or later needs no search.
+    long high = offset < name.id() ? low : name.end();
+    while (low < high) {
+      long middle = low + (high - low) / 2;
+      if (offset(name, middle) < offset) {
+        low = middle + 1;
+      } else {
+        high = middle;
+      }
+    }
+    return low;
+  }
+
+  private Optional<byte[]> get(byte[] key) {
+    return tables.get(Table.LEASES, key);
+  }
+}

@@ -1,0 +1,342 @@
+package io.keelmq.broker.state.leases;
+
+import static io.keelmq.broker.state.model.Command.SettlementKind.ACK;
+import static io.keelmq.broker.state.model.Command.SettlementKind.NACK;
+import static io.keelmq.broker.state.model.Command.SettlementKind.RELEASE;
+import static io.keelmq.broker.state.model.Command.SettlementKind.SUSPEND;
+import static io.keelmq.broker.state.testing.LiteScript.TOPIC;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.keelmq.broker.state.machine.LiteView;
+import io.keelmq.broker.state.model.Capacity;
+import io.keelmq.broker.state.model.Command;
+import io.keelmq.broker.state.model.Command.SettlementKind;
+import io.keelmq.broker.state.model.Limits;
+import io.keelmq.broker.state.model.LiteBinding;
+import io.keelmq.broker.state.model.LiteStart;
+import io.keelmq.broker.state.model.OffsetSet;
+import io.keelmq.broker.state.model.Reply;
+import io.keelmq.broker.state.table.Table;
+import io.keelmq.broker.state.testing.LiteScript;
+import io.keelmq.broker.state.testing.MapTables;
+import io.keelmq.broker.state.testing.StateScript;
+import io.keelmq.testing.Seeds;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Random;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.stream.LongStream;
+import java.util.stream.Stream;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
+
+/**
+ * Goal: each consumer group gets every message of a name, in order and at one subscriber at a time,
+ * and knows its lag.
+ *
+ * <p>Method: random commands go to the state machine and to a model made of lists. All queries are
+ * compared after each. Time passes in steps at which no deadline is rounded.
+ */
+class LiteModelTest {
+
+  private static final List<String> NAMES = List.of("a", "ab", "b", "c", "d");
+  private static final List<String> CLIENTS = List.of("x", "xy", "z");
+  private static final long TICK_MILLIS = Limits.LITE_CLIENT_INTERVAL_MILLIS;
+
+  private static final class Name {
+    /** By number, including those that are purged. */
+    private final List<Long> offsets = new ArrayList<>();
+
+    private long sentMillis;
+
+    int numberAt(long offset) {
+      return (int) offsets.stream().filter(each -> each < offset).count();
+    }
+  }
+
+  private final StateScript script = LiteScript.withTopic(0, 0);
+  private final Map<String, Name> names = new TreeMap<>();
+  private final List<Group> groups = new ArrayList<>();
+  private Random random;
+  private long expiryMillis;
+  private long firstOffset;
+  private long endOffset;
+
+  static LongStream seeds() {
+    return LongStream.of(Seeds.series(1, Seeds.rounds(12, 300)));
+  }
+
+  @ParameterizedTest
+  @MethodSource("seeds")
+  void followsTheModel(long seed) {
+    random = new Random(seed);
+    groups.add(new Group("shared", false));
+    groups.add(new Group("exclusive", true));
+
+    for (int step = 0; step < 800; step++) {
+      act(pick(groups), pick(CLIENTS), pick(NAMES));
+      groups.get(0).lite.pass(0);
+      expire();
+      assertEquals(List.copyOf(names.keySet()), groups.get(0).lite.view().names("", "", 9));
+      groups.forEach(Group::compare);
+    }
+    groups.forEach(Group::consumeAll);
+
+    var replayed = new MapTables();
+    script.replay(replayed, 0, random::nextBoolean);
+    assertEquals(script.tables.dump(), replayed.dump());
+    script.apply(new Command.DeleteConsumerGroup("shared"));
+    script.apply(new Command.DeleteTopic(TOPIC));
+    groups.get(0).lite.pass(0);
+    assertEquals(0, script.tables.rows(Table.LEASES));
+    assertEquals(0, script.view.use(Capacity.LITE_NAMES, 0).used());
+    assertEquals(0, script.view.use(Capacity.LITE_SUBSCRIPTIONS, 0).used());
+  }
+
+  private void act(Group group, String client, String name) {
+    switch (random.nextInt(16)) {
+      case 0, 1 -> send(group.lite);
+      case 2, 3 ->
+          group.add(
+              client,
+              name,
+              random.nextInt(4) == 0,
+              new LiteStart(pick(List.of(LiteStart.Kind.values())), random.nextInt(6)));
+      case 4 -> group.remove(client, name);
+      case 5, 6, 7, 8, 9 -> group.grant(client, name);
+      case 10, 11, 12, 13 ->
+          group.settle(name, pick(List.of(ACK, ACK, ACK, NACK, RELEASE, SUSPEND)));
+      case 14 -> group.lite.pass(TICK_MILLIS * (random.nextInt(10) == 0 ? 15 : 1));
+      default -> operate(group);
+    }
+  }
+
+  private void operate(Group group) {
+    long offset = random.nextLong(firstOffset, endOffset + 1);
+    switch (random.nextInt(4)) {
+      case 0 -> {
+        group.lite.purge(offset);
+        firstOffset = offset;
+      }
+      case 1 -> {
+        group.lite.reset(offset);
+        group.startAt(offset);
+      }
+      case 2 -> {
+        expiryMillis = TICK_MILLIS * random.nextInt(5);
+        script.apply(LiteScript.alterExpiry(expiryMillis));
+      }
+      default -> {
+        script.apply(new Command.EndSubscription(group.lite.group(), TOPIC));
+        group.startAt(firstOffset);
+        group.renew(pick(CLIENTS), List.of(), List.of(), true, LiteStart.CONTINUE);
+      }
+    }
+  }
+
+  private void send(LiteScript lite) {
+    String[] sent =
+        Stream.generate(() -> pick(NAMES)).limit(random.nextInt(1, 5)).toArray(String[]::new);
+    StateScript.expect(Reply.Stored.class, lite.send(sent));
+    for (String text : sent) {
+      Name name = names.computeIfAbsent(text, any -> new Name());
+      assertEquals(name.offsets.size(), lite.view().number(endOffset));
+      name.offsets.add(endOffset++);
+      name.sentMillis = script.nowMillis();
+    }
+  }
+
+  private void expire() {
+    long now = script.nowMillis();
+    names
+        .values()
+        .removeIf(
+            name ->
+                name.numberAt(firstOffset) == name.offsets.size()
+                    || (expiryMillis > 0 && name.sentMillis + expiryMillis <= now));
+    for (Group group : groups) {
+      group.committed.keySet().retainAll(names.keySet());
+      group.leases.keySet().retainAll(names.keySet());
+      group.leases.values().removeIf(lease -> lease.deadlineMillis() <= now);
+      group
+          .subscribers
+          .values()
+          .forEach(
+              clients ->
+                  clients.removeIf(
+                      client -> group.heardMillis.get(client) + Limits.LITE_CLIENT_MILLIS <= now));
+    }
+  }
+
+  private <T> T pick(List<T> choices) {
+    return choices.get(random.nextInt(choices.size()));
+  }
+
+  private final class Group {
+    private final LiteBinding binding;
+    private final LiteScript lite;
+    private final Map<String, Integer> committed = new HashMap<>();
+    private final Map<String, Reply.Lease> leases = new HashMap<>();
+    private final Map<String, Set<String>> subscribers = new HashMap<>();
+    private final Map<String, Long> heardMillis = new HashMap<>();
+
+    Group(String name, boolean exclusive) {
+      binding =
+          new LiteBinding(TOPIC, exclusive, false, 9, random.nextBoolean(), random.nextBoolean());
+      lite = LiteScript.bound(script, name, binding, Limits.MAX_ATTEMPTS);
+      NAMES.forEach(each -> subscribers.put(each, new TreeSet<>()));
+    }
+
+    void add(String client, String name, boolean restores, LiteStart start) {
+      renew(client, List.of(name), List.of(), restores, start);
+      Set<String> present = subscribers.get(name);
+      boolean isTaken = binding.exclusive() && !present.isEmpty();
+      if (present.contains(client) || (isTaken && restores)) {
+        return;
+      }
+      if (isTaken) {
+        present.clear();
+        seek(name, binding.rewindOnTakeover() ? LiteStart.FIRST : LiteStart.CONTINUE);
+      }
+      present.add(client);
+      seek(name, restores ? LiteStart.CONTINUE : start);
+    }
+
+    void remove(String client, String name) {
+      boolean restores = random.nextBoolean();
+      renew(client, List.of(), List.of(name), restores, LiteStart.CONTINUE);
+      if (subscribers.get(name).remove(client) && !restores && binding.rewindOnUnsubscribe()) {
+        seek(name, LiteStart.FIRST);
+      }
+    }
+
+    void renew(
+        String client,
+        List<String> added,
+        List<String> removed,
+        boolean restores,
+        LiteStart start) {
+      StateScript.expect(
+          Reply.Done.class, lite.change(client, added, removed, restores, start).reply());
+      heardMillis.put(client, script.nowMillis());
+    }
+
+    private void seek(String name, LiteStart start) {
+      if (!names.containsKey(name)) {
+        return;
+      }
+      int before = committed(name);
+      int end = names.get(name).offsets.size();
+      committed.put(
+          name,
+          switch (start.kind()) {
+            case CONTINUE -> before;
+            case FIRST -> 0;
+            case END -> end;
+            case OFFSET -> Math.min(end, (int) start.value());
+            case BACK -> before - (int) start.value();
+          });
+      if (committed(name) != before) {
+        leases.remove(name);
+      }
+    }
+
+    void startAt(long offset) {
+      leases.clear();
+      names.forEach((text, name) -> committed.put(text, name.numberAt(offset)));
+    }
+
+    void grant(String client, String name) {
+      Optional<Reply.Lease> lease = lite.grant(client, name, random.nextInt(1, 4));
+      boolean may = subscribers.get(name).contains(client) && !leases.containsKey(name);
+      if (lease.isPresent()) {
+        assertTrue(may, "a lease for a stranger, or a second one");
+        assertEquals(open(name).lowest(lease.get().offsets().size()), lease.get().offsets());
+        leases.put(name, lease.get());
+      } else if (firstOffset == 0) {
+        // After a purge, a grant may only drop messages.
+        assertFalse(may && !open(name).isEmpty(), "messages are held back");
+      }
+    }
+
+    /** Settles the first message of the lease. */
+    void settle(String name, SettlementKind kind) {
+      Reply.Lease lease = leases.remove(name);
+      if (lease == null) {
+        return;
+      }
+      long offset = lease.offsets().first();
+      assertEquals(1, lite.settle(kind, lease, kind == SUSPEND ? TICK_MILLIS : 0, offset));
+      OffsetSet left = kind == SUSPEND ? lease.offsets() : OffsetSet.EMPTY;
+      if (kind == ACK) {
+        committed.put(name, names.get(name).numberAt(offset + 1));
+        left = lease.offsets().minus(OffsetSet.of(offset));
+      }
+      if (!left.isEmpty()) {
+        leases.put(
+            name,
+            new Reply.Lease(
+                lease.id(),
+                0,
+                left,
+                lease.attempt(),
+                kind == SUSPEND ? script.nowMillis() + TICK_MILLIS : lease.deadlineMillis()));
+      }
+    }
+
+    void compare() {
+      OffsetSet open = OffsetSet.EMPTY;
+      long lag = 0;
+      for (String name : NAMES) {
+        assertEquals(
+            List.copyOf(subscribers.get(name)), lite.view().subscribers(lite.groupId(), name));
+        if (names.containsKey(name)) {
+          LiteView.Standing standing = lite.view().standing(lite.groupId(), name).orElseThrow();
+          assertEquals(committed(name), standing.committed());
+          lag += standing.lag();
+          open = open.plus(open(name));
+        }
+      }
+      assertEquals(lag, lite.lag().lag());
+      OffsetSet retained = OffsetSet.range(firstOffset, (int) (endOffset - firstOffset + 1));
+      assertEquals(
+          open,
+          script.view.outstanding(lite.groupId(), lite.topicId(), 0, lite.generation(), retained));
+      assertTrue(
+          lite.lag().progress().committedOffset() <= (open.isEmpty() ? endOffset : open.first()));
+    }
+
+    void consumeAll() {
+      for (String name : NAMES) {
+        add("last", name, false, LiteStart.CONTINUE);
+        for (int left = open(name).size() + 9; left > 0; left--) {
+          grant("last", name);
+          settle(name, ACK);
+        }
+        assertEquals(OffsetSet.EMPTY, open(name));
+      }
+      assertEquals(0, lite.lag().lag());
+    }
+
+    private int committed(String name) {
+      return Math.max(committed.getOrDefault(name, 0), names.get(name).numberAt(firstOffset));
+    }
+
+    private OffsetSet open(String name) {
+      return names.containsKey(name)
+          ? OffsetSet.of(
+              names.get(name).offsets.stream()
+                  .skip(committed(name))
+                  .mapToLong(Long::longValue)
+                  .toArray())
+          : OffsetSet.EMPTY;
+    }
+  }
+}
