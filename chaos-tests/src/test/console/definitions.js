@@ -1,4 +1,5 @@
-// Applies and exports definitions, and exports a topic: definitions.js ADDRESS DOWNLOADS PICTURES. DefinitionsTest runs it.
+// Sets up lite topics, applies and exports definitions, and exports a topic:
+// definitions.js ADDRESS DOWNLOADS PICTURES. DefinitionsTest runs it.
 import assert from "node:assert/strict";
 import { execSync } from "node:child_process";
 import { chromium } from "playwright-core";
@@ -24,6 +25,29 @@ async function exportToFolder() {
   await file.saveAs(`${downloads}/${file.suggestedFilename()}`);
 }
 
+async function liteTopics() {
+  await page.goto(new URL("/console/#topic?topic=chats", address).href);
+  await sees("11 lite topics in chats");
+  await press("Next");
+  await sees("room-20");
+  await press("Expiry");
+  await page.getByLabel("Expiry").fill("3d");
+  await press("Save");
+  await sees("Saved");
+  await press("Create group");
+  await page.getByLabel("Name").fill("gateways");
+  await press("Create");
+  await sees("lite, shared");
+  await press("Settings");
+  await page.getByLabel("Mode").selectOption("exclusive");
+  await press("Save");
+  await sees("lite, exclusive");
+  await page.screenshot({ path: `${pictures}/lite-topics.png`, fullPage: true });
+  await page.getByLabel("Begins with").fill("room-2");
+  await press("Find");
+  await sees("room-20");
+}
+
 try {
   await page.goto(new URL("/console/#definitions", address).href);
   await page.getByLabel("Access key").fill("anna");
@@ -42,6 +66,8 @@ try {
   await page.screenshot({ path: `${pictures}/definitions.png`, fullPage: true });
   await press("Apply 3 changes");
   await sees("3 unchanged");
+  await liteTopics();
+  await page.goto(new URL("/console/#definitions", address).href);
   await exportToFolder();
 
   await page.goto(new URL("/console/#messages?topic=forms", address).href);

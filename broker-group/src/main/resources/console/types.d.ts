@@ -13,12 +13,31 @@ interface TopicActivity {
   bytesEstimated: boolean;
   queueBytes: Record<number, number>;
 }
+interface LiteBinding {
+  topic: string;
+  exclusive: boolean;
+  wildcard: boolean;
+  clientQuota: number;
+  rewindOnTakeover: boolean;
+  rewindOnUnsubscribe: boolean;
+}
+interface LiteName {
+  name: string;
+  firstOffset: number;
+  endOffset: number;
+  lastSendMillis: number;
+  lag: number;
+  leasedTo: string;
+  subscriberCount: number;
+  subscribers: string[];
+}
 interface GroupSettings {
   consumerGroup: string;
   kind: string;
   fifo: boolean;
   maxAttempts: number;
   retryDelaysMillis: number[];
+  lite?: LiteBinding;
   paused: boolean;
 }
 interface Backlog {
@@ -97,6 +116,7 @@ interface TopicSettings {
   type: string;
   queues: number;
   retentionMillis: number;
+  liteExpiryMillis: number;
   retentionBytes: number;
 }
 interface Progress {
@@ -191,6 +211,7 @@ interface Connection {
 interface Answers {
   login: string;
   logout: object;
+  "lite-names": { names: LiteName[]; nextAfter: string; totalNames: number };
   session: {
     node: string;
     user: string;

@@ -21,12 +21,14 @@ import { plot } from "../plot.js";
 import { table } from "../table.js";
 import { later } from "../later.js";
 import { trend } from "./backlogs.js";
+import { bindingFields, liteMode, liteNames } from "./lite.js";
 import { reset } from "./reset.js";
 
 const NAMED_MEMBERS = 10;
 
 /** @type {Page} */
-export function group({ group }) {
+export function group(params) {
+  const { group } = params;
   const health = later(() => ask("health"));
   return async () => {
     health.update();
@@ -46,6 +48,8 @@ export function group({ group }) {
     );
     const dead = activity.topics.find((row) => row.topic === DEAD_LETTERS + group);
     const leases = settings.kind === "LEASE";
+    const { lite } = settings;
+    const names = lite && !lite.wildcard ? await liteNames("group", params, lite.topic) : undefined;
 
     return () => [
       heading(
@@ -76,11 +80,12 @@ export function group({ group }) {
         "Dead letters": dead
           ? html`<a href=${address("messages", { topic: dead.topic })}>${count(dead.messages)}</a>`
           : 0,
-        Kind: settings.fifo ? "FIFO" : words(settings.kind),
+        Kind: lite ? `lite, ${liteMode(lite)}` : settings.fifo ? "FIFO" : words(settings.kind),
         Attempts: leases ? settings.maxAttempts : "–",
       }),
       findings(health.value?.findings.filter((finding) => finding.subject === group) ?? []),
       pair(card("Lag, last hour", lags), card("Messages per second, last hour", rates)),
+      names?.(),
       card(
         "Members",
         table(
@@ -171,9 +176,10 @@ export function createGroup() {
 }
 
 /** @param {GroupSettings} now */
-function alter({ consumerGroup: group, maxAttempts, retryDelaysMillis }) {
-  dialog(`Settings of ${group}`, retryFields(maxAttempts, retryDelaysMillis), "Save", async (fields) => {
-    await call("alter-group", { group, ...fields });
+function alter({ consumerGroup: group, maxAttempts, retryDelaysMillis, lite }) {
+  const content = [retryFields(maxAttempts, retryDelaysMillis), only(lite, bindingFields(lite))];
+  dialog(`Settings of ${group}`, content, "Save", async (fields) => {
+    await call("alter-group", { group, parent: lite?.topic, ...fields });
     return "Saved";
   });
 }

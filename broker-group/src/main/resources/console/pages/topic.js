@@ -1,15 +1,17 @@
 // One topic, and the changes of topics.
 import { html } from "../lib/lit-html.js";
-import { ask, call, newMessageId } from "../api.js";
+import { ask, call, newMessageId, session } from "../api.js";
 import { RETRIES, amount, atLeast, count, duration, exactSize, isOfGroup, size, topicSize, words } from "../format.js";
 import { action, checkBox, choice, confirmDeletion, dialog, field, textArea } from "../forms.js";
 import { address, button, card, figures, heading, missingGroups, only, pair, uncounted } from "../parts.js";
 import { plot } from "../plot.js";
 import { table } from "../table.js";
 import { backlogTable } from "./backlogs.js";
+import { createLiteGroup, liteNames, setExpiry } from "./lite.js";
 
 /** @type {Page} */
-export function topic({ topic }) {
+export function topic(params) {
+  const { topic } = params;
   return async () => {
     const [
       {
@@ -19,6 +21,7 @@ export function topic({ topic }) {
       activity,
       may,
     ] = await Promise.all([ask("topic", { topic }), ask("named-activity", { topic }), ask("topic-rights", { topic })]);
+    const names = settings.type === "LITE" ? await liteNames("topic", params, topic) : undefined;
     const backlogs = activity.backlogs.filter((row) => row.topic === topic);
     const counts = activity.topics.find((row) => row.topic === topic);
     const stored = counts?.storedPerSecond ?? 0;
@@ -42,6 +45,14 @@ export function topic({ topic }) {
           may.update && !topic.startsWith(RETRIES),
           action("Settings", () => alter(settings, openQueues)),
         ),
+        only(
+          names && may.update,
+          action("Expiry", () => setExpiry(settings)),
+        ),
+        only(
+          names && session.mayCreateGroup,
+          action("Create group", () => createLiteGroup(topic)),
+        ),
         only(may.delete, [action("Purge", () => purge(topic), "bad"), action("Delete", () => remove(topic), "bad")]),
       ),
       missingGroups(activity),
@@ -54,6 +65,7 @@ export function topic({ topic }) {
         Retention: duration(settings.retentionMillis) || "unlimited",
         "Limit of a queue": settings.retentionBytes ? size(settings.retentionBytes) : "unlimited",
       }),
+      names?.(),
       card("Consumer groups", backlogTable(activity, backlogs, "No group consumes this topic.")),
       pair(
         card("Messages per second, last hour", course),
@@ -103,7 +115,7 @@ export function createTopic() {
     "Create a topic",
     [
       field("Name", "topic"),
-      choice("Type", "type", ["normal", "fifo", "delay", "transaction", "priority", "mixed"]),
+      choice("Type", "type", ["normal", "fifo", "delay", "transaction", "priority", "mixed", "lite"]),
       limitFields({}),
     ],
     "Create",
@@ -200,7 +212,11 @@ function send({ topic, type }) {
     [
       textArea("Body", "body", 5),
       html`<div class="row">
-        ${[field("Key", "key"), field("Tag", "tag"), field("Message group", "messageGroup")]}
+        ${[
+          field("Key", "key"),
+          field("Tag", "tag"),
+          field(type === "LITE" ? "Lite topic" : "Message group", "messageGroup"),
+        ]}
       </div>`,
       textArea("Properties", "properties", 2, "name=value, one on each line"),
       only(

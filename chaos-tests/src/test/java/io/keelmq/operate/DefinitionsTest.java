@@ -150,6 +150,25 @@ class DefinitionsTest {
   }
 
   @Test
+  void keepsTheSettingsOfLiteTopics() throws IOException {
+    String file =
+        "{'topic':'rooms','type':'lite','lite_expiry':'3d'}\n{'group':'rooms','lite_parent':'rooms','lite_mode':'exclusive'}";
+    apply(file).succeeded();
+    assertEquals("changed 0, unchanged 2", last(apply(file)));
+
+    apply("{'topic':'rooms','lite_expiry':'7d'}\n{'group':'rooms','lite_rewind':'both'}")
+        .succeeded();
+
+    assertHas(
+        export().replace('"', '\''),
+        "'lite_expiry':'7 days'",
+        "'lite_parent':'rooms','lite_mode':'exclusive','lite_quota':2000,'lite_rewind':'both'");
+    assertTrue(last(apply(export())).startsWith("changed 0,"));
+    assertEquals(5, apply("{'topic':'rooms','lite_expiry':'1h'}").exitCode());
+    assertEquals(5, apply("{'group':'rooms','lite_mode':'wildcard'}").exitCode());
+  }
+
+  @Test
   void reportsAllConflictsAndChangesNothing() throws IOException {
     apply("{'topic':'a'}\n{'topic':'b'}\n{'topic':'c'}\n{'group':'a'}\n{'group':'b','fifo':true}")
         .succeeded();
@@ -314,6 +333,19 @@ class DefinitionsTest {
     Tools.require("chromium");
     CachedTool.folder("console");
     List<String> read = messagesOfAllForms("forms");
+
+    apply("{'topic':'chats','type':'lite'}").succeeded();
+    for (int i = 10; i <= 20; i++) {
+      KEEL.client()
+          .admin()
+          .withTimeout(DEADLINE)
+          .sendOnce(
+              "c",
+              "chats",
+              OptionalInt.empty(),
+              Message.newBuilder().setMessageId("m" + i).setMessageGroup("room-" + i).build())
+          .join();
+    }
 
     Operator.run(
         USERS,

@@ -65,6 +65,7 @@ import io.keelmq.testing.RemotingTestClient.Received;
 import io.keelmq.v1.AccessRule.Action;
 import io.keelmq.v1.ConsumerGroup;
 import io.keelmq.v1.ConsumerGroupKind;
+import io.keelmq.v1.ListLiteNamesRequest;
 import io.keelmq.v1.Message;
 import io.keelmq.v1.QueueState;
 import io.keelmq.v1.Topic;
@@ -205,6 +206,48 @@ class RemotingToolsTest {
             .object("resting")
             .isTrue("consumeEnable"));
     admin.deleteConsumerGroup("resting", false);
+  }
+
+  @Test
+  void attributesMakeAParentOfLiteTopicsAndBindAGroup() {
+    var parent = new HashMap<>(topic("chats", 8, 6));
+    parent.put("attributes", "+message.type=LITE,+lite.topic.expiration=90");
+    ports.forEach(port -> ok(call(port, PUT_TOPIC, parent, "")));
+    assertEquals(5_400_000, admin.describeTopic("chats").getTopic().getLiteExpiryMillis());
+    parent.put("attributes", "-lite.topic.expiration");
+    ok(call(PUT_TOPIC, parent));
+    assertEquals(0, admin.describeTopic("chats").getTopic().getLiteExpiryMillis());
+
+    Function<String, Received> put =
+        attributes -> putGroup("{'groupName':'gateways','attributes':{" + attributes + "}}");
+    assertRefused("need +lite.bind.topic", put.apply("'+lite.sub.model':'Exclusive'"));
+    ok(put.apply("'+lite.bind.topic':'chats','+lite.sub.client.quota':'7'"));
+    ok(put.apply("'+lite.sub.model':'Exclusive'"));
+    assertRefused("expected Exclusive or Shared", put.apply("'+lite.sub.model':'Mine'"));
+    assertRefused("cannot be removed", put.apply("'-lite.bind.topic':''"));
+
+    RemotingJson shown =
+        json(GET_GROUP_CONFIGS, Map.of())
+            .object("subscriptionGroupTable")
+            .object("gateways")
+            .object("attributes");
+    assertEquals("Exclusive", shown.text("lite.sub.model"));
+    assertEquals("7", shown.text("lite.sub.client.quota"));
+
+    ok(
+        call(
+            ports.get(0),
+            RequestCode.SEND,
+            Map.of("topic", "chats", "queueId", "0", "properties", "__LITE_TOPIC\u0001ann"),
+            "hello"));
+    assertEquals(
+        "ann",
+        admin
+            .liteNames(ListLiteNamesRequest.newBuilder().setTopic("chats").build())
+            .getNames(0)
+            .getName());
+    admin.deleteConsumerGroup("gateways", false);
+    admin.deleteTopic("chats");
   }
 
   @Test

@@ -37,6 +37,8 @@ import io.keelmq.v1.ListBrokerGroupsRequest;
 import io.keelmq.v1.ListConnectionsRequest;
 import io.keelmq.v1.ListConnectionsResponse;
 import io.keelmq.v1.ListConsumerGroupsRequest;
+import io.keelmq.v1.ListLiteNamesRequest;
+import io.keelmq.v1.ListLiteNamesResponse;
 import io.keelmq.v1.ListReplicasRequest;
 import io.keelmq.v1.Message;
 import io.keelmq.v1.PauseConsumerGroupRequest;
@@ -54,6 +56,8 @@ import io.keelmq.v1.SendRequest;
 import io.keelmq.v1.ServerDescription;
 import io.keelmq.v1.SetLimitRequest;
 import io.keelmq.v1.StreamsGrpc;
+import io.keelmq.v1.SyncLiteNamesRequest;
+import io.keelmq.v1.SyncLiteNamesResponse;
 import io.keelmq.v1.Topic;
 import io.keelmq.v1.TopicDescription;
 import io.keelmq.v1.TopicType;
@@ -273,6 +277,22 @@ public final class Admin {
             .setConsumerGroup(consumerGroup)
             .setResume(!paused)
             .build());
+  }
+
+  /**
+   * One page of the lite topics in a topic of type LITE, and the progress of a consumer group in
+   * them.
+   */
+  public ListLiteNamesResponse liteNames(ListLiteNamesRequest request) {
+    return query(AdminGrpc.getListLiteNamesMethod(), request);
+  }
+
+  /**
+   * Changes the lite topics that the {@link Consumer} with a client id gets. It loses them 3
+   * minutes after the last call, so repeat its whole set with REPLACE every 30 s.
+   */
+  public SyncLiteNamesResponse syncLiteNames(SyncLiteNamesRequest request) {
+    return change(AdminGrpc.getSyncLiteNamesMethod(), request);
   }
 
   public ConsumerGroup createConsumerGroup(String consumerGroup, ConsumerGroupKind kind) {

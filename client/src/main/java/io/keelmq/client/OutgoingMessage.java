@@ -266,7 +266,10 @@ public final class OutgoingMessage {
       return this;
     }
 
-    /** Messages of one message group keep their order in one queue. At most 63 bytes. */
+    /**
+     * Messages of one message group keep their order in one queue. At most 64 bytes. In a topic of
+     * type LITE, it is the name of the lite topic.
+     */
     public Builder messageGroup(String messageGroup) {
       this.messageGroup = Objects.requireNonNull(messageGroup, "messageGroup");
       return this;

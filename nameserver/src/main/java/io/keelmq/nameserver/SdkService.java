@@ -23,6 +23,8 @@ import io.keelmq.rocketmq.v2.RecallMessageRequest;
 import io.keelmq.rocketmq.v2.RecallMessageResponse;
 import io.keelmq.rocketmq.v2.Resource;
 import io.keelmq.rocketmq.v2.Status;
+import io.keelmq.rocketmq.v2.SyncLiteSubscriptionRequest;
+import io.keelmq.rocketmq.v2.SyncLiteSubscriptionResponse;
 import io.keelmq.rocketmq.v2.TelemetryCommand;
 import io.keelmq.server.WaitBudget;
 import java.time.Duration;
@@ -33,9 +35,9 @@ import java.util.function.Supplier;
 
 /**
  * The calls that RocketMQ 5 SDKs send to an access point: route queries, and from some SDKs message
- * recalls and assignment queries. SDKs send all other calls to the brokers in the routes.
- * Heartbeats and terminations are answered here too, and telemetry is forwarded to a broker; the
- * rest ends with UNIMPLEMENTED. Thread-safe.
+ * recalls, lite subscriptions and assignment queries. SDKs send all other calls to the brokers in
+ * the routes. Heartbeats and terminations are answered here too, and telemetry is forwarded to a
+ * broker; the rest ends with UNIMPLEMENTED. Thread-safe.
  */
 final class SdkService extends MessagingServiceGrpc.MessagingServiceImplBase {
 
@@ -101,6 +103,19 @@ final class SdkService extends MessagingServiceGrpc.MessagingServiceImplBase {
         Optional.empty(),
         out,
         status -> RecallMessageResponse.newBuilder().setStatus(status).build());
+  }
+
+  /** All SDKs send this to their access point, except Java's from 5.2.1. */
+  @Override
+  public void syncLiteSubscription(
+      SyncLiteSubscriptionRequest request, StreamObserver<SyncLiteSubscriptionResponse> out) {
+    forward(
+        MessagingServiceGrpc.getSyncLiteSubscriptionMethod(),
+        request,
+        request.getTopic(),
+        Optional.empty(),
+        out,
+        status -> SyncLiteSubscriptionResponse.newBuilder().setStatus(status).build());
   }
 
   private <Q, R> void forward(

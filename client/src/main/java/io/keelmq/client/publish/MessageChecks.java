@@ -1,7 +1,7 @@
 package io.keelmq.client.publish;
 
 import static io.keelmq.common.MessageLimits.MAX_BODY_BYTES;
-import static io.keelmq.common.MessageLimits.MAX_MESSAGE_GROUP_BYTES;
+import static io.keelmq.common.MessageLimits.MAX_LITE_NAME_BYTES;
 import static io.keelmq.common.MessageLimits.MAX_MESSAGE_ID_BYTES;
 import static io.keelmq.common.MessageLimits.MAX_ORIGIN_BYTES;
 import static io.keelmq.common.MessageLimits.MAX_PROPERTIES_BYTES;
@@ -44,11 +44,11 @@ final class MessageChecks {
           "message id of %d bytes: expected at most %d"
               .formatted(utf8(message.messageId()), MAX_MESSAGE_ID_BYTES));
     }
-    if (utf8(message.messageGroup()) > MAX_MESSAGE_GROUP_BYTES) {
+    if (utf8(message.messageGroup()) > MAX_LITE_NAME_BYTES) {
       throw new RequestRejected(
           Code.ILLEGAL_MESSAGE_GROUP,
           "message group of %d bytes: expected at most %d"
-              .formatted(utf8(message.messageGroup()), MAX_MESSAGE_GROUP_BYTES));
+              .formatted(utf8(message.messageGroup()), MAX_LITE_NAME_BYTES));
     }
     int originBytes = utf8(message.traceContext()) + utf8(message.bornHost());
     if (originBytes > MAX_ORIGIN_BYTES) {

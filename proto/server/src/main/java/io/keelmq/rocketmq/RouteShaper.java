@@ -281,7 +281,7 @@ public final class RouteShaper {
       case DELAY -> List.of(MessageType.DELAY);
       case TRANSACTION -> List.of(MessageType.TRANSACTION);
       case PRIORITY -> List.of(MessageType.PRIORITY);
-      case LITE -> List.of(MessageType.FIFO);
+      case LITE -> List.of(MessageType.LITE);
       case MIXED -> MIXED;
     };
   }

@@ -27,6 +27,7 @@ record ConsoleChanges(
     var access = new AccessForms(client);
     return Map.ofEntries(
         change("create-topic", topics::create),
+        change("set-lite-expiry", topics::setLiteExpiry),
         change("alter-topic", topics::alter),
         change("delete-topic", topics::delete),
         change("purge", given -> jobs.start(caller, given.text("id"), topics.purge(given))),

@@ -47,6 +47,7 @@ record ConsoleQueries(
                             .setOnlyNamed(true)
                             .build())),
         Map.entry("topic", topics::describe),
+        Map.entry("lite-names", topics::liteNames),
         Map.entry("topic-rights", given -> caller.rightsOnTopic(given.text("topic"))),
         Map.entry("group", given -> inspector().consumerGroup(given.text("group"))),
         Map.entry("group-rights", this::groupRights),

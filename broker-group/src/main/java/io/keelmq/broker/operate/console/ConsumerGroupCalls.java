@@ -3,11 +3,13 @@ package io.keelmq.broker.operate.console;
 import io.keelmq.broker.state.model.Limits;
 import io.keelmq.client.KeelClient;
 import io.keelmq.client.StartAt;
+import io.keelmq.common.LiteWords;
 import io.keelmq.common.Quantities;
 import io.keelmq.v1.AlterConsumerGroupRequest;
 import io.keelmq.v1.ConsumerGroup;
 import io.keelmq.v1.ConsumerGroupKind;
 import io.keelmq.v1.FindMessagesRequest;
+import io.keelmq.v1.LiteBinding;
 import io.keelmq.v1.QueueState;
 import io.keelmq.v1.ReadFrom;
 import io.keelmq.v1.SearchPosition;
@@ -35,12 +37,14 @@ record ConsumerGroupCalls(Supplier<KeelClient> client, InstantSource wall) {
             .setFromLatest(given.flag("fromLatest"))
             .addAllRetryDelaysMillis(delays(given));
     attempts(given).ifPresent(group::setMaxAttempts);
+    binding(given).ifPresent(group::setLite);
     ConsoleChanges.admin(client).createConsumerGroup(group.build());
   }
 
   void alter(Arguments given) {
     var change = AlterConsumerGroupRequest.newBuilder().setConsumerGroup(given.text("group"));
     attempts(given).ifPresent(change::setMaxAttempts);
+    binding(given).ifPresent(change::setLite);
     change.getRetryDelaysBuilder().addAllMillis(delays(given));
     ConsoleChanges.admin(client).alterConsumerGroup(change.build());
   }
@@ -125,6 +129,20 @@ record ConsumerGroupCalls(Supplier<KeelClient> client, InstantSource wall) {
                   to.getOffset(), queue.getFirstOffset(), queue.getEndOffset(), queue.getQueue()));
     }
     return to.getOffset();
+  }
+
+  /** Empty for a group without lite topics. */
+  private static Optional<LiteBinding> binding(Arguments given) {
+    if (given.text("parent").isEmpty()) {
+      return Optional.empty();
+    }
+    var binding = LiteBinding.newBuilder().setTopic(given.text("parent"));
+    given.choice("mode", LiteWords.Mode.class).applyTo(binding);
+    given.choice("rewind", LiteWords.Rewind.class).applyTo(binding);
+    given
+        .typed("quota", "Quota of a member", LiteWords::parseQuota)
+        .ifPresent(binding::setClientQuota);
+    return Optional.of(binding.build());
   }
 
   private static Optional<Integer> attempts(Arguments given) {

@@ -4,9 +4,12 @@ import io.keelmq.broker.state.model.Limits;
 import io.keelmq.client.KeelClient;
 import io.keelmq.client.bulk.Cleaning;
 import io.keelmq.client.bulk.Selection;
+import io.keelmq.common.LiteWords;
 import io.keelmq.common.Quantities;
 import io.keelmq.route.TopicLayout;
 import io.keelmq.v1.AlterTopicRequest;
+import io.keelmq.v1.ListLiteNamesRequest;
+import io.keelmq.v1.ListLiteNamesResponse;
 import io.keelmq.v1.PreviewTopicChangeRequest;
 import io.keelmq.v1.ReadFrom;
 import io.keelmq.v1.Topic;
@@ -21,6 +24,10 @@ import java.util.function.Supplier;
 
 /** The forms that create, change, purge and delete a topic. Thread-safe; the calls block. */
 record TopicCalls(Supplier<KeelClient> client, InstantSource wall) {
+
+  /** A longer table would get a filter of its own, which searches only this page. */
+  private static final int LITE_NAMES_ON_A_PAGE = 10;
+
   /** An empty field is absent: it has its default in a new topic, and no change in another. */
   private record Form(
       Optional<Integer> queues, Optional<Duration> retention, Optional<Long> bytes) {
@@ -37,6 +44,30 @@ record TopicCalls(Supplier<KeelClient> client, InstantSource wall) {
     TopicDescription description = client.get().admin().describeTopic(given.text("topic"));
     return Map.of(
         "description", description, "openQueues", TopicLayout.openQueues(description.getTopic()));
+  }
+
+  ListLiteNamesResponse liteNames(Arguments given) {
+    return client
+        .get()
+        .admin()
+        .liteNames(
+            ListLiteNamesRequest.newBuilder()
+                .setTopic(given.text("topic"))
+                .setConsumerGroup(given.text("group"))
+                .setPrefix(given.text("prefix").strip())
+                .setAfter(given.text("after"))
+                .setMax(LITE_NAMES_ON_A_PAGE)
+                .build());
+  }
+
+  void setLiteExpiry(Arguments given) {
+    ConsoleChanges.admin(client)
+        .alterTopic(
+            AlterTopicRequest.newBuilder()
+                .setTopic(given.text("topic"))
+                .setLiteExpiryMillis(
+                    given.typed("expiry", "Expiry", LiteWords::parseExpiry).orElse(0L))
+                .build());
   }
 
   void create(Arguments given) {

@@ -6,10 +6,12 @@ import io.keelmq.remoting.RemotingException;
 import io.keelmq.remoting.RemotingJson;
 import io.keelmq.v1.ConsumerGroup;
 import io.keelmq.v1.ConsumerGroupKind;
+import io.keelmq.v1.LiteBinding;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.UnaryOperator;
 
 /** Translates the settings of a consumer group from and to RocketMQ's terms. Stateless. */
 final class ConsumerGroupConfig {
@@ -24,7 +26,7 @@ final class ConsumerGroupConfig {
    *
    * @throws RemotingException for a setting that a group of KeelMQ cannot have
    */
-  static ConsumerGroup settings(String name, RemotingJson config) {
+  static ConsumerGroup settings(String name, RemotingJson config, Optional<LiteBinding> lite) {
 
     long retries = config.number("retryMaxTimes", ConsumerGroupSettings.DEFAULT_MAX_ATTEMPTS - 1);
     if (retries < 0 || retries >= Limits.MAX_ATTEMPTS) {
@@ -32,10 +34,11 @@ final class ConsumerGroupConfig {
           "retryMaxTimes %d: expected 0 to %d".formatted(retries, Limits.MAX_ATTEMPTS - 1));
     }
     int attempts = (int) retries + 1;
-    boolean fifo = config.isTrue("consumeMessageOrderly");
+    boolean fifo = lite.isPresent() || config.isTrue("consumeMessageOrderly");
     List<Long> delays =
         config.has("groupRetryPolicy") ? delays(config.object("groupRetryPolicy")) : List.of();
     var group = ConsumerGroup.newBuilder().setConsumerGroup(name);
+    lite.ifPresent(group::setLite);
     if (!fifo && attempts == ConsumerGroupSettings.DEFAULT_MAX_ATTEMPTS && delays.isEmpty()) {
       return group.setKind(ConsumerGroupKind.OFFSET).build();
     }
@@ -54,13 +57,16 @@ final class ConsumerGroupConfig {
         : Optional.empty();
   }
 
-  static RemotingJson json(String name, ConsumerGroup group) {
+  static RemotingJson json(String name, ConsumerGroup group, UnaryOperator<String> shownTopic) {
     var policy = new RemotingJson().put("type", "CUSTOMIZED");
     if (group.getRetryDelaysMillisCount() > 0) {
       policy.put("customizedRetryPolicy", Map.of("next", group.getRetryDelaysMillisList()));
     }
     return new RemotingJson()
         .put("groupName", name)
+        .put(
+            "attributes",
+            group.hasLite() ? LiteAttributes.of(group.getLite(), shownTopic) : Map.of())
         .put("consumeEnable", !group.getPaused())
         .put("consumeFromMinEnable", !group.getFromLatest())
         .put("consumeBroadcastEnable", group.getKind() != ConsumerGroupKind.LEASE)

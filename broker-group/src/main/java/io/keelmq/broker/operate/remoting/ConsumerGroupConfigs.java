@@ -4,6 +4,7 @@ import io.keelmq.access.Need;
 import io.keelmq.broker.serve.remoting.members.Member;
 import io.keelmq.client.RequestRejected;
 import io.keelmq.remoting.Answer;
+import io.keelmq.remoting.RemotingException;
 import io.keelmq.remoting.RemotingJson;
 import io.keelmq.remoting.Request;
 import io.keelmq.v1.AccessRule.Action;
@@ -23,9 +24,15 @@ record ConsumerGroupConfigs(ToolCluster cluster) {
   Answer put(Request request) {
     RemotingJson body = RemotingJson.parse(request.body());
     String name = request.scope().group(body.text("groupName"));
-    ConsumerGroup wanted = ConsumerGroupConfig.settings(name, body);
     Optional<ConsumerGroupDescription> present = cluster.group(name);
-    boolean wasPaused = present.filter(its -> its.getConsumerGroup().getPaused()).isPresent();
+    ConsumerGroup before =
+        present
+            .map(ConsumerGroupDescription::getConsumerGroup)
+            .orElse(ConsumerGroup.getDefaultInstance());
+    ConsumerGroup wanted =
+        ConsumerGroupConfig.settings(
+            name, body, LiteAttributes.changed(before, body, request.scope()));
+    boolean wasPaused = before.getPaused();
     boolean paused = ConsumerGroupConfig.paused(body).orElse(wasPaused);
     if (paused != wasPaused) {
       request.permit().require(Need.group(name, Action.UPDATE));
@@ -39,6 +46,8 @@ record ConsumerGroupConfigs(ToolCluster cluster) {
       // An unused group takes any settings. Remoting consumers bring their own, as in RocketMQ.
       request.permit().require(Need.group(name, Action.UPDATE));
       cluster.admin().createConsumerGroup(wanted);
+    } else if (wanted.hasLite()) {
+      throw cannotBind(name);
     }
     if (paused != wasPaused) {
       cluster.admin().pauseConsumerGroup(name, paused);
@@ -73,7 +82,9 @@ record ConsumerGroupConfigs(ToolCluster cluster) {
 
   Answer config(Request request) {
     ConsumerGroup group = cluster.existingGroup(request.group("group")).getConsumerGroup();
-    return Answer.OK.withBody(ConsumerGroupConfig.json(request.text("group"), group).bytes());
+    return Answer.OK.withBody(
+        ConsumerGroupConfig.json(request.text("group"), group, CallerView.of(request)::topic)
+            .bytes());
   }
 
   Answer configs(Request request) {
@@ -82,7 +93,7 @@ record ConsumerGroupConfigs(ToolCluster cluster) {
     for (ConsumerGroup group : cluster.admin().consumerGroups()) {
       if (view.seesGroup(group.getConsumerGroup())) {
         String name = view.group(group.getConsumerGroup());
-        table.put(name, ConsumerGroupConfig.json(name, group));
+        table.put(name, ConsumerGroupConfig.json(name, group, view::topic));
       }
     }
     return OnePage.of("subscriptionGroupTable", "totalGroupNum", table);
@@ -90,12 +101,16 @@ record ConsumerGroupConfigs(ToolCluster cluster) {
 
   private void alter(Request request, ConsumerGroup present, ConsumerGroup wanted) {
     String name = present.getConsumerGroup();
+    if (wanted.hasLite() && !present.getFifo()) {
+      throw cannotBind(name);
+    }
     if (present.getFifo() != wanted.getFifo()) {
       throw ToolCluster.refusal(
           "consumer group %s has consumeMessageOrderly=%b, which cannot change: repeat that value, or delete the group first"
               .formatted(name, present.getFifo()));
     }
     if (ConsumerGroupConfig.attempts(present) != ConsumerGroupConfig.attempts(wanted)
+        || !present.getLite().equals(wanted.getLite())
         || !present.getRetryDelaysMillisList().equals(wanted.getRetryDelaysMillisList())) {
       request.permit().require(Need.group(name, Action.UPDATE));
       var change =
@@ -103,7 +118,16 @@ record ConsumerGroupConfigs(ToolCluster cluster) {
               .setConsumerGroup(name)
               .setMaxAttempts(ConsumerGroupConfig.attempts(wanted));
       change.getRetryDelaysBuilder().addAllMillis(wanted.getRetryDelaysMillisList());
+      if (wanted.hasLite()) {
+        change.setLite(wanted.getLite());
+      }
       cluster.admin().alterConsumerGroup(change.build());
     }
+  }
+
+  private static RemotingException cannotBind(String group) {
+    return ToolCluster.refusal(
+        "consumer group %s is not a FIFO group, which lite topics need: delete it first, or use another name"
+            .formatted(group));
   }
 }

@@ -36,19 +36,22 @@ final class TopicChanges {
     checkName(name);
     TopicConfig wanted = TopicConfig.of(request);
     Topic topic = find(name).or(() -> create(request, name, wanted)).orElseGet(() -> winner(name));
-    if (wanted.grows(topic) || wanted.mixes(topic)) {
+    if (wanted.grows(topic) || wanted.mixes(topic) || wanted.changesLiteExpiry(topic)) {
       request.permit().require(Need.topic(name, Action.UPDATE));
       var change =
           AlterTopicRequest.newBuilder()
               .setTopic(name)
-              .setQueues(wanted.writeQueues())
+              .setQueues(wanted.queuesOf(topic))
               .setCountsOpenQueues(true);
       if (wanted.mixes(topic)) {
         change.setType(TopicType.MIXED);
       }
+      if (wanted.changesLiteExpiry(topic)) {
+        change.setLiteExpiryMillis(wanted.liteExpiryMillis().getAsLong());
+      }
       cluster.admin().alterTopic(change.build());
     }
-    awaitRoute(name, wanted.writeQueues());
+    awaitRoute(name, wanted.queuesOf(topic));
     return Answer.OK;
   }
 
@@ -86,7 +89,11 @@ final class TopicChanges {
     request.permit().require(Need.topic(name, Action.CREATE));
     Topic topic = wanted.newTopic(name);
     return ToolCluster.unless(
-        Code.TOPIC_EXISTS, () -> cluster.admin().createTopic(topic, home(name)));
+        Code.TOPIC_EXISTS,
+        () ->
+            cluster
+                .admin()
+                .createTopic(topic, topic.getType() == TopicType.LITE ? List.of() : home(name)));
   }
 
   private Topic winner(String name) {

@@ -1,6 +1,8 @@
 package io.keelmq.broker.operate.remoting;
 
 import io.keelmq.broker.state.model.Limits;
+import io.keelmq.common.LiteWords;
+import io.keelmq.common.Quantities;
 import io.keelmq.remoting.RemotingException;
 import io.keelmq.remoting.RemotingJson;
 import io.keelmq.remoting.Request;
@@ -8,18 +10,23 @@ import io.keelmq.route.QueueChains;
 import io.keelmq.route.TopicLayout;
 import io.keelmq.v1.Topic;
 import io.keelmq.v1.TopicType;
-import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.Set;
+import java.util.TreeMap;
+import java.util.concurrent.TimeUnit;
 
 /**
  * A topic's settings in RocketMQ's terms. Immutable.
  *
  * @param type empty if the tool names none
+ * @param liteExpiryMillis empty if the tool names none; 0: never
  */
-record TopicConfig(int readQueues, int writeQueues, Optional<TopicType> type) {
+record TopicConfig(
+    int readQueues, int writeQueues, Optional<TopicType> type, OptionalLong liteExpiryMillis) {
   private static final int READ_AND_WRITE = 6;
   private static final String TYPE = "message.type";
+  private static final String LITE_EXPIRY = "lite.topic.expiration";
   private static final String COMPACTION = "+cleanup.policy=COMPACTION";
 
   /** Attributes that every topic has. */
@@ -42,21 +49,32 @@ record TopicConfig(int readQueues, int writeQueues, Optional<TopicType> type) {
           "%d write queues: expected 1 to %d".formatted(writeQueues, Limits.MAX_QUEUES));
     }
     Optional<TopicType> type = Optional.empty();
+    OptionalLong liteExpiryMillis = OptionalLong.empty();
     for (String attribute : request.find("attributes").orElse("").split(",", -1)) {
       if (attribute.strip().equals(COMPACTION)) {
         throw ToolCluster.refusal(
             "compaction is not supported: a topic deletes messages only by age or size");
       }
-      if (!attribute.isBlank() && !DEFAULTS.contains(attribute.strip())) {
+      if (attribute.strip().equals("-" + LITE_EXPIRY)) {
+        liteExpiryMillis = OptionalLong.of(0);
+      } else if (attribute.strip().startsWith("+" + LITE_EXPIRY + "=")) {
+        liteExpiryMillis = OptionalLong.of(expiryMillis(attribute.strip().split("=", 2)[1]));
+      } else if (!attribute.isBlank() && !DEFAULTS.contains(attribute.strip())) {
         type = type(attribute.strip());
       }
     }
-    return new TopicConfig(request.smallNumber("readQueueNums"), writeQueues, type);
+    return new TopicConfig(
+        request.smallNumber("readQueueNums"), writeQueues, type, liteExpiryMillis);
   }
 
   static TopicConfig of(Topic topic) {
     return new TopicConfig(
-        QueueChains.of(topic).size(), TopicLayout.openQueues(topic), Optional.of(topic.getType()));
+        QueueChains.of(topic).size(),
+        TopicLayout.openQueues(topic),
+        Optional.of(topic.getType()),
+        topic.getType() == TopicType.LITE
+            ? OptionalLong.of(topic.getLiteExpiryMillis())
+            : OptionalLong.empty());
   }
 
   /** RocketMQ lets Remoting clients send any message to a normal topic, and programs rely on it. */
@@ -66,6 +84,7 @@ record TopicConfig(int readQueues, int writeQueues, Optional<TopicType> type) {
         .setTopic(name)
         .setType(type.filter(named -> named != TopicType.NORMAL).orElse(TopicType.MIXED))
         .setQueues(writeQueues)
+        .setLiteExpiryMillis(liteExpiryMillis.orElse(0))
         .build();
   }
 
@@ -91,7 +110,16 @@ record TopicConfig(int readQueues, int writeQueues, Optional<TopicType> type) {
               .formatted(topic.getTopic(), open, writeQueues));
     }
     checkReadQueues(QueueChains.of(topic).size() - open);
-    return writeQueues > open;
+    return queuesOf(topic) > open;
+  }
+
+  /** A parent of lite topics has one queue, whatever the tool asks for. */
+  int queuesOf(Topic topic) {
+    return topic.getType() == TopicType.LITE ? 1 : writeQueues;
+  }
+
+  boolean changesLiteExpiry(Topic topic) {
+    return liteExpiryMillis.orElse(topic.getLiteExpiryMillis()) != topic.getLiteExpiryMillis();
   }
 
   /** Whether a topic is to become one of type MIXED. */
@@ -100,6 +128,15 @@ record TopicConfig(int readQueues, int writeQueues, Optional<TopicType> type) {
   }
 
   RemotingJson json(String name) {
+    var attributes = new TreeMap<String, String>();
+    type.ifPresent(known -> attributes.put(TYPE, known.name()));
+    if (liteExpiryMillis.orElse(0) > 0) {
+      attributes.put(
+          LITE_EXPIRY,
+          Long.toString(
+              Math.max(1, TimeUnit.MILLISECONDS.toMinutes(liteExpiryMillis.getAsLong()))));
+    }
+
     return new RemotingJson()
         .put("topicName", name)
         .put("readQueueNums", readQueues)
@@ -108,7 +145,7 @@ record TopicConfig(int readQueues, int writeQueues, Optional<TopicType> type) {
         .put("topicFilterType", "SINGLE_TAG")
         .put("topicSysFlag", 0)
         .put("order", false)
-        .put("attributes", type.map(known -> Map.of(TYPE, known.name())).orElse(Map.of()));
+        .put("attributes", attributes);
   }
 
   /** Routes count the queues that a move has closed as read queues, and tools send that back. */
@@ -120,16 +157,27 @@ record TopicConfig(int readQueues, int writeQueues, Optional<TopicType> type) {
     }
   }
 
+  private static long expiryMillis(String minutes) {
+    try {
+      return minutes.equals("-1")
+          ? 0
+          : TimeUnit.MINUTES.toMillis(
+              Quantities.count(minutes, 0, LiteWords.MAX_EXPIRY.toMinutes()));
+    } catch (Quantities.Refused e) {
+      throw ToolCluster.refusal(LITE_EXPIRY + " " + e.getMessage() + ", or -1 for never");
+    }
+  }
+
   private static Optional<TopicType> type(String attribute) {
     String prefix = "+" + TYPE + "=";
     String name = attribute.startsWith(prefix) ? attribute.substring(prefix.length()) : "";
     return switch (name) {
       case "UNSPECIFIED" -> Optional.empty();
-      case "NORMAL", "FIFO", "DELAY", "TRANSACTION", "PRIORITY", "MIXED" ->
+      case "NORMAL", "FIFO", "DELAY", "TRANSACTION", "PRIORITY", "LITE", "MIXED" ->
           Optional.of(TopicType.valueOf(name));
       default ->
           throw ToolCluster.refusal(
-              "attribute %.100s: expected %sNORMAL, FIFO, DELAY, TRANSACTION, PRIORITY or MIXED. Set a retention with keelmq topic alter"
+              "attribute %.100s: expected %sNORMAL, FIFO, DELAY, TRANSACTION, PRIORITY, LITE or MIXED. Set a retention with keelmq topic alter"
                   .formatted(attribute, prefix));
     };
   }

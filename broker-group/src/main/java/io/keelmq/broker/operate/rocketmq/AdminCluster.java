@@ -72,7 +72,8 @@ record AdminCluster(Supplier<KeelClient> client, ServerContext context, Namespac
 
   static void refuseLiteTopic(String name) {
     if (!name.isEmpty()) {
-      throw new AdminRefusal(Code.NOT_IMPLEMENTED, "lite topics are not served");
+      throw new AdminRefusal(
+          Code.NOT_IMPLEMENTED, "this call does not select a lite topic: use keelmq topic names");
     }
   }
 

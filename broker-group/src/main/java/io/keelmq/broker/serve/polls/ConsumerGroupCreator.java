@@ -4,6 +4,7 @@ import io.keelmq.broker.Proposal;
 import io.keelmq.broker.serve.catalogue.SharedConsumerGroups;
 import io.keelmq.broker.serve.rpc.LeaderCall;
 import io.keelmq.broker.serve.rpc.RocketmqOptions;
+import io.keelmq.broker.serve.rpc.RpcError;
 import io.keelmq.broker.serve.rpc.ServerContext;
 import io.keelmq.broker.state.machine.StateView;
 import io.keelmq.broker.state.model.Command;
@@ -13,6 +14,7 @@ import io.keelmq.broker.state.model.Reply;
 import io.keelmq.broker.state.model.StateRecords;
 import io.keelmq.broker.state.model.Topic;
 import io.keelmq.broker.state.model.TopicType;
+import io.keelmq.v1.Code;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
@@ -34,7 +36,16 @@ public record ConsumerGroupCreator(
    * @param done called once, on any thread
    */
   public void subscribe(String groupName, Topic topic, Consumer<LeaderCall.Answer<Boolean>> done) {
-    if (shared.isPresent()) {
+    if (topic.type() == TopicType.LITE
+        && context.replica().state().consumerGroup(groupName).isEmpty()) {
+      // Otherwise each lite consumer of a deleted group would get the messages of all others.
+      done.accept(
+          new LeaderCall.Answer.Refused<>(
+              new RpcError(
+                  Code.CONSUMER_GROUP_NOT_FOUND,
+                  "consumer group %s does not exist, and topic %s has lite topics: create the group first"
+                      .formatted(groupName, topic.name()))));
+    } else if (shared.isPresent()) {
       shared.get().find(groupName, settings(topic), () -> subscribeKnown(groupName, topic, done));
     } else {
       subscribeKnown(groupName, topic, done);

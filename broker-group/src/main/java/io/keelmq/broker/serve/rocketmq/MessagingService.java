@@ -272,8 +272,7 @@ final class MessagingService extends MessagingServiceGrpc.MessagingServiceImplBa
   @Override
   public void syncLiteSubscription(
       SyncLiteSubscriptionRequest request, StreamObserver<SyncLiteSubscriptionResponse> caller) {
-    answer(
-        calm(caller), SyncLiteSubscriptionResponse.newBuilder().setStatus(NOT_IMPLEMENTED).build());
+    new LiteHandler(served, groups).sync(request, calm(caller));
   }
 
   private static <R> void answer(StreamObserver<R> caller, R response) {

@@ -42,6 +42,7 @@ final class RocketmqProtocol implements GrpcServers.Protocol {
             new SharedAcks(context, shared.planners()),
             Optional.of(shared.checks()));
     groups.add(served);
+    context.replica().onApplied(effects -> groups.liteNotices.send(context, effects));
     this.service = new MessagingService(served, groups, shared, options, wall);
     this.definition = ServerInterceptors.intercept(service, Caller.reader());
     this.polls = new PollsService(served);

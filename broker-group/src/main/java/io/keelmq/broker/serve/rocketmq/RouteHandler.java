@@ -88,9 +88,7 @@ final class RouteHandler {
             observer, status -> QueryAssignmentResponse.newBuilder().setStatus(status).build());
     Caller from = Caller.current();
     Optional<Status> refusal =
-        CallerChecks.clientId(from.clientId())
-            .or(() -> ResourceChecks.topic(request.getTopic()))
-            .or(() -> ResourceChecks.group(request.getGroup()));
+        CallerChecks.consumer(from.clientId(), request.getTopic(), request.getGroup());
     if (refusal.isPresent()) {
       caller.refuse(refusal.get());
       return;

@@ -148,7 +148,8 @@ public final class SendHandler {
             .addAllKeys(MessageChecks.keysOf(system))
             .setTag(system.getTag())
             .putAllProperties(message.getUserPropertiesMap())
-            .setMessageGroup(system.getMessageGroup())
+            .setMessageGroup(
+                system.hasLiteTopic() ? system.getLiteTopic() : system.getMessageGroup())
             .setPriority(system.getPriority())
             .setBornHost(system.getBornHost().isEmpty() ? from.host() : system.getBornHost())
             .setTraceContext(system.getTraceContext())

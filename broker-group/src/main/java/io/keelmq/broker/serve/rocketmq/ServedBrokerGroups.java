@@ -49,6 +49,8 @@ final class ServedBrokerGroups {
   /** The open telemetry streams of all groups. */
   final Set<TelemetrySession> sessions = ConcurrentHashMap.newKeySet();
 
+  final LiteNotices liteNotices = new LiteNotices();
+
   ServedBrokerGroups(RocketmqOptions options) {
     this.options = options;
   }

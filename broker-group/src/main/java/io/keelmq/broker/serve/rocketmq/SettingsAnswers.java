@@ -11,11 +11,13 @@ import io.keelmq.broker.state.machine.StateView;
 import io.keelmq.broker.state.model.ConsumerGroupSettings;
 import io.keelmq.broker.state.model.ConsumptionKind;
 import io.keelmq.broker.state.model.Feature;
+import io.keelmq.broker.state.model.LiteBinding;
 import io.keelmq.broker.state.model.StateRecords;
 import io.keelmq.common.MessageLimits;
 import io.keelmq.rocketmq.Caller;
 import io.keelmq.rocketmq.NameScope;
 import io.keelmq.rocketmq.Sdk;
+import io.keelmq.rocketmq.v2.ClientType;
 import io.keelmq.rocketmq.v2.Code;
 import io.keelmq.rocketmq.v2.CustomizedBackoff;
 import io.keelmq.rocketmq.v2.ExponentialBackoff;
@@ -31,6 +33,7 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 
 /**
  * Completes the settings of a client with those of the server. SDKs do nothing before they have
@@ -45,7 +48,6 @@ record SettingsAnswers(ServerContext context, TopicLookup topics, ConsumerGroupC
   private static final int SEND_ATTEMPTS = 3;
   private static final long FIRST_SEND_RETRY_MILLIS = 10;
   private static final long LAST_SEND_RETRY_MILLIS = 1_000;
-  private static final int MAX_LITE_TOPIC_BYTES = 64;
   private static final String NODE_WITHOUT_UNITS = "1.0.";
 
   /** Seconds between deliveries, by attempt, as in RocketMQ. */
@@ -69,7 +71,9 @@ record SettingsAnswers(ServerContext context, TopicLookup topics, ConsumerGroupC
     }
     Subscription subscription = announced.getSubscription();
     List<StateRecords.ConsumerGroup> known = groups(subscription, caller);
-    if (isCertain(subscription, caller) && known.stream().allMatch(this::canBeShared)) {
+    if (isCertain(subscription, caller)
+        && known.stream().allMatch(this::canBeShared)
+        && checkBinding(announced, known, caller).isEmpty()) {
       done.accept(answer(announced, known.stream().findFirst(), caller));
       return;
     }
@@ -85,8 +89,8 @@ record SettingsAnswers(ServerContext context, TopicLookup topics, ConsumerGroupC
   }
 
   /**
-   * @param complete whether everything that was acknowledged before is applied here; a consumer is
-   *     refused only then
+   * @param complete whether everything that was acknowledged before is applied here; only a lite
+   *     consumer is refused otherwise
    */
   private void answer(
       Settings announced,
@@ -97,7 +101,15 @@ record SettingsAnswers(ServerContext context, TopicLookup topics, ConsumerGroupC
     List<StateRecords.ConsumerGroup> groups = groups(announced.getSubscription(), caller);
     Optional<StateRecords.ConsumerGroup> invalid =
         groups.stream().filter(group -> !canBeShared(group)).findFirst();
-    if (complete && invalid.isPresent()) {
+    Optional<Status> unfit = checkBinding(announced, groups, caller);
+    if (complete && unfit.isPresent()) {
+      refused.accept(unfit.get());
+    } else if (unfit.isPresent() && isLite(announced)) {
+      // In a group without a binding, it would get the messages of all other clients.
+      refused.accept(
+          Statuses.of(
+              Code.HA_NOT_AVAILABLE, "no leader has confirmed the settings of the consumer group"));
+    } else if (complete && invalid.isPresent()) {
       context.port().incidents().wrongKind(invalid.get().name());
       refused.accept(
           Statuses.of(
@@ -109,6 +121,46 @@ record SettingsAnswers(ServerContext context, TopicLookup topics, ConsumerGroupC
     } else {
       done.accept(answer(announced, groups.stream().findFirst(), caller));
     }
+  }
+
+  static boolean isLite(Settings settings) {
+    return settings.getClientType() == ClientType.LITE_PUSH_CONSUMER
+        || settings.getClientType() == ClientType.LITE_SIMPLE_CONSUMER;
+  }
+
+  /**
+   * A lite consumer needs a group that is bound to its topic. Another one would get nothing there.
+   */
+  private Optional<Status> checkBinding(
+      Settings announced, List<StateRecords.ConsumerGroup> groups, Caller caller) {
+    Subscription subscription = announced.getSubscription();
+    String group = ResourceChecks.shown(subscription.getGroup().getName());
+    Optional<LiteBinding> binding =
+        groups.stream().findFirst().flatMap(its -> its.settings().lite());
+    if (binding.isEmpty()) {
+      return isLite(announced)
+          ? Optional.of(
+              Statuses.of(
+                  Code.ILLEGAL_CONSUMER_GROUP,
+                  "a lite consumer needs a group that is bound to its topic: run keelmq group create "
+                      + group
+                      + " --lite-parent TOPIC"))
+          : Optional.empty();
+    }
+    String parent = binding.get().topic();
+    List<String> read = knownTopics(subscription, caller).map(TopicLookup.Found::name).toList();
+    String bound = "consumer group " + group + " is bound to the lite topics of " + parent;
+    if (isLite(announced)) {
+      return read.stream()
+          .filter(topic -> !topic.equals(parent))
+          .findFirst()
+          .map(other -> Statuses.of(Code.ILLEGAL_TOPIC, bound + ", not of " + other));
+    }
+    return read.contains(parent) && !binding.get().wildcard()
+        ? Optional.of(
+            Statuses.of(
+                Code.ILLEGAL_CONSUMER_GROUP, bound + ": use a lite consumer, or another group"))
+        : Optional.empty();
   }
 
   /** Whether a topic or group that was created a moment ago cannot change the answer. */
@@ -124,20 +176,27 @@ record SettingsAnswers(ServerContext context, TopicLookup topics, ConsumerGroupC
    * The existing groups of the consumer; more than one if its topics are found in different scopes.
    */
   private List<StateRecords.ConsumerGroup> groups(Subscription subscription, Caller caller) {
+    return groupNames(subscription, caller).stream()
+        .flatMap(name -> context.replica().state().consumerGroup(name).stream())
+        .toList();
+  }
+
+  /** The stored names that the consumer's group can have. */
+  List<String> groupNames(Subscription subscription, Caller caller) {
     Resource group = subscription.getGroup();
     List<NameScope> ofTopics =
-        subscription.getSubscriptionsList().stream()
-            .map(SubscriptionEntry::getTopic)
-            .flatMap(topic -> topics.known(topic, topics.scopes(topic, caller)).stream())
-            .map(TopicLookup.Found::scope)
-            .distinct()
-            .toList();
+        knownTopics(subscription, caller).map(TopicLookup.Found::scope).distinct().toList();
     return (ofTopics.isEmpty() ? topics.scopes(group, caller) : ofTopics)
         .stream()
             .map(scope -> scope.group(group.getName()))
             .filter(name -> !ResourceChecks.isUnknowable(name))
-            .flatMap(name -> context.replica().state().consumerGroup(name).stream())
             .toList();
+  }
+
+  private Stream<TopicLookup.Found> knownTopics(Subscription subscription, Caller caller) {
+    return subscription.getSubscriptionsList().stream()
+        .map(SubscriptionEntry::getTopic)
+        .flatMap(topic -> topics.known(topic, topics.scopes(topic, caller)).stream());
   }
 
   /**
@@ -168,7 +227,11 @@ record SettingsAnswers(ServerContext context, TopicLookup topics, ConsumerGroupC
           .setFifo(fifo)
           .setReceiveBatchSize(receiveBatch(fifo, caller))
           .setLongPollingTimeout(Times.duration(LONG_POLLING_MILLIS))
-          .setMaxLiteTopicSize(MAX_LITE_TOPIC_BYTES);
+          .setMaxLiteTopicSize(MessageLimits.MAX_LITE_NAME_BYTES);
+      group
+          .lite()
+          .map(LiteBinding::clientQuota)
+          .ifPresent(settings.getSubscriptionBuilder()::setLiteSubscriptionQuota);
     } else {
       settings.setBackoffPolicy(sends(caller));
       settings
@@ -191,9 +254,7 @@ record SettingsAnswers(ServerContext context, TopicLookup topics, ConsumerGroupC
 
   /** A client keeps its first settings, and its first poll creates the group only after them. */
   private boolean willBeFifo(Subscription subscription, Caller caller) {
-    return subscription.getSubscriptionsList().stream()
-        .map(SubscriptionEntry::getTopic)
-        .flatMap(topic -> topics.known(topic, topics.scopes(topic, caller)).stream())
+    return knownTopics(subscription, caller)
         .anyMatch(found -> creator.createsFifo(found.layout().type() == TopicType.FIFO));
   }
 

@@ -216,6 +216,8 @@ final class SettleHandler {
     // extended lease would still belong to the client, and the next leader would renew it again.
     boolean nack =
         millis < Limits.MIN_INVISIBLE_MILLIS || handle.filter(ReceiptHandle::renewed).isPresent();
+    Command.SettlementKind kind =
+        nack ? Command.SettlementKind.NACK : Command.SettlementKind.EXTEND;
     start(
         holder(handle),
         from,
@@ -225,7 +227,7 @@ final class SettleHandler {
             request.getGroup(),
             request.getTopic(),
             List.of(handle),
-            nack ? Command.SettlementKind.NACK : Command.SettlementKind.EXTEND,
+            request.getSuspend() ? Command.SettlementKind.SUSPEND : kind,
             millis),
         results -> changed(request, results.get(0)),
         caller);

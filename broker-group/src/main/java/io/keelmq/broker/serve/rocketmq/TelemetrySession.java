@@ -20,6 +20,7 @@ import io.keelmq.rocketmq.v2.ClientType;
 import io.keelmq.rocketmq.v2.Code;
 import io.keelmq.rocketmq.v2.Message;
 import io.keelmq.rocketmq.v2.MessageType;
+import io.keelmq.rocketmq.v2.NotifyUnsubscribeLiteCommand;
 import io.keelmq.rocketmq.v2.RecoverOrphanedTransactionCommand;
 import io.keelmq.rocketmq.v2.Resource;
 import io.keelmq.rocketmq.v2.Settings;
@@ -196,6 +197,25 @@ public final class TelemetrySession
     }
   }
 
+  /**
+   * Any user can claim a client id, but the right on the group of the settings has been checked.
+   */
+  void liteTopicTaken(String group, String liteTopic) {
+    serial.execute(
+        () -> {
+          if (!ended
+              && client.isReady()
+              && answers.groupNames(published.getSubscription(), caller).contains(group)) {
+            send(
+                TelemetryCommand.newBuilder()
+                    .setStatus(Statuses.OK)
+                    .setNotifyUnsubscribeLiteCommand(
+                        NotifyUnsubscribeLiteCommand.newBuilder().setLiteTopic(liteTopic))
+                    .build());
+          }
+        });
+  }
+
   @Override
   public void onError(Throwable failure) {
     serial.execute(this::end);
@@ -221,6 +241,9 @@ public final class TelemetrySession
       return;
     }
     publishes(settings);
+    if (SettingsAnswers.isLite(settings)) {
+      all.liteNotices.add(caller.clientId(), this);
+    }
     asked.add(settings);
     answerNext();
   }
@@ -235,8 +258,8 @@ public final class TelemetrySession
     if (caller.sdk() != Sdk.NODE) {
       end();
       io.grpc.Status end =
-          why.getCode() == Code.NOT_IMPLEMENTED
-              ? io.grpc.Status.UNIMPLEMENTED
+          why.getCode() == Code.HA_NOT_AVAILABLE
+              ? io.grpc.Status.UNAVAILABLE
               : io.grpc.Status.INVALID_ARGUMENT;
       client.onError(end.withDescription(why.getMessage()).asException());
     }
@@ -264,13 +287,6 @@ public final class TelemetrySession
   }
 
   private static Optional<Status> check(Settings settings) {
-    if (settings.getClientType() == ClientType.LITE_PUSH_CONSUMER
-        || settings.getClientType() == ClientType.LITE_SIMPLE_CONSUMER) {
-      return Optional.of(
-          Statuses.of(
-              Code.NOT_IMPLEMENTED,
-              "lite topics are not served: use a push or simple consumer with an ordinary topic"));
-    }
     boolean publishes = settings.getClientType() == ClientType.PRODUCER;
     boolean known =
         settings.getClientType() != ClientType.CLIENT_TYPE_UNSPECIFIED
@@ -408,6 +424,7 @@ public final class TelemetrySession
     ended = true;
     asked.clear();
     all.sessions.remove(this);
+    all.liteNotices.remove(caller.clientId(), this);
     checks().forEach(checks -> checks.remove(topics.keySet(), this));
     groups.forEach(group -> group.clients().streamClosed(caller.clientId()));
     onEnd.run();

@@ -10,13 +10,16 @@ import io.keelmq.remoting.RemotingJson;
 import io.keelmq.v1.ConsumerGroup;
 import io.keelmq.v1.ConsumerGroupKind;
 import java.util.List;
+import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
 class ConsumerGroupConfigTest {
 
   private static ConsumerGroup settings(String json) {
     return ConsumerGroupConfig.settings(
-        "g", RemotingJson.parse(ByteString.copyFromUtf8(json.replace('\'', '"'))));
+        "g",
+        RemotingJson.parse(ByteString.copyFromUtf8(json.replace('\'', '"'))),
+        Optional.empty());
   }
 
   @Test
@@ -38,7 +41,7 @@ class ConsumerGroupConfigTest {
     assertTrue(group.getFifo());
     assertEquals(4, group.getMaxAttempts());
     assertEquals(List.of(1_000L, 5_000L), group.getRetryDelaysMillisList());
-    assertEquals(group, settings(ConsumerGroupConfig.json("g", group).toString()));
+    assertEquals(group, settings(ConsumerGroupConfig.json("g", group, topic -> topic).toString()));
   }
 
   @Test

@@ -10,6 +10,7 @@ import io.keelmq.v1.Spread;
 import io.keelmq.v1.Topic;
 import io.keelmq.v1.TopicType;
 import java.util.Optional;
+import java.util.OptionalLong;
 import org.junit.jupiter.api.Test;
 
 class TopicConfigTest {
@@ -24,14 +25,14 @@ class TopicConfigTest {
           .build();
 
   private static TopicConfig queues(int read, int write) {
-    return new TopicConfig(read, write, Optional.empty());
+    return new TopicConfig(read, write, Optional.empty(), OptionalLong.empty());
   }
 
   @Test
   void acceptsTheNumbersThatItShowsForAMovedTopic() {
     TopicConfig shown = TopicConfig.of(MOVED);
 
-    assertEquals(new TopicConfig(4, 2, Optional.of(TopicType.MIXED)), shown);
+    assertEquals(new TopicConfig(4, 2, Optional.of(TopicType.MIXED), OptionalLong.empty()), shown);
     assertFalse(shown.grows(MOVED));
     assertFalse(queues(2, 2).grows(MOVED));
     assertTrue(queues(3, 3).grows(MOVED));
@@ -46,8 +47,8 @@ class TopicConfigTest {
 
   @Test
   void letsANormalTopicTakeEveryKindOfMessage() {
-    var normal = new TopicConfig(2, 2, Optional.of(TopicType.NORMAL));
-    var fifo = new TopicConfig(2, 2, Optional.of(TopicType.FIFO));
+    var normal = new TopicConfig(2, 2, Optional.of(TopicType.NORMAL), OptionalLong.empty());
+    var fifo = new TopicConfig(2, 2, Optional.of(TopicType.FIFO), OptionalLong.empty());
 
     assertEquals(TopicType.MIXED, normal.newTopic("new").getType());
     assertFalse(normal.grows(MOVED));

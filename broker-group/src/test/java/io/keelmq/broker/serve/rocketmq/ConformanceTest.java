@@ -350,9 +350,9 @@ class ConformanceTest {
         () ->
             sdk.calls().queryOffset(QueryOffsetRequest.getDefaultInstance()).getStatus().getCode());
     table.improved(
-        "SyncLiteSubscription",
+        "SyncLiteSubscription without a topic",
         "(5.5 only)",
-        Code.NOT_IMPLEMENTED,
+        Code.ILLEGAL_TOPIC,
         () ->
             sdk.calls()
                 .syncLiteSubscription(SyncLiteSubscriptionRequest.getDefaultInstance())

@@ -258,13 +258,13 @@ class TelemetryTest {
   }
 
   @Test
-  void endsTheStartOfALiteConsumer() throws Exception {
+  void endsTheStartOfALiteConsumerWithoutABoundGroup() throws Exception {
     var stream = new Stream(sdk(1));
 
     stream.say(consumer("g").setClientType(ClientType.LITE_PUSH_CONSUMER));
 
-    assertEquals(Code.NOT_IMPLEMENTED, stream.next().getStatus().getCode());
-    stream.assertEndsWith(Status.Code.UNIMPLEMENTED, "lite topics are not served");
+    assertEquals(Code.ILLEGAL_CONSUMER_GROUP, stream.next().getStatus().getCode());
+    stream.assertEndsWith(Status.Code.INVALID_ARGUMENT, "group create g --lite-parent");
   }
 
   /** The Node.js SDK reads the status, and would open streams forever if they ended. */

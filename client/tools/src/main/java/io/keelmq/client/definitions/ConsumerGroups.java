@@ -3,15 +3,18 @@ package io.keelmq.client.definitions;
 import io.keelmq.client.Admin;
 import io.keelmq.client.json.JsonLine;
 import io.keelmq.common.Durations;
+import io.keelmq.common.LiteWords;
 import io.keelmq.common.Quantities;
 import io.keelmq.common.ResourceNames;
 import io.keelmq.v1.AlterConsumerGroupRequest;
 import io.keelmq.v1.ConsumerGroup;
 import io.keelmq.v1.ConsumerGroupDescription;
 import io.keelmq.v1.ConsumerGroupKind;
+import io.keelmq.v1.LiteBinding;
 import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Stream;
@@ -27,6 +30,8 @@ record ConsumerGroups(Admin admin) implements Kind<ConsumerGroup> {
   private static final Duration MAX_DELAY = Duration.ofHours(12);
   private static final List<String> OF_LEASES =
       List.of("fifo", "from", "max_attempts", "retry_delays", "filter_keep");
+  private static final List<String> OF_LITE =
+      List.of("lite_parent", "lite_mode", "lite_quota", "lite_rewind");
 
   @Override
   public String word() {
@@ -58,11 +63,12 @@ record ConsumerGroups(Admin admin) implements Kind<ConsumerGroup> {
 
   @Override
   public ConsumerGroup with(ConsumerGroup base, JsonLine line) {
+    boolean setsLite = OF_LITE.stream().anyMatch(line::has);
     boolean setsLeases = OF_LEASES.stream().anyMatch(line::has);
     boolean leases =
         line.choice("kind", "offset", "lease")
             .map("lease"::equals)
-            .orElse(setsLeases || isLease(base));
+            .orElse(setsLeases || setsLite || isLease(base));
     if (setsLeases && !leases) {
       throw new IllegalArgumentException(
           String.join(", ", OF_LEASES) + " apply to groups of kind lease only");
@@ -87,7 +93,29 @@ record ConsumerGroups(Admin admin) implements Kind<ConsumerGroup> {
     if (group.getRetryDelaysMillisCount() > MAX_DELAYS) {
       throw new IllegalArgumentException("retry_delays: expected at most " + MAX_DELAYS);
     }
+    if (setsLite) {
+      if (!leases || !line.flag("fifo").orElse(true) || group.getFromLatest()) {
+        throw new IllegalArgumentException(
+            "a group of lite topics is of kind lease, is FIFO, and starts at the earliest message");
+      }
+      group.setFifo(true).setLite(binding(base.getLite(), line));
+    }
     return group.build();
+  }
+
+  private static LiteBinding binding(LiteBinding base, JsonLine line) {
+    LiteBinding.Builder binding = base.toBuilder();
+    line.text("lite_parent").ifPresent(binding::setTopic);
+    line.choice("lite_mode", "shared", "exclusive", "wildcard")
+        .ifPresent(word -> LiteWords.Mode.valueOf(word.toUpperCase(Locale.ROOT)).applyTo(binding));
+    line.value("lite_quota", LiteWords::parseQuota).ifPresent(binding::setClientQuota);
+    line.choice("lite_rewind", "never", "takeover", "unsubscribe", "both")
+        .ifPresent(
+            word -> LiteWords.Rewind.valueOf(word.toUpperCase(Locale.ROOT)).applyTo(binding));
+    if (!ResourceNames.isTopic(binding.getTopic())) {
+      throw new IllegalArgumentException("lite_parent: expected " + ResourceNames.TOPIC_RULE);
+    }
+    return binding.build();
   }
 
   @Override
@@ -111,6 +139,12 @@ record ConsumerGroups(Admin admin) implements Kind<ConsumerGroup> {
           group.getRetryDelaysMillisList().stream().map(ConsumerGroups::text).toList());
       fields.put("filter_keep", text(group.getFilterKeepMillis()));
     }
+    if (group.hasLite()) {
+      fields.put("lite_parent", group.getLite().getTopic());
+      fields.put("lite_mode", LiteWords.mode(group.getLite()));
+      fields.put("lite_quota", LiteWords.quota(group.getLite()));
+      fields.put("lite_rewind", LiteWords.rewind(group.getLite()));
+    }
     return fields;
   }
 
@@ -124,6 +158,11 @@ record ConsumerGroups(Admin admin) implements Kind<ConsumerGroup> {
       return Optional.of(
           "its kind is %s, not %s: change it with `keelmq group convert`"
               .formatted(kind(now), kind(wanted)));
+    }
+    if (!now.getLite().getTopic().equals(wanted.getLite().getTopic())
+        || now.getLite().getWildcard() != wanted.getLite().getWildcard()) {
+      return Optional.of(
+          "its lite_parent or its wildcard mode differs: change it with `keelmq group alter`");
     }
     return Stream.of("fifo", "from")
         .filter(
@@ -166,6 +205,9 @@ record ConsumerGroups(Admin admin) implements Kind<ConsumerGroup> {
             .setMaxAttempts(wanted.getMaxAttempts())
             .setFilterKeepMillis(wanted.getFilterKeepMillis());
     change.getRetryDelaysBuilder().addAllMillis(wanted.getRetryDelaysMillisList());
+    if (wanted.hasLite()) {
+      change.setLite(wanted.getLite());
+    }
     admin.alterConsumerGroup(change.build());
   }
 

@@ -6,6 +6,7 @@ import io.keelmq.client.KeelException;
 import io.keelmq.client.json.JsonLine;
 import io.keelmq.common.DeduplicationWord;
 import io.keelmq.common.Durations;
+import io.keelmq.common.LiteWords;
 import io.keelmq.common.Quantities;
 import io.keelmq.common.ResourceNames;
 import io.keelmq.common.Sizes;
@@ -77,7 +78,7 @@ record Topics(Admin admin, Inspector inspector) implements Kind<Topic> {
   @Override
   public Topic with(Topic base, JsonLine line) {
     Topic.Builder topic = base.toBuilder();
-    line.choice("type", "normal", "fifo", "delay", "transaction", "priority", "mixed")
+    line.choice("type", "normal", "fifo", "delay", "transaction", "priority", "mixed", "lite")
         .ifPresent(type -> topic.setType(TopicType.valueOf(type.toUpperCase(Locale.ROOT))));
     line.value("queues", text -> (int) Quantities.count(text, 1, TopicLayout.MAX_QUEUES))
         .ifPresent(topic::setQueues);
@@ -87,6 +88,12 @@ record Topics(Admin admin, Inspector inspector) implements Kind<Topic> {
         .ifPresent(who -> topic.setBrokerChoosesQueue(who.equals("broker")));
     line.choice("deduplicate", "on", "off", "default")
         .ifPresent(when -> topic.setDeduplication(DeduplicationWord.parse(when)));
+    line.value("lite_expiry", LiteWords::parseExpiry).ifPresent(topic::setLiteExpiryMillis);
+    if (topic.getType() == TopicType.LITE) {
+      topic.setQueues(1);
+    } else if (line.has("lite_expiry")) {
+      throw new IllegalArgumentException("lite_expiry applies to topics of type lite only");
+    }
     return topic.build();
   }
 
@@ -95,16 +102,15 @@ record Topics(Admin admin, Inspector inspector) implements Kind<Topic> {
     var fields = new LinkedHashMap<String, Object>();
     fields.put("type", type(topic));
     fields.put("queues", topic.getQueues());
-    fields.put(
-        "retention",
-        topic.getRetentionMillis() == 0
-            ? "forever"
-            : Durations.exact(Duration.ofMillis(topic.getRetentionMillis())));
+    fields.put("retention", time(topic.getRetentionMillis()));
     fields.put(
         "retention_bytes",
         topic.getRetentionBytes() == 0 ? "unlimited" : Sizes.exact(topic.getRetentionBytes()));
     fields.put("queue_choice", topic.getBrokerChoosesQueue() ? "broker" : "client");
     fields.put("deduplicate", DeduplicationWord.of(topic));
+    if (topic.getType() == TopicType.LITE) {
+      fields.put("lite_expiry", time(topic.getLiteExpiryMillis()));
+    }
     return fields;
   }
 
@@ -122,6 +128,10 @@ record Topics(Admin admin, Inspector inspector) implements Kind<Topic> {
       return Optional.of(
           "it has %d queues, and cannot shrink to %d"
               .formatted(now.getQueues(), wanted.getQueues()));
+    }
+    if (isLower(wanted.getLiteExpiryMillis(), now.getLiteExpiryMillis())) {
+      return Optional.of(
+          "the lower lite_expiry may delete lite topics: set it with `keelmq topic alter`");
     }
     return isLower(wanted.getRetentionMillis(), now.getRetentionMillis())
             || isLower(wanted.getRetentionBytes(), now.getRetentionBytes())
@@ -156,6 +166,9 @@ record Topics(Admin admin, Inspector inspector) implements Kind<Topic> {
     if (wanted.getDeduplication() != now.getDeduplication()) {
       change.setDeduplication(wanted.getDeduplication());
     }
+    if (wanted.getLiteExpiryMillis() != now.getLiteExpiryMillis()) {
+      change.setLiteExpiryMillis(wanted.getLiteExpiryMillis());
+    }
     admin.alterTopic(change.build());
   }
 
@@ -189,6 +202,10 @@ record Topics(Admin admin, Inspector inspector) implements Kind<Topic> {
 
   private static String type(Topic topic) {
     return topic.getType().name().toLowerCase(Locale.ROOT);
+  }
+
+  private static String time(long millis) {
+    return millis == 0 ? "forever" : Durations.exact(Duration.ofMillis(millis));
   }
 
   private static long retentionMillis(String text) {

@@ -40,6 +40,7 @@ import io.keelmq.v1.FinishDeadLettersRequest;
 import io.keelmq.v1.ForwardsGrpc;
 import io.keelmq.v1.GetActivityRequest;
 import io.keelmq.v1.InspectGrpc;
+import io.keelmq.v1.ListLiteNamesRequest;
 import io.keelmq.v1.NameServerGrpc;
 import io.keelmq.v1.OffsetsGrpc;
 import io.keelmq.v1.PollsGrpc;
@@ -247,6 +248,10 @@ public final class AccessRules {
         AdminGrpc.getSeekOffsetsMethod(),
         (request, needs) -> needs.move(request.getConsumerGroup(), request.getTopic()));
     call(
+        AdminGrpc.getSyncLiteNamesMethod(),
+        (request, needs) -> needs.both(request.getConsumerGroup(), request.getTopic(), SUB));
+    call(AdminGrpc.getListLiteNamesMethod(), AccessRules::liteNames);
+    call(
         AdminGrpc.getListHeldMethod(), (request, needs) -> needs.pendingBodies(request.getTopic()));
     add(READS_CLUSTER, AdminGrpc.getGetReplicaStatusMethod(), AdminGrpc.getListReplicasMethod());
     add(
@@ -282,6 +287,13 @@ public final class AccessRules {
   private static void imports(String group, String topic, Needs needs) {
     needs.group(group, UPDATE);
     needs.topic(topic, SUB);
+  }
+
+  private static void liteNames(ListLiteNamesRequest request, Needs needs) {
+    needs.topic(request.getTopic(), SUB, GET);
+    if (!request.getConsumerGroup().isEmpty()) {
+      needs.group(request.getConsumerGroup(), SUB, GET);
+    }
   }
 
   private static void finish(FinishDeadLettersRequest request, Needs needs) {

@@ -342,6 +342,25 @@ class BodiesTest {
     assertTrue(answer(BUT_PAYROLL, search).startsWith("PERMISSION_DENIED"));
   }
 
+  @ParameterizedTest
+  @CsvSource({
+    "SyncLiteNames, SUB, SUB, OK",
+    "SyncLiteNames, GET, SUB, PERMISSION_DENIED",
+    "SyncLiteNames, SUB, GET, PERMISSION_DENIED",
+    "ListLiteNames, GET, SUB, OK",
+    "ListLiteNames, PUB, GET, PERMISSION_DENIED",
+    "ListLiteNames, GET, LIST, PERMISSION_DENIED"
+  })
+  void liteTopicsNeedRightsOnTheirParentAndTheGroup(
+      String method, String onTopic, String onGroup, String status) throws Exception {
+    var call = new Way("keelmq.v1.Admin/" + method, "topic: 't' consumer_group: 'g'", "");
+    String rules =
+        "rules { resource: 'Topic:t' actions: %s } rules { resource: 'Group:g' actions: %s }"
+            .formatted(onTopic, onGroup);
+
+    assertTrue(answer(rules, call).startsWith(status));
+  }
+
   @Test
   void theAuditLogIsForSuperUsers() throws Exception {
     assertEquals(

@@ -21,6 +21,7 @@ public final class MessageProperties {
   public static final String TAG = "TAGS";
   public static final String KEYS = "KEYS";
   public static final String MESSAGE_GROUP = "__SHARDINGKEY";
+  public static final String LITE_TOPIC = "__LITE_TOPIC";
   public static final String TRACE_CONTEXT = "TRACE_CONTEXT";
   public static final String BORN_HOST = "__BORNHOST";
   public static final String DELIVER_AT = "TIMER_DELIVER_MS";

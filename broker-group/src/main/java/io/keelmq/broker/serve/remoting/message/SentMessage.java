@@ -2,6 +2,7 @@ package io.keelmq.broker.serve.remoting.message;
 
 import com.google.common.collect.Lists;
 import com.google.protobuf.ByteString;
+import io.keelmq.broker.state.model.Names;
 import io.keelmq.common.MessageLimits;
 import io.keelmq.remoting.RemotingException;
 import io.keelmq.remoting.ResponseCode;
@@ -90,6 +91,9 @@ public record SentMessage(int flag, Map<String, String> properties, ByteString b
   public Message.Builder toRecord() {
     Message.Builder record = Message.newBuilder().setFlag(flag).setBody(body);
     properties.forEach((name, value) -> translate(name, value, record));
+    property(MessageProperties.LITE_TOPIC)
+        .filter(Names::isLiteName)
+        .ifPresent(record::setMessageGroup);
     return record;
   }
 

@@ -2,6 +2,7 @@ package io.keelmq.broker.serve.rocketmq.wire;
 
 import io.keelmq.broker.state.model.Limits;
 import io.keelmq.rocketmq.v2.Code;
+import io.keelmq.rocketmq.v2.Resource;
 import io.keelmq.rocketmq.v2.Status;
 import java.nio.charset.StandardCharsets;
 import java.util.Optional;
@@ -10,6 +11,12 @@ import java.util.Optional;
 public final class CallerChecks {
 
   private CallerChecks() {}
+
+  public static Optional<Status> consumer(String clientId, Resource topic, Resource group) {
+    return clientId(clientId)
+        .or(() -> ResourceChecks.topic(topic))
+        .or(() -> ResourceChecks.group(group));
+  }
 
   public static Optional<Status> clientId(String clientId) {
     if (clientId.isBlank()) {

@@ -66,6 +66,9 @@ public record DeliveredMessages(
             .setDeliveryAttempt(delivery.getAttempt())
             .setInvisibleDuration(Times.duration(invisibleMillis))
             .setStoreTimestamp(Times.timestamp(storedMillis));
+        if (delivered.size() < delivery.getLiteOffsetsCount()) {
+          system.setQueueOffset(delivery.getLiteOffsets(delivered.size()));
+        }
         if (topic.name().startsWith(DEAD_LETTER_TOPICS)) {
           nameSource(system, lease.queue(), offset);
         }

@@ -7,8 +7,10 @@ import static io.keelmq.common.MessageLimits.MAX_ORIGIN_BYTES;
 import com.google.protobuf.Duration;
 import com.google.protobuf.Timestamp;
 import io.keelmq.broker.state.model.Limits;
+import io.keelmq.broker.state.model.Names;
 import io.keelmq.broker.state.model.TopicType;
 import io.keelmq.common.Durations;
+import io.keelmq.common.MessageLimits;
 import io.keelmq.common.Sizes;
 import io.keelmq.rocketmq.RouteShaper;
 import io.keelmq.rocketmq.v2.Code;
@@ -45,6 +47,7 @@ public final class MessageChecks {
         .or(() -> keys(system))
         .or(() -> properties(message))
         .or(() -> messageGroup(system))
+        .or(() -> liteTopic(system))
         .or(() -> delivery(system, nowMillis, maxDelayMillis))
         .or(() -> recovery(system))
         .or(() -> priority(system));
@@ -170,6 +173,27 @@ public final class MessageChecks {
         : FINE;
   }
 
+  private static Optional<Status> liteTopic(SystemProperties system) {
+    if (!system.hasLiteTopic()) {
+      return FINE;
+    }
+    if (!Names.isLiteName(system.getLiteTopic())) {
+      return refuse(
+          Code.ILLEGAL_LITE_TOPIC,
+          "lite topic \"%s\": expected 1 to %d letters, digits, - and _"
+              .formatted(
+                  ResourceChecks.shown(system.getLiteTopic()), MessageLimits.MAX_LITE_NAME_BYTES));
+    }
+    return system.hasMessageGroup()
+            || system.hasDeliveryTimestamp()
+            || system.hasPriority()
+            || system.getMessageType() == MessageType.TRANSACTION
+        ? refuse(
+            Code.MESSAGE_PROPERTY_CONFLICT_WITH_TYPE,
+            "a message with a lite topic cannot have a message group, delay, priority or transaction")
+        : FINE;
+  }
+
   private static Optional<Status> delivery(
       SystemProperties system, long nowMillis, long maxDelayMillis) {
     if (!system.hasDeliveryTimestamp()) {
@@ -246,7 +270,7 @@ public final class MessageChecks {
       case DELAY -> List.of(MessageType.DELAY);
       case TRANSACTION -> List.of(MessageType.TRANSACTION);
       case PRIORITY -> List.of(MessageType.PRIORITY);
-      case LITE -> List.of(MessageType.FIFO);
+      case LITE -> List.of(MessageType.LITE);
       case MIXED -> RouteShaper.MIXED;
     };
   }

@@ -65,7 +65,9 @@ public final class StoredMessages {
     if (!stored.getTag().isEmpty()) {
       system.setTag(stored.getTag());
     }
-    if (!stored.getMessageGroup().isEmpty()) {
+    if (type == MessageType.LITE) {
+      system.setLiteTopic(stored.getMessageGroup());
+    } else if (!stored.getMessageGroup().isEmpty()) {
       system.setMessageGroup(stored.getMessageGroup());
     }
     if (!stored.getTraceContext().isEmpty()) {

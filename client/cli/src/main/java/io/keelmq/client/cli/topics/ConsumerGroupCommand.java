@@ -14,12 +14,14 @@ import io.keelmq.client.cli.base.Table;
 import io.keelmq.client.cli.base.TopicOption;
 import io.keelmq.common.Durations;
 import io.keelmq.common.Json;
+import io.keelmq.common.LiteWords;
 import io.keelmq.v1.AlterConsumerGroupRequest;
 import io.keelmq.v1.Code;
 import io.keelmq.v1.ConsumerGroup;
 import io.keelmq.v1.ConsumerGroupDescription;
 import io.keelmq.v1.ConsumerGroupKind;
 import io.keelmq.v1.GroupFilter;
+import io.keelmq.v1.LiteBinding;
 import io.keelmq.v1.QueueProgress;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -114,8 +116,14 @@ public final class ConsumerGroupCommand extends ParentCommand {
                 + " 30d; default 10m. Also changes an existing group")
     Duration filterKeep;
 
+    @Mixin LiteOptions lite;
+
     @Override
     public Integer call() {
+      if (lite.isGiven() && (kind == Kind.OFFSET || from == Begin.LATEST)) {
+        throw CliError.usage("a group of lite topics cannot have --kind offset or --from latest");
+      }
+      fifo |= lite.isGiven();
       if (fifo || maxAttempts != null || from != null || filterKeep != null) {
         if (kind == Kind.OFFSET) {
           throw CliError.usage(
@@ -133,6 +141,9 @@ public final class ConsumerGroupCommand extends ParentCommand {
               .setFifo(fifo)
               .setMaxAttempts(maxAttempts == null ? 0 : maxAttempts)
               .setFromLatest(from == Begin.LATEST);
+      if (lite.isGiven()) {
+        wanted.setLite(lite.applyTo(LiteBinding.getDefaultInstance()));
+      }
       if (filterKeep != null) {
         wanted.setFilterKeepMillis(filterKeep.toMillis());
       }
@@ -150,14 +161,15 @@ public final class ConsumerGroupCommand extends ParentCommand {
                       + kind(made)
                       + ": delete it first, or leave out --kind");
             }
-            return print(this, List.of(made));
+            return print(this, List.of(lite.requireApplied(made)));
           });
     }
   }
 
   @Command(
       name = "alter",
-      description = "Changes the attempts, retry delays or filter time of a lease group.")
+      description =
+          "Changes the attempts, retry delays, filter time or lite settings of a lease group.")
   static final class Alter extends CliCommand {
     @Parameters(paramLabel = "NAME")
     String name;
@@ -184,10 +196,13 @@ public final class ConsumerGroupCommand extends ParentCommand {
         description = "how long messages wait for a filter after its last client has left")
     Duration filterKeep;
 
+    @Mixin LiteOptions lite;
+
     @Override
     public Integer call() {
-      if (maxAttempts == null && delays == null && filterKeep == null) {
-        throw CliError.usage("give --max-attempts, --retry-delays or --filter-keep");
+      if (maxAttempts == null && delays == null && filterKeep == null && !lite.isGiven()) {
+        throw CliError.usage(
+            "give --max-attempts, --retry-delays, --filter-keep or a --lite option");
       }
       var change = AlterConsumerGroupRequest.newBuilder().setConsumerGroup(name);
       Optional.ofNullable(maxAttempts).ifPresent(change::setMaxAttempts);
@@ -203,7 +218,16 @@ public final class ConsumerGroupCommand extends ParentCommand {
                     : delays.stream().map(Duration::toMillis).toList());
       }
       return withCluster(
-          cluster -> print(this, List.of(cluster.admin().alterConsumerGroup(change.build()))));
+          cluster -> {
+            if (lite.isGiven()) {
+              change.setLite(
+                  lite.applyTo(
+                      cluster.admin().describeConsumerGroup(name).getConsumerGroup().getLite()));
+            }
+            return print(
+                this,
+                List.of(lite.requireApplied(cluster.admin().alterConsumerGroup(change.build()))));
+          });
     }
   }
 
@@ -443,6 +467,19 @@ public final class ConsumerGroupCommand extends ParentCommand {
     }
     table.print(command.out());
     for (ConsumerGroup group : groups) {
+      if (group.hasLite()) {
+        LiteBinding lite = group.getLite();
+        command
+            .out()
+            .line(
+                "%s gets lite topics of %s: %s, quota %d, rewind %s"
+                    .formatted(
+                        group.getConsumerGroup(),
+                        lite.getTopic(),
+                        LiteWords.mode(lite),
+                        LiteWords.quota(lite),
+                        LiteWords.rewind(lite)));
+      }
       if (group.getPaused()) {
         command.out().line(group.getConsumerGroup() + " is paused");
       }
@@ -469,6 +506,12 @@ public final class ConsumerGroupCommand extends ParentCommand {
           .put("from", from(group));
     } else {
       json.putNull("fifo").putNull("max_attempts").putNull("from");
+    }
+    if (group.hasLite()) {
+      json.put("lite_parent", group.getLite().getTopic())
+          .put("lite_mode", LiteWords.mode(group.getLite()))
+          .put("lite_quota", LiteWords.quota(group.getLite()))
+          .put("lite_rewind", LiteWords.rewind(group.getLite()));
     }
     if (group.getPaused()) {
       json.put("paused", true);

@@ -37,6 +37,7 @@ import picocli.CommandLine.Parameters;
       TopicCommand.ListAll.class,
       TopicCommand.Describe.class,
       TopicCommand.Alter.class,
+      LiteNamesCommand.class,
       TopicSpace.ShowSizes.class,
       TopicSpace.Purge.class,
       TopicCommand.Delete.class,
@@ -49,6 +50,7 @@ public final class TopicCommand extends ParentCommand {
     DELAY(TopicType.DELAY),
     TRANSACTION(TopicType.TRANSACTION),
     PRIORITY(TopicType.PRIORITY),
+    LITE(TopicType.LITE),
     MIXED(TopicType.MIXED);
 
     final TopicType value;
@@ -99,7 +101,7 @@ public final class TopicCommand extends ParentCommand {
         paramLabel = "TYPE",
         defaultValue = "normal",
         description =
-            "normal (default), fifo, delay, transaction, priority, or mixed: all but priority")
+            "normal (default), fifo, delay, transaction, priority, lite, or mixed: the first four")
     Type type;
 
     @Option(
@@ -140,6 +142,15 @@ public final class TopicCommand extends ParentCommand {
         description = "broker groups that get the queues in turn, e.g. g0,g2; default: all")
     List<String> groups = List.of();
 
+    @Option(
+        names = "--lite-expiry",
+        paramLabel = "TIME",
+        defaultValue = "forever",
+        converter = Converters.Retention.class,
+        description =
+            "type lite: how long a lite topic stays after its last send, up to 30d, or forever (default)")
+    Duration liteExpiry;
+
     @Override
     public Integer call() {
       checkQueues(queues);
@@ -149,6 +160,7 @@ public final class TopicCommand extends ParentCommand {
               .setType(type.value)
               .setQueues(queues)
               .setRetentionMillis(retention.toMillis())
+              .setLiteExpiryMillis(liteExpiry.toMillis())
               .setRetentionBytes(retentionBytes)
               .setBrokerChoosesQueue(queueChoice == QueueChoice.BROKER)
               .setDeduplication(deduplicate.value)
@@ -193,6 +205,12 @@ public final class TopicCommand extends ParentCommand {
               return end(description.getUnreachableGroupsList());
             }
             print(this, List.of(description.getTopic()));
+            if (description.getTopic().getLiteExpiryMillis() > 0) {
+              out()
+                  .line(
+                      "A lite topic is deleted %s after its last send."
+                          .formatted(retention(description.getTopic().getLiteExpiryMillis())));
+            }
             if (description.getTopic().getBrokerChoosesQueue()) {
               out().line("The broker chooses the queues of Remoting sends.");
             }
@@ -283,19 +301,28 @@ public final class TopicCommand extends ParentCommand {
             "broker groups that take new messages, e.g. g0,g2. Queues move in the background")
     List<String> groups = List.of();
 
+    @Option(
+        names = "--lite-expiry",
+        paramLabel = "TIME",
+        converter = Converters.Retention.class,
+        description =
+            "type lite: how long a lite topic stays after its last send, up to 30d, or forever")
+    Duration liteExpiry;
+
     @Mixin Confirmation confirmation;
 
     @Override
     public Integer call() {
       if (queues == null
           && type == null
+          && liteExpiry == null
           && retention == null
           && retentionBytes == null
           && queueChoice == null
           && deduplicate == null
           && groups.isEmpty()) {
         throw CliError.usage(
-            "nothing to change: give --queues, --type, --retention, --retention-bytes, --queue-choice, --deduplicate or --groups");
+            "nothing to change: give --queues, --type, --retention, --retention-bytes, --queue-choice, --deduplicate, --lite-expiry or --groups");
       }
       var change =
           AlterTopicRequest.newBuilder()
@@ -318,6 +345,9 @@ public final class TopicCommand extends ParentCommand {
         change.setRetentionBytes(retentionBytes);
         preview.setRetentionBytes(retentionBytes);
       }
+      if (liteExpiry != null) {
+        change.setLiteExpiryMillis(liteExpiry.toMillis());
+      }
       if (deduplicate != null) {
         change.setDeduplication(deduplicate.value);
       }
@@ -328,6 +358,11 @@ public final class TopicCommand extends ParentCommand {
           cluster -> {
             if (!confirmation.isGiven()) {
               new Previews(cluster).ofRetention(preview.build()).ifPresent(confirmation::ask);
+            }
+            if (change.getLiteExpiryMillis() > 0) {
+              confirmation.ask(
+                  "deletes each lite topic of %s that has had no send for %s, consumed or not"
+                      .formatted(name, retention(change.getLiteExpiryMillis())));
             }
             Topic altered = cluster.admin().alterTopic(change.build());
             requireApplied(queueChoice, deduplicate, altered);
@@ -402,15 +437,19 @@ public final class TopicCommand extends ParentCommand {
   }
 
   private static Json toJson(Topic topic) {
-    return new Json()
-        .put("topic", topic.getTopic())
-        .put("type", type(topic))
-        .put("queues", topic.getQueues())
-        .put("retention_ms", topic.getRetentionMillis())
-        .put("retention_bytes", topic.getRetentionBytes())
-        .put("open_queues", TopicLayout.openQueues(topic))
-        .put("broker_chooses_queue", topic.getBrokerChoosesQueue())
-        .put("deduplicate", DeduplicationWord.of(topic));
+    Json json =
+        new Json()
+            .put("topic", topic.getTopic())
+            .put("type", type(topic))
+            .put("queues", topic.getQueues())
+            .put("retention_ms", topic.getRetentionMillis())
+            .put("retention_bytes", topic.getRetentionBytes())
+            .put("open_queues", TopicLayout.openQueues(topic))
+            .put("broker_chooses_queue", topic.getBrokerChoosesQueue())
+            .put("deduplicate", DeduplicationWord.of(topic));
+    return topic.getType() == TopicType.LITE
+        ? json.put("lite_expiry_ms", topic.getLiteExpiryMillis())
+        : json;
   }
 
   private static Json toJson(TopicDescription description) {
