@@ -119,6 +119,7 @@
             <configuration>
               <outputDirectory>${project.build.directory}/sdk/java</outputDirectory>
               <artifactItems>
+                <artifactItem><groupId>org.apache.rocketmq</groupId><artifactId>rocketmq-client-java</artifactId><version>5.2.2</version></artifactItem>
                 <artifactItem><groupId>org.apache.rocketmq</groupId><artifactId>rocketmq-client-java</artifactId><version>5.2.0</version></artifactItem>
                 <artifactItem><groupId>org.apache.rocketmq</groupId><artifactId>rocketmq-client-java</artifactId><version>5.0.8</version></artifactItem>
               </artifactItems>

@@ -36,8 +36,8 @@ import org.apache.rocketmq.store.ha.DefaultHAService;
 
 /**
  * A name server and two brokers of RocketMQ in one process, on free ports of 127.0.0.1, for
- * RocketmqImportTest. It prints "ready ADDRESS" after each stage, and then waits for a line. It ends
- * with its input.
+ * RocketmqImportTest. It prints "ready ADDRESS" after each stage, and then waits for a line. It
+ * ends with its input.
  */
 public class Source {
   private static final String LOOPBACK = "127.0.0.1";
@@ -110,6 +110,11 @@ public class Source {
 
   /** A broker with a port other than 0 also listens on that port minus 2. */
   static BrokerController startBroker(BrokerConfig config, int port, Path folder) throws Exception {
+    return startBroker(config, new MessageStoreConfig(), port, folder);
+  }
+
+  static BrokerController startBroker(
+      BrokerConfig config, MessageStoreConfig store, int port, Path folder) throws Exception {
     config.setFetchNamesrvAddrByAddressServer(false);
     config.setBrokerIP1(LOOPBACK);
     config.setBrokerIP2(LOOPBACK);
@@ -119,7 +124,6 @@ public class Source {
     config.setBrokerFastFailureEnable(false);
     config.setRegisterBrokerTimeoutMills((int) TIMEOUT_MILLIS);
     config.setBrokerNotActiveTimeoutMillis(HOUR_MILLIS);
-    var store = new MessageStoreConfig();
     store.setOsPageCacheBusyTimeOutMills(HOUR_MILLIS);
     store.setCleanResourceInterval((int) HOUR_MILLIS);
     store.setCleanFileForciblyEnable(false);
@@ -187,7 +191,9 @@ public class Source {
     pop("stopped", 2, 1_000);
     String revive = PopAckConstants.buildClusterReviveTopic("DefaultCluster");
     until(() -> a.getMessageStore().getMaxOffsetInQueue("%RETRY%stopped_jobs", 0) == 2);
-    until(() -> a.getConsumerOffsetManager().queryOffset(PopAckConstants.REVIVE_GROUP, revive, 0) >= 0);
+    until(
+        () ->
+            a.getConsumerOffsetManager().queryOffset(PopAckConstants.REVIVE_GROUP, revive, 0) >= 0);
     return null;
   }
 
@@ -227,7 +233,8 @@ public class Source {
     String name = broker.getBrokerConfig().getBrokerName();
     check(
         api().getTopicRouteInfoFromNameServer(topic, TIMEOUT_MILLIS).getQueueDatas().stream()
-            .anyMatch(data -> data.getBrokerName().equals(name) && data.getReadQueueNums() == queues));
+            .anyMatch(
+                data -> data.getBrokerName().equals(name) && data.getReadQueueNums() == queues));
   }
 
   private static void commit(BrokerController broker, String group, long offset) {

@@ -524,6 +524,88 @@ func priority() error {
 	return err
 }
 
+func startLite(topic, name string, consume func(*rmq.MessageView) rmq.ConsumerResult) error {
+	consumer, err := rmq.NewLitePushConsumer(config(topic), rmq.NewLitePushConsumerConfig(topic, invisible),
+		rmq.WithPushMessageListener(&rmq.FuncMessageListener{Consume: consume}))
+	if err != nil {
+		return err
+	}
+	consumer.SetRequestTimeout(requestTimeout)
+	if err := consumer.Start(); err != nil {
+		return err
+	}
+	return consumer.SubscribeLite(name)
+}
+
+// The first letter of a body is its lite topic.
+func sendLite(topic string, all ...string) error {
+	producer, err := startProducer(nil, topic)
+	if err != nil {
+		return err
+	}
+	defer producer.GracefulStop()
+	for _, body := range all {
+		message := text(topic, body)
+		message.SetLiteTopic(body[:1])
+		if _, err := send(producer, message); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func awaitLite(g *got, expected ...string) error {
+	if err := awaitBodies(g, expected); err != nil {
+		return err
+	}
+	for i, body := range expected {
+		view := g.all()[i]
+		if string(view.GetBody()) != body || view.GetLiteTopic() != body[:1] || view.GetDeliveryAttempt() != 1 {
+			return fmt.Errorf("expected %s, found %s in %s, attempt %d", body, view.GetBody(), view.GetLiteTopic(), view.GetDeliveryAttempt())
+		}
+	}
+	return nil
+}
+
+func liteOrder() error {
+	topic := prefix + "-lite-order"
+	var g got
+	return errors.Join(
+		sendLite(topic, "a0", "b0", "a1"),
+		startLite(topic, "a", g.collect),
+		sendLite(topic, "b1", "a2", "a3"),
+		awaitLite(&g, "a0", "a1", "a2", "a3"))
+}
+
+func liteTakeover() error {
+	topic := prefix + "-lite-takeover"
+	var one, two got
+	return errors.Join(
+		startLite(topic, "a", one.collect),
+		sendLite(topic, "a0"),
+		awaitLite(&one, "a0"),
+		startLite(topic, "a", two.collect),
+		sendLite(topic, "a1", "a2"),
+		awaitLite(&two, "a1", "a2"),
+		awaitLite(&one, "a0"))
+}
+
+func liteSuspend() error {
+	topic := prefix + "-lite-suspend"
+	var g got
+	suspendThrice := func(view *rmq.MessageView) rmq.ConsumerResult {
+		g.add(view)
+		if len(g.all()) <= 3 {
+			return rmq.NewConsumerResultSuspend(1500 * time.Millisecond)
+		}
+		return rmq.SUCCESS
+	}
+	return errors.Join(
+		sendLite(topic, "a0", "a1"),
+		startLite(topic, "a", suspendThrice),
+		awaitLite(&g, "a0", "a0", "a0", "a0", "a1"))
+}
+
 func report(name string, scenario func() error) (line string) {
 	start := time.Now()
 	defer func() {
@@ -553,6 +635,7 @@ func main() {
 	for name, scenario := range map[string]func() error{
 		"normal": normal, "push": push, "two-topics": twoTopics, "fifo": fifo, "delay": delay,
 		"transaction": transaction, "dlq": dlq, "tag": tag, "sql": sql, "priority": priority,
+		"lite-order": liteOrder, "lite-takeover": liteTakeover, "lite-suspend": liteSuspend,
 	} {
 		running.Add(1)
 		go func() {

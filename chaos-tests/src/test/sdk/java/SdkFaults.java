@@ -14,6 +14,7 @@ import org.apache.rocketmq.client.apis.ClientException;
 import org.apache.rocketmq.client.apis.ClientServiceProvider;
 import org.apache.rocketmq.client.apis.consumer.ConsumeResult;
 import org.apache.rocketmq.client.apis.consumer.FilterExpression;
+import org.apache.rocketmq.client.apis.consumer.LitePushConsumer;
 import org.apache.rocketmq.client.apis.consumer.SimpleConsumer;
 import org.apache.rocketmq.client.apis.message.MessageBuilder;
 import org.apache.rocketmq.client.apis.message.MessageView;
@@ -27,6 +28,7 @@ final class SdkFaults {
 
   private static final ClientServiceProvider PROVIDER = ClientServiceProvider.loadService();
   private static final int MESSAGE_GROUPS = 4;
+  private static final int LITE_TOPICS = 8;
   private static final int SLOWDOWN = Integer.parseInt(System.getenv("SLOWDOWN"));
   private static final Duration INVISIBLE = Duration.ofSeconds(15);
   private static final Duration AWAIT = Duration.ofSeconds(5);
@@ -59,7 +61,9 @@ final class SdkFaults {
     Producer fifo = producer("fifo");
     Producer delay = producer("delay");
     Producer transaction = producer("transaction");
+    Producer lite = producer("lite");
     startPush();
+    startLite();
     SimpleConsumer simple = simple();
     start(() -> consume(simple));
     List<Thread> lanes = new ArrayList<>();
@@ -67,6 +71,7 @@ final class SdkFaults {
     lanes.add(start(() -> every(50, number -> fifo(fifo, number))));
     lanes.add(start(() -> every(200, number -> delay(delay, number))));
     lanes.add(start(() -> every(200, number -> transaction(transaction, number))));
+    lanes.add(start(() -> every(100, number -> lite(lite, number))));
     say("open");
     var orders = new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8));
     orders.readLine();
@@ -155,9 +160,14 @@ final class SdkFaults {
     String group = "fifo-" + number % MESSAGE_GROUPS;
     String key = group + "-" + number / MESSAGE_GROUPS;
     return call(
-        "send-fifo",
-        key,
-        () -> producer.send(message("fifo", key).setMessageGroup(group).build()));
+        "send-fifo", key, () -> producer.send(message("fifo", key).setMessageGroup(group).build()));
+  }
+
+  private SendReceipt lite(Producer producer, int number) {
+    String name = "lite-" + number % LITE_TOPICS;
+    String key = name + "-" + number / LITE_TOPICS;
+    return call(
+        "send-lite", key, () -> producer.send(message("lite", key).setLiteTopic(name).build()));
   }
 
   private SendReceipt delay(Producer producer, int number) {
@@ -214,6 +224,24 @@ final class SdkFaults {
               return ConsumeResult.SUCCESS;
             })
         .build();
+  }
+
+  private void startLite() throws ClientException {
+    LitePushConsumer consumer =
+        PROVIDER
+            .newLitePushConsumerBuilder()
+            .setClientConfiguration(configuration)
+            .setConsumerGroup(prefix + "-lite")
+            .bindTopic(topic("lite"))
+            .setMessageListener(
+                view -> {
+                  say("got", "lite", key(view), System.currentTimeMillis());
+                  return ConsumeResult.SUCCESS;
+                })
+            .build();
+    for (int i = 0; i < LITE_TOPICS; i++) {
+      consumer.subscribeLite("lite-" + i);
+    }
   }
 
   private SimpleConsumer simple() throws ClientException {

@@ -2,7 +2,8 @@
 // The scenarios of ../README.md with the Node SDK.
 
 const {
-  ConsumeResult, FilterExpression, Producer, PushConsumer, SimpleConsumer,
+  ConsumeResult, ConsumeResultSuspend, FilterExpression, LitePushConsumerBuilder, Producer,
+  PushConsumer, SimpleConsumer,
 } = require('rocketmq-client-nodejs');
 const {
   FilterType, TransactionResolution,
@@ -300,6 +301,63 @@ async function priority() {
   });
 }
 
+async function lite(topic, name, consume) {
+  const consumer = await new LitePushConsumerBuilder()
+    .setClientConfiguration(common)
+    .setConsumerGroup(topic)
+    .bindTopic(topic)
+    .setMessageListener({ consume })
+    .build();
+  await consumer.subscribeLite(name);
+}
+
+/** The first letter of a body is its lite topic. */
+function sendLite(topic, ...bodies) {
+  const sender = producer([ topic ]);
+  return using([ sender ], async () => {
+    for (const body of bodies) await sender.send({ topic, liteTopic: body[0], body: Buffer.from(body) });
+  });
+}
+
+async function awaitLite(got, ...bodies) {
+  await awaitBodies(got, bodies);
+  const found = got.map(view => `${view.liteTopic} ${text(view)} ${view.deliveryAttempt}`).join();
+  check(found === bodies.map(body => `${body[0]} ${body} 1`).join(), found);
+}
+
+async function liteOrder() {
+  const topic = `${prefix}-lite-order`;
+  const got = [];
+  await sendLite(topic, 'a0', 'b0', 'a1');
+  await lite(topic, 'a', collect(got));
+  await sendLite(topic, 'b1', 'a2', 'a3');
+  await awaitLite(got, 'a0', 'a1', 'a2', 'a3');
+}
+
+async function liteTakeover() {
+  const topic = `${prefix}-lite-takeover`;
+  const one = [];
+  const two = [];
+  await lite(topic, 'a', collect(one));
+  await sendLite(topic, 'a0');
+  await awaitLite(one, 'a0');
+  await lite(topic, 'a', collect(two));
+  await sendLite(topic, 'a1', 'a2');
+  await awaitLite(two, 'a1', 'a2');
+  await awaitLite(one, 'a0');
+}
+
+async function liteSuspend() {
+  const topic = `${prefix}-lite-suspend`;
+  const got = [];
+  await sendLite(topic, 'a0', 'a1');
+  await lite(topic, 'a', async view => {
+    got.push(view);
+    return got.length <= 3 ? ConsumeResultSuspend.of(1_500) : ConsumeResult.SUCCESS;
+  });
+  await awaitLite(got, 'a0', 'a0', 'a0', 'a0', 'a1');
+}
+
 async function report(name, scenario) {
   const start = Date.now();
   try {
@@ -313,4 +371,5 @@ async function report(name, scenario) {
 
 Promise.all(Object.entries({
   normal, push: pushes, 'two-topics': twoTopics, fifo, delay, transaction, dlq, tag, sql, priority,
+  'lite-order': liteOrder, 'lite-takeover': liteTakeover, 'lite-suspend': liteSuspend,
 }).map(([ name, scenario ]) => report(name, scenario))).then(() => process.exit(0));

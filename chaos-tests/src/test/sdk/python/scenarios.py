@@ -8,6 +8,7 @@ import threading
 import time
 import traceback
 
+from rocketmq import LitePushConsumer
 from rocketmq.grpc_protocol import FilterType, TransactionResolution
 from rocketmq.v5.client import ClientConfiguration, Credentials
 from rocketmq.v5.consumer import ConsumeResult, MessageListener, PushConsumer, SimpleConsumer
@@ -281,6 +282,51 @@ def priority():
         check(got[0].priority == 3, f"priority {got[0].priority}")
 
 
+@contextlib.contextmanager
+def lite(topic, name):
+    """Yields the list of the messages that the consumer gets."""
+    got = []
+    consumer = LitePushConsumer(
+        configuration(), topic, topic, Listener(collect(got)), tls_enable=TLS)
+    with started(consumer):
+        consumer.subscribe_lite(name)
+        yield got
+
+
+def send_lite(sender, topic, *bodies):
+    """The first letter of a body is its lite topic."""
+    for each in bodies:
+        made = message(topic, each)
+        made.lite_topic = each[0]
+        sender.send(made)
+
+
+def await_lite(got, *bodies):
+    await_bodies(got, bodies)
+    found = [(view.lite_topic, body(view)) for view in got]
+    check(found == [(each[0], each) for each in bodies], found)
+
+
+def lite_order():
+    topic = f"{PREFIX}-lite-order"
+    with producer([topic]) as sender:
+        send_lite(sender, topic, "a0", "b0", "a1")
+        with lite(topic, "a") as got:
+            send_lite(sender, topic, "b1", "a2", "a3")
+            await_lite(got, "a0", "a1", "a2", "a3")
+
+
+def lite_takeover():
+    topic = f"{PREFIX}-lite-takeover"
+    with producer([topic]) as sender, lite(topic, "a") as one:
+        send_lite(sender, topic, "a0")
+        await_lite(one, "a0")
+        with lite(topic, "a") as two:
+            send_lite(sender, topic, "a1", "a2")
+            await_lite(two, "a1", "a2")
+            await_lite(one, "a0")
+
+
 REPORTING = threading.Lock()
 
 
@@ -301,7 +347,9 @@ def report(name, scenario):
 if __name__ == "__main__":
     scenarios = {
         "normal": normal, "push": pushes, "two-topics": two_topics, "fifo": fifo, "delay": delay,
-        "transaction": transaction, "dlq": dlq, "tag": tag, "sql": sql, "priority": priority}
+        "transaction": transaction, "dlq": dlq, "tag": tag, "sql": sql, "priority": priority,
+        "lite-order": lite_order, "lite-takeover": lite_takeover,
+        "lite-suspend": lambda: "no suspend in this SDK"}
     threads = [threading.Thread(target=report, args=each) for each in scenarios.items()]
     for thread in threads:
         thread.start()

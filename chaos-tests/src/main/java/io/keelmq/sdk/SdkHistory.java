@@ -131,7 +131,8 @@ public final class SdkHistory {
   }
 
   private Got follow(Got message) {
-    latest.merge(message.isOrdered() ? "ordered" : "push", message.atMillis(), Math::max);
+    boolean fifo = message.isOrdered() && !message.consumer().equals("lite");
+    latest.merge(fifo ? "ordered" : message.consumer(), message.atMillis(), Math::max);
     consumed.add(message.key());
     return message;
   }
@@ -146,9 +147,10 @@ public final class SdkHistory {
     return failed;
   }
 
-  /** Whether every kind of send succeeded, and both consumers got a message, after a time. */
+  /** Whether every kind of send succeeded, and each consumer got a message, after a time. */
   public synchronized boolean worksSince(long millis) {
-    return WORK.stream().allMatch(kind -> latest.getOrDefault(kind, 0L) > millis);
+    return WORK.stream().allMatch(kind -> latest.getOrDefault(kind, 0L) > millis)
+        && (!latest.containsKey("send-lite") || latest.getOrDefault("lite", 0L) > millis);
   }
 
   /** The number of undelivered messages, without those that may wait for a transaction check. */

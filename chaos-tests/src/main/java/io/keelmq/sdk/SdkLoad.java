@@ -45,7 +45,8 @@ public final class SdkLoad implements AutoCloseable {
   static final Duration BUSY_MACHINE_TIMEOUT = Duration.ofSeconds(15);
 
   /** The calls that an SDK retries. Node's SDK does not retry those of a transaction. */
-  static final List<String> RETRIED = List.of("send-normal", "send-fifo", "send-delay");
+  static final List<String> RETRIED =
+      List.of("send-normal", "send-fifo", "send-delay", "send-lite");
 
   private static final List<String> RETRIED_BY_OWN =
       List.of(
@@ -72,6 +73,8 @@ public final class SdkLoad implements AutoCloseable {
           "transaction", TopicType.TRANSACTION);
 
   private static final int QUEUES = 4;
+  private static final int LITE_ATTEMPTS = 17;
+  private static final int LITE_QUOTA = 2_000;
   private static final int MAX_OPEN_TRANSACTIONS = 1_000;
   private static final Duration WITHIN = Duration.ofMinutes(3);
 
@@ -146,6 +149,7 @@ public final class SdkLoad implements AutoCloseable {
   private final int slowdown;
   private final Path logs;
   private final List<String> topics = new ArrayList<>();
+  private final List<String> liteParents = new ArrayList<>();
   private final StoredCopies stored = new StoredCopies();
   private final Map<String, SdkProgram> programs = new LinkedHashMap<>();
 
@@ -193,6 +197,10 @@ public final class SdkLoad implements AutoCloseable {
       return;
     }
     TOPICS.forEach((topic, type) -> createTopic(name + "-" + topic, type));
+    if (kind.sdk().equals(Optional.of(Toolchain.JAVA))) {
+      new LiteSetup(name + "-lite", false, LITE_ATTEMPTS, LITE_QUOTA).create(client.admin());
+      liteParents.add(name + "-lite");
+    }
     if (kind.sdk().isEmpty()) {
       createTopic(name + "-priority", TopicType.PRIORITY);
     }
@@ -235,7 +243,9 @@ public final class SdkLoad implements AutoCloseable {
   /** The messages of a program that are not delivered yet, or that the brokers report as leased. */
   public long inFlight(String program) {
     long leased = 0;
-    for (String group : List.of(prefix(program) + "-push", prefix(program) + "-fifo")) {
+    var groups = new ArrayList<>(List.of(prefix(program) + "-push", prefix(program) + "-fifo"));
+    liteParents.stream().filter((program + "-lite")::equals).forEach(groups::add);
+    for (String group : groups) {
       leased +=
           client.admin().describeConsumerGroup(group).getQueuesList().stream()
               .mapToLong(QueueProgress::getLeased)
@@ -244,6 +254,7 @@ public final class SdkLoad implements AutoCloseable {
     return Math.max(leased, history(program).inFlight());
   }
 
+  /** Those that can move between broker groups. */
   public List<String> topics() {
     return Collections.unmodifiableList(topics);
   }
@@ -307,6 +318,7 @@ public final class SdkLoad implements AutoCloseable {
         () -> programs.values().stream().allMatch(program -> program.history().isDrained()));
     close();
     topics.forEach(topic -> stored.read(client, topic));
+    liteParents.forEach(topic -> stored.read(client, topic));
     var broken = new ArrayList<String>();
     var figures = new ArrayList<Json>();
     programs.forEach(

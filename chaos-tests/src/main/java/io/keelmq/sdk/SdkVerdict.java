@@ -30,7 +30,7 @@ public final class SdkVerdict {
   /** The upper limits, in milliseconds, by which sends and deliveries are counted. */
   private static final long[] PAUSES = {100, 300, 1_000, 2_000, 3_000, 5_000, Long.MAX_VALUE};
 
-  private static final Set<String> UNDELAYED = Set.of("send-normal", "send-fifo");
+  private static final Set<String> UNDELAYED = Set.of("send-normal", "send-fifo", "send-lite");
   private static final int EXAMPLES = 5;
   private static final int EXAMPLE_LENGTH = 200;
 

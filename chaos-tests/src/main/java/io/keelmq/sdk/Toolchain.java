@@ -106,6 +106,9 @@ public enum Toolchain {
   /** The version of the Java SDK, unless a test names another one. */
   static final String JAVA_VERSION = "5.2.0";
 
+  /** A version with all calls of lite topics. */
+  static final String LITE_JAVA_VERSION = "5.2.2";
+
   private static final Path TRUSTED = BUILD.resolve("trusted.pem");
 
   private static final Set<Toolchain> PREPARED = ConcurrentHashMap.newKeySet();
@@ -118,7 +121,7 @@ public enum Toolchain {
   /**
    * The command that runs a program of {@code src/test/sdk}.
    *
-   * @param name scenarios, faults, starts, credentials or teams
+   * @param name scenarios, lite, faults, starts, credentials or teams
    * @param javaVersion of the Java SDK; the others have their version in their sources
    */
   List<String> program(String name, String javaVersion) throws IOException, InterruptedException {

@@ -62,7 +62,7 @@ class JavaSdkTest {
 
     SdkRun.Outcome outcome = run.run(Toolchain.JAVA.accessPoint(cluster.nameServers()));
 
-    return SdkRun.SCENARIOS.stream()
+    return run.scenarios().stream()
         .map(scenario -> DynamicTest.dynamicTest(scenario, () -> outcome.check(scenario)));
   }
 
@@ -70,6 +70,21 @@ class JavaSdkTest {
   @Timeout(value = 15, unit = TimeUnit.MINUTES)
   Stream<DynamicTest> remotingScenarios() throws Exception {
     return new RemotingRun("remoting", ScenarioClient.JAVA_4_9, Map.of()).tests(cluster, client);
+  }
+
+  /** The simple consumer has no record, because RocketMQ 5.5.0 does not serve it. */
+  @TestFactory
+  Stream<DynamicTest> liteScenarios() throws Exception {
+    ScenarioClient sdk = ScenarioClient.JAVA_SDK;
+    List<String> all = Stream.concat(sdk.scenarios().stream(), Stream.of("lite-simple")).toList();
+    var run = ScenarioRun.of("lite", sdk, all, KeelmqServers.atRest(cluster, client.admin()));
+    Observations seen = ScenarioRunner.run(List.of(run)).get(0);
+    List<String> simple = List.of("lite-simple received: [a0, a0, a0, a0, a1]");
+    return Stream.concat(
+        sdk.scenarios().stream().map(seen::test),
+        Stream.of(
+            DynamicTest.dynamicTest(
+                "lite-simple", () -> assertEquals(simple, seen.of("lite-simple")))));
   }
 
   @Test

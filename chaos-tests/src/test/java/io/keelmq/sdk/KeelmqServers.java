@@ -55,6 +55,16 @@ record KeelmqServers(LocalCluster cluster, Admin admin, List<String> groups, boo
   }
 
   @Override
+  public String sdkEndpoints() {
+    return nameServers();
+  }
+
+  @Override
+  public void createLite(LiteSetup setup) {
+    setup.create(admin);
+  }
+
+  @Override
   public void createTopic(String topic) {
     var wanted = Topic.newBuilder().setTopic(topic).setType(TopicType.MIXED).setQueues(QUEUES);
     if (COUNTING.matcher(topic).matches()) {

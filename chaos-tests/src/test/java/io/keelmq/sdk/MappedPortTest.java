@@ -52,7 +52,7 @@ class MappedPortTest {
       assertEquals(List.of(forwarder.port()), ports(forwarder.port()));
       SdkRun.Outcome outcome = SDK.run(forwarder.address());
 
-      SdkRun.SCENARIOS.forEach(outcome::check);
+      SDK.scenarios().forEach(outcome::check);
       assertTrue(forwarder.connections() > before, "the SDK must use the mapped port");
     }
   }

@@ -24,17 +24,16 @@ final class RocketmqServers implements ScenarioServers, AutoCloseable {
   private String nameServer;
   private int port;
   private Process broker;
+  private Process proxy;
+  private String proxyAddress;
 
   RocketmqServers(Path folder) {
     this.folder = folder;
   }
 
   synchronized void start() throws IOException, InterruptedException {
-    Path source = Toolchain.MODULE.resolve("src/test/rocketmq/Oracle.java");
-    program.addAll(RemotingJava.program("rocketmq", source, "Oracle"));
-    program.add(1, "--add-opens=java.base/jdk.internal.ref=ALL-UNNAMED");
-    program.add(1, "--add-opens=java.base/sun.nio.ch=ALL-UNNAMED");
-    nameServer = answer(launch());
+    program.addAll(program("rocketmq", "Oracle"));
+    nameServer = answer(launch(program));
     // The broker also listens on its port minus 2.
     List<Integer> free = FreePorts.take(6);
     port = free.stream().filter(each -> free.contains(each - 2)).findFirst().orElseThrow();
@@ -44,6 +43,22 @@ final class RocketmqServers implements ScenarioServers, AutoCloseable {
   @Override
   public synchronized String nameServers() {
     return nameServer;
+  }
+
+  /** Starts another RocketMQ, because lite topics need settings that would change other records. */
+  @Override
+  public synchronized String sdkEndpoints() throws IOException, InterruptedException {
+    if (proxy == null) {
+      proxy = launch(program("rocketmq-proxy", "LiteOracle"), folder.resolve("lite").toString());
+      proxyAddress = answer(proxy);
+    }
+    return proxyAddress;
+  }
+
+  @Override
+  public synchronized void createLite(LiteSetup setup) throws IOException {
+    String model = setup.exclusive() ? "Exclusive" : "Shared";
+    ask(proxy, "%s %s %d %d".formatted(setup.name(), model, setup.attempts(), setup.quota()));
   }
 
   @Override
@@ -97,11 +112,20 @@ final class RocketmqServers implements ScenarioServers, AutoCloseable {
   }
 
   private void startBroker() throws IOException {
-    broker = launch(nameServer, String.valueOf(port), folder.resolve("store").toString());
+    broker = launch(program, nameServer, String.valueOf(port), folder.resolve("store").toString());
     answer(broker);
   }
 
-  private Process launch(String... arguments) throws IOException {
+  private static List<String> program(String tool, String mainClass)
+      throws IOException, InterruptedException {
+    Path source = Toolchain.MODULE.resolve("src/test/rocketmq/" + mainClass + ".java");
+    var command = new ArrayList<>(RemotingJava.program(tool, source, mainClass));
+    command.add(1, "--add-opens=java.base/jdk.internal.ref=ALL-UNNAMED");
+    command.add(1, "--add-opens=java.base/sun.nio.ch=ALL-UNNAMED");
+    return command;
+  }
+
+  private Process launch(List<String> program, String... arguments) throws IOException {
     List<String> command = Stream.concat(program.stream(), Stream.of(arguments)).toList();
     Path log = Toolchain.BUILD.resolve("rocketmq-" + started.size() + ".log");
     Process process = Processes.builder(folder, Map.of(), log, command).start();
@@ -110,8 +134,12 @@ final class RocketmqServers implements ScenarioServers, AutoCloseable {
   }
 
   private synchronized long ask(String request) throws IOException {
-    broker.outputWriter(UTF_8).append(request).append('\n').flush();
-    return Long.parseLong(answer(broker));
+    return ask(broker, request);
+  }
+
+  private static long ask(Process server, String request) throws IOException {
+    server.outputWriter(UTF_8).append(request).append('\n').flush();
+    return Long.parseLong(answer(server));
   }
 
   private static String answer(Process server) throws IOException {

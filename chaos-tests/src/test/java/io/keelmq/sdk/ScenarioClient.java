@@ -6,13 +6,17 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 
-/** A Remoting client with its scenarios of {@code src/test/remoting/README.md}. */
+/**
+ * A client with recorded scenarios: those of {@code src/test/remoting/README.md}, or the lite
+ * topics of {@code src/test/sdk/README.md}.
+ */
 enum ScenarioClient {
   JAVA_4_5("java-4.5.2"),
   JAVA_4_9("java-4.9.8"),
   JAVA_5_5("java-5.5.0"),
   GO("go"),
-  PYTHON("python");
+  PYTHON("python"),
+  JAVA_SDK("sdk-java-" + Toolchain.LITE_JAVA_VERSION);
 
   static final Path SOURCES = Toolchain.MODULE.resolve("src/test/remoting");
 
@@ -41,6 +45,8 @@ enum ScenarioClient {
           case JAVA_4_9 -> SINCE_4_9;
           case JAVA_5_5 -> SINCE_4_9 + " methods timer assignment";
           case GO -> ALL + " batch pull forward";
+          case JAVA_SDK ->
+              "lite-order lite-takeover lite-suspend lite-retry lite-start lite-errors";
           case PYTHON -> ALL;
         };
     return List.of(names.split(" ", -1));
@@ -49,7 +55,7 @@ enum ScenarioClient {
   /** The others. */
   List<String> operatorScenarios() {
     return switch (this) {
-      case JAVA_4_5 -> List.of();
+      case JAVA_4_5, JAVA_SDK -> List.of();
       case JAVA_4_9, JAVA_5_5 -> List.of("mqadmin", "switch", "outage");
       case GO, PYTHON -> List.of("outage");
     };
@@ -70,6 +76,10 @@ enum ScenarioClient {
       case JAVA_4_5 -> RemotingJava.V4_5.program("Scenarios45");
       case JAVA_4_9 -> RemotingJava.V4_9.program("Scenarios49");
       case JAVA_5_5 -> RemotingJava.V5_5.program("Scenarios55");
+      case JAVA_SDK -> {
+        Toolchain.JAVA.prepare();
+        yield Toolchain.JAVA.program("lite", Toolchain.LITE_JAVA_VERSION);
+      }
       case GO -> RemotingGo.program(RemotingGo.MODULE.resolve("scenarios.go"));
       case PYTHON ->
           List.of(

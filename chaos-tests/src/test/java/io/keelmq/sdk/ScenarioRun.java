@@ -37,10 +37,15 @@ record ScenarioRun(
   /** Creates the topics, and builds the program. */
   ProcessBuilder prepare() throws Exception {
     var command = new ArrayList<>(client.program());
-    command.addAll(List.of(servers.nameServers(), name));
+    boolean lite = client == ScenarioClient.JAVA_SDK;
+    command.addAll(List.of(lite ? servers.sdkEndpoints() : servers.nameServers(), name));
     command.addAll(scenarios);
     for (String scenario : scenarios) {
-      servers.createTopic(topic(scenario));
+      if (lite) {
+        servers.createLite(LiteSetup.ofScenario(topic(scenario)));
+      } else {
+        servers.createTopic(topic(scenario));
+      }
       if (scenario.equals("forward")) {
         servers.createTopic(topic(scenario) + "-out");
       }

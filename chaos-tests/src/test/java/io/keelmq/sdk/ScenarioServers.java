@@ -15,6 +15,11 @@ interface ScenarioServers {
   /** Separated by semicolons. */
   String nameServers();
 
+  /** The access point of the gRPC SDKs. */
+  String sdkEndpoints() throws Exception;
+
+  void createLite(LiteSetup setup) throws Exception;
+
   /** With four queues, for messages of all types. */
   void createTopic(String topic) throws Exception;
 

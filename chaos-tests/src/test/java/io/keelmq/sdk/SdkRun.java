@@ -39,7 +39,7 @@ record SdkRun(String name, Toolchain toolchain, String version, String security)
           Map.entry("sql", TopicType.NORMAL),
           Map.entry("priority", TopicType.PRIORITY));
 
-  static final List<String> SCENARIOS =
+  private static final List<String> SCENARIOS =
       List.of(
           "normal",
           "push",
@@ -50,7 +50,10 @@ record SdkRun(String name, Toolchain toolchain, String version, String security)
           "dlq",
           "tag",
           "sql",
-          "priority");
+          "priority",
+          "lite-order",
+          "lite-takeover",
+          "lite-suspend");
 
   private static final int QUEUES = 4;
   private static final int DLQ_AFTER = 2;
@@ -85,7 +88,21 @@ record SdkRun(String name, Toolchain toolchain, String version, String security)
     }
   }
 
+  /** Java has its lite scenarios in another program, which its older versions cannot compile. */
+  List<String> scenarios() {
+    return SCENARIOS.stream()
+        .filter(scenario -> toolchain != Toolchain.JAVA || !isLite(scenario))
+        .toList();
+  }
+
+  private static boolean isLite(String scenario) {
+    return scenario.startsWith("lite-");
+  }
+
   void createTopics(Admin admin) {
+    scenarios().stream()
+        .filter(SdkRun::isLite)
+        .forEach(scenario -> LiteSetup.ofScenario(name + "-" + scenario).create(admin));
     TOPICS.forEach(
         (topic, type) -> admin.createTopic(name + "-" + topic, type, QUEUES, Duration.ZERO));
     admin.createConsumerGroup(lease("fifo").setFifo(true).build());

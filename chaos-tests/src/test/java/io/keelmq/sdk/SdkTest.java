@@ -141,7 +141,7 @@ class SdkTest {
             run ->
                 DynamicContainer.dynamicContainer(
                     run.name(),
-                    SdkRun.SCENARIOS.stream()
+                    run.scenarios().stream()
                         .map(
                             scenario ->
                                 DynamicTest.dynamicTest(

@@ -191,7 +191,10 @@ public sealed interface Event {
     }
 
     public boolean makesDeliverable() {
-      return kind.equals("send-normal") || kind.equals("send-fifo") || kind.equals("commit");
+      return kind.equals("send-normal")
+          || kind.equals("send-fifo")
+          || kind.equals("send-lite")
+          || kind.equals("commit");
     }
   }
 

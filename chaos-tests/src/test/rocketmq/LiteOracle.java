@@ -1,0 +1,99 @@
+import io.grpc.Server;
+import io.grpc.netty.shaded.io.grpc.netty.NettyServerBuilder;
+import java.io.BufferedReader;
+import java.io.InputStreamReader;
+import java.net.InetSocketAddress;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import org.apache.rocketmq.broker.BrokerController;
+import org.apache.rocketmq.common.BrokerConfig;
+import org.apache.rocketmq.common.TopicConfig;
+import org.apache.rocketmq.proxy.config.Configuration;
+import org.apache.rocketmq.proxy.config.ConfigurationManager;
+import org.apache.rocketmq.proxy.grpc.interceptor.ContextInterceptor;
+import org.apache.rocketmq.proxy.grpc.interceptor.GlobalExceptionInterceptor;
+import org.apache.rocketmq.proxy.grpc.interceptor.HeaderInterceptor;
+import org.apache.rocketmq.proxy.grpc.v2.GrpcMessagingApplication;
+import org.apache.rocketmq.proxy.processor.DefaultMessagingProcessor;
+import org.apache.rocketmq.remoting.protocol.subscription.SubscriptionGroupConfig;
+import org.apache.rocketmq.store.config.MessageStoreConfig;
+
+/**
+ * RocketMQ as lite topics need it: a name server, a broker with light queues, and a proxy in
+ * cluster mode. It takes a FOLDER, prints "= ADDRESS" of the proxy, and ends with its input. For a
+ * line "NAME MODEL ATTEMPTS QUOTA" it creates a parent topic and its group, and prints "= 0".
+ */
+public class LiteOracle {
+
+  private static final String LOOPBACK = "127.0.0.1";
+  private static final int QUEUES = 4;
+
+  public static void main(String[] args) {
+    try {
+      Path folder = Files.createDirectories(Path.of(args[0]));
+      String nameServer = Source.startNameServer();
+      BrokerController broker = startBroker(nameServer, folder);
+      System.out.println("= " + LOOPBACK + ":" + startProxy(nameServer, folder).getPort());
+      var input = new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8));
+      for (String line = input.readLine(); line != null; line = input.readLine()) {
+        String[] words = line.split(" ");
+        create(broker, words[0], words[1], Integer.parseInt(words[2]), words[3]);
+        System.out.println("= 0");
+      }
+    } catch (Throwable e) {
+      e.printStackTrace();
+    }
+    Runtime.getRuntime().halt(0);
+  }
+
+  private static BrokerController startBroker(String nameServer, Path folder) throws Exception {
+    var config = new BrokerConfig();
+    config.setBrokerName("broker-a");
+    config.setNamesrvAddr(nameServer);
+    var store = new MessageStoreConfig();
+    store.setEnableLmq(true);
+    store.setEnableMultiDispatch(true);
+    return Source.startBroker(config, store, 0, folder);
+  }
+
+  /** The proxy's own main program would listen on all addresses. */
+  private static Server startProxy(String nameServer, Path folder) throws Exception {
+    String settings =
+        """
+        {"namesrvAddr": "%s", "localServeAddr": "%s", "useEndpointPortFromRequest": true}
+        """
+            .formatted(nameServer, LOOPBACK);
+    Path file = Files.writeString(folder.resolve("proxy.json"), settings);
+    System.setProperty(Configuration.CONFIG_PATH_PROPERTY, file.toString());
+    ConfigurationManager.initEnv();
+    ConfigurationManager.initConfig();
+    var processor = DefaultMessagingProcessor.createForClusterMode();
+    var service = GrpcMessagingApplication.create(processor);
+    processor.start();
+    service.start();
+    return NettyServerBuilder.forAddress(new InetSocketAddress(LOOPBACK, 0))
+        .addService(service)
+        .intercept(new GlobalExceptionInterceptor())
+        .intercept(new ContextInterceptor())
+        .intercept(new HeaderInterceptor())
+        .build()
+        .start();
+  }
+
+  private static void create(
+      BrokerController broker, String name, String model, int attempts, String quota) {
+    var topic = new TopicConfig(name, QUEUES, QUEUES, 6);
+    topic.getAttributes().put("+message.type", "LITE");
+    broker.getTopicConfigManager().updateTopicConfig(topic);
+    var group = new SubscriptionGroupConfig();
+    group.setGroupName(name);
+    group.setConsumeMessageOrderly(true);
+    group.setRetryMaxTimes(attempts - 1);
+    group.getAttributes().put("+lite.bind.topic", name);
+    group.getAttributes().put("+lite.sub.model", model);
+    group.getAttributes().put("+lite.sub.client.quota", quota);
+    broker.getSubscriptionGroupManager().updateSubscriptionGroupConfig(group);
+    broker.registerBrokerAll(true, false, true);
+  }
+}
