@@ -8,5 +8,5 @@ RUN /opt/keelmq/bin/class-archive && install -d -o 10001 -g 10001 /var/lib/keelm
 ENV PATH=/opt/keelmq/bin:$PATH
 USER 10001:10001
 WORKDIR /var/lib/keelmq
-EXPOSE 8081 8091 9876 9877 10911
+EXPOSE 8079 8081 8091 9876 9877 10911
 CMD ["broker", "--help"]

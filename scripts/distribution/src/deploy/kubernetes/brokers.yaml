@@ -14,7 +14,7 @@ kind: Service
 metadata: { name: keelmq-remoting }
 spec:
   selector: { app: keelmq }
-  ports: [{ name: remoting, port: 8081 }]
+  ports: [{ name: remoting, port: 8081 }, { name: remoting-vip, port: 8079 }]
 ---
 apiVersion: policy/v1
 kind: PodDisruptionBudget
@@ -97,5 +97,5 @@ metadata: { name: keelmq }
 spec:
   podSelector: { matchLabels: { app: keelmq } }
   ingress:
-    - ports: [{ port: 8081 }, { port: 8091 }]
+    - ports: [{ port: 8079 }, { port: 8081 }, { port: 8091 }]
     - from: [{ podSelector: { matchLabels: { app: keelmq } } }]

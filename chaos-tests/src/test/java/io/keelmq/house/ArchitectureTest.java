@@ -239,6 +239,7 @@ class ArchitectureTest {
           com.alipay.            broker.replica.snapshot raftlog
           org.rocksdb.           broker.state.store
           io.grpc.               broker.operate.inspect broker.operate.peers broker.operate.rocketmq
+          io.grpc.               broker.operate.remoting
           io.grpc.               broker.serve.admin broker.serve.api broker.serve.catalogue
           io.grpc.               broker.serve.cluster broker.serve.consume broker.serve.offsets
           io.grpc.               broker.serve.publish broker.serve.read broker.serve.remoting

@@ -76,6 +76,7 @@ import java.net.InetAddress;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.InstantSource;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -85,6 +86,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
@@ -473,6 +475,135 @@ class RemotingToolsTest {
         status.text("commitLogDirCapacity"), "Total : " + cluster.dir().toFile().getTotalSpace());
   }
 
+  @Test
+  void theClusterTableHasBothNamesOfARouteAndEachBrokerOnce() {
+    eventually(
+        () -> {
+          RemotingJson table = ofNameServer(RequestCode.GET_CLUSTER);
+          List<RemotingJson> route = ofNameServer(RequestCode.GET_ROUTE).objects("brokerDatas");
+          var listed = new ArrayList<Integer>();
+          for (RemotingJson broker : route) {
+            String name = broker.text("brokerName");
+            RemotingJson byId =
+                table.object("brokerAddrTable").object(name).object("brokerAddrs").withTextKeys();
+            assertEquals(broker.object("brokerAddrs").text(0), byId.text("0"));
+            assertTrue(table.object("clusterAddrTable").texts("DefaultCluster").contains(name));
+            byId.names().forEach(id -> listed.add(HostPort.parse(byId.text(id)).port()));
+          }
+          assertEquals(2, route.size());
+          assertEquals(ports.stream().sorted().toList(), listed.stream().sorted().toList());
+        });
+  }
+
+  /** Each broker serves a part of the traffic. The tools add up what both names answer. */
+  @Test
+  void countsEverythingOnceOverBothNames() {
+    admin.createConsumerGroup("counted", ConsumerGroupKind.OFFSET);
+    admin.commitOffsets("counted", "orders", 0, Map.of(1, 0L));
+    Map<String, String> pull =
+        Map.of(
+            "consumerGroup",
+            "counted",
+            "topic",
+            "orders",
+            "queueId",
+            "1",
+            "queueOffset",
+            "0",
+            "maxMsgNums",
+            "32",
+            "sysFlag",
+            "4",
+            "subscription",
+            "*");
+    for (int i = 0; i < ports.size(); i++) {
+      ok(call(ports.get(i), RequestCode.PULL, pull, ""));
+      ok(
+          call(
+              ports.get(i),
+              RequestCode.SEND_BACK,
+              Map.of(
+                  "group",
+                  "counted",
+                  "originTopic",
+                  "orders",
+                  "delayLevel",
+                  "18",
+                  "offset",
+                  Long.toString(address(i))),
+              ""));
+    }
+
+    try (RemotingTestClient producer = connect(ports.get(2))) {
+      ok(
+          call(
+              producer,
+              HEARTBEAT,
+              Map.of(),
+              "{'clientID':'p1','producerDataSet':[{'groupName':'counted'}]}"));
+      eventually(
+          () -> {
+            assertEquals(3, daySum("SNDBCK_PUT_NUMS", "orders@counted"));
+            assertEquals(3, daySum("TOPIC_PUT_NUMS", "orders"));
+            assertEquals(9, daySum("GROUP_GET_NUMS", "orders@counted"));
+            long bytes = daySum("TOPIC_PUT_SIZE", "orders");
+            assertTrue(bytes > 3 * "body0".length());
+            assertEquals(3 * bytes, daySum("GROUP_GET_SIZE", "orders@counted"));
+            assertEquals(
+                1,
+                ofBothNames(RequestCode.LIST_ALL_PRODUCERS, Map.of())
+                    .filter(all -> all.object("data").has("counted"))
+                    .count());
+            assertEquals(
+                1,
+                ofBothNames(GET_PROGRESS, Map.of("consumerGroup", "counted"))
+                    .filter(rows -> rows.object("offsetTable").queues().contains(queue()))
+                    .count());
+            assertEquals(
+                daySum("BROKER_PUT_NUMS", "DefaultCluster"),
+                ports.stream()
+                    .map(port -> json(call(port, GET_BROKER_STATUS, Map.of(), "")).object("table"))
+                    .mapToLong(status -> Long.parseLong(status.text("msgPutTotalTodayNow")))
+                    .sum());
+          });
+    }
+    assertRefused(
+        "TOPIC@GROUP",
+        call(RequestCode.GET_RATES, Map.of("statsName", "GROUP_GET_NUMS", "statsKey", "@g")));
+  }
+
+  @Test
+  void listsWhatTheDashboardNeedsToShowTopicsAndGroups() {
+    ok(call(PUT_TOPIC, topic("listed", 1, 6)));
+
+    RemotingJson topics = json(GET_TOPIC_CONFIGS, Map.of()).object("topicConfigTable");
+    assertEquals("NORMAL", topics.object("listed").object("attributes").text("message.type"));
+    assertTrue(
+        json(GET_GROUP_CONFIGS, Map.of()).object("subscriptionGroupTable").has("TOOLS_CONSUMER"));
+  }
+
+  private static long daySum(String name, String key) {
+    return ofBothNames(RequestCode.GET_RATES, Map.of("statsName", name, "statsKey", key))
+        .mapToLong(answer -> answer.object("statsDay").number("sum"))
+        .sum();
+  }
+
+  private static Stream<RemotingJson> ofBothNames(RequestCode code, Map<String, String> fields) {
+    return masters().stream().map(port -> json(call(port, code, fields, "")));
+  }
+
+  /** The ports of the two names. */
+  private static List<Integer> masters() {
+    return ofNameServer(RequestCode.GET_ROUTE).objects("brokerDatas").stream()
+        .map(broker -> HostPort.parse(broker.object("brokerAddrs").text(0)).port())
+        .toList();
+  }
+
+  private static RemotingJson ofNameServer(RequestCode code) {
+    int port = HostPort.parseList(cluster.endpoints()).get(0).port();
+    return json(call(port, code, Map.of("topic", "orders"), ""));
+  }
+
   /** Sends a tool's request, and lets the consumer answer what it is asked because of it. */
   private static Received relayed(
       RequestCode code,
@@ -501,7 +632,9 @@ class RemotingToolsTest {
             "isForce",
             Boolean.toString(force));
     ports.subList(0, 2).forEach(port -> ok(call(port, RESET_OFFSETS, reset, "")));
-    RemotingJson queue = row(json(GET_PROGRESS, Map.of("consumerGroup", group)));
+    // The third broker never has the second name, whichever one leads.
+    RemotingJson queue =
+        row(json(call(ports.get(2), GET_PROGRESS, Map.of("consumerGroup", group), "")));
     return queue.number("brokerOffset") - queue.number("consumerOffset");
   }
 

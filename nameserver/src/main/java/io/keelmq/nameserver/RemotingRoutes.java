@@ -23,6 +23,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -212,13 +213,17 @@ final class RemotingRoutes {
         .put("writeQueueNums", queues.write());
   }
 
-  /** Only the first name, so that tools apply a change once and count each message once. */
+  /** Tools look the names of a route up here. Each broker is listed once. */
   private static RemotingJson cluster(View view) {
+    var ofFirst = new ArrayList<>(view.addresses());
+    var table = new TreeMap<String, RemotingJson>();
+    if (ofFirst.size() > 1) {
+      table.put(BrokerNames.SECOND, broker(view, BrokerNames.SECOND, List.of(ofFirst.remove(1))));
+    }
+    table.put(BrokerNames.FIRST, broker(view, BrokerNames.FIRST, ofFirst));
     return new RemotingJson()
-        .put(
-            "brokerAddrTable",
-            Map.of(BrokerNames.FIRST, broker(view, BrokerNames.FIRST, view.addresses())))
-        .put("clusterAddrTable", Map.of(view.offer().getCluster(), List.of(BrokerNames.FIRST)));
+        .put("brokerAddrTable", table)
+        .put("clusterAddrTable", Map.of(view.offer().getCluster(), List.copyOf(table.keySet())));
   }
 
   private CompletionStage<Answer> topicsOfCluster(Request request, View view) {

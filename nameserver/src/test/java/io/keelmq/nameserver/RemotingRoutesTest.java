@@ -100,8 +100,9 @@ class RemotingRoutesTest {
     assertEquals(
         """
         {"brokerAddrTable":{"keelmq":\
-        {"brokerAddrs":{0:"%s",1:"%s"},"brokerName":"keelmq","cluster":"c1"}},\
-        "clusterAddrTable":{"c1":["keelmq"]}}\
+        {"brokerAddrs":{0:"%s"},"brokerName":"keelmq","cluster":"c1"},"keelmq-2":\
+        {"brokerAddrs":{0:"%s"},"brokerName":"keelmq-2","cluster":"c1"}},\
+        "clusterAddrTable":{"c1":["keelmq","keelmq-2"]}}\
         """
             .formatted(own.get(0), own.get(1)),
         call(RequestCode.GET_CLUSTER, Map.of()).text());

@@ -51,6 +51,7 @@ final class RemotingParts {
     closers.push(sends::close);
     RemotingTools tools = newTools.apply(members);
     tools.addTo(handlers);
+    servers.addService(tools.service());
     closers.push(tools::close);
   }
 

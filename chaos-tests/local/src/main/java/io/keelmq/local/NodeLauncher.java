@@ -122,6 +122,11 @@ public record NodeLauncher(
     }
     settings.put("name.servers", nameServers(nodes));
     brokerSettings.forEach((key, value) -> settings.put(key, value.replace(NODE, node.id())));
+    // A client that subtracts 2 from this broker's port reaches another one, which serves it too.
+    if (!node.hasNamespace()
+        && nodes.stream().anyMatch(other -> other.clientPort() == node.clientPort() - 2)) {
+      settings.replace("remoting.vip.port", "off");
+    }
     return settings;
   }
 

@@ -28,6 +28,9 @@ public final class BrokerNames {
   /** Begins the name of one of RocketMQ's light queues. */
   public static final String LIGHT_QUEUES = "%LMQ%";
 
+  /** RocketMQ's tools and its dashboard read messages as this group, and keep no offsets. */
+  public static final String TOOLS_GROUP = "TOOLS_CONSUMER";
+
   private BrokerNames() {}
 
   /** The remark for a client that names a topic which does not exist. */

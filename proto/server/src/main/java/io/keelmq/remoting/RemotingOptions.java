@@ -5,6 +5,7 @@ import io.keelmq.common.ResourceNames;
 import io.keelmq.server.Settings;
 import java.time.Duration;
 import java.util.List;
+import java.util.Locale;
 import java.util.Optional;
 
 /**
@@ -17,7 +18,7 @@ import java.util.Optional;
  * @param createsTopics whether a send creates its topic
  * @param deduplicates the default of topics: whether sends with the same id and content are one
  *     message
- * @param hasVipPort whether the broker also listens on its client port minus 2
+ * @param vipPort whether the broker also listens on its client port minus 2
  * @param drain how long a stopping broker serves its clients after it has left the routes
  * @param youngQueue a group without an offset begins at offset 0 if that message is younger
  * @param pullMessages the most messages in the answer to a pull, whatever the client asks for
@@ -29,7 +30,7 @@ public record RemotingOptions(
     boolean leaderFirst,
     boolean createsTopics,
     boolean deduplicates,
-    boolean hasVipPort,
+    VipPort vipPort,
     Duration drain,
     Duration youngQueue,
     int pullMessages,
@@ -37,6 +38,7 @@ public record RemotingOptions(
 
   private static final String ON = "on";
   private static final String OFF = "off";
+  private static final String AUTO = "auto";
   private static final String CLUSTER = "remoting.cluster";
   private static final String ADDRESS = "remoting.address";
   private static final String LEADER_FIRST = "remoting.leader.first";
@@ -60,7 +62,7 @@ public record RemotingOptions(
           Settings.key(CREATE, OFF, "on: a Remoting producer's first send creates a topic; or off"),
           Settings.key(
               DEDUPLICATE, OFF, "on: by default, a topic stores equal Remoting sends once; or off"),
-          Settings.key(VIP, OFF, "on: also listen on the client port minus 2; or off"),
+          Settings.key(VIP, AUTO, "also listen on the client port minus 2: auto, on or off"),
           Settings.key(DRAIN, "35s", "how long a stopping broker serves its Remoting clients"),
           Settings.key(YOUNG, "10m", "new Remoting groups read a younger queue from its beginning"),
           Settings.key(PULL, "32", "most messages in the answer to a Remoting pull"));
@@ -87,7 +89,7 @@ public record RemotingOptions(
         isOn(settings, LEADER_FIRST),
         isOn(settings, CREATE),
         isOn(settings, DEDUPLICATE),
-        isOn(settings, VIP),
+        VipPort.valueOf(settings.oneOf(VIP, AUTO, ON, OFF).toUpperCase(Locale.ROOT)),
         settings.duration(DRAIN, Duration.ZERO, Duration.ofMinutes(10)),
         settings.duration(YOUNG, Duration.ZERO, Duration.ofDays(3_650)),
         settings.integer(PULL, 1, 1_024),

@@ -83,16 +83,20 @@ record ConnectedClients(ToolCluster cluster) {
     return Answer.OK.withBody(new RemotingJson().put("connectionSet", connections).bytes());
   }
 
-  Answer allProducers() {
+  /** The exporter counts the producers of each broker name. */
+  Answer allProducers(Request request) {
     var table = new RemotingJson();
-    ToolCluster.await(cluster.members().producers(""))
-        .forEach(
-            (group, clients) ->
-                table.put(
-                    group,
-                    clients.stream()
-                        .map(client -> identity(client).put("remoteIP", address(client)))
-                        .toList()));
+    Map<String, List<Client>> producers =
+        cluster.addressee(request).isSecondName()
+            ? Map.of()
+            : ToolCluster.await(cluster.members().producers(""));
+    producers.forEach(
+        (group, clients) ->
+            table.put(
+                group,
+                clients.stream()
+                    .map(client -> identity(client).put("remoteIP", address(client)))
+                    .toList()));
     return Answer.OK.withBody(new RemotingJson().put("data", table).bytes());
   }
 

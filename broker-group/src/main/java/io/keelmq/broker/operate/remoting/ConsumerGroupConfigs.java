@@ -4,6 +4,7 @@ import io.keelmq.access.Need;
 import io.keelmq.broker.serve.remoting.members.Member;
 import io.keelmq.client.RequestRejected;
 import io.keelmq.remoting.Answer;
+import io.keelmq.remoting.BrokerNames;
 import io.keelmq.remoting.RemotingException;
 import io.keelmq.remoting.RemotingJson;
 import io.keelmq.remoting.Request;
@@ -90,6 +91,11 @@ record ConsumerGroupConfigs(ToolCluster cluster) {
   Answer configs(Request request) {
     var view = CallerView.of(request);
     var table = new RemotingJson();
+    // The dashboard takes an empty table for an error, because RocketMQ always has this group.
+    String tools = BrokerNames.TOOLS_GROUP;
+    if (view.seesGroup(tools)) {
+      table.put(tools, ConsumerGroupConfig.json(tools, ConsumerGroup.getDefaultInstance(), view::topic));
+    }
     for (ConsumerGroup group : cluster.admin().consumerGroups()) {
       if (view.seesGroup(group.getConsumerGroup())) {
         String name = view.group(group.getConsumerGroup());

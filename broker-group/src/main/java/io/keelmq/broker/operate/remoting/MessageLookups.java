@@ -43,7 +43,7 @@ record MessageLookups(ToolCluster cluster) {
 
   Answer find(Request request) {
     FindMessagesRequest search = search(request);
-    if (cluster.isRepeat(request)) {
+    if (cluster.addressee(request).isRepeat()) {
       return Answer.of(ResponseCode.NOT_FOUND, "the other broker name has the result");
     }
     PortContext port = cluster.context().port();

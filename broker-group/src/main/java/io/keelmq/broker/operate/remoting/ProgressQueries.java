@@ -30,7 +30,9 @@ record ProgressQueries(ToolCluster cluster) {
             .collect(Collectors.toSet());
     Predicate<String> topics =
         topic -> (asked.isEmpty() || asked.contains(topic)) && view.seesTopic(topic);
-    List<ChainProgress> queues = queues(group, topics);
+    // The dashboard lists the rows of both names one after the other.
+    List<ChainProgress> queues =
+        cluster.addressee(request).isSecondName() ? List.of() : queues(group, topics);
     checkRows(queues.size());
     double rate = Rates.ifKnown(cluster, request).consumed(group::equals, topics);
     return Answer.OK.withBody(table(view, queues, rate, new StoreTimes(cluster.context())).bytes());
@@ -65,7 +67,9 @@ record ProgressQueries(ToolCluster cluster) {
   Answer timeSpans(Request request) {
     String topic = request.topic("topic");
     List<ChainProgress> queues =
-        cluster.isRepeat(request) ? List.of() : queues(request.group("group"), topic::equals);
+        cluster.addressee(request).isRepeat()
+            ? List.of()
+            : queues(request.group("group"), topic::equals);
     var times = new StoreTimes(cluster.context());
     var spans = new ArrayList<RemotingJson>();
     for (ChainProgress queue : queues) {

@@ -11,16 +11,9 @@ record Rates(Activity activity) {
 
   static final Rates NONE = new Rates(Activity.getDefaultInstance());
 
-  /** Tools add the rates of both broker names, so the second one has none. */
-  static Rates of(ToolCluster cluster, Request request) {
-    return cluster.context().isSecondBrokerOf(request.connection())
-        ? NONE
-        : new Rates(cluster.activity());
-  }
-
-  /** The same for an answer with other figures, which must not fail for the lack of a rate. */
+  /** For an answer with other figures, which must not fail for the lack of a rate. */
   static Rates ifKnown(ToolCluster cluster, Request request) {
-    return cluster.context().isSecondBrokerOf(request.connection())
+    return cluster.addressee(request).isSecondName()
         ? NONE
         : cluster.activityIfQuick().map(Rates::new).orElse(NONE);
   }

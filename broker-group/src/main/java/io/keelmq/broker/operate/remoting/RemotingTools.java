@@ -1,5 +1,6 @@
 package io.keelmq.broker.operate.remoting;
 
+import io.grpc.ServerServiceDefinition;
 import io.keelmq.broker.serve.remoting.RemotingContext;
 import io.keelmq.broker.serve.remoting.members.ClientDirectory;
 import io.keelmq.client.KeelClient;
@@ -26,6 +27,7 @@ public final class RemotingTools implements AutoCloseable {
 
   private final ExecutorService threads;
   private final ToolCluster cluster;
+  private final ClusterTraffic traffic;
   private final BrokerFigures figures;
 
   /**
@@ -40,7 +42,9 @@ public final class RemotingTools implements AutoCloseable {
       Path dataFolder) {
     this.threads = context.port().scheduler().pool("remoting-tools", THREADS, MAX_QUEUED);
     this.cluster = new ToolCluster(context, members, client);
-    this.figures = new BrokerFigures(cluster, version, dataFolder, context.wall().millis());
+    this.traffic = new ClusterTraffic(context);
+    this.figures =
+        new BrokerFigures(cluster, traffic, version, dataFolder, context.wall().millis());
   }
 
   public void addTo(Handlers handlers) {
@@ -75,10 +79,10 @@ public final class RemotingTools implements AutoCloseable {
         .add(RequestCode.GET_MESSAGE, blocking(messages::get))
         .add(RequestCode.LIST_CONSUMERS, blocking(clients::consumers))
         .add(RequestCode.LIST_PRODUCERS, blocking(clients::producers))
-        .add(RequestCode.LIST_ALL_PRODUCERS, blocking(request -> clients.allProducers()))
-        .add(RequestCode.GET_BROKER_CONFIG, blocking(request -> figures.config()))
+        .add(RequestCode.LIST_ALL_PRODUCERS, blocking(clients::allProducers))
+        .add(RequestCode.GET_BROKER_CONFIG, blocking(figures::config))
         .add(RequestCode.GET_BROKER_STATUS, blocking(figures::status))
-        .add(RequestCode.GET_RATES, blocking(figures::rates))
+        .add(RequestCode.GET_RATES, blocking(figures::statistics))
         // No thread waits for a client.
         .add(RequestCode.GET_RUNNING_INFO, relays::runningInfo)
         .add(RequestCode.ASK_FOR_OFFSETS, relays::offsets)
@@ -87,6 +91,11 @@ public final class RemotingTools implements AutoCloseable {
             request ->
                 run(request, messages::byOffsetId)
                     .thenCompose(message -> relays.consume(request, message)));
+  }
+
+  /** What the other brokers call. */
+  public ServerServiceDefinition service() {
+    return traffic.bindService();
   }
 
   @Override

@@ -34,7 +34,7 @@ record ResetRequests(ToolCluster cluster) {
     String group = request.group("group");
     int queue = request.smallNumber("queueId", NOT_GIVEN);
     // A request for one queue goes to one broker only.
-    if (queue < 0 && cluster.isRepeat(request)) {
+    if (queue < 0 && cluster.addressee(request).isRepeat()) {
       return Answer.OK.withBody(table(request, topic, Map.of()));
     }
     Map<Integer, Long> targets = targets(request, topic, queue);
@@ -59,7 +59,7 @@ record ResetRequests(ToolCluster cluster) {
   }
 
   Answer copy(Request request) {
-    if (cluster.isRepeat(request)) {
+    if (cluster.addressee(request).isRepeat()) {
       return Answer.OK;
     }
     String topic = request.topic("topic");

@@ -11,9 +11,13 @@ import io.keelmq.client.Inspector;
 import io.keelmq.client.KeelClient;
 import io.keelmq.client.KeelException;
 import io.keelmq.client.RequestRejected;
+import io.keelmq.common.HostPort;
+import io.keelmq.remoting.Connection;
+import io.keelmq.remoting.OfferedBrokers;
 import io.keelmq.remoting.RemotingException;
 import io.keelmq.remoting.Request;
 import io.keelmq.remoting.ResponseCode;
+import io.keelmq.remoting.VipPort;
 import io.keelmq.v1.Activity;
 import io.keelmq.v1.Code;
 import io.keelmq.v1.ConsumerGroupDescription;
@@ -103,12 +107,13 @@ final class ToolCluster implements AutoCloseable {
     return client.get().inspector();
   }
 
-  /**
-   * Whether this broker leaves a request to the other one of the tool's route, which gets it too.
-   * Exactly one of them must act, also if an election has changed the route meanwhile.
-   */
-  boolean isRepeat(Request request) {
-    return context.isAnchorOf(request.connection());
+  Addressee addressee(Request request) {
+    HostPort own = context.address();
+    Connection tool = request.connection();
+    return new Addressee(
+        new OfferedBrokers(context.routes().table().groups()),
+        tool.remote().getAddress(),
+        tool.isToVipPort() ? new HostPort(own.host(), own.port() - VipPort.DISTANCE) : own);
   }
 
   Optional<TopicDescription> topic(String name) {

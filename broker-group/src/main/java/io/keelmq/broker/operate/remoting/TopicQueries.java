@@ -39,7 +39,7 @@ record TopicQueries(ToolCluster cluster) {
     for (Topic topic : cluster.admin().topics()) {
       if (view.seesTopic(topic.getTopic())) {
         String name = view.topic(topic.getTopic());
-        table.put(name, TopicConfig.of(topic).json(name));
+        table.put(name, TopicConfig.of(asListed(topic)).json(name));
       }
     }
     return OnePage.of("topicConfigTable", "totalTopicNum", table);
@@ -105,6 +105,13 @@ record TopicQueries(ToolCluster cluster) {
                         cluster.admin().brokerGroups().size(),
                         topic.map(found -> found.getTopic().getQueues()).orElse(0))))
         .build();
+  }
+
+  /** The dashboard's list has no filter that shows mixed topics, and it creates them as normal. */
+  private static Topic asListed(Topic topic) {
+    return topic.getType() == TopicType.MIXED
+        ? topic.toBuilder().setType(TopicType.NORMAL).build()
+        : topic;
   }
 
   static Map<Integer, Long> byQueue(TopicDescription topic, Function<QueueState, Long> offset) {

@@ -40,6 +40,7 @@ import io.keelmq.edge.guard.EdgeSecurity;
 import io.keelmq.edge.memory.RequestGate;
 import io.keelmq.remoting.FrameCodec;
 import io.keelmq.remoting.FrameService;
+import io.keelmq.remoting.VipPort;
 import io.keelmq.remoting.transport.RemotingPort;
 import io.keelmq.server.Scheduler;
 import io.keelmq.server.Timing;
@@ -57,6 +58,7 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BiPredicate;
+import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
@@ -119,9 +121,6 @@ public final class GrpcServers {
   private static final int CHANNELZ_PAGE = 100;
   private static final Duration CUT_OFF_CHECK_EVERY = Duration.ofSeconds(2);
 
-  /** How far below the advertised port RocketMQ's clients expect its VIP channel. */
-  private static final int VIP_DISTANCE = 2;
-
   private final HostPort listen;
   private final EdgeSecurity security;
   private final HealthStatusManager health = new HealthStatusManager();
@@ -138,7 +137,10 @@ public final class GrpcServers {
   private BiPredicate<String, Metadata> stickyCalls = (method, headers) -> false;
   private Optional<RemotingPort> remoting = Optional.empty();
   private boolean hasVipPort;
+  private final AtomicBoolean triedVipPort = new AtomicBoolean();
   private Server server;
+
+  /** Guarded by the monitor. */
   private Optional<Server> vipServer = Optional.empty();
 
   /**
@@ -294,7 +296,7 @@ public final class GrpcServers {
           e);
     }
     if (hasVipPort) {
-      vipServer = Optional.of(startVipServer(server.getPort() - VIP_DISTANCE));
+      openVipPort();
     }
     if (remoting.isPresent()) {
       port.scheduler().repeat(port.timer(), CUT_OFF_CHECK_EVERY, this::evictIfCutOff);
@@ -302,12 +304,43 @@ public final class GrpcServers {
     return server.getPort();
   }
 
+  /**
+   * Opens the client port minus 2 if it is free. Only one attempt is made: a later one could take
+   * the port from a program that restarts. Blocks. Must be called after {@link #start}.
+   *
+   * @param isSpare whether the attempt can be made now
+   */
+  public void tryVipPort(BooleanSupplier isSpare) {
+    if (triedVipPort.get() || !isSpare.getAsBoolean() || triedVipPort.getAndSet(true)) {
+      return;
+    }
+    try {
+      openVipPort();
+    } catch (IOException e) {
+      LOG.warn(
+          "{} RocketMQ's dashboard needs it, or its setting isVIPChannel=false", e.getMessage());
+    }
+  }
+
+  private synchronized void openVipPort() throws IOException {
+    if (!stopped.get()) {
+      vipServer = Optional.of(startVipServer(server.getPort() - VipPort.DISTANCE));
+    }
+  }
+
+  private synchronized void closeVipPort(Duration deadline) throws InterruptedException {
+    if (vipServer.isPresent()) {
+      vipServer.get().shutdownNow().awaitTermination(deadline.toMillis(), TimeUnit.MILLISECONDS);
+    }
+  }
+
   /** It has no gRPC services. It only accepts connections, and does their TLS handshakes. */
   private Server startVipServer(int vipPort) throws IOException {
     long greetingMillis = TlsOrPlaintext.GREETING_WITHIN.toMillis();
     try {
       return NettyServerBuilder.forAddress(
-              new InetSocketAddress(listen.host(), vipPort), credentials())
+              new InetSocketAddress(listen.host(), vipPort),
+              remoting.orElseThrow().shareAsVip(security.credentials()))
           .directExecutor()
           .handshakeTimeout(greetingMillis, TimeUnit.MILLISECONDS)
           .maxConnectionIdle(greetingMillis, TimeUnit.MILLISECONDS)
@@ -451,9 +484,7 @@ public final class GrpcServers {
     if (remoting.isPresent()) {
       remoting.get().stop(deadline);
     }
-    if (vipServer.isPresent()) {
-      vipServer.get().shutdownNow().awaitTermination(deadline.toMillis(), TimeUnit.MILLISECONDS);
-    }
+    closeVipPort(deadline);
     if (server != null) {
       server.shutdown();
       if (!server.awaitTermination(deadline.toMillis(), TimeUnit.MILLISECONDS)) {

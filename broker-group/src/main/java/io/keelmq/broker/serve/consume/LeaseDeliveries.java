@@ -243,6 +243,7 @@ final class LeaseDeliveries {
     to.finishing = to.isPoll();
     context.stats().deliveredMessages.add(messages);
     context.stats().deliveredBytes.add(bytes);
+    context.port().recentTraffic().delivered(labels.topic(), labels.detail(), messages, bytes);
     if (leased.again() || leased.attempt() > 1) {
       context.stats().redeliveredMessages.add(messages);
       context.port().traffic().redelivered(labels, messages, bytes);

@@ -61,6 +61,7 @@ final class CountedSend {
             .traffic()
             .stored(
                 new Traffic.Key(run.topic(), type(context, run)), run.count(), run.bytes(), nanos);
+        context.port().recentTraffic().stored(run.topic(), run.count(), run.bytes(), nanos);
       }
       if (nanos > SLOW_NANOS) {
         context.port().incidents().overloaded();

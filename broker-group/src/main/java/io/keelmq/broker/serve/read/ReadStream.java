@@ -452,6 +452,10 @@ public final class ReadStream implements UnreadBytes.Reader {
     caller.onNext(ReadResponse.newBuilder().setBatch(batch).build());
     context.stats().readMessages.add(batch.getCount());
     context.port().traffic().read(request.getTopic(), batch.getCount(), batch.getRecords().size());
+    context
+        .port()
+        .recentTraffic()
+        .delivered(request.getTopic(), "", batch.getCount(), batch.getRecords().size());
     context.stats().readBytes.add(batch.getRecords().size());
     cursor.moveTo(cursor.next + batch.getCount());
     reportedCaughtUp = false;

@@ -158,28 +158,6 @@ public record RemotingContext(
     return ResolveNames.ALWAYS.apply(known, port.hostNames(), caller.remote().getAddress());
   }
 
-  /** Whether this broker is a caller's {@linkplain OfferedBrokers#anchorOf anchor}. */
-  public boolean isAnchorOf(Connection caller) {
-    return new OfferedBrokers(routes.table().groups())
-        .anchorOf(caller.remote().getAddress())
-        .filter(anchor -> anchor.address().equals(address.toString()))
-        .isPresent();
-  }
-
-  /** Whether a caller's routes have this broker as {@link BrokerNames#SECOND}. */
-  public boolean isSecondBrokerOf(Connection caller) {
-    List<OfferedBrokers.Broker> brokers = brokersOf(caller);
-    return brokers.size() > 1 && brokers.get(1).address().equals(address.toString());
-  }
-
-  /** Whether a caller reaches this broker by {@link BrokerNames#FIRST}. */
-  public boolean isFirstBrokerOf(Connection caller) {
-    List<OfferedBrokers.Broker> brokers = brokersOf(caller);
-    return options.stableAddress().isPresent()
-        || brokers.isEmpty()
-        || brokers.get(0).address().equals(address.toString());
-  }
-
   private List<OfferedBrokers.Broker> brokersOf(Connection caller) {
     return caller.attachment(CallersBrokers.class, CallersBrokers::new).in(routes.table(), caller);
   }

@@ -54,6 +54,7 @@ public final class PortContext {
   private final Incidents incidents;
   private final QuietSenders quietSenders;
   private final ClientLimits clientLimits;
+  private final RecentTraffic recentTraffic;
   private final Map<String, OptionalLong> deadBrokersSince = new ConcurrentHashMap<>();
   private final Set<Runnable> expiries = ConcurrentHashMap.newKeySet();
 
@@ -64,6 +65,9 @@ public final class PortContext {
     this.scheduler = scheduler;
     this.timing = timing;
     this.clientLimits = new ClientLimits(memory);
+    this.recentTraffic =
+        new RecentTraffic(
+            scheduler::nanoTime, scheduler.wall(), clientLimits.scaled(RecentTraffic.MAX_ROWS));
     // Executors start their threads with their first task.
     this.timer = scheduler.timer("keelmq-timer");
     this.calls = scheduler.pool("keelmq-call", CALL_THREADS, clientLimits.scaled(CALLS_WAITING));
@@ -138,6 +142,10 @@ public final class PortContext {
 
   public Traffic traffic() {
     return traffic;
+  }
+
+  public RecentTraffic recentTraffic() {
+    return recentTraffic;
   }
 
   public KnownClients clients() {

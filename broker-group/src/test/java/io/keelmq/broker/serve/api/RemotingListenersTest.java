@@ -92,11 +92,51 @@ class RemotingListenersTest {
   @Test
   void namesTheSettingIfTheVipPortIsInUse() throws Exception {
     servers.serveRemoting(ECHO, true);
-    try (var other = new ServerSocket(port - 2, 1, InetAddress.getByName("127.0.0.1"))) {
+    try (var other = takeVipPort()) {
       String message = assertThrows(IOException.class, servers::start).getMessage();
 
       assertTrue(message.startsWith("remoting.vip.port: port " + other.getLocalPort()), message);
     }
+  }
+
+  @Test
+  void opensASpareVipPortLaterAndMarksItsConnections() throws Exception {
+    servers.serveRemoting(
+        (connection, request) ->
+            CompletableFuture.completedFuture(
+                Answer.OK.withFields(Map.of("vip", Boolean.toString(connection.isToVipPort())))),
+        false);
+    servers.start();
+    servers.tryVipPort(() -> false);
+    takeVipPort().close();
+
+    servers.tryVipPort(() -> true);
+
+    for (int to : List.of(port, port - 2)) {
+      try (var client = RemotingTestClient.connect(to)) {
+        assertEquals(Boolean.toString(to != port), client.call(1, Map.of(), "").field("vip"));
+      }
+    }
+  }
+
+  @Test
+  void servesWithoutATakenVipPortAndLeavesItToItsProgram() throws Exception {
+    servers.serveRemoting(ECHO, false);
+    try (var other = takeVipPort()) {
+      servers.start();
+      servers.tryVipPort(other::isBound);
+    }
+
+    servers.tryVipPort(() -> true);
+
+    takeVipPort().close();
+    try (var client = RemotingTestClient.connect(port)) {
+      assertEquals("echo", client.call(1, Map.of(), "echo").text());
+    }
+  }
+
+  private ServerSocket takeVipPort() throws IOException {
+    return new ServerSocket(port - 2, 1, InetAddress.getByName("127.0.0.1"));
   }
 
   private static int portWithFreeVipPort() {

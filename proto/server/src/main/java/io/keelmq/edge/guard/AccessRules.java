@@ -30,6 +30,7 @@ import io.keelmq.rocketmq.v2.Subscription;
 import io.keelmq.rocketmq.v2.TelemetryCommand;
 import io.keelmq.v1.AdminGrpc;
 import io.keelmq.v1.BatchSendsGrpc;
+import io.keelmq.v1.BrokerTrafficGrpc;
 import io.keelmq.v1.CatalogueGrpc;
 import io.keelmq.v1.ChecksGrpc;
 import io.keelmq.v1.ConnectedProducersGrpc;
@@ -104,6 +105,7 @@ public final class AccessRules {
     Stream.of(
             StorageGrpc.SERVICE_NAME,
             BatchSendsGrpc.SERVICE_NAME,
+            BrokerTrafficGrpc.SERVICE_NAME,
             ChecksGrpc.SERVICE_NAME,
             ConnectedProducersGrpc.SERVICE_NAME,
             ForwardsGrpc.SERVICE_NAME,

@@ -70,7 +70,17 @@ public final class RemotingPort {
   /** Wraps the credentials of a gRPC server, so that its port serves Remoting too. */
   public ServerCredentials share(ServerCredentials credentials) {
     return Negotiators.with(
-        credentials, (grpc, negotiator) -> new ProtocolSwitch(this, grpc, negotiator));
+        credentials,
+        (grpc, negotiator) ->
+            new ProtocolSwitch(channel -> accept(channel, false), grpc, negotiator));
+  }
+
+  /** The same for the server on the client port minus 2. */
+  public ServerCredentials shareAsVip(ServerCredentials credentials) {
+    return Negotiators.with(
+        credentials,
+        (grpc, negotiator) ->
+            new ProtocolSwitch(channel -> accept(channel, true), grpc, negotiator));
   }
 
   /** The number of open connections. */
@@ -108,8 +118,8 @@ public final class RemotingPort {
     }
   }
 
-  void accept(Channel channel) {
-    var connection = new SocketConnection(this, channel);
+  void accept(Channel channel, boolean toVipPort) {
+    var connection = new SocketConnection(this, channel, toVipPort);
     connections.add(connection);
     checks.computeIfAbsent(connection.loop(), DeadlineChecks::new).add(connection);
     connection.start();

@@ -4,6 +4,7 @@ import io.keelmq.broker.serve.remoting.RemotingContext;
 import io.keelmq.broker.serve.remoting.RemotingErrors;
 import io.keelmq.broker.serve.rpc.RpcError;
 import io.keelmq.common.ResourceNames;
+import io.keelmq.remoting.BrokerNames;
 import io.keelmq.remoting.Request;
 import io.keelmq.route.QueueChain;
 import io.keelmq.route.TopicLayout;
@@ -15,9 +16,6 @@ import io.keelmq.v1.FetchRequest;
  * @param queue the client's id of it, which is that of a {@link QueueChain}
  */
 record ConsumedQueue(String group, String topic, int queue) {
-
-  /** RocketMQ's tools and its dashboard read messages under this name, and keep no place. */
-  private static final String TOOLS = "TOOLS_CONSUMER";
 
   /**
    * @throws RemotingException if a field is missing or not valid
@@ -62,7 +60,7 @@ record ConsumedQueue(String group, String topic, int queue) {
   }
 
   static boolean isOfTools(Request request) {
-    return request.text("consumerGroup").equals(TOOLS);
+    return request.text("consumerGroup").equals(BrokerNames.TOOLS_GROUP);
   }
 
   FetchRequest.Builder fetch(QueueChain.Link link) {

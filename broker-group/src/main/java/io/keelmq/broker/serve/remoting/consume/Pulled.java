@@ -100,6 +100,7 @@ record Pulled(
     ConsumedQueue at = query.at();
     Traffic traffic = context.port().traffic();
     ApiStats stats = home.stats();
+    context.port().recentTraffic().delivered(at.topic(), at.group(), messages, recordBytes);
     if (!query.tracked()) {
       stats.readMessages.add(messages);
       stats.readBytes.add(recordBytes);

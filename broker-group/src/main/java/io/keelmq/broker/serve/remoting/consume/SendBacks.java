@@ -157,18 +157,21 @@ record SendBacks(
     wish.permit().require(Need.topic(found.topic(), Action.SUB));
     found.source().ifPresent(wish.permit()::requireBodyFrom);
     int times = Math.min(found.reconsumeTimes(), Integer.MAX_VALUE - FIRST_LEVEL);
-    return wish.level() < 0 || times >= wish.maxTimes()
-        ? calls.deadLetter(wish.group(), found.topic(), found.queue(), found.offset(), times + 1)
-        : calls.retry(
-            wish.group(),
-            found.topic(),
-            found.queue(),
-            found.offset(),
-            times + 1,
-            context
-                .options()
-                .delayLevels()
-                .millisOf(wish.level() == 0 ? FIRST_LEVEL + times : wish.level()));
+    CompletableFuture<Void> stored =
+        wish.level() < 0 || times >= wish.maxTimes()
+            ? calls.deadLetter(
+                wish.group(), found.topic(), found.queue(), found.offset(), times + 1)
+            : calls.retry(
+                wish.group(),
+                found.topic(),
+                found.queue(),
+                found.offset(),
+                times + 1,
+                context.options().delayLevels().millisOf(wish.level() == 0 ? FIRST_LEVEL + times : wish.level()));
+    // A retry that fails again counts for the topic that it came from.
+    String topic =
+        found.source().filter(source -> QueueLookup.isRetries(found.topic())).orElse(found.topic());
+    return stored.thenRun(() -> context.port().recentTraffic().sentBack(topic, wish.group()));
   }
 
   private CompletableFuture<List<Found>> find(Wish wish, MessageAddress address) {
