@@ -43,6 +43,7 @@ import io.keelmq.broker.serve.remoting.message.StoreHost;
 import io.keelmq.client.Admin;
 import io.keelmq.client.KeelClient;
 import io.keelmq.client.MessagePlace;
+import io.keelmq.client.Verdict;
 import io.keelmq.common.Credentials;
 import io.keelmq.common.HostPort;
 import io.keelmq.common.Observers;
@@ -546,9 +547,9 @@ class RemotingToolsTest {
             assertEquals(3, daySum("SNDBCK_PUT_NUMS", "orders@counted"));
             assertEquals(3, daySum("TOPIC_PUT_NUMS", "orders"));
             assertEquals(9, daySum("GROUP_GET_NUMS", "orders@counted"));
-            long bytes = daySum("TOPIC_PUT_SIZE", "orders");
-            assertTrue(bytes > 3 * "body0".length());
-            assertEquals(3 * bytes, daySum("GROUP_GET_SIZE", "orders@counted"));
+            assertEquals(3 * 19, daySum("TOPIC_PUT_SIZE", "orders"));
+            // A pull does not count the three bytes that frame a record and its body.
+            assertEquals(9 * 16, daySum("GROUP_GET_SIZE", "orders@counted"));
             assertEquals(
                 1,
                 ofBothNames(RequestCode.LIST_ALL_PRODUCERS, Map.of())
@@ -580,6 +581,31 @@ class RemotingToolsTest {
     assertEquals("NORMAL", topics.object("listed").object("attributes").text("message.type"));
     assertTrue(
         json(GET_GROUP_CONFIGS, Map.of()).object("subscriptionGroupTable").has("TOOLS_CONSUMER"));
+  }
+
+  @Test
+  void listsTheMembersOfBothProtocolsAndCountsLeasedMessages() {
+    var leasing =
+        root.consumer().group("shared").topic("orders").listener(message -> Verdict.ACK).open();
+    try (leasing;
+        RemotingTestClient popping = connect(ports.get(2))) {
+      ok(
+          call(
+              popping,
+              HEARTBEAT,
+              Map.of(),
+              "{'clientID':'pop1','consumerDataSet':[{'groupName':'shared','messageModel':'CLUSTERING','subscriptionDataSet':[]}]}"));
+
+      eventually(
+          () -> {
+            assertEquals(
+                2,
+                json(LIST_CONSUMERS, Map.of("consumerGroup", "shared"))
+                    .objects("connectionSet")
+                    .size());
+            assertEquals(3, daySum("GROUP_GET_NUMS", "orders@shared"));
+          });
+    }
   }
 
   private static long daySum(String name, String key) {

@@ -16,8 +16,10 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.BinaryOperator;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /** Lists the consumers and producers of the whole cluster. Thread-safe. */
@@ -26,11 +28,13 @@ record ConnectedClients(ToolCluster cluster) {
 
   Answer consumers(Request request) {
     String group = request.group("consumerGroup");
-    List<Member> remoting = cluster.consumers(group);
-    List<Member> all =
-        remoting.isEmpty()
-            ? cluster.group(group).map(ConnectedClients::leaseMembers).orElse(List.of())
-            : remoting;
+    var all = new ArrayList<>(cluster.consumers(group));
+    // A POP consumer is in both lists.
+    Set<String> remoting =
+        all.stream().map(member -> member.client().id()).collect(Collectors.toSet());
+    cluster.group(group).map(ConnectedClients::leaseMembers).orElse(List.of()).stream()
+        .filter(member -> !remoting.contains(member.client().id()))
+        .forEach(all::add);
     if (all.isEmpty()) {
       return Answer.of(ResponseCode.CONSUMER_OFFLINE, "no consumer of " + group + " is connected");
     }

@@ -94,7 +94,8 @@ record ConsumerGroupConfigs(ToolCluster cluster) {
     // The dashboard takes an empty table for an error, because RocketMQ always has this group.
     String tools = BrokerNames.TOOLS_GROUP;
     if (view.seesGroup(tools)) {
-      table.put(tools, ConsumerGroupConfig.json(tools, ConsumerGroup.getDefaultInstance(), view::topic));
+      table.put(
+          tools, ConsumerGroupConfig.json(tools, ConsumerGroup.getDefaultInstance(), view::topic));
     }
     for (ConsumerGroup group : cluster.admin().consumerGroups()) {
       if (view.seesGroup(group.getConsumerGroup())) {

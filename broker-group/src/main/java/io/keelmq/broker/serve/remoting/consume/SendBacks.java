@@ -167,7 +167,10 @@ record SendBacks(
                 found.queue(),
                 found.offset(),
                 times + 1,
-                context.options().delayLevels().millisOf(wish.level() == 0 ? FIRST_LEVEL + times : wish.level()));
+                context
+                    .options()
+                    .delayLevels()
+                    .millisOf(wish.level() == 0 ? FIRST_LEVEL + times : wish.level()));
     // A retry that fails again counts for the topic that it came from.
     String topic =
         found.source().filter(source -> QueueLookup.isRetries(found.topic())).orElse(found.topic());
