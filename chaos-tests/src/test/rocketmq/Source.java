@@ -58,7 +58,12 @@ public class Source {
       var input = new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8));
       start(Path.of(args[0]));
       for (Callable<?> stage :
-          List.<Callable<?>>of(Source::fill, Source::abandonDelivery, Source::leaveAllKinds)) {
+          List.<Callable<?>>of(
+              Source::fill,
+              Source::abandonDelivery,
+              Source::leaveAllKinds,
+              Source::recallTimer,
+              Source::releaseDelayed)) {
         stage.call();
         until(() -> a.getMessageStore().dispatchBehindBytes() == 0);
         until(() -> b.getMessageStore().dispatchBehindBytes() == 0);
@@ -221,6 +226,33 @@ public class Source {
     b.getTopicConfigManager().updateTopicConfig(new TopicConfig("shrunk", 1, 2, 6));
     register(b, "shrunk", 1);
     return null;
+  }
+
+  /** Two timers, of which one is recalled. */
+  private static Void recallTimer() throws Exception {
+    b.getBrokerConfig().setRecallMessageEnable(true);
+    var queue = new MessageQueue("orders", "b", 0);
+    send(timer("in an hour", HOUR_MILLIS), queue);
+    producer.recallMessage(
+        "orders", producer.send(timer("recalled", HOUR_MILLIS), queue).getRecallHandle());
+    return null;
+  }
+
+  /** A level and a timer that RocketMQ releases after they were handed over. */
+  private static Void releaseDelayed() throws Exception {
+    var queue = new MessageQueue("orders", "a", 1);
+    Message level = message("orders", "level");
+    level.setDelayTimeLevel(1);
+    send(level, queue);
+    send(timer("timer", 1_500), queue);
+    until(() -> a.getMessageStore().getMaxOffsetInQueue("orders", 1) == 102);
+    return null;
+  }
+
+  private static Message timer(String body, long delayMillis) {
+    Message message = message("orders", body);
+    message.setDelayTimeMs(delayMillis);
+    return message;
   }
 
   private static void topic(BrokerController broker, String topic, int queues) throws Exception {

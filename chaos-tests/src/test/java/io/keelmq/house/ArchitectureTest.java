@@ -211,7 +211,7 @@ class ArchitectureTest {
           client.definitions            access client client.json common route v1
           client.doctor                 client common v1
           client.json                   remoting
-          client.migrate                client v1
+          client.migrate                client client.migrate.rocketmq common v1
           client.migrate.plan           access client client.definitions client.migrate.rocketmq
           client.migrate.plan           common remoting route v1
           client.migrate.rocketmq       remoting v1
@@ -259,10 +259,10 @@ class ArchitectureTest {
           com.google.protobuf.   broker.serve.rocketmq.wire broker.serve.rpc broker.sizes
           com.google.protobuf.   broker.state.codec client client.consume client.json client.publish
           com.google.protobuf.   client.read common edge.guard remoting remoting.transport
-          com.google.protobuf.   client.migrate.rocketmq
+          com.google.protobuf.   client.migrate client.migrate.rocketmq
           com.github.luben.      broker.serve.remoting.message broker.state.codec
           net.jpountz.           broker.serve.remoting.message broker.state.codec
-          org.apache.rocketmq.   client.migrate client.migrate.rocketmq
+          org.apache.rocketmq.   client.migrate.rocketmq
           picocli.               client.cli client.cli.access client.cli.base client.cli.bench
           picocli.               client.cli.cluster client.cli.messages client.cli.topics
           io.opentelemetry.      client.otel

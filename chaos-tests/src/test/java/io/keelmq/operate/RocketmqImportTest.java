@@ -11,7 +11,9 @@ import io.keelmq.local.Distribution;
 import io.keelmq.sdk.CachedTool;
 import io.keelmq.sdk.Processes;
 import io.keelmq.testing.ManyPrograms;
+import io.keelmq.testing.Progress;
 import io.keelmq.testing.Tools;
+import io.keelmq.v1.FindMessagesRequest;
 import io.keelmq.v1.Message;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -115,6 +117,28 @@ class RocketmqImportTest {
         "{\"topic\":\"orders\",\"copied\":1,\"present\":300,\"missed\":0,\"skipped\":1,",
         "skipped (unreadable): 1 of topic orders, b/0@100");
     assertEquals("after the damaged one", order(2, 100).getBody().toStringUtf8());
+
+    nextStage();
+    String finished = importWithExitCode(5, "--finish", "--skip", "unreadable,transactions");
+    assertHas(finished, "not copied (timers): 1 of all topics on a");
+    assertEquals(1, finished.lines().filter(line -> line.contains("not copied")).count(), finished);
+    assertFalse(finished.contains("becomes a dead letter"), finished);
+    var pending = FindMessagesRequest.newBuilder().setTopic("orders").setPending(true).setMax(10);
+    assertEquals(
+        List.of("in an hour", "in two hours"),
+        keel.client().inspector().findAll(pending.build(), soFar -> true).getMessagesList().stream()
+            .map(found -> found.getMessage().getBody().toStringUtf8())
+            .sorted()
+            .toList());
+    assertEquals(
+        1, keel.client().admin().describeTopic("%DLQ%billing").getQueues(0).getEndOffset());
+
+    nextStage();
+    assertHas(
+        importWithExitCode(0, "--finish", "--skip", "unreadable,transactions,timers"),
+        "orders: copied 0,");
+    Progress.untilEquals(
+        102, () -> keel.client().admin().describeTopic("orders").getQueues(1).getEndOffset());
   }
 
   private void nextStage() throws IOException {

@@ -1,69 +1,73 @@
 package io.keelmq.client.cli;
 
-import io.keelmq.client.Admin;
 import io.keelmq.client.KeelClient;
-import io.keelmq.client.RequestRejected;
 import io.keelmq.client.cli.base.CliCommand;
 import io.keelmq.client.cli.base.CliError;
+import io.keelmq.client.cli.base.Console;
 import io.keelmq.client.cli.base.ExitCodes;
 import io.keelmq.client.cli.base.FailureMessages;
 import io.keelmq.client.cli.base.ParentCommand;
 import io.keelmq.client.cli.base.ProgressLine;
+import io.keelmq.client.cli.base.Table;
+import io.keelmq.client.migrate.Follower;
 import io.keelmq.client.migrate.ImportReport;
-import io.keelmq.client.migrate.ImportSource;
+import io.keelmq.client.migrate.Migration;
+import io.keelmq.client.migrate.MigrationStatus;
 import io.keelmq.client.migrate.Omission;
 import io.keelmq.client.migrate.Omission.Kind;
-import io.keelmq.client.migrate.RocketmqLibrary;
-import io.keelmq.client.migrate.TopicImport;
+import io.keelmq.client.migrate.Pace;
+import io.keelmq.client.migrate.SingleImport;
+import io.keelmq.client.migrate.rocketmq.Rocketmq;
+import io.keelmq.common.Daemons;
 import io.keelmq.common.Json;
-import io.keelmq.v1.ConsumerGroup;
-import io.keelmq.v1.TopicType;
 import java.io.IOException;
-import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Collection;
 import java.util.List;
-import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.Executors;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
-import java.util.stream.Collectors;
+import java.util.concurrent.locks.LockSupport;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
 
 /** {@code keelmq import}. */
 @Command(
     name = "import",
     description = "Copies data from another broker.",
-    subcommands = ImportCommand.Rocketmq.class)
+    subcommands = {
+      ImportCommand.Copy.class,
+      ImportCommand.Status.class,
+      ImportCommand.Group.class,
+      ImportCommand.Offsets.class
+    })
 final class ImportCommand extends ParentCommand {
 
   @Command(
       name = "rocketmq",
       description = {
-        "Copies topics, their messages, and consumer groups with their offsets from RocketMQ 5.1 or later.",
+        "Copies topics, their messages, and consumer groups with their offsets from RocketMQ 4.9 or later.",
         "A repeat copies only what is new. ROCKETMQ_ACCESS_KEY and ROCKETMQ_SECRET name a user there."
       })
-  static final class Rocketmq extends CliCommand {
-    /** In the order in which a message passes them, so that none escapes between two counts. */
-    private static final List<Kind> OUTSIDE_QUEUES =
-        List.of(Kind.TRANSACTIONS, Kind.TIMERS, Kind.RETRIES, Kind.DEAD_LETTERS, Kind.UNREADABLE);
+  static final class Copy extends CliCommand {
+    private static final long PROGRESS_SECONDS = 10;
+
+    @Mixin SourceOptions source;
+
+    @Mixin PlanOptions plan;
+
+    @Option(names = "--follow", description = "copies until it is stopped, while applications move")
+    boolean follow;
 
     @Option(
-        names = "--from",
-        required = true,
-        paramLabel = "HOST:PORT",
-        description = "RocketMQ's name servers")
-    String from;
-
-    @Option(
-        names = "--rocketmq-home",
-        required = true,
-        paramLabel = "FOLDER",
-        description = "an installation of RocketMQ 5, whose SDK is used")
-    Path home;
-
-    @Option(names = "--topics", split = ",", paramLabel = "TOPIC", description = "default: all")
-    List<String> only = List.of();
+        names = "--finish",
+        description = "the last step: also copies delayed messages and retries that still wait")
+    boolean finish;
 
     @Option(
         names = "--skip",
@@ -81,89 +85,74 @@ final class ImportCommand extends ParentCommand {
 
     @Override
     public Integer call() {
-      progress = ProgressLine.start(console(), () -> copied.get() + " copied; " + step);
+      if ((follow && finish) || (plan.isAsked() && (follow || finish))) {
+        throw CliError.usage("expected at most one of --plan, --follow and --finish");
+      }
+      if (plan.isAsked()) {
+        return withCluster(
+            cluster ->
+                source.with(
+                    console(), from -> plan.run(this, from, cluster.client(), source.only)));
+      }
+      progress = ProgressLine.startIf(!follow, console(), () -> copied.get() + " copied; " + step);
       try {
-        return withCluster(cluster -> copyTo(cluster.client()));
+        return withCluster(cluster -> source.with(console(), from -> copy(from, cluster.client())));
       } finally {
         progress.close();
       }
     }
 
-    private int copyTo(KeelClient client) {
-      Map<String, String> variables = console().variables();
-      try (ImportSource source =
-          RocketmqLibrary.connect(
-              home,
-              from.replace(',', ';'),
-              variables.getOrDefault("ROCKETMQ_ACCESS_KEY", ""),
-              variables.getOrDefault("ROCKETMQ_SECRET", ""))) {
-        Map<String, TopicType> topics = source.topics();
-        for (String topic : only) {
-          if (!topics.containsKey(topic)) {
-            throw new CliError(
-                ExitCodes.NOT_FOUND, "TOPIC_NOT_FOUND", "RocketMQ has no topic " + topic);
-          }
+    private int copy(Rocketmq from, KeelClient client) throws IOException {
+      Migration.Mode single = finish ? Migration.Mode.FINISH : Migration.Mode.ONCE;
+      var pace = new ConsolePace(console());
+      try (var migration =
+          Migration.open(
+              from, client, follow ? Migration.Mode.FOLLOW : single, source.only, report)) {
+        if (follow) {
+          follow(new Follower(migration, pace), pace);
+        } else {
+          new SingleImport(migration, pace).run();
         }
-        List<ConsumerGroup> groups = create(source.groups(), client.admin());
-        Collection<String> chosen = only.isEmpty() ? topics.keySet() : only;
-        // Before the copy: a message that enters its queue meanwhile is then copied or new.
-        List<Omission> outside = outsideQueues(source, chosen);
-        int number = 0;
-        for (String topic : chosen) {
-          step = "topic %d of %d, %s".formatted(++number, chosen.size(), topic);
-          try {
-            TopicImport.Result result =
-                new TopicImport(source, client, topic, report).run(topics.get(topic), groups);
-            progress.without(() -> print(topic, result));
-          } catch (IOException | RequestRejected e) {
-            report.failed("topic " + topic + " is not copied completely", e);
-          }
-        }
-        outside.forEach(report::omitted);
-        return report.exitCode();
-      } catch (IOException e) {
-        throw new CliError(ExitCodes.FAILED, "IMPORT_FAILED", e.getMessage(), e);
+      }
+      return report.exitCode();
+    }
+
+    /** Another thread prints, because a round lasts for as long as KeelMQ is down. */
+    private void follow(Follower follower, Pace pace) throws IOException {
+      var timer = Executors.newSingleThreadScheduledExecutor(Daemons.named("keelmq-import-lag"));
+      try {
+        var unused =
+            timer.scheduleWithFixedDelay(
+                () -> follower.progress().ifPresent(last -> print(last, pace)),
+                PROGRESS_SECONDS,
+                PROGRESS_SECONDS,
+                TimeUnit.SECONDS);
+        follower.run();
+      } finally {
+        timer.shutdown();
       }
     }
 
-    private List<Omission> outsideQueues(ImportSource source, Collection<String> topics) {
-      var found = new ArrayList<Omission>();
-      for (Kind kind : OUTSIDE_QUEUES) {
-        try {
-          found.addAll(source.outsideQueues(kind, topics));
-        } catch (IOException e) {
-          String what = "messages of the kind " + kind + " cannot be counted";
-          if (report.skips(kind)) {
-            report.note(what + ": " + e.getMessage());
-          } else {
-            report.failed(what + " (--skip " + kind + " accepts that)", e);
-          }
-        }
-      }
-      return found;
+    private void print(Follower.Progress last, Pace pace) {
+      Duration age = pace.elapsed().minus(last.time());
+      printResult(
+          new Json()
+              .put("copied", copied.get())
+              .put("lag", last.lag())
+              .put("problems", last.problems())
+              .put("age_ms", age.toMillis()),
+          "copied %d, lag %d, problems %d%s"
+              .formatted(
+                  copied.get(),
+                  last.lag(),
+                  last.problems(),
+                  age.toSeconds() < PROGRESS_SECONDS
+                      ? ""
+                      : ", measured " + age.toSeconds() + " s ago"));
+      out().flush();
     }
 
-    /** Returns those that exist afterwards. */
-    private List<ConsumerGroup> create(List<ConsumerGroup> groups, Admin admin) {
-      Set<String> present =
-          admin.consumerGroups().stream()
-              .map(ConsumerGroup::getConsumerGroup)
-              .collect(Collectors.toSet());
-      var created = new ArrayList<ConsumerGroup>();
-      for (ConsumerGroup group : groups) {
-        try {
-          created.add(
-              present.contains(group.getConsumerGroup())
-                  ? group
-                  : admin.createConsumerGroup(group));
-        } catch (RequestRejected e) {
-          report.failed("group " + group.getConsumerGroup() + " is not copied completely", e);
-        }
-      }
-      return created;
-    }
-
-    private void print(String topic, TopicImport.Result result) {
+    private void print(String topic, ImportReport.Result result) {
       printResult(
           new Json()
               .put("topic", topic)
@@ -215,14 +204,20 @@ final class ImportCommand extends ParentCommand {
         copied.incrementAndGet();
       }
 
-      /** The other topics and groups are still copied. */
-      synchronized void failed(String what, Exception why) {
-        progress.without(
-            () ->
-                root()
-                    .report(
-                        FailureMessages.oneLine(what + ": " + why.getMessage()), "IMPORT_FAILED"));
+      @Override
+      public synchronized void failed(String text) {
+        progress.without(() -> root().report(FailureMessages.oneLine(text), "IMPORT_FAILED"));
         failed = true;
+      }
+
+      @Override
+      public void began(String topic, int number, int topics) {
+        step = "topic %d of %d, %s".formatted(number, topics, topic);
+      }
+
+      @Override
+      public void completed(String topic, Result result) {
+        progress.without(() -> print(topic, result));
       }
 
       synchronized int exitCode() {
@@ -231,6 +226,209 @@ final class ImportCommand extends ParentCommand {
         }
         return incomplete ? ExitCodes.PRECONDITION : ExitCodes.OK;
       }
+    }
+  }
+
+  /** A command that says whether the next step of a migration can be taken. */
+  abstract static class Gate extends CliCommand {
+    @Mixin SourceOptions source;
+
+    @Option(
+        names = "--wait",
+        paramLabel = "TIME",
+        description = "how long to wait; default: not at all")
+    Duration limit = Duration.ZERO;
+
+    @Override
+    public final Integer call() {
+      return withCluster(
+          cluster ->
+              source.with(
+                  console(),
+                  from -> {
+                    List<String> waitsFor =
+                        check(
+                            new MigrationStatus(cluster.client(), new ConsolePace(console())),
+                            from);
+                    out().flush();
+                    waitsFor.forEach(
+                        reason ->
+                            root().report(FailureMessages.oneLine(reason), "IMPORT_INCOMPLETE"));
+                    return waitsFor.isEmpty() ? ExitCodes.OK : ExitCodes.PRECONDITION;
+                  }));
+    }
+
+    /** Returns what the step still waits for. */
+    abstract List<String> check(MigrationStatus status, Rocketmq from) throws IOException;
+  }
+
+  @Command(
+      name = "status",
+      description = {
+        "Shows how far the topics are copied, and which groups have moved.",
+        "Ends with 5 unless all messages that RocketMQ has at the start are copied."
+      })
+  static final class Status extends Gate {
+    @Option(names = "--consumed", description = "their groups must also have consumed the topics")
+    boolean consumed;
+
+    @Override
+    List<String> check(MigrationStatus status, Rocketmq from) throws IOException {
+      MigrationStatus.Overview overview = status.awaitCopies(from, source.only, consumed, limit);
+      var table = new Table("TOPIC", "COPIED", "LAG", "GROUPS_HERE", "GROUPS_TO_MOVE");
+      for (MigrationStatus.TopicStatus topic : overview.topics()) {
+        table.row(
+            topic.topic(),
+            topic.copied(),
+            topic.lag(),
+            cell(topic.groupsHere()),
+            cell(topic.groupsToMove()));
+        if (json()) {
+          out()
+              .line(
+                  new Json()
+                      .put("topic", topic.topic())
+                      .put("copied", topic.copied())
+                      .put("lag", topic.lag())
+                      .putTexts("groups_here", topic.groupsHere())
+                      .putTexts("groups_to_move", topic.groupsToMove())
+                      .toString());
+        }
+      }
+      if (!json()) {
+        table.print(out());
+      }
+      return overview.waitsFor();
+    }
+
+    private static String cell(List<String> groups) {
+      return groups.isEmpty() ? "-" : String.join(",", groups);
+    }
+  }
+
+  @Command(
+      name = "group",
+      description = {
+        "Sets the offsets of a consumer group that has stopped in RocketMQ.",
+        "Ends with 5 while it has consumers there, or what it has consumed is not copied."
+      })
+  static final class Group extends Gate {
+    @Parameters(paramLabel = "GROUP", description = "the consumer group")
+    String group;
+
+    @Override
+    List<String> check(MigrationStatus status, Rocketmq from) throws IOException {
+      MigrationStatus.GroupMove move = status.moveGroup(from, source.only, group, limit);
+      if (move.waitsFor().isEmpty()) {
+        var lines = new ArrayList<String>();
+        move.begun()
+            .forEach(
+                topic ->
+                    lines.add(
+                        "group %s consumes topic %s here already, and keeps its offsets"
+                            .formatted(group, topic)));
+        if (move.begun().isEmpty() && move.moved().isEmpty()) {
+          lines.add(
+              "RocketMQ has no offsets of group "
+                  + group
+                  + ", so it starts as a new group, and may skip older messages");
+        }
+        if (move.repeated() > 0) {
+          lines.add(
+              "it gets up to %d messages again, because they follow one that RocketMQ does not have"
+                  .formatted(move.repeated()));
+        }
+        lines.add("group " + group + " is ready: start its consumers with KeelMQ's address");
+        printResult(
+            new Json()
+                .put("group", group)
+                .putTexts("moved", move.moved())
+                .putTexts("begun", move.begun())
+                .put("repeated", move.repeated()),
+            String.join("\n", lines));
+      }
+      return move.waitsFor();
+    }
+  }
+
+  @Command(
+      name = "offsets",
+      description = "Translates offsets of RocketMQ that an application keeps itself.")
+  static final class Offsets extends CliCommand {
+    private static final Pattern OFFSET = Pattern.compile("(.+)/(\\d{1,9})@(\\d{1,18})");
+
+    @Parameters(index = "0", paramLabel = "TOPIC", description = "the topic")
+    String topic;
+
+    @Parameters(
+        index = "1..*",
+        arity = "1..*",
+        paramLabel = "BROKER/QUEUE@OFFSET",
+        description = "the next message to read in RocketMQ")
+    List<String> offsets;
+
+    @Override
+    public Integer call() {
+      List<Matcher> parsed = offsets.stream().map(Offsets::parse).toList();
+      return withCluster(
+          cluster -> {
+            try {
+              print(new MigrationStatus(cluster.client(), new ConsolePace(console())), parsed);
+              return ExitCodes.OK;
+            } catch (IOException e) {
+              throw SourceOptions.failure(e);
+            }
+          });
+    }
+
+    private static Matcher parse(String text) {
+      Matcher parts = OFFSET.matcher(text);
+      if (!parts.matches()) {
+        throw CliError.usage("expected an offset such as broker-a/0@1500, found " + text);
+      }
+      return parts;
+    }
+
+    private void print(MigrationStatus status, List<Matcher> parsed) throws IOException {
+      var table = new Table("FROM", "QUEUE", "OFFSET", "REPEATED");
+      var objects = new ArrayList<Json>();
+      for (Matcher from : parsed) {
+        MigrationStatus.Translation to =
+            status.translate(
+                topic,
+                from.group(1),
+                Integer.parseInt(from.group(2)),
+                Long.parseLong(from.group(3)));
+        table.row(from.group(), to.queue(), to.offset(), to.repeated());
+        objects.add(
+            new Json()
+                .put("from", from.group())
+                .put("queue", to.queue())
+                .put("offset", to.offset())
+                .put("repeated", to.repeated()));
+      }
+      if (json()) {
+        objects.forEach(object -> out().line(object.toString()));
+      } else {
+        table.print(out());
+      }
+    }
+  }
+
+  private record ConsolePace(Console console) implements Pace {
+    @Override
+    public Duration elapsed() {
+      return Duration.ofNanos(console.nanos().getAsLong());
+    }
+
+    @Override
+    public void pause(Duration time) {
+      LockSupport.parkNanos(time.toNanos());
+    }
+
+    @Override
+    public boolean isStopped() {
+      return console.stop().requested();
     }
   }
 }

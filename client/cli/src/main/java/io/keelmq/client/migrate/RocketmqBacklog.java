@@ -1,108 +1,95 @@
 package io.keelmq.client.migrate;
 
-import static io.keelmq.client.migrate.RocketmqSource.TIMEOUT_MILLIS;
-
 import io.keelmq.client.migrate.Omission.Kind;
+import io.keelmq.client.migrate.rocketmq.Page;
+import io.keelmq.client.migrate.rocketmq.Rocketmq;
+import io.keelmq.client.migrate.rocketmq.Rocketmq.Range;
+import io.keelmq.client.migrate.rocketmq.StoredMessage;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Collection;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
-import java.util.TreeMap;
 import java.util.TreeSet;
-import org.apache.rocketmq.client.consumer.DefaultMQPullConsumer;
-import org.apache.rocketmq.client.consumer.PullResult;
-import org.apache.rocketmq.client.consumer.PullStatus;
-import org.apache.rocketmq.client.exception.MQBrokerException;
-import org.apache.rocketmq.client.impl.MQClientAPIImpl;
-import org.apache.rocketmq.common.MixAll;
-import org.apache.rocketmq.common.PopAckConstants;
-import org.apache.rocketmq.common.TopicConfig;
-import org.apache.rocketmq.common.constant.PermName;
-import org.apache.rocketmq.common.message.MessageQueue;
-import org.apache.rocketmq.common.topic.TopicValidator;
-import org.apache.rocketmq.remoting.protocol.admin.OffsetWrapper;
-import org.apache.rocketmq.remoting.protocol.admin.TopicOffset;
 
-/**
- * Counts the messages that one broker of RocketMQ keeps where an import cannot read them. For one
- * thread. {@link RocketmqLibrary} loads this class.
- */
-// For the pull consumer; see RocketmqSource.
-@SuppressWarnings("deprecation")
+/** Counts the messages of one broker of RocketMQ that an import does not copy. For one thread. */
 final class RocketmqBacklog {
+  /** The names of the topics with the expired deliveries of POP begin with this. */
+  static final String DELIVERIES = "rmq_sys_REVIVE_LOG_";
+
   /** With these settings a broker keeps such messages in RocksDB, and no call counts them. */
   private static final Map<Kind, List<String>> HIDING_SETTINGS =
       Map.of(
           Kind.TIMERS, List.of("popConsumerKVServiceEnable", "timerRocksDBEnable"),
           Kind.TRANSACTIONS, List.of("transRocksDBEnable"));
 
-  private static final int PAGE_MESSAGES = 32;
+  private static final String LEVEL_FIGURE = "scheduleMessageOffset_";
+  private static final String CLOSED =
+      "their queues are closed for reading: check perm and readQueueNums";
 
-  private final MQClientAPIImpl api;
-  private final DefaultMQPullConsumer reader;
+  private final Rocketmq source;
+  private final Survey survey;
   private final String broker;
-  private final String address;
   private final List<Omission> found = new ArrayList<>();
-  private Map<String, TopicConfig> configs = Map.of();
 
-  RocketmqBacklog(
-      MQClientAPIImpl api, DefaultMQPullConsumer reader, String broker, String address) {
-    this.api = api;
-    this.reader = reader;
+  RocketmqBacklog(Rocketmq source, Survey survey, String broker) {
+    this.source = source;
+    this.survey = survey;
     this.broker = broker;
-    this.address = address;
   }
 
-  /**
-   * @param consumers the consumer groups of each topic that is imported
-   */
-  List<Omission> count(Kind kind, Map<String, Set<String>> consumers) throws Exception {
-    for (String setting : HIDING_SETTINGS.getOrDefault(kind, List.of())) {
-      if ("true".equals(api.getBrokerConfig(address, TIMEOUT_MILLIS).getProperty(setting))) {
-        throw new IOException("broker %s has %s=true".formatted(broker, setting));
+  static boolean isDelivery(StoredMessage message) {
+    return "ck".equals(message.properties().get("TAGS"));
+  }
+
+  /** The waiting messages that a broker's figures count, except those that are handed over. */
+  static long timers(Map<String, String> figures, Handover handover) {
+    long timers = 0;
+    for (var figure : figures.entrySet()) {
+      String name = figure.getKey();
+      if (name.equals("timerCongestNum") || name.equals("timerOffsetBehind")) {
+        timers += handover.timerMillis() > 0 ? 0 : Long.parseLong(figure.getValue());
+      } else if (name.startsWith(LEVEL_FIGURE)
+          && Integer.parseInt(name.substring(LEVEL_FIGURE.length()))
+              > handover.levelOffsets().size()) {
+        String[] deliveredAndEnd = figure.getValue().split(",", -1);
+        timers += Long.parseLong(deliveredAndEnd[1]) - Long.parseLong(deliveredAndEnd[0]);
       }
     }
-    configs = api.getAllTopicConfig(address, TIMEOUT_MILLIS).getTopicConfigTable();
-    switch (kind) {
-      case TRANSACTIONS -> countTransactions();
-      case TIMERS -> countTimers();
-      case RETRIES -> countRetries(consumers);
-      case DEAD_LETTERS -> countDeadLetters(consumers.values());
-      case UNREADABLE -> countClosedQueues(consumers.keySet());
-      case REFUSED, DELETED, NEW -> {
-        // These are found while a queue is copied.
-      }
-    }
+    return timers;
+  }
+
+  List<Omission> found() {
     return found;
   }
 
-  private void countTransactions() throws Exception {
+  void countTransactions() throws IOException {
+    requireVisible(Kind.TRANSACTIONS);
+    var halves = new SourceQueue("RMQ_SYS_TRANS_HALF_TOPIC", broker, 0);
+    var range =
+        new Range(
+            source.firstOffset(broker, halves.topic(), 0),
+            source.endOffset(broker, halves.topic(), 0),
+            0);
     add(
         Kind.TRANSACTIONS,
-        lag(MixAll.CID_SYS_RMQ_TRANS, TopicValidator.RMQ_SYS_TRANS_HALF_TOPIC),
+        lag("CID_RMQ_SYS_TRANS", halves, range),
         "all topics",
         "half messages that may be undecided: wait for the broker's next transaction check");
   }
 
   /**
    * A POP consumer's offset passes a message when it is delivered. Until its invisible time ends,
-   * only a timer remembers the delivery, and the broker does not say whose timers it has.
+   * only a timer remembers the delivery.
+   *
+   * @param waiting the timers and delayed messages that are not due
    */
-  private void countTimers() throws Exception {
-    long timers = 0;
-    for (var figure : api.getBrokerRuntimeInfo(address, TIMEOUT_MILLIS).getTable().entrySet()) {
-      String name = figure.getKey();
-      if (name.equals("timerCongestNum") || name.equals("timerOffsetBehind")) {
-        timers += Long.parseLong(figure.getValue());
-      } else if (name.startsWith("scheduleMessageOffset_")) {
-        String[] deliveredAndEnd = figure.getValue().split(",", -1);
-        timers += Long.parseLong(deliveredAndEnd[1]) - Long.parseLong(deliveredAndEnd[0]);
-      }
-    }
-    for (String topic : configs.keySet()) {
-      if (topic.startsWith(PopAckConstants.REVIVE_TOPIC)) {
+  void countTimers(long waiting) throws IOException {
+    requireVisible(Kind.TIMERS);
+    long timers = waiting;
+    for (String topic : survey.topicsOf(broker).keySet()) {
+      if (topic.startsWith(DELIVERIES)) {
         timers += dueDeliveries(topic);
       }
     }
@@ -113,113 +100,111 @@ final class RocketmqBacklog {
         "delayed messages, retries that are not due, or deliveries that may be in flight: wait until they are due");
   }
 
-  /** Counts up to a page for each queue of expired deliveries that the broker has not examined. */
-  private long dueDeliveries(String reviveTopic) throws Exception {
-    long due = 0;
-    for (var queue : progress(PopAckConstants.REVIVE_GROUP, reviveTopic).entrySet()) {
-      // This offset is that of the last examined delivery. Acknowledgements may follow it for ever.
-      long next = queue.getValue().getConsumerOffset() + 1;
-      if (next < queue.getValue().getBrokerOffset()) {
-        PullResult pulled =
-            reader.pull(
-                queue.getKey(), PopAckConstants.CK_TAG, next, PAGE_MESSAGES, TIMEOUT_MILLIS);
-        due += pulled.getPullStatus() == PullStatus.FOUND ? pulled.getMsgFoundList().size() : 0;
+  /**
+   * @param kind retries or dead letters
+   * @param finishing true: only those in closed queues, because the others are copied
+   */
+  void countFailures(Kind kind, boolean finishing) throws IOException {
+    var counted = new HashSet<String>();
+    for (FailureTopic failures : FailureTopic.of(survey, survey.topics().keySet())) {
+      if (failures.hasDeadLetters() == (kind == Kind.DEAD_LETTERS)
+          && counted.add(failures.name())) {
+        long messages = 0;
+        for (var queue : survey.measure(broker, failures.name()).entrySet()) {
+          if (!finishing || !survey.isReadable(queue.getKey())) {
+            messages += lag(failures.group(), queue.getKey(), queue.getValue());
+          }
+        }
+        add(
+            kind,
+            messages,
+            "topic " + failures.name(),
+            finishing ? CLOSED : "--finish copies them");
       }
     }
-    return due;
   }
 
-  /** A push consumer has one retry topic. A POP consumer has one for each topic, in two forms. */
-  private void countRetries(Map<String, Set<String>> consumers) throws Exception {
-    var groupsByRetryTopic = new TreeMap<String, String>();
-    consumers.forEach(
-        (topic, groups) -> {
-          for (String group : groups) {
-            for (String suffix : List.of("", "_" + topic, "+" + topic)) {
-              groupsByRetryTopic.put(MixAll.getRetryTopic(group) + suffix, group);
-            }
-          }
-        });
-    for (var retries : groupsByRetryTopic.entrySet()) {
-      add(
-          Kind.RETRIES,
-          lag(retries.getValue(), retries.getKey()),
-          "topic " + retries.getKey(),
-          "let group " + retries.getValue() + " consume them in RocketMQ");
+  /** A consumer can still fail a message, and its retry would stay behind. */
+  void requireNoConsumers() throws IOException {
+    var groups = new TreeSet<String>();
+    survey.topics().keySet().forEach(topic -> groups.addAll(survey.groupsOf(topic)));
+    for (String group : groups) {
+      if (source.consumers(broker, group).isPresent()) {
+        throw new IOException("group %s still has consumers on broker %s".formatted(group, broker));
+      }
     }
   }
 
-  private void countDeadLetters(Collection<Set<String>> consumers) throws Exception {
-    var topics = new TreeSet<String>();
-    consumers.forEach(groups -> groups.forEach(group -> topics.add(MixAll.getDLQTopic(group))));
-    for (String topic : topics) {
+  /** Those of groups that consume none of the topics. */
+  void countOtherDeadLetters() throws IOException {
+    var others = new TreeSet<>(survey.topicsOf(broker).keySet());
+    others.removeIf(topic -> !topic.startsWith(FailureTopic.DEAD_LETTERS));
+    FailureTopic.of(survey, survey.topics().keySet())
+        .forEach(copied -> others.remove(copied.name()));
+    for (String topic : others) {
+      long letters =
+          survey.measure(broker, topic).values().stream()
+              .mapToLong(range -> range.endOffset() - range.firstOffset())
+              .sum();
       add(
           Kind.DEAD_LETTERS,
-          ranges(topic).values().stream().mapToLong(RocketmqBacklog::size).sum(),
+          letters,
           "topic " + topic,
-          "they stay in RocketMQ");
+          "their group consumes no topic: export them in RocketMQ, then skip them");
     }
   }
 
-  /** The route of a topic lacks the queues that consumers may not read. */
-  private void countClosedQueues(Set<String> topics) throws Exception {
-    int brokerPermission = brokerPermission();
-    for (String topic : topics) {
-      TopicConfig config = configs.get(topic);
-      if (config == null) {
-        continue;
-      }
-      int readable =
-          PermName.isReadable(config.getPerm() & brokerPermission) ? config.getReadQueueNums() : 0;
+  void countClosedQueues() throws IOException {
+    for (String topic : survey.topics().keySet()) {
       long closed = 0;
-      for (var queue : ranges(topic).entrySet()) {
-        closed += queue.getKey().getQueueId() < readable ? 0 : size(queue.getValue());
+      for (var queue : survey.measure(broker, topic).entrySet()) {
+        closed +=
+            survey.isReadable(queue.getKey())
+                ? 0
+                : queue.getValue().endOffset() - queue.getValue().firstOffset();
       }
       add(
           Kind.UNREADABLE,
           closed,
           "topic " + topic,
-          "their queues are closed for reading: check perm and readQueueNums");
+          survey.isLite(broker, topic)
+              ? "a lite topic cannot be copied: consume them in RocketMQ"
+              : CLOSED);
     }
   }
 
-  /** A broker can refuse to show its settings. The permission of each topic then decides alone. */
-  private int brokerPermission() throws Exception {
-    try {
-      String permission =
-          api.getBrokerConfig(address, TIMEOUT_MILLIS).getProperty("brokerPermission");
-      return permission == null ? PermName.PERM_READ : Integer.parseInt(permission);
-    } catch (MQBrokerException e) {
-      return PermName.PERM_READ;
+  private void requireVisible(Kind kind) throws IOException {
+    Map<String, String> settings = source.settings(broker);
+    for (String setting : HIDING_SETTINGS.get(kind)) {
+      if ("true".equals(settings.get(setting))) {
+        throw new IOException("broker %s has %s=true".formatted(broker, setting));
+      }
     }
   }
 
-  private long lag(String group, String topic) throws Exception {
-    Map<MessageQueue, TopicOffset> ranges = ranges(topic);
-    long lag = 0;
-    for (var queue : progress(group, topic).entrySet()) {
-      TopicOffset range = ranges.get(queue.getKey());
-      long next =
-          Math.max(queue.getValue().getConsumerOffset(), range == null ? 0 : range.getMinOffset());
-      lag += Math.max(0, queue.getValue().getBrokerOffset() - next);
+  /** Counts up to a page for each queue of expired deliveries that the broker has not examined. */
+  private long dueDeliveries(String topic) throws IOException {
+    long due = 0;
+    for (var measured : survey.measure(broker, topic).entrySet()) {
+      int queue = measured.getKey().number();
+      // This offset is that of the last examined delivery. Acknowledgements may follow it for ever.
+      long examined = source.offset(broker, "CID_RMQ_SYS_REVIVE_GROUP", topic, queue).orElse(-1);
+      long next = Math.max(examined + 1, measured.getValue().firstOffset());
+      long inPage = 0;
+      while (inPage == 0 && next < measured.getValue().endOffset()) {
+        Page page =
+            source.pull(broker, topic, queue, next, SourceCursor.PAGE_MESSAGES, Duration.ZERO);
+        inPage = page.messages().stream().filter(RocketmqBacklog::isDelivery).count();
+        next = Math.max(next + 1, page.nextOffset());
+      }
+      due += inPage;
     }
-    return lag;
+    return due;
   }
 
-  private Map<MessageQueue, OffsetWrapper> progress(String group, String topic) throws Exception {
-    return configs.containsKey(topic)
-        ? api.getConsumeStats(address, group, topic, TIMEOUT_MILLIS).getOffsetTable()
-        : Map.of();
-  }
-
-  private Map<MessageQueue, TopicOffset> ranges(String topic) throws Exception {
-    return configs.containsKey(topic)
-        ? api.getTopicStatsInfo(address, topic, TIMEOUT_MILLIS).getOffsetTable()
-        : Map.of();
-  }
-
-  private static long size(TopicOffset range) {
-    return range.getMaxOffset() - range.getMinOffset();
+  private long lag(String group, SourceQueue queue, Range range) {
+    return Math.max(
+        0, range.endOffset() - Math.max(range.firstOffset(), survey.committed(group, queue)));
   }
 
   private void add(Kind kind, long messages, String what, String reason) {

@@ -1,266 +1,225 @@
 package io.keelmq.client.migrate;
 
-import io.keelmq.client.KeelClient;
-import io.keelmq.client.MessagePlace;
-import io.keelmq.client.Producer;
-import io.keelmq.client.StartAt;
-import io.keelmq.v1.ConsumerGroup;
-import io.keelmq.v1.QueueProgress;
+import io.keelmq.client.Admin;
+import io.keelmq.client.RequestRejected;
+import io.keelmq.client.migrate.rocketmq.Rocketmq.Range;
+import io.keelmq.v1.Code;
 import io.keelmq.v1.QueueState;
 import io.keelmq.v1.TopicType;
 import java.io.IOException;
 import java.time.Duration;
-import java.util.ArrayList;
-import java.util.Collection;
+import java.util.ArrayDeque;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalInt;
+import java.util.OptionalLong;
 import java.util.TreeMap;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ConcurrentLinkedQueue;
-import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
-import java.util.regex.Pattern;
-import java.util.stream.Collectors;
 
 /**
- * Copies one topic, each queue of the source into a queue of its own. Every copy names its origin,
- * so the topic itself shows where an interrupted import continues. For one thread.
+ * One topic of an import. It gives each queue of RocketMQ a queue of its own here, and finds where
+ * its copy continues. For one thread at a time.
  */
-public final class TopicImport {
-  /** Each worker has one page and one unpacked message in memory. */
-  private static final int WORKERS = 8;
+final class TopicImport {
+  static final String SHARED = "without --follow or --finish, an import needs the topic for itself";
 
-  private static final long BUFFER_BYTES = 32 << 20;
+  /** A topic without new messages is measured less and less often, down to every tenth round. */
+  private static final int MAX_SKIPPED_ROUNDS = 10;
 
-  /** How long a copy may wait for buffer space, and then for its receipt. */
-  private static final Duration PATIENCE = Duration.ofMinutes(2);
+  private static final int QUIET_ROUNDS_PER_SKIP = 20;
 
-  /**
-   * @param present messages that earlier imports have copied
-   * @param missed messages that the source has deleted before this import reached them
-   * @param skipped messages that were refused or unreadable
-   */
-  public record Result(long copied, long present, long missed, long skipped, int groupsMoved) {}
-
-  private final ImportSource source;
-  private final KeelClient client;
+  private final Sides sides;
   private final String topic;
-  private final ImportReport report;
-  private List<ImportSource.Queue> queues = List.of();
+  private final Map<SourceQueue, QueueCopy> queues = new LinkedHashMap<>();
+  private List<QueueCopy> measured = List.of();
+  private long quietRounds;
+  private boolean checked;
 
-  public TopicImport(ImportSource source, KeelClient client, String topic, ImportReport report) {
-    this.source = source;
-    this.client = client;
+  TopicImport(Sides sides, String topic) {
+    this.sides = sides;
     this.topic = topic;
-    this.report = report;
   }
 
-  /**
-   * @param groups of the source; they exist here too
-   */
-  public Result run(TopicType type, List<ConsumerGroup> groups) throws IOException {
-    // Before the queues are measured, so that no group is ahead of what is copied.
-    Map<String, Map<String, Long>> offsets = source.offsets(topic);
-    queues = source.queues(topic);
-    if (client.admin().topics().stream().noneMatch(each -> each.getTopic().equals(topic))) {
-      client.admin().createTopic(topic, type, queues.size(), Duration.ZERO);
+  String name() {
+    return topic;
+  }
+
+  /** Counts a round, and returns whether it should measure this topic. */
+  boolean isDue() {
+    quietRounds++;
+    return quietRounds % Math.min(MAX_SKIPPED_ROUNDS, 1 + quietRounds / QUIET_ROUNDS_PER_SKIP) == 0;
+  }
+
+  /** The next {@link #aimAt} compares the checkpoints with the topic here. */
+  void checkAgain() {
+    checked = false;
+  }
+
+  /** The queues that can be read, with their present ranges. */
+  Map<SourceQueue, Range> measure(Survey survey) throws IOException {
+    Map<SourceQueue, Range> ranges = survey.measure(topic);
+    ranges.keySet().removeIf(queue -> !survey.isReadable(queue));
+    return ranges;
+  }
+
+  /** Returns the topic's queues here. */
+  List<QueueState> createIfMissing(TopicType type, int queueCount) {
+    Admin admin = sides.client().admin();
+    try {
+      return admin.describeTopic(topic).getQueuesList();
+    } catch (RequestRejected e) {
+      if (e.code() != Code.TOPIC_NOT_FOUND) {
+        throw e;
+      }
     }
-    try (var lock = new ImportLock(client, topic, report)) {
-      lock.take();
-      List<QueueState> before = targets();
-      List<QueueCopy> copies = copy(before);
-      List<QueueState> filled = targets();
-      for (QueueState target : filled) {
-        if (target.getEndOffset() > 0) {
-          origin(target.getQueue(), target.getEndOffset() - 1);
-        }
+    beginAgain();
+    admin.createTopic(topic, type, queueCount, Duration.ZERO);
+    return admin.describeTopic(topic).getQueuesList();
+  }
+
+  /** Prepares the copying up to the ends of the ranges. The journal must be flushed before it. */
+  void aimAt(Map<SourceQueue, Range> ranges, TopicType type) throws IOException {
+    measured = List.of();
+    if (!ranges.isEmpty() && !(checked && queues.keySet().containsAll(ranges.keySet()))) {
+      open(ranges, type);
+      checked = true;
+    }
+    for (var range : ranges.entrySet()) {
+      QueueCopy queue = queues.get(range.getKey());
+      SourceCursor.Position position = queue.checkpoint().position();
+      // Without a store time, the cursor cannot find where the new messages begin.
+      if (position.lastStoreMillis() == 0 && position.offset() > range.getValue().endOffset()) {
+        throw new IOException(
+            "topic "
+                + topic
+                + " is shorter in the source than its copy: it was created again there");
       }
-      int moved = 0;
-      for (ConsumerGroup group : groups) {
-        Map<String, Long> inSource = offsets.get(group.getConsumerGroup());
-        if (inSource != null) {
-          noteLag(group, inSource);
-          moved += move(group.getConsumerGroup(), inSource, filled) ? 1 : 0;
-        }
-      }
-      reportNew(copies);
-      return new Result(
-          copies.stream().mapToLong(QueueCopy::copied).sum(),
-          before.stream().mapToLong(QueueState::getEndOffset).sum(),
-          copies.stream().mapToLong(QueueCopy::missed).sum(),
-          copies.stream().mapToLong(QueueCopy::skipped).sum(),
-          moved);
+      queue.aimAt(range.getValue());
+    }
+    measured = ranges.keySet().stream().map(queues::get).toList();
+    if (lag() > 0) {
+      quietRounds = 0;
     }
   }
 
-  private List<QueueState> targets() throws IOException {
-    List<QueueState> targets = client.admin().describeTopic(topic).getQueuesList();
-    if (targets.size() != queues.size()) {
+  /** Those of the last {@link #aimAt}. */
+  List<QueueCopy> queues() {
+    return measured;
+  }
+
+  long lag() {
+    return queues.values().stream().mapToLong(QueueCopy::lag).sum();
+  }
+
+  ImportReport.Result result(int groupsMoved) {
+    long copied = measured.stream().mapToLong(QueueCopy::copied).sum();
+    return new ImportReport.Result(
+        copied,
+        measured.stream().mapToLong(queue -> queue.checkpoint().copies()).sum() - copied,
+        measured.stream().mapToLong(queue -> queue.cursor().missed()).sum(),
+        measured.stream().mapToLong(queue -> queue.cursor().skipped()).sum(),
+        groupsMoved);
+  }
+
+  private void open(Map<SourceQueue, Range> ranges, TopicType type) throws IOException {
+    Map<Integer, QueueState> targets = byNumber(createIfMissing(type, ranges.size()));
+    if (!sides.journal().isStored() && targets.size() != ranges.size()) {
       throw new IOException(
           "topic %s has %d queues here and %d in the source: expected the same number"
-              .formatted(topic, targets.size(), queues.size()));
+              .formatted(topic, targets.size(), ranges.size()));
     }
-    return targets;
+    Map<SourceQueue, Checkpoint> starts = Checkpoint.read(sides.journal(), topic);
+    if (starts.values().stream()
+        .anyMatch(
+            start ->
+                targets.containsKey(start.target())
+                    && targets.get(start.target()).getEndOffset() < start.searchOffset())) {
+      sides.report().note("topic " + topic + " was created again here, so it is copied again");
+      beginAgain();
+      starts.clear();
+    }
+    List<SourceQueue> added =
+        ranges.keySet().stream().filter(queue -> !starts.containsKey(queue)).toList();
+    if (starts.size() + added.size() > targets.size()) {
+      sides
+          .client()
+          .admin()
+          .alterTopic(topic, OptionalInt.of(starts.size() + added.size()), Optional.empty());
+      targets.putAll(byNumber(sides.client().admin().describeTopic(topic).getQueuesList()));
+    }
+    starts.values().forEach(start -> targets.remove(start.target()));
+    var free = new ArrayDeque<>(targets.values());
+    if (free.size() < added.size()) {
+      throw new IOException("some of its queues here are not created yet");
+    }
+    // All queues are checked before the first one is changed.
+    for (SourceQueue queue : added) {
+      starts.put(queue, firstCheckpoint(queue, ranges.get(queue), free.remove()));
+    }
+    starts.forEach(
+        (queue, start) -> {
+          start.write(sides.journal());
+          queues.computeIfAbsent(queue, same -> new QueueCopy(sides, start));
+        });
   }
 
-  private List<QueueCopy> copy(List<QueueState> targets) throws IOException {
-    try (Producer producer =
-        client
-            .producer()
-            .bufferBytes(BUFFER_BYTES)
-            .maxBlock(PATIENCE)
-            .deliveryTimeout(PATIENCE)
-            .open()) {
-      var copies = new ArrayList<QueueCopy>();
-      // All queues are checked before the first one is changed.
-      for (QueueState target : targets) {
-        copies.add(
-            new QueueCopy(
-                source, queues.get(target.getQueue()), start(target), target, producer, report));
-      }
-      runSideBySide(copies);
-      return copies;
-    }
-  }
-
-  private long start(QueueState target) throws IOException {
-    ImportSource.Queue from = queues.get(target.getQueue());
-    if (target.getEndOffset() == 0) {
-      return from.firstOffset();
-    }
-    long next = origin(target.getQueue(), target.getEndOffset() - 1) + 1;
-    if (next > from.endOffset()) {
-      throw new IOException(
-          "topic " + topic + " is shorter in the source than its copy: it was created again there");
-    }
-    return next;
-  }
-
-  /** A queue that fails does not stop the others. */
-  private static void runSideBySide(List<QueueCopy> copies) throws IOException {
-    var failures = new ConcurrentLinkedQueue<IOException>();
-    ExecutorService workers = Executors.newFixedThreadPool(WORKERS);
-    try {
-      CompletableFuture.allOf(
-              copies.stream()
-                  .map(copy -> CompletableFuture.runAsync(() -> runOne(copy, failures), workers))
-                  .toArray(CompletableFuture<?>[]::new))
-          .join();
-    } finally {
-      workers.shutdown();
-    }
-    if (!failures.isEmpty()) {
-      throw new IOException(
-          failures.stream().map(IOException::getMessage).sorted().collect(Collectors.joining("\n")),
-          failures.peek());
-    }
-  }
-
-  private static void runOne(QueueCopy copy, Collection<IOException> failures) {
-    try {
-      copy.run();
-    } catch (IOException e) {
-      failures.add(e);
-    }
-  }
-
-  private void reportNew(List<QueueCopy> copies) throws IOException {
-    long arrived =
-        source.queues(topic).stream().mapToLong(ImportSource.Queue::endOffset).sum()
-            - copies.stream().mapToLong(QueueCopy::nextOffset).sum();
-    if (arrived > 0) {
-      report.omitted(
-          new Omission(
-              Omission.Kind.NEW,
-              arrived,
-              "topic " + topic,
-              "arrived during the import: stop the producers, and import again"));
-    }
-  }
-
-  private void noteLag(ConsumerGroup group, Map<String, Long> inSource) {
-    long lag = 0;
-    for (ImportSource.Queue queue : queues) {
-      long offset = inSource.getOrDefault(queue.name(), 0L);
-      lag += Math.max(0, queue.endOffset() - Math.max(queue.firstOffset(), offset));
-    }
-    if (lag > 0) {
-      report.note(
-          "group %s has a lag of %d in topic %s: %s"
-              .formatted(
-                  group.getConsumerGroup(),
-                  lag,
-                  topic,
-                  group.getFifo()
-                      ? "new messages can overtake these, so let it consume them in the source"
-                      : "it gets these messages here"));
-    }
-  }
-
-  /** Never moves a group back, because it may consume here already. */
-  private boolean move(String group, Map<String, Long> inSource, List<QueueState> targets)
+  /** An import without a journal leaves only its copies, and each one names its original. */
+  private Checkpoint firstCheckpoint(SourceQueue from, Range range, QueueState state)
       throws IOException {
-    Map<Integer, Long> reached =
-        client.admin().describeConsumerGroup(group).getQueuesList().stream()
-            .filter(queue -> queue.getTopic().equals(topic))
-            .collect(
-                Collectors.toMap(
-                    QueueProgress::getQueue,
-                    queue -> Math.max(queue.getCommittedOffset(), queue.getCursorOffset())));
-    var moves = new TreeMap<Integer, StartAt>();
-    long ahead = 0;
-    for (QueueState target : targets) {
-      int queue = target.getQueue();
-      long offset = firstFrom(target, inSource.getOrDefault(queues.get(queue).name(), 0L));
-      if (offset > reached.getOrDefault(queue, -1L)) {
-        moves.put(queue, StartAt.offset(offset));
-      } else {
-        ahead += reached.get(queue) - offset;
+    var target = new TargetQueue(sides.client().inspector(), topic, state.getQueue());
+    long end = state.getEndOffset();
+    if (end > 0 && target.get(end - 1).filter(Copies::isInPrefix).isEmpty()) {
+      if (!sides.journal().isStored()) {
+        throw notACopy(from, target, end - 1, SHARED);
       }
+      end =
+          Bisection.first(
+              state.getFirstOffset(),
+              end,
+              at -> target.get(at).filter(Copies::isInPrefix).isEmpty());
     }
-    if (ahead > 0) {
-      report.note(
-          "group %s is ahead of the source by %d in topic %s, and is not moved back"
-              .formatted(group, ahead, topic));
+    long next = range.firstOffset();
+    if (end > state.getFirstOffset()) {
+      OptionalLong origin =
+          target
+              .get(end - 1)
+              .map(last -> Copies.origin(last.getMessage(), from))
+              .orElse(OptionalLong.empty());
+      if (origin.isEmpty()) {
+        throw notACopy(
+            from,
+            target,
+            end - 1,
+            "the queues have changed in the source; delete the topic to begin again");
+      }
+      next = origin.getAsLong() + 1;
     }
-    if (!moves.isEmpty()) {
-      client.admin().seek(group, topic, moves);
-    }
-    return !moves.isEmpty();
+
+    return new Checkpoint(
+        from,
+        target.number(),
+        SourceCursor.Position.at(next),
+        end,
+        end,
+        new Checkpoint.Prefix(end, next, 0));
   }
 
-  /** The first copy of a message at or after an offset of the source. */
-  private long firstFrom(QueueState target, long sourceOffset) throws IOException {
-    long low = target.getFirstOffset();
-    for (long high = target.getEndOffset(); low < high; ) {
-      long middle = low + (high - low) / 2;
-      if (origin(target.getQueue(), middle) < sourceOffset) {
-        low = middle + 1;
-      } else {
-        high = middle;
-      }
-    }
-    return low;
+  private IOException notACopy(SourceQueue from, TargetQueue target, long offset, String advice) {
+    return new IOException(
+        "offset %d in queue %d of topic %s is not the expected copy from %s: %s"
+            .formatted(offset, target.number(), topic, from.name(), advice));
   }
 
-  private long origin(int queue, long offset) throws IOException {
-    String prefix = queues.get(queue).name() + "@";
-    return client
-        .inspector()
-        .get(new MessagePlace(topic, queue, offset))
-        .filter(
-            found ->
-                found
-                    .getMessage()
-                    .getPropertiesOrDefault(QueueCopy.OFFSET, "")
-                    .equals(Long.toString(offset)))
-        .map(found -> found.getMessage().getPropertiesOrDefault(QueueCopy.ORIGIN, ""))
-        .filter(origin -> origin.matches(Pattern.quote(prefix) + "\\d{1,18}"))
-        .map(origin -> Long.parseLong(origin.substring(prefix.length())))
-        .orElseThrow(
-            () ->
-                new IOException(
-                    "offset %d in queue %d of topic %s is not the expected copy from %s: an import needs the topic for itself, without gaps; delete it to begin again"
-                        .formatted(offset, queue, topic, queues.get(queue).name())));
+  private void beginAgain() {
+    queues.clear();
+    sides.journal().removeBelow(topic + " ");
+    sides.journal().flush();
+  }
+
+  private static Map<Integer, QueueState> byNumber(List<QueueState> states) {
+    var byNumber = new TreeMap<Integer, QueueState>();
+    states.forEach(state -> byNumber.put(state.getQueue(), state));
+    return byNumber;
   }
 }

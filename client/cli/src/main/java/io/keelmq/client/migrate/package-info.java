@@ -1,5 +1,7 @@
 /**
- * Copies topics, messages and consumer groups from another broker, and reports every message that
- * it leaves out. The caller's thread imports one topic at a time, and workers copy its queues.
+ * Copies topics, messages and consumer groups from RocketMQ, once or continuously, and reports
+ * every message that it leaves out. {@link io.keelmq.client.migrate.Migration} works in rounds on
+ * the caller's thread, and workers copy the queues. docs/internals/import.md explains why a crash
+ * loses nothing.
  */
 package io.keelmq.client.migrate;

@@ -1,0 +1,60 @@
+package io.keelmq.client.cli;
+
+import io.keelmq.client.cli.base.CliError;
+import io.keelmq.client.cli.base.Console;
+import io.keelmq.client.cli.base.ExitCodes;
+import io.keelmq.client.migrate.NotInSource;
+import io.keelmq.client.migrate.rocketmq.Rocketmq;
+import io.keelmq.client.migrate.rocketmq.RocketmqLibrary;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import picocli.CommandLine.Option;
+
+/** The options that name the RocketMQ from which {@code keelmq import} copies. */
+final class SourceOptions {
+  @Option(
+      names = "--from",
+      required = true,
+      paramLabel = "HOST:PORT",
+      description = "RocketMQ's name servers")
+  String from;
+
+  @Option(
+      names = "--rocketmq-home",
+      required = true,
+      paramLabel = "FOLDER",
+      description = "an installation of RocketMQ 4.9 or 5, whose SDK is used")
+  Path home;
+
+  @Option(names = "--topics", split = ",", paramLabel = "TOPIC", description = "default: all")
+  List<String> only = List.of();
+
+  /** Returns the exit code. */
+  @FunctionalInterface
+  interface Work {
+    int run(Rocketmq source) throws IOException;
+  }
+
+  /** Connects, runs the work and closes the connection. */
+  int with(Console console, Work work) {
+    Map<String, String> variables = console.variables();
+    try (Rocketmq source =
+        RocketmqLibrary.connect(
+            home,
+            from,
+            variables.getOrDefault("ROCKETMQ_ACCESS_KEY", ""),
+            variables.getOrDefault("ROCKETMQ_SECRET", ""))) {
+      return work.run(source);
+    } catch (NotInSource e) {
+      throw new CliError(ExitCodes.NOT_FOUND, e.code().name(), e.getMessage(), e);
+    } catch (IOException e) {
+      throw failure(e);
+    }
+  }
+
+  static CliError failure(IOException why) {
+    return new CliError(ExitCodes.FAILED, "IMPORT_FAILED", why.getMessage(), why);
+  }
+}

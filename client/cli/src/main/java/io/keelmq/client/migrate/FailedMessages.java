@@ -1,0 +1,187 @@
+package io.keelmq.client.migrate;
+
+import io.keelmq.client.Imports;
+import io.keelmq.client.migrate.rocketmq.Rocketmq.Range;
+import io.keelmq.client.migrate.rocketmq.StoredMessage;
+import io.keelmq.v1.FindMessagesRequest;
+import io.keelmq.v1.FindMessagesResponse;
+import io.keelmq.v1.FoundMessage;
+import io.keelmq.v1.Message;
+import java.io.IOException;
+import java.time.Instant;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.Predicate;
+
+/** Copies retries and dead letters. Thread-safe for different {@link FailureTopic}s. */
+final class FailedMessages {
+  /** Each message takes a call of its own, and the other queues wait meanwhile. */
+  private static final int TURN_MESSAGES = 128;
+
+  private static final int MAX_ATTEMPTS = 1_000;
+  private static final long CLOCK_MARGIN_MILLIS = 10_000;
+
+  private final Sides sides;
+  private final Survey survey;
+
+  FailedMessages(Sides sides, Survey survey) {
+    this.sides = sides;
+    this.survey = survey;
+  }
+
+  /**
+   * Copies one turn of each queue. A retry cannot be withdrawn here, so it stays in RocketMQ while
+   * the group may consume it there.
+   *
+   * @param finishing true: also the retries of a group that has not moved
+   * @return the messages that are left for further turns
+   */
+  long copy(FailureTopic failures, boolean finishing) throws IOException {
+    long left = 0;
+    for (var measured : survey.measure(failures.name()).entrySet()) {
+      SourceQueue queue = measured.getKey();
+      Range range = measured.getValue();
+      String key =
+          "%s failed %s %s %s"
+              .formatted(failures.topic(), failures.group(), failures.name(), queue.name());
+      var start =
+          sides
+              .journal()
+              .get(key)
+              .map(SourceCursor.Position::of)
+              .orElse(SourceCursor.Position.at(range.firstOffset()));
+      if (start.lag(range) == 0 || !survey.isReadable(queue)) {
+        continue;
+      }
+      if (!failures.hasDeadLetters()) {
+        if (survey.committed(failures.group(), queue) == range.endOffset()
+            || !(finishing || hasMoved(failures, queue.broker()))) {
+          continue;
+        }
+        // The last consumer may have committed since the survey.
+        long consumed =
+            sides
+                .source()
+                .offset(queue.broker(), failures.group(), queue.topic(), queue.number())
+                .orElse(0);
+        if (consumed > start.offset() && consumed <= range.endOffset()) {
+          start = SourceCursor.Position.at(consumed);
+        }
+      }
+      Handover handover = Handover.read(sides.journal(), failures.topic(), queue.broker());
+      var cursor = new SourceCursor(sides.source(), queue, start, sides.report());
+      try {
+        cursor.read(
+            range,
+            TURN_MESSAGES,
+            message -> {
+              if (failures.owns(message, survey) && !handover.coversRelease(message)) {
+                add(failures, queue, message, message.storeMillis());
+              }
+            });
+      } finally {
+        sides.journal().put(key, cursor.position().numbers());
+      }
+      left += cursor.position().lag(range);
+    }
+    return left;
+  }
+
+  /** Returns when the retry or dead letter is stored. Brokers ignore a repeat for ten minutes. */
+  void add(FailureTopic failures, SourceQueue queue, StoredMessage failed, long dueMillis)
+      throws IOException {
+    Message copy = Copies.of(queue, failed);
+    Imports imports = sides.client().admin().imports();
+    int attempts = Math.max(1, Math.min(failed.reconsumeTimes(), MAX_ATTEMPTS));
+    Optional<FoundMessage> original =
+        failures.hasDeadLetters() ? Optional.empty() : original(failures.topic(), failed, copy);
+    if (original.isPresent()) {
+      imports.addRetries(
+          failures.group(),
+          failures.topic(),
+          original.get().getQueue(),
+          List.of(
+              new Imports.Retry(
+                  original.get().getOffset(), attempts, Instant.ofEpochMilli(dueMillis))));
+    } else {
+      if (!failures.hasDeadLetters()) {
+        requireCopied(failures.topic(), failed.storeMillis());
+        sides
+            .report()
+            .note(
+                "the retry at %s becomes a dead letter of group %s, because topic %s does not have its message"
+                    .formatted(
+                        queue.describe(failed.offset()), failures.group(), failures.topic()));
+      }
+      imports.addDeadLetter(
+          failures.group(),
+          failures.namedTopic(failed),
+          attempts,
+          copy,
+          Copies.identity(queue, failed));
+    }
+    sides.report().copied();
+  }
+
+  private boolean hasMoved(FailureTopic failures, String broker) throws IOException {
+    return sides.source().consumers(broker, failures.group()).isEmpty()
+        && !GroupImport.in(
+                failures.topic(),
+                sides.client().admin().describeConsumerGroup(failures.group()).getQueuesList())
+            .isEmpty();
+  }
+
+  /**
+   * A retry here refers to its message in the topic. The id alone does not find it, because a
+   * producer that reuses a message object reuses its id.
+   */
+  private Optional<FoundMessage> original(String topic, StoredMessage retry, Message copy) {
+    String id =
+        retry.properties().containsKey("UNIQ_KEY")
+            ? retry.id()
+            : retry.properties().getOrDefault("ORIGIN_MESSAGE_ID", retry.id());
+    var request = FindMessagesRequest.newBuilder().setTopic(topic).setMessageId(id).setMax(1);
+    Predicate<Message> sameContent =
+        message ->
+            message.getBody().equals(copy.getBody())
+                && message.getTag().equals(copy.getTag())
+                && message.getKeysList().equals(copy.getKeysList());
+    // The whole topic is searched only if the producer's clock is far ahead, or if the consumer
+    // has sent the retry as a new message.
+    return search(
+            request.clone().setFromMillis(Math.max(0, retry.bornMillis() - CLOCK_MARGIN_MILLIS)),
+            sameContent.and(message -> message.getBornTimeMillis() == retry.bornMillis()))
+        .or(() -> search(request, sameContent));
+  }
+
+  private Optional<FoundMessage> search(
+      FindMessagesRequest.Builder request, Predicate<Message> wanted) {
+    while (true) {
+      FindMessagesResponse answer = sides.client().inspector().find(request.build());
+      Optional<FoundMessage> found =
+          answer.getMessagesList().stream()
+              .filter(each -> wanted.test(each.getMessage()))
+              .findFirst();
+      if (found.isPresent() || answer.getComplete()) {
+        return found;
+      }
+      request.setPosition(answer.getPosition());
+    }
+  }
+
+  /** Throws if a message that RocketMQ has stored up to that time may still be copied. */
+  private void requireCopied(String topic, long storeMillis) throws IOException {
+    Map<SourceQueue, Range> ranges = survey.measure(topic);
+    for (Checkpoint queue : Checkpoint.read(sides.journal(), topic).values()) {
+      Range range = ranges.get(queue.from());
+      boolean behind =
+          range == null
+              ? survey.unreachable().containsKey(queue.from().broker())
+              : queue.position().lag(range) > 0;
+      if (behind && queue.position().lastStoreMillis() <= storeMillis) {
+        throw new IOException("a retry waits until its message in topic " + topic + " is copied");
+      }
+    }
+  }
+}

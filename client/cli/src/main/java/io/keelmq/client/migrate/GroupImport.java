@@ -1,0 +1,194 @@
+package io.keelmq.client.migrate;
+
+import io.keelmq.client.KeelClient;
+import io.keelmq.client.RequestRejected;
+import io.keelmq.client.StartAt;
+import io.keelmq.v1.Code;
+import io.keelmq.v1.ConsumerGroupDescription;
+import io.keelmq.v1.QueueProgress;
+import java.io.IOException;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.BiConsumer;
+
+/**
+ * Creates the consumer groups, and sets where they will start. The brokers refuse that for a group
+ * that has begun to consume the topic here. Thread-safe for different groups.
+ */
+final class GroupImport {
+  private final KeelClient client;
+  private final Journal journal;
+
+  /** By group and topic: the offsets of RocketMQ whose translation was set last. */
+  private final Map<String, Map<String, Map<SourceQueue, Long>>> followed =
+      new ConcurrentHashMap<>();
+
+  private volatile Set<String> present = Set.of();
+
+  GroupImport(KeelClient client, Journal journal) {
+    this.client = client;
+    this.journal = journal;
+  }
+
+  /** A group that exists here keeps its settings. */
+  void create(Survey survey, BiConsumer<String, Exception> failed) {
+    var names = new HashSet<String>();
+    client.admin().consumerGroups().forEach(group -> names.add(group.getConsumerGroup()));
+    followed.keySet().retainAll(names);
+    survey
+        .groups()
+        .forEach(
+            (name, config) -> {
+              try {
+                if (!names.contains(name)) {
+                  client.admin().createConsumerGroup(config.asGroup(name));
+                  names.add(name);
+                  if (!config.enabled()) {
+                    client.admin().pauseConsumerGroup(name, true);
+                  }
+                }
+              } catch (RequestRejected e) {
+                failed.accept("group " + name, e);
+              }
+            });
+    present = names;
+  }
+
+  /** The groups of the topic that {@link #create} has found or created. */
+  List<String> of(Survey survey, String topic) {
+    return survey.groupsOf(topic).stream().filter(present::contains).toList();
+  }
+
+  /**
+   * Makes the group's start match its offsets in RocketMQ, as far as the topic is copied. That is
+   * backward too after a reset there. Writes only if they have changed.
+   */
+  void follow(Survey survey, String group, List<String> topics) throws IOException {
+    ConsumerGroupDescription here = client.admin().describeConsumerGroup(group);
+    Map<String, Map<SourceQueue, Long>> byTopic =
+        followed.computeIfAbsent(group, name -> new HashMap<>());
+    byTopic.keySet().retainAll(Set.copyOf(topics));
+    for (String topic : topics) {
+      var offsets = new HashMap<SourceQueue, Long>();
+      checkpoints(survey, topic)
+          .forEach(
+              queue ->
+                  offsets.put(
+                      queue.from(),
+                      Math.min(queue.prefix().sourceEnd(), survey.committed(group, queue.from()))));
+      // An operator may have removed the group's place, as on the way back.
+      boolean placed = !in(topic, here.getImportedList()).isEmpty();
+      if (in(topic, here.getQueuesList()).isEmpty()
+          && !(placed && offsets.equals(byTopic.get(topic)))) {
+        set(survey, group, topic);
+        byTopic.put(topic, offsets);
+      }
+    }
+  }
+
+  /** Returns false if the group consumes the topic here, or nothing of the topic is copied. */
+  boolean set(Survey survey, String group, String topic) throws IOException {
+    Map<Integer, Long> offsets = translate(survey, group, topic);
+    return !offsets.isEmpty() && client.admin().imports().setOffsets(group, topic, offsets);
+  }
+
+  /** For an import that does not follow. Returns whether the group has moved. */
+  boolean move(Survey survey, String group, TopicImport topic, ImportReport report)
+      throws IOException {
+    ConsumerGroupDescription here = client.admin().describeConsumerGroup(group);
+    List<QueueProgress> begun = in(topic.name(), here.getQueuesList());
+    // The first release has placed groups by a seek, which raises the epoch, and so does this one
+    // below feature level 6. Such a group counts as begun, though it may never have had a consumer.
+    boolean sought =
+        !journal.isStored()
+            && here.getMembersCount() == 0
+            && begun.stream().anyMatch(queue -> queue.getEpoch() > 0);
+    if (!begun.isEmpty() && !sought) {
+      return false;
+    }
+    noteLag(survey, group, topic, report);
+    Map<Integer, Long> moves = translate(survey, group, topic.name());
+    long ahead = 0;
+    for (QueueProgress queue : sought ? begun : in(topic.name(), here.getImportedList())) {
+      long lead =
+          Math.max(queue.getCommittedOffset(), queue.getCursorOffset())
+              - moves.getOrDefault(queue.getQueue(), Long.MAX_VALUE);
+      if (lead == 0 || (lead > 0 && !journal.isStored())) {
+        moves.remove(queue.getQueue());
+        ahead += lead;
+      }
+    }
+    if (ahead > 0) {
+      report.note(
+          "group %s is ahead of the source by %d in topic %s, and is not moved back"
+              .formatted(group, ahead, topic.name()));
+    }
+    if (moves.isEmpty()) {
+      return false;
+    }
+    try {
+      if (!sought) {
+        return client.admin().imports().setOffsets(group, topic.name(), moves);
+      }
+    } catch (RequestRejected e) {
+      if (journal.isStored() || !lacksImports(e)) {
+        throw e;
+      }
+    }
+    var targets = new TreeMap<Integer, StartAt>();
+    moves.forEach((queue, offset) -> targets.put(queue, StartAt.offset(offset)));
+    client.admin().seek(group, topic.name(), targets);
+    return true;
+  }
+
+  static List<QueueProgress> in(String topic, List<QueueProgress> queues) {
+    return queues.stream().filter(queue -> queue.getTopic().equals(topic)).toList();
+  }
+
+  /** The brokers do not know the call, or their feature level does not allow it. */
+  private static boolean lacksImports(RequestRejected refusal) {
+    return refusal.code() == Code.PRECONDITION_FAILED || refusal.code() == Code.INVALID_ARGUMENT;
+  }
+
+  private Map<Integer, Long> translate(Survey survey, String group, String topic)
+      throws IOException {
+    var offsets = new TreeMap<Integer, Long>();
+    for (Checkpoint queue : checkpoints(survey, topic)) {
+      offsets.put(
+          queue.target(),
+          queue.translate(client.inspector(), survey.committed(group, queue.from())));
+    }
+    return offsets;
+  }
+
+  /** Without the queues of brokers whose offsets the survey lacks. */
+  private List<Checkpoint> checkpoints(Survey survey, String topic) {
+    return Checkpoint.read(journal, topic).values().stream()
+        .filter(queue -> survey.brokers().contains(queue.from().broker()))
+        .toList();
+  }
+
+  private static void noteLag(Survey survey, String group, TopicImport topic, ImportReport report) {
+    long lag =
+        topic.queues().stream()
+            .mapToLong(
+                queue -> queue.messagesFrom(survey.committed(group, queue.checkpoint().from())))
+            .sum();
+    if (lag > 0) {
+      report.note(
+          "group %s has a lag of %d in topic %s: %s"
+              .formatted(
+                  group,
+                  lag,
+                  topic.name(),
+                  survey.groups().get(group).orderly()
+                      ? "new messages can overtake these, so let it consume them in the source"
+                      : "it gets these messages here"));
+    }
+  }
+}

@@ -1,0 +1,180 @@
+package io.keelmq.client.migrate;
+
+import com.google.protobuf.ByteString;
+import io.keelmq.client.KeelClient;
+import io.keelmq.v1.FindMessagesResponse;
+import io.keelmq.v1.FoundMessage;
+import io.keelmq.v1.Message;
+import java.io.IOException;
+import java.util.Collection;
+import java.util.List;
+import java.util.Optional;
+import java.util.OptionalInt;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.UUID;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/**
+ * The progress of a migration: a table from keys to lists of numbers, kept in a topic of KeelMQ.
+ * Thread-safe: the monitor guards the table.
+ *
+ * <p>Each message has the line {@value #FORMAT}, and then a line for each changed key: the key, a
+ * tab, and its numbers with spaces between them. A key without numbers is removed. The last line of
+ * a key counts. A key begins with its topic and a space.
+ *
+ * <p>An entry is written after the copies that it covers are stored. So an entry that is old, or
+ * that arrives late from a crashed import, repeats work but loses nothing.
+ */
+final class Journal {
+  static final String TOPIC = "keelmq-import";
+
+  private static final String FORMAT = "keelmq import journal 1";
+  private static final int LINES_PER_MESSAGE = 1_000;
+  private static final int READ_MESSAGES = 1_000;
+
+  /** The topic is compacted when it has this many lines more than twice the table. */
+  private static final int SPARE_LINES = 2_000;
+
+  private final KeelClient client;
+  private final boolean stored;
+  private final TreeMap<String, List<Long>> table = new TreeMap<>();
+  private final Set<String> changed = new TreeSet<>();
+  private long readOffset;
+  private long storedLines;
+
+  Journal(KeelClient client, boolean stored) {
+    this.client = client;
+    this.stored = stored;
+  }
+
+  /** Without the topic, the journal is only in memory. It is empty until {@link #read}. */
+  static Journal of(KeelClient client) {
+    return new Journal(
+        client, client.admin().topics().stream().anyMatch(topic -> topic.getTopic().equals(TOPIC)));
+  }
+
+  static Journal create(KeelClient client) {
+    if (!of(client).isStored()) {
+      client.admin().createTopic(TOPIC, 1);
+    }
+    return new Journal(client, true);
+  }
+
+  boolean isStored() {
+    return stored;
+  }
+
+  /** Reads what was written since the last call. */
+  synchronized void read() throws IOException {
+    for (boolean complete = !stored; !complete; ) {
+      FindMessagesResponse page =
+          client
+              .inspector()
+              .find(TargetQueue.from(TOPIC, 0, readOffset).setMax(READ_MESSAGES).build());
+      for (FoundMessage found : page.getMessagesList()) {
+        apply(found);
+      }
+      readOffset = page.getPosition().getOffsetsOrDefault(0, readOffset);
+      complete = page.getComplete();
+    }
+  }
+
+  synchronized Optional<List<Long>> get(String key) {
+    return Optional.ofNullable(table.get(key));
+  }
+
+  /** The entries whose keys begin with the prefix, by the rest of their keys. */
+  synchronized SortedMap<String, List<Long>> below(String prefix) {
+    var found = new TreeMap<String, List<Long>>();
+    table
+        .subMap(prefix, prefix + Character.MAX_VALUE)
+        .forEach((key, numbers) -> found.put(key.substring(prefix.length()), numbers));
+    return found;
+  }
+
+  synchronized void put(String key, List<Long> numbers) {
+    if (!numbers.equals(table.put(key, numbers))) {
+      changed.add(key);
+    }
+  }
+
+  synchronized void removeBelow(String prefix) {
+    Set<String> keys = table.subMap(prefix, prefix + Character.MAX_VALUE).keySet();
+    changed.addAll(keys);
+    keys.clear();
+  }
+
+  /** Returns when all changes are stored. After a failure, the next call writes them again. */
+  synchronized void flush() {
+    if (stored && !changed.isEmpty()) {
+      long lastOffset = write(changed);
+      if (storedLines > 2L * table.size() + SPARE_LINES) {
+        compact(lastOffset + 1);
+      }
+    }
+    changed.clear();
+  }
+
+  /** A crash at any point leaves lines that give the same table. */
+  private void compact(long endOffset) {
+    storedLines = 0;
+    write(table.keySet());
+    for (long first = 0; first < endOffset; ) {
+      first = client.admin().purgeQueue(TOPIC, 0, endOffset);
+    }
+  }
+
+  /** Returns the offset of the last message. */
+  private long write(Collection<String> keys) {
+    List<String> lines = keys.stream().map(this::line).toList();
+    long offset = 0;
+    for (int from = 0; from < lines.size(); from += LINES_PER_MESSAGE) {
+      String text =
+          FORMAT
+              + "\n"
+              + String.join(
+                  "\n", lines.subList(from, Math.min(lines.size(), from + LINES_PER_MESSAGE)));
+      var message =
+          Message.newBuilder()
+              .setMessageId(UUID.randomUUID().toString())
+              .setBody(ByteString.copyFromUtf8(text));
+      offset =
+          Workers.join(client.admin().sendOnce(TOPIC, TOPIC, OptionalInt.of(0), message.build()))
+              .offset();
+    }
+    storedLines += lines.size();
+    return offset;
+  }
+
+  private String line(String key) {
+    return table.getOrDefault(key, List.of()).stream()
+        .map(String::valueOf)
+        .collect(Collectors.joining(" ", key + "\t", ""));
+  }
+
+  private void apply(FoundMessage found) throws IOException {
+    List<String> lines = found.getMessage().getBody().toStringUtf8().lines().toList();
+    if (lines.isEmpty()
+        || !lines.get(0).equals(FORMAT)
+        || !lines.stream()
+            .skip(1)
+            .allMatch(line -> line.matches("[^\t]+\t(\\d{1,18}( \\d{1,18})*)?"))) {
+      throw new IOException(
+          "offset %d of topic %s is not in the format \"%s\": a newer version or another program has written it"
+              .formatted(found.getOffset(), TOPIC, FORMAT));
+    }
+    for (String line : lines.subList(1, lines.size())) {
+      String[] parts = line.split("\t", 2);
+      if (parts[1].isEmpty()) {
+        table.remove(parts[0]);
+      } else {
+        table.put(parts[0], Stream.of(parts[1].split(" ", -1)).map(Long::valueOf).toList());
+      }
+      storedLines++;
+    }
+  }
+}

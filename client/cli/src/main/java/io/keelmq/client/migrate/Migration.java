@@ -1,0 +1,170 @@
+package io.keelmq.client.migrate;
+
+import io.keelmq.client.KeelClient;
+import io.keelmq.client.Producer;
+import io.keelmq.client.migrate.rocketmq.Rocketmq;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.Collection;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.BiConsumer;
+
+/**
+ * The engine of an import: its lock, its journal, and the steps that {@link SingleImport} takes
+ * once and {@link Follower} in each round. For one thread.
+ */
+public final class Migration implements AutoCloseable {
+  private static final long BUFFER_BYTES = 32 << 20;
+
+  /** How long a copy may wait for buffer space, and then for its receipt. */
+  private static final Duration PATIENCE = Duration.ofMinutes(2);
+
+  /** While the producer repeats a copy itself, it is stored once and in order. */
+  private static final Duration FOLLOWING_PATIENCE = Duration.ofHours(1);
+
+  /** The brokers need some time to notice that an import has crashed. */
+  private static final Duration LOCK_PATIENCE = Duration.ofMinutes(1);
+
+  /** This many queues send before any of them waits for its receipts. */
+  private static final int QUEUES_AT_ONCE = 64;
+
+  /** What the operator has asked for. */
+  public enum Mode {
+    /** Copies the topics as they are. It uses the journal only if that exists. */
+    ONCE,
+    FOLLOW,
+    /** As {@code ONCE}, and also copies what waits outside the topics. */
+    FINISH
+  }
+
+  private final Sides sides;
+  private final Mode mode;
+  private final List<String> only;
+  private final ImportLock lock;
+  private final GroupImport groups;
+  private final Workers workers = new Workers();
+  private final Set<String> brokers = new TreeSet<>();
+  private final Map<String, DelayedMessages> delayed = new ConcurrentHashMap<>();
+
+  private Migration(Sides sides, Mode mode, List<String> only) {
+    this.sides = sides;
+    this.mode = mode;
+    this.only = only;
+    lock = new ImportLock(sides.client(), Journal.TOPIC, sides.report());
+    groups = new GroupImport(sides.client(), sides.journal());
+  }
+
+  /**
+   * Prepares an import. {@link SingleImport} or {@link Follower} runs it.
+   *
+   * @param only the topics to import; empty: all
+   */
+  public static Migration open(
+      Rocketmq source, KeelClient client, Mode mode, List<String> only, ImportReport report) {
+    Journal journal = mode == Mode.ONCE ? Journal.of(client) : Journal.create(client);
+    Producer producer =
+        client
+            .producer()
+            .bufferBytes(BUFFER_BYTES)
+            .maxBlock(PATIENCE)
+            .deliveryTimeout(mode == Mode.FOLLOW ? FOLLOWING_PATIENCE : PATIENCE)
+            .open();
+    return new Migration(new Sides(source, client, producer, journal, report), mode, only);
+  }
+
+  /** Becomes the only writer of the journal, and reads it. */
+  void start(Pace pace) throws IOException {
+    if (sides.journal().isStored()) {
+      if (!pace.await(mode == Mode.ONCE ? Duration.ZERO : LOCK_PATIENCE, lock::isOnlyImport)) {
+        throw new IOException("another import is running: end it first");
+      }
+      lock.take();
+      sides.journal().read();
+      brokers.addAll(Checkpoint.brokers(sides.journal(), only));
+    }
+  }
+
+  Sides sides() {
+    return sides;
+  }
+
+  Mode mode() {
+    return mode;
+  }
+
+  List<String> only() {
+    return only;
+  }
+
+  ImportLock lock() {
+    return lock;
+  }
+
+  GroupImport groups() {
+    return groups;
+  }
+
+  Workers workers() {
+    return workers;
+  }
+
+  DelayedMessages delayed(String broker) {
+    return delayed.computeIfAbsent(broker, name -> new DelayedMessages(sides, name));
+  }
+
+  /** Asks RocketMQ's name servers. */
+  void findBrokers() throws IOException {
+    brokers.addAll(sides.source().brokers());
+  }
+
+  Survey survey() {
+    return Survey.take(sides.source(), brokers, only);
+  }
+
+  /** Gives each queue a turn, and stores the checkpoints. Returns the queues that have failed. */
+  Map<QueueCopy, Exception> copy(List<QueueCopy> queues) {
+    var failures = new ConcurrentHashMap<QueueCopy, Exception>();
+    // A new queue must have its target in the journal before its first copy is stored.
+    sides.journal().flush();
+    for (int from = 0; from < queues.size(); from += QUEUES_AT_ONCE) {
+      List<QueueCopy> some = queues.subList(from, Math.min(queues.size(), from + QUEUES_AT_ONCE));
+      workers.each(some, QueueCopy::send, failures::put);
+      workers.each(some, QueueCopy::settle, failures::put);
+      sides.journal().flush();
+    }
+    return failures;
+  }
+
+  /** Gives each a turn. Returns those that need another one, with their numbers of messages. */
+  Map<FailureTopic, Long> copyFailures(
+      Survey survey, Collection<FailureTopic> topics, BiConsumer<String, Exception> failed) {
+    var left = new ConcurrentHashMap<FailureTopic, Long>();
+    var messages = new FailedMessages(sides, survey);
+    workers.each(
+        topics,
+        topic -> left.put(topic, messages.copy(topic, mode == Mode.FINISH)),
+        (topic, why) -> failed.accept("topic " + topic.name(), why));
+    sides.journal().flush();
+    left.values().removeIf(count -> count == 0);
+    return left;
+  }
+
+  /** Does nothing for a topic that is not handed over. */
+  void copyDelayed(Survey survey, Collection<String> topics, BiConsumer<String, Exception> failed) {
+    workers.each(
+        survey.brokers(),
+        broker -> delayed(broker).copy(survey, topics),
+        (broker, why) -> failed.accept("what waits on broker " + broker, why));
+  }
+
+  @Override
+  public void close() {
+    workers.close();
+    sides.producer().close();
+    lock.close();
+  }
+}

@@ -1,0 +1,301 @@
+package io.keelmq.client.migrate;
+
+import io.keelmq.client.KeelClient;
+import io.keelmq.client.RequestRejected;
+import io.keelmq.client.migrate.rocketmq.Rocketmq;
+import io.keelmq.client.migrate.rocketmq.Rocketmq.Range;
+import io.keelmq.v1.Code;
+import io.keelmq.v1.ConsumerGroupDescription;
+import io.keelmq.v1.QueueProgress;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.stream.Collectors;
+
+/**
+ * A migration as another process sees it, through its journal. It answers the questions that come
+ * before an application moves. For one thread.
+ */
+public final class MigrationStatus {
+  /**
+   * @param lag of the messages that RocketMQ had when the question was asked
+   */
+  public record TopicStatus(
+      String topic, long copied, long lag, List<String> groupsHere, List<String> groupsToMove) {}
+
+  /**
+   * @param waitsFor empty if the next step can be taken
+   */
+  public record Overview(List<TopicStatus> topics, List<String> waitsFor) {}
+
+  /**
+   * @param moved the topics in which the group's start was set
+   * @param begun the topics that the group consumes here already
+   * @param repeated at most this many consumed messages come again, because of direct sends
+   */
+  public record GroupMove(
+      List<String> moved, List<String> begun, long repeated, List<String> waitsFor) {}
+
+  /**
+   * @param repeated at most this many copies of earlier messages follow the offset
+   */
+  public record Translation(int queue, long offset, long repeated) {}
+
+  private static final String NOT_BEGUN =
+      "no migration has begun: start `keelmq import rocketmq --follow`";
+
+  private final KeelClient client;
+  private final Pace pace;
+  private final List<String> waitsFor = new ArrayList<>();
+  private Journal journal;
+  private Optional<Survey> surveyed = Optional.empty();
+
+  public MigrationStatus(KeelClient client, Pace pace) {
+    this.client = client;
+    this.pace = pace;
+    journal = Journal.of(client);
+  }
+
+  /**
+   * Waits until the messages that RocketMQ's topics have now are copied.
+   *
+   * @param consumed also until RocketMQ's groups have consumed what the topics have then
+   */
+  public Overview awaitCopies(Rocketmq source, List<String> only, boolean consumed, Duration limit)
+      throws IOException {
+    var goals = new TreeMap<String, Map<SourceQueue, Range>>();
+    var ends = new HashMap<String, Long>();
+    pace.await(
+        limit,
+        () -> {
+          readJournal();
+          if (surveyed.isEmpty() || !surveyed.get().unreachable().isEmpty()) {
+            Survey survey = survey(source, only);
+            for (String topic : survey.topics().keySet()) {
+              goals.put(topic, survey.measure(topic));
+            }
+            checkBrokers(survey);
+          }
+          goals.forEach(this::checkCopied);
+          if (consumed && waitsFor.isEmpty()) {
+            goals.keySet().forEach(topic -> checkConsumed(topic, ends));
+          }
+          return waitsFor.isEmpty();
+        });
+    var progress = new HashMap<String, List<QueueProgress>>();
+    var topics = new ArrayList<TopicStatus>();
+    goals.forEach(
+        (topic, ranges) -> {
+          Map<Boolean, List<String>> toMove =
+              surveyed.get().groupsOf(topic).stream()
+                  .collect(
+                      Collectors.partitioningBy(
+                          group ->
+                              GroupImport.in(topic, progress.computeIfAbsent(group, this::progress))
+                                  .isEmpty()));
+          long copied =
+              Checkpoint.read(journal, topic).values().stream().mapToLong(Checkpoint::copies).sum();
+          topics.add(
+              new TopicStatus(
+                  topic, copied, lag(topic, ranges), toMove.get(false), toMove.get(true)));
+        });
+    return new Overview(topics, List.copyOf(waitsFor));
+  }
+
+  /**
+   * Waits until the group has stopped in RocketMQ and all that it consumed is copied. Then sets its
+   * start.
+   */
+  public GroupMove moveGroup(Rocketmq source, List<String> only, String group, Duration limit)
+      throws IOException {
+    if (!pace.await(limit, () -> mayMove(source, only, group))) {
+      return new GroupMove(List.of(), List.of(), 0, List.copyOf(waitsFor));
+    }
+    Survey survey = surveyed.orElseThrow();
+    var moved = new ArrayList<String>();
+    var begun = new ArrayList<String>();
+    long repeated = 0;
+    for (String topic : topicsOf(survey, group)) {
+      if (new GroupImport(client, journal).set(survey, group, topic)) {
+        moved.add(topic);
+        repeated +=
+            Checkpoint.read(journal, topic).values().stream()
+                .mapToLong(queue -> queue.repeated(survey.committed(group, queue.from())))
+                .sum();
+      } else {
+        begun.add(topic);
+      }
+    }
+    return new GroupMove(moved, begun, repeated, List.of());
+  }
+
+  /**
+   * @param offset in RocketMQ, of the next message to read
+   * @throws RequestRejected if the queue is not copied up to the offset
+   */
+  public Translation translate(String topic, String broker, int queue, long offset)
+      throws IOException {
+    if (!journal.isStored()) {
+      throw new RequestRejected(Code.PRECONDITION_FAILED, NOT_BEGUN);
+    }
+    journal.read();
+    var from = new SourceQueue(topic, broker, queue);
+    Checkpoint copy = Checkpoint.read(journal, topic).get(from);
+    if (copy == null) {
+      throw new RequestRejected(
+          Code.QUEUE_NOT_FOUND,
+          "the import knows no queue %s of topic %s".formatted(from.name(), topic));
+    }
+    if (offset > copy.position().offset()) {
+      throw new RequestRejected(
+          Code.PRECONDITION_FAILED,
+          "%s is not copied yet: the import is at offset %d"
+              .formatted(from.describe(offset), copy.position().offset()));
+    }
+    return new Translation(
+        copy.target(), copy.translate(client.inspector(), offset), copy.repeated(offset));
+  }
+
+  private boolean mayMove(Rocketmq source, List<String> only, String group) throws IOException {
+    readJournal();
+    // The consumers come first: once they are gone, the survey has their last offsets.
+    for (String broker : source.brokers()) {
+      try {
+        source
+            .consumers(broker, group)
+            .ifPresent(
+                connected ->
+                    waitsFor.add(
+                        "RocketMQ's broker %s lists %d consumers of group %s: stop them"
+                            .formatted(broker, connected.clients().size(), group)));
+      } catch (IOException e) {
+        waitsFor.add(e.getMessage());
+      }
+    }
+    if (!waitsFor.isEmpty()) {
+      return false;
+    }
+    Survey survey = survey(source, only);
+    if (!survey.groups().containsKey(group) && survey.unreachable().isEmpty()) {
+      throw new NotInSource(Code.CONSUMER_GROUP_NOT_FOUND, "consumer group " + group);
+    }
+    if (describe(group).isEmpty()) {
+      waitsFor.add("group " + group + " is not created here yet");
+    }
+    for (String topic : topicsOf(survey, group)) {
+      Map<SourceQueue, Range> consumed = survey.measure(topic);
+      consumed.replaceAll(
+          (queue, range) ->
+              survey.committed(group, queue) < range.endOffset()
+                  ? new Range(range.firstOffset(), survey.committed(group, queue), 0)
+                  : range);
+      checkCopied(topic, consumed);
+    }
+    checkBrokers(survey);
+    return waitsFor.isEmpty();
+  }
+
+  /** Begins a check. */
+  private void readJournal() throws IOException {
+    waitsFor.clear();
+    if (!journal.isStored()) {
+      journal = Journal.of(client);
+    }
+    journal.read();
+    if (!journal.isStored()) {
+      waitsFor.add(NOT_BEGUN);
+    }
+  }
+
+  private Survey survey(Rocketmq source, List<String> only) throws IOException {
+    Set<String> brokers = Checkpoint.brokers(journal, only);
+    brokers.addAll(source.brokers());
+    Survey survey = Survey.take(source, brokers, only);
+    survey.require(only);
+    surveyed = Optional.of(survey);
+    return survey;
+  }
+
+  private void checkBrokers(Survey survey) {
+    survey.unreachable().values().forEach(why -> waitsFor.add(why.getMessage()));
+  }
+
+  private void checkCopied(String topic, Map<SourceQueue, Range> ranges) {
+    long lag = lag(topic, ranges);
+    Set<SourceQueue> known = Checkpoint.read(journal, topic).keySet();
+    if (lag > 0) {
+      waitsFor.add("%d messages of topic %s are not copied yet".formatted(lag, topic));
+    } else if (!ranges.keySet().stream()
+        .filter(surveyed.orElseThrow()::isReadable)
+        .allMatch(known::contains)) {
+      waitsFor.add("the import has not reached topic " + topic + " yet");
+    }
+  }
+
+  /**
+   * @param ends of the queues here, as they were at the first check
+   */
+  private void checkConsumed(String topic, Map<String, Long> ends) {
+    for (String group : surveyed.orElseThrow().groupsOf(topic)) {
+      long left = 0;
+      var queues = new ArrayList<QueueProgress>();
+      // A group that has not moved counts too, because it cannot consume a direct send in RocketMQ.
+      describe(group)
+          .ifPresent(
+              here -> {
+                queues.addAll(here.getQueuesList());
+                queues.addAll(here.getImportedList());
+              });
+      for (QueueProgress queue : GroupImport.in(topic, queues)) {
+        long end =
+            ends.computeIfAbsent(topic + "/" + queue.getQueue(), name -> queue.getEndOffset());
+        left += Math.max(0, Math.min(queue.getLag(), end - queue.getCommittedOffset()));
+      }
+      if (left > 0) {
+        waitsFor.add(
+            "group %s has not consumed %d messages of topic %s".formatted(group, left, topic));
+      }
+    }
+  }
+
+  private long lag(String topic, Map<SourceQueue, Range> ranges) {
+    Map<SourceQueue, Checkpoint> copies = Checkpoint.read(journal, topic);
+    long lag = 0;
+    for (var queue : ranges.entrySet()) {
+      Checkpoint copy = copies.get(queue.getKey());
+      lag +=
+          (copy == null
+                  ? SourceCursor.Position.at(queue.getValue().firstOffset())
+                  : copy.position())
+              .lag(queue.getValue());
+    }
+    return lag;
+  }
+
+  private List<QueueProgress> progress(String group) {
+    return describe(group).map(ConsumerGroupDescription::getQueuesList).orElse(List.of());
+  }
+
+  private Optional<ConsumerGroupDescription> describe(String group) {
+    try {
+      return Optional.of(client.admin().describeConsumerGroup(group));
+    } catch (RequestRejected e) {
+      if (e.code() != Code.CONSUMER_GROUP_NOT_FOUND) {
+        throw e;
+      }
+      return Optional.empty();
+    }
+  }
+
+  private static List<String> topicsOf(Survey survey, String group) {
+    return survey.topics().keySet().stream()
+        .filter(topic -> survey.groupsOf(topic).contains(group))
+        .toList();
+  }
+}

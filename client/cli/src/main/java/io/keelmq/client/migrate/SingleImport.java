@@ -1,0 +1,222 @@
+package io.keelmq.client.migrate;
+
+import io.keelmq.client.RequestRejected;
+import io.keelmq.client.migrate.Omission.Kind;
+import io.keelmq.client.migrate.rocketmq.Rocketmq.Range;
+import io.keelmq.v1.TopicType;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Collectors;
+
+/**
+ * One round of a migration, which copies each topic up to its present end and reports all that
+ * stays in RocketMQ. For one thread and one run.
+ */
+public final class SingleImport {
+  private final Migration migration;
+  private final Sides sides;
+  private final ImportReport report;
+  private final Pace pace;
+  private final boolean finishing;
+
+  public SingleImport(Migration migration, Pace pace) {
+    this.migration = migration;
+    this.pace = pace;
+    sides = migration.sides();
+    report = sides.report();
+    finishing = migration.mode() == Migration.Mode.FINISH;
+  }
+
+  /**
+   * @throws IOException if nothing could be copied; the report gets all other failures
+   */
+  public void run() throws IOException {
+    migration.start(pace);
+    migration.findBrokers();
+    Survey survey = migration.survey();
+    requireAllBrokers(survey);
+    survey.require(migration.only());
+    migration.groups().create(survey, this::failed);
+    // Before the copy: a message that enters its queue meanwhile is then copied or new.
+    var outside = new ArrayList<Omission>();
+    if (finishing) {
+      prepare(survey);
+    }
+    for (String broker : survey.brokers()) {
+      outside.addAll(outsideQueues(survey, broker));
+    }
+    if (finishing) {
+      // An expired delivery may have created its retry topic since the first survey.
+      Survey first = survey;
+      survey = migration.survey();
+      if (!first.topics().equals(survey.topics()) || !first.brokers().equals(survey.brokers())) {
+        report.failed("RocketMQ's topics or brokers have changed during the import: repeat it");
+      }
+    }
+    List<String> complete = copyTopics(survey);
+    if (sides.journal().isStored()) {
+      for (Collection<FailureTopic> left = FailureTopic.of(survey, complete); !left.isEmpty(); ) {
+        left = migration.copyFailures(survey, left, this::failed).keySet();
+      }
+      migration.copyDelayed(survey, complete, this::failed);
+      survey
+          .brokers()
+          .forEach(
+              broker ->
+                  reportNew(
+                      migration.delayed(broker).arrived(), "the delayed messages on " + broker));
+    }
+    outside.forEach(report::omitted);
+    survey.unreachable().forEach((broker, why) -> uncounted(Kind.UNREADABLE, why));
+  }
+
+  /** Without a journal, the queues here are assigned by their place among those of all brokers. */
+  private void requireAllBrokers(Survey survey) throws IOException {
+    if (!sides.journal().isStored() && !survey.unreachable().isEmpty()) {
+      throw survey.unreachable().values().iterator().next();
+    }
+  }
+
+  /**
+   * A topic that is created here loses its entries in the journal, so that precedes its handover.
+   */
+  private void prepare(Survey survey) {
+    migration
+        .workers()
+        .each(
+            survey.topics().keySet(),
+            name -> {
+              var topic = new TopicImport(sides, name);
+              topic.aimAt(topic.measure(survey), survey.topics().get(name));
+            },
+            (name, why) -> failed("topic " + name, why));
+  }
+
+  /** In the order in which a message passes the kinds, so that none escapes between two counts. */
+  private List<Omission> outsideQueues(Survey survey, String broker) {
+    var backlog = new RocketmqBacklog(sides.source(), survey, broker);
+    count(Kind.TRANSACTIONS, kind -> backlog.countTransactions());
+    count(
+        Kind.TIMERS,
+        kind ->
+            backlog.countTimers(
+                finishing
+                    ? migration.delayed(broker).handOver(survey, survey.topics().keySet(), pace)
+                    : RocketmqBacklog.timers(sides.source().figures(broker), Handover.NONE)));
+    count(Kind.RETRIES, kind -> backlog.countFailures(kind, finishing));
+    count(Kind.DEAD_LETTERS, kind -> backlog.countFailures(kind, finishing));
+    if (finishing) {
+      count(Kind.RETRIES, kind -> backlog.requireNoConsumers());
+    }
+    if (finishing && migration.only().isEmpty()) {
+      count(Kind.DEAD_LETTERS, kind -> backlog.countOtherDeadLetters());
+    }
+    count(Kind.UNREADABLE, kind -> backlog.countClosedQueues());
+    return backlog.found();
+  }
+
+  private void count(Kind kind, Workers.Task<Kind> counting) {
+    try {
+      counting.run(kind);
+    } catch (IOException e) {
+      uncounted(kind, e);
+    }
+  }
+
+  private void uncounted(Kind kind, IOException why) {
+    String what = "messages of the kind " + kind + " cannot be counted";
+    if (report.skips(kind)) {
+      report.note(what + ": " + why.getMessage());
+    } else {
+      report.failed(what + " (--skip " + kind + " accepts that): " + why.getMessage());
+    }
+  }
+
+  /** Returns those that have reached their end. */
+  private List<String> copyTopics(Survey survey) {
+    var complete = new ArrayList<String>();
+    List<String> names =
+        migration.only().isEmpty()
+            ? List.copyOf(survey.topics().keySet())
+            : migration.only().stream().distinct().toList();
+    for (int index = 0; index < names.size(); index++) {
+      String name = names.get(index);
+      report.began(name, index + 1, names.size());
+      try (var lock = new ImportLock(sides.client(), name, report)) {
+        var topic = new TopicImport(sides, name);
+        Map<SourceQueue, Range> ranges = topic.measure(survey);
+        requireAllBrokers(survey);
+        if (!sides.journal().isStored() && !ranges.isEmpty()) {
+          topic.createIfMissing(survey.topics().get(name), ranges.size());
+          lock.take();
+        }
+        topic.aimAt(ranges, survey.topics().getOrDefault(name, TopicType.MIXED));
+        copyToEnd(topic);
+        int moved = 0;
+        for (String group : migration.groups().of(survey, name)) {
+          moved += migration.groups().move(survey, group, topic, report) ? 1 : 0;
+        }
+        reportNew(survey, topic);
+        report.completed(name, topic.result(moved));
+        complete.add(name);
+      } catch (IOException | RequestRejected e) {
+        failed("topic " + name, e);
+      }
+    }
+    return complete;
+  }
+
+  /** A queue that fails does not stop the others. */
+  private void copyToEnd(TopicImport topic) throws IOException {
+    var failures = new HashMap<QueueCopy, Exception>();
+    var behind = new ArrayList<>(topic.queues());
+    while (!behind.isEmpty()) {
+      failures.putAll(migration.copy(behind));
+      behind.removeIf(queue -> queue.lag() == 0 || failures.containsKey(queue));
+    }
+    if (!failures.isEmpty()) {
+      throw new IOException(
+          failures.values().stream()
+              .map(Exception::getMessage)
+              .sorted()
+              .collect(Collectors.joining("\n")));
+    }
+  }
+
+  private void reportNew(Survey survey, TopicImport topic) throws IOException {
+    Map<SourceQueue, Range> ranges = topic.measure(survey);
+    long arrived = 0;
+    if (finishing) {
+      // What RocketMQ releases after the handover is not new, and only reading it shows that.
+      long before = topic.result(0).copied();
+      topic.aimAt(ranges, survey.topics().getOrDefault(topic.name(), TopicType.MIXED));
+      copyToEnd(topic);
+      arrived = topic.result(0).copied() - before;
+    } else {
+      for (QueueCopy queue : topic.queues()) {
+        Range range = ranges.get(queue.checkpoint().from());
+        arrived += range == null ? 0 : queue.checkpoint().position().lag(range);
+      }
+    }
+    reportNew(arrived, "topic " + topic.name());
+  }
+
+  private void reportNew(long arrived, String where) {
+    if (arrived > 0) {
+      report.omitted(
+          new Omission(
+              Kind.NEW,
+              arrived,
+              where,
+              "arrived during the import: stop the producers, and import again"));
+    }
+  }
+
+  private void failed(String what, Exception why) {
+    report.failed(what + " is not copied completely: " + why.getMessage());
+  }
+}

@@ -1,0 +1,183 @@
+package io.keelmq.client.migrate;
+
+import io.keelmq.client.migrate.rocketmq.GroupConfig;
+import io.keelmq.client.migrate.rocketmq.Rocketmq;
+import io.keelmq.client.migrate.rocketmq.Rocketmq.Range;
+import io.keelmq.client.migrate.rocketmq.TopicConfig;
+import io.keelmq.v1.Code;
+import io.keelmq.v1.TopicType;
+import java.io.IOException;
+import java.util.Collection;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.SortedSet;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.concurrent.ConcurrentHashMap;
+
+/** The topics, groups and offsets that RocketMQ's brokers had at one time. Thread-safe. */
+final class Survey {
+  private record Broker(
+      Map<String, TopicConfig> topics, Map<String, Map<String, Map<Integer, Long>>> offsets) {}
+
+  private final Rocketmq source;
+  private final SortedMap<String, Broker> brokers = new TreeMap<>();
+  private final SortedMap<String, TopicType> topics = new TreeMap<>();
+  private final SortedMap<String, GroupConfig> groups = new TreeMap<>();
+
+  /** These brokers are not asked again before the next survey, so each costs one timeout. */
+  private final Map<String, IOException> unreachable = new ConcurrentHashMap<>();
+
+  private Survey(Rocketmq source) {
+    this.source = source;
+  }
+
+  /**
+   * @param brokers those that must answer; the others still count if one does not
+   * @param only the topics to import; empty: all
+   */
+  static Survey take(Rocketmq source, Collection<String> brokers, Collection<String> only) {
+    var survey = new Survey(source);
+    for (String broker : new TreeSet<>(brokers)) {
+      try {
+        survey.ask(broker);
+      } catch (IOException e) {
+        survey.unreachable.put(broker, e);
+      }
+    }
+    if (!only.isEmpty()) {
+      survey.topics.keySet().retainAll(Set.copyOf(only));
+    }
+    return survey;
+  }
+
+  /** Those that have answered, sorted. */
+  Set<String> brokers() {
+    return brokers.keySet();
+  }
+
+  Map<String, IOException> unreachable() {
+    return unreachable;
+  }
+
+  /** The topics to import. */
+  SortedMap<String, TopicType> topics() {
+    return topics;
+  }
+
+  /**
+   * @throws NotInSource if RocketMQ lacks one of the topics
+   */
+  void require(Collection<String> wanted) {
+    for (String topic : wanted) {
+      if (!topics.containsKey(topic) && unreachable.isEmpty()) {
+        throw new NotInSource(Code.TOPIC_NOT_FOUND, "topic " + topic);
+      }
+    }
+  }
+
+  /** With RocketMQ's own. */
+  Map<String, TopicConfig> topicsOf(String broker) {
+    return brokers.get(broker).topics();
+  }
+
+  SortedMap<String, GroupConfig> groups() {
+    return groups;
+  }
+
+  /** A broker knows only the groups that have consumed from it, so all brokers count. */
+  SortedSet<String> groupsOf(String topic) {
+    var found = new TreeSet<String>();
+    brokers
+        .values()
+        .forEach(broker -> found.addAll(broker.offsets().getOrDefault(topic, Map.of()).keySet()));
+    // The offsets of a deleted group can stay.
+    found.retainAll(groups.keySet());
+    return found;
+  }
+
+  /** The offset of the next message that the group would get; 0 if it has none. */
+  long committed(String group, SourceQueue queue) {
+    return Math.max(
+        0, offsets(queue.broker(), queue.topic(), group).getOrDefault(queue.number(), 0L));
+  }
+
+  /** By queue. */
+  Map<Integer, Long> offsets(String broker, String topic, String group) {
+    return brokers.containsKey(broker)
+        ? brokers.get(broker).offsets().getOrDefault(topic, Map.of()).getOrDefault(group, Map.of())
+        : Map.of();
+  }
+
+  boolean isReadable(SourceQueue queue) {
+    TopicConfig config = topicsOf(queue.broker()).get(queue.topic());
+    return config != null
+        && config.isReadable()
+        && queue.number() < config.readQueues()
+        && !isLite(queue.broker(), queue.topic());
+  }
+
+  /** The progress in a lite topic is kept for each name, so its messages cannot be imported. */
+  boolean isLite(String broker, String topic) {
+    TopicConfig config = topicsOf(broker).get(topic);
+    return config != null && "LITE".equals(config.attributes().get("message.type"));
+  }
+
+  /**
+   * Asks all reachable brokers for the present ranges of a topic's queues, also closed ones. The
+   * order is by broker and number. A broker that does not answer becomes {@link #unreachable}.
+   */
+  Map<SourceQueue, Range> measure(String topic) throws IOException {
+    var ranges = new LinkedHashMap<SourceQueue, Range>();
+    for (String broker : brokers()) {
+      try {
+        if (!unreachable.containsKey(broker)) {
+          ranges.putAll(measure(broker, topic));
+        }
+      } catch (Rocketmq.Refusal e) {
+        throw e;
+      } catch (IOException e) {
+        unreachable.put(broker, e);
+      }
+    }
+    return ranges;
+  }
+
+  /** Empty if the broker does not have the topic. */
+  Map<SourceQueue, Range> measure(String broker, String topic) throws IOException {
+    TopicConfig config = topicsOf(broker).get(topic);
+    if (config == null) {
+      return Map.of();
+    }
+    var byNumber = new TreeMap<>(source.ranges(broker, topic));
+    for (int queue = 0; queue < config.readQueues(); queue++) {
+      if (!byNumber.containsKey(queue)) {
+        byNumber.put(
+            queue,
+            new Range(
+                source.firstOffset(broker, topic, queue),
+                source.endOffset(broker, topic, queue),
+                0));
+      }
+    }
+    var ranges = new LinkedHashMap<SourceQueue, Range>();
+    byNumber.forEach((queue, range) -> ranges.put(new SourceQueue(topic, broker, queue), range));
+    return ranges;
+  }
+
+  private void ask(String broker) throws IOException {
+    // The offsets come first, so that their groups and topics are in the later answers.
+    var offsets = source.offsets(broker);
+    groups.putAll(source.groups(broker));
+    Map<String, TopicConfig> configs = source.topics(broker);
+    brokers.put(broker, new Broker(configs, offsets));
+    configs.forEach(
+        (name, config) -> {
+          if (!source.isOwnTopic(name)) {
+            topics.put(name, config.type());
+          }
+        });
+  }
+}
