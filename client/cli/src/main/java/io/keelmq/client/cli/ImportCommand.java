@@ -4,6 +4,7 @@ import io.keelmq.client.KeelClient;
 import io.keelmq.client.cli.base.CliCommand;
 import io.keelmq.client.cli.base.CliError;
 import io.keelmq.client.cli.base.Console;
+import io.keelmq.client.cli.base.Converters;
 import io.keelmq.client.cli.base.ExitCodes;
 import io.keelmq.client.cli.base.FailureMessages;
 import io.keelmq.client.cli.base.ParentCommand;
@@ -236,6 +237,7 @@ final class ImportCommand extends ParentCommand {
     @Option(
         names = "--wait",
         paramLabel = "TIME",
+        converter = Converters.Length.class,
         description = "how long to wait; default: not at all")
     Duration limit = Duration.ZERO;
 

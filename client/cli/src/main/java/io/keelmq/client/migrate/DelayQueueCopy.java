@@ -136,7 +136,8 @@ final class DelayQueueCopy implements SourceCursor.Sink {
             .setClientId(Copies.identity(queue, message))
             .setTopic(topic)
             .setMessage(copy)
-            .setDeliverAtMillis(dueMillis).setAnyTopicType(true);
+            .setDeliverAtMillis(dueMillis)
+            .setAnyTopicType(true);
     Checkpoint target =
         targets
             .computeIfAbsent(topic, name -> Checkpoint.read(sides.journal(), name))

@@ -13,6 +13,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.Set;
 import java.util.stream.Collectors;
 
 /**
@@ -78,17 +79,14 @@ final class DelayedMessages {
     sides.journal().flush();
     startLogOffset = handover.logOffset();
     // An earlier handover may cover less, if a queue was closed then.
-    Map<String, String> figures = source.figures(broker);
-    left +=
-        handovers(topics).values().stream()
-            .distinct()
-            .mapToLong(stored -> RocketmqBacklog.timers(figures, stored))
-            .max()
-            .orElse(0);
+    long uncovered = 0;
+    for (Handover stored : Set.copyOf(handovers(topics).values())) {
+      uncovered = Math.max(uncovered, new RocketmqBacklog(source, survey, broker).waiting(stored));
+    }
     if (!pace.await(RELEASE_PATIENCE, () -> hasReleased(handover))) {
       throw new IOException("it is late with messages that are due: repeat the command");
     }
-    return left;
+    return left + uncovered;
   }
 
   /** Copies all messages of the topics that are handed over. */
@@ -219,7 +217,7 @@ final class DelayedMessages {
     }
   }
 
-  private static List<Long> levelMillis(Map<String, String> settings) throws IOException {
+  static List<Long> levelMillis(Map<String, String> settings) throws IOException {
     String table = settings.getOrDefault("messageDelayLevel", "");
     var levels = new ArrayList<Long>();
     for (String level : table.split(" ", -1)) {

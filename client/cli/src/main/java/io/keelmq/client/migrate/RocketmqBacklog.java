@@ -24,7 +24,6 @@ final class RocketmqBacklog {
           Kind.TIMERS, List.of("popConsumerKVServiceEnable", "timerRocksDBEnable"),
           Kind.TRANSACTIONS, List.of("transRocksDBEnable"));
 
-  private static final String LEVEL_FIGURE = "scheduleMessageOffset_";
   private static final String CLOSED =
       "their queues are closed for reading: check perm and readQueueNums";
 
@@ -43,21 +42,25 @@ final class RocketmqBacklog {
     return "ck".equals(message.properties().get("TAGS"));
   }
 
-  /** The waiting messages that a broker's figures count, except those that are handed over. */
-  static long timers(Map<String, String> figures, Handover handover) {
-    long timers = 0;
-    for (var figure : figures.entrySet()) {
-      String name = figure.getKey();
-      if (name.equals("timerCongestNum") || name.equals("timerOffsetBehind")) {
-        timers += handover.timerMillis() > 0 ? 0 : Long.parseLong(figure.getValue());
-      } else if (name.startsWith(LEVEL_FIGURE)
-          && Integer.parseInt(name.substring(LEVEL_FIGURE.length()))
-              > handover.levelOffsets().size()) {
-        String[] deliveredAndEnd = figure.getValue().split(",", -1);
-        timers += Long.parseLong(deliveredAndEnd[1]) - Long.parseLong(deliveredAndEnd[0]);
-      }
+  /** The delayed messages and timers that wait, except those that are handed over. */
+  long waiting(Handover handover) throws IOException {
+    long waiting = 0;
+    if (handover.timerMillis() == 0) {
+      Map<String, String> figures = source.figures(broker);
+      waiting += Long.parseLong(figures.getOrDefault("timerCongestNum", "0"));
+      waiting += Long.parseLong(figures.getOrDefault("timerOffsetBehind", "0"));
     }
-    return timers;
+    // The figures of version 4 lack a level that has never released a message.
+    Map<Integer, Long> released = source.delayOffsets(broker);
+    int levels = DelayedMessages.levelMillis(source.settings(broker)).size();
+    for (int queue = handover.levelOffsets().size(); queue < levels; queue++) {
+      long next =
+          Math.max(
+              released.getOrDefault(queue + 1, 0L),
+              source.firstOffset(broker, DelayedMessages.LEVELS, queue));
+      waiting += Math.max(0, source.endOffset(broker, DelayedMessages.LEVELS, queue) - next);
+    }
+    return waiting;
   }
 
   List<Omission> found() {

@@ -106,7 +106,7 @@ public final class SingleImport {
             backlog.countTimers(
                 finishing
                     ? migration.delayed(broker).handOver(survey, survey.topics().keySet(), pace)
-                    : RocketmqBacklog.timers(sides.source().figures(broker), Handover.NONE)));
+                    : backlog.waiting(Handover.NONE)));
     count(Kind.RETRIES, kind -> backlog.countFailures(kind, finishing));
     count(Kind.DEAD_LETTERS, kind -> backlog.countFailures(kind, finishing));
     if (finishing) {

@@ -158,6 +158,15 @@ class SingleImportTest extends ImportRig {
   }
 
   @Test
+  void countsALevelThatHasNeverReleasedAMessage() throws IOException {
+    source.delay(A, "waits");
+
+    copy();
+
+    assertEquals(List.of("timers 1 all topics on a"), report.failures);
+  }
+
+  @Test
   void refusesASourceThatWasCreatedAgain() throws IOException {
     fill(10);
     copy();
