@@ -15,6 +15,7 @@ import org.apache.rocketmq.client.producer.DefaultMQProducer;
 import org.apache.rocketmq.client.producer.SendStatus;
 import org.apache.rocketmq.common.BrokerConfig;
 import org.apache.rocketmq.common.MQVersion;
+import org.apache.rocketmq.common.MixAll;
 import org.apache.rocketmq.common.PopAckConstants;
 import org.apache.rocketmq.common.TopicConfig;
 import org.apache.rocketmq.common.message.Message;
@@ -138,6 +139,8 @@ public class Source {
     store.setMappedFileSizeTimerLog(1 << 20);
     store.setMaxHashSlotNum(1_000);
     store.setMaxIndexNum(10_000);
+    MixAll.properties2Object(System.getProperties(), config);
+    MixAll.properties2Object(System.getProperties(), store);
     var broker = new BrokerController(config, listener(port), new NettyClientConfig(), store);
     check(broker.initialize());
     withoutReplication((DefaultMessageStore) broker.getMessageStore());

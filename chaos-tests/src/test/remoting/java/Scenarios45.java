@@ -14,6 +14,7 @@ final class Scenarios45 {
     var all = new HashMap<>(Sending.ALL);
     all.putAll(Consuming.ALL);
     all.putAll(Failing.ALL);
+    all.put("characters", Sending::unusualCharacters);
     all.put("denied", Consuming::denied);
     all.put("late", Consuming::late);
     return all;

@@ -37,6 +37,7 @@ final class Scenarios49 {
 
   static Map<String, Scenario.Steps> all() {
     Map<String, Scenario.Steps> all = Scenarios45.all();
+    all.putAll(Expecting.ALL);
     all.put("lite-pull", Scenarios49::litePull);
     all.put("request", Scenarios49::request);
     all.put("assign", Scenarios49::assign);

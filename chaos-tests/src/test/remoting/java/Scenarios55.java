@@ -34,6 +34,12 @@ final class Scenarios55 {
     scenario.saw("a recall returns the id", sent.getMsgId().equals(recall.call()));
     scenario.sawOutcome("second recall", recall);
 
+    for (int days : new int[] {2, 4}) {
+      Message far = scenario.message("far");
+      far.setDelayTimeSec(days * 86_400L);
+      scenario.sawOutcome(days + " days", () -> Scenario.sendByKey(producer, far, 0));
+    }
+
     Message timed = scenario.message("timed");
     // RocketMQ rounds the time down to a whole second.
     long due = (System.currentTimeMillis() / 1_000 + 3) * 1_000 + 1;

@@ -182,6 +182,24 @@ final class Sending {
     scenario.sawOutcome("5 MiB of zeros", () -> Scenario.sendByKey(producer, large, 0));
   }
 
+  static void unusualCharacters(Scenario scenario) throws Exception {
+    DefaultMQProducer producer = scenario.producer();
+    for (String tag : List.of("eu", "eu|paid", "a\7b", "new")) {
+      Message message = scenario.message(tag.replace('\7', '-'));
+      message.setTags(tag);
+      message.setKeys("k\t1");
+      message.putUserProperty("a\tb", "\33[1m");
+      Scenario.sendByKey(producer, message, 0);
+    }
+    scenario.ask("move");
+
+    BlockingQueue<MessageExt> got = scenario.listen("eu|paid || a\7b || new");
+    Scenario.await("a message", () -> !got.isEmpty());
+    scenario.saw("same key", "k\t1".equals(got.element().getKeys()));
+    scenario.saw("same property", "\33[1m".equals(got.element().getUserProperty("a\tb")));
+    scenario.saw("messages", Scenario.bodiesUntil(List.of("eu|paid", "a-b", "new"), got));
+  }
+
   private static void compressed(Scenario scenario) throws Exception {
     String body = "anchor ".repeat(100_000);
     scenario.producer().send(scenario.message(body));

@@ -66,7 +66,7 @@ record KeelmqServers(LocalCluster cluster, Admin admin, List<String> groups, boo
 
   @Override
   public void createTopic(String topic) {
-    var wanted = Topic.newBuilder().setTopic(topic).setType(TopicType.MIXED).setQueues(QUEUES);
+    var wanted = Topic.newBuilder().setTopic(topic).setType(TopicType.NORMAL).setQueues(QUEUES);
     if (COUNTING.matcher(topic).matches()) {
       wanted.setDeduplication(Deduplication.DEDUPLICATION_ON);
     }

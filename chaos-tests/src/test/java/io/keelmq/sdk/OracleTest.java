@@ -9,6 +9,7 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
@@ -112,6 +113,32 @@ class OracleTest {
     return compare(
         Stream.concat(JAVA.stream(), OTHERS.stream())
             .map(client -> ScenarioRun.of("down", client, List.of("outage"), topicsIn("g2"))));
+  }
+
+  /** These settings would change the other scenarios, so they have a broker of their own. */
+  @TestFactory
+  @Order(5)
+  Stream<DynamicTest> settingsMeanWhatTheyMeanInRocketmq() throws Exception {
+    var settings =
+        Map.of(
+            "remoting.create.topics",
+            "on",
+            "remoting.delay.levels",
+            ScenarioServers.DELAY_LEVELS,
+            "remoting.check.first",
+            "1s",
+            "transaction.check.interval",
+            "1s",
+            "remoting.drain",
+            "0s");
+    try (var single =
+            ScratchCluster.create(options -> options.withBrokers(1).withBrokerSettings(settings));
+        var own = KeelClient.connect(single.cluster().endpoints())) {
+      single.cluster().start(ScenarioServers.WITHIN);
+      var servers = KeelmqServers.atRest(single.cluster(), own.admin());
+      return compare(
+          JAVA.stream().map(client -> ScenarioRun.of("set", client, List.of("settings"), servers)));
+    }
   }
 
   private static ScenarioServers topicsIn(String group) {

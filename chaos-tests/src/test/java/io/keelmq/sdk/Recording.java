@@ -31,13 +31,25 @@ class Recording {
 
   @Test
   @Timeout(value = 30, unit = TimeUnit.MINUTES)
-  void recordsWhatApplicationsSee(@TempDir Path folder) throws Exception {
+  void recordsWhatApplicationsSee(@TempDir Path folder, @TempDir Path otherFolder)
+      throws Exception {
     try (var rocketmq = new RocketmqServers(folder)) {
       rocketmq.start();
-      record(rocketmq, "recorded", scenario -> !FAULTS.contains(scenario));
+      record(
+          rocketmq,
+          "recorded",
+          scenario -> !FAULTS.contains(scenario) && !scenario.equals("settings"));
       for (String fault : FAULTS) {
         record(rocketmq, "recorded-" + fault, fault::equals);
       }
+    }
+    try (var rocketmq = new RocketmqServers(otherFolder)) {
+      rocketmq.start(
+          "autoCreateTopicEnable=true",
+          "messageDelayLevel=" + ScenarioServers.DELAY_LEVELS,
+          "transactionTimeOut=1000",
+          "transactionCheckInterval=1000");
+      record(rocketmq, "recorded-set", "settings"::equals);
     }
   }
 

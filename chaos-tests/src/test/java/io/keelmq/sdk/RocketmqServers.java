@@ -31,8 +31,12 @@ final class RocketmqServers implements ScenarioServers, AutoCloseable {
     this.folder = folder;
   }
 
-  synchronized void start() throws IOException, InterruptedException {
+  /**
+   * @param settings of RocketMQ's broker, each as KEY=VALUE
+   */
+  synchronized void start(String... settings) throws IOException, InterruptedException {
     program.addAll(program("rocketmq", "Oracle"));
+    List.of(settings).forEach(setting -> program.add(1, "-D" + setting));
     nameServer = answer(launch(program));
     // The broker also listens on its port minus 2.
     List<Integer> free = FreePorts.take(6);

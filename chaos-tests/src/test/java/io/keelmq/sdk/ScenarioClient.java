@@ -22,8 +22,11 @@ enum ScenarioClient {
 
   private static final String ALL = "sync delay transaction tag push orderly broadcast retry";
   private static final String SINCE_4_5 =
-      ALL + " async batch twice receipt errors compressed sql start rebalance pull forward suspend";
-  private static final String SINCE_4_9 = SINCE_4_5 + " lite-pull assign seek request";
+      ALL
+          + " async batch twice receipt errors compressed sql start rebalance pull forward suspend"
+          + " characters";
+  private static final String SINCE_4_9 =
+      SINCE_4_5 + " lite-pull assign seek request trace large-batch slow";
 
   private static final Map<ScenarioClient, List<String>> BUILT = new HashMap<>();
 
@@ -56,7 +59,7 @@ enum ScenarioClient {
   List<String> operatorScenarios() {
     return switch (this) {
       case JAVA_4_5, JAVA_SDK -> List.of();
-      case JAVA_4_9, JAVA_5_5 -> List.of("mqadmin", "switch", "outage");
+      case JAVA_4_9, JAVA_5_5 -> List.of("mqadmin", "settings", "switch", "outage");
       case GO, PYTHON -> List.of("outage");
     };
   }

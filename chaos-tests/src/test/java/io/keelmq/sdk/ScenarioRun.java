@@ -46,7 +46,7 @@ record ScenarioRun(
       } else {
         servers.createTopic(topic(scenario));
       }
-      if (scenario.equals("forward")) {
+      if (scenario.equals("forward") || scenario.equals("trace")) {
         servers.createTopic(topic(scenario) + "-out");
       }
     }

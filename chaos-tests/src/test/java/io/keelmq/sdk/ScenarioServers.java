@@ -3,6 +3,7 @@ package io.keelmq.sdk;
 import static org.awaitility.Awaitility.await;
 
 import io.keelmq.client.KeelException;
+import io.keelmq.remoting.RemotingOptions;
 import java.time.Duration;
 import java.util.concurrent.Callable;
 
@@ -11,6 +12,9 @@ interface ScenarioServers {
 
   /** A cluster moves one queue at a time, and all scenarios ask at once. */
   Duration WITHIN = Duration.ofMinutes(5);
+
+  /** For the scenario "settings": the default levels, and one more. */
+  String DELAY_LEVELS = RemotingOptions.DEFAULTS.delayLevels().text() + " 2s";
 
   /** Separated by semicolons. */
   String nameServers();
