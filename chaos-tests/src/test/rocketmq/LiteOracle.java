@@ -6,6 +6,7 @@ import java.net.InetSocketAddress;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Map;
 import org.apache.rocketmq.broker.BrokerController;
 import org.apache.rocketmq.common.BrokerConfig;
 import org.apache.rocketmq.common.TopicConfig;
@@ -17,7 +18,6 @@ import org.apache.rocketmq.proxy.grpc.interceptor.HeaderInterceptor;
 import org.apache.rocketmq.proxy.grpc.v2.GrpcMessagingApplication;
 import org.apache.rocketmq.proxy.processor.DefaultMessagingProcessor;
 import org.apache.rocketmq.remoting.protocol.subscription.SubscriptionGroupConfig;
-import org.apache.rocketmq.store.config.MessageStoreConfig;
 
 /**
  * RocketMQ as lite topics need it: a name server, a broker with light queues, and a proxy in
@@ -32,7 +32,7 @@ public class LiteOracle {
   public static void main(String[] args) {
     try {
       Path folder = Files.createDirectories(Path.of(args[0]));
-      String nameServer = Source.startNameServer();
+      String nameServer = Servers.startNameServer();
       BrokerController broker = startBroker(nameServer, folder);
       System.out.println("= " + LOOPBACK + ":" + startProxy(nameServer, folder).getPort());
       var input = new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8));
@@ -51,10 +51,8 @@ public class LiteOracle {
     var config = new BrokerConfig();
     config.setBrokerName("broker-a");
     config.setNamesrvAddr(nameServer);
-    var store = new MessageStoreConfig();
-    store.setEnableLmq(true);
-    store.setEnableMultiDispatch(true);
-    return Source.startBroker(config, store, 0, folder);
+    return Servers.startBroker(
+        config, 0, folder, Map.of("enableLmq", "true", "enableMultiDispatch", "true"));
   }
 
   /** The proxy's own main program would listen on all addresses. */

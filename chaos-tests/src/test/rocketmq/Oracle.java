@@ -2,6 +2,7 @@ import java.io.BufferedReader;
 import java.io.InputStreamReader;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
+import java.util.Map;
 import org.apache.rocketmq.broker.BrokerController;
 import org.apache.rocketmq.common.BrokerConfig;
 import org.apache.rocketmq.common.TopicConfig;
@@ -18,7 +19,7 @@ public class Oracle {
     try {
       var input = new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8));
       if (args.length == 0) {
-        System.out.println("= " + Source.startNameServer());
+        System.out.println("= " + Servers.startNameServer());
         input.readLine();
       } else {
         var config = new BrokerConfig();
@@ -27,7 +28,7 @@ public class Oracle {
         config.setEnablePropertyFilter(true);
         config.setRecallMessageEnable(true);
         BrokerController broker =
-            Source.startBroker(config, Integer.parseInt(args[1]), Path.of(args[2]));
+            Servers.startBroker(config, Integer.parseInt(args[1]), Path.of(args[2]), Map.of());
         System.out.println("= " + broker.getBrokerAddr());
         for (String line = input.readLine(); line != null; line = input.readLine()) {
           System.out.println("= " + answer(broker, line.split(" ")));

@@ -1,9 +1,9 @@
 import java.io.BufferedReader;
 import java.io.InputStreamReader;
-import java.lang.reflect.Field;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
@@ -14,8 +14,6 @@ import org.apache.rocketmq.client.impl.MQClientAPIImpl;
 import org.apache.rocketmq.client.producer.DefaultMQProducer;
 import org.apache.rocketmq.client.producer.SendStatus;
 import org.apache.rocketmq.common.BrokerConfig;
-import org.apache.rocketmq.common.MQVersion;
-import org.apache.rocketmq.common.MixAll;
 import org.apache.rocketmq.common.PopAckConstants;
 import org.apache.rocketmq.common.TopicConfig;
 import org.apache.rocketmq.common.message.Message;
@@ -24,21 +22,13 @@ import org.apache.rocketmq.common.message.MessageConst;
 import org.apache.rocketmq.common.message.MessageDecoder;
 import org.apache.rocketmq.common.message.MessageExtBrokerInner;
 import org.apache.rocketmq.common.message.MessageQueue;
-import org.apache.rocketmq.common.namesrv.NamesrvConfig;
 import org.apache.rocketmq.common.sysflag.MessageSysFlag;
-import org.apache.rocketmq.namesrv.NamesrvController;
-import org.apache.rocketmq.remoting.netty.NettyClientConfig;
-import org.apache.rocketmq.remoting.netty.NettyServerConfig;
-import org.apache.rocketmq.remoting.protocol.RemotingCommand;
 import org.apache.rocketmq.remoting.protocol.header.PopMessageRequestHeader;
-import org.apache.rocketmq.store.DefaultMessageStore;
-import org.apache.rocketmq.store.config.MessageStoreConfig;
-import org.apache.rocketmq.store.ha.DefaultHAService;
 
 /**
  * A name server and two brokers of RocketMQ in one process, on free ports of 127.0.0.1, for
- * RocketmqImportTest. It prints "ready ADDRESS" after each stage, and then waits for a line. It
- * ends with its input.
+ * RocketmqImportTest. It prints "= ADDRESS" after each stage, and then waits for a line. It ends
+ * with its input.
  */
 public class Source {
   private static final String LOOPBACK = "127.0.0.1";
@@ -49,10 +39,6 @@ public class Source {
   private static BrokerController a;
   private static BrokerController b;
   private static DefaultMQProducer producer;
-
-  static {
-    System.setProperty(RemotingCommand.REMOTING_VERSION_KEY, "" + MQVersion.CURRENT_VERSION);
-  }
 
   public static void main(String[] args) {
     try {
@@ -68,7 +54,7 @@ public class Source {
         stage.call();
         until(() -> a.getMessageStore().dispatchBehindBytes() == 0);
         until(() -> b.getMessageStore().dispatchBehindBytes() == 0);
-        System.out.println("ready " + nameServer);
+        System.out.println("= " + nameServer);
         if (input.readLine() == null) {
           break;
         }
@@ -80,7 +66,7 @@ public class Source {
   }
 
   private static void start(Path folder) throws Exception {
-    nameServer = startNameServer();
+    nameServer = Servers.startNameServer();
     a = broker("a", folder);
     b = broker("b", folder);
     producer = new DefaultMQProducer("source");
@@ -90,75 +76,12 @@ public class Source {
     producer.start();
   }
 
-  /** Returns its address. */
-  static String startNameServer() throws Exception {
-    NettyServerConfig listener = listener(0);
-    var names = new NamesrvController(new NamesrvConfig(), listener, new NettyClientConfig());
-    check(names.initialize());
-    names.start();
-    return LOOPBACK + ":" + listener.getListenPort();
-  }
-
-  private static NettyServerConfig listener(int port) {
-    var config = new NettyServerConfig();
-    config.setBindAddress(LOOPBACK);
-    config.setListenPort(port);
-    return config;
-  }
-
   private static BrokerController broker(String name, Path folder) throws Exception {
     var config = new BrokerConfig();
     config.setBrokerName(name);
     config.setNamesrvAddr(nameServer);
     config.setTransactionCheckInterval(HOUR_MILLIS);
-    return startBroker(config, 0, folder.resolve(name));
-  }
-
-  /** A broker with a port other than 0 also listens on that port minus 2. */
-  static BrokerController startBroker(BrokerConfig config, int port, Path folder) throws Exception {
-    return startBroker(config, new MessageStoreConfig(), port, folder);
-  }
-
-  static BrokerController startBroker(
-      BrokerConfig config, MessageStoreConfig store, int port, Path folder) throws Exception {
-    config.setFetchNamesrvAddrByAddressServer(false);
-    config.setBrokerIP1(LOOPBACK);
-    config.setBrokerIP2(LOOPBACK);
-    config.setAutoCreateTopicEnable(false);
-    config.setReviveQueueNum(1);
-    // The next settings keep it from refusing or forgetting anything on a slow or full machine.
-    config.setBrokerFastFailureEnable(false);
-    config.setRegisterBrokerTimeoutMills((int) TIMEOUT_MILLIS);
-    config.setBrokerNotActiveTimeoutMillis(HOUR_MILLIS);
-    store.setOsPageCacheBusyTimeOutMills(HOUR_MILLIS);
-    store.setCleanResourceInterval((int) HOUR_MILLIS);
-    store.setCleanFileForciblyEnable(false);
-    store.setDiskSpaceWarningLevelRatio(100);
-    store.setStorePathRootDir(folder.toString());
-    store.setMappedFileSizeCommitLog(16 << 20);
-    store.setMappedFileSizeTimerLog(1 << 20);
-    store.setMaxHashSlotNum(1_000);
-    store.setMaxIndexNum(10_000);
-    MixAll.properties2Object(System.getProperties(), config);
-    MixAll.properties2Object(System.getProperties(), store);
-    var broker = new BrokerController(config, listener(port), new NettyClientConfig(), store);
-    check(broker.initialize());
-    withoutReplication((DefaultMessageStore) broker.getMessageStore());
-    broker.start();
-    return broker;
-  }
-
-  /** The port for replicas listens on all addresses, and no setting changes that. */
-  private static void withoutReplication(DefaultMessageStore store) throws Exception {
-    var silent =
-        new DefaultHAService() {
-          @Override
-          public void start() {}
-        };
-    silent.init(store);
-    Field service = DefaultMessageStore.class.getDeclaredField("haService");
-    service.setAccessible(true);
-    service.set(store, silent);
+    return Servers.startBroker(config, 0, folder.resolve(name), Map.of());
   }
 
   /** Three queues with 100 messages each. Each broker knows only one of the groups. */
@@ -342,8 +265,6 @@ public class Source {
   }
 
   private static void check(boolean expected) {
-    if (!expected) {
-      throw new IllegalStateException("RocketMQ has not done what the test needs");
-    }
+    Servers.check(expected);
   }
 }

@@ -57,7 +57,30 @@ public enum RemotingJava {
     if (!Files.isDirectory(SOURCES)) {
       throw new MissingTool("a checkout of KeelMQ, which has the programs for the clients");
     }
-    String jars = CachedTool.folder(tool).resolve("lib") + File.separator + "*";
+    return program(tool, CachedTool.folder(tool), source, mainClass);
+  }
+
+  /** The same for a program of {@code src/test/rocketmq}, which starts RocketMQ's servers. */
+  public static List<String> servers(Path installation, String name)
+      throws IOException, InterruptedException {
+    Path sources = Toolchain.MODULE.resolve("src/test/rocketmq");
+    var command =
+        new ArrayList<>(program("rocketmq", installation, sources.resolve(name + ".java"), name));
+    command.addAll(
+        command.size() - 1,
+        List.of(
+            "-Xmx512m",
+            // With less, the thread of the timers dies.
+            "-XX:MaxDirectMemorySize=1g",
+            "--add-opens=java.base/jdk.internal.ref=ALL-UNNAMED",
+            "--add-opens=java.base/sun.nio.ch=ALL-UNNAMED",
+            "-Dlogback.configurationFile=" + sources.resolve("logback.xml")));
+    return command;
+  }
+
+  private static List<String> program(String tool, Path installation, Path source, String mainClass)
+      throws IOException, InterruptedException {
+    String jars = installation.resolve("lib") + File.separator + "*";
     // A folder of its own, because another JVM may compile or run the same program.
     Path parent = Files.createDirectories(Toolchain.BUILD.resolve(tool));
     Path folder = Files.createTempDirectory(parent, mainClass);

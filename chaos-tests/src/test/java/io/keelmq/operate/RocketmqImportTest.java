@@ -22,7 +22,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
-import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -36,13 +35,11 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("system")
 @ExtendWith(ManyPrograms.class)
 class RocketmqImportTest {
-  private static final String READY = "ready ";
-
   @RegisterExtension final KeelExtension keel = new KeelExtension();
 
   @TempDir Path folder;
   private Path home;
-  private Process rocketmq;
+  private RocketmqProgram rocketmq;
   private int stages;
   private String nameServer;
 
@@ -50,30 +47,13 @@ class RocketmqImportTest {
   void startRocketmq() throws Exception {
     Tools.require("mvn");
     home = CachedTool.folder("rocketmq");
-    rocketmq =
-        new ProcessBuilder(
-                Path.of(System.getProperty("java.home"), "bin/java").toString(),
-                "-Xmx512m",
-                "-XX:TieredStopAtLevel=1",
-                "-XX:CompileThresholdScaling=3",
-                "-XX:+UseSerialGC",
-                "--add-opens=java.base/java.nio=ALL-UNNAMED",
-                "--add-opens=java.base/jdk.internal.ref=ALL-UNNAMED",
-                "--add-opens=java.base/sun.nio.ch=ALL-UNNAMED",
-                "-Duser.home=" + folder,
-                "-cp",
-                home.resolve("lib") + "/*",
-                "src/test/rocketmq/Source.java",
-                folder.toString())
-            .redirectErrorStream(true)
-            .redirectOutput(folder.resolve("rocketmq.txt").toFile())
-            .start();
+    rocketmq = RocketmqProgram.start(home, "Source", folder);
   }
 
   @AfterEach
-  void stopRocketmq() throws InterruptedException {
+  void stopRocketmq() {
     if (rocketmq != null) {
-      rocketmq.destroyForcibly().waitFor();
+      rocketmq.close();
     }
   }
 
@@ -143,20 +123,9 @@ class RocketmqImportTest {
 
   private void nextStage() throws IOException {
     if (stages++ > 0) {
-      rocketmq.getOutputStream().write('\n');
-      rocketmq.getOutputStream().flush();
+      rocketmq.tell("");
     }
-    Awaitility.await("RocketMQ reaches the next stage")
-        .atMost(Operator.DEADLINE.multipliedBy(2))
-        .until(() -> !rocketmq.isAlive() || readyLines().size() == stages);
-    assertTrue(rocketmq.isAlive(), Files.readString(folder.resolve("rocketmq.txt")));
-    nameServer = readyLines().get(0).substring(READY.length());
-  }
-
-  private List<String> readyLines() throws IOException {
-    return Files.readAllLines(folder.resolve("rocketmq.txt")).stream()
-        .filter(line -> line.startsWith(READY))
-        .toList();
+    nameServer = rocketmq.nameServer();
   }
 
   /** Returns both streams. */

@@ -38,9 +38,7 @@ final class RocketmqServers implements ScenarioServers, AutoCloseable {
     program.addAll(program("rocketmq", "Oracle"));
     List.of(settings).forEach(setting -> program.add(1, "-D" + setting));
     nameServer = answer(launch(program));
-    // The broker also listens on its port minus 2.
-    List<Integer> free = FreePorts.take(6);
-    port = free.stream().filter(each -> free.contains(each - 2)).findFirst().orElseThrow();
+    port = FreePorts.nextWithVipPort();
     startBroker();
   }
 
@@ -122,11 +120,7 @@ final class RocketmqServers implements ScenarioServers, AutoCloseable {
 
   private static List<String> program(String tool, String mainClass)
       throws IOException, InterruptedException {
-    Path source = Toolchain.MODULE.resolve("src/test/rocketmq/" + mainClass + ".java");
-    var command = new ArrayList<>(RemotingJava.program(tool, source, mainClass));
-    command.add(1, "--add-opens=java.base/jdk.internal.ref=ALL-UNNAMED");
-    command.add(1, "--add-opens=java.base/sun.nio.ch=ALL-UNNAMED");
-    return command;
+    return RemotingJava.servers(CachedTool.folder(tool), mainClass);
   }
 
   private Process launch(List<String> program, String... arguments) throws IOException {

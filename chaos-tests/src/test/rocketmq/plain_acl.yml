@@ -1,0 +1,15 @@
+# The users of Shop.java. A broker of version 5 turns them into users and policies at its start.
+accounts:
+  - accessKey: operator
+    secretKey: secret-of-operator
+    admin: true
+  - accessKey: web-shop
+    secretKey: secret-of-web-shop
+    defaultTopicPerm: PUB|SUB
+    defaultGroupPerm: DENY
+    topicPerms:
+      - payroll=DENY
+    groupPerms:
+      - billing=SUB
+      - shipping=SUB
+      - mailer=SUB
