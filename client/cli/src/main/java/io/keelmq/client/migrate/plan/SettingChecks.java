@@ -28,6 +28,10 @@ record SettingChecks(List<SourceBroker> brokers, List<Map<String, String>> here,
   /** A setting without a counterpart, which matters unless it has its usual value. */
   private record Single(String key, String usual, Difference difference, String effect) {}
 
+  /** RocketMQ lets clients read only this many queues of its topic for delay levels. */
+  private static final int READABLE_LEVELS = 18;
+
+  /** For Remoting clients, if {@code delay.max} is not set. */
   private static final String DEFAULT_DELAY = "3d";
 
   private static final List<Pair> PAIRS =
@@ -152,6 +156,14 @@ record SettingChecks(List<SourceBroker> brokers, List<Map<String, String>> here,
               value ->
                   draft.report(single.difference(), single.key() + "=" + value, single.effect()));
     }
+    values("messageDelayLevel").stream()
+        .filter(levels -> levels.split(" ", -1).length > READABLE_LEVELS)
+        .forEach(
+            levels ->
+                draft.report(
+                    Difference.UNREADABLE,
+                    "messageDelayLevel",
+                    "messages above level " + READABLE_LEVELS + " that are not due at the end"));
     values("maxMessageSize").stream()
         .filter(bytes -> Long.parseLong(bytes) > MessageLimits.MAX_BODY_BYTES)
         .forEach(

@@ -54,6 +54,8 @@ class MigrationPlanTest {
         "LIMIT maxMessageSize=8388608 .*");
     here.put("remoting.delay.levels", "1s 5s");
     assertFindings("SETTING messageDelayLevel=1s 60s .*", ">> 4 >>");
+    onBoth(26, "messageDelayLevel=" + "1s ".repeat(19));
+    assertFindings("SETTING .*", "UNREADABLE messageDelayLevel messages above level 18 .*");
   }
 
   @Test
