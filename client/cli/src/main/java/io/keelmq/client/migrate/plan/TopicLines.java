@@ -31,6 +31,10 @@ record TopicLines(Draft draft) {
   private void define(String name, List<SourceBroker> brokers) {
     String subject = "topic " + name;
     List<TopicConfig> configs = brokers.stream().map(broker -> broker.topics().get(name)).toList();
+    if ("LITE".equals(configs.get(0).attributes().get("message.type"))) {
+      defineLite(name, brokers, configs.get(0));
+      return;
+    }
     int queues = Math.max(1, configs.stream().mapToInt(TopicConfig::readQueues).sum());
     if (!ResourceNames.isTopic(name) || queues > TopicLayout.MAX_QUEUES) {
       draft.report(
@@ -59,6 +63,17 @@ record TopicLines(Draft draft) {
             .put(
                 "retention",
                 compacted ? forever(name, "it is compacted there") : retention(name, brokers)));
+  }
+
+  private void defineLite(String name, List<SourceBroker> brokers, TopicConfig config) {
+    draft.report(Difference.UNREADABLE, "topic " + name, "its lite topics begin empty here");
+    long minutes = Long.parseLong(config.attributes().getOrDefault("lite.topic.expiration", "0"));
+    draft.define(
+        new Json()
+            .put("topic", name)
+            .put("type", "lite")
+            .put("retention", retention(name, brokers))
+            .put("lite_expiry", minutes > 0 ? minutes + "m" : "forever"));
   }
 
   private void check(String subject, String broker, TopicConfig config) {

@@ -110,6 +110,26 @@ class MigrationPlanTest {
   }
 
   @Test
+  void definesLiteTopicsAndSaysThatTheyBeginEmpty() throws IOException {
+    onBoth(
+        21,
+        "{'topicConfigTable':{'t':{"
+            + OPEN
+            + ",'attributes':{'message.type':'LITE','lite.topic.expiration':'90'}}}}");
+    onBoth(
+        201,
+        "{'subscriptionGroupTable':{'g':{'consumeEnable':true,'retryMaxTimes':2,'attributes':{'lite.bind.topic':'t','lite.sub.model':'Exclusive','lite.sub.reset.offset.exclusive':'true','lite.sub.client.quota':'9','lite.sub.client.max.event.cnt':'10'}}}}");
+
+    assertDefinitions(
+        "{'topic':'t','type':'lite','retention':'forever','lite_expiry':'90m'}",
+        "{'group':'g','kind':'lease','fifo':true,'max_attempts':3,'lite_parent':'t','lite_mode':'exclusive','lite_rewind':'takeover','lite_quota':9}");
+    assertFindings(
+        "NO_EQUIVALENT group g lite.sub.client.max.event.cnt=10",
+        "UNREADABLE topic t .*begin empty here",
+        "NO_RETENTION .*");
+  }
+
+  @Test
   void reportsHowClientsUseAGroup() throws IOException {
     here.put("remoting.vip.port", "off");
     sdk.answer(

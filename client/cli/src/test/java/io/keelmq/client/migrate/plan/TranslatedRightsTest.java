@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.keelmq.access.Need;
 import io.keelmq.access.Rights;
 import io.keelmq.remoting.RemotingJson;
+import io.keelmq.testing.Seeds;
 import io.keelmq.v1.AccessRule.Action;
 import java.net.InetAddress;
 import java.util.ArrayList;
@@ -19,7 +20,7 @@ import org.junit.jupiter.api.Test;
 
 /** Compares the translated rules with the way in which RocketMQ decides. */
 class TranslatedRightsTest {
-  private static final long SEED = Long.getLong("seed", 45);
+  private static final long SEED = Seeds.one(45);
   private static final InetAddress HERE = InetAddress.getLoopbackAddress();
   private static final List<String> WORDS = List.of("PUB", "SUB", "PUB|SUB", "DENY");
   private static final List<Action> ACTIONS = List.of(Action.PUB, Action.SUB);
