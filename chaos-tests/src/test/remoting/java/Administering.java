@@ -52,6 +52,9 @@ final class Administering {
     messages();
     sends();
     offsetsWithoutMembers();
+    if (MQVersion.getVersionDesc(MQVersion.CURRENT_VERSION).startsWith("V5")) {
+      modes();
+    }
     offsetsWithAMember();
     delete();
   }
@@ -159,6 +162,18 @@ final class Administering {
     mqadmin.query("consumerProgress" + copy, "^" + name + " keelmq 0 3 0 3 ");
     mqadmin.change("skipAccumulatedMessage" + copy + topic, "^keelmq 0 3 ");
     mqadmin.query("consumerProgress" + copy, "^" + name + " keelmq 0 3 3 0 ");
+  }
+
+  /** Only a group of kind offset allows broadcasts, so that setting shows the kind. */
+  private void modes() throws Exception {
+    String copy = " -g " + name + "-copy";
+    String mode = "setConsumeMode -c DefaultCluster" + topic;
+    mqadmin.refused(mode + group + " -m POP", "has members");
+    for (String each : List.of("POP", "PULL")) {
+      mqadmin.change(mode + copy + " -m " + each, "success");
+      mqadmin.query("getConsumerConfig" + copy, "^consumeBroadcastEnable = " + each.equals("PULL"));
+      mqadmin.query("consumerProgress" + copy, "^" + name + " keelmq 0 3 3 0 ");
+    }
   }
 
   private void offsetsWithAMember() throws Exception {

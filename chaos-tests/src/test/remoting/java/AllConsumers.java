@@ -33,11 +33,11 @@ final class AllConsumers {
   private boolean hasBroadcast;
 
   /** A consumer from its start to its shutdown. */
-  private interface Life {
+  interface Life {
     void run() throws Exception;
   }
 
-  private AllConsumers(Faults program) {
+  AllConsumers(Faults program) {
     this.program = program;
   }
 
@@ -45,7 +45,7 @@ final class AllConsumers {
     Faults.run(args, program -> new AllConsumers(program).start());
   }
 
-  private void start() throws Exception {
+  void start() throws Exception {
     listQueues();
     System.out.println("reader\tbroadcast\nreader\tassigning");
     repeat("push", () -> live(program.concurrentConsumer()));
@@ -64,7 +64,7 @@ final class AllConsumers {
     consumer.shutdown();
   }
 
-  private static void repeat(String name, Life life) {
+  static void repeat(String name, Life life) {
     new Thread(
             () -> {
               try {
@@ -86,7 +86,7 @@ final class AllConsumers {
         .start();
   }
 
-  private void live(DefaultMQPushConsumer consumer) throws Exception {
+  void live(DefaultMQPushConsumer consumer) throws Exception {
     // The name also selects the file with a broadcast consumer's offsets.
     consumer.setInstanceName(consumer.getConsumerGroup());
     consumer.setAwaitTerminationMillisWhenShutdown(AWAY_MILLIS);
@@ -102,7 +102,7 @@ final class AllConsumers {
   }
 
   private DefaultMQPushConsumer broadcastConsumer() throws Exception {
-    DefaultMQPushConsumer consumer = program.consumer("broadcast", TOPICS);
+    DefaultMQPushConsumer consumer = reader("broadcast");
     // The package of this enum depends on the client's version.
     consumer.setMessageModel(
         Enum.valueOf(consumer.getMessageModel().getDeclaringClass(), "BROADCASTING"));
@@ -111,10 +111,16 @@ final class AllConsumers {
       consumer.setConsumeFromWhere(ConsumeFromWhere.CONSUME_FROM_FIRST_OFFSET);
       hasBroadcast = true;
     }
+    return consumer;
+  }
+
+  /** A consumer of all topics, which must get every message. */
+  DefaultMQPushConsumer reader(String name) throws Exception {
+    DefaultMQPushConsumer consumer = program.consumer(name, TOPICS);
     consumer.registerMessageListener(
         (MessageListenerConcurrently)
             (messages, context) -> {
-              messages.forEach(message -> read("broadcast", message));
+              messages.forEach(message -> read(name, message));
               return ConsumeConcurrentlyStatus.CONSUME_SUCCESS;
             });
     return consumer;

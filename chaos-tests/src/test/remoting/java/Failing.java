@@ -101,8 +101,7 @@ final class Failing {
     scenario.saw("attempts", attempts.stream().distinct().toList());
   }
 
-  private static SendResult sendPoison(Scenario scenario, DefaultMQProducer producer)
-      throws Exception {
+  static SendResult sendPoison(Scenario scenario, DefaultMQProducer producer) throws Exception {
     Message message = scenario.message("poison");
     message.setTags("paid");
     message.setKeys("order-1");
@@ -117,13 +116,13 @@ final class Failing {
     return consumer;
   }
 
-  private static MessageExt deadLetter(Scenario scenario) throws Exception {
+  static MessageExt deadLetter(Scenario scenario) throws Exception {
     DefaultMQPushConsumer consumer = scenario.consumer(scenario.name() + "-dead");
     consumer.subscribe("%DLQ%" + scenario.name(), "*");
     return Scenario.take(Scenario.listen(consumer));
   }
 
-  private static String describe(MessageExt got, SendResult sent) {
+  static String describe(MessageExt got, SendResult sent) {
     return "reconsumeTimes %d, topic %s, RETRY_TOPIC %s, same id %s, %s"
         .formatted(
             got.getReconsumeTimes(),

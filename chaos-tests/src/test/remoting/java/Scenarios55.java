@@ -20,6 +20,7 @@ final class Scenarios55 {
     all.put("timer", Scenarios55::timerAndRecall);
     all.put("assignment", Scenarios55::assignmentByTheBroker);
     all.put("methods", Scenarios55::methodsOfCompression);
+    all.putAll(Popping.ALL);
     Scenario.runAll(args, all);
   }
 

@@ -108,14 +108,15 @@ public final class SdkLoad implements AutoCloseable {
     /**
      * The client with a name of {@code scripts/chaos}.
      *
-     * @param allConsumers whether a Remoting client runs four kinds of consumer that restart
+     * @param allConsumers whether a Remoting client runs all its kinds of consumer that restart
      */
     public static Client named(String name, boolean allConsumers)
         throws IOException, InterruptedException {
       if (isRemoting(name)) {
         RemotingJava version = RemotingJava.of(name).orElseThrow();
+        String all = version == RemotingJava.V5_5 ? "AllConsumers55" : "AllConsumers";
         return allConsumers
-            ? new Client(name, Optional.empty(), version.program("AllConsumers"))
+            ? new Client(name, Optional.empty(), version.program(all))
             : of(version);
       }
       return name.equals(OWN) ? own() : of(Toolchain.valueOf(name.toUpperCase(Locale.ROOT)));

@@ -152,6 +152,12 @@ class ArchitectureTest {
           broker.serve.remoting.members broker.serve.remoting broker.serve.rpc broker.state.model
           broker.serve.remoting.members common remoting rocketmq route v1
           broker.serve.remoting.message broker.serve.rpc common remoting rocketmq v1
+          broker.serve.remoting.pop     access broker broker.serve.api broker.serve.catalogue
+          broker.serve.remoting.pop     broker.serve.consume broker.serve.polls broker.serve.read
+          broker.serve.remoting.pop     broker.serve.remoting broker.serve.remoting.consume
+          broker.serve.remoting.pop     broker.serve.remoting.members broker.serve.remoting.message
+          broker.serve.remoting.pop     broker.serve.rpc broker.state.machine broker.state.model
+          broker.serve.remoting.pop     common remoting route v1
           broker.serve.remoting.send    broker.state.codec
           broker.serve.remoting.send    access broker broker.serve.admin broker.serve.api
           broker.serve.remoting.send    broker.serve.offsets broker.serve.publish
@@ -249,6 +255,7 @@ class ArchitectureTest {
           io.grpc.               client.consume client.publish client.read client.route common
           io.grpc.               edge.connections edge.guard edge.memory nameserver
           io.grpc.               remoting.transport rocketmq server server.tls tls
+          io.grpc.               broker.serve.remoting.pop
           com.google.protobuf.   access broker.operate.console broker.operate.inspect
           com.google.protobuf.   broker.operate.remoting broker.operate.rocketmq
           com.google.protobuf.   broker.replica.datadir broker.replica.jraft broker.replica.snapshot
@@ -260,6 +267,7 @@ class ArchitectureTest {
           com.google.protobuf.   broker.state.codec client client.consume client.json client.publish
           com.google.protobuf.   client.read common edge.guard remoting remoting.transport
           com.google.protobuf.   client.migrate client.migrate.rocketmq
+          com.google.protobuf.   broker.serve.remoting.pop
           com.github.luben.      broker.serve.remoting.message broker.state.codec
           net.jpountz.           broker.serve.remoting.message broker.state.codec
           org.apache.rocketmq.   client.migrate.rocketmq

@@ -46,7 +46,7 @@ enum ScenarioClient {
         switch (this) {
           case JAVA_4_5 -> SINCE_4_5;
           case JAVA_4_9 -> SINCE_4_9;
-          case JAVA_5_5 -> SINCE_4_9 + " methods timer assignment";
+          case JAVA_5_5 -> SINCE_4_9 + " methods timer assignment pop pop-retry";
           case GO -> ALL + " batch pull forward";
           case JAVA_SDK ->
               "lite-order lite-takeover lite-suspend lite-retry lite-start lite-errors";

@@ -6,6 +6,7 @@ import io.keelmq.broker.serve.remoting.RemotingContext;
 import io.keelmq.broker.serve.remoting.consume.RemotingConsumers;
 import io.keelmq.broker.serve.remoting.members.ClientDirectory;
 import io.keelmq.broker.serve.remoting.members.RemotingMembers;
+import io.keelmq.broker.serve.remoting.pop.RemotingPops;
 import io.keelmq.broker.serve.remoting.send.RemotingSends;
 import io.keelmq.broker.serve.rpc.PortContext;
 import io.keelmq.remoting.Handlers;
@@ -31,6 +32,7 @@ final class RemotingParts {
 
   private final RemotingMembers members;
   private final RemotingConsumers consumers;
+  private final RemotingPops pops;
 
   /** Must be called before the first broker group is served. */
   RemotingParts(
@@ -45,6 +47,10 @@ final class RemotingParts {
     consumers = new RemotingConsumers(context, members);
     consumers.addTo(handlers);
     servers.add(consumers);
+
+    pops = new RemotingPops(context, members, new SecureRandom().nextLong());
+    pops.addTo(handlers);
+    servers.add(pops);
     var sends = new RemotingSends(context, members, new SecureRandom().nextLong() | 1);
     sends.addTo(handlers);
     sends.addTo(servers);
@@ -68,6 +74,7 @@ final class RemotingParts {
   void leave() {
     members.stopReporting();
     consumers.stop();
+    pops.stop();
   }
 
   /** Called when the client port is closed. */

@@ -6,6 +6,7 @@ import io.keelmq.broker.simulation.clients.Member;
 import io.keelmq.broker.simulation.clients.OffsetReader;
 import io.keelmq.broker.simulation.clients.Operator;
 import io.keelmq.broker.simulation.clients.Poller;
+import io.keelmq.broker.simulation.clients.PopConsumer;
 import io.keelmq.broker.simulation.clients.Producer;
 import io.keelmq.broker.simulation.clients.Publisher;
 import io.keelmq.broker.simulation.clients.Rejecter;
@@ -77,16 +78,17 @@ final class Applications {
       addRemotingGroup(topic);
       return;
     }
-    boolean leases = world.chance(0.8);
+    boolean pops = habits.contains(Scenario.Habit.POPS);
+    boolean leases = pops || world.chance(0.8);
     var settings =
         new Subscription.Settings(
             leases ? ConsumerGroupKind.LEASE : ConsumerGroupKind.OFFSET,
-            leases && world.chance(0.6),
+            leases && !pops && world.chance(0.6),
             world.chance(0.5));
     Subscription group = model.subscribe(name("c"), topic, settings);
     subscriptions.add(group);
     // The first consumer creates a group with the default settings.
-    if (settings.fifo() || settings.fromLatest() || world.chance(0.5)) {
+    if (pops || settings.fifo() || settings.fromLatest() || world.chance(0.5)) {
       created.add(group);
     }
 
@@ -94,6 +96,14 @@ final class Applications {
     if (!leases) {
       its.add(new OffsetReader(world.pick(clients), name("reader"), group));
       return;
+    }
+    if (pops) {
+      its.add(new PopConsumer(world.pick(clients), name("popper"), group));
+      its.add(new PopConsumer(world.pick(clients), name("popper"), group));
+      // Other consumers would make up for what pops never find.
+      if (world.chance(0.5)) {
+        return;
+      }
     }
     double returnRate = habits.contains(Scenario.Habit.RETURNS) ? 0.05 : 0;
     for (int left = world.between(1, 3); left > 0; left--) {

@@ -29,6 +29,10 @@ record Scenario(
     RETURNS,
     /** Consumers of RocketMQ's SDKs take part. */
     POLLS,
+
+    /** POP consumers of the Remoting protocol take part, and no group is FIFO. */
+    POPS,
+
     /** All groups begin with consumers of the Remoting protocol. */
     REMOTING,
     /**
@@ -109,6 +113,14 @@ record Scenario(
             Promise.MOVES_END,
             Promise.NOTHING_LOST),
         Tampering.NONE);
+  }
+
+  /**
+   * POP consumers under all faults. A group starts with the answer of one broker group, so its lag
+   * is judged only after the faults.
+   */
+  static Scenario pops() {
+    return everything().without(Action.QUERY_LAG).with(Habit.POPS);
   }
 
   Scenario atLevel(int level) {

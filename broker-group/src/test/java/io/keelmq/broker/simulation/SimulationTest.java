@@ -90,6 +90,12 @@ class SimulationTest {
     Runs.pass(Scenario.remoting(), seed, "remotingConsumersMissNothing");
   }
 
+  @ParameterizedTest(name = "seed {0}")
+  @MethodSource("fewSeeds")
+  void popConsumersShareGroupsUnderAllFaults(long seed) {
+    Runs.pass(Scenario.pops(), seed, "popConsumersShareGroupsUnderAllFaults");
+  }
+
   /** Starting at the first message would miss nothing either. */
   @ParameterizedTest(name = "seed {0}")
   @MethodSource("fewSeeds")

@@ -80,7 +80,7 @@ public final class ChaosOptions {
   @Option(
       names = "--all-consumers",
       description =
-          "Remoting clients also have a broadcast and an assigning consumer, and all their consumers restart.")
+          "Remoting clients also have a broadcast, an assigning and (5.5) a POP consumer, and all their consumers restart.")
   private boolean allConsumers;
 
   @Option(

@@ -25,6 +25,7 @@ public record Frame(
     ByteString body) {
 
   private static final int OLD_CPP_VERSION = 63;
+  private static final int JAVA_5_1_0_VERSION = 433;
   private static final int JAVA_5_3_2_VERSION = 477;
 
   /** How the header is written. A response has the encoding of its request. */
@@ -53,5 +54,10 @@ public record Frame(
   /** Whether the client is known to distinguish an error from "the group has no offset". */
   public boolean takesOffsetErrors() {
     return version >= JAVA_5_3_2_VERSION && language.equals("JAVA");
+  }
+
+  /** Whether the client is known to overwrite the property by which a popped message is settled. */
+  public boolean replacesCheckpoints() {
+    return version < JAVA_5_1_0_VERSION && language.equals("JAVA");
   }
 }

@@ -49,16 +49,7 @@ public final class OtherCodes {
         101,
         219);
     reason("a RocketMQ broker cannot join a KeelMQ cluster", 103, 104, 904);
-    reason(
-        "Remoting consumers pull; RocketMQ's gRPC SDKs share queues as POP does",
-        401,
-        402,
-        200050,
-        200051,
-        200053,
-        200054,
-        200055,
-        200151);
+    reason("POP is served as far as DefaultMQPushConsumer uses it", 402, 200054, 200055, 200151);
     reason("filter by tag or with SQL92", 301, 302);
   }
 

@@ -1,9 +1,8 @@
 package io.keelmq.remoting;
 
+import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
-import java.util.stream.Collectors;
-import java.util.stream.Stream;
 
 /** The requests that servers answer or send. */
 public enum RequestCode {
@@ -44,6 +43,9 @@ public enum RequestCode {
   UNLOCK_QUEUES(42),
   CHECK_FILTER(46),
   GET_ASSIGNMENT(400),
+  POP(200050),
+  ACKNOWLEDGE(200051),
+  CHANGE_INVISIBLE_TIME(200053),
 
   // From tools.
   FIND_MESSAGES(12),
@@ -72,6 +74,7 @@ public enum RequestCode {
   LIST_TOPICS_OF_GROUP(343),
   GET_TOPIC_CONFIG(351),
   GET_GROUP_CONFIG(352),
+  SET_CONSUME_MODE(401),
 
   // From tools, and from brokers to clients.
   GET_RUNNING_INFO(307),
@@ -84,8 +87,15 @@ public enum RequestCode {
   REPORT_OFFSETS(221),
   DELIVER_REPLY(326);
 
-  private static final Map<Integer, RequestCode> BY_NUMBER =
-      Stream.of(values()).collect(Collectors.toUnmodifiableMap(RequestCode::number, code -> code));
+  private static final Map<Integer, RequestCode> BY_NUMBER = new HashMap<>();
+
+  static {
+    for (RequestCode code : values()) {
+      BY_NUMBER.put(code.number, code);
+      // A binary header has only the low 16 bits of a code.
+      BY_NUMBER.put(code.number & 0xFFFF, code);
+    }
+  }
 
   private final int number;
 

@@ -20,6 +20,10 @@ public enum ResponseCode {
   NO_SUBSCRIPTION(24),
   NO_GROUP(26),
   CONSUMER_OFFLINE(206),
+
+  /** A popped message has gone to another consumer. */
+  NO_MESSAGE(208),
+  NOTHING_POPPED(210),
   FLOW_CONTROL(215);
 
   private final int number;

@@ -65,6 +65,7 @@ public final class RemotingTools implements AutoCloseable {
         .add(RequestCode.GET_TOPIC_STATUS, blocking(topics::status))
         .add(RequestCode.LIST_BROKER_SYSTEM_TOPICS, blocking(request -> topics.systemTopics()))
         .add(RequestCode.PUT_GROUP, blocking(groups::put))
+        .add(RequestCode.SET_CONSUME_MODE, blocking(new ModeChanges(cluster)::set))
         .add(RequestCode.DELETE_GROUP, blocking(groups::delete))
         .add(RequestCode.GET_GROUP_CONFIG, blocking(groups::config))
         .add(RequestCode.GET_GROUP_CONFIGS, blocking(groups::configs))

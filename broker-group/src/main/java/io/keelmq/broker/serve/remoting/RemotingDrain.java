@@ -36,7 +36,10 @@ public final class RemotingDrain {
   /** A client that is in a series of calls sends the next one within this time. */
   static final Duration QUIET = Duration.ofMillis(50);
 
-  /** The calls of a connection, without pulls: those wait on purpose, and clients repeat them. */
+  /**
+   * The calls of a connection, without pulls and pops: those wait on purpose, and clients repeat
+   * them.
+   */
   private static final class Calls {
     final AtomicInteger open = new AtomicInteger();
     volatile long endedNanos;
@@ -65,7 +68,9 @@ public final class RemotingDrain {
     return request -> {
       Calls calls = callsOf(request.connection());
       CompletionStage<Answer> answer = handler.handle(request);
-      if (request.code() != RequestCode.PULL && request.code() != RequestCode.LITE_PULL) {
+      if (request.code() != RequestCode.PULL
+          && request.code() != RequestCode.LITE_PULL
+          && request.code() != RequestCode.POP) {
         calls.open.incrementAndGet();
         answer.whenComplete(
             (result, failure) -> {

@@ -25,6 +25,8 @@ import java.util.concurrent.ScheduledExecutorService;
 import java.util.function.Supplier;
 import javax.net.ssl.SSLSession;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 
 class RemotingDrainTest {
 
@@ -73,10 +75,11 @@ class RemotingDrainTest {
     assertFalse(drain.continues(() -> false));
   }
 
-  @Test
-  void behindAStableAddressClosesAConnectionBetweenItsCalls() {
+  @ParameterizedTest
+  @EnumSource(names = {"PULL", "POP"})
+  void behindAStableAddressClosesAConnectionBetweenItsCalls(RequestCode waiting) {
     drain = drain("remoting.address=mq:8081");
-    CompletableFuture<Answer> pull = call(RequestCode.PULL);
+    CompletableFuture<Answer> pull = call(waiting);
     drain.begin();
     pass(RemotingDrain.BALANCER_LAG.minusMillis(1));
     assertTrue(goesOn(), "the load balancer may still send the client back");

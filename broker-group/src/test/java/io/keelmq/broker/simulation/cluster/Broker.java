@@ -6,6 +6,7 @@ import io.keelmq.broker.serve.cluster.KnownRoutes;
 import io.keelmq.broker.serve.remoting.RemotingContext;
 import io.keelmq.broker.serve.remoting.consume.RemotingConsumers;
 import io.keelmq.broker.serve.remoting.members.ClientDirectory;
+import io.keelmq.broker.serve.remoting.pop.RemotingPops;
 import io.keelmq.broker.serve.rocketmq.RocketmqProtocols;
 import io.keelmq.broker.serve.rpc.ApiStats;
 import io.keelmq.broker.serve.rpc.LeaderForwarder;
@@ -85,21 +86,25 @@ final class Broker {
             routes,
             EdgeSecurity.none().accounts(),
             world.random());
-    var consumers =
-        new RemotingConsumers(
-            new RemotingContext(
-                REMOTING,
-                RocketmqOptions.DEFAULTS,
-                world::wallClock,
-                services.brokerGroups(),
-                port,
-                routes,
-                name,
-                REMOTING.stableAddress().orElseThrow()),
-            noMembers());
+    var context =
+        new RemotingContext(
+            REMOTING,
+            RocketmqOptions.DEFAULTS,
+            world::wallClock,
+            services.brokerGroups(),
+            port,
+            routes,
+            name,
+            REMOTING.stableAddress().orElseThrow());
+    var consumers = new RemotingConsumers(context, noMembers());
+    // Not from the world's chance, which would change the run of every seed.
+    var pops =
+        new RemotingPops(context, noMembers(), ((long) name.hashCode() << 48) + world.nowNanos());
     handlers = new Handlers();
     consumers.addTo(handlers);
     services.add(consumers);
+    pops.addTo(handlers);
+    services.add(pops);
     return services;
   }
 

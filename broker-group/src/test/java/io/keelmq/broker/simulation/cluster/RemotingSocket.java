@@ -27,10 +27,12 @@ public final class RemotingSocket extends MemoryConnection {
   private final Host broker;
   private final Handlers handlers;
   private final World world;
-  private final int version;
+
   private final Lane requests;
   private final Lane responses;
 
+  private String language = "CPP";
+  private int version;
   private boolean open = true;
 
   public RemotingSocket(Host client, Host broker, Handlers handlers) {
@@ -47,6 +49,13 @@ public final class RemotingSocket extends MemoryConnection {
     this.version = isOldCpp ? 63 : 333;
     this.requests = new Lane(broker);
     this.responses = new Lane(client);
+  }
+
+  /** Makes it the connection of Java's client 5.5.0, whose consumers never give a message up. */
+  public RemotingSocket asJava() {
+    language = "JAVA";
+    version = 513;
+    return this;
   }
 
   public boolean isOpen() {
@@ -119,7 +128,7 @@ public final class RemotingSocket extends MemoryConnection {
       return;
     }
     var frame =
-        new Frame(Frame.Encoding.JSON, kind, code.number(), "CPP", version, 0, "", fields, body);
+        new Frame(Frame.Encoding.JSON, kind, code.number(), language, version, 0, "", fields, body);
     var request = new Request(code, frame, this, NameScope.GLOBAL, Permit.ALL);
     requests.add(
         world.latency(),
@@ -143,7 +152,11 @@ public final class RemotingSocket extends MemoryConnection {
   @Override
   public CompletableFuture<Answer> call(
       RequestCode code, Map<String, String> fields, ByteString body, Duration timeout) {
-    throw new UnsupportedOperationException("requests to clients");
+    if (code != RequestCode.GET_RUNNING_INFO || !language.equals("JAVA")) {
+      throw new UnsupportedOperationException("requests to clients");
+    }
+    String info = "{\"properties\":{\"maxReconsumeTimes\":\"1000000\"}}";
+    return CompletableFuture.completedFuture(Answer.OK.withBody(ByteString.copyFromUtf8(info)));
   }
 
   @Override

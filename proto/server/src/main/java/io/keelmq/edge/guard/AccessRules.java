@@ -45,6 +45,7 @@ import io.keelmq.v1.ListLiteNamesRequest;
 import io.keelmq.v1.NameServerGrpc;
 import io.keelmq.v1.OffsetsGrpc;
 import io.keelmq.v1.PollsGrpc;
+import io.keelmq.v1.PopsGrpc;
 import io.keelmq.v1.PreviewTopicChangeRequest;
 import io.keelmq.v1.PublishRequest;
 import io.keelmq.v1.PullsGrpc;
@@ -110,6 +111,7 @@ public final class AccessRules {
             ConnectedProducersGrpc.SERVICE_NAME,
             ForwardsGrpc.SERVICE_NAME,
             PollsGrpc.SERVICE_NAME,
+            PopsGrpc.SERVICE_NAME,
             OffsetsGrpc.SERVICE_NAME,
             PullsGrpc.SERVICE_NAME,
             RemotingClientsGrpc.SERVICE_NAME,

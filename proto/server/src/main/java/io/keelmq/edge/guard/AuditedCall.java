@@ -47,9 +47,10 @@ final class AuditedCall {
   static AuditedCall of(AuditLog log, Principal caller, Request request) {
     var shown = new TreeMap<>(request.frame().fields());
     shown.keySet().removeAll(FrameSignature.FIELDS);
-    // Only this change has its settings in its body.
+    // Only these changes have their settings in their bodies.
     String body =
-        request.code() == RequestCode.PUT_GROUP && request.body().size() <= MAX_REQUEST_BYTES
+        (request.code() == RequestCode.PUT_GROUP || request.code() == RequestCode.SET_CONSUME_MODE)
+                && request.body().size() <= MAX_REQUEST_BYTES
             ? " " + request.body().toStringUtf8()
             : "";
     return new AuditedCall(log, caller, FrameRules.nameOf(request.code()), shown + body);

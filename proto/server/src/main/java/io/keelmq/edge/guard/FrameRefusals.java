@@ -23,6 +23,7 @@ record FrameRefusals(FrameGuard guard, Connection connection, String language, S
       Set.of(
           ResponseCode.SUCCESS.number(),
           ResponseCode.NOTHING_NEW.number(),
+          ResponseCode.NOTHING_POPPED.number(),
           ResponseCode.NOTHING_MATCHED.number(),
           ResponseCode.OFFSET_OUT_OF_RANGE.number(),
           ResponseCode.NOT_FOUND.number());
@@ -89,11 +90,12 @@ record FrameRefusals(FrameGuard guard, Connection connection, String language, S
       case SEND, SEND_SHORT, SEND_BATCH, SEND_REPLY, SEND_REPLY_SHORT ->
           Optional.of(Cause.SEND_REFUSED);
       case END_TRANSACTION -> Optional.of(Cause.TRANSACTION_REFUSED);
-      case SET_OFFSET -> Optional.of(Cause.COMMIT_IGNORED);
-      case SEND_BACK -> Optional.of(Cause.RETRY_REFUSED);
+      case SET_OFFSET, ACKNOWLEDGE -> Optional.of(Cause.COMMIT_IGNORED);
+      case SEND_BACK, CHANGE_INVISIBLE_TIME -> Optional.of(Cause.RETRY_REFUSED);
       case HEARTBEAT,
           PULL,
           LITE_PULL,
+          POP,
           GET_OFFSET,
           LIST_MEMBERS,
           LOCK_QUEUES,

@@ -1,6 +1,8 @@
 package io.keelmq.edge.guard;
 
+import static io.keelmq.remoting.RequestCode.ACKNOWLEDGE;
 import static io.keelmq.remoting.RequestCode.ASK_FOR_OFFSETS;
+import static io.keelmq.remoting.RequestCode.CHANGE_INVISIBLE_TIME;
 import static io.keelmq.remoting.RequestCode.CHECK_FILTER;
 import static io.keelmq.remoting.RequestCode.CLONE_OFFSETS;
 import static io.keelmq.remoting.RequestCode.CONSUME_DIRECTLY;
@@ -44,6 +46,7 @@ import static io.keelmq.remoting.RequestCode.LIST_TOPICS;
 import static io.keelmq.remoting.RequestCode.LIST_TOPICS_OF_GROUP;
 import static io.keelmq.remoting.RequestCode.LITE_PULL;
 import static io.keelmq.remoting.RequestCode.LOCK_QUEUES;
+import static io.keelmq.remoting.RequestCode.POP;
 import static io.keelmq.remoting.RequestCode.PULL;
 import static io.keelmq.remoting.RequestCode.PUT_GROUP;
 import static io.keelmq.remoting.RequestCode.PUT_TOPIC;
@@ -55,6 +58,7 @@ import static io.keelmq.remoting.RequestCode.SEND_BATCH;
 import static io.keelmq.remoting.RequestCode.SEND_REPLY;
 import static io.keelmq.remoting.RequestCode.SEND_REPLY_SHORT;
 import static io.keelmq.remoting.RequestCode.SEND_SHORT;
+import static io.keelmq.remoting.RequestCode.SET_CONSUME_MODE;
 import static io.keelmq.remoting.RequestCode.SET_OFFSET;
 import static io.keelmq.remoting.RequestCode.UNLOCK_QUEUES;
 import static io.keelmq.remoting.RequestCode.UNREGISTER;
@@ -205,7 +209,13 @@ final class FrameRules {
         Kind.RECEIVE,
         (request, needs) -> needs.both(request.group("consumerGroup"), request.topic("topic"), SUB),
         PULL,
-        LITE_PULL);
+        LITE_PULL,
+        POP);
+    // The handler finds the topic in the checkpoint of the message, and asks for Sub on it.
+    plain(
+        (request, needs) -> needs.group(request.group("consumerGroup"), SUB),
+        ACKNOWLEDGE,
+        CHANGE_INVISIBLE_TIME);
     plain(
         (request, needs) ->
             needs.both(request.group("consumerGroup"), request.topic("topic"), SUB, GET),
@@ -304,8 +314,17 @@ final class FrameRules {
     change(
         (request, needs) -> needs.move(request.group("group"), request.topic("topic")),
         RESET_OFFSETS);
+    change(FrameRules::consumeMode, SET_CONSUME_MODE);
     change(FrameRules::cloneOffsets, CLONE_OFFSETS);
     change((request, needs) -> needs.superUser("giving a message to a client"), CONSUME_DIRECTLY);
+  }
+
+  /** It converts the group, and subscribes it. For a new group, the handler asks for Create. */
+  private static void consumeMode(Request request, Needs needs) {
+    RemotingJson body = RemotingJson.parse(request.body());
+    String group = request.scope().group(body.text("consumerGroup"));
+    needs.group(group, UPDATE);
+    needs.move(group, request.scope().topic(body.text("topic")));
   }
 
   private static void cloneOffsets(Request request, Needs needs) {

@@ -136,6 +136,10 @@ class FrameGuardTest {
       42 {"consumerGroup":"g","mqSet":[{"topic":"t"}]} Group:g=Sub Topic:t=Sub
       46 -
       400 {"consumerGroup":"g","topic":"t"} Group:g=Sub Topic:t=Sub
+      401 {"consumerGroup":"g","topic":"t"} Group:g=Update Topic:t=Update
+      200050 consumerGroup=g,topic=t Group:g=Sub Topic:t=Sub
+      200051 consumerGroup=g Group:g=Sub
+      200053 consumerGroup=g Group:g=Sub
       12 topic=t Topic:t=Get
       12 topic=%RETRY%g Group:g=Sub
       33 topic=t Topic:t=Get
@@ -576,7 +580,7 @@ class FrameGuardTest {
     failLater(ResponseCode.NOT_AVAILABLE);
     now(oneway(310, Map.of("b", "lost")));
     signed(GET_OFFSET, "topic=t,consumerGroup=g");
-    now(frame(200050, "-"));
+    now(frame(200054, "-"));
     guard.unread(connection, new RemotingException(ResponseCode.ILLEGAL_MESSAGE, "too large"));
 
     assertEquals(

@@ -22,7 +22,7 @@ final class Failures {
   static RemotingException conflict(String group) {
     return new RemotingException(
         ResponseCode.SYSTEM_ERROR,
-        ("consumer group %s is of kind lease, and Remoting consumers need kind offset: use another"
+        ("consumer group %s is of kind lease, and consumers that pull need kind offset: use another"
                 + " group, or stop its consumers and run keelmq group convert")
             .formatted(group));
   }

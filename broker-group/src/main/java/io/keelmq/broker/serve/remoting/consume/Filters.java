@@ -14,7 +14,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
 /** The filters that consumers send. Stateless. */
-final class Filters {
+public final class Filters {
 
   static final FilterText ALL = new FilterText(FilterText.Kind.TAG, "*");
 
@@ -23,7 +23,7 @@ final class Filters {
   /**
    * @param expressionType RocketMQ's word; absent in the requests of old clients
    */
-  static FilterText.Kind kind(Optional<String> expressionType) {
+  public static FilterText.Kind kind(Optional<String> expressionType) {
     return switch (expressionType.orElse("TAG")) {
       case "TAG" -> FilterText.Kind.TAG;
       case "SQL92" -> FilterText.Kind.SQL;

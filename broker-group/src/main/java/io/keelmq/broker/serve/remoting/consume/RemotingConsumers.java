@@ -5,6 +5,7 @@ import io.keelmq.broker.serve.api.GrpcServers;
 import io.keelmq.broker.serve.offsets.OffsetCalls;
 import io.keelmq.broker.serve.read.PullsService;
 import io.keelmq.broker.serve.read.QueueWaits;
+import io.keelmq.broker.serve.remoting.ConsumeModes;
 import io.keelmq.broker.serve.remoting.RemotingContext;
 import io.keelmq.broker.serve.remoting.RemotingErrors;
 import io.keelmq.broker.serve.remoting.members.ClientDirectory;
@@ -31,6 +32,7 @@ public final class RemotingConsumers implements Function<GrpcServers.Shared, Grp
   private final Pulls pulls;
   private final RetryReaders retries;
   private final Locks locks;
+  private final Assignments assignments;
   private final SendBacks sendBacks;
 
   public RemotingConsumers(RemotingContext context, ClientDirectory members) {
@@ -54,6 +56,7 @@ public final class RemotingConsumers implements Function<GrpcServers.Shared, Grp
             members);
     this.locks =
         new Locks(calls, queues, offsets, members, context.options().stableAddress().isPresent());
+    this.assignments = new Assignments(queues, members, new ConsumeModes(context));
     this.sendBacks = new SendBacks(context, calls, queues, members, owed, new AddressedTopics());
     // Some consumers send failed messages to the IP address that a pull gave them.
     context.options().stableAddress().ifPresent(context.port().hostNames()::keep);
@@ -79,7 +82,7 @@ public final class RemotingConsumers implements Function<GrpcServers.Shared, Grp
     add(handlers, RequestCode.LOCK_QUEUES, watched(locks::lock));
     add(handlers, RequestCode.UNLOCK_QUEUES, locks::unlock);
     add(handlers, RequestCode.CHECK_FILTER, Filters::check);
-    add(handlers, RequestCode.GET_ASSIGNMENT, new Assignments(queues, members)::assign);
+    add(handlers, RequestCode.GET_ASSIGNMENT, assignments::assign);
   }
 
   /** Stores the commits that were collected, before a planned stop. The result never fails. */

@@ -1,5 +1,7 @@
 package io.keelmq.broker.serve.remoting.members;
 
+import io.keelmq.v1.ClientDetails;
+
 /**
  * A process that has sent a heartbeat, and one of its connections. Immutable.
  *
@@ -13,6 +15,15 @@ public record Client(String id, String host, int port, String language, int vers
   private static final int FOUR = 213;
 
   private static final int LAST = FOUR + 2 * 199;
+
+  /** What operators see of it. */
+  public ClientDetails details() {
+    return ClientDetails.newBuilder()
+        .setLanguage(language)
+        .setVersion(release())
+        .setAddress(host)
+        .build();
+  }
 
   /** Such as {@code 4.9.8}. Empty if it is unknown: other languages send a constant. */
   String release() {

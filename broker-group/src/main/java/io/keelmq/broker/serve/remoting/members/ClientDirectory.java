@@ -68,6 +68,9 @@ public interface ClientDirectory {
   /** Notes that a connection has asked for queue locks: its consumer is an orderly one. Cheap. */
   void locked(Connection connection, String group);
 
+  /** Notes that a member pops, and so has no queues of its own. */
+  void popped(Connection connection, String group);
+
   void onUnregister(LeaveListener listener);
 
   /** The open connections of a producer group at this broker. */

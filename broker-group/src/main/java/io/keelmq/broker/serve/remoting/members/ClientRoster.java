@@ -292,6 +292,16 @@ final class ClientRoster {
     return of(group).best;
   }
 
+  /** The same without those that pop, which the delivery planners list. */
+  List<Presence> pullingMembers(String group) {
+    Set<String> popping =
+        presences(group).stream()
+            .filter(each -> each.consumer().getPops())
+            .map(Presence::clientId)
+            .collect(Collectors.toSet());
+    return members(group).stream().filter(each -> !popping.contains(each.clientId())).toList();
+  }
+
   /** See {@link GroupMembers#presences}. The same object until the group changes. */
   List<Presence> presences(String group) {
     return of(group).presences;

@@ -259,7 +259,7 @@ final class LocalClients {
     }
   }
 
-  private synchronized void reportNews(Session session) {
+  synchronized void reportNews(Session session) {
     if (session.announced.isPresent() && session.hasNews(isQuiet(session))) {
       report(session);
     }
@@ -310,6 +310,7 @@ final class LocalClients {
     byClientId.move(session, clientIds(session.announced), clientIds(announced));
     byConsumerGroup.move(session, consumerGroups(session.announced), groups);
     session.orderlyGroups.retainAll(groups);
+    session.poppingGroups.retainAll(groups);
     session.rebalancingGroups.retainAll(groups);
     session.announced = announced;
     bytes.release(session.bytes);

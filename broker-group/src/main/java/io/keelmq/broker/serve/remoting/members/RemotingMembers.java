@@ -179,6 +179,14 @@ public final class RemotingMembers implements ClientDirectory {
   }
 
   @Override
+  public void popped(Connection connection, String group) {
+    Session session = local.session(connection);
+    if (session.member(group).isPresent() && session.poppingGroups.add(group)) {
+      local.reportNews(session);
+    }
+  }
+
+  @Override
   public void onUnregister(LeaveListener listener) {
     leaveListeners.add(listener);
   }

@@ -8,7 +8,6 @@ import io.keelmq.broker.serve.rpc.LeaderCall.AtLeader;
 import io.keelmq.broker.serve.rpc.PullingMembers;
 import io.keelmq.broker.serve.rpc.RpcError;
 import io.keelmq.v1.Backlog;
-import io.keelmq.v1.ClientDetails;
 import io.keelmq.v1.ClientReport;
 import io.keelmq.v1.ClientReportResponse;
 import io.keelmq.v1.Code;
@@ -20,7 +19,6 @@ import io.keelmq.v1.MemberIds;
 import io.keelmq.v1.Problem;
 import io.keelmq.v1.RebalanceRequest;
 import io.keelmq.v1.RemotingClientsGrpc;
-import io.keelmq.v1.ReportedConnection;
 import io.keelmq.v1.ReportedSubscription;
 import io.keelmq.v1.RequestReportRequest;
 import io.keelmq.v1.RequestReportResponse;
@@ -302,11 +300,11 @@ final class RosterLeader implements PullingMembers {
   @Override
   public List<GroupMember> of(String consumerGroup) {
     var members = new ArrayList<GroupMember>();
-    for (Presence each : roster().map(all -> all.members(consumerGroup)).orElse(List.of())) {
+    for (Presence each : roster().map(all -> all.pullingMembers(consumerGroup)).orElse(List.of())) {
       var member =
           GroupMember.newBuilder()
               .setClientId(each.clientId())
-              .setDetails(details(each.connection()));
+              .setDetails(Presence.client(each.connection()).details());
       if (each.subscriptions().isEmpty()) {
         members.add(member.build());
       }
@@ -321,14 +319,6 @@ final class RosterLeader implements PullingMembers {
     }
     members.sort(Comparator.comparing(GroupMember::getTopic));
     return members;
-  }
-
-  private static ClientDetails details(ReportedConnection connection) {
-    return ClientDetails.newBuilder()
-        .setLanguage(connection.getLanguage())
-        .setVersion(Presence.client(connection).release())
-        .setAddress(connection.getHost())
-        .build();
   }
 
   @Override

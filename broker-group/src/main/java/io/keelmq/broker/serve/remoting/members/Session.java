@@ -69,7 +69,8 @@ final class Session {
   /**
    * Changes with all that a report has besides the heartbeat. Only a heartbeat shrinks the sets.
    */
-  private record Stamp(boolean quiet, int orderlyGroups, int rebalancingGroups, long queues) {}
+  private record Stamp(
+      boolean quiet, int orderlyGroups, int rebalancingGroups, int poppingGroups, long queues) {}
 
   final Connection connection;
   final String host;
@@ -81,6 +82,9 @@ final class Session {
 
   /** Consumer groups for which it has asked for queue locks. */
   final Set<String> orderlyGroups = ConcurrentHashMap.newKeySet();
+
+  /** Consumer groups in which it has popped. */
+  final Set<String> poppingGroups = ConcurrentHashMap.newKeySet();
 
   /** Consumer groups whose members it has asked for. */
   final Set<String> rebalancingGroups = ConcurrentHashMap.newKeySet();
@@ -105,7 +109,7 @@ final class Session {
   boolean wasUnanswered;
   long unansweredNanos;
 
-  private Stamp reported = new Stamp(false, 0, 0, 0);
+  private Stamp reported = new Stamp(false, 0, 0, 0, 0);
 
   Session(Connection connection, long id, QueueUse queues) {
     this.connection = connection;
@@ -144,7 +148,12 @@ final class Session {
   }
 
   private Stamp stamp(boolean quiet) {
-    return new Stamp(quiet, orderlyGroups.size(), rebalancingGroups.size(), queues.changes());
+    return new Stamp(
+        quiet,
+        orderlyGroups.size(),
+        rebalancingGroups.size(),
+        poppingGroups.size(),
+        queues.changes());
   }
 
   /** Equal facts give equal messages, so that only changes are reported. */
@@ -155,6 +164,7 @@ final class Session {
       String group = consumer.getGroup();
       // The doctor judges only members that rebalance, and needs all their queues for that.
       consumer
+          .setPops(poppingGroups.contains(group))
           .setOrderly(orderlyGroups.contains(group))
           .setRebalances(
               (consumer.getConsumeType().equals(PUSH) || rebalancingGroups.contains(group))

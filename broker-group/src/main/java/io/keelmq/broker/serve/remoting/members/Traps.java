@@ -164,6 +164,7 @@ final class Traps {
           .removeIf(
               its ->
                   isBroadcast(its)
+                      || its.stream().anyMatch(each -> each.consumer().getPops())
                       || its.stream().noneMatch(each -> each.consumer().getRebalances()));
       clients.forEach(this::checkId);
       checkOrder();

@@ -33,6 +33,7 @@ public final class MessageProperties {
   public static final String CLUSTER = "CLUSTER";
   public static final String SOURCE_TOPIC = "RETRY_TOPIC";
   public static final String SOURCE_ID = "ORIGIN_MESSAGE_ID";
+  public static final String CHECKPOINT = "POP_CK";
 
   /** Java clients of version 5 drop the trace of a message that lacks it. */
   public static final String REGION = "MSG_REGION";
@@ -133,7 +134,8 @@ public final class MessageProperties {
   /** Clients filter, retry and decide transactions by a few short properties. */
   private static boolean isNeededByClients(Size size) {
     return size.bytes() < 1_024
-        && List.of(ID, TAG, SOURCE_TOPIC, PRODUCER_GROUP, CLUSTER).contains(size.name());
+        && List.of(ID, TAG, SOURCE_TOPIC, PRODUCER_GROUP, CLUSTER, CHECKPOINT)
+            .contains(size.name());
   }
 
   /** A property of another client must not pass for a field that the message does not have. */

@@ -22,6 +22,10 @@ public record Placement(
     this(queue, offset, storeMillis, NOT_COUNTED, "");
   }
 
+  public Placement withReconsumeTimes(int times) {
+    return new Placement(queue, offset, storeMillis, times, sourceTopic);
+  }
+
   public Placement at(int otherQueue, long otherOffset) {
     return new Placement(otherQueue, otherOffset, storeMillis, reconsumeTimes, sourceTopic);
   }

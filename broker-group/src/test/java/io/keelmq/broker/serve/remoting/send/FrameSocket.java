@@ -24,7 +24,7 @@ import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 
 /** The socket of a {@link RemotingTestClient} in virtual time. A read runs the world. */
-final class FrameSocket extends Socket {
+public final class FrameSocket extends Socket {
 
   private final Host broker;
   private final FrameService service;
@@ -37,7 +37,7 @@ final class FrameSocket extends Socket {
     this.end = new BrokerEnd();
   }
 
-  static RemotingTestClient connect(Host broker, FrameService service) {
+  public static RemotingTestClient connect(Host broker, FrameService service) {
     try {
       return new RemotingTestClient(new FrameSocket(broker, service));
     } catch (IOException e) {

@@ -1,0 +1,137 @@
+package io.keelmq.broker.serve.remoting.pop;
+
+import io.grpc.Context;
+import io.grpc.stub.StreamObserver;
+import io.keelmq.broker.serve.consume.DeliveryPlanners;
+import io.keelmq.broker.serve.polls.ConsumerGroupCreator;
+import io.keelmq.broker.serve.polls.PolledGroup;
+import io.keelmq.broker.serve.polls.ReceiptHandle;
+import io.keelmq.broker.serve.polls.Settling;
+import io.keelmq.broker.serve.polls.SharedAcks;
+import io.keelmq.broker.serve.rpc.LeaderCall;
+import io.keelmq.broker.serve.rpc.ReplyMapper;
+import io.keelmq.broker.serve.rpc.RequestChecks;
+import io.keelmq.broker.serve.rpc.RpcError;
+import io.keelmq.broker.serve.rpc.ServerContext;
+import io.keelmq.broker.state.machine.StateView;
+import io.keelmq.broker.state.model.Topic;
+import io.keelmq.v1.GetGroupUseResponse;
+import io.keelmq.v1.PopsGrpc;
+import io.keelmq.v1.SettlePoppedRequest;
+import io.keelmq.v1.SettlePoppedResponse;
+import io.keelmq.v1.StartPoppingRequest;
+import io.keelmq.v1.StartPoppingResponse;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.Consumer;
+import java.util.function.UnaryOperator;
+
+/** One broker group, with the work of its leader for POP consumers. Thread-safe. */
+record PoppedGroup(
+    ServerContext context, DeliveryPlanners planners, ConsumerGroupCreator groups, SharedAcks acks)
+    implements PolledGroup {
+
+  /** Settles messages at the leader, wherever that is. */
+  void settle(SettlePoppedRequest request, StreamObserver<SettlePoppedResponse> caller) {
+    LeaderCall.startFrequent(
+        context,
+        context.newWaitBudget(Context.current()),
+        PopsGrpc.getSettlePoppedMethod(),
+        request,
+        settling(request),
+        caller,
+        UnaryOperator.identity(),
+        Map::of);
+  }
+
+  /**
+   * A late settlement counts unless another consumer has the message. The client does not send one
+   * after its invisible time, so the delay is the cluster's.
+   */
+  LeaderCall.AtLeader<SettlePoppedResponse> settling(SettlePoppedRequest request) {
+    Optional<RpcError> invalid = PopChecks.settlement(request);
+    if (invalid.isPresent()) {
+      return refusing(invalid.get());
+    }
+    var settling =
+        new Settling<>(
+            context,
+            planners,
+            acks,
+            List.of(new Settling.Target(request.getConsumerGroup(), request.getTopic())),
+            request.getReceiptHandlesList().stream().map(ReceiptHandle::parse).toList(),
+            PopChecks.KINDS.get(request.getKind()),
+            request.getDelayMillis(),
+            /* lenient= */ true,
+            results -> results.stream().allMatch(result -> result.handle().isPresent()));
+    return done -> settling.run(answer -> done.accept(settled(answer)));
+  }
+
+  private static LeaderCall.Answer<SettlePoppedResponse> settled(
+      LeaderCall.Answer<Boolean> answer) {
+    if (!(answer instanceof LeaderCall.Answer.Final<Boolean> all)) {
+      return answer.error();
+    }
+    return all.response()
+        ? new LeaderCall.Answer.Final<>(SettlePoppedResponse.getDefaultInstance())
+        : new LeaderCall.Answer.Refused<>(Settling.NOT_SETTLED);
+  }
+
+  LeaderCall.AtLeader<StartPoppingResponse> starting(StartPoppingRequest request) {
+    return atReadPoint(
+        PopChecks.names(request.getConsumerGroup(), request.getTopic()),
+        done -> subscribe(request, done));
+  }
+
+  private void subscribe(
+      StartPoppingRequest request, Consumer<LeaderCall.Answer<StartPoppingResponse>> done) {
+    Optional<Topic> topic = context.replica().state().topic(request.getTopic());
+    if (topic.isEmpty()) {
+      done.accept(
+          new LeaderCall.Answer.NotDone<>(
+              RpcError.noLeader("the topic is not known in this broker group yet")));
+      return;
+    }
+    groups.subscribe(
+        request.getConsumerGroup(),
+        topic.get(),
+        answer ->
+            done.accept(
+                answer instanceof LeaderCall.Answer.Final
+                    ? new LeaderCall.Answer.Final<>(StartPoppingResponse.getDefaultInstance())
+                    : answer.error()));
+  }
+
+  LeaderCall.AtLeader<GetGroupUseResponse> findingUse(String consumerGroup) {
+    return atReadPoint(
+        RequestChecks.consumerGroup(consumerGroup),
+        done -> done.accept(new LeaderCall.Answer.Final<>(use(consumerGroup))));
+  }
+
+  private GetGroupUseResponse use(String consumerGroup) {
+    StateView state = context.replica().state().caching();
+    var use = GetGroupUseResponse.newBuilder();
+    state
+        .consumerGroup(consumerGroup)
+        .ifPresent(
+            group ->
+                use.setKind(ReplyMapper.group(consumerGroup, group.settings()).getKind())
+                    .setUsed(!state.topicsOf(group.id()).isEmpty()));
+    return use.build();
+  }
+
+  private <R> LeaderCall.AtLeader<R> atReadPoint(
+      Optional<RpcError> invalid, LeaderCall.AtLeader<R> work) {
+    if (invalid.isPresent()) {
+      return refusing(invalid.get());
+    }
+    return done ->
+        context.atReadPoint(
+            () -> work.run(done), why -> done.accept(new LeaderCall.Answer.NotDone<>(why)));
+  }
+
+  private static <R> LeaderCall.AtLeader<R> refusing(RpcError why) {
+    return done -> done.accept(new LeaderCall.Answer.Refused<>(why));
+  }
+}
