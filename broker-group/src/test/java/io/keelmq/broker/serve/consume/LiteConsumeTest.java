@@ -193,14 +193,15 @@ class LiteConsumeTest {
   void aMessageCostsNoMoreAmongTenTimesAsManyNames() {
     var consumers = new ArrayList<TestConsumer>();
 
-    int few = workForMessages(consumers, 10_000);
-    int many = workForMessages(consumers, 100_000);
+    int few = rowsPerMessage(consumers, 10_000);
+    int many = rowsPerMessage(consumers, 100_000);
 
     assertTrue(many <= few, many + " rows with 100,000 names, and " + few + " with 10,000");
   }
 
-  private int workForMessages(List<TestConsumer> consumers, int names) {
+  private int rowsPerMessage(List<TestConsumer> consumers, int names) {
     int each = 2_000;
+    int messages = 100;
     while (consumers.size() * each < names) {
       List<String> its = names(consumers.size() * each, each);
       String client = "c" + consumers.size();
@@ -215,12 +216,12 @@ class LiteConsumeTest {
     }
     assertEquals(names, list(listing()).getTotalNames());
     int before = cluster.group.rowWork(0);
-    for (int name = 0; name < names; name += names / 100) {
+    for (int name = 0; name < names; name += names / messages) {
       send(names(name, 1));
       consume(consumers.get(name / each));
       assertEquals(0, lag());
     }
-    return cluster.group.rowWork(0) - before;
+    return (cluster.group.rowWork(0) - before) / messages;
   }
 
   private static List<String> names(int first, int count) {

@@ -305,7 +305,7 @@ class LiteModelTest {
         }
       }
       assertEquals(lag, lite.lag().lag());
-      OffsetSet retained = OffsetSet.range(firstOffset, (int) (endOffset - firstOffset + 1));
+      OffsetSet retained = OffsetSet.of(LongStream.range(firstOffset, endOffset).toArray());
       assertEquals(
           open,
           script.view.outstanding(lite.groupId(), lite.topicId(), 0, lite.generation(), retained));
