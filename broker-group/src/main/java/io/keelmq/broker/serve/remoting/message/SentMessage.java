@@ -2,7 +2,6 @@ package io.keelmq.broker.serve.remoting.message;
 
 import com.google.common.collect.Lists;
 import com.google.protobuf.ByteString;
-import io.keelmq.broker.state.model.Names;
 import io.keelmq.common.MessageLimits;
 import io.keelmq.remoting.RemotingException;
 import io.keelmq.remoting.ResponseCode;
@@ -92,7 +91,7 @@ public record SentMessage(int flag, Map<String, String> properties, ByteString b
     Message.Builder record = Message.newBuilder().setFlag(flag).setBody(body);
     properties.forEach((name, value) -> translate(name, value, record));
     property(MessageProperties.LITE_TOPIC)
-        .filter(Names::isLiteName)
+        .filter(name -> utf8Bytes(name) <= MessageLimits.MAX_LITE_NAME_BYTES)
         .ifPresent(record::setMessageGroup);
     return record;
   }
