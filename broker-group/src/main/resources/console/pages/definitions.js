@@ -128,8 +128,8 @@ export function definitions() {
     spaced(
       "Apply a file",
       html`<p class="quiet">
-          A file creates and changes topics, consumer groups, users, rules and quotas. It replaces no secret, and deletes
-          nothing.
+          A file creates and changes topics, consumer groups, users, rules and quotas. It replaces no secret, and
+          deletes nothing.
         </p>
         <label>File<input type="file" @change=${choose} /></label>
         <label
