@@ -107,6 +107,7 @@ final class Faults implements TransactionListener {
     List<Thread> lanes =
         List.of(
             every(50, this::normal),
+            every(50, this::shared),
             every(50, this::ordered),
             every(200, this::async),
             every(200, this::delayed),
@@ -199,6 +200,12 @@ final class Faults implements TransactionListener {
     Message message =
         message("normal", (number % RETRY_EVERY == 1 ? "retry-" : "normal-") + number);
     send("send-normal", message, () -> normalSends.send(message));
+  }
+
+  /** As {@link #normal}, with the producer that the ordered and asynchronous sends use too. */
+  private void shared(int number) {
+    Message message = message("normal", "shared-" + number);
+    send("send-shared", message, () -> producer.send(message));
   }
 
   /** The client makes one attempt. The application repeats it, because a gap would break order. */

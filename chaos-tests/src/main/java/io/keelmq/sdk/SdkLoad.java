@@ -60,7 +60,14 @@ public final class SdkLoad implements AutoCloseable {
 
   /** All calls of a Remoting client. Each fault says which of them it may fail. */
   private static final List<String> REMOTING_CALLS =
-      List.of("send-normal", "send-fifo", "send-async", "send-delay", "send-transaction", "commit");
+      List.of(
+          "send-normal",
+          "send-shared",
+          "send-fifo",
+          "send-async",
+          "send-delay",
+          "send-transaction",
+          "commit");
 
   static final List<String> SENDS =
       List.of("send-normal", "send-fifo", "send-delay", "send-transaction");

@@ -185,19 +185,20 @@ class SdkVerdictTest {
 
   @ParameterizedTest
   @CsvSource({
-    "KILL, remoting, send-normal send-delay send-transaction",
-    "KILL_FOLLOWER, remoting, send-normal send-delay send-transaction",
+    "KILL, remoting, send-normal send-shared send-delay send-transaction",
+    "KILL_FOLLOWER, remoting, send-normal send-shared send-delay send-transaction",
     "KILL, remoting-4.5, ''",
     "KILL, remoting-5.5, ''",
     "FREEZE, remoting, ''",
-    "RESTART, remoting, send-normal send-fifo send-async send-delay send-transaction commit",
-    "ROLLING_RESTART, remoting-5.5, send-normal send-fifo send-async send-delay send-transaction commit"
+    "RESTART, remoting, send-normal send-shared send-fifo send-async send-delay send-transaction commit",
+    "ROLLING_RESTART, remoting-5.5, send-normal send-shared send-fifo send-async send-delay send-transaction commit"
   })
   void reportsTheFailedCallsThatAFaultMustHideFromARemotingClient(
       Fault fault, String client, String kinds) {
     List<String> all = SdkLoad.mustSucceed(client);
     all.forEach(kind -> call(kind, "any-0", "failed"));
-    var episode = new Episode(fault, "n1", 900, 1_100, 2_000, OptionalLong.empty(), 0, 0, Map.of());
+    var episode =
+        new Episode(fault, "n1", 900, 950, 1_100, 2_000, OptionalLong.empty(), 0, 0, Map.of());
 
     var verdict = new SdkVerdict(history, Map.of());
 
@@ -280,5 +281,19 @@ class SdkVerdictTest {
     call("send-delay", "recall-4", "ok").call("recall", "recall-4", "ok").got("push", "recall-4");
 
     assertEquals(List.of("recalled and delivered: recall-4"), broken(Map.of()));
+  }
+
+  @ParameterizedTest
+  @CsvSource({"999, 1", "1000, 0"})
+  void excusesASharedProducerOnlyForASendThatBeganBeforeTheBrokerWasDead(
+      long deadMillis, int reported) {
+    call("send-shared", "shared-0", "failed");
+    var kill =
+        new Episode(
+            Fault.KILL, "n1", 900, deadMillis, 1_100, 2_000, OptionalLong.empty(), 0, 0, Map.of());
+    List<Outage> excuses = kill.excuse("remoting", "send-shared").stream().toList();
+
+    assertEquals(
+        reported, new SdkVerdict(history, Map.of()).failuresOutside(excuses, "send-shared").size());
   }
 }

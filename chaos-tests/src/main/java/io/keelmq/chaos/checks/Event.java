@@ -173,8 +173,8 @@ public sealed interface Event {
   /**
    * A call of the SDK.
    *
-   * @param kind send-normal, send-fifo, send-async, send-delay, send-transaction, commit, recall,
-   *     receive, ack
+   * @param kind send-normal, send-shared, send-fifo, send-async, send-delay, send-transaction,
+   *     commit, recall, receive, ack
    * @param key the message's body; "-" for receive
    * @param outcome "ok", or the error
    */

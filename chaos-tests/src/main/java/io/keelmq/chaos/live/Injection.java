@@ -70,6 +70,7 @@ final class Injection {
   private final Node victim;
   private final int number;
   private long beganMillis;
+  private long killedMillis;
 
   /**
    * @param number of this injection in its run
@@ -118,6 +119,7 @@ final class Injection {
         fault,
         hasVictim() ? victim.id() : "all",
         beganMillis,
+        killedMillis,
         healedMillis,
         clock.millis(),
         electionMillis,
@@ -178,13 +180,22 @@ final class Injection {
         faults.stop(victim, GRACEFUL);
         network().renew(victim.id());
       }
-      case KILL, KILL_FOLLOWER -> faults.kill(victim);
+      case KILL, KILL_FOLLOWER -> {
+        faults.kill(victim);
+        killedMillis = clock.millis();
+      }
       case RESTART -> faults.stop(victim, GRACEFUL);
       case ROLLING_RESTART -> faults.restartInTurn(programs.operator(), Duration.ZERO);
       case FREEZE -> faults.freeze(victim);
       case MOVE -> moveQueues();
       case POWER ->
-          bed.disks().orElseThrow().cut(cluster, victim, () -> beganMillis = clock.millis());
+          bed.disks()
+              .orElseThrow()
+              .cut(
+                  cluster,
+                  victim,
+                  () -> beganMillis = clock.millis(),
+                  () -> killedMillis = clock.millis());
       default -> throw new IllegalArgumentException(fault.label() + " is a drill");
     }
   }

@@ -76,7 +76,7 @@ public final class PowerDisks implements AutoCloseable {
    *
    * @throws IllegalStateException if the cut did not have the effect of a power loss
    */
-  public void cut(LocalCluster cluster, Node broker, Runnable atTheCut) {
+  public void cut(LocalCluster cluster, Node broker, Runnable atTheCut, Runnable afterTheKill) {
     LoopDisk disk = disk(broker.id());
     try (PowerCut power = PowerCut.start()) {
       List<Path> mounts = List.of(disk.folder());
@@ -86,6 +86,7 @@ public final class PowerDisks implements AutoCloseable {
           new PowerCut.Request(
               mounts, List.of(cluster.pid(broker)), List.of(), Duration.ZERO, Duration.ZERO));
       cluster.kill(broker);
+      afterTheKill.run();
     }
     disk.unmount();
     disk.mount();

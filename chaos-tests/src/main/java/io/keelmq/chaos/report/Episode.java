@@ -12,6 +12,7 @@ import java.util.Set;
 /**
  * One fault and the recovery from it. Immutable.
  *
+ * @param killedMillis when the process had ended, if the fault is a kill
  * @param healedMillis when the fault was removed, or the broker was started again
  * @param endedMillis when all clients worked again
  * @param electionMillis from the beginning until the first group had another leader, if the fault
@@ -24,6 +25,7 @@ public record Episode(
     Fault fault,
     String broker,
     long beganMillis,
+    long killedMillis,
     long healedMillis,
     long endedMillis,
     OptionalLong electionMillis,
@@ -51,6 +53,11 @@ public record Episode(
   public Optional<Outage> excuse(String client, String kind) {
     Optional<RemotingJava> remoting = RemotingJava.of(client);
     if (remoting.isPresent()) {
+      if (fault.isKill() && remoting.get() == RemotingJava.V4_9 && kind.equals("send-shared")) {
+        // Only a send in flight: the client ignores the reset of a connection that another thread
+        // has just replaced.
+        return Optional.of(new Outage(beganMillis, killedMillis));
+      }
       return isHiddenFrom(remoting.get(), kind)
           ? Optional.empty()
           : Optional.of(new Outage(beganMillis, endedMillis));

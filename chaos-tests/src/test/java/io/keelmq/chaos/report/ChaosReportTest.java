@@ -51,6 +51,7 @@ class ChaosReportTest {
         fault,
         "n1",
         1_000,
+        1_050,
         5_000,
         endedMillis,
         OptionalLong.of(electionMillis),
