@@ -19,7 +19,7 @@ services:
   n1:
     <<: *node
     command: >-
-      broker node=n1 name.servers=ns1:9876,ns2:9876
+      broker node=n1 name.servers=ns1:9876,ns2:9876 remoting.vip.port=on
       client.listen=0.0.0.0:8081 raft.listen=0.0.0.0:10911 ops.listen=0.0.0.0:8091
       client.advertised=n1:8081 raft.advertised=n1:10911 ops.advertised=n1:8091
     volumes: ["n1:/var/lib/keelmq"]
@@ -27,7 +27,7 @@ services:
   n2:
     <<: *node
     command: >-
-      broker node=n2 name.servers=ns1:9876,ns2:9876
+      broker node=n2 name.servers=ns1:9876,ns2:9876 remoting.vip.port=on
       client.listen=0.0.0.0:8081 raft.listen=0.0.0.0:10911 ops.listen=0.0.0.0:8091
       client.advertised=n2:8081 raft.advertised=n2:10911 ops.advertised=n2:8091
     volumes: ["n2:/var/lib/keelmq"]
@@ -35,7 +35,7 @@ services:
   n3:
     <<: *node
     command: >-
-      broker node=n3 name.servers=ns1:9876,ns2:9876
+      broker node=n3 name.servers=ns1:9876,ns2:9876 remoting.vip.port=on
       client.listen=0.0.0.0:8081 raft.listen=0.0.0.0:10911 ops.listen=0.0.0.0:8091
       client.advertised=n3:8081 raft.advertised=n3:10911 ops.advertised=n3:8091
     volumes: ["n3:/var/lib/keelmq"]

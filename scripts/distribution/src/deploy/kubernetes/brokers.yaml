@@ -77,6 +77,7 @@ spec:
             - memory=1GiB
             - sdk.resolve.names=always
             - remoting.address=keelmq-remoting.$(NAMESPACE).svc:8081
+            - remoting.vip.port=on
             - name.servers=$(KEELMQ_ENDPOINTS)
             - client.listen=0.0.0.0:8081
             - client.advertised=$(HOST):8081

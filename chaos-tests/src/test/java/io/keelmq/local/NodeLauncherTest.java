@@ -10,16 +10,18 @@ import org.junit.jupiter.api.Test;
 class NodeLauncherTest {
 
   @Test
-  void theThirdBrokerLeavesItsPortMinusTwoToTheFirst() {
-    List<Node> nodes = new PortPlan.Offset(100).place(3, 0);
-    String key = "remoting.vip.port";
+  void noRemotingPortIsTwoAboveThePortOfAnotherBroker() {
+    List<Node> nodes = new PortPlan.Offset(100).place(3, 2);
+    String key = "remoting.port";
 
     assertEquals(
-        List.of("on", "on", "off"),
+        List.of("12033", "12036", "12039"),
         nodes.stream()
+            .filter(Node::isBroker)
             .map(
                 node ->
-                    NodeLauncher.settings(Path.of("."), node, nodes, Map.of(key, "on")).get(key))
+                    NodeLauncher.settings(Path.of("."), node, nodes, Map.of(key, "{port}"))
+                        .get(key))
             .toList());
   }
 }

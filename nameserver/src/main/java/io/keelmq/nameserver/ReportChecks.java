@@ -120,6 +120,9 @@ final class ReportChecks {
           "remoting.broker_groups %d: expected 0 to %d"
               .formatted(offer.getBrokerGroups(), TopicLayout.MAX_QUEUES));
     }
+    if (offer.getPort() < 0 || offer.getPort() > 65_535) {
+      return Optional.of("remoting.port %d: expected 0 to 65535".formatted(offer.getPort()));
+    }
     return offer.getStableAddress().isEmpty()
         ? Optional.empty()
         : addressFault("remoting.stable_address", offer.getStableAddress());

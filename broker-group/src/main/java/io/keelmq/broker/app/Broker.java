@@ -29,7 +29,6 @@ import io.keelmq.raftlog.disk.Disk;
 import io.keelmq.remoting.FrameService;
 import io.keelmq.remoting.Handlers;
 import io.keelmq.remoting.OfferedBrokers;
-import io.keelmq.remoting.VipPort;
 import io.keelmq.server.Dialer;
 import io.keelmq.server.Metrics;
 import io.keelmq.server.OpsServer;
@@ -49,7 +48,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
-import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
@@ -181,7 +179,6 @@ final class Broker {
     }
     int clientPort = openPorts(serving);
     startBackground(background, serving.servers());
-    openVipPortWhenSpare(background.timer(), serving);
     LOG.info(
         "broker started node={} group={} client={}:{} raft={} ops={}:{} role={}",
         options.node(),
@@ -305,7 +302,7 @@ final class Broker {
       FrameService guarded =
           security.remotingGuard(
               handlers, options.rocketmq().namespaces(), options.remoting()::cluster, metrics);
-      servers.serveRemoting(guarded, options.remoting().vipPort() == VipPort.ON).register(metrics);
+      servers.serveRemoting(guarded, options.remoting()).register(metrics);
     }
     return remoting;
   }
@@ -421,22 +418,6 @@ final class Broker {
         0,
         timing.round().toMillis(),
         TimeUnit.MILLISECONDS);
-  }
-
-  private void openVipPortWhenSpare(ScheduledExecutorService timer, Serving serving) {
-    if (!options.remoting().isOn()
-        || options.remoting().vipPort() != VipPort.AUTO
-        || !VipPort.isUsual(options.clientListen().port())) {
-      return;
-    }
-    RouteWatch routes = serving.routes();
-    BooleanSupplier isSpare =
-        () ->
-            routes.isComplete()
-                && VipPort.isSpare(
-                    options.clientAdvertised(), routes.table().groups(), options.nameServers());
-    scheduler.repeat(
-        timer, Duration.ofMillis(READINESS_MILLIS), () -> serving.servers().tryVipPort(isSpare));
   }
 
   /** Whether the start waits until the first group's folder can be repaired. */

@@ -110,7 +110,7 @@ final class ClusterStartCommand implements Callable<Integer> {
             count,
             nameServers == null ? 2 : nameServers,
             ClusterCommand.ports(portOffset, ports == Ports.free),
-            withDefaults(),
+            withDefaults(ports),
             List.of(),
             Map.of(),
             Optional.empty());
@@ -118,10 +118,13 @@ final class ClusterStartCommand implements Callable<Integer> {
     return LocalCluster.create(options, new ClientBootstrap());
   }
 
-  /** RocketMQ's quick start and examples create no topics. */
-  private Map<String, String> withDefaults() {
+  /** RocketMQ's examples create no topics, and its dashboard needs each broker's port minus 2. */
+  private Map<String, String> withDefaults(Ports plan) {
     var all = new TreeMap<>(settings);
     all.putIfAbsent("remoting.create.topics", "on");
+    if (plan == Ports.fixed) {
+      all.putIfAbsent("remoting.port", NodeLauncher.PORT);
+    }
     return all;
   }
 
@@ -135,8 +138,8 @@ final class ClusterStartCommand implements Callable<Integer> {
       requireSame("first port by --port-offset", first, cluster.nodes().get(0).clientPort());
     }
     if (!settings.isEmpty()
-        && !settings.equals(cluster.brokerSettings())
-        && !withDefaults().equals(cluster.brokerSettings())) {
+        && !List.of(settings, withDefaults(Ports.fixed), withDefaults(Ports.free))
+            .contains(cluster.brokerSettings())) {
       throw otherCluster("--set " + settings, cluster.brokerSettings().toString());
     }
     return cluster;

@@ -40,6 +40,9 @@ public record NodeLauncher(
   /** In the value of a setting, it stands for the name of each node. */
   private static final String NODE = "{node}";
 
+  /** As the value of a setting, it stands for each broker's {@link PortPlan#remotingPort}. */
+  static final String PORT = "{port}";
+
   private static final int MAX_TAIL_BYTES = 64 * 1024;
 
   /**
@@ -121,12 +124,13 @@ public record NodeLauncher(
       settings.put("ops.advertised", node.ops().toString());
     }
     settings.put("name.servers", nameServers(nodes));
-    brokerSettings.forEach((key, value) -> settings.put(key, value.replace(NODE, node.id())));
-    // A client that subtracts 2 from this broker's port reaches another one, which serves it too.
-    if (!node.hasNamespace()
-        && nodes.stream().anyMatch(other -> other.clientPort() == node.clientPort() - 2)) {
-      settings.replace("remoting.vip.port", "off");
-    }
+    brokerSettings.forEach(
+        (key, value) ->
+            settings.put(
+                key,
+                value.equals(PORT)
+                    ? Integer.toString(PortPlan.remotingPort(node, nodes))
+                    : value.replace(NODE, node.id())));
     return settings;
   }
 

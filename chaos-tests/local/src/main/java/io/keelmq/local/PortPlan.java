@@ -123,6 +123,14 @@ public sealed interface PortPlan {
   /** How many brokers a cluster can have. */
   int maxBrokers();
 
+  /**
+   * A broker's {@code remoting.port} in a cluster with an {@link Offset}. RocketMQ's dashboard
+   * subtracts 2 from a port, which would lead from the client ports to 8080 and to another broker.
+   */
+  static int remotingPort(Node broker, List<Node> nodes) {
+    return 11_930 + 3 * number(broker) + offset(nodes);
+  }
+
   static boolean isFree(int port) {
     return PortRuns.isFree(port);
   }
@@ -132,13 +140,8 @@ public sealed interface PortPlan {
    */
   static Node next(List<Node> nodes, Random random) {
     List<Node> brokers = nodes.stream().filter(Node::isBroker).toList();
-    int number =
-        1
-            + brokers.stream()
-                .mapToInt(node -> Integer.parseInt(node.id().substring(1)))
-                .max()
-                .orElse(0);
-    int offset = nodes.get(0).clientPort() - 9876;
+    int number = 1 + brokers.stream().mapToInt(PortPlan::number).max().orElse(0);
+    int offset = offset(nodes);
     if (offset >= 0 && offset <= 50_000) {
       List<Node> planned = new Offset(offset).place(number, 1);
       Node next = planned.get(planned.size() - 1);
@@ -156,5 +159,13 @@ public sealed interface PortPlan {
     Node free = new Free(random).place(1, 0).get(0);
     return new Node(
         "n" + number, Node.Role.BROKER, free.clientPort(), free.raftPort(), free.opsPort());
+  }
+
+  private static int number(Node broker) {
+    return Integer.parseInt(broker.id().substring(1));
+  }
+
+  private static int offset(List<Node> nodes) {
+    return nodes.get(0).clientPort() - 9876;
   }
 }

@@ -18,11 +18,6 @@ public interface Connection {
 
   Optional<SSLSession> tls();
 
-  /** Whether the client has connected to the broker's {@link VipPort}. */
-  default boolean isToVipPort() {
-    return false;
-  }
-
   /** The thread that hands this connection's requests to their handlers, in their order. */
   ScheduledExecutorService loop();
 

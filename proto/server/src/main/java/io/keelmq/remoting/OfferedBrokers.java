@@ -46,7 +46,11 @@ public final class OfferedBrokers {
 
     /** The address in routes. */
     public HostPort target() {
-      return HostPort.parse(hasStableAddress() ? offer.getStableAddress() : address);
+      if (hasStableAddress()) {
+        return HostPort.parse(offer.getStableAddress());
+      }
+      HostPort own = HostPort.parse(address);
+      return offer.getPort() == 0 ? own : new HostPort(own.host(), offer.getPort());
     }
   }
 

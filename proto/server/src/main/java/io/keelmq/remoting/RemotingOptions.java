@@ -5,8 +5,9 @@ import io.keelmq.common.ResourceNames;
 import io.keelmq.server.Settings;
 import java.time.Duration;
 import java.util.List;
-import java.util.Locale;
 import java.util.Optional;
+import java.util.SortedMap;
+import java.util.TreeMap;
 
 /**
  * A broker's settings for the Remoting protocol. Brokers report to the name servers what routes
@@ -18,7 +19,9 @@ import java.util.Optional;
  * @param createsTopics whether a send creates its topic
  * @param deduplicates the default of topics: whether sends with the same id and content are one
  *     message
- * @param vipPort whether the broker also listens on its client port minus 2
+ * @param hasVipPort whether the broker also listens on its client port minus 2
+ * @param port replaces the client port in routes; 0: none. The broker also listens there, and 2
+ *     below it
  * @param drain how long a stopping broker serves its clients after it has left the routes
  * @param youngQueue a group without an offset begins at offset 0 if that message is younger
  * @param pullMessages the most messages in the answer to a pull, whatever the client asks for
@@ -30,21 +33,25 @@ public record RemotingOptions(
     boolean leaderFirst,
     boolean createsTopics,
     boolean deduplicates,
-    VipPort vipPort,
+    boolean hasVipPort,
+    int port,
     Duration drain,
     Duration youngQueue,
     int pullMessages,
     DelayLevels delayLevels) {
 
+  /** RocketMQ's dashboard and old Java clients subtract this from the port in a route. */
+  private static final int VIP_DISTANCE = 2;
+
   private static final String ON = "on";
   private static final String OFF = "off";
-  private static final String AUTO = "auto";
   private static final String CLUSTER = "remoting.cluster";
   private static final String ADDRESS = "remoting.address";
   private static final String LEADER_FIRST = "remoting.leader.first";
   private static final String CREATE = "remoting.create.topics";
   private static final String DEDUPLICATE = "remoting.deduplicate";
   private static final String VIP = "remoting.vip.port";
+  private static final String PORT = "remoting.port";
   private static final String DRAIN = "remoting.drain";
   private static final String YOUNG = "remoting.young.queue";
   private static final String PULL = "remoting.pull.messages";
@@ -62,7 +69,8 @@ public record RemotingOptions(
           Settings.key(CREATE, OFF, "on: a Remoting producer's first send creates a topic; or off"),
           Settings.key(
               DEDUPLICATE, OFF, "on: by default, a topic stores equal Remoting sends once; or off"),
-          Settings.key(VIP, AUTO, "also listen on the client port minus 2: auto, on or off"),
+          Settings.key(VIP, OFF, "on: also listen on the client port minus 2; or off"),
+          Settings.key(PORT, "0", "another port for Remoting, with its port minus 2; 0: none"),
           Settings.key(DRAIN, "35s", "how long a stopping broker serves its Remoting clients"),
           Settings.key(YOUNG, "10m", "new Remoting groups read a younger queue from its beginning"),
           Settings.key(PULL, "32", "most messages in the answer to a Remoting pull"));
@@ -82,6 +90,10 @@ public record RemotingOptions(
     if (address.isPresent() && address.get().port() == 0) {
       throw settings.bad(ADDRESS, "host:port that clients can reach");
     }
+    int port = settings.integer(PORT, 0, 65_535);
+    if (port > 0 && port <= VIP_DISTANCE) {
+      throw settings.bad(PORT, "0, or a port from 3 to 65535");
+    }
     return new RemotingOptions(
         isOn(settings),
         cluster,
@@ -89,11 +101,31 @@ public record RemotingOptions(
         isOn(settings, LEADER_FIRST),
         isOn(settings, CREATE),
         isOn(settings, DEDUPLICATE),
-        VipPort.valueOf(settings.oneOf(VIP, AUTO, ON, OFF).toUpperCase(Locale.ROOT)),
+        isOn(settings, VIP),
+        port,
         settings.duration(DRAIN, Duration.ZERO, Duration.ofMinutes(10)),
         settings.duration(YOUNG, Duration.ZERO, Duration.ofDays(3_650)),
         settings.integer(PULL, 1, 1_024),
         DelayLevels.of(settings));
+  }
+
+  /** The ports that serve only Remoting, each with the setting that asks for it. */
+  public SortedMap<Integer, String> portsBeside(int clientPort) {
+    var ports = new TreeMap<Integer, String>();
+    if (hasVipPort) {
+      ports.put(clientPort - VIP_DISTANCE, VIP);
+    }
+    if (port != 0) {
+      ports.put(port, PORT);
+      ports.put(port - VIP_DISTANCE, PORT);
+    }
+    ports.remove(clientPort);
+    return ports;
+  }
+
+  /** What routes name for the broker with this client address. */
+  public HostPort target(HostPort own) {
+    return stableAddress.orElse(port == 0 ? own : new HostPort(own.host(), port));
   }
 
   /** The value of {@link #SWITCH}. */

@@ -135,6 +135,15 @@ class OfferedBrokersTest {
   }
 
   @Test
+  void aRemotingPortReplacesTheClientPort() {
+    group.getReplicasBuilder(1).getRemotingBuilder().setPort(7000);
+
+    assertEquals(
+        List.of("n1:8081", "n2:7000", "n3:8081"),
+        brokers(CALLERS.get(0), group).stream().sorted().toList());
+  }
+
+  @Test
   void aStableAddressStandsForAllBrokers() {
     group
         .getReplicasBuilderList()

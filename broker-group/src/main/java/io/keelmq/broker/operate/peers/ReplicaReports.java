@@ -86,6 +86,7 @@ public final class ReplicaReports implements ReplicaFacts {
       report.setRemoting(
           RemotingOffer.newBuilder()
               .setCluster(remoting.cluster())
+              .setPort(remoting.port())
               .setStableAddress(remoting.stableAddress().map(HostPort::toString).orElse(""))
               .setLeaderFirst(remoting.leaderFirst())
               .setCreatesTopics(remoting.createsTopics())

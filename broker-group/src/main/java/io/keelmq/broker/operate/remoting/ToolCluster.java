@@ -11,13 +11,10 @@ import io.keelmq.client.Inspector;
 import io.keelmq.client.KeelClient;
 import io.keelmq.client.KeelException;
 import io.keelmq.client.RequestRejected;
-import io.keelmq.common.HostPort;
-import io.keelmq.remoting.Connection;
 import io.keelmq.remoting.OfferedBrokers;
 import io.keelmq.remoting.RemotingException;
 import io.keelmq.remoting.Request;
 import io.keelmq.remoting.ResponseCode;
-import io.keelmq.remoting.VipPort;
 import io.keelmq.v1.Activity;
 import io.keelmq.v1.Code;
 import io.keelmq.v1.ConsumerGroupDescription;
@@ -108,12 +105,10 @@ final class ToolCluster implements AutoCloseable {
   }
 
   Addressee addressee(Request request) {
-    HostPort own = context.address();
-    Connection tool = request.connection();
     return new Addressee(
         new OfferedBrokers(context.routes().table().groups()),
-        tool.remote().getAddress(),
-        tool.isToVipPort() ? new HostPort(own.host(), own.port() - VipPort.DISTANCE) : own);
+        request.connection().remote().getAddress(),
+        context.address().toString());
   }
 
   Optional<TopicDescription> topic(String name) {

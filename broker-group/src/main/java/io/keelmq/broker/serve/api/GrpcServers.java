@@ -40,7 +40,7 @@ import io.keelmq.edge.guard.EdgeSecurity;
 import io.keelmq.edge.memory.RequestGate;
 import io.keelmq.remoting.FrameCodec;
 import io.keelmq.remoting.FrameService;
-import io.keelmq.remoting.VipPort;
+import io.keelmq.remoting.RemotingOptions;
 import io.keelmq.remoting.transport.RemotingPort;
 import io.keelmq.server.Scheduler;
 import io.keelmq.server.Timing;
@@ -58,7 +58,6 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BiPredicate;
-import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
@@ -132,16 +131,13 @@ public final class GrpcServers {
   private final PortServices services;
   private final List<ServerServiceDefinition> ofBroker = new ArrayList<>();
   private final Set<String> streamingMethods = ConcurrentHashMap.newKeySet();
+  private final List<Server> remotingServers = new ArrayList<>();
   private final RequestGate gate;
   private final AtomicBoolean stopped = new AtomicBoolean();
   private BiPredicate<String, Metadata> stickyCalls = (method, headers) -> false;
   private Optional<RemotingPort> remoting = Optional.empty();
-  private boolean hasVipPort;
-  private final AtomicBoolean triedVipPort = new AtomicBoolean();
+  private RemotingOptions remotingOptions = RemotingOptions.DEFAULTS;
   private Server server;
-
-  /** Guarded by the monitor. */
-  private Optional<Server> vipServer = Optional.empty();
 
   /**
    * @param firstGroup the group of calls that name none
@@ -211,9 +207,9 @@ public final class GrpcServers {
   /**
    * Serves RocketMQ's Remoting protocol too. Must be called before {@link #start}.
    *
-   * @param vipPort whether to listen also two ports lower, where older clients send their messages
+   * @param options name the further ports on which to serve it
    */
-  public RemotingPort serveRemoting(FrameService service, boolean vipPort) {
+  public RemotingPort serveRemoting(FrameService service, RemotingOptions options) {
     InFlightBytes deliveries = port.deliveries();
     var limits =
         new RemotingPort.Limits(
@@ -229,7 +225,7 @@ public final class GrpcServers {
               }
             });
     remoting = Optional.of(new RemotingPort(service, gate, limits, port.nanoClock()));
-    hasVipPort = vipPort;
+    remotingOptions = options;
     return remoting.orElseThrow();
   }
 
@@ -295,8 +291,8 @@ public final class GrpcServers {
           "client.listen=" + listen + " cannot be opened: " + rootMessage(e) + "; is it in use?",
           e);
     }
-    if (hasVipPort) {
-      openVipPort();
+    for (var further : remotingOptions.portsBeside(server.getPort()).entrySet()) {
+      remotingServers.add(startRemotingServer(further.getKey(), further.getValue()));
     }
     if (remoting.isPresent()) {
       port.scheduler().repeat(port.timer(), CUT_OFF_CHECK_EVERY, this::evictIfCutOff);
@@ -304,43 +300,12 @@ public final class GrpcServers {
     return server.getPort();
   }
 
-  /**
-   * Opens the client port minus 2 if it is free. Only one attempt is made: a later one could take
-   * the port from a program that restarts. Blocks. Must be called after {@link #start}.
-   *
-   * @param isSpare whether the attempt can be made now
-   */
-  public void tryVipPort(BooleanSupplier isSpare) {
-    if (triedVipPort.get() || !isSpare.getAsBoolean() || triedVipPort.getAndSet(true)) {
-      return;
-    }
-    try {
-      openVipPort();
-    } catch (IOException e) {
-      LOG.warn(
-          "{} RocketMQ's dashboard needs it, or its setting isVIPChannel=false", e.getMessage());
-    }
-  }
-
-  private synchronized void openVipPort() throws IOException {
-    if (!stopped.get()) {
-      vipServer = Optional.of(startVipServer(server.getPort() - VipPort.DISTANCE));
-    }
-  }
-
-  private synchronized void closeVipPort(Duration deadline) throws InterruptedException {
-    if (vipServer.isPresent()) {
-      vipServer.get().shutdownNow().awaitTermination(deadline.toMillis(), TimeUnit.MILLISECONDS);
-    }
-  }
-
   /** It has no gRPC services. It only accepts connections, and does their TLS handshakes. */
-  private Server startVipServer(int vipPort) throws IOException {
+  private Server startRemotingServer(int number, String setting) throws IOException {
     long greetingMillis = TlsOrPlaintext.GREETING_WITHIN.toMillis();
     try {
       return NettyServerBuilder.forAddress(
-              new InetSocketAddress(listen.host(), vipPort),
-              remoting.orElseThrow().shareAsVip(security.credentials()))
+              new InetSocketAddress(listen.host(), number), credentials())
           .directExecutor()
           .handshakeTimeout(greetingMillis, TimeUnit.MILLISECONDS)
           .maxConnectionIdle(greetingMillis, TimeUnit.MILLISECONDS)
@@ -348,8 +313,8 @@ public final class GrpcServers {
           .start();
     } catch (IOException | IllegalArgumentException e) {
       throw new IOException(
-          "remoting.vip.port: port %d cannot be opened: %s; is it in use?"
-              .formatted(vipPort, rootMessage(e)),
+          "%s: port %d cannot be opened: %s; is it in use?"
+              .formatted(setting, number, rootMessage(e)),
           e);
     }
   }
@@ -484,7 +449,9 @@ public final class GrpcServers {
     if (remoting.isPresent()) {
       remoting.get().stop(deadline);
     }
-    closeVipPort(deadline);
+    for (Server further : remotingServers) {
+      further.shutdownNow().awaitTermination(deadline.toMillis(), TimeUnit.MILLISECONDS);
+    }
     if (server != null) {
       server.shutdown();
       if (!server.awaitTermination(deadline.toMillis(), TimeUnit.MILLISECONDS)) {

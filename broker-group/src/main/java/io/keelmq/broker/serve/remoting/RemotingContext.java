@@ -147,7 +147,7 @@ public record RemotingContext(
    * another broker has become its first one. Cheap.
    */
   public HostPort thisBrokerFor(Connection caller) {
-    return resolved(options.stableAddress().orElse(address), caller);
+    return resolved(options.target(address), caller);
   }
 
   private HostPort resolved(HostPort broker, Connection caller) {

@@ -1,9 +1,7 @@
 package io.keelmq.broker.operate.remoting;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.keelmq.common.HostPort;
 import io.keelmq.remoting.OfferedBrokers;
 import io.keelmq.server.HostNames;
 import io.keelmq.v1.BrokerGroupRoute;
@@ -14,43 +12,42 @@ import org.junit.jupiter.api.Test;
 
 class AddresseeTest {
 
-  @Test
-  void aToolGetsEachFigureOnceAtEitherPortWhicheverBrokerLeads() {
-    for (List<String> brokers :
-        List.of(
-            List.of("a:8081", "b:8081", "c:8081"),
-            List.of("a:8081", "a:8082", "a:8083"),
-            List.of("a:8081", "a:8083"),
-            List.of("a:8081", "a:8082", "a:8083", "a:8084", "a:8085"))) {
-      for (String leader : brokers) {
-        for (int host = 0; host < 100; host++) {
-          InetAddress tool = HostNames.literal("127.0.1." + host).orElseThrow();
-          List<Addressee> direct = reached(offered(brokers, leader), tool, 0);
+  private static final List<String> BROKERS = List.of("a:8081", "a:8082", "a:8083");
 
-          assertTrue(direct.get(0).isFirstOfAll() && direct.get(1).isSecondName());
-          assertCountsOnce(direct);
-          assertCountsOnce(reached(offered(brokers, leader), tool, 2));
+  @Test
+  void aToolGetsEachFigureOnceWhicheverBrokerLeads() {
+    for (String leader : BROKERS) {
+      for (int host = 0; host < 100; host++) {
+        List<Addressee> all = asked(host, leader, leader);
+
+        assertEquals(List.of(all.get(0)), all.stream().filter(Addressee::isFirstOfAll).toList());
+        assertEquals(List.of(all.get(1)), all.stream().filter(Addressee::isSecondName).toList());
+      }
+    }
+  }
+
+  @Test
+  void oneOfBothNamesActsAlsoWithARouteFromBeforeAnElection() {
+    for (String before : BROKERS) {
+      for (String leader : BROKERS) {
+        for (int host = 0; host < 100; host++) {
+          assertEquals(
+              1, asked(host, before, leader).stream().limit(2).filter(Addressee::isRepeat).count());
         }
       }
     }
   }
 
-  private static void assertCountsOnce(List<Addressee> all) {
-    assertEquals(1, all.stream().filter(Addressee::isFirstOfAll).count(), all::toString);
-    assertEquals(1, all.stream().limit(2).filter(Addressee::isSecondName).count(), all::toString);
-    assertEquals(1, all.stream().limit(2).filter(Addressee::isRepeat).count(), all::toString);
-  }
-
-  private static List<Addressee> reached(OfferedBrokers offered, InetAddress tool, int minus) {
-    return offered.of(tool).stream()
-        .map(OfferedBrokers.Broker::target)
-        .map(to -> new Addressee(offered, tool, new HostPort(to.host(), to.port() - minus)))
+  private static List<Addressee> asked(int host, String leaderInRoute, String leader) {
+    InetAddress tool = HostNames.literal("127.0.1." + host).orElseThrow();
+    return offered(leaderInRoute).of(tool).stream()
+        .map(broker -> new Addressee(offered(leader), tool, broker.address()))
         .toList();
   }
 
-  private static OfferedBrokers offered(List<String> brokers, String leader) {
+  private static OfferedBrokers offered(String leader) {
     var group = BrokerGroupRoute.newBuilder().setLeaderNode(leader);
-    for (String broker : brokers) {
+    for (String broker : BROKERS) {
       group
           .addReplicasBuilder()
           .setNode(broker)

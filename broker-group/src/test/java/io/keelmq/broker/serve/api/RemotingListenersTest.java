@@ -16,8 +16,10 @@ import io.keelmq.common.HostPort;
 import io.keelmq.edge.guard.EdgeSecurity;
 import io.keelmq.remoting.Answer;
 import io.keelmq.remoting.FrameService;
+import io.keelmq.remoting.RemotingOptions;
 import io.keelmq.remoting.transport.RemotingPort;
 import io.keelmq.server.Scheduler;
+import io.keelmq.server.Settings;
 import io.keelmq.server.Timing;
 import io.keelmq.testing.FreePorts;
 import io.keelmq.testing.Progress;
@@ -67,7 +69,7 @@ class RemotingListenersTest {
 
   @Test
   void servesBothPortsWithinTheBudgetUntilTheStop() throws Exception {
-    RemotingPort remoting = servers.serveRemoting(ECHO, true);
+    RemotingPort remoting = servers.serveRemoting(ECHO, options("remoting.vip.port=on"));
     servers.start();
     MemoryShare requests = memory.share(MemoryUse.REQUESTS);
     MemoryShare deliveries = memory.share(MemoryUse.DELIVERIES);
@@ -91,8 +93,8 @@ class RemotingListenersTest {
 
   @Test
   void namesTheSettingIfTheVipPortIsInUse() throws Exception {
-    servers.serveRemoting(ECHO, true);
-    try (var other = takeVipPort()) {
+    servers.serveRemoting(ECHO, options("remoting.vip.port=on"));
+    try (var other = new ServerSocket(port - 2, 1, InetAddress.getByName("127.0.0.1"))) {
       String message = assertThrows(IOException.class, servers::start).getMessage();
 
       assertTrue(message.startsWith("remoting.vip.port: port " + other.getLocalPort()), message);
@@ -100,43 +102,22 @@ class RemotingListenersTest {
   }
 
   @Test
-  void opensASpareVipPortLaterAndMarksItsConnections() throws Exception {
-    servers.serveRemoting(
-        (connection, request) ->
-            CompletableFuture.completedFuture(
-                Answer.OK.withFields(Map.of("vip", Boolean.toString(connection.isToVipPort())))),
-        false);
+  void opensARemotingPortWithItsVipPortAndNoOther() throws Exception {
+    int own = portWithFreeVipPort();
+    servers.serveRemoting(ECHO, options("remoting.port=" + own));
     servers.start();
-    servers.tryVipPort(() -> false);
-    takeVipPort().close();
 
-    servers.tryVipPort(() -> true);
-
-    for (int to : List.of(port, port - 2)) {
+    for (int to : List.of(port, own, own - 2)) {
       try (var client = RemotingTestClient.connect(to)) {
-        assertEquals(Boolean.toString(to != port), client.call(1, Map.of(), "").field("vip"));
+        assertEquals("echo", client.call(1, Map.of(), "echo").text());
       }
     }
+    new ServerSocket(port - 2, 1, InetAddress.getByName("127.0.0.1")).close();
+    assertEquals(Map.of(), RemotingOptions.DEFAULTS.portsBeside(8081));
   }
 
-  @Test
-  void servesWithoutATakenVipPortAndLeavesItToItsProgram() throws Exception {
-    servers.serveRemoting(ECHO, false);
-    try (var other = takeVipPort()) {
-      servers.start();
-      servers.tryVipPort(other::isBound);
-    }
-
-    servers.tryVipPort(() -> true);
-
-    takeVipPort().close();
-    try (var client = RemotingTestClient.connect(port)) {
-      assertEquals("echo", client.call(1, Map.of(), "echo").text());
-    }
-  }
-
-  private ServerSocket takeVipPort() throws IOException {
-    return new ServerSocket(port - 2, 1, InetAddress.getByName("127.0.0.1"));
+  private static RemotingOptions options(String setting) {
+    return RemotingOptions.of(Settings.parse(RemotingOptions.KEYS, setting));
   }
 
   private static int portWithFreeVipPort() {

@@ -3,7 +3,6 @@ package io.keelmq.remoting.transport;
 import io.grpc.netty.shaded.io.grpc.netty.GrpcHttp2ConnectionHandler;
 import io.grpc.netty.shaded.io.grpc.netty.InternalProtocolNegotiator.ProtocolNegotiator;
 import io.grpc.netty.shaded.io.netty.buffer.ByteBuf;
-import io.grpc.netty.shaded.io.netty.channel.Channel;
 import io.grpc.netty.shaded.io.netty.channel.ChannelHandler;
 import io.grpc.netty.shaded.io.netty.channel.ChannelHandlerContext;
 import io.grpc.netty.shaded.io.netty.channel.ChannelInboundHandlerAdapter;
@@ -11,7 +10,6 @@ import io.grpc.netty.shaded.io.netty.channel.ChannelPipeline;
 import io.grpc.netty.shaded.io.netty.handler.ssl.SslHandler;
 import io.grpc.netty.shaded.io.netty.handler.ssl.SslHandshakeCompletionEvent;
 import io.keelmq.server.tls.FirstByte;
-import java.util.function.Consumer;
 
 /**
  * Takes a new connection away from gRPC if it speaks Remoting. Owned by the connection's event
@@ -23,13 +21,13 @@ import java.util.function.Consumer;
  */
 final class ProtocolSwitch extends FirstByte {
 
-  private final Consumer<Channel> port;
+  private final RemotingPort port;
   private final GrpcHttp2ConnectionHandler grpc;
   private final ProtocolNegotiator negotiator;
   private ReadSize readSize;
 
   ProtocolSwitch(
-      Consumer<Channel> port, GrpcHttp2ConnectionHandler grpc, ProtocolNegotiator negotiator) {
+      RemotingPort port, GrpcHttp2ConnectionHandler grpc, ProtocolNegotiator negotiator) {
     this.port = port;
     this.grpc = grpc;
     this.negotiator = negotiator;

@@ -70,17 +70,7 @@ public final class RemotingPort {
   /** Wraps the credentials of a gRPC server, so that its port serves Remoting too. */
   public ServerCredentials share(ServerCredentials credentials) {
     return Negotiators.with(
-        credentials,
-        (grpc, negotiator) ->
-            new ProtocolSwitch(channel -> accept(channel, false), grpc, negotiator));
-  }
-
-  /** The same for the server on the client port minus 2. */
-  public ServerCredentials shareAsVip(ServerCredentials credentials) {
-    return Negotiators.with(
-        credentials,
-        (grpc, negotiator) ->
-            new ProtocolSwitch(channel -> accept(channel, true), grpc, negotiator));
+        credentials, (grpc, negotiator) -> new ProtocolSwitch(this, grpc, negotiator));
   }
 
   /** The number of open connections. */
@@ -118,8 +108,8 @@ public final class RemotingPort {
     }
   }
 
-  void accept(Channel channel, boolean toVipPort) {
-    var connection = new SocketConnection(this, channel, toVipPort);
+  void accept(Channel channel) {
+    var connection = new SocketConnection(this, channel);
     connections.add(connection);
     checks.computeIfAbsent(connection.loop(), DeadlineChecks::new).add(connection);
     connection.start();

@@ -80,7 +80,6 @@ final class SocketConnection implements Connection {
   private final RemotingPort port;
   private final Channel channel;
   private final InetSocketAddress remote;
-  private final boolean toVipPort;
   private final Optional<SSLSession> tls;
   private final FrameReader reader;
   private final FrameWriter writer;
@@ -96,11 +95,10 @@ final class SocketConnection implements Connection {
   private int lastNumber;
   private long heardNanos;
 
-  SocketConnection(RemotingPort port, Channel channel, boolean toVipPort) {
+  SocketConnection(RemotingPort port, Channel channel) {
     this.port = port;
     this.channel = channel;
     this.remote = (InetSocketAddress) channel.remoteAddress();
-    this.toVipPort = toVipPort;
     this.tls =
         Optional.ofNullable(channel.pipeline().get(SslHandler.class))
             .map(handler -> handler.engine().getSession());
@@ -124,11 +122,6 @@ final class SocketConnection implements Connection {
   @Override
   public InetSocketAddress remote() {
     return remote;
-  }
-
-  @Override
-  public boolean isToVipPort() {
-    return toVipPort;
   }
 
   @Override
