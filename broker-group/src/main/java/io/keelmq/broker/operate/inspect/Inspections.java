@@ -142,6 +142,7 @@ public final class Inspections implements Function<GrpcServers.Shared, GrpcServe
 
   private void sweep() {
     groups.forEach(group -> attempt(group, group.index()::sweep));
+    servers.port().recentTraffic().dropIdle();
     servers
         .port()
         .traffic()

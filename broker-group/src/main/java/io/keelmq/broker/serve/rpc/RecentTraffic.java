@@ -6,9 +6,10 @@ import io.keelmq.v1.TrafficCounts;
 import io.keelmq.v1.TrafficFlow;
 import io.keelmq.v1.TrafficPeriod;
 import java.time.InstantSource;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 
@@ -16,11 +17,12 @@ import java.util.function.LongSupplier;
  * What this broker has stored and delivered in the last day, for RocketMQ's tools. They ask for
  * sums over periods, which Prometheus computes itself from {@link Traffic}.
  *
- * <p>Thread-safe: the monitor guards all counts, and no call scans them. They are only in memory.
+ * <p>Thread-safe: counting takes a lock only when a step begins, or a row is new. The monitor
+ * guards the totals at midnight. All counts are only in memory.
  */
 public final class RecentTraffic {
 
-  /** With the default memory. A row takes about 1.3 KB. */
+  /** With the default memory. A row takes about 1.5 KB. */
   static final int MAX_ROWS = 8_192;
 
   /** The exclusive ends of RocketMQ's classes for the time of a send. One more class has no end. */
@@ -34,44 +36,25 @@ public final class RecentTraffic {
   private static final int SENT_BACK = 2;
   private static final int COUNTERS = 3;
 
-  /** The sends to a topic, or the deliveries from it to one group. */
-  private static final class Row {
-    final SlidingSums sums;
-    long changedStep;
-
-    Row(long step) {
-      sums = new SlidingSums(COUNTERS, step);
-      changedStep = step;
-    }
-  }
-
   /** All sends, or all deliveries. */
   private static final class Total {
     final SlidingSums sums = new SlidingSums(COUNTERS, 0);
-    long messages;
-    long bytes;
+
     long beforeToday;
     long beforeYesterday;
 
-    void add(int moreMessages, long moreBytes) {
-      sums.add(MESSAGES, moreMessages);
-      sums.add(BYTES, moreBytes);
-      messages += moreMessages;
-      bytes += moreBytes;
-    }
-
-    void moveTo(long step, long midnights) {
-      sums.moveTo(step);
+    void pass(long midnights) {
+      long messages = sums.total(MESSAGES);
       if (midnights > 0) {
         beforeYesterday = midnights == 1 ? beforeToday : messages;
         beforeToday = messages;
       }
     }
 
-    TrafficFlow.Builder flow() {
-      return periods(sums)
-          .setMessages(messages)
-          .setBytes(bytes)
+    TrafficFlow.Builder flow(long step) {
+      return periods(sums, step)
+          .setMessages(sums.total(MESSAGES))
+          .setBytes(sums.total(BYTES))
           .setMessagesBeforeToday(beforeToday)
           .setMessagesBeforeYesterday(beforeYesterday);
     }
@@ -82,17 +65,17 @@ public final class RecentTraffic {
   private final int maxRows;
   private final long startNanos;
 
-  /** By topic and group, which is empty for sends. The row with the oldest change is the first. */
-  private final Map<Traffic.Key, Row> rows = new LinkedHashMap<>();
+  /** By topic and group, which is empty for sends. Concurrent callers can each add one too many. */
+  private final Map<Traffic.Key, SlidingSums> rows = new ConcurrentHashMap<>();
 
   private final Total stored = new Total();
   private final Total delivered = new Total();
   private final SlidingSums storeTimes = new SlidingSums(STORE_MILLIS.size() + 1, 0);
-  private long step;
+  private volatile long latestStep;
   private long day;
 
   /** Before this step, a missing row may be one for which there was no memory. */
-  private long completeFromStep;
+  private volatile long completeFromStep;
 
   RecentTraffic(LongSupplier nanos, InstantSource wall, int maxRows) {
     this.nanos = nanos;
@@ -102,92 +85,102 @@ public final class RecentTraffic {
     this.day = TimeUnit.MILLISECONDS.toDays(wall.millis());
   }
 
-  public synchronized void stored(String topic, int messages, long bytes, long tookNanos) {
-    advance();
-    stored.add(messages, bytes);
-    add(new Traffic.Key(topic, ""), messages, bytes, 0);
+  public void stored(String topic, int messages, long bytes, long tookNanos) {
+    long step = step();
+    add(stored.sums, step, messages, bytes);
+    row(topic, "", step).ifPresent(row -> add(row, step, messages, bytes));
     long millis = TimeUnit.NANOSECONDS.toMillis(tookNanos);
     int timeClass = 0;
     while (timeClass < STORE_MILLIS.size() && millis >= STORE_MILLIS.get(timeClass)) {
       timeClass++;
     }
-    storeTimes.add(timeClass, messages);
+    storeTimes.add(step, timeClass, messages);
   }
 
   /**
    * @param group empty for a reader without a consumer group, which counts only in the total
    */
-  public synchronized void delivered(String topic, String group, int messages, long bytes) {
-    advance();
-    delivered.add(messages, bytes);
+  public void delivered(String topic, String group, int messages, long bytes) {
+    long step = step();
+    add(delivered.sums, step, messages, bytes);
     if (!group.isEmpty()) {
-      add(new Traffic.Key(topic, group), messages, bytes, 0);
+      row(topic, group, step).ifPresent(row -> add(row, step, messages, bytes));
     }
   }
 
-  public synchronized void sentBack(String topic, String group) {
-    advance();
-    add(new Traffic.Key(topic, group), 0, 0, 1);
+  public void sentBack(String topic, String group) {
+    long step = step();
+    row(topic, group, step).ifPresent(row -> row.add(step, SENT_BACK, 1));
   }
 
-  public synchronized TrafficCounts counts(GetTrafficRequest request) {
-    advance();
-    var counts = TrafficCounts.newBuilder();
+  public TrafficCounts counts(GetTrafficRequest request) {
+    long step = step();
     if (request.getTopic().isEmpty()) {
-      for (int timeClass = 0; timeClass <= STORE_MILLIS.size(); timeClass++) {
-        counts.addStoreTimes(storeTimes.sum(Period.MINUTE, timeClass));
-      }
-      return counts.setStored(stored.flow()).setDelivered(delivered.flow()).build();
+      return totals(step);
     }
-    Row row = rows.get(new Traffic.Key(request.getTopic(), request.getConsumerGroup()));
+    var counts = TrafficCounts.newBuilder();
+    SlidingSums row = rows.get(new Traffic.Key(request.getTopic(), request.getConsumerGroup()));
     if (row == null) {
       return counts.setUnknown(step < completeFromStep).build();
     }
-    row.sums.moveTo(step);
     return request.getConsumerGroup().isEmpty()
-        ? counts.setStored(periods(row.sums)).build()
-        : counts.setDelivered(periods(row.sums)).build();
+        ? counts.setStored(periods(row, step)).build()
+        : counts.setDelivered(periods(row, step)).build();
   }
 
-  private void advance() {
-    step = (nanos.getAsLong() - startNanos) / STEP_NANOS;
-    if (storeTimes.moveTo(step)) {
-      long today = TimeUnit.MILLISECONDS.toDays(wall.millis());
-      stored.moveTo(step, today - day);
-      delivered.moveTo(step, today - day);
-      day = today;
+  /**
+   * Frees the rows that were idle for a day. A count that arrives just then stays only in the
+   * totals.
+   */
+  public void dropIdle() {
+    long step = step();
+    rows.values().removeIf(row -> step - row.addedStep() > STEPS_PER_DAY);
+  }
+
+  private long step() {
+    long step = (nanos.getAsLong() - startNanos) / STEP_NANOS;
+    if (step > latestStep) {
+      begin(step);
     }
+    return step;
   }
 
-  private void add(Traffic.Key key, int messages, long bytes, int sentBack) {
-    Row row = rows.get(key);
-    if (row == null) {
-      dropOldestIfEmpty();
-      if (rows.size() >= maxRows) {
-        completeFromStep = step + STEPS_PER_DAY;
-        return;
-      }
-      row = new Row(step);
-      rows.put(key, row);
-    } else if (row.changedStep != step) {
-      row.changedStep = step;
-      row.sums.moveTo(step);
-      rows.remove(key);
-      rows.put(key, row);
+  private synchronized void begin(long step) {
+    long today = TimeUnit.MILLISECONDS.toDays(wall.millis());
+    stored.pass(today - day);
+    delivered.pass(today - day);
+    day = today;
+    latestStep = step;
+  }
+
+  /** Empty if there is no memory for it. */
+  private Optional<SlidingSums> row(String topic, String group, long step) {
+    var key = new Traffic.Key(topic, group);
+    SlidingSums row = rows.get(key);
+    if (row == null && rows.size() < maxRows) {
+      row = rows.computeIfAbsent(key, first -> new SlidingSums(COUNTERS, step));
+    } else if (row == null && completeFromStep < step + STEPS_PER_DAY) {
+      completeFromStep = step + STEPS_PER_DAY;
     }
-    row.sums.add(MESSAGES, messages);
-    row.sums.add(BYTES, bytes);
-    row.sums.add(SENT_BACK, sentBack);
+    return Optional.ofNullable(row);
   }
 
-  private void dropOldestIfEmpty() {
-    var oldestFirst = rows.values().iterator();
-    if (oldestFirst.hasNext() && step - oldestFirst.next().changedStep > STEPS_PER_DAY) {
-      oldestFirst.remove();
+  private static void add(SlidingSums sums, long step, int messages, long bytes) {
+    sums.add(step, MESSAGES, messages);
+    sums.add(step, BYTES, bytes);
+  }
+
+  private synchronized TrafficCounts totals(long step) {
+    var counts = TrafficCounts.newBuilder();
+    storeTimes.moveTo(step);
+    for (int timeClass = 0; timeClass <= STORE_MILLIS.size(); timeClass++) {
+      counts.addStoreTimes(storeTimes.sum(Period.MINUTE, timeClass));
     }
+    return counts.setStored(stored.flow(step)).setDelivered(delivered.flow(step)).build();
   }
 
-  private static TrafficFlow.Builder periods(SlidingSums sums) {
+  private static TrafficFlow.Builder periods(SlidingSums sums, long step) {
+    sums.moveTo(step);
     return TrafficFlow.newBuilder()
         .setTenSeconds(period(sums, Period.TEN_SECONDS))
         .setMinute(period(sums, Period.MINUTE))

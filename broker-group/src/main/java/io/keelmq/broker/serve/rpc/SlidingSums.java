@@ -2,10 +2,14 @@ package io.keelmq.broker.serve.rpc;
 
 import java.util.Arrays;
 import java.util.List;
+import java.util.concurrent.atomic.LongAdder;
+import java.util.stream.Stream;
 
 /**
  * The sums of a few counters over periods that end with the last complete step. Time moves only
- * when they are used, so idle sums cost no work. Guarded by its owner.
+ * when they are used, so idle sums cost no work.
+ *
+ * <p>Thread-safe. The monitor guards the rings, and {@link #add} takes it only when a step begins.
  */
 final class SlidingSums {
   static final int STEP_SECONDS = 10;
@@ -33,25 +37,53 @@ final class SlidingSums {
 
   private static final List<Period> PERIODS = List.of(Period.values());
 
-  /** The counts of the current step. */
-  private final long[] open;
+  /** All that was ever added. */
+  private final LongAdder[] totals;
+
+  /** The totals when the current step began. */
+  private final long[] closed;
 
   /** For each period: all counters of its first slot, then those of the second, and so on. */
   private final long[][] rings;
 
   private long step;
+  private volatile long addedStep;
 
   SlidingSums(int counters, long step) {
-    this.open = new long[counters];
+    this.totals = Stream.generate(LongAdder::new).limit(counters).toArray(LongAdder[]::new);
+    this.closed = new long[counters];
     this.rings =
         PERIODS.stream().map(period -> new long[period.slots * counters]).toArray(long[][]::new);
     this.step = step;
+    this.addedStep = step;
   }
 
-  /** Returns whether a new step has begun. An earlier step counts as the current one. */
-  boolean moveTo(long next) {
+  void add(long atStep, int counter, long amount) {
+    if (atStep > addedStep) {
+      moveTo(atStep);
+      addedStep = atStep;
+    }
+    totals[counter].add(amount);
+  }
+
+  /** The step of the last addition. */
+  long addedStep() {
+    return addedStep;
+  }
+
+  long total(int counter) {
+    return totals[counter].sum();
+  }
+
+  /** An earlier step counts as the current one. */
+  synchronized void moveTo(long next) {
     if (next <= step) {
-      return false;
+      return;
+    }
+    long[] open = new long[closed.length];
+    for (int counter = 0; counter < open.length; counter++) {
+      open[counter] = total(counter) - closed[counter];
+      closed[counter] += open[counter];
     }
     for (Period period : PERIODS) {
       long[] ring = ring(period);
@@ -66,26 +98,20 @@ final class SlidingSums {
         }
       }
     }
-    Arrays.fill(open, 0);
     step = next;
-    return true;
   }
 
-  void add(int counter, long amount) {
-    open[counter] += amount;
-  }
-
-  long sum(Period period, int counter) {
+  synchronized long sum(Period period, int counter) {
     long[] ring = ring(period);
     long sum = 0;
-    for (int at = counter; at < ring.length; at += open.length) {
+    for (int at = counter; at < ring.length; at += closed.length) {
       sum += ring[at];
     }
     return sum;
   }
 
   /** The time that the sums of a period cover. Its newest slot may not be full. */
-  long seconds(Period period) {
+  synchronized long seconds(Period period) {
     long inNewest = Math.floorMod(step - 1, period.stepsPerSlot) + 1L;
     return ((period.slots - 1L) * period.stepsPerSlot + inNewest) * STEP_SECONDS;
   }
@@ -95,6 +121,6 @@ final class SlidingSums {
   }
 
   private int start(Period period, long slot) {
-    return Math.floorMod(slot, period.slots) * open.length;
+    return Math.floorMod(slot, period.slots) * closed.length;
   }
 }

@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import com.google.common.util.concurrent.Uninterruptibles;
 import io.keelmq.v1.GetTrafficRequest;
 import io.keelmq.v1.TrafficCounts;
 import io.keelmq.v1.TrafficFlow;
@@ -12,6 +13,8 @@ import java.time.Instant;
 import java.util.List;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 class RecentTrafficTest {
@@ -93,11 +96,39 @@ class RecentTrafficTest {
     assertEquals(3, counts("", "").getStored().getMessages());
 
     seconds = DAY + 10;
-    List.of("busy", "late").forEach(topic -> traffic.stored(topic, 1, 0, 0));
+    traffic.stored("busy", 1, 0, 0);
+    traffic.dropIdle();
+    traffic.stored("late", 1, 0, 0);
     seconds += 10;
 
     assertEquals(1, counts("late", "").getStored().getDay().getMessages());
     assertFalse(counts("idle", "").getUnknown());
+  }
+
+  @Test
+  void threadsCountFiftyThousandTopicsExactlyWithoutTheCommonLock() {
+    List.of("t0", "t1").forEach(topic -> traffic.stored(topic, 0, 0, 0));
+    Runnable sends =
+        () ->
+            IntStream.range(0, 50_000)
+                .forEach(
+                    i -> {
+                      traffic.stored("t" + i, 1, 0, 0);
+                      traffic.delivered("t" + i, "billing", 1, 0);
+                    });
+    List<Thread> threads = Stream.generate(() -> new Thread(sends)).limit(4).toList();
+
+    synchronized (traffic) {
+      threads.forEach(Thread::start);
+      threads.forEach(Uninterruptibles::joinUninterruptibly);
+    }
+    seconds = 10;
+
+    assertEquals(200_000, counts("", "").getStored().getMinute().getMessages());
+    assertEquals(200_000, counts("", "").getDelivered().getMessages());
+    assertEquals(4, counts("t1", "").getStored().getMinute().getMessages());
+    assertEquals(
+        2, IntStream.range(0, 50_000).filter(i -> counts("t" + i, "").hasStored()).count());
   }
 
   private List<Long> days() {
