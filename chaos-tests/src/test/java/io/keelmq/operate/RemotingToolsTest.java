@@ -189,6 +189,13 @@ class RemotingToolsTest {
     assertRefused("perm 4", call(PUT_TOPIC, topic("grown", 3, 4)));
     assertEquals(3, admin.describeTopic("grown").getTopic().getQueues());
 
+    eventually(
+        () -> {
+          // The brokers may learn of a new leader later than the name server.
+          ok(call(PUT_TOPIC, topic("grown", 3, 6)));
+          ok(call(masters().get(1), DELETE_TOPIC, Map.of("topic", "grown"), ""));
+          assertTrue(admin.topics().stream().map(Topic::getTopic).toList().contains("grown"));
+        });
     ports.forEach(port -> ok(call(port, DELETE_TOPIC, Map.of("topic", "grown"), "")));
     assertFalse(admin.topics().stream().map(Topic::getTopic).toList().contains("grown"));
   }

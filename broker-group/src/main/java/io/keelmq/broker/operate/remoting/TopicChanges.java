@@ -57,6 +57,10 @@ final class TopicChanges {
 
   Answer delete(Request request) {
     String name = request.topic("topic");
+    // A tool deletes the messages of one broker name, and the second name has none.
+    if (cluster.addressee(request).isSecondName()) {
+      return Answer.OK;
+    }
     try {
       cluster.admin().deleteTopic(name);
     } catch (RequestRejected e) {
