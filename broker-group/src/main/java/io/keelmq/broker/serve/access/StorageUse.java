@@ -16,6 +16,7 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 
 /**
  * Measures what storage quotas limit: the retained and pending messages of a topic in the replicas
@@ -63,9 +64,10 @@ final class StorageUse {
           TopicSelection topics =
               metered.computeIfAbsent(
                   group, first -> new TopicSelection(topic -> !paying(meters, topic).isEmpty()));
+          Set<Long> withPending = meters.isEmpty() ? Set.of() : state.topicsWithHeld();
           for (Topic topic : meters.isEmpty() ? List.<Topic>of() : topics.in(state)) {
             List<Meter> paying = paying(meters, topic);
-            if (state.heldCounts().waiting() > 0) {
+            if (withPending.contains(topic.id())) {
               var key = new Pending(group, topic.id());
               seen.add(key);
               long bytes =

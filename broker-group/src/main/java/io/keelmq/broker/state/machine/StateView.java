@@ -77,6 +77,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.OptionalLong;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.Function;
@@ -628,6 +629,11 @@ public final class StateView {
    */
   public List<HeldRun> held(long topicId, Optional<HeldId> after, int limit) {
     return HeldMessages.runs(tables, topicId, after, limit);
+  }
+
+  /** See {@link HeldMessages#topics}. */
+  public Set<Long> topicsWithHeld() {
+    return HeldMessages.topics(tables);
   }
 
   /** Whether a report that a producer received this check would change nothing. */

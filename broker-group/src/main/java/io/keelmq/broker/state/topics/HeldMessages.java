@@ -34,6 +34,8 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
 
 /**
  * Pending messages, which have no offset yet: delayed messages until log time reaches their
@@ -420,6 +422,19 @@ public final class HeldMessages {
       runs.add(run(idOf(row), Rows.held(row.value())));
     }
     return runs;
+  }
+
+  /** The ids of the topics that have pending runs. It reads one row of each. */
+  public static Set<Long> topics(TableReads tables) {
+    var ids = new TreeSet<Long>();
+    byte[] end = Keys.heldOfTopic(Long.MAX_VALUE);
+    var rows = tables.range(Table.HELD, Keys.heldOfTopic(0), end, 1);
+    while (!rows.isEmpty()) {
+      long id = new RowReader(rows.get(0).key()).int64();
+      ids.add(id);
+      rows = tables.range(Table.HELD, Keys.heldOfTopic(id + 1), end, 1);
+    }
+    return ids;
   }
 
   private static HeldRun run(HeldId id, HeldRow row) {

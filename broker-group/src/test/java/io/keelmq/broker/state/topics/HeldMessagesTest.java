@@ -35,6 +35,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.OptionalLong;
+import java.util.Set;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
@@ -53,6 +54,15 @@ class HeldMessagesTest {
     script.topic("plain", 2);
     later = script.view.topic("later").orElseThrow().id();
     deals = script.view.topic("deals").orElseThrow().id();
+  }
+
+  @Test
+  void namesOnlyTheTopicsWithPendingMessages() {
+    send(1, held("deals", 0, 100, HALF));
+    assertEquals(Set.of(deals), script.view.topicsWithHeld());
+
+    send(2, held("later", 0, 100, Placing.at(time(5_000))));
+    assertEquals(Set.of(later, deals), script.view.topicsWithHeld());
   }
 
   @Test
