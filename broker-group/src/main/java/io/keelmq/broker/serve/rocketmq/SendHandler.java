@@ -14,6 +14,7 @@ import io.keelmq.broker.serve.rpc.HeldName;
 import io.keelmq.broker.serve.rpc.ReplyMapper;
 import io.keelmq.broker.serve.rpc.RocketmqOptions;
 import io.keelmq.broker.serve.rpc.ServerContext;
+import io.keelmq.broker.state.model.TopicType;
 import io.keelmq.common.Observers;
 import io.keelmq.edge.guard.CallGuard;
 import io.keelmq.rocketmq.Caller;
@@ -111,8 +112,12 @@ public final class SendHandler {
       UnaryCaller<SendMessageResponse> caller) {
     for (Message message : request.getMessagesList()) {
       MessageType type = MessageChecks.type(message.getSystemProperties());
-      List<MessageType> expected = MessageChecks.types(ReplyMapper.type(layout.type()));
+      TopicType ofTopic = ReplyMapper.type(layout.type());
+      List<MessageType> expected = MessageChecks.types(ofTopic);
       if (!expected.contains(type)) {
+        boolean mixedHelps =
+            ofTopic.canBecome(TopicType.MIXED)
+                && MessageChecks.types(TopicType.MIXED).contains(type);
         caller.refuse(
             Statuses.of(
                 Code.MESSAGE_PROPERTY_CONFLICT_WITH_TYPE,
@@ -122,8 +127,8 @@ public final class SendHandler {
                     + expected.stream().map(MessageType::name).collect(Collectors.joining(", "))
                     + " messages, and this one is "
                     + type
-                    + " by its properties. "
-                    + ReplyMapper.MIXED_ADVICE));
+                    + " by its properties"
+                    + (mixedHelps ? ". " + ReplyMapper.MIXED_ADVICE : "")));
         return;
       }
     }

@@ -559,6 +559,16 @@ class RemotingSendsTest {
   }
 
   @Test
+  void aLiteTopicRefusesADelayedMessageWithoutTheAdviceToMix() {
+    topic += "-lite";
+    CLUSTER.group.apply(new Command.CreateTopic(topic, TopicType.LITE, 1, 0));
+
+    String remark = atFollower.call(SEND, fields("DELAY=3"), "m").remark();
+
+    assertTrue(remark.endsWith("neither delayed nor half"), remark);
+  }
+
+  @Test
   void aBatchOfManySmallMessagesIsOneRun() throws IOException {
     place(atFollower.call(SEND, fields("", "batch", "true"), batchOf(Limits.MAX_BATCH_MESSAGES)));
 
