@@ -252,6 +252,7 @@ interface Answers {
     unreachableGroups: string[];
     consumerGroup: GroupSettings;
     queues: Progress[];
+    imported: Progress[];
     members: {
       topic: string;
       clientId: string;

@@ -216,7 +216,7 @@ async function removeTopic(group, topic) {
  */
 async function lostProgress(group, isAffected) {
   const description = await ask("group", { group });
-  const queues = description.queues.filter(isAffected);
+  const queues = [...description.queues, ...description.imported].filter(isAffected);
   const clients = [...new Set(description.members.filter(isAffected).map((member) => member.clientId))];
   const named = clients.slice(0, NAMED_MEMBERS).join(", ") + (clients.length > NAMED_MEMBERS ? ", …" : "");
   return [

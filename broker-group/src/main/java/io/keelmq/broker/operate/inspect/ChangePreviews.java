@@ -8,6 +8,7 @@ import io.keelmq.broker.state.machine.QueueLag;
 import io.keelmq.broker.state.machine.StateView;
 import io.keelmq.broker.state.model.Names;
 import io.keelmq.broker.state.model.StateRecords;
+import io.keelmq.broker.state.model.Subscription;
 import io.keelmq.broker.state.model.Topic;
 import io.keelmq.v1.Code;
 import io.keelmq.v1.PreviewTopicChangeRequest;
@@ -100,13 +101,16 @@ final class ChangePreviews {
           .setIncomplete(pending.getPendingIncomplete());
     }
     boolean dropsRetries = request.getDelete() || request.hasPurgeTo();
-    for (StateRecords.ConsumerGroup group : state.consumersOf(topic.id())) {
+    for (StateRecords.ConsumerGroup group : state.consumerGroups()) {
       long unconsumed =
-          QueueLag.of(state, group, topic).stream()
+          QueueLag.ofConsumedOrImported(state, group, topic).stream()
               .mapToLong(
                   lag -> {
                     long first = newFirsts.getOrDefault(lag.progress().queue(), 0L);
-                    return lag.lagBefore(first) + (dropsRetries ? lag.retriesBefore(first) : 0);
+                    var at = new Subscription(topic.id(), group.id(), lag.progress().queue());
+                    return lag.lagBefore(first)
+                        + state.importedRetriesBefore(at, first)
+                        + (dropsRetries ? lag.retriesBefore(first) : 0);
                   })
               .sum();
       if (unconsumed > 0) {
@@ -131,7 +135,7 @@ final class ChangePreviews {
     return to.hasLatest() ? bounds.endOffset() : to.getOffset();
   }
 
-  /** A group that has not consumed the topic has nothing to repeat or skip. */
+  /** A group without offsets in the topic has nothing to repeat or skip. */
   static SeekEffect of(StateView state, SeekOffsetsRequest request)
       throws ReadStarts.InvalidRequest {
     Topic topic = ReadStarts.topic(state, request.getTopic());
@@ -142,7 +146,7 @@ final class ChangePreviews {
     long skipped = 0;
     for (QueueLag lag :
         state.consumerGroup(request.getConsumerGroup()).stream()
-            .flatMap(group -> QueueLag.of(state, group, topic).stream())
+            .flatMap(group -> QueueLag.ofConsumedOrImported(state, group, topic).stream())
             .toList()) {
       Long target = targets.get(lag.progress().queue());
       if (target != null) {

@@ -83,11 +83,14 @@ final class AdminQueries {
     var description =
         ConsumerGroupDescription.newBuilder().setConsumerGroup(ReplyMapper.group(group));
     for (QueueLag lag : QueueLag.ofImported(state, group)) {
-      long retries =
-          state.importedRetries(
-              new Subscription(lag.topic().id(), group.id(), lag.progress().queue()));
+      var at = new Subscription(lag.topic().id(), group.id(), lag.progress().queue());
+      long deleted = state.importedRetriesBefore(at, lag.bounds().firstOffset());
+      long retries = Math.max(0, state.importedRetries(at) - deleted);
       description.addImported(
-          progress(group, lag).toBuilder().setRetrying(retries).setLag(lag.lag() + retries));
+          progress(group, lag).toBuilder()
+              .setRetrying(retries)
+              .setLag(lag.lag() + retries)
+              .setExpired(lag.expired() + deleted));
     }
     QueueLag.of(state, group).forEach(lag -> description.addQueues(progress(group, lag)));
     description.getQueuesList().stream()
@@ -163,8 +166,8 @@ final class AdminQueries {
         .flatMap(
             group ->
                 Stream.concat(
-                    state.imported(group).stream(), state.progress(group, topic.id()).stream()))
-        .filter(progress -> progress.topicId() == topic.id())
+                    state.imported(group, topic.id()).stream(),
+                    state.progress(group, topic.id()).stream()))
         .forEach(progress -> offsets.put(progress.queue(), progress.committedOffset()));
     offsets.forEach(
         (queue, offset) -> response.addOffsetsBuilder().setQueue(queue).setOffset(offset));

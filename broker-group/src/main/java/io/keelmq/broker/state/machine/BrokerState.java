@@ -430,7 +430,7 @@ public final class BrokerState {
 
     @Override
     public Outcome visit(Command.ImportRetries imported) {
-      return groups.inTopic(
+      return groups.importInto(
           imported.consumerGroup(),
           imported.topic(),
           (topic, group) -> importedRetries.add(entry, topic, group, imported));

@@ -103,6 +103,13 @@ public final class QueueLag {
             .orElse(hasStarted ? all.total() - retained.total() - closed : 0);
   }
 
+  /** Of the queues of one topic that the group consumes, or in which it has imported offsets. */
+  public static List<QueueLag> ofConsumedOrImported(
+      StateView state, ConsumerGroup group, Topic topic) {
+    List<Progress> imported = state.imported(group, topic.id());
+    return imported.isEmpty() ? of(state, group, topic) : of(state, group, topic, imported);
+  }
+
   /** Of all queues of the topics that the group consumes, by topic id and queue. */
   public static List<QueueLag> of(StateView state, ConsumerGroup group) {
     return of(state, group, state.progress(group.name()));

@@ -323,9 +323,15 @@ public final class StateView {
    */
   public List<Progress> imported(ConsumerGroup group) {
     return Subscriptions.importedTopics(tables, group.id()).stream()
-        .flatMap(
-            topic -> committedProgress(group, topic.id(), epoch(group.name(), topic.id())).stream())
+        .flatMap(topic -> imported(group, topic.id()).stream())
         .toList();
+  }
+
+  /** The same at one topic. */
+  public List<Progress> imported(ConsumerGroup group, long topicId) {
+    return isImported(group.id(), topicId)
+        ? committedProgress(group, topicId, Subscriptions.epoch(tables, group.id(), topicId))
+        : List.of();
   }
 
   /** See {@link Subscriptions#isImported}. */
@@ -336,6 +342,11 @@ public final class StateView {
   /** See {@link ImportedRetries#count}. */
   public long importedRetries(Subscription at) {
     return ImportedRetries.count(tables, at);
+  }
+
+  /** See {@link ImportedRetries#countBefore}. */
+  public long importedRetriesBefore(Subscription at, long offset) {
+    return ImportedRetries.countBefore(tables, at, offset);
   }
 
   private List<Progress> committedProgress(ConsumerGroup group, long topicId, long epoch) {

@@ -57,6 +57,8 @@ public record ImportedRetries(
   /** The pause before the next step when the retries do not fit. */
   private static final long PAUSE_MILLIS = 10_000;
 
+  private static final int MAX_COUNTED_ROWS = 10_000;
+
   /** Repeats are recognized among the message ids, as in {@link Retries}. */
   private static final String CLIENT = "import";
 
@@ -65,13 +67,28 @@ public record ImportedRetries(
     return Rows.int64(tables.get(Table.LEASES, LeaseKeys.importedRetryCount(at)), 0);
   }
 
+  /**
+   * The part of {@link #count} whose messages are below an offset. It may be too low, unless it is
+   * all.
+   */
+  public static long countBefore(TableReads tables, Subscription at, long offset) {
+    long all = count(tables, at);
+    return all == 0 || rows(tables, at, offset, Long.MAX_VALUE, 1).isEmpty()
+        ? all
+        : rows(tables, at, 0, offset, MAX_COUNTED_ROWS).size();
+  }
+
+  private static List<TableReads.Row> rows(
+      TableReads tables, Subscription at, long fromOffset, long toOffset, int limit) {
+    return tables.range(
+        Table.LEASES,
+        LeaseKeys.importedRetry(at, fromOffset),
+        LeaseKeys.importedRetry(at, toOffset),
+        limit);
+  }
+
   public Outcome add(
       LogEntryInfo entry, Topic topic, ConsumerGroup group, Command.ImportRetries command) {
-    if (topic.isLite()) {
-      return Outcome.rejected(
-          Rejection.MESSAGE_TYPE_CONFLICT,
-          "retries cannot be imported into topic " + topic.name() + ", which is of type LITE");
-    }
     if (!topic.has(command.queue())) {
       return ConsumerGroups.queueNotFound(topic, command.queue());
     }
@@ -105,11 +122,6 @@ public record ImportedRetries(
               "expected at most "
                   + Limits.IMPORTED_RETRIES_AT_ONCE
                   + " retries, each with a failed attempt"));
-    }
-    if (command.topic().startsWith(Names.RETRIES)) {
-      return Optional.of(
-          Outcome.rejected(
-              Rejection.INVALID, "a retry names its original topic, not " + command.topic()));
     }
     if (!Subscriptions.hasPosition(tables, at.groupId(), at.topicId())) {
       return Optional.of(
@@ -163,13 +175,7 @@ public record ImportedRetries(
       return Optional.empty();
     }
     List<ImportedRetry> next =
-        tables
-            .range(
-                Table.LEASES,
-                LeaseKeys.importedRetry(at, 0),
-                LeaseKeys.importedRetry(at, Long.MAX_VALUE),
-                Limits.IMPORTED_RETRIES_AT_ONCE)
-            .stream()
+        rows(tables, at, 0, Long.MAX_VALUE, Limits.IMPORTED_RETRIES_AT_ONCE).stream()
             .map(row -> read(row.value()))
             .toList();
     List<ImportedRetry> wanted =

@@ -632,7 +632,7 @@ public final class ConsumerGroups {
   }
 
   public Outcome importOffsets(Command.ImportOffsets command) {
-    return inTopic(
+    return importInto(
         command.consumerGroup(),
         command.topic(),
         (topic, group) -> {
@@ -652,12 +652,19 @@ public final class ConsumerGroups {
         });
   }
 
-  /** Makes a change if the consumer group and the topic exist. */
-  public Outcome inTopic(
+  /** Makes a change if the consumer group exists, and the topic can have imported progress. */
+  public Outcome importInto(
       String name, String topicName, BiFunction<Topic, ConsumerGroup, Outcome> change) {
     Optional<Topic> topic = Topics.find(tables, topicName);
     if (topic.isEmpty()) {
       return Topics.notFound(topicName);
+    }
+    if (topic.get().isLite() || topicName.startsWith(Names.RETRIES)) {
+      return Outcome.rejected(
+          Rejection.INVALID,
+          "topic "
+              + topicName
+              + " has lite topics or retries, so no progress can be imported into it");
     }
     return findNamed(tables, name)
         .map(group -> change.apply(topic.get(), group))

@@ -3,12 +3,16 @@ package io.keelmq.broker.operate.inspect;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.keelmq.broker.state.model.Command;
+import io.keelmq.broker.state.model.ConsumptionKind;
 import io.keelmq.broker.state.model.Reply;
 import io.keelmq.broker.state.model.TopicType;
 import io.keelmq.broker.state.testing.StateScript;
 import io.keelmq.v1.PreviewTopicChangeRequest;
+import io.keelmq.v1.SeekOffsetsRequest;
 import io.keelmq.v1.TopicActivity;
 import io.keelmq.v1.TopicLoss;
+import java.util.List;
+import java.util.Map;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
@@ -26,6 +30,30 @@ class CensusTest {
     delay(11, 1);
 
     assertCounts(10_000, true);
+  }
+
+  @Test
+  void previewsCountWhatAnImportedGroupWouldLose() throws Exception {
+    script.raised().topic("t", 1);
+    script.apply(StateScript.batch("p", 1, StateScript.run("t", 0, 10)));
+    script.apply(new Command.CreateConsumerGroup("g", ConsumptionKind.LEASE));
+    script.apply(new Command.ImportOffsets("g", "t", List.of(new Command.QueueOffset(0, 7))));
+    var retries =
+        List.of(new Command.ImportedRetry(1, 1, 0, 0), new Command.ImportedRetry(5, 1, 0, 0));
+    script.apply(new Command.ImportRetries("g", "t", 0, retries));
+    var seek = SeekOffsetsRequest.newBuilder().setConsumerGroup("g").setTopic("t");
+    seek.getFromBuilder().setOffset(9);
+
+    assertEquals(Map.of("g", 1L), unconsumedBefore(5));
+    assertEquals(Map.of("g", 4L), unconsumedBefore(9));
+    assertEquals(2, ChangePreviews.of(script.view, seek.build()).getSkippedMessages());
+  }
+
+  private Map<String, Long> unconsumedBefore(long offset) throws Exception {
+    var purge = PreviewTopicChangeRequest.newBuilder().setTopic("t");
+    purge.getPurgeToBuilder().setOffset(offset);
+    return ChangePreviews.of(script.view, purge.build(), script.nowMillis(), () -> false)
+        .getUnconsumedMap();
   }
 
   private void delay(long sequence, int runs) {

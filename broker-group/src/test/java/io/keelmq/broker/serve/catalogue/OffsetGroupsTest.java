@@ -257,6 +257,27 @@ class OffsetGroupsTest {
   }
 
   @Test
+  void anImportedGroupSkipsNothingWhenItsQueueMovesBeforeTheFirstConsumer() {
+    groups.createTopic("moves", "g0");
+    groups.createConsumerGroup("g", true);
+    List.of("a", "b").forEach(id -> groups.send("g0", "moves", id));
+    groups.first.apply(
+        new Command.ImportOffsets("g", "moves", List.of(new Command.QueueOffset(0, 1))));
+
+    groups
+        .admin()
+        .alterTopic(AlterTopicRequest.newBuilder().setTopic("moves").addGroups("g1").build());
+    groups.cluster.runUntil(
+        () -> groups.second.state().topic("moves").filter(topic -> topic.takes(1)).isPresent());
+    groups.send("g1", "moves", "c");
+    groups.passTime();
+
+    assertFalse(TwoGroups.isSubscribed(groups.second, "g", "moves"));
+    assertEquals(List.of("c"), TestConsumer.bodies(groups.consume("g1", "g", "moves").delivery()));
+    assertEquals(List.of("b"), TestConsumer.bodies(groups.consume("g0", "g", "moves").delivery()));
+  }
+
+  @Test
   void anImportedGroupNeedsAllOfAQueueThatAnotherBrokerGroupAdds() throws Exception {
     groups.createTopic("grows", "g0");
     groups.createConsumerGroup("g", true);

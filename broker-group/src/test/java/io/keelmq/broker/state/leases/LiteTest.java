@@ -176,8 +176,9 @@ class LiteTest {
                 Spread.ofWhole("g0", 1),
                 OptionalLong.of(Command.PlaceTopic.WHOLE))));
     expectRejected(
-        Rejection.MESSAGE_TYPE_CONFLICT,
-        script.apply(new Command.ImportRetries("g", TOPIC, 0, List.of())));
+        Rejection.INVALID, script.apply(new Command.ImportRetries("g", TOPIC, 0, List.of())));
+    expectRejected(
+        Rejection.INVALID, script.apply(new Command.ImportOffsets("g", TOPIC, List.of())));
     assertEquals(0, lite.view().nameCount());
   }
 

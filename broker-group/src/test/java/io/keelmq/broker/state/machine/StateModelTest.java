@@ -176,6 +176,10 @@ class StateModelTest {
             case 2, 3, 4, 5 -> randomGrant(script, group);
             default -> randomSettlements(group, "a");
           };
+      if (step % 10 == 0) {
+        long end = script.view.bounds(script.view.topic("a").orElseThrow().id(), 0).endOffset();
+        script.apply(randomRetries(group, "a", 0, end - random.nextInt(40)));
+      }
       Reply reply = script.apply(command);
       if (reply instanceof Reply.Leased leased) {
         leased.leases().forEach(lease -> leases.add(lease.id()));
@@ -304,7 +308,14 @@ class StateModelTest {
     String topic = random.nextInt(20) == 0 ? "?" : TOPICS[random.nextInt(TOPICS.length)];
     String group = random.nextInt(20) == 0 ? "?" : "g" + random.nextInt(3);
     var offsets = List.of(new QueueOffset(random.nextInt(4) - 1, random.nextInt(40) - 2));
-    return switch (random.nextInt(35)) {
+    return switch (random.nextInt(38)) {
+      case 35 ->
+          new Command.ImportOffsets(group, topic, random.nextBoolean() ? offsets : List.of());
+      case 36 -> randomRetries(group, topic, random.nextInt(3) - 1, random.nextInt(9));
+      case 37 ->
+          random.nextBoolean()
+              ? new Command.EndSubscription(group, topic)
+              : new Command.StartOffsets(group, topic, random.nextInt(3) - 1);
       case 33, 34 -> randomHousekeeping(group);
       case 30, 31, 32 -> randomOfOffsetGroup(group, topic);
       case 26, 27 -> randomPlacement(topic);
@@ -391,6 +402,19 @@ class StateModelTest {
               random.nextInt(300),
               run(topic, random.nextInt(4) - 1, random.nextInt(4)));
     };
+  }
+
+  private Command randomRetries(String group, String topic, int queue, long toOffset) {
+    var retries = new ArrayList<Command.ImportedRetry>();
+    for (int i = random.nextInt(4); i > 0; i--) {
+      retries.add(
+          new Command.ImportedRetry(
+              toOffset - random.nextInt(4),
+              random.nextInt(9),
+              StateScript.time(random.nextInt(20_000)),
+              random.nextInt(4) - 1));
+    }
+    return new Command.ImportRetries(group, topic, queue, retries);
   }
 
   private Command randomHousekeeping(String group) {

@@ -17,7 +17,13 @@ record Users(Admin admin, AccessList access) implements Kind<Users.Entry> {
    * @param firstSecret for a user that has none yet, or empty. No call shows a stored secret, so a
    *     file cannot be compared with it
    */
-  record Entry(User user, String firstSecret) {}
+  record Entry(User user, String firstSecret) {
+    /** Without the secret. */
+    @Override
+    public String toString() {
+      return "user " + user.getName();
+    }
+  }
 
   @Override
   public String word() {

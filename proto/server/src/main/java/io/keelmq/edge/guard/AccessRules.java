@@ -291,6 +291,7 @@ public final class AccessRules {
   private static void imports(String group, String topic, Needs needs) {
     needs.group(group, UPDATE);
     needs.topic(topic, SUB);
+    needs.move(group, topic);
   }
 
   private static void liteNames(ListLiteNamesRequest request, Needs needs) {

@@ -296,6 +296,8 @@ class BodiesTest {
     String topic = "rules { resource: 'Topic:t' actions: SUB } ";
 
     assertTrue(answer(group + topic, call).startsWith("OK"));
+    String denial = "rules { resource: 'Group:*' actions: SUB deny: true } ";
+    assertTrue(answer(group + topic + denial, call).startsWith("PERMISSION_DENIED"));
     assertTrue(
         answer(group.replace("UPDATE", "SUB") + topic, call).startsWith("PERMISSION_DENIED"));
     assertTrue(answer(group + topic.replace("SUB", "GET"), call).startsWith("PERMISSION_DENIED"));

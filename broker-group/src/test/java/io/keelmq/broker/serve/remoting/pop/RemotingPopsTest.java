@@ -133,6 +133,21 @@ class RemotingPopsTest {
   }
 
   @Test
+  void anImportedGroupPopsItsRetriesAndWhatFollowsItsOffset() {
+    send("a", "b", "c");
+    brokers.group.apply(
+        new Command.ImportOffsets("g", "t", List.of(new Command.QueueOffset(0, 2))));
+    brokers.group.apply(
+        new Command.ImportRetries("g", "t", 0, List.of(new Command.ImportedRetry(0, 3, 0, 0))));
+
+    RemotingContext context = cluster.contexts.get(1);
+    brokers.await(new ConsumeModes(context).startPopping("g", brokers.await(context.topic("t"))));
+    pass(1);
+
+    assertEquals(List.of("a 3", "c 0"), shown(new Popper(1).pop()));
+  }
+
+  @Test
   void aRetryWaitsForItsTime() {
     send("a");
     var member = new Popper(1);

@@ -19,6 +19,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * Says how many messages a command would delete, skip or repeat, as the brokers count them. Each
@@ -76,7 +77,7 @@ public record Previews(Session cluster) {
       ConsumerGroupDescription description, Optional<String> onlyTopic) {
     String group = description.getConsumerGroup().getConsumerGroup();
     Map<String, Long> lags =
-        description.getQueuesList().stream()
+        Stream.concat(description.getQueuesList().stream(), description.getImportedList().stream())
             .filter(queue -> onlyTopic.map(queue.getTopic()::equals).orElse(true))
             .collect(
                 Collectors.groupingBy(

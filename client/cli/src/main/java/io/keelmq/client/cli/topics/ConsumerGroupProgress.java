@@ -28,7 +28,7 @@ final class ConsumerGroupProgress {
    * for others.
    */
   static void printNotes(Output out, ConsumerGroupDescription group, Predicate<String> topics) {
-    group.getQueuesList().stream()
+    all(group).stream()
         .filter(queue -> topics.test(queue.getTopic()) && queue.getExpired() > 0)
         .collect(
             Collectors.groupingBy(

@@ -125,10 +125,15 @@ record ClientChecks(Rocketmq source, List<Map<String, String>> here, Draft draft
       draft.report(Difference.UNTESTED_CLIENT, subject, client.language());
     } else if (client.language().equals("JAVA")
         && client.version() <= LAST_WITH_VIP_PORT
-        && here.stream().anyMatch(settings -> "off".equals(settings.get("remoting.vip.port")))) {
+        && here.stream().anyMatch(ClientChecks::lacksVipPort)) {
       draft.report(
           Difference.SETTING, subject, "set remoting.vip.port=on for its Java clients up to 4.5.0");
     }
+  }
+
+  private static boolean lacksVipPort(Map<String, String> settings) {
+    return "off".equals(settings.get("remoting.vip.port"))
+        && settings.getOrDefault("remoting.port", "0").equals("0");
   }
 
   private <T> Map<String, T> table(

@@ -11,6 +11,7 @@ import io.keelmq.client.ReadMessage;
 import io.keelmq.client.cli.CommandLineRun;
 import io.keelmq.v1.ConsumerGroupKind;
 import io.keelmq.v1.Message;
+import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.BeforeEach;
@@ -62,6 +63,27 @@ class DlqCommandTest {
     assertEquals(List.of(7), copies().stream().map(Message::getFlag).toList());
     assertEquals(0, keelmq.run("group lag billing -o json".split(" ")));
     assertTrue(keelmq.out().contains("\"lag\":1,"), keelmq::out);
+  }
+
+  @Test
+  void showsWhatAnImportedGroupLosesBeforeItsFirstConsumer() {
+    keelmq.broker.admin().createConsumerGroup("billing", ConsumerGroupKind.LEASE);
+    assertEquals(0, keelmq.run("send --topic orders --queue 0 a".split(" ")));
+    Imports imports = keelmq.broker.admin().imports();
+    imports.setOffsets("billing", "orders", Map.of(0, 1L));
+    imports.addRetries("billing", "orders", 0, List.of(new Imports.Retry(0, 1, Instant.EPOCH)));
+
+    assertEquals(
+        0,
+        keelmq.run("topic purge orders --to latest --yes".split(" ")),
+        () -> keelmq.errLines().toString());
+
+    assertEquals(0, keelmq.run("group lag billing".split(" ")));
+    assertTrue(keelmq.out().contains("from orders before the group consumed them"), keelmq::out);
+    assertEquals(0, keelmq.run("group delete billing".split(" ")));
+    assertTrue(
+        keelmq.errLines().toString().contains("deletes the offsets of consumer group billing"),
+        () -> keelmq.errLines().toString());
   }
 
   @Test
