@@ -170,8 +170,11 @@ final class Administering {
     String mode = "setConsumeMode -c DefaultCluster" + topic;
     mqadmin.refused(mode + group + " -m POP", "has members");
     for (String each : List.of("POP", "PULL")) {
-      mqadmin.change(mode + copy + " -m " + each, "success");
-      mqadmin.query("getConsumerConfig" + copy, "^consumeBroadcastEnable = " + each.equals("PULL"));
+      for (String one : List.of(copy, " -g " + name + "-unused")) {
+        mqadmin.change(mode + one + " -m " + each, "success");
+        mqadmin.query(
+            "getConsumerConfig" + one, "^consumeBroadcastEnable = " + each.equals("PULL"));
+      }
       mqadmin.query("consumerProgress" + copy, "^" + name + " keelmq 0 3 3 0 ");
     }
   }

@@ -175,6 +175,8 @@ class MixedLevelsTest {
                   LiteStart.CONTINUE),
               new Command.CreateTopic("once", TopicType.NORMAL, 1, 0, 0, false, Deduplication.ON),
               new Command.AlterTopic("once", TopicType.MIXED),
+              new Command.StartSubscription("popping", "t", 0, OptionalLong.of(0)),
+              new Command.AssignPops("popping"),
               new Command.StartOffsets("started", "once", 0),
               new Command.NotePull("started", "once", 0, 0, 0),
               new Command.ImportOffsets("started", "t", List.of()),

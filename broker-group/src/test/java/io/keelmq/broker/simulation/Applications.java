@@ -102,6 +102,7 @@ final class Applications {
       its.add(new PopConsumer(world.pick(clients), name("popper"), group));
       // Other consumers would make up for what pops never find.
       if (world.chance(0.5)) {
+        group.leaveStartToPops();
         return;
       }
     }

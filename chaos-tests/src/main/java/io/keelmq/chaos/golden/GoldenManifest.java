@@ -211,6 +211,9 @@ final class GoldenManifest {
       if (group.paused()) {
         line("  is paused");
       }
+      if (state.assignsPops(group.name())) {
+        line("  is set to POP");
+      }
       for (Progress progress : state.progress(group.name())) {
         line(
             "  topic %d queue %d epoch %d committed %d",
@@ -244,6 +247,9 @@ final class GoldenManifest {
     if (startMillis > 0) {
       line("  %s started at %d", topic.name(), startMillis);
     }
+    state
+        .youngMillis(group.id(), topic.id())
+        .ifPresent(millis -> line("  %s skips queues older than %d", topic.name(), millis));
     if (state.isUnannounced(new StateRecords.Unannounced(topic.id(), group.id()))) {
       line(
           "  %s unannounced and %s",

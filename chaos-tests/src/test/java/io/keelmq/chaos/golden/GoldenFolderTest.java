@@ -102,6 +102,8 @@ class GoldenFolderTest {
         "LocateSend of level 6",
         "StartOffsets of level 6",
         "NotePull of level 6",
+        "AssignPops of level 6",
+        "StartSubscription of level 6",
         "ImportOffsets of level 6",
         "ImportRetries of level 6",
         "SetOffsets of level 6",

@@ -9,7 +9,6 @@ import io.keelmq.remoting.RemotingException;
 import io.keelmq.remoting.RemotingJson;
 import io.keelmq.remoting.Request;
 import io.keelmq.remoting.ResponseCode;
-import io.keelmq.route.TopicLayout;
 import io.keelmq.v1.AccessRule.Action;
 import io.keelmq.v1.ConsumerGroup;
 import io.keelmq.v1.ConsumerGroupDescription;
@@ -31,7 +30,7 @@ record ModeChanges(ToolCluster cluster) {
       throw new RemotingException(
           ResponseCode.NO_PERMISSION, "a retry topic has no mode: name a topic of the group");
     }
-    TopicLayout topic = ToolCluster.await(cluster.context().topic(topicName));
+    ToolCluster.await(cluster.context().topic(topicName));
     Optional<ConsumerGroupDescription> present = cluster.group(name);
     present.ifPresent(its -> ToolCluster.requireWhole(its.getUnreachableGroupsList()));
     Optional<ConsumerGroup> settings = present.map(ConsumerGroupDescription::getConsumerGroup);
@@ -42,22 +41,26 @@ record ModeChanges(ToolCluster cluster) {
     if (pops && present.isEmpty()) {
       request.permit().require(Need.group(name, Action.CREATE));
     }
+    var modes = new ConsumeModes(cluster.context());
     if (settings.filter(its -> its.getKind() == kind).isEmpty()) {
-      changeKind(name, kind, present.filter(its -> its.getQueuesCount() > 0).isPresent());
+      boolean hasPosition = present.filter(its -> its.getQueuesCount() > 0).isPresent();
+      changeKind(name, kind, hasPosition || (!pops && ToolCluster.await(modes.pops(name))));
     }
-    if (pops) {
-      ToolCluster.await(new ConsumeModes(cluster.context()).startPopping(name, topic));
+    if (pops && !ToolCluster.await(modes.pops(name))) {
+      ToolCluster.await(modes.startPopping(name));
     }
     return Answer.OK;
   }
 
-  /** An unused group takes any settings. Its consumers pull, whatever its kind is. */
-  private void changeKind(String name, ConsumerGroupKind kind, boolean isUsed) {
+  /**
+   * A group without a position takes kind lease by a creation, and kind offset by its first pull.
+   */
+  private void changeKind(String name, ConsumerGroupKind kind, boolean converts) {
     var wanted = ConsumerGroup.newBuilder().setConsumerGroup(name).setKind(kind);
-    if (isUsed) {
+    if (converts) {
       cluster.admin().convertConsumerGroup(wanted.build(), false);
     } else if (kind == ConsumerGroupKind.LEASE) {
-      wanted.setFromLatest(cluster.context().rocketmq().newGroupsFromLatest());
+
       cluster.admin().createConsumerGroup(wanted.build());
     }
   }

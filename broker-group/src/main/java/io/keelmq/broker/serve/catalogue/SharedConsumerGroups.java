@@ -4,10 +4,12 @@ import io.keelmq.broker.ProposalOutcome;
 import io.keelmq.broker.serve.rpc.ReplyMapper;
 import io.keelmq.broker.serve.rpc.ServerContext;
 import io.keelmq.broker.state.machine.StateView;
+import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.ConsumerGroupSettings;
 import io.keelmq.broker.state.model.ConsumptionKind;
 import io.keelmq.v1.AdminGrpc;
 import io.keelmq.v1.CreateConsumerGroupRequest;
+import java.util.OptionalLong;
 import java.util.function.Consumer;
 
 /**
@@ -49,9 +51,11 @@ public record SharedConsumerGroups(ServerContext context, CatalogueFollower foll
    * groups. It does not fail for a group that cannot be reached, which gets the subscription later.
    * Reads rows.
    *
+   * @param youngMillis see {@link Command.StartSubscription}
    * @param done called once, on any thread, with the outcome in this broker group
    */
-  public void subscribe(String name, String topic, Consumer<ProposalOutcome> done) {
+  public void subscribe(
+      String name, String topic, OptionalLong youngMillis, Consumer<ProposalOutcome> done) {
     StateView state = context.replica().state();
     long index = state.applied().index();
     // The catalogue must learn the kind, or it would refuse to change the group's attempts.
@@ -65,7 +69,7 @@ public record SharedConsumerGroups(ServerContext context, CatalogueFollower foll
     Runnable subscribe =
         () ->
             context.call(
-                () -> follower.subscriptions().subscribe(name, topic, done),
+                () -> follower.subscriptions().subscribe(name, topic, youngMillis, done),
                 full ->
                     done.accept(
                         new ProposalOutcome.NotProposed(

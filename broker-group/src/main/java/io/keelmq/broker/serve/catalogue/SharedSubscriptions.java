@@ -21,6 +21,7 @@ import io.keelmq.v1.CatalogueGrpc;
 import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
@@ -41,7 +42,7 @@ final class SharedSubscriptions {
   /** How long a first poll waits for each call to the others. SDKs give a poll only 3 s extra. */
   private static final long FIRST_ATTEMPT_MILLIS = 200;
 
-  private record Start(Topic topic, ConsumerGroup group, long millis) {}
+  private record Start(Topic topic, ConsumerGroup group, long millis, OptionalLong youngMillis) {}
 
   private final ServerContext context;
   private final CatalogueFollower follower;
@@ -54,17 +55,28 @@ final class SharedSubscriptions {
   }
 
   /** See {@link SharedConsumerGroups#subscribe}. */
-  void subscribe(String name, String topicName, Consumer<ProposalOutcome> done) {
+  void subscribe(
+      String name, String topicName, OptionalLong youngMillis, Consumer<ProposalOutcome> done) {
     StateView state = context.replica().state();
+    OptionalLong young = ifSupported(youngMillis);
     Optional<Topic> topic =
-        state.topic(topicName).filter(found -> isShared(found) || mayBeShared(name));
+        state
+            .topic(topicName)
+            .filter(found -> young.isPresent() || isShared(found) || mayBeShared(name));
     if (topic.isEmpty() || !state.features().allows(Feature.SHARED_START)) {
       propose(new Command.SubscribeGroup(name, topicName), done);
       return;
     }
     propose(
-        new Command.StartSubscription(name, topicName, 0),
+        new Command.StartSubscription(name, topicName, 0, young),
         outcome -> share(name, topic.get(), () -> done.accept(outcome)));
+  }
+
+  /** Below its feature level, the group gets too many messages rather than too few. */
+  private OptionalLong ifSupported(OptionalLong youngMillis) {
+    return context.replica().state().features().allows(Feature.POP_START)
+        ? youngMillis
+        : OptionalLong.empty();
   }
 
   /** Any broker group may get a part of a dead letter topic later. */
@@ -126,7 +138,9 @@ final class SharedSubscriptions {
           new Command.SubscriptionAnnounced(one.topicId(), one.groupId()), outcome -> done.run());
       return;
     }
-    var start = new Start(topic.get(), group.get(), startMillis);
+    var start =
+        new Start(
+            topic.get(), group.get(), startMillis, state.youngMillis(one.groupId(), one.topicId()));
     if (isTentative(start)) {
       ask(start, patienceMillis, done);
     } else {
@@ -143,7 +157,8 @@ final class SharedSubscriptions {
             others(own.topic()),
             millis -> {
               if (millis.isPresent()) {
-                var earliest = new Start(own.topic(), own.group(), millis.getAsLong());
+                var earliest =
+                    new Start(own.topic(), own.group(), millis.getAsLong(), own.youngMillis());
                 context.call(() -> decide(own, earliest, patienceMillis, done), full -> done.run());
               } else {
                 done.run();
@@ -158,7 +173,8 @@ final class SharedSubscriptions {
       return;
     }
     propose(
-        new Command.StartSubscription(start.group().name(), start.topic().name(), start.millis()),
+        new Command.StartSubscription(
+            start.group().name(), start.topic().name(), start.millis(), start.youngMillis()),
         outcome -> {
           if (outcome instanceof ProposalOutcome.Applied) {
             context.call(() -> announce(start, patienceMillis, done), full -> done.run());
@@ -193,15 +209,15 @@ final class SharedSubscriptions {
             .setCatalogueVersion(start.topic().spread().map(Spread::version).orElse(0L))
             .setConsumerGroup(start.group().name())
             .setStartMillis(start.millis())
-            .setLogTimeMillis(context.replica().logTimeMillis())
-            .build();
+            .setLogTimeMillis(context.replica().logTimeMillis());
+    start.youngMillis().ifPresent(request::setYoungMillis);
     context
         .groups()
         .peers()
         .callAll(
             others,
             CatalogueGrpc.getAnnounceSubscriptionMethod(),
-            request,
+            request.build(),
             patienceMillis,
             answer -> Peers.orIfTooOld(answer, AnnounceSubscriptionResponse.getDefaultInstance()))
         .thenAccept(
@@ -254,7 +270,10 @@ final class SharedSubscriptions {
     String name = request.getConsumerGroup();
     Optional<Topic> topic = state.topic(request.getTopic());
     if (topic.isEmpty()
-        || state.consumerGroup(name).filter(group -> group.settings().fromLatest()).isEmpty()) {
+        || state
+            .consumerGroup(name)
+            .filter(group -> group.settings().fromLatest() || request.hasYoungMillis())
+            .isEmpty()) {
       start(request, request.getStartMillis(), done);
       return;
     }
@@ -271,8 +290,11 @@ final class SharedSubscriptions {
   /** A rejection is final: the topic or consumer group is deleted, or of the other kind. */
   private void start(
       AnnounceSubscriptionRequest request, long startMillis, Consumer<Optional<RpcError>> done) {
+    OptionalLong young =
+        request.hasYoungMillis() ? OptionalLong.of(request.getYoungMillis()) : OptionalLong.empty();
     propose(
-        new Command.StartSubscription(request.getConsumerGroup(), request.getTopic(), startMillis),
+        new Command.StartSubscription(
+            request.getConsumerGroup(), request.getTopic(), startMillis, ifSupported(young)),
         outcome -> done.accept(Proposals.unlessApplied(outcome)));
   }
 

@@ -63,10 +63,11 @@ final class SubscriptionInheritance {
     if (topicId.isEmpty()) {
       return response.build();
     }
+    boolean asksForStart = !request.getConsumerGroup().isEmpty();
     List<ConsumerGroup> groups =
-        request.getConsumerGroup().isEmpty()
-            ? state.consumerGroups()
-            : state.consumerGroup(request.getConsumerGroup()).stream().toList();
+        asksForStart
+            ? state.consumerGroup(request.getConsumerGroup()).stream().toList()
+            : state.consumerGroups();
     for (ConsumerGroup group : groups) {
       boolean isImported = state.isImported(group.id(), topicId.get());
       if (isImported || state.isSubscribed(group.id(), topicId.get())) {
@@ -75,10 +76,20 @@ final class SubscriptionInheritance {
             .setImported(isImported)
             .setConsumerGroup(ReplyMapper.group(group))
             .setStartQueues(state.startQueues(group.id(), topicId.get()).orElse(0))
-            .setStartMillis(startMillis(state, group, topicId.get()));
+            .setStartMillis(
+                asksForStart && skipsNothing(state, group, topicId.get())
+                    ? 1
+                    : startMillis(state, group, topicId.get()));
       }
     }
     return response.build();
+  }
+
+  /** Such a start counts as older than all messages, so that a later pop skips none elsewhere. */
+  private static boolean skipsNothing(StateView state, ConsumerGroup group, long topicId) {
+    return group.kind() == ConsumptionKind.LEASE
+        && !group.settings().fromLatest()
+        && state.youngMillis(group.id(), topicId).isEmpty();
   }
 
   /**

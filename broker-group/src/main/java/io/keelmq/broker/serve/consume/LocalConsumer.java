@@ -103,7 +103,9 @@ final class LocalConsumer implements ConsumeTarget, PlannedConsumer {
 
   private void proposeSubscription() {
     planners.execute(
-        () -> consumerGroups.subscribe(open.getConsumerGroup(), open.getTopic(), this::subscribed),
+        () ->
+            consumerGroups.subscribe(
+                open.getConsumerGroup(), open.getTopic(), OptionalLong.empty(), this::subscribed),
         this::broken);
   }
 

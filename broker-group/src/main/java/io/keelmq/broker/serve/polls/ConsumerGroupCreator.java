@@ -17,6 +17,7 @@ import io.keelmq.broker.state.model.TopicType;
 import io.keelmq.v1.Code;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.function.Consumer;
 
 /**
@@ -33,9 +34,14 @@ public record ConsumerGroupCreator(
   /**
    * Runs at the leader. Reads rows, so call it only where that is allowed.
    *
+   * @param youngMillis see {@link Command.StartSubscription}
    * @param done called once, on any thread
    */
-  public void subscribe(String groupName, Topic topic, Consumer<LeaderCall.Answer<Boolean>> done) {
+  public void subscribe(
+      String groupName,
+      Topic topic,
+      OptionalLong youngMillis,
+      Consumer<LeaderCall.Answer<Boolean>> done) {
     if (topic.type() == TopicType.LITE
         && context.replica().state().consumerGroup(groupName).isEmpty()) {
       // Otherwise each lite consumer of a deleted group would get the messages of all others.
@@ -46,9 +52,14 @@ public record ConsumerGroupCreator(
                   "consumer group %s does not exist, and topic %s has lite topics: create the group first"
                       .formatted(groupName, topic.name()))));
     } else if (shared.isPresent()) {
-      shared.get().find(groupName, settings(topic), () -> subscribeKnown(groupName, topic, done));
+      shared
+          .get()
+          .find(
+              groupName,
+              settings(topic),
+              () -> subscribeKnown(groupName, topic, youngMillis, done));
     } else {
-      subscribeKnown(groupName, topic, done);
+      subscribeKnown(groupName, topic, youngMillis, done);
     }
   }
 
@@ -82,7 +93,10 @@ public record ConsumerGroupCreator(
   }
 
   private void subscribeKnown(
-      String groupName, Topic topic, Consumer<LeaderCall.Answer<Boolean>> done) {
+      String groupName,
+      Topic topic,
+      OptionalLong youngMillis,
+      Consumer<LeaderCall.Answer<Boolean>> done) {
     StateView state = context.replica().state();
     if (isSubscribed(state.caching(), groupName, topic)) {
       done.accept(READY);
@@ -93,7 +107,7 @@ public record ConsumerGroupCreator(
     if (state.consumerGroup(groupName).isPresent()
         || state.refusesNewGroup(groupName).isPresent()
         || settings(topic).equals(ConsumerGroupSettings.of(ConsumptionKind.LEASE))) {
-      start(groupName, topic, done);
+      start(groupName, topic, youngMillis, done);
       return;
     }
     propose(
@@ -103,14 +117,18 @@ public record ConsumerGroupCreator(
           // stay.
           if (made instanceof LeaderCall.Answer.Final
               || made instanceof LeaderCall.Answer.Refused) {
-            start(groupName, topic, done);
+            start(groupName, topic, youngMillis, done);
           } else {
             done.accept(made);
           }
         });
   }
 
-  private void start(String groupName, Topic topic, Consumer<LeaderCall.Answer<Boolean>> done) {
+  private void start(
+      String groupName,
+      Topic topic,
+      OptionalLong youngMillis,
+      Consumer<LeaderCall.Answer<Boolean>> done) {
     if (shared.isEmpty()) {
       propose(new Command.SubscribeGroup(groupName, topic.name()), done);
       return;
@@ -122,6 +140,7 @@ public record ConsumerGroupCreator(
                 .subscribe(
                     groupName,
                     topic.name(),
+                    youngMillis,
                     outcome -> done.accept(LeaderCall.answer(outcome, ConsumerGroupCreator::done))),
         full -> done.accept(new LeaderCall.Answer.NotDone<>(full)));
   }

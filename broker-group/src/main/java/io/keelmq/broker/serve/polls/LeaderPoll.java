@@ -76,7 +76,10 @@ final class LeaderPoll<F> implements Poll.Listener {
       served
           .planners()
           .execute(
-              () -> served.groups().subscribe(groupName, topic.get(), this::subscribed),
+              () ->
+                  served
+                      .groups()
+                      .subscribe(groupName, topic.get(), wanted.youngMillis(), this::subscribed),
               why -> events.broken(this, why));
     }
   }

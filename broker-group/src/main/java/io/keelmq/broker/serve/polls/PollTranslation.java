@@ -11,6 +11,7 @@ import io.keelmq.broker.state.model.StateRecords;
 import io.keelmq.broker.state.model.Topic;
 import io.keelmq.v1.Delivery;
 import java.util.List;
+import java.util.OptionalLong;
 import java.util.function.Consumer;
 
 /**
@@ -31,6 +32,14 @@ public interface PollTranslation<F> {
 
   /** The attempt id is never empty: by it, a new leader finds the leases of this poll. */
   PollOptions options();
+
+  /**
+   * Present if a group that is new to the topic skips older messages, except in a queue that is
+   * younger than this.
+   */
+  default OptionalLong youngMillis() {
+    return OptionalLong.empty();
+  }
 
   /** Finds the stored names, at the leader. Calls one of the two callbacks once. */
   void resolve(Consumer<Settling.Target> found, Consumer<F> refused);

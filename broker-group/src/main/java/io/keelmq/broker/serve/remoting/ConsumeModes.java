@@ -2,7 +2,6 @@ package io.keelmq.broker.serve.remoting;
 
 import io.keelmq.broker.serve.rpc.Peers;
 import io.keelmq.broker.serve.rpc.RpcError;
-import io.keelmq.route.TopicLayout;
 import io.keelmq.v1.BrokerGroupRoute;
 import io.keelmq.v1.Code;
 import io.keelmq.v1.ConsumerGroupKind;
@@ -10,14 +9,13 @@ import io.keelmq.v1.GetGroupUseRequest;
 import io.keelmq.v1.GetGroupUseResponse;
 import io.keelmq.v1.PopsGrpc;
 import io.keelmq.v1.StartPoppingRequest;
-import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
 /**
  * Decides whether the consumers of a group pull or pop. They pop if the group is in use with kind
- * lease, so the mode needs no row of its own. Immutable.
+ * lease, or if it is unused and an operator has set it to POP. Immutable.
  */
 public record ConsumeModes(RemotingContext context) {
 
@@ -40,23 +38,17 @@ public record ConsumeModes(RemotingContext context) {
             first ->
                 first.getUsed()
                     ? CompletableFuture.completedFuture(isLease(first))
-                    : popsElsewhere(request, isLease(first)));
+                    : popsElsewhere(request, first));
   }
 
-  /** Subscribes a group that is unused, or of kind lease. From then on its consumers pop. */
-  public CompletableFuture<?> startPopping(String consumerGroup, TopicLayout topic) {
-    var request =
-        StartPoppingRequest.newBuilder()
-            .setConsumerGroup(consumerGroup)
-            .setTopic(topic.topic())
-            .build();
-    // One broker group is enough, because it announces the subscription to the others.
+  /**
+   * Sets an unused group of kind lease to POP. Its first pop of a topic decides where it starts.
+   */
+  public CompletableFuture<?> startPopping(String consumerGroup) {
+    var request = StartPoppingRequest.newBuilder().setConsumerGroup(consumerGroup).build();
     return peers()
         .callLeader(
-            Collections.min(topic.groups()),
-            PopsGrpc.getStartPoppingMethod(),
-            request,
-            START_MILLIS);
+            context.groups().first(), PopsGrpc.getStartPoppingMethod(), request, START_MILLIS);
   }
 
   /** The refusal for a FIFO group. */
@@ -69,7 +61,7 @@ public record ConsumeModes(RemotingContext context) {
 
   /** A broker group knows only the use of its own topics. */
   private CompletableFuture<Boolean> popsElsewhere(
-      GetGroupUseRequest request, boolean isLeaseInCatalogue) {
+      GetGroupUseRequest request, GetGroupUseResponse first) {
     List<String> others =
         context.routes().table().groups().stream()
             .map(BrokerGroupRoute::getBrokerGroup)
@@ -82,12 +74,12 @@ public record ConsumeModes(RemotingContext context) {
             answers -> {
               Optional<GetGroupUseResponse> use =
                   answers.values().stream().filter(GetGroupUseResponse::getUsed).findFirst();
-              if (use.isEmpty() && isLeaseInCatalogue && answers.size() < others.size()) {
+              if (use.isEmpty() && isLease(first) && answers.size() < others.size()) {
                 throw RemotingErrors.of(
                     RpcError.noLeader(
                         "a broker group does not report how the consumer group is used"));
               }
-              return use.filter(ConsumeModes::isLease).isPresent();
+              return use.map(ConsumeModes::isLease).orElse(first.getAssignsPops());
             });
   }
 

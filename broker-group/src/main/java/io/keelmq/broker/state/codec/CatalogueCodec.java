@@ -216,17 +216,22 @@ public final class CatalogueCodec {
   }
 
   static StartSubscription encode(Command.StartSubscription start) {
-    return StartSubscription.newBuilder()
-        .setConsumerGroup(start.consumerGroup())
-        .setTopic(start.topic())
-        .setStartMillis(start.startMillis())
-        .build();
+    var log =
+        StartSubscription.newBuilder()
+            .setConsumerGroup(start.consumerGroup())
+            .setTopic(start.topic())
+            .setStartMillis(start.startMillis());
+    start.youngMillis().ifPresent(log::setYoungMillis);
+    return log.build();
   }
 
   static Command decode(long index, StartSubscription log) {
     CommandDecoder.refuseUnknownFields(index, log);
     return new Command.StartSubscription(
-        log.getConsumerGroup(), log.getTopic(), log.getStartMillis());
+        log.getConsumerGroup(),
+        log.getTopic(),
+        log.getStartMillis(),
+        log.hasYoungMillis() ? OptionalLong.of(log.getYoungMillis()) : OptionalLong.empty());
   }
 
   static SubscriptionAnnounced encode(Command.SubscriptionAnnounced announced) {

@@ -112,6 +112,7 @@ final class CommandDecoder {
       case UPDATE_FILTERS -> update(known(log.getUpdateFilters()));
       case ALTER_CONSUMER_GROUP -> alterGroup(known(log.getAlterConsumerGroup()));
       case FINISH_DEAD_LETTERS -> leases.finish(log.getFinishDeadLetters());
+      case ASSIGN_POPS -> new Command.AssignPops(known(log.getAssignPops()).getConsumerGroup());
       case PAUSE_CONSUMER_GROUP -> pause(known(log.getPauseConsumerGroup()));
       case SETTLE_LEASES -> leases.settle(log.getSettleLeases());
       case RECALL_MESSAGE -> recall(known(log.getRecallMessage()));

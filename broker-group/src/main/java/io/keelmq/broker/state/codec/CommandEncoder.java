@@ -198,6 +198,12 @@ public final class CommandEncoder {
     }
 
     @Override
+    public LogCommand.Builder visit(Command.AssignPops assign) {
+      log.getAssignPopsBuilder().setConsumerGroup(assign.consumerGroup());
+      return log;
+    }
+
+    @Override
     public LogCommand.Builder visit(Command.PauseConsumerGroup pause) {
       log.getPauseConsumerGroupBuilder()
           .setConsumerGroup(pause.consumerGroup())

@@ -477,6 +477,11 @@ public final class BrokerState {
     }
 
     @Override
+    public Outcome visit(Command.AssignPops assign) {
+      return groups.assignPops(entry, assign);
+    }
+
+    @Override
     public Outcome visit(Command.PauseConsumerGroup pause) {
       return groups.pause(entry, pause);
     }

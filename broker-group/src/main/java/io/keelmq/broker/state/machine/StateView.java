@@ -397,6 +397,11 @@ public final class StateView {
     return ConsumerGroups.refusesOffsets(tables, consumerGroup);
   }
 
+  /** See {@link Command.AssignPops}. */
+  public boolean assignsPops(String consumerGroup) {
+    return ConsumerGroups.find(tables, consumerGroup).filter(row -> row.assignsPops()).isPresent();
+  }
+
   /** The lock of a queue. It may be past its deadline. */
   public Optional<QueueLock> lock(String consumerGroup, String topic, int queue) {
     return QueueLocks.find(tables, consumerGroup, topic, queue);
@@ -452,6 +457,11 @@ public final class StateView {
   /** The log time at which a consumer group started, in any broker group; 0 if not known. */
   public long startMillis(long groupId, long topicId) {
     return Subscriptions.startMillis(tables, groupId, topicId);
+  }
+
+  /** See {@link Subscriptions#youngMillis}. */
+  public OptionalLong youngMillis(long groupId, long topicId) {
+    return Subscriptions.youngMillis(tables, groupId, topicId);
   }
 
   /** Whether the other broker groups have yet to be asked for an earlier start. */

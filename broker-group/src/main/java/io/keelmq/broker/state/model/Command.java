@@ -100,6 +100,8 @@ public sealed interface Command {
 
     R visit(PauseConsumerGroup pause);
 
+    R visit(AssignPops assign);
+
     R visit(FinishDeadLetters finish);
 
     R visit(SettleLeases settle);
@@ -1297,12 +1299,19 @@ public sealed interface Command {
    *     group; such a command creates no consumer group, and decides a tentative start. 0: it
    *     starts with this entry, tentatively if at the latest message, and this broker group
    *     announces that to the others
+   * @param youngMillis if present, a group from the earliest message starts at the latest one in
+   *     this topic, except in a queue whose offset 0 was stored less than this before the start
    */
-  record StartSubscription(String consumerGroup, String topic, long startMillis)
+  record StartSubscription(
+      String consumerGroup, String topic, long startMillis, OptionalLong youngMillis)
       implements Command {
+    public StartSubscription(String consumerGroup, String topic, long startMillis) {
+      this(consumerGroup, topic, startMillis, OptionalLong.empty());
+    }
+
     @Override
     public int neededLevel() {
-      return Feature.SHARED_START.level();
+      return (youngMillis.isPresent() ? Feature.POP_START : Feature.SHARED_START).level();
     }
 
     @Override
@@ -1683,6 +1692,22 @@ public sealed interface Command {
     @Override
     public int neededLevel() {
       return Feature.FINISHED_DEAD_LETTERS.level();
+    }
+
+    @Override
+    public <R> R accept(Visitor<R> visitor) {
+      return visitor.visit(this);
+    }
+  }
+
+  /**
+   * Lets the Remoting consumers of a lease group pop although it is unused. That ends when its kind
+   * changes. Reply: {@link Reply.Done}, also for a repeat.
+   */
+  record AssignPops(String consumerGroup) implements Command {
+    @Override
+    public int neededLevel() {
+      return Feature.POP_START.level();
     }
 
     @Override

@@ -122,6 +122,9 @@ public enum Feature {
   /** A consumer group gets offsets and retries from another system before it has a kind. */
   IMPORTED_GROUPS(6),
 
+  /** An unused consumer group can be set to POP, and its first pop can skip older messages. */
+  POP_START(6),
+
   /**
    * A topic can store equal Remoting sends once, and broker groups find the sends of each other.
    */

@@ -46,9 +46,10 @@ public final class Rows {
     }
   }
 
-  public record GroupRow(long id, ConsumerGroupSettings settings, boolean paused) {
+  public record GroupRow(
+      long id, ConsumerGroupSettings settings, boolean paused, boolean assignsPops) {
     public GroupRow(long id, ConsumerGroupSettings settings) {
-      this(id, settings, false);
+      this(id, settings, false, false);
     }
 
     public StateRecords.ConsumerGroup named(String name) {
@@ -411,6 +412,9 @@ public final class Rows {
   /** Added likewise if the binding to a lite topic follows the kind. Feature level 6. */
   private static final int IS_BOUND = 0x10;
 
+  /** Added likewise if the group is set to POP. Feature level 6. */
+  private static final int ASSIGNS_POPS = 0x20;
+
   public static byte[] group(GroupRow group) {
     var settings = group.settings();
     var out =
@@ -419,6 +423,7 @@ public final class Rows {
             .int8(
                 settings.kind().code()
                     | (group.paused() ? PAUSED : 0)
+                    | (group.assignsPops() ? ASSIGNS_POPS : 0)
                     | (settings.lite().isPresent() ? IS_BOUND : 0));
     settings.lite().ifPresent(binding -> binding(out, binding));
     if (settings.kind() == ConsumptionKind.LEASE) {
@@ -438,12 +443,12 @@ public final class Rows {
     var in = new RowReader(row);
     long id = in.int64();
     int code = in.int8();
-    ConsumptionKind kind = ConsumptionKind.ofCode(code & ~(PAUSED | IS_BOUND));
+    ConsumptionKind kind = ConsumptionKind.ofCode(code & ~(PAUSED | IS_BOUND | ASSIGNS_POPS));
     boolean paused = (code & PAUSED) != 0;
     Optional<LiteBinding> lite =
         (code & IS_BOUND) == 0 ? Optional.empty() : Optional.of(binding(in));
     if (!in.hasMore()) {
-      return new GroupRow(id, ConsumerGroupSettings.of(kind), paused);
+      return new GroupRow(id, ConsumerGroupSettings.of(kind), paused, false);
     }
     return new GroupRow(
         id,
@@ -455,7 +460,8 @@ public final class Rows {
             in.hasMore() ? in.int64() : ConsumerGroupSettings.DEFAULT_FILTER_KEEP_MILLIS,
             remainingNumbers(in),
             lite),
-        paused);
+        paused,
+        (code & ASSIGNS_POPS) != 0);
   }
 
   private static void binding(RowWriter out, LiteBinding binding) {

@@ -29,7 +29,7 @@ import java.util.Arrays;
  *              J log index, last key          retries to drop: first key
  *              s source topic id              a topic of which it has had retries
  *            Q topic id, -1, p, topic id      the reverse: a topic that has had its retries
- *            G consumer group name            id, kind and whether it is paused
+ *            G consumer group name            id, kind, whether it is paused or set to POP
  *            g consumer group id              name
  *            E consumer group id, topic id    epoch; its complement after the subscription has ended
  *            O topic id, group id, queue      committed offset

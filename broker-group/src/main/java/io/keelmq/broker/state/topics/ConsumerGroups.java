@@ -260,15 +260,28 @@ public final class ConsumerGroups {
   }
 
   public void put(LogEntryInfo entry, String name, long id, ConsumerGroupSettings settings) {
-    put(
-        entry,
-        name,
-        new GroupRow(id, settings, find(tables, name).filter(GroupRow::paused).isPresent()));
+    Optional<GroupRow> before = find(tables, name);
+    boolean paused = before.filter(GroupRow::paused).isPresent();
+    boolean assignsPops =
+        settings.kind() == ConsumptionKind.LEASE
+            && before.filter(GroupRow::assignsPops).isPresent();
+    put(entry, name, new GroupRow(id, settings, paused, assignsPops));
   }
 
   private void put(LogEntryInfo entry, String name, GroupRow row) {
     tables.put(Table.CATALOG, Keys.group(name), Rows.group(row));
     catalogue.changed(entry, CatalogueRows.Kind.CONSUMER_GROUP, row.id());
+  }
+
+  public Outcome assignPops(LogEntryInfo entry, Command.AssignPops command) {
+    String name = command.consumerGroup();
+    Optional<Outcome> refusal = checkLeases(name, findNamed(tables, name));
+    if (refusal.isPresent()) {
+      return refusal.get();
+    }
+    GroupRow group = find(tables, name).orElseThrow();
+    put(entry, name, new GroupRow(group.id(), group.settings(), group.paused(), true));
+    return Outcome.of(new Reply.Done());
   }
 
   public Outcome pause(LogEntryInfo entry, Command.PauseConsumerGroup command) {
@@ -283,7 +296,7 @@ public final class ConsumerGroups {
     put(
         entry,
         command.consumerGroup(),
-        new GroupRow(group.id(), group.settings(), command.paused()));
+        new GroupRow(group.id(), group.settings(), command.paused(), group.assignsPops()));
     return new Outcome(
         new Reply.Done(),
         command.paused() ? List.of() : List.of(new Effect.GroupResumed(group.id())));
@@ -523,7 +536,8 @@ public final class ConsumerGroups {
         entry,
         command.consumerGroup(),
         command.topic(),
-        (topic, group) -> subscriptions.start(entry, topic, group, command.startMillis()));
+        (topic, group) ->
+            subscriptions.start(entry, topic, group, command.startMillis(), command.youngMillis()));
   }
 
   private static Optional<Outcome> checkStart(long millis) {

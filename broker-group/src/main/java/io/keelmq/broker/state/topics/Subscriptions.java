@@ -21,6 +21,7 @@ import io.keelmq.broker.state.rows.LiteKeys;
 import io.keelmq.broker.state.rows.Rows;
 import io.keelmq.broker.state.table.Keys;
 import io.keelmq.broker.state.table.RowReader;
+import io.keelmq.broker.state.table.RowWriter;
 import io.keelmq.broker.state.table.Table;
 import io.keelmq.broker.state.table.TableReads;
 import io.keelmq.broker.state.table.Tables;
@@ -29,6 +30,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
+import java.util.OptionalLong;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -164,6 +166,18 @@ public final class Subscriptions {
     return Rows.int64(tables.get(Table.LEASES, LeaseKeys.startTime(topicId, groupId)), 0);
   }
 
+  /**
+   * Present if the first consumer has made a group from the earliest message start at the latest
+   * one; see {@link Command.StartSubscription}. It follows the start time in its row.
+   */
+  public static OptionalLong youngMillis(TableReads tables, long groupId, long topicId) {
+    return tables.get(Table.LEASES, LeaseKeys.startTime(topicId, groupId)).stream()
+        .map(row -> new RowReader(row).skip(Long.BYTES))
+        .filter(RowReader::hasMore)
+        .mapToLong(RowReader::int64)
+        .findFirst();
+  }
+
   /** The subscriptions that started here and are not announced yet, ascending. */
   public static List<Unannounced> unannounced(TableReads tables, Unannounced after, int limit) {
     byte[] from = Keys.unannounced(after.topicId(), after.groupId() + 1);
@@ -230,11 +244,24 @@ public final class Subscriptions {
   }
 
   /** See {@link Command.StartSubscription}. */
-  List<Effect> start(LogEntryInfo entry, Topic topic, ConsumerGroup group, long startMillis) {
+  List<Effect> start(
+      LogEntryInfo entry,
+      Topic topic,
+      ConsumerGroup group,
+      long startMillis,
+      OptionalLong youngMillis) {
     if (exists(tables, group.id(), topic.id())) {
+      // If the first consumers of two broker groups disagree, the group skips nothing.
+      boolean disagree =
+          youngMillis.isEmpty() && youngMillis(tables, group.id(), topic.id()).isPresent();
       return startMillis > 0 && isStartTentative(tables, group.id(), topic.id())
-          ? decide(topic, group, startMillis)
+          ? decide(topic, group, disagree ? BEFORE_ALL_MILLIS : startMillis)
           : List.of();
+    }
+    if (youngMillis.isPresent()
+        && !group.settings().fromLatest()
+        && !isImported(tables, group.id(), topic.id())) {
+      putStart(topic, group, startMillis, youngMillis);
     }
     if (startMillis == 0 && isImported(tables, group.id(), topic.id())) {
       tables.put(Table.CATALOG, Keys.unannounced(topic.id(), group.id()), DECIDED);
@@ -250,7 +277,7 @@ public final class Subscriptions {
     tables.put(
         Table.CATALOG,
         Keys.unannounced(topic.id(), group.id()),
-        group.settings().fromLatest() ? TENTATIVE : DECIDED);
+        startsAtLatest(topic, group) ? TENTATIVE : DECIDED);
   }
 
   /** Ends a tentative start. The earlier of the two times holds. */
@@ -356,7 +383,13 @@ public final class Subscriptions {
   }
 
   private void putStartTime(Topic topic, ConsumerGroup group, long millis) {
-    tables.put(Table.LEASES, LeaseKeys.startTime(topic.id(), group.id()), Rows.int64(millis));
+    putStart(topic, group, millis, youngMillis(tables, group.id(), topic.id()));
+  }
+
+  private void putStart(Topic topic, ConsumerGroup group, long millis, OptionalLong youngMillis) {
+    var row = new RowWriter(Long.BYTES).int64(millis);
+    youngMillis.ifPresent(row::int64);
+    tables.put(Table.LEASES, LeaseKeys.startTime(topic.id(), group.id()), row.done());
   }
 
   /**
@@ -382,7 +415,7 @@ public final class Subscriptions {
       var at = new Subscription(topic.id(), group.id(), queue);
       var bounds = Queues.find(tables, topic.id(), queue);
       long first =
-          group.settings().fromLatest() && queue < firstWhole
+          startsAtLatest(topic, group) && queue < firstWhole
               ? latest(at, startMillis)
               : bounds.firstOffset();
       if (first > bounds.firstOffset() && mayStartEarlier(tables, at)) {
@@ -392,7 +425,21 @@ public final class Subscriptions {
     }
   }
 
+  private boolean startsAtLatest(Topic topic, ConsumerGroup group) {
+    return group.settings().fromLatest() || youngMillis(tables, group.id(), topic.id()).isPresent();
+  }
+
+  private boolean isYoung(Subscription at) {
+    long startMillis = startMillis(tables, at.groupId(), at.topicId());
+    return youngMillis(tables, at.groupId(), at.topicId()).stream()
+        .anyMatch(
+            age -> Queues.offsetAt(tables, at.topicId(), at.queue(), startMillis - age + 1) == 0);
+  }
+
   private long latest(Subscription at, long startMillis) {
+    if (isYoung(at)) {
+      return 0;
+    }
     return startMillis == 0
         ? Queues.find(tables, at.topicId(), at.queue()).endOffset()
         : Queues.offsetAt(tables, at.topicId(), at.queue(), startMillis + 1);
@@ -460,7 +507,7 @@ public final class Subscriptions {
   public List<Effect> seek(
       LogEntryInfo entry, Topic topic, ConsumerGroup group, List<QueueOffset> targets) {
     if (leavesSharedStart(topic, group, targets)) {
-      start(entry, topic, group, 0);
+      start(entry, topic, group, 0, OptionalLong.empty());
     } else {
       subscribe(topic, group);
     }

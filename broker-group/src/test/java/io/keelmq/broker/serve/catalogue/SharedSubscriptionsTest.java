@@ -13,9 +13,12 @@ import io.keelmq.v1.Delivery;
 import io.keelmq.v1.DescribeConsumerGroupRequest;
 import io.keelmq.v1.GetOffsetsRequest;
 import java.util.List;
+import java.util.OptionalLong;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** A consumer group starts once for a topic, not once in each of its broker groups. */
 class SharedSubscriptionsTest {
@@ -79,6 +82,32 @@ class SharedSubscriptionsTest {
     sendLater("between");
     groups.cluster.runUntil(() -> isSubscribed(groups.second, "g", "t"));
     assertEquals(List.of("between"), firstDeliveryInSecondGroup("g", "t"));
+  }
+
+  @Test
+  void theStartOfAFirstPopHoldsInTheOtherBrokerGroup() throws Exception {
+    groups.createConsumerGroup("p", false);
+    groups.first.apply(new Command.StartSubscription("p", "t", 0, OptionalLong.of(0)));
+    sendLater("between");
+
+    groups.cluster.runUntil(() -> isSubscribed(groups.second, "p", "t"));
+
+    assertEquals(List.of("between"), firstDeliveryInSecondGroup("p", "t"));
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void aPopSkipsNothingIfItsGroupHasStartedElsewhereAtTheFirstMessage(boolean announced)
+      throws Exception {
+    groups.createConsumerGroup("p", false);
+    groups.first.apply(new Command.SubscribeGroup("p", "t"));
+
+    groups.second.apply(new Command.StartSubscription("p", "t", 0, OptionalLong.of(0)));
+    if (announced) {
+      groups.second.apply(new Command.StartSubscription("p", "t", groups.first.timeMillis()));
+    }
+
+    assertEquals(List.of("before"), firstDeliveryInSecondGroup("p", "t"));
   }
 
   /** As after a restore of backups from different moments. */

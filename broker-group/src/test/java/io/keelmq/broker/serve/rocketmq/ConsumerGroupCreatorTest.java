@@ -18,6 +18,7 @@ import io.keelmq.rocketmq.v2.Subscription;
 import io.keelmq.rocketmq.v2.SubscriptionEntry;
 import io.keelmq.server.Settings;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -53,7 +54,10 @@ class ConsumerGroupCreatorTest {
               refusal -> announced.completeExceptionally(new AssertionError(refusal)));
       assertEquals(fifo, cluster.await(announced));
       creator.subscribe(
-          "billing", cluster.group.state().topic("orders").orElseThrow(), subscribed::complete);
+          "billing",
+          cluster.group.state().topic("orders").orElseThrow(),
+          OptionalLong.empty(),
+          subscribed::complete);
       cluster.await(subscribed);
 
       assertEquals(
@@ -73,7 +77,10 @@ class ConsumerGroupCreatorTest {
       var subscribed = new CompletableFuture<Object>();
 
       creator.subscribe(
-          "billing", groups.first.state().topic("orders").orElseThrow(), subscribed::complete);
+          "billing",
+          groups.first.state().topic("orders").orElseThrow(),
+          OptionalLong.empty(),
+          subscribed::complete);
 
       assertInstanceOf(LeaderCall.Answer.Final.class, groups.cluster.await(subscribed));
       long startMillis = startMillis(groups.first.state());

@@ -143,7 +143,7 @@ public final class Operator {
     if (settings.kind() == ConsumerGroupKind.LEASE) {
       wanted
           .setFifo(settings.fifo())
-          .setFromLatest(settings.fromLatest())
+          .setFromLatest(group.isCreatedFromLatest())
           .setMaxAttempts(Limits.MAX_ATTEMPTS);
     }
     change(

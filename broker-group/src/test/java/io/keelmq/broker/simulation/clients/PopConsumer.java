@@ -64,9 +64,12 @@ public final class PopConsumer implements Member {
     popping = joined;
     if (joined) {
       String most = Integer.toString(client.world().between(1, 32));
+      // Once a group has started, a pop from the latest message must not skip anything.
+      String start = group.settings().fromLatest() || group.hasStarted() ? "1" : "0";
       ask(
           RequestCode.POP,
-          Map.of("maxMsgNums", most, "invisibleTime", "10000", "pollTime", "5000"),
+          Map.of(
+              "maxMsgNums", most, "invisibleTime", "10000", "pollTime", "5000", "initMode", start),
           answer -> {
             emptyPops += answer.is(ResponseCode.NOTHING_POPPED) ? 1 : 0;
             if (answer.is(ResponseCode.SUCCESS) || emptyPops >= EMPTY_POPS_TO_START) {

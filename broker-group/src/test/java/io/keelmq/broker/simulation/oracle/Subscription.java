@@ -38,6 +38,7 @@ public final class Subscription {
   private final Map<Sent, Progress> progress = new LinkedHashMap<>();
   private final Set<Sent> held = new LinkedHashSet<>();
   private boolean holdsNext;
+  private boolean startsByPop;
 
   long requestedAt = Model.NEVER;
   long startedAt = Model.NEVER;
@@ -66,6 +67,15 @@ public final class Subscription {
   /** Lets the consumers fail to finish the next message that they get, until {@link #release}. */
   public void holdNext() {
     holdsNext = true;
+  }
+
+  /** The group is created from the earliest message, and only its pops ask for the latest one. */
+  public void leaveStartToPops() {
+    startsByPop = true;
+  }
+
+  public boolean isCreatedFromLatest() {
+    return settings.fromLatest() && !startsByPop;
   }
 
   public boolean hasStarted() {
@@ -101,7 +111,8 @@ public final class Subscription {
 
   /** Whether the group must not get the message. */
   boolean isBeforeStart(Sent message) {
-    return settings.fromLatest() && startIsExact && message.acknowledgedAt < requestedAt;
+    // A broker group that a move tells of a pop's start skips nothing.
+    return isCreatedFromLatest() && startIsExact && message.acknowledgedAt < requestedAt;
   }
 
   /** Whether the message is held, or has to wait for one that is. */

@@ -131,6 +131,8 @@ class LogEntryBytesTest {
           new Command.InheritSubscription(3, "billing", ConsumptionKind.LEASE, 4),
           new Command.InheritSubscription(3, "billing", ConsumptionKind.LEASE, 4, 1_234),
           new Command.StartSubscription("g", "t", 1_234),
+          new Command.StartSubscription("g", "t", 0, OptionalLong.of(0)),
+          new Command.AssignPops("g"),
           new Command.StartOffsets("g", "t", 1),
           new Command.NotePull("g", "t", 1, 2, 3),
           new Command.ImportOffsets("g", "t", List.of(new Command.QueueOffset(1, 2))),

@@ -319,7 +319,7 @@ final class FrameRules {
     change((request, needs) -> needs.superUser("giving a message to a client"), CONSUME_DIRECTLY);
   }
 
-  /** It converts the group, and subscribes it. For a new group, the handler asks for Create. */
+  /** It converts the group. For a new group, the handler asks for Create. */
   private static void consumeMode(Request request, Needs needs) {
     RemotingJson body = RemotingJson.parse(request.body());
     String group = request.scope().group(body.text("consumerGroup"));

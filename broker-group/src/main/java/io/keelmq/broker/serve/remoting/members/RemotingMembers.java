@@ -323,6 +323,7 @@ public final class RemotingMembers implements ClientDirectory {
         .map(its -> its.settings())
         .filter(settings -> settings.kind() == ConsumptionKind.LEASE)
         .findFirst()
+        .filter(settings -> states.stream().noneMatch(state -> state.assignsPops(group)))
         .filter(settings -> states.stream().allMatch(state -> state.progress(group).isEmpty()));
   }
 

@@ -16,6 +16,7 @@ import io.keelmq.v1.ErrorDetail;
 import io.keelmq.v1.PopRequest;
 import io.keelmq.v1.PopResponse;
 import io.keelmq.v1.PoppedMessage;
+import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -28,6 +29,11 @@ import java.util.function.Consumer;
  */
 final class Pop implements PollClient<PopResponse> {
   private static final long HELD_BACK_PAUSE_MILLIS = 20;
+
+  /** How old the {@link RetryLimit} may be when a pop begins, and when it delivers a retry. */
+  private static final Duration LIMIT_AGE = Duration.ofSeconds(30);
+
+  private static final Duration LIMIT_AGE_FOR_RETRIES = Duration.ofSeconds(1);
 
   private final RemotingContext context;
   private final OpenPolls polls;
@@ -42,7 +48,6 @@ final class Pop implements PollClient<PopResponse> {
 
   private final CompletableFuture<Answer> result = new CompletableFuture<>();
 
-  private RetryLimit limit = RetryLimit.UNKNOWN;
   private List<PopPoll> parts = List.of();
   private Runnable cancelled = () -> {};
   private Runnable sent = () -> {};
@@ -71,11 +76,7 @@ final class Pop implements PollClient<PopResponse> {
   CompletableFuture<Answer> start(CompletableFuture<List<PoppedGroup>> groups) {
     session.add(this);
     then(
-        session.limit(request, wanted, arrivedNanos),
-        its -> {
-          limit = its;
-          then(groups, this::poll);
-        });
+        session.limit(request, wanted, arrivedNanos, LIMIT_AGE), valid -> then(groups, this::poll));
     return result;
   }
 
@@ -144,6 +145,22 @@ final class Pop implements PollClient<PopResponse> {
       cancel();
       return;
     }
+    // The connection counts the bytes from the answer on.
+    int bytes = response.getSerializedSize();
+    context.port().deliveries().add(bytes);
+    var unused = result.thenRun(() -> context.port().deliveries().release(bytes));
+
+    long leasedMillis = popMillis();
+    if (leased.stream().allMatch(message -> message.getAttempt() == 1)) {
+      write(leased, RetryLimit.UNKNOWN, leasedMillis);
+    } else {
+      then(
+          session.limit(request, wanted, context.port().now(), LIMIT_AGE_FOR_RETRIES),
+          fresh -> write(leased, fresh, leasedMillis));
+    }
+  }
+
+  private void write(List<PoppedMessage> leased, RetryLimit shown, long leasedMillis) {
     // Rights and quotas may have changed during the wait. The guard's own check of the answer
     // would come too late to release the messages.
     request.permit().require(Need.group(wanted.getConsumerGroup(), Action.SUB));
@@ -155,12 +172,8 @@ final class Pop implements PollClient<PopResponse> {
     }
     CompletableFuture<Popped> written =
         CompletableFuture.supplyAsync(
-            () -> Popped.of(context, request, leased.subList(0, allowed), limit, popMillis()),
+            () -> Popped.of(context, request, leased.subList(0, allowed), shown, leasedMillis),
             context.port().bodyReads());
-    // The connection counts the bytes from the answer on.
-    int bytes = response.getSerializedSize();
-    context.port().deliveries().add(bytes);
-    var unused = result.thenRun(() -> context.port().deliveries().release(bytes));
     then(written, popped -> deliver(popped, leased));
   }
 

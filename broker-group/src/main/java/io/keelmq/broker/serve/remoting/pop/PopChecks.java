@@ -62,7 +62,7 @@ final class PopChecks {
         .or(() -> invisible(request.getDelayMillis(), 0));
   }
 
-  static Optional<RpcError> names(String consumerGroup, String topic) {
+  private static Optional<RpcError> names(String consumerGroup, String topic) {
     if (BrokerNames.groupOfRetries(topic).isPresent()) {
       return Optional.of(
           RpcError.invalid("a retry topic cannot be popped: retries come with their own topic"));

@@ -38,6 +38,7 @@ import io.keelmq.v1.SettlementKind;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.function.Consumer;
 
 /** A pop as a poll of one broker group. Each response is one frame. Immutable. */
@@ -55,6 +56,13 @@ record PopPoll(PoppedGroup group, PopRequest request, MessageFilter filter)
         request.getInvisibleMillis(),
         request.getMaxMessages(),
         false);
+  }
+
+  @Override
+  public OptionalLong youngMillis() {
+    return request.hasYoungMillis()
+        ? OptionalLong.of(request.getYoungMillis())
+        : OptionalLong.empty();
   }
 
   @Override

@@ -3,6 +3,7 @@ package io.keelmq.broker.serve.remoting.pop;
 import io.keelmq.remoting.Connection;
 import io.keelmq.remoting.Request;
 import io.keelmq.v1.PopRequest;
+import java.time.Duration;
 import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -10,7 +11,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
 
 /** The POP consumers of one connection. Owned by its loop. */
 final class PopSession {
@@ -18,15 +18,12 @@ final class PopSession {
   /** Beyond it, all limits are asked for again. */
   private static final int MAX_GROUPS = 1_024;
 
-  /** An application can change its limit while it runs. */
-  private static final long LIMIT_NANOS = TimeUnit.SECONDS.toNanos(30);
-
   private record Asked(CompletableFuture<Optional<RetryLimit>> limit, long nanos) {
-    boolean holdsAt(long nowNanos) {
+    boolean isNewerThan(long oldestNanos) {
       return !limit.isDone()
           || (!limit.isCompletedExceptionally()
               && limit.join().isPresent()
-              && nowNanos - nanos < LIMIT_NANOS);
+              && nanos - oldestNanos > 0);
     }
   }
 
@@ -47,9 +44,13 @@ final class PopSession {
         });
   }
 
-  CompletableFuture<RetryLimit> limit(Request request, PopRequest wanted, long nowNanos) {
+  /**
+   * @param maxAge of an earlier answer. An application can change its limit while it runs
+   */
+  CompletableFuture<RetryLimit> limit(
+      Request request, PopRequest wanted, long nowNanos, Duration maxAge) {
     Asked asked = limits.get(wanted.getConsumerGroup());
-    if (asked == null || !asked.holdsAt(nowNanos)) {
+    if (asked == null || !asked.isNewerThan(nowNanos - maxAge.toNanos())) {
       if (limits.size() >= MAX_GROUPS) {
         limits.clear();
       }

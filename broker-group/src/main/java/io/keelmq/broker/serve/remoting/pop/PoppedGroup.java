@@ -14,7 +14,9 @@ import io.keelmq.broker.serve.rpc.RequestChecks;
 import io.keelmq.broker.serve.rpc.RpcError;
 import io.keelmq.broker.serve.rpc.ServerContext;
 import io.keelmq.broker.state.machine.StateView;
-import io.keelmq.broker.state.model.Topic;
+import io.keelmq.broker.state.model.Command;
+import io.keelmq.broker.state.model.Feature;
+import io.keelmq.v1.Code;
 import io.keelmq.v1.GetGroupUseResponse;
 import io.keelmq.v1.PopsGrpc;
 import io.keelmq.v1.SettlePoppedRequest;
@@ -80,27 +82,26 @@ record PoppedGroup(
 
   LeaderCall.AtLeader<StartPoppingResponse> starting(StartPoppingRequest request) {
     return atReadPoint(
-        PopChecks.names(request.getConsumerGroup(), request.getTopic()),
-        done -> subscribe(request, done));
+        RequestChecks.consumerGroup(request.getConsumerGroup()),
+        done -> assignPops(request.getConsumerGroup(), done));
   }
 
-  private void subscribe(
-      StartPoppingRequest request, Consumer<LeaderCall.Answer<StartPoppingResponse>> done) {
-    Optional<Topic> topic = context.replica().state().topic(request.getTopic());
-    if (topic.isEmpty()) {
+  private void assignPops(
+      String consumerGroup, Consumer<LeaderCall.Answer<StartPoppingResponse>> done) {
+    if (!context.replica().state().features().allows(Feature.POP_START)) {
       done.accept(
-          new LeaderCall.Answer.NotDone<>(
-              RpcError.noLeader("the topic is not known in this broker group yet")));
+          new LeaderCall.Answer.Refused<>(
+              new RpcError(
+                  Code.PRECONDITION_FAILED,
+                  "POP for an unused consumer group is not supported by all replicas yet: upgrade them all")));
       return;
     }
-    groups.subscribe(
-        request.getConsumerGroup(),
-        topic.get(),
-        answer ->
-            done.accept(
-                answer instanceof LeaderCall.Answer.Final
-                    ? new LeaderCall.Answer.Final<>(StartPoppingResponse.getDefaultInstance())
-                    : answer.error()));
+    var started = new LeaderCall.Answer.Final<>(StartPoppingResponse.getDefaultInstance());
+    context
+        .replica()
+        .propose(
+            new Command.AssignPops(consumerGroup),
+            outcome -> done.accept(LeaderCall.answer(outcome, reply -> started)));
   }
 
   LeaderCall.AtLeader<GetGroupUseResponse> findingUse(String consumerGroup) {
@@ -111,13 +112,15 @@ record PoppedGroup(
 
   private GetGroupUseResponse use(String consumerGroup) {
     StateView state = context.replica().state().caching();
-    var use = GetGroupUseResponse.newBuilder();
+    var use = GetGroupUseResponse.newBuilder().setAssignsPops(state.assignsPops(consumerGroup));
     state
         .consumerGroup(consumerGroup)
         .ifPresent(
             group ->
                 use.setKind(ReplyMapper.group(consumerGroup, group.settings()).getKind())
-                    .setUsed(!state.topicsOf(group.id()).isEmpty()));
+                    .setUsed(
+                        state.refusesOffsets(consumerGroup).isPresent()
+                            || !state.topicsOf(group.id()).isEmpty()));
     return use.build();
   }
 

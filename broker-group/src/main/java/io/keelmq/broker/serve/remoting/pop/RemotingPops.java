@@ -43,6 +43,9 @@ public final class RemotingPops implements Function<GrpcServers.Shared, GrpcServ
   /** A grant is written to the log, so a pop that does not wait would never find a message. */
   private static final long MIN_WAIT_MILLIS = 1_000;
 
+  /** The {@code initMode} for each {@code consumeFromWhere} but the first offset. */
+  private static final int FROM_LATEST = 1;
+
   private final RemotingContext context;
   private final ClientDirectory members;
   private final PolledGroups<PoppedGroup> groups;
@@ -124,7 +127,7 @@ public final class RemotingPops implements Function<GrpcServers.Shared, GrpcServ
     }
   }
 
-  private static PopRequest translate(Request request, String attemptId) {
+  private PopRequest translate(Request request, String attemptId) {
     InetSocketAddress remote = request.connection().remote();
     var client =
         new Client(
@@ -134,8 +137,11 @@ public final class RemotingPops implements Function<GrpcServers.Shared, GrpcServ
             request.frame().language(),
             request.frame().version());
     long waitMillis = Math.min(request.number("pollTime", 0), PopChecks.MAX_WAIT_MILLIS);
-    return PopRequest.newBuilder()
-        .setConsumerGroup(request.group("consumerGroup"))
+    var pop = PopRequest.newBuilder();
+    if (request.smallNumber("initMode", 0) == FROM_LATEST) {
+      pop.setYoungMillis(context.options().youngQueue().toMillis());
+    }
+    return pop.setConsumerGroup(request.group("consumerGroup"))
         .setTopic(request.topic("topic"))
         // A pop has no client id, and can precede the first heartbeat of its connection.
         .setClientId(client.id().isEmpty() ? client.host() + ":" + client.port() : client.id())

@@ -22,7 +22,7 @@ import java.util.concurrent.CompletableFuture;
  */
 record RetryLimit(int retries) {
 
-  /** For a caller that reports none. It sees no retries. */
+  /** It shows no retries: for first attempts, and for a caller that reports no limit. */
   static final RetryLimit UNKNOWN = new RetryLimit(1);
 
   private static final String SETTING = "maxReconsumeTimes";

@@ -10,7 +10,6 @@ import io.grpc.stub.MetadataUtils;
 import io.keelmq.broker.memory.MemoryUse;
 import io.keelmq.broker.serve.api.testing.ApiCluster;
 import io.keelmq.broker.serve.remoting.ConsumeModes;
-import io.keelmq.broker.serve.remoting.RemotingContext;
 import io.keelmq.broker.serve.remoting.message.ReadMessage;
 import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.ConsumerGroupSettings;
@@ -59,17 +58,104 @@ class RemotingPopsTest {
   }
 
   @Test
-  void assignsPopOnceTheGroupIsInUseWithLeases() {
+  void assignsPopOnceTheGroupIsSetToIt() {
     var member = new Popper(1).joined("a");
     assertTrue(member.assignment("t").contains("PULL"));
 
-    RemotingContext context = cluster.contexts.get(1);
-    brokers.await(new ConsumeModes(context).startPopping("g", brokers.await(context.topic("t"))));
+    setToPop();
 
     assertTrue(member.assignment("t").matches(".*\"queueId\":-1.*POP.*"));
     assertEquals("{\"messageQueueAssignments\":[]}", member.assignment("%RETRY%g"));
     brokers.group.elect(-1);
     assertEquals("{}", member.assignment("t"));
+  }
+
+  @Test
+  void theModeOutlastsOtherSettingsButNotTheKind() {
+    setToPop();
+    brokers.group.apply(
+        new Command.AlterConsumerGroup(
+            "g", OptionalLong.empty(), OptionalInt.of(3), Optional.empty()));
+    brokers.group.apply(new Command.PauseConsumerGroup("g", true));
+    var member = new Popper(1).joined("a");
+    assertTrue(member.assignment("t").contains("POP"));
+    assertEquals(List.of(), cluster.refusals(1));
+
+    brokers.group.apply(
+        new Command.ConvertConsumerGroup(
+            "g", ConsumerGroupSettings.of(ConsumptionKind.OFFSET), List.of()));
+
+    assertTrue(member.assignment("t").contains("PULL"));
+  }
+
+  /** Its pulls would be refused. */
+  @Test
+  void aGroupThatHasGivenUpItsTopicStillPops() {
+    var member = new Popper(1).joined("a");
+    brokers.group.apply(new Command.SubscribeGroup("g", "t"));
+    assertTrue(member.assignment("t").contains("POP"));
+
+    brokers.group.apply(new Command.EndSubscription("g", "t"));
+
+    assertTrue(member.assignment("t").contains("POP"));
+  }
+
+  @ParameterizedTest
+  @CsvSource({"0, 11, 2", "1, 9, 2", "1, 11, 0"})
+  void theFirstPopDecidesOnOlderMessages(String initMode, int ageMinutes, int delivered) {
+    setToPop();
+    send("first");
+    pass(ageMinutes * 60_000L);
+    send("recent");
+    var member = new Popper(1);
+
+    assertEquals(delivered, member.pop("initMode", initMode).size());
+    send("later");
+    assertEquals(List.of("later 0"), shown(member.pop("initMode", "0")));
+  }
+
+  @Test
+  void aPopFromTheLatestMessageKeepsTheBacklogOfItsGroup() {
+    send("a");
+    pass(3_600_000);
+    brokers.group.apply(new Command.SubscribeGroup("g", "t"));
+
+    assertEquals(List.of("a 0"), shown(new Popper(1).pop("initMode", "1")));
+  }
+
+  @Test
+  void anImportedGroupPopsFromItsOffsetsAndGetsItsRetries() {
+    send("failed", "done", "open");
+    brokers.group.apply(
+        new Command.ImportOffsets("g", "t", List.of(new Command.QueueOffset(0, 2))));
+    brokers.group.apply(
+        new Command.ImportRetries("g", "t", 0, List.of(new Command.ImportedRetry(0, 2, 0, 0))));
+    pass(3_600_000);
+    var member = new Popper(1).joined("a");
+    assertTrue(member.assignment("t").contains("PULL"));
+
+    setToPop();
+
+    assertTrue(member.assignment("t").contains("POP"));
+    var got = new ArrayList<>(shown(member.pop("initMode", "1")));
+    pass(1_000);
+    got.addAll(shown(member.pop("initMode", "1")));
+    assertEquals(List.of("failed 2", "open 0"), got.stream().sorted().toList());
+  }
+
+  @Test
+  void aRetryStaysBelowALimitThatWasLoweredDuringItsPop() {
+    send("a");
+    var member = new Popper(1);
+    member.retryLater(member.pop().get(0), 0);
+    member.retryLater(member.pop().get(0), 10_000);
+    int open = member.begin();
+
+    member.limit = 1;
+    brokers.advance(Duration.ofSeconds(2));
+    pass(10_000);
+
+    assertEquals(List.of("a 0"), shown(messages(member.client.response(open))));
   }
 
   @ParameterizedTest
@@ -363,6 +449,10 @@ class RemotingPopsTest {
               .remark()
               .contains("POP_CK"));
     }
+  }
+
+  private void setToPop() {
+    brokers.await(new ConsumeModes(cluster.contexts.get(1)).startPopping("g"));
   }
 
   private void createGroup(String name, boolean fifo, int attempts) {
