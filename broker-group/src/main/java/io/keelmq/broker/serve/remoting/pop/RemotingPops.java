@@ -67,7 +67,7 @@ public final class RemotingPops implements Function<GrpcServers.Shared, GrpcServ
   }
 
   public void addTo(Handlers handlers) {
-    var settlements = new Settlements(context, groups);
+    var settlements = new PopSettlements(context, groups);
     handlers
         .add(RequestCode.POP, this::pop)
         .add(RequestCode.ACKNOWLEDGE, settlements::acknowledge)

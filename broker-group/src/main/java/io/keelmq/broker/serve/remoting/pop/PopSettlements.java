@@ -20,7 +20,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
 
 /** Acknowledges popped messages, and returns those that have failed. Thread-safe. */
-record Settlements(RemotingContext context, PolledGroups<PoppedGroup> groups) {
+record PopSettlements(RemotingContext context, PolledGroups<PoppedGroup> groups) {
 
   /** The client never repeats a settlement, so the broker does, for several elections. */
   private static final long REPEAT_NANOS = TimeUnit.SECONDS.toNanos(15);
@@ -44,7 +44,7 @@ record Settlements(RemotingContext context, PolledGroups<PoppedGroup> groups) {
   private CompletionStage<Answer> settle(
       Request request, SettlementKind kind, long delayMillis, Answer success) {
     Checkpoint checkpoint =
-        Checkpoint.parse(request.text("extraInfo")).orElseThrow(Settlements::notOurs);
+        Checkpoint.parse(request.text("extraInfo")).orElseThrow(PopSettlements::notOurs);
     String topic = request.scope().topic(checkpoint.clientTopic());
     request.permit().require(Need.topic(topic, Action.SUB));
     PoppedGroup holder =
@@ -52,7 +52,7 @@ record Settlements(RemotingContext context, PolledGroups<PoppedGroup> groups) {
             .map(ReceiptHandle::brokerGroup)
             .map(name -> name.isEmpty() ? context.groups().first() : name)
             .flatMap(name -> groups.of(name, context.groups()))
-            .orElseThrow(Settlements::notOurs);
+            .orElseThrow(PopSettlements::notOurs);
     var settlement =
         SettlePoppedRequest.newBuilder()
             .setConsumerGroup(request.group("consumerGroup"))
