@@ -236,7 +236,7 @@ class TelemetryTest {
     var sql = new Stream(sdk(1));
     sql.say(consumer("g", FilterType.SQL, "a = = 1"));
     var tags = new Stream(sdk(1));
-    tags.say(consumer("g", FilterType.TAG, "a || b\tc"));
+    tags.say(consumer("g", FilterType.TAG, "||"));
 
     assertEquals(Code.ILLEGAL_FILTER_EXPRESSION, sql.next().getStatus().getCode());
     sql.assertEndsWith(Status.Code.INVALID_ARGUMENT, "topic tx: the filter");
