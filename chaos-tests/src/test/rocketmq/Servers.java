@@ -141,7 +141,7 @@ final class Servers {
     service.set(store, Proxy.newProxyInstance(Servers.class.getClassLoader(), types, neverStarts));
   }
 
-  private static Field field(Class<?> type, String name) {
+  static Field field(Class<?> type, String name) {
     try {
       Field field = type.getDeclaredField(name);
       field.setAccessible(true);

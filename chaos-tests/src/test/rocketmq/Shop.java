@@ -21,11 +21,13 @@ import org.apache.rocketmq.client.consumer.listener.ConsumeOrderlyStatus;
 import org.apache.rocketmq.client.consumer.listener.MessageListenerConcurrently;
 import org.apache.rocketmq.client.consumer.listener.MessageListenerOrderly;
 import org.apache.rocketmq.client.consumer.rebalance.AllocateMessageQueueAveragely;
+import org.apache.rocketmq.client.impl.MQClientManager;
 import org.apache.rocketmq.client.producer.DefaultMQProducer;
 import org.apache.rocketmq.client.producer.SendResult;
 import org.apache.rocketmq.client.producer.SendStatus;
 import org.apache.rocketmq.client.producer.selector.SelectMessageQueueByHash;
 import org.apache.rocketmq.common.BrokerConfig;
+import org.apache.rocketmq.common.ServiceThread;
 import org.apache.rocketmq.common.TopicConfig;
 import org.apache.rocketmq.common.consumer.ConsumeFromWhere;
 import org.apache.rocketmq.common.message.Message;
@@ -65,6 +67,8 @@ public class Shop {
     try {
       System.setProperty("rocketmq.home.dir", args[0]);
       System.setProperty("rocketmq.client.rebalance.waitInterval", "1000");
+      // Each of the five listeners would generate a certificate.
+      System.setProperty("tls.server.mode", "disabled");
       nameServer = Servers.startNameServer();
       startBroker("broker-a", Integer.parseInt(args[1]), Path.of(args[0]), 2);
       startBroker("broker-b", Integer.parseInt(args[2]), Path.of(args[0]), 1);
@@ -136,6 +140,7 @@ public class Shop {
     return () -> {
       thread.shutdown();
       Servers.check(thread.awaitTermination(TIMEOUT_MILLIS, TimeUnit.MILLISECONDS));
+      stopEventThread(producer);
       producer.shutdown();
     };
   }
@@ -199,7 +204,10 @@ public class Shop {
       consumer.registerMessageListener((MessageListenerConcurrently) Shop::handle);
     }
     consumer.start();
-    return consumer::shutdown;
+    return () -> {
+      stopEventThread(consumer);
+      consumer.shutdown();
+    };
   }
 
   private static ConsumeConcurrentlyStatus handle(
@@ -225,6 +233,19 @@ public class Shop {
       System.out.println("fault " + name + " has another tag, flag or body");
     }
     System.out.println(outcome + " " + name + " " + System.currentTimeMillis());
+  }
+
+  /** The shutdown of a client of version 5 would wait up to three seconds for this thread. */
+  private static void stopEventThread(ClientConfig client) throws Exception {
+    if (!Servers.VERSION_4) {
+      Object transport =
+          MQClientManager.getInstance()
+              .getOrCreateMQClientInstance(client)
+              .getMQClientAPIImpl()
+              .getRemotingClient();
+      ((ServiceThread) Servers.field(transport.getClass(), "nettyEventExecutor").get(transport))
+          .shutdown(true);
+    }
   }
 
   private static void configure(ClientConfig client, String address) {

@@ -217,10 +217,10 @@ class ArchitectureTest {
           client.definitions            access client client.json common route v1
           client.doctor                 client common v1
           client.json                   remoting
-          client.migrate                client client.migrate.rocketmq common v1
+          client.migrate                client client.migrate.rocketmq common route v1
           client.migrate.plan           access client client.definitions client.migrate.rocketmq
           client.migrate.plan           common remoting route v1
-          client.migrate.rocketmq       remoting v1
+          client.migrate.rocketmq       common remoting v1
           client.otel                   client
           client.publish                client client.route common route v1
           client.read                   client client.route common route v1

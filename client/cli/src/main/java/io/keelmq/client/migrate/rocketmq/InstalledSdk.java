@@ -2,6 +2,7 @@ package io.keelmq.client.migrate.rocketmq;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.keelmq.common.Daemons;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
@@ -149,8 +150,9 @@ public final class InstalledSdk implements Sdk {
     }
   }
 
+  /** Does not wait: version 5 joins a thread that wakes only every three seconds. */
   @Override
   public void close() {
-    client.shutdown();
+    Daemons.named("keelmq-import-close").newThread(client::shutdown).start();
   }
 }

@@ -18,6 +18,7 @@ import java.util.stream.Stream;
  */
 public final class RocketmqLibrary extends URLClassLoader {
   private static final String SDK = RocketmqLibrary.class.getPackageName() + ".InstalledSdk";
+  private static final String LOG_SETTINGS = "logback.xml";
 
   /** The settings of all topics are one answer, which can exceed the SDK's default of 16 MiB. */
   private static final int MAX_ANSWER_BYTES = 128 << 20;
@@ -62,7 +63,7 @@ public final class RocketmqLibrary extends URLClassLoader {
   private static Sdk load(Path folder, String accessKey, String secret) throws IOException {
     // The SDK would take the broker's log settings from the same folder. They print hundreds of
     // lines to the output, and open the log files of a broker that runs on this machine.
-    System.getProperties().putIfAbsent("rmq.logback.configurationFile", "rmq.client.logback.xml");
+    System.getProperties().putIfAbsent("rmq.logback.configurationFile", LOG_SETTINGS);
     System.getProperties()
         .putIfAbsent("com.rocketmq.remoting.frameMaxLength", Integer.toString(MAX_ANSWER_BYTES));
     var jars = new ArrayList<URL>();
@@ -98,11 +99,11 @@ public final class RocketmqLibrary extends URLClassLoader {
   }
 
   /**
-   * Version 4 logs through Logback, which prints every line to the output unless it has this file.
+   * The SDK logs through Logback, which prints every line to the output unless it has this file.
    */
   @Override
   public URL findResource(String name) {
-    return name.equals("logback.xml")
+    return name.equals(LOG_SETTINGS)
         ? RocketmqLibrary.class.getResource("silent-logback.xml")
         : super.findResource(name);
   }
