@@ -318,9 +318,16 @@ final class ImportCommand extends ParentCommand {
     @Parameters(paramLabel = "GROUP", description = "the consumer group")
     String group;
 
+    @Option(
+        names = "--consumes",
+        split = ",",
+        paramLabel = "TOPIC",
+        description = "topics of the group in which RocketMQ has no offsets of it")
+    List<String> consumes = List.of();
+
     @Override
     List<String> check(MigrationStatus status, Rocketmq from) throws IOException {
-      MigrationStatus.GroupMove move = status.moveGroup(from, source.only, group, limit);
+      MigrationStatus.GroupMove move = status.moveGroup(from, source.only, group, consumes, limit);
       if (move.waitsFor().isEmpty()) {
         var lines = new ArrayList<String>();
         move.begun()
@@ -329,12 +336,6 @@ final class ImportCommand extends ParentCommand {
                     lines.add(
                         "group %s consumes topic %s here already, and keeps its offsets"
                             .formatted(group, topic)));
-        if (move.begun().isEmpty() && move.moved().isEmpty()) {
-          lines.add(
-              "RocketMQ has no offsets of group "
-                  + group
-                  + ", so it starts as a new group, and may skip older messages");
-        }
         if (move.repeated() > 0) {
           lines.add(
               "it gets up to %d messages again, because they follow one that RocketMQ does not have"

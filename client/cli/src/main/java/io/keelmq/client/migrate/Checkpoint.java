@@ -12,9 +12,10 @@ import java.util.TreeSet;
 /**
  * How far a queue is copied.
  *
- * @param target the queue of KeelMQ
+ * @param target the queue of KeelMQ that takes the copies
  * @param position each message of RocketMQ before it is copied or reported
- * @param searchOffset in KeelMQ: copies of later messages can only be here or beyond
+ * @param searchOffset in that queue: copies of later messages can only be here, beyond, or in a
+ *     queue that has replaced it
  */
 record Checkpoint(
     SourceQueue from,
@@ -30,14 +31,16 @@ record Checkpoint(
    * growing at the first direct send. A group that moves must not start beyond it, because it
    * cannot have consumed that message in RocketMQ.
    *
+   * @param queue the first target. In those that replace it, a group starts at the first message
    * @param endOffset in KeelMQ
    * @param sourceEnd in RocketMQ: one after the original of the last copy
    * @param unbroken this many copies at the end have consecutive originals
    */
-  record Prefix(long endOffset, long sourceEnd, long unbroken) {
-    Prefix with(long offset, long sourceOffset) {
-      return offset == endOffset
-          ? new Prefix(offset + 1, sourceOffset + 1, sourceOffset == sourceEnd ? unbroken + 1 : 1)
+  record Prefix(int queue, long endOffset, long sourceEnd, long unbroken) {
+    Prefix with(int target, long offset, long sourceOffset) {
+      return target == queue && offset == endOffset
+          ? new Prefix(
+              queue, offset + 1, sourceOffset + 1, sourceOffset == sourceEnd ? unbroken + 1 : 1)
           : this;
     }
   }
@@ -61,7 +64,11 @@ record Checkpoint(
                       SourceCursor.Position.of(numbers),
                       numbers.get(3),
                       numbers.get(4),
-                      new Prefix(numbers.get(5), numbers.get(6), numbers.get(7))));
+                      new Prefix(
+                          numbers.get(5).intValue(),
+                          numbers.get(6),
+                          numbers.get(7),
+                          numbers.get(8))));
             });
     return found;
   }
@@ -94,6 +101,7 @@ record Checkpoint(
             (long) target,
             searchOffset,
             copies,
+            (long) prefix.queue(),
             prefix.endOffset(),
             prefix.sourceEnd(),
             prefix.unbroken()));
@@ -101,7 +109,11 @@ record Checkpoint(
 
   Checkpoint withCopy(long offset, long sourceOffset) {
     return new Checkpoint(
-        from, target, position, offset + 1, copies + 1, prefix.with(offset, sourceOffset));
+        from, target, position, offset + 1, copies + 1, prefix.with(target, offset, sourceOffset));
+  }
+
+  Checkpoint withTarget(int next) {
+    return new Checkpoint(from, next, position, 0, copies, prefix);
   }
 
   Checkpoint withPosition(SourceCursor.Position reached) {
@@ -115,20 +127,24 @@ record Checkpoint(
   Checkpoint withoutOriginals(Inspector inspector, long sourceOffset) throws IOException {
     var shorter =
         new Prefix(
-            translate(inspector, sourceOffset), Math.min(sourceOffset, prefix.sourceEnd()), 0);
+            prefix.queue(),
+            translate(inspector, sourceOffset),
+            Math.min(sourceOffset, prefix.sourceEnd()),
+            0);
     return new Checkpoint(from, target, position, searchOffset, copies, shorter);
   }
 
   /**
-   * The highest offset of KeelMQ from which a consumer gets all copies from {@code sourceOffset}
-   * on, and all direct sends. It reads messages only if the copies have a gap after that offset.
+   * The highest offset in the prefix's queue from which a consumer gets all copies from {@code
+   * sourceOffset} on, and all direct sends. It reads messages only if the copies have a gap after
+   * that offset.
    */
   long translate(Inspector inspector, long sourceOffset) throws IOException {
     long distance = Math.max(0, prefix.sourceEnd() - sourceOffset);
     if (distance <= prefix.unbroken()) {
       return prefix.endOffset() - distance;
     }
-    var queue = new TargetQueue(inspector, from.topic(), target);
+    var queue = new TargetQueue(inspector, from.topic(), prefix.queue());
     return Bisection.first(
         Math.max(0, prefix.endOffset() - distance),
         prefix.endOffset() - prefix.unbroken(),

@@ -51,6 +51,9 @@ final class DelayQueueCopy implements SourceCursor.Sink {
   /** The topics that have got a copy in this turn. */
   private final Set<String> changed = new HashSet<>();
 
+  /** The retry topics that RocketMQ has deleted, or whose group it has deleted. */
+  private final Set<String> deleted = new HashSet<>();
+
   private Map<String, List<FailureTopic>> failureTopics = Map.of();
   private long unsettledBytes;
 
@@ -74,7 +77,15 @@ final class DelayQueueCopy implements SourceCursor.Sink {
                     .journal()
                     .get(key(topic))
                     .map(SourceCursor.Position::of)
-                    .orElse(SourceCursor.Position.at(start))));
+                    .orElse(SourceCursor.Position.at(start, range))));
+    // Only a stored time shows later that RocketMQ has replaced the end of the queue.
+    positions.forEach(
+        (topic, position) -> {
+          if (position.lastStoreMillis() > 0) {
+            sides.journal().put(key(topic), position.numbers());
+          }
+        });
+    sides.journal().flush();
     var first =
         positions.values().stream().min(Comparator.comparingLong(SourceCursor.Position::offset));
     if (first.isEmpty() || first.get().lag(range) == 0) {
@@ -102,6 +113,9 @@ final class DelayQueueCopy implements SourceCursor.Sink {
     if (topic.isEmpty()) {
       throw new Copies.Unreadable(new IOException("it does not name its topic"));
     }
+    if (topic.startsWith(FailureTopic.RETRIES) && !deleted.contains(topic)) {
+      requireSurveyed(topic, message);
+    }
     OptionalLong due = due(topic, message);
     if (due.isPresent()) {
       send(topic, message, due.getAsLong());
@@ -119,6 +133,23 @@ final class DelayQueueCopy implements SourceCursor.Sink {
   public void replacedFrom(long offset) {
     positions.replaceAll(
         (topic, position) -> SourceCursor.Position.at(Math.min(offset, position.offset())));
+  }
+
+  /**
+   * Stops before a retry that is newer than the survey's knowledge of its group. If the position
+   * passed it, it would be lost, because the import ignores its release.
+   */
+  private void requireSurveyed(String retryTopic, StoredMessage retry) throws IOException {
+    String group = retryTopic.substring(FailureTopic.RETRIES.length());
+    if (survey.groups().containsKey(group)
+        && survey.topicsOf(queue.broker()).containsKey(retryTopic)) {
+      new FailedMessages(sides, survey).requireSubscribed(group, retry);
+    } else if (sides.source().groups(queue.broker()).containsKey(group)
+        && sides.source().topics(queue.broker()).containsKey(retryTopic)) {
+      throw new IOException("topic " + retryTopic + " is new: the next attempt copies its retries");
+    } else {
+      deleted.add(retryTopic);
+    }
   }
 
   private OptionalLong due(String topic, StoredMessage message) {

@@ -42,32 +42,14 @@ final class FailedMessages {
     for (var measured : survey.measure(failures.name()).entrySet()) {
       SourceQueue queue = measured.getKey();
       Range range = measured.getValue();
-      String key =
-          "%s failed %s %s %s"
-              .formatted(failures.topic(), failures.group(), failures.name(), queue.name());
-      var start =
-          sides
-              .journal()
-              .get(key)
-              .map(SourceCursor.Position::of)
-              .orElse(SourceCursor.Position.at(range.firstOffset()));
-      if (start.lag(range) == 0 || !survey.isReadable(queue)) {
+      var progress = new FailureProgress(sides, failures, queue);
+      if (!survey.isReadable(queue)
+          || !(failures.hasDeadLetters() || skipConsumed(progress, range, finishing))) {
         continue;
       }
-      if (!failures.hasDeadLetters()) {
-        if (survey.committed(failures.group(), queue) == range.endOffset()
-            || !(finishing || hasMoved(failures, queue.broker()))) {
-          continue;
-        }
-        // The last consumer may have committed since the survey.
-        long consumed =
-            sides
-                .source()
-                .offset(queue.broker(), failures.group(), queue.topic(), queue.number())
-                .orElse(0);
-        if (consumed > start.offset() && consumed <= range.endOffset()) {
-          start = SourceCursor.Position.at(consumed);
-        }
+      SourceCursor.Position start = progress.position(range);
+      if (start.lag(range) == 0) {
+        continue;
       }
       Handover handover = Handover.read(sides.journal(), failures.topic(), queue.broker());
       var cursor = new SourceCursor(sides.source(), queue, start, sides.report());
@@ -76,12 +58,15 @@ final class FailedMessages {
             range,
             TURN_MESSAGES,
             message -> {
+              if (!failures.hasDeadLetters()) {
+                requireSubscribed(failures.group(), message);
+              }
               if (failures.owns(message, survey) && !handover.coversRelease(message)) {
                 add(failures, queue, message, message.storeMillis());
               }
             });
       } finally {
-        sides.journal().put(key, cursor.position().numbers());
+        progress.save(cursor.position());
       }
       left += cursor.position().lag(range);
     }
@@ -122,6 +107,43 @@ final class FailedMessages {
           Copies.identity(queue, failed));
     }
     sides.report().copied();
+  }
+
+  /**
+   * A consumer can fail a message before its group has an offset in the topic. The retry then waits
+   * for the next survey, which gives the group a start there.
+   */
+  void requireSubscribed(String group, StoredMessage retry) throws IOException {
+    String topic = retry.properties().getOrDefault("RETRY_TOPIC", "");
+    if (new Subscribers(sides.journal()).remember(survey, group, topic)) {
+      throw new IOException(
+          "group %s is new in topic %s: the next attempt copies its retries"
+              .formatted(group, topic));
+    }
+  }
+
+  /** Moves the position past the consumed retries. Returns false if none is to be copied. */
+  private boolean skipConsumed(FailureProgress progress, Range range, boolean finishing)
+      throws IOException {
+    String group = progress.failures().group();
+    SourceQueue queue = progress.queue();
+    long committed = survey.committed(group, queue);
+    long limit = progress.checkForLoss(range, committed);
+    SourceCursor.Position start = progress.position(range);
+    if (start.lag(range) == 0
+        || Math.min(committed, limit) == range.endOffset()
+        || !(finishing || hasMoved(progress.failures(), queue.broker()))) {
+      return false;
+    }
+    // The last consumer may have committed since the survey.
+    long consumed =
+        Math.min(
+            limit,
+            sides.source().offset(queue.broker(), group, queue.topic(), queue.number()).orElse(0));
+    if (consumed > start.offset()) {
+      progress.save(SourceCursor.Position.at(consumed));
+    }
+    return true;
   }
 
   private boolean hasMoved(FailureTopic failures, String broker) throws IOException {

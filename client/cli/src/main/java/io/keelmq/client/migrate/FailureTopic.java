@@ -11,7 +11,7 @@ import java.util.stream.Stream;
  * consume.
  */
 record FailureTopic(String name, String group, String topic) {
-  private static final String RETRIES = "%RETRY%";
+  static final String RETRIES = "%RETRY%";
   static final String DEAD_LETTERS = "%DLQ%";
 
   /**

@@ -115,6 +115,7 @@ public final class Follower {
     if (progress.isEmpty() && problems.isEmpty()) {
       survey.require(migration.only());
     }
+    migration.findSubscribers(survey, this::failed);
     topics.keySet().retainAll(survey.topics().keySet());
     survey
         .topics()

@@ -13,8 +13,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BiConsumer;
+import java.util.stream.Stream;
 
 /**
  * Creates the consumer groups, and sets where they will start. The brokers refuse that for a group
@@ -64,6 +66,21 @@ final class GroupImport {
     return survey.groupsOf(topic).stream().filter(present::contains).toList();
   }
 
+  /** The groups that consume no topic in RocketMQ, as far as is known, and none here. */
+  List<String> withoutTopics(Survey survey) {
+    var groups = new TreeSet<>(survey.groups().keySet());
+    survey.topics().keySet().forEach(topic -> groups.removeAll(survey.groupsOf(topic)));
+    return groups.stream()
+        .filter(present::contains)
+        .filter(group -> positions(client.admin().describeConsumerGroup(group)).isEmpty())
+        .toList();
+  }
+
+  static String noTopics(String group) {
+    return "RocketMQ shows no topic of group %s: unless it broadcasts, name its topics with `keelmq import group %s --consumes`, or it may skip messages"
+        .formatted(group, group);
+  }
+
   /**
    * Makes the group's start match its offsets in RocketMQ, as far as the topic is copied. That is
    * backward too after a reset there. Writes only if they have changed.
@@ -85,6 +102,7 @@ final class GroupImport {
       boolean placed = !in(topic, here.getImportedList()).isEmpty();
       if (in(topic, here.getQueuesList()).isEmpty()
           && !(placed && offsets.equals(byTopic.get(topic)))) {
+        forgetDroppedRetries(here, group, topic);
         set(survey, group, topic);
         byTopic.put(topic, offsets);
       }
@@ -102,19 +120,14 @@ final class GroupImport {
       throws IOException {
     ConsumerGroupDescription here = client.admin().describeConsumerGroup(group);
     List<QueueProgress> begun = in(topic.name(), here.getQueuesList());
-    // The first release has placed groups by a seek, which raises the epoch, and so does this one
-    // below feature level 6. Such a group counts as begun, though it may never have had a consumer.
-    boolean sought =
-        !journal.isStored()
-            && here.getMembersCount() == 0
-            && begun.stream().anyMatch(queue -> queue.getEpoch() > 0);
-    if (!begun.isEmpty() && !sought) {
+    if (!begun.isEmpty() && journal.isStored()) {
       return false;
     }
+    forgetDroppedRetries(here, group, topic.name());
     noteLag(survey, group, topic, report);
     Map<Integer, Long> moves = translate(survey, group, topic.name());
     long ahead = 0;
-    for (QueueProgress queue : sought ? begun : in(topic.name(), here.getImportedList())) {
+    for (QueueProgress queue : in(topic.name(), positions(here))) {
       long lead =
           Math.max(queue.getCommittedOffset(), queue.getCursorOffset())
               - moves.getOrDefault(queue.getQueue(), Long.MAX_VALUE);
@@ -131,23 +144,44 @@ final class GroupImport {
     if (moves.isEmpty()) {
       return false;
     }
+    boolean moved;
     try {
-      if (!sought) {
-        return client.admin().imports().setOffsets(group, topic.name(), moves);
-      }
+      moved = client.admin().imports().setOffsets(group, topic.name(), moves);
     } catch (RequestRejected e) {
       if (journal.isStored() || !lacksImports(e)) {
         throw e;
       }
+      // Such brokers place a group only by a seek, after which it counts as begun.
+      moved = here.getMembersCount() == 0;
+      if (moved) {
+        var targets = new TreeMap<Integer, StartAt>();
+        moves.forEach((queue, offset) -> targets.put(queue, StartAt.offset(offset)));
+        client.admin().seek(group, topic.name(), targets);
+      }
     }
-    var targets = new TreeMap<Integer, StartAt>();
-    moves.forEach((queue, offset) -> targets.put(queue, StartAt.offset(offset)));
-    client.admin().seek(group, topic.name(), targets);
-    return true;
+    if (!moved) {
+      report.note(
+          "group %s is behind the source in topic %s, but keeps the offsets that it has here: to move it, run `keelmq group unsubscribe` and import again"
+              .formatted(group, topic.name()));
+    }
+    return moved;
+  }
+
+  /** Where the group is, or will start. */
+  static List<QueueProgress> positions(ConsumerGroupDescription here) {
+    return Stream.concat(here.getQueuesList().stream(), here.getImportedList().stream()).toList();
   }
 
   static List<QueueProgress> in(String topic, List<QueueProgress> queues) {
     return queues.stream().filter(queue -> queue.getTopic().equals(topic)).toList();
+  }
+
+  /** An operator who removes a group's position also drops the retries that were copied for it. */
+  private void forgetDroppedRetries(ConsumerGroupDescription here, String group, String topic) {
+    if (in(topic, positions(here)).isEmpty()) {
+      FailureProgress.forgetRetries(journal, group, topic);
+      journal.flush();
+    }
   }
 
   /** The brokers do not know the call, or their feature level does not allow it. */
@@ -160,7 +194,7 @@ final class GroupImport {
     var offsets = new TreeMap<Integer, Long>();
     for (Checkpoint queue : checkpoints(survey, topic)) {
       offsets.put(
-          queue.target(),
+          queue.prefix().queue(),
           queue.translate(client.inspector(), survey.committed(group, queue.from())));
     }
     return offsets;

@@ -5,9 +5,13 @@ import io.keelmq.client.KeelClient;
 import io.keelmq.v1.FindMessagesResponse;
 import io.keelmq.v1.FoundMessage;
 import io.keelmq.v1.Message;
+import io.keelmq.v1.QueueState;
 import java.io.IOException;
 import java.util.Collection;
+import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.Set;
@@ -24,7 +28,7 @@ import java.util.stream.Stream;
  *
  * <p>Each message has the line {@value #FORMAT}, and then a line for each changed key: the key, a
  * tab, and its numbers with spaces between them. A key without numbers is removed. The last line of
- * a key counts. A key begins with its topic and a space.
+ * a key counts. A key begins with its topic or a star, and a space.
  *
  * <p>An entry is written after the copies that it covers are stored. So an entry that is old, or
  * that arrives late from a crashed import, repeats work but loses nothing.
@@ -43,7 +47,11 @@ final class Journal {
   private final boolean stored;
   private final TreeMap<String, List<Long>> table = new TreeMap<>();
   private final Set<String> changed = new TreeSet<>();
-  private long readOffset;
+
+  /** By queue. The topic gets a further queue whenever it moves to another broker group. */
+  private final Map<Integer, Long> readOffsets = new HashMap<>();
+
+  private final Set<Integer> queuesWithLines = new HashSet<>();
   private long storedLines;
 
   Journal(KeelClient client, boolean stored) {
@@ -70,16 +78,21 @@ final class Journal {
 
   /** Reads what was written since the last call. */
   synchronized void read() throws IOException {
-    for (boolean complete = !stored; !complete; ) {
-      FindMessagesResponse page =
-          client
-              .inspector()
-              .find(TargetQueue.from(TOPIC, 0, readOffset).setMax(READ_MESSAGES).build());
-      for (FoundMessage found : page.getMessagesList()) {
-        apply(found);
+    for (QueueState state : stored ? queues() : List.<QueueState>of()) {
+      int queue = state.getQueue();
+      for (boolean complete = false; !complete; ) {
+        long offset = readOffsets.getOrDefault(queue, 0L);
+        FindMessagesResponse page =
+            client
+                .inspector()
+                .find(TargetQueue.from(TOPIC, queue, offset).setMax(READ_MESSAGES).build());
+        for (FoundMessage found : page.getMessagesList()) {
+          apply(found);
+          queuesWithLines.add(queue);
+        }
+        readOffsets.put(queue, page.getPosition().getOffsetsOrDefault(queue, offset));
+        complete = page.getComplete();
       }
-      readOffset = page.getPosition().getOffsetsOrDefault(0, readOffset);
-      complete = page.getComplete();
     }
   }
 
@@ -111,27 +124,35 @@ final class Journal {
   /** Returns when all changes are stored. After a failure, the next call writes them again. */
   synchronized void flush() {
     if (stored && !changed.isEmpty()) {
-      long lastOffset = write(changed);
-      if (storedLines > 2L * table.size() + SPARE_LINES) {
-        compact(lastOffset + 1);
+      write(changed);
+      // After a move, the table must not depend on the old broker group.
+      if (storedLines > 2L * table.size() + SPARE_LINES || queuesWithLines.size() > 1) {
+        compact();
       }
     }
     changed.clear();
   }
 
   /** A crash at any point leaves lines that give the same table. */
-  private void compact(long endOffset) {
+  private void compact() {
+    List<QueueState> before = queues();
     storedLines = 0;
+    queuesWithLines.clear();
     write(table.keySet());
-    for (long first = 0; first < endOffset; ) {
-      first = client.admin().purgeQueue(TOPIC, 0, endOffset);
+    for (QueueState queue : before) {
+      for (long first = queue.getFirstOffset(); first < queue.getEndOffset(); ) {
+        first = client.admin().purgeQueue(TOPIC, queue.getQueue(), queue.getEndOffset());
+      }
     }
   }
 
-  /** Returns the offset of the last message. */
-  private long write(Collection<String> keys) {
+  private List<QueueState> queues() {
+    return TargetTopic.describe(client.admin(), TOPIC).chains().get(0);
+  }
+
+  /** The brokers pass a message for queue 0 to the queue that has replaced it. */
+  private void write(Collection<String> keys) {
     List<String> lines = keys.stream().map(this::line).toList();
-    long offset = 0;
     for (int from = 0; from < lines.size(); from += LINES_PER_MESSAGE) {
       String text =
           FORMAT
@@ -142,12 +163,11 @@ final class Journal {
           Message.newBuilder()
               .setMessageId(UUID.randomUUID().toString())
               .setBody(ByteString.copyFromUtf8(text));
-      offset =
+      queuesWithLines.add(
           Workers.join(client.admin().sendOnce(TOPIC, TOPIC, OptionalInt.of(0), message.build()))
-              .offset();
+              .queue());
     }
     storedLines += lines.size();
-    return offset;
   }
 
   private String line(String key) {

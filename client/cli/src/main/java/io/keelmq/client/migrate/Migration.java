@@ -122,7 +122,22 @@ public final class Migration implements AutoCloseable {
   }
 
   Survey survey() {
-    return Survey.take(sides.source(), brokers, only);
+    Survey survey = Survey.take(sides.source(), brokers, only);
+    new Subscribers(sides.journal()).addTo(survey);
+    return survey;
+  }
+
+  /** Adds the topics in which connected consumers have no offsets to the survey and the journal. */
+  void findSubscribers(Survey survey, BiConsumer<String, Exception> failed) {
+    var subscribers = new Subscribers(sides.journal());
+    workers.each(
+        survey.groups().keySet(),
+        group ->
+            survey
+                .subscriptions(group)
+                .forEach(topic -> subscribers.remember(survey, group, topic)),
+        (group, why) -> failed.accept("the subscriptions of group " + group, why));
+    subscribers.addTo(survey);
   }
 
   /** Gives each queue a turn, and stores the checkpoints. Returns the queues that have failed. */

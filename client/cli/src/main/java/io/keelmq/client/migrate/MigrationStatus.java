@@ -4,6 +4,7 @@ import io.keelmq.client.KeelClient;
 import io.keelmq.client.RequestRejected;
 import io.keelmq.client.migrate.rocketmq.Rocketmq;
 import io.keelmq.client.migrate.rocketmq.Rocketmq.Range;
+import io.keelmq.route.QueueChains;
 import io.keelmq.v1.Code;
 import io.keelmq.v1.ConsumerGroupDescription;
 import io.keelmq.v1.QueueProgress;
@@ -43,6 +44,8 @@ public final class MigrationStatus {
       List<String> moved, List<String> begun, long repeated, List<String> waitsFor) {}
 
   /**
+   * A queue and an offset as Remoting clients see them.
+   *
    * @param repeated at most this many copies of earlier messages follow the offset
    */
   public record Translation(int queue, long offset, long repeated) {}
@@ -111,10 +114,14 @@ public final class MigrationStatus {
   /**
    * Waits until the group has stopped in RocketMQ and all that it consumed is copied. Then sets its
    * start.
+   *
+   * @param consumes topics of the group, in addition to those that RocketMQ shows
+   * @throws RequestRejected if no topic of the group is known
    */
-  public GroupMove moveGroup(Rocketmq source, List<String> only, String group, Duration limit)
+  public GroupMove moveGroup(
+      Rocketmq source, List<String> only, String group, List<String> consumes, Duration limit)
       throws IOException {
-    if (!pace.await(limit, () -> mayMove(source, only, group))) {
+    if (!pace.await(limit, () -> mayMove(source, only, group, consumes))) {
       return new GroupMove(List.of(), List.of(), 0, List.copyOf(waitsFor));
     }
     Survey survey = surveyed.orElseThrow();
@@ -128,7 +135,7 @@ public final class MigrationStatus {
             Checkpoint.read(journal, topic).values().stream()
                 .mapToLong(queue -> queue.repeated(survey.committed(group, queue.from())))
                 .sum();
-      } else {
+      } else if (!Checkpoint.read(journal, topic).isEmpty()) {
         begun.add(topic);
       }
     }
@@ -158,11 +165,16 @@ public final class MigrationStatus {
           "%s is not copied yet: the import is at offset %d"
               .formatted(from.describe(offset), copy.position().offset()));
     }
+    QueueChains chains = QueueChains.of(client.admin().describeTopic(topic).getTopic());
+    int target = copy.prefix().queue();
     return new Translation(
-        copy.target(), copy.translate(client.inspector(), offset), copy.repeated(offset));
+        chains.idOf(target),
+        chains.offsetOf(target, copy.translate(client.inspector(), offset)),
+        copy.repeated(offset));
   }
 
-  private boolean mayMove(Rocketmq source, List<String> only, String group) throws IOException {
+  private boolean mayMove(Rocketmq source, List<String> only, String group, List<String> consumes)
+      throws IOException {
     readJournal();
     // The consumers come first: once they are gone, the survey has their last offsets.
     for (String broker : source.brokers()) {
@@ -187,6 +199,13 @@ public final class MigrationStatus {
     }
     if (describe(group).isEmpty()) {
       waitsFor.add("group " + group + " is not created here yet");
+    }
+    // The import must notice a missing position itself, to copy dropped retries again.
+    topicsOf(survey, group).forEach(topic -> checkPositions(group, topic));
+    survey.require(consumes);
+    consumes.forEach(topic -> survey.addSubscriber(group, topic));
+    if (topicsOf(survey, group).isEmpty() && survey.unreachable().isEmpty()) {
+      throw new RequestRejected(Code.PRECONDITION_FAILED, GroupImport.noTopics(group));
     }
     for (String topic : topicsOf(survey, group)) {
       Map<SourceQueue, Range> consumed = survey.measure(topic);
@@ -218,6 +237,7 @@ public final class MigrationStatus {
     brokers.addAll(source.brokers());
     Survey survey = Survey.take(source, brokers, only);
     survey.require(only);
+    new Subscribers(journal).addTo(survey);
     surveyed = Optional.of(survey);
     return survey;
   }
@@ -244,24 +264,29 @@ public final class MigrationStatus {
   private void checkConsumed(String topic, Map<String, Long> ends) {
     for (String group : surveyed.orElseThrow().groupsOf(topic)) {
       long left = 0;
-      var queues = new ArrayList<QueueProgress>();
       // A group that has not moved counts too, because it cannot consume a direct send in RocketMQ.
-      describe(group)
-          .ifPresent(
-              here -> {
-                queues.addAll(here.getQueuesList());
-                queues.addAll(here.getImportedList());
-              });
-      for (QueueProgress queue : GroupImport.in(topic, queues)) {
+      for (QueueProgress queue : checkPositions(group, topic)) {
         long end =
             ends.computeIfAbsent(topic + "/" + queue.getQueue(), name -> queue.getEndOffset());
-        left += Math.max(0, Math.min(queue.getLag(), end - queue.getCommittedOffset()));
+        long unread = Math.max(0, end - queue.getCommittedOffset());
+        left += Math.min(queue.getLag(), unread + queue.getRetrying());
       }
       if (left > 0) {
         waitsFor.add(
             "group %s has not consumed %d messages of topic %s".formatted(group, left, topic));
       }
     }
+  }
+
+  /** Returns where the group is, or will start. */
+  private List<QueueProgress> checkPositions(String group, String topic) {
+    List<QueueProgress> queues =
+        GroupImport.in(topic, describe(group).map(GroupImport::positions).orElse(List.of()));
+    if (queues.isEmpty() && !Checkpoint.read(journal, topic).isEmpty()) {
+      waitsFor.add(
+          "--follow has not given group %s a start in topic %s yet".formatted(group, topic));
+    }
+    return queues;
   }
 
   private long lag(String topic, Map<SourceQueue, Range> ranges) {

@@ -5,9 +5,12 @@ import io.keelmq.client.OutgoingMessage;
 import io.keelmq.client.Receipt;
 import io.keelmq.client.migrate.rocketmq.Rocketmq.Range;
 import io.keelmq.client.migrate.rocketmq.StoredMessage;
+import io.keelmq.v1.Code;
 import io.keelmq.v1.Message;
+import io.keelmq.v1.QueueState;
 import java.io.IOException;
 import java.util.ArrayDeque;
+import java.util.List;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 
@@ -26,7 +29,6 @@ final class QueueCopy implements SourceCursor.Sink {
 
   private final Sides sides;
   private final SourceQueue from;
-  private final TargetQueue target;
   private final SourceCursor cursor;
 
   /** Oldest first. A copy that has failed stays at the head. */
@@ -37,6 +39,8 @@ final class QueueCopy implements SourceCursor.Sink {
   /** With the copies that are confirmed since {@link #saved}. */
   private Checkpoint current;
 
+  private List<QueueState> chain = List.of();
+  private TargetQueue target;
   private EarlierCopies earlier;
   private Handover handover = Handover.NONE;
   private Range range = new Range(0, 0, 0);
@@ -45,10 +49,14 @@ final class QueueCopy implements SourceCursor.Sink {
   QueueCopy(Sides sides, Checkpoint start) {
     this.sides = sides;
     from = start.from();
-    target = new TargetQueue(sides.client().inspector(), from.topic(), start.target());
     cursor = new SourceCursor(sides.source(), from, start.position(), sides.report());
     saved = start;
     returnToCheckpoint();
+  }
+
+  /** Names the target and the queues that have replaced it, oldest first. */
+  void continueIn(List<QueueState> queues) {
+    chain = queues;
   }
 
   /** Sets how far the next turns go. */
@@ -63,7 +71,7 @@ final class QueueCopy implements SourceCursor.Sink {
       cursor.read(range, TURN_MESSAGES, this);
     } catch (KeelException e) {
       // A search or a send was cut short.
-      earlier = new EarlierCopies(from, target, current.searchOffset());
+      searchAgain();
       throw stopped(e);
     } finally {
       earlier.release();
@@ -112,7 +120,7 @@ final class QueueCopy implements SourceCursor.Sink {
       return;
     }
     Message copy = Copies.of(from, original);
-    OptionalLong present = earlier.find(original);
+    OptionalLong present = findCopy(original);
     if (present.isPresent()) {
       current = current.withCopy(present.getAsLong(), original.offset());
       return;
@@ -134,6 +142,19 @@ final class QueueCopy implements SourceCursor.Sink {
   public void replacedFrom(long offset) throws IOException {
     confirm(true);
     current = current.withoutOriginals(target.inspector(), offset);
+  }
+
+  /** Leaves a closed queue when it has no further copy, so a repeat takes the same way. */
+  private OptionalLong findCopy(StoredMessage original) {
+    OptionalLong present = earlier.find(original);
+    for (QueueState next : chain) {
+      if (present.isEmpty() && next.getQueue() > current.target()) {
+        current = current.withTarget(next.getQueue());
+        searchAgain();
+        present = earlier.find(original);
+      }
+    }
+    return present;
   }
 
   /**
@@ -166,15 +187,23 @@ final class QueueCopy implements SourceCursor.Sink {
   private IOException stopped(KeelException why) {
     long offset =
         unsettled.isEmpty() ? cursor.position().offset() : unsettled.element().sourceOffset();
+    String reason =
+        why.code() == Code.QUEUE_MOVED
+            ? "its queue here has moved to another broker group, in which --follow or --finish continues"
+            : why.getMessage();
     return new IOException(
-        "queue %s stops before offset %d: %s".formatted(from.name(), offset, why.getMessage()),
-        why);
+        "queue %s stops before offset %d: %s".formatted(from.name(), offset, reason), why);
+  }
+
+  private void searchAgain() {
+    target = new TargetQueue(sides.client().inspector(), from.topic(), current.target());
+    earlier = new EarlierCopies(from, target, current.searchOffset());
   }
 
   private void returnToCheckpoint() {
     current = saved;
     cursor.moveTo(saved.position());
-    earlier = new EarlierCopies(from, target, saved.searchOffset());
+    searchAgain();
     // Without a stored journal, the checkpoint was read from the end of the queue itself.
     if (!sides.journal().isStored()) {
       earlier.end();

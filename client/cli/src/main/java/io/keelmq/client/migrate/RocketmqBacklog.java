@@ -138,22 +138,31 @@ final class RocketmqBacklog {
     }
   }
 
-  /** Those of groups that consume none of the topics. */
-  void countOtherDeadLetters() throws IOException {
+  /**
+   * Those of groups that consume none of the topics.
+   *
+   * @param kind retries or dead letters
+   */
+  void countOtherFailures(Kind kind) throws IOException {
+    String prefix = kind == Kind.RETRIES ? FailureTopic.RETRIES : FailureTopic.DEAD_LETTERS;
     var others = new TreeSet<>(survey.topicsOf(broker).keySet());
-    others.removeIf(topic -> !topic.startsWith(FailureTopic.DEAD_LETTERS));
+    others.removeIf(topic -> !topic.startsWith(prefix));
     FailureTopic.of(survey, survey.topics().keySet())
         .forEach(copied -> others.remove(copied.name()));
     for (String topic : others) {
-      long letters =
-          survey.measure(broker, topic).values().stream()
-              .mapToLong(range -> range.endOffset() - range.firstOffset())
-              .sum();
-      add(
-          Kind.DEAD_LETTERS,
-          letters,
-          "topic " + topic,
-          "their group consumes no topic: export them in RocketMQ, then skip them");
+      String group = topic.substring(prefix.length());
+      // RocketMQ delivers no retry to a deleted group either.
+      if (kind == Kind.DEAD_LETTERS || survey.groups().containsKey(group)) {
+        long messages =
+            survey.measure(broker, topic).entrySet().stream()
+                .mapToLong(queue -> lag(group, queue.getKey(), queue.getValue()))
+                .sum();
+        add(
+            kind,
+            messages,
+            "topic " + topic,
+            "their group consumes no topic: export them in RocketMQ, then skip them");
+      }
     }
   }
 

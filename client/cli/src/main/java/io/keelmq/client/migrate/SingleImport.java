@@ -40,6 +40,9 @@ public final class SingleImport {
     Survey survey = migration.survey();
     requireAllBrokers(survey);
     survey.require(migration.only());
+    // This needs further rights in RocketMQ, without which the rest can still be copied.
+    migration.findSubscribers(
+        survey, (what, why) -> report.note(what + " are not known: " + why.getMessage()));
     migration.groups().create(survey, this::failed);
     // Before the copy: a message that enters its queue meanwhile is then copied or new.
     var outside = new ArrayList<Omission>();
@@ -69,6 +72,12 @@ public final class SingleImport {
               broker ->
                   reportNew(
                       migration.delayed(broker).arrived(), "the delayed messages on " + broker));
+    }
+    if (finishing && migration.only().isEmpty()) {
+      migration
+          .groups()
+          .withoutTopics(survey)
+          .forEach(group -> report.note(GroupImport.noTopics(group)));
     }
     outside.forEach(report::omitted);
     survey.unreachable().forEach((broker, why) -> uncounted(Kind.UNREADABLE, why));
@@ -113,7 +122,8 @@ public final class SingleImport {
       count(Kind.RETRIES, kind -> backlog.requireNoConsumers());
     }
     if (finishing && migration.only().isEmpty()) {
-      count(Kind.DEAD_LETTERS, kind -> backlog.countOtherDeadLetters());
+      count(Kind.RETRIES, backlog::countOtherFailures);
+      count(Kind.DEAD_LETTERS, backlog::countOtherFailures);
     }
     count(Kind.UNREADABLE, kind -> backlog.countClosedQueues());
     return backlog.found();

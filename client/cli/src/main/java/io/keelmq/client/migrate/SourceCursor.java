@@ -11,6 +11,7 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.EnumSet;
 import java.util.List;
+import java.util.OptionalLong;
 import java.util.Set;
 
 /**
@@ -43,6 +44,12 @@ final class SourceCursor {
   record Position(long offset, long lastStoreMillis) {
     static Position at(long offset) {
       return new Position(offset, 0);
+    }
+
+    /** With the store time if the offset is the end of the range. */
+    static Position at(long offset, Range range) {
+      return new Position(
+          offset, offset == range.endOffset() ? Math.max(0, range.lastStoreMillis()) : 0);
     }
 
     static Position of(List<Long> numbers) {
@@ -110,6 +117,18 @@ final class SourceCursor {
     }
   }
 
+  /** The first offset before the position whose message RocketMQ has lost, if there is one. */
+  OptionalLong firstLost(Range range) throws IOException {
+    long last = position.offset() - 1;
+    boolean lost =
+        last >= range.endOffset()
+            || (position.lastStoreMillis() > 0 && last >= range.firstOffset() && isNewer(last));
+    return lost
+        ? OptionalLong.of(
+            Bisection.first(range.firstOffset(), Math.min(last, range.endOffset()), this::isNewer))
+        : OptionalLong.empty();
+  }
+
   Position position() {
     return position;
   }
@@ -151,14 +170,13 @@ final class SourceCursor {
   }
 
   /** The new messages were stored after all that RocketMQ has lost. */
+  private boolean isNewer(long offset) throws IOException {
+    return pull(offset, 1).messages().stream()
+        .anyMatch(found -> found.storeMillis() > position.lastStoreMillis());
+  }
+
   private void rewind(long firstOffset, long replacedOffset, Sink sink) throws IOException {
-    long offset =
-        Bisection.first(
-            firstOffset,
-            replacedOffset,
-            at ->
-                pull(at, 1).messages().stream()
-                    .anyMatch(found -> found.storeMillis() > position.lastStoreMillis()));
+    long offset = Bisection.first(firstOffset, replacedOffset, this::isNewer);
     sink.replacedFrom(offset);
     report.note(
         "RocketMQ has replaced the messages from %s on: their copies stay, and the new ones are copied too"

@@ -22,10 +22,18 @@ final class Survey {
   private record Broker(
       Map<String, TopicConfig> topics, Map<String, Map<String, Map<Integer, Long>>> offsets) {}
 
+  @FunctionalInterface
+  private interface Question {
+    void ask(String broker) throws IOException;
+  }
+
   private final Rocketmq source;
   private final SortedMap<String, Broker> brokers = new TreeMap<>();
   private final SortedMap<String, TopicType> topics = new TreeMap<>();
   private final SortedMap<String, GroupConfig> groups = new TreeMap<>();
+
+  /** By topic: groups that consume it, with or without offsets. */
+  private final Map<String, Set<String>> subscribers = new ConcurrentHashMap<>();
 
   /** These brokers are not asked again before the next survey, so each costs one timeout. */
   private final Map<String, IOException> unreachable = new ConcurrentHashMap<>();
@@ -87,9 +95,27 @@ final class Survey {
     return groups;
   }
 
+  void addSubscriber(String group, String topic) {
+    subscribers.computeIfAbsent(topic, name -> ConcurrentHashMap.newKeySet()).add(group);
+  }
+
+  /** Asks for the topics of the group's connected consumers, unless they broadcast. */
+  Set<String> subscriptions(String group) throws IOException {
+    var found = new TreeSet<String>();
+    askReachable(
+        broker ->
+            source
+                .consumers(broker, group)
+                .filter(connected -> !connected.broadcasting())
+                .ifPresent(
+                    connected ->
+                        connected.subscriptions().forEach(each -> found.add(each.topic()))));
+    return found;
+  }
+
   /** A broker knows only the groups that have consumed from it, so all brokers count. */
   SortedSet<String> groupsOf(String topic) {
-    var found = new TreeSet<String>();
+    var found = new TreeSet<>(subscribers.getOrDefault(topic, Set.of()));
     brokers
         .values()
         .forEach(broker -> found.addAll(broker.offsets().getOrDefault(topic, Map.of()).keySet()));
@@ -131,17 +157,7 @@ final class Survey {
    */
   Map<SourceQueue, Range> measure(String topic) throws IOException {
     var ranges = new LinkedHashMap<SourceQueue, Range>();
-    for (String broker : brokers()) {
-      try {
-        if (!unreachable.containsKey(broker)) {
-          ranges.putAll(measure(broker, topic));
-        }
-      } catch (Rocketmq.Refusal e) {
-        throw e;
-      } catch (IOException e) {
-        unreachable.put(broker, e);
-      }
-    }
+    askReachable(broker -> ranges.putAll(measure(broker, topic)));
     return ranges;
   }
 
@@ -165,6 +181,20 @@ final class Survey {
     var ranges = new LinkedHashMap<SourceQueue, Range>();
     byNumber.forEach((queue, range) -> ranges.put(new SourceQueue(topic, broker, queue), range));
     return ranges;
+  }
+
+  private void askReachable(Question question) throws IOException {
+    for (String broker : brokers()) {
+      try {
+        if (!unreachable.containsKey(broker)) {
+          question.ask(broker);
+        }
+      } catch (Rocketmq.Refusal e) {
+        throw e;
+      } catch (IOException e) {
+        unreachable.put(broker, e);
+      }
+    }
   }
 
   private void ask(String broker) throws IOException {

@@ -15,7 +15,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.OptionalLong;
-import java.util.TreeMap;
+import java.util.stream.Collectors;
 
 /**
  * One topic of an import. It gives each queue of RocketMQ a queue of its own here, and finds where
@@ -64,18 +64,18 @@ final class TopicImport {
   }
 
   /** Returns the topic's queues here. */
-  List<QueueState> createIfMissing(TopicType type, int queueCount) {
+  TargetTopic createIfMissing(TopicType type, int queueCount) {
     Admin admin = sides.client().admin();
     try {
-      return admin.describeTopic(topic).getQueuesList();
+      return TargetTopic.describe(admin, topic);
     } catch (RequestRejected e) {
-      if (e.code() != Code.TOPIC_NOT_FOUND) {
+      if (e.code() != Code.TOPIC_NOT_FOUND || isStillListed()) {
         throw e;
       }
     }
     beginAgain();
     admin.createTopic(topic, type, queueCount, Duration.ZERO);
-    return admin.describeTopic(topic).getQueuesList();
+    return TargetTopic.describe(admin, topic);
   }
 
   /** Prepares the copying up to the ends of the ranges. The journal must be flushed before it. */
@@ -122,34 +122,33 @@ final class TopicImport {
         groupsMoved);
   }
 
+  /** A broker group to which the topic spreads may not know it yet. That must erase no progress. */
+  private boolean isStillListed() {
+    return !Checkpoint.read(sides.journal(), topic).isEmpty()
+        && sides.client().admin().topics().stream().anyMatch(each -> each.getTopic().equals(topic));
+  }
+
   private void open(Map<SourceQueue, Range> ranges, TopicType type) throws IOException {
-    Map<Integer, QueueState> targets = byNumber(createIfMissing(type, ranges.size()));
-    if (!sides.journal().isStored() && targets.size() != ranges.size()) {
+    TargetTopic here = createIfMissing(type, ranges.size());
+    if (!sides.journal().isStored() && here.queueCount() != ranges.size()) {
       throw new IOException(
-          "topic %s has %d queues here and %d in the source: expected the same number"
-              .formatted(topic, targets.size(), ranges.size()));
+          "topic %s has %d queues here and %d in the source: expected the same number, except with --follow or --finish"
+              .formatted(topic, here.queueCount(), ranges.size()));
     }
-    Map<SourceQueue, Checkpoint> starts = Checkpoint.read(sides.journal(), topic);
-    if (starts.values().stream()
-        .anyMatch(
-            start ->
-                targets.containsKey(start.target())
-                    && targets.get(start.target()).getEndOffset() < start.searchOffset())) {
-      sides.report().note("topic " + topic + " was created again here, so it is copied again");
-      beginAgain();
-      starts.clear();
-    }
+    Map<SourceQueue, Checkpoint> starts = validCheckpoints(here);
     List<SourceQueue> added =
         ranges.keySet().stream().filter(queue -> !starts.containsKey(queue)).toList();
-    if (starts.size() + added.size() > targets.size()) {
-      sides
-          .client()
-          .admin()
-          .alterTopic(topic, OptionalInt.of(starts.size() + added.size()), Optional.empty());
-      targets.putAll(byNumber(sides.client().admin().describeTopic(topic).getQueuesList()));
+    int needed = starts.size() + added.size();
+    if (needed > here.chains().size()) {
+      Admin admin = sides.client().admin();
+      admin.alterTopicByOpenQueues(
+          topic, OptionalInt.of(needed), Optional.empty(), OptionalLong.empty(), List.of());
+      here = TargetTopic.describe(admin, topic);
     }
-    starts.values().forEach(start -> targets.remove(start.target()));
-    var free = new ArrayDeque<>(targets.values());
+    var free =
+        new ArrayDeque<>(
+            here.unused(
+                starts.values().stream().map(Checkpoint::target).collect(Collectors.toSet())));
     if (free.size() < added.size()) {
       throw new IOException("some of its queues here are not created yet");
     }
@@ -157,11 +156,32 @@ final class TopicImport {
     for (SourceQueue queue : added) {
       starts.put(queue, firstCheckpoint(queue, ranges.get(queue), free.remove()));
     }
-    starts.forEach(
-        (queue, start) -> {
-          start.write(sides.journal());
-          queues.computeIfAbsent(queue, same -> new QueueCopy(sides, start));
-        });
+    for (Checkpoint start : starts.values()) {
+      start.write(sides.journal());
+      queues
+          .computeIfAbsent(start.from(), same -> new QueueCopy(sides, start))
+          .continueIn(here.chainFrom(start.target()));
+    }
+  }
+
+  /** None if the topic was created again here. */
+  private Map<SourceQueue, Checkpoint> validCheckpoints(TargetTopic here) throws IOException {
+    Map<SourceQueue, Checkpoint> stored = Checkpoint.read(sides.journal(), topic);
+    for (Checkpoint queue : stored.values()) {
+      List<QueueState> chain = here.chainFrom(queue.target());
+      if (queue.target() >= here.queueCount()
+          || (!chain.isEmpty() && chain.get(0).getEndOffset() < queue.searchOffset())) {
+        sides.report().note("topic " + topic + " was created again here, so it is copied again");
+        beginAgain();
+        return new LinkedHashMap<>();
+      }
+      if (chain.isEmpty() || here.chainFrom(queue.prefix().queue()).isEmpty()) {
+        throw new IOException(
+            "copies from %s were removed with their broker group: delete topic %s here to copy it again"
+                .formatted(queue.from().name(), topic));
+      }
+    }
+    return stored;
   }
 
   /** An import without a journal leaves only its copies, and each one names its original. */
@@ -199,10 +219,10 @@ final class TopicImport {
     return new Checkpoint(
         from,
         target.number(),
-        SourceCursor.Position.at(next),
+        SourceCursor.Position.at(next, range),
         end,
         end,
-        new Checkpoint.Prefix(end, next, 0));
+        new Checkpoint.Prefix(target.number(), end, next, 0));
   }
 
   private IOException notACopy(SourceQueue from, TargetQueue target, long offset, String advice) {
@@ -215,11 +235,5 @@ final class TopicImport {
     queues.clear();
     sides.journal().removeBelow(topic + " ");
     sides.journal().flush();
-  }
-
-  private static Map<Integer, QueueState> byNumber(List<QueueState> states) {
-    var byNumber = new TreeMap<Integer, QueueState>();
-    states.forEach(state -> byNumber.put(state.getQueue(), state));
-    return byNumber;
   }
 }

@@ -142,6 +142,10 @@ final class FakeSource implements Sdk {
     offsets.computeIfAbsent(group, name -> new HashMap<>()).put(queue, offset);
   }
 
+  synchronized void createGroup(String group) {
+    offsets.putIfAbsent(group, new HashMap<>());
+  }
+
   /** As a crash does. */
   synchronized void truncate(SourceQueue name, long end) {
     queue(name).messages.tailMap(end).clear();
@@ -238,7 +242,8 @@ final class FakeSource implements Sdk {
       case 203 ->
           body(
               new RemotingJson()
-                  .put("subscriptionTable", Map.of())
+                  .put("subscriptionTable", Map.of("orders", Map.of("topic", "orders")))
+                  .put("messageModel", group.equals("broadcast") ? "BROADCASTING" : "CLUSTERING")
                   .put(
                       "connectionSet",
                       connected.contains(group) ? List.of(Map.of("version", 1)) : List.of())

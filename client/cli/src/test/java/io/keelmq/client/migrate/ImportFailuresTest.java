@@ -45,7 +45,12 @@ class ImportFailuresTest {
           new QueueCopy(
               new Sides(source.connect(), client, producer, new Journal(client, false), report),
               new Checkpoint(
-                  QUEUE, 0, SourceCursor.Position.at(100), 0, 0, new Checkpoint.Prefix(0, 100, 0)));
+                  QUEUE,
+                  0,
+                  SourceCursor.Position.at(100),
+                  0,
+                  0,
+                  new Checkpoint.Prefix(0, 0, 100, 0)));
       copy.aimAt(new Range(100, 110, 0));
 
       String message =

@@ -11,8 +11,10 @@ import io.keelmq.client.Producer;
 import io.keelmq.client.RequestRejected;
 import io.keelmq.client.migrate.Migration.Mode;
 import io.keelmq.client.migrate.rocketmq.StoredMessage;
+import io.keelmq.testing.Progress;
 import io.keelmq.testing.Seeds;
 import io.keelmq.v1.Code;
+import io.keelmq.v1.ConsumerGroupKind;
 import io.keelmq.v1.FindMessagesRequest;
 import io.keelmq.v1.Message;
 import java.io.IOException;
@@ -29,6 +31,7 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** The import with a journal: it follows, groups move, and it finishes. */
@@ -235,6 +238,8 @@ class LiveImportTest extends ImportRig {
     commit("billing", 100);
     source.connected.add("billing");
     source.add(new SourceQueue("%DLQ%retired", "a", 0), "letter");
+    source.createGroup("idle");
+    source.add(new SourceQueue("%RETRY%idle", "a", 0), "retry");
     source.hook =
         (code, fields) -> {
           if (code == 203) {
@@ -247,6 +252,8 @@ class LiveImportTest extends ImportRig {
     report.assertHas(
         "billing still has consumers",
         "new 2 the delayed messages on a",
+        "retries 1 topic %RETRY%idle",
+        "shows no topic of group idle",
         "dead-letters 1 topic %DLQ%retired");
   }
 
@@ -272,6 +279,152 @@ class LiveImportTest extends ImportRig {
     assertEquals(List.of("a101/3", "a102/5"), consume("billing", 2));
     assertEquals(0, lag("billing"));
     assertEquals("expired", bodies(DEAD.topic(), 0));
+  }
+
+  @ParameterizedTest
+  @CsvSource({"1, true", "2, true", "3, true", "3, false"})
+  void copiesRetriesThatReplaceConsumedOnesAfterACrashOfRocketmq(int count, boolean moved)
+      throws IOException {
+    fill(6);
+    commit("billing", 106);
+    IntStream.range(100, 103).forEach(offset -> fail(RETRIES, offset, 1));
+    source.commit("billing", RETRIES, 3);
+    follow();
+    if (moved) {
+      consume("billing", 0);
+    }
+    source.truncate(RETRIES, 1);
+    IntStream.range(103, 103 + count).forEach(offset -> fail(RETRIES, offset, 1));
+
+    follow();
+    run(Mode.FINISH);
+
+    assertEquals(
+        List.of("a103/2", "a104/2", "a105/2").subList(0, count), consume("billing", count));
+    assertEquals(0, lag("billing"));
+  }
+
+  @Test
+  void neverBelievesAnOffsetThatWasBeyondTheEndOfItsRetries() throws IOException {
+    fill(1);
+    commit("billing", 101);
+    source.queue(RETRIES);
+    source.commit("billing", RETRIES, 1);
+    follow();
+    fail(RETRIES, 100, 1);
+
+    run(Mode.FINISH);
+
+    assertEquals(List.of("a100/2"), consume("billing", 1));
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void copiesARetryWhoseTopicAppearsDuringARoundAfterTheFinish(boolean hasOffsets)
+      throws IOException {
+    fill(1);
+    if (hasOffsets) {
+      commit("billing", 101);
+    }
+    run(Mode.FINISH);
+    postpone(new SourceQueue("%RETRY%deleted", "a", 0), 100);
+    var pending = new AtomicBoolean(true);
+    source.hook =
+        (code, fields) -> {
+          if (code == 202 && pending.getAndSet(false)) {
+            source.createGroup("billing");
+            source.release(RETRIES, postpone(RETRIES, 100));
+          }
+        };
+
+    follow();
+    run(Mode.FINISH);
+
+    assertEquals(List.of(), report.failures);
+    assertEquals(1, Collections.frequency(calls, "ImportRetries"));
+  }
+
+  @Test
+  void copiesRetriesAgainThatWereDroppedOnTheWayBack() throws IOException {
+    fill(1);
+    commit("billing", 101);
+    follow();
+    consume("billing", 0);
+    fail(RETRIES, 100, 1);
+    follow();
+
+    admin().unsubscribe("billing", "orders", true);
+    assertEquals(1, move().waitsFor().size());
+    assertEquals(1, waitsFor(true).size());
+    run(Mode.FINISH);
+
+    assertEquals(List.of("a100/2"), consume("billing", 1));
+  }
+
+  @Test
+  void aMessageThatWaitsForARetryIsNotConsumed() throws IOException {
+    fill(1);
+    commit("billing", 101);
+    source.queue(RETRIES);
+    postpone(RETRIES, 100);
+    admin().createConsumerGroup("billing", ConsumerGroupKind.OFFSET);
+    run(Mode.FINISH);
+
+    admin()
+        .commitOffsets(
+            "billing",
+            "orders",
+            admin().offsets("billing", "orders").epoch(),
+            Map.of(0, 1L, 1, 1L));
+    Progress.untilEquals(1, () -> lag("billing"));
+
+    assertEquals(
+        List.of("group billing has not consumed 1 messages of topic orders"), waitsFor(true));
+  }
+
+  @Test
+  void aGroupStartsAtTheFirstMessageWhereItHasNoOffset() throws IOException {
+    fill(2);
+    source.commit("audit", A, 101);
+    source.connected.addAll(List.of("billing", "broadcast"));
+    source.connected.forEach(source::createGroup);
+
+    follow();
+    source.connected.clear();
+
+    assertEquals(Map.of(0, 1L, 1, 0L), offsets("audit"));
+    assertEquals(Map.of(0, 0L, 1, 0L), offsets("billing"));
+    assertEquals(0, admin().describeConsumerGroup("broadcast").getImportedCount());
+    assertEquals(List.of("orders"), move().moved());
+  }
+
+  @Test
+  void aGroupIsNotReadyUntilATopicOfItIsKnown() throws IOException {
+    fill(1);
+    source.createGroup("billing");
+    follow();
+
+    assertEquals(Code.PRECONDITION_FAILED, assertThrows(RequestRejected.class, this::move).code());
+    assertThrows(NotInSource.class, () -> move("misspelt"));
+    assertEquals(List.of("orders"), move("orders").moved());
+    assertEquals(Map.of(0, 0L, 1, 0L), offsets("billing"));
+  }
+
+  @Test
+  void noticesReplacedMessagesInQueuesThatItHasNotReadItself() throws IOException {
+    fill(1);
+    source.release(B, source.delay(B, "released"));
+    run(Mode.ONCE);
+    run(Mode.FINISH);
+    source.truncate(A, 100);
+    source.truncate(FakeSource.level("b"), 0);
+    source.add(A, "x");
+    source.delay(B, "y");
+
+    run(Mode.FINISH);
+
+    assertEquals("a100 x", bodies("orders", 0));
+    assertEquals(1, pending("orders").size());
   }
 
   @Test
@@ -339,16 +492,7 @@ class LiveImportTest extends ImportRig {
       commit("billing", 107);
       fail(RETRIES, 100, 1);
       fail(DEAD, 101, 17);
-      source.store(
-          FakeSource.level("a"),
-          source.queue(A).messages.get(102L),
-          1,
-          "DELAY",
-          "1",
-          "REAL_TOPIC",
-          RETRIES.topic(),
-          "RETRY_TOPIC",
-          "orders");
+      postpone(RETRIES, 102);
       source.timer(A, "timer", source.now() + HOUR);
       source.delay(A, "level");
       left.set(step);
@@ -402,6 +546,9 @@ class LiveImportTest extends ImportRig {
     source.release(A, source.delay(A, "handed-over"));
     fail(DEAD, 100, 17);
     commit("billing", 100);
+    source.createGroup("audit");
+    fail(RETRIES, 101, 1);
+    source.commit("billing", RETRIES, 1);
     admin().createTopic("orders", 2);
     Journal.create(client);
     try (var golden = getClass().getResourceAsStream("/golden/import-journal-1.txt")) {
@@ -413,6 +560,10 @@ class LiveImportTest extends ImportRig {
     assertEquals("a101", bodies("orders", 1));
     assertEquals(List.of(), pending("orders"));
     assertEquals(2, admin().topics().size());
+    assertEquals(Map.of(0, 0L, 1, 0L), offsets("audit"));
+    consume("billing", 3);
+    follow();
+    assertEquals(List.of("a101/2"), consume("billing", 1));
     writeJournal(ByteString.copyFromUtf8("keelmq import journal 2"));
     assertTrue(
         assertThrows(IOException.class, this::follow).getMessage().contains("a newer version"));
@@ -442,12 +593,27 @@ class LiveImportTest extends ImportRig {
     source.store(to, source.queue(A).messages.get(offset), attempts, "RETRY_TOPIC", "orders");
   }
 
+  /** The retry waits in the delay level. */
+  private StoredMessage postpone(SourceQueue to, long offset) {
+    return source.store(
+        FakeSource.level("a"),
+        source.queue(A).messages.get(offset),
+        1,
+        "DELAY",
+        "1",
+        "REAL_TOPIC",
+        to.topic(),
+        "RETRY_TOPIC",
+        "orders");
+  }
+
   private MigrationStatus status() {
     return new MigrationStatus(client, this);
   }
 
-  private MigrationStatus.GroupMove move() throws IOException {
-    return status().moveGroup(source.connect(), List.of(), "billing", Duration.ZERO);
+  private MigrationStatus.GroupMove move(String... consumes) throws IOException {
+    return status()
+        .moveGroup(source.connect(), List.of(), "billing", List.of(consumes), Duration.ZERO);
   }
 
   private List<String> waitsFor(boolean consumed) throws IOException {

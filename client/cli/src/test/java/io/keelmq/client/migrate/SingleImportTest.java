@@ -96,7 +96,10 @@ class SingleImportTest extends ImportRig {
     admin().createConsumerGroup("billing", ConsumerGroupKind.LEASE);
     admin().seek("billing", "orders", Map.of(0, StartAt.offset(1), 1, StartAt.offset(0)));
 
-    assertEquals(new Result(7, 1, 0, 0, 1), copy());
+    assertEquals(new Result(7, 1, 0, 0, 0), copy());
+    report.assertHas("keelmq group unsubscribe");
+    admin().unsubscribe("billing", "orders", false);
+    assertEquals(new Result(0, 8, 0, 0, 1), copy());
 
     assertEquals("a100 a101 a102 a103", bodies("orders", 0));
     assertEquals(Map.of(0, 3L, 1, 3L), offsets("billing"));
@@ -110,6 +113,9 @@ class SingleImportTest extends ImportRig {
     assertEquals(1, copy().groupsMoved());
 
     assertEquals(Map.of(0, 3L, 1, 3L), offsets("billing"));
+    commit("billing", 104);
+    assertEquals(1, copy().groupsMoved());
+    assertEquals(Map.of(0, 4L, 1, 4L), offsets("billing"));
   }
 
   @Test
@@ -122,6 +128,22 @@ class SingleImportTest extends ImportRig {
 
     assertEquals(0, copy().groupsMoved());
 
+    assertEquals(2, lag("billing"));
+  }
+
+  @Test
+  void leavesAGroupAloneThatWasResetOrHasSubscribedAgain() throws IOException {
+    fill(4);
+    copy();
+    admin().seek("billing", "orders", Map.of(0, StartAt.offset(0), 1, StartAt.offset(1)));
+    assertEquals(0, copy().groupsMoved());
+    assertEquals(7, lag("billing"));
+
+    admin().unsubscribe("billing", "orders", true);
+    consume("billing", 8);
+    fill(1);
+    commit("billing", 105);
+    assertEquals(0, copy().groupsMoved());
     assertEquals(2, lag("billing"));
   }
 
