@@ -203,7 +203,7 @@ class ArchitectureTest {
           client.cli                    client client.cli.access client.cli.base client.cli.bench
           client.cli                    client.cli.cluster client.cli.messages client.cli.topics
           client.cli                    client.definitions client.migrate common v1
-          client.cli                    client.migrate.plan client.migrate.rocketmq
+          client.cli                    client.migrate.plan client.migrate.rocketmq client.migrate.source
           client.cli.access             access client client.cli.base common edge.guard server.tls
           client.cli.access             v1
           client.cli.base               client client.bulk client.doctor common tls v1
@@ -217,10 +217,16 @@ class ArchitectureTest {
           client.definitions            access client client.json common route v1
           client.doctor                 client common v1
           client.json                   remoting
-          client.migrate                client client.migrate.rocketmq common route v1
+          client.migrate                client client.migrate.copy client.migrate.pending
+          client.migrate                client.migrate.rocketmq client.migrate.source route v1
+          client.migrate.copy           client client.migrate.rocketmq client.migrate.source
+          client.migrate.copy           common route v1
+          client.migrate.pending        client client.migrate.copy client.migrate.rocketmq
+          client.migrate.pending        client.migrate.source v1
           client.migrate.plan           access client client.definitions client.migrate.rocketmq
           client.migrate.plan           common remoting route v1
           client.migrate.rocketmq       common remoting v1
+          client.migrate.source         client client.migrate.rocketmq v1
           client.otel                   client
           client.publish                client client.route common route v1
           client.read                   client client.route common route v1
@@ -266,7 +272,7 @@ class ArchitectureTest {
           com.google.protobuf.   broker.serve.rocketmq.wire broker.serve.rpc broker.sizes
           com.google.protobuf.   broker.state.codec client client.consume client.json client.publish
           com.google.protobuf.   client.read common edge.guard remoting remoting.transport
-          com.google.protobuf.   client.migrate client.migrate.rocketmq
+          com.google.protobuf.   client.migrate.copy client.migrate.pending client.migrate.rocketmq
           com.google.protobuf.   broker.serve.remoting.pop
           com.github.luben.      broker.serve.remoting.message broker.state.codec
           net.jpountz.           broker.serve.remoting.message broker.state.codec

@@ -1,6 +1,12 @@
 package io.keelmq.client.migrate;
 
 import io.keelmq.client.KeelException;
+import io.keelmq.client.migrate.copy.QueueCopy;
+import io.keelmq.client.migrate.copy.TopicImport;
+import io.keelmq.client.migrate.pending.FailureTopic;
+import io.keelmq.client.migrate.source.Pace;
+import io.keelmq.client.migrate.source.SourceQueue;
+import io.keelmq.client.migrate.source.Survey;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;

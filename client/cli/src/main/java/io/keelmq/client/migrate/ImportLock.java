@@ -4,6 +4,8 @@ import io.keelmq.client.Consumer;
 import io.keelmq.client.KeelClient;
 import io.keelmq.client.KeelException;
 import io.keelmq.client.RequestRejected;
+import io.keelmq.client.migrate.copy.Journal;
+import io.keelmq.client.migrate.source.ImportReport;
 import io.keelmq.v1.Code;
 import io.keelmq.v1.ConsumerGroup;
 import java.io.IOException;

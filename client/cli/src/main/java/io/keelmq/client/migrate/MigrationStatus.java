@@ -2,8 +2,16 @@ package io.keelmq.client.migrate;
 
 import io.keelmq.client.KeelClient;
 import io.keelmq.client.RequestRejected;
+import io.keelmq.client.migrate.copy.Checkpoint;
+import io.keelmq.client.migrate.copy.Journal;
+import io.keelmq.client.migrate.copy.Subscribers;
 import io.keelmq.client.migrate.rocketmq.Rocketmq;
 import io.keelmq.client.migrate.rocketmq.Rocketmq.Range;
+import io.keelmq.client.migrate.source.NotInSource;
+import io.keelmq.client.migrate.source.Pace;
+import io.keelmq.client.migrate.source.SourceCursor;
+import io.keelmq.client.migrate.source.SourceQueue;
+import io.keelmq.client.migrate.source.Survey;
 import io.keelmq.route.QueueChains;
 import io.keelmq.v1.Code;
 import io.keelmq.v1.ConsumerGroupDescription;

@@ -1,8 +1,20 @@
 package io.keelmq.client.migrate;
 
 import io.keelmq.client.RequestRejected;
-import io.keelmq.client.migrate.Omission.Kind;
+import io.keelmq.client.migrate.copy.Handover;
+import io.keelmq.client.migrate.copy.QueueCopy;
+import io.keelmq.client.migrate.copy.Sides;
+import io.keelmq.client.migrate.copy.TopicImport;
+import io.keelmq.client.migrate.copy.Workers;
+import io.keelmq.client.migrate.pending.FailureTopic;
+import io.keelmq.client.migrate.pending.RocketmqBacklog;
 import io.keelmq.client.migrate.rocketmq.Rocketmq.Range;
+import io.keelmq.client.migrate.source.ImportReport;
+import io.keelmq.client.migrate.source.Omission;
+import io.keelmq.client.migrate.source.Omission.Kind;
+import io.keelmq.client.migrate.source.Pace;
+import io.keelmq.client.migrate.source.SourceQueue;
+import io.keelmq.client.migrate.source.Survey;
 import io.keelmq.v1.TopicType;
 import java.io.IOException;
 import java.util.ArrayList;

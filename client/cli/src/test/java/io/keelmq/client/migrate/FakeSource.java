@@ -1,10 +1,13 @@
 package io.keelmq.client.migrate;
 
 import com.google.protobuf.ByteString;
+import io.keelmq.client.migrate.pending.DelayedMessages;
+import io.keelmq.client.migrate.pending.TimerLog;
 import io.keelmq.client.migrate.rocketmq.Answer;
 import io.keelmq.client.migrate.rocketmq.Rocketmq;
 import io.keelmq.client.migrate.rocketmq.Sdk;
 import io.keelmq.client.migrate.rocketmq.StoredMessage;
+import io.keelmq.client.migrate.source.SourceQueue;
 import io.keelmq.remoting.MessageQueue;
 import io.keelmq.remoting.RemotingJson;
 import java.io.IOException;

@@ -6,7 +6,13 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.keelmq.client.KeelClient;
 import io.keelmq.client.Producer;
+import io.keelmq.client.migrate.copy.Checkpoint;
+import io.keelmq.client.migrate.copy.Journal;
+import io.keelmq.client.migrate.copy.QueueCopy;
+import io.keelmq.client.migrate.copy.Sides;
 import io.keelmq.client.migrate.rocketmq.Rocketmq.Range;
+import io.keelmq.client.migrate.source.SourceCursor;
+import io.keelmq.client.migrate.source.SourceQueue;
 import io.keelmq.client.testing.FakeGroup;
 import java.io.IOException;
 import java.time.Duration;

@@ -2,7 +2,9 @@ package io.keelmq.client.migrate;
 
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.keelmq.client.migrate.Omission.Kind;
+import io.keelmq.client.migrate.source.ImportReport;
+import io.keelmq.client.migrate.source.Omission;
+import io.keelmq.client.migrate.source.Omission.Kind;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Map;

@@ -5,9 +5,12 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.ByteString;
 import io.keelmq.client.StartAt;
-import io.keelmq.client.migrate.ImportReport.Result;
-import io.keelmq.client.migrate.Omission.Kind;
+import io.keelmq.client.migrate.copy.TargetQueue;
+import io.keelmq.client.migrate.copy.Workers;
 import io.keelmq.client.migrate.rocketmq.StoredMessage;
+import io.keelmq.client.migrate.source.ImportReport.Result;
+import io.keelmq.client.migrate.source.Omission.Kind;
+import io.keelmq.client.migrate.source.SourceQueue;
 import io.keelmq.testing.Progress;
 import io.keelmq.v1.ConsumerGroup;
 import io.keelmq.v1.ConsumerGroupKind;

@@ -1,6 +1,7 @@
-package io.keelmq.client.migrate;
+package io.keelmq.client.migrate.pending;
 
 import io.keelmq.client.migrate.rocketmq.StoredMessage;
+import io.keelmq.client.migrate.source.Survey;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
@@ -10,7 +11,7 @@ import java.util.stream.Stream;
  * A topic in which RocketMQ keeps the messages of {@code topic} that {@code group} has failed to
  * consume.
  */
-record FailureTopic(String name, String group, String topic) {
+public record FailureTopic(String name, String group, String topic) {
   static final String RETRIES = "%RETRY%";
   static final String DEAD_LETTERS = "%DLQ%";
 
@@ -18,7 +19,7 @@ record FailureTopic(String name, String group, String topic) {
    * Those that exist. A push consumer has one retry topic, and a POP consumer one for each topic,
    * in two forms.
    */
-  static List<FailureTopic> of(Survey survey, Collection<String> topics) {
+  public static List<FailureTopic> of(Survey survey, Collection<String> topics) {
     var found = new ArrayList<FailureTopic>();
     for (String topic : topics) {
       for (String group : survey.groupsOf(topic)) {

@@ -1,11 +1,11 @@
-package io.keelmq.client.migrate;
+package io.keelmq.client.migrate.source;
 
 import java.io.IOException;
 
 /** A binary search over offsets. */
-final class Bisection {
+public final class Bisection {
   @FunctionalInterface
-  interface Probe {
+  public interface Probe {
     boolean holdsAt(long offset) throws IOException;
   }
 
@@ -14,7 +14,7 @@ final class Bisection {
   /**
    * The offset from which the probe holds; {@code toOffset}, which is exclusive, if it never does.
    */
-  static long first(long fromOffset, long toOffset, Probe probe) throws IOException {
+  public static long first(long fromOffset, long toOffset, Probe probe) throws IOException {
     long low = fromOffset;
     for (long high = toOffset; low < high; ) {
       long middle = low + (high - low) / 2;

@@ -1,4 +1,4 @@
-package io.keelmq.client.migrate;
+package io.keelmq.client.migrate.copy;
 
 import io.keelmq.client.KeelException;
 import io.keelmq.common.Daemons;
@@ -12,12 +12,12 @@ import java.util.concurrent.Executors;
 import java.util.function.BiConsumer;
 
 /** The threads on which an import works side by side. For one caller. */
-final class Workers implements AutoCloseable {
+public final class Workers implements AutoCloseable {
   /** Each has one page and one unpacked message in memory. */
   private static final int THREADS = 8;
 
   @FunctionalInterface
-  interface Task<T> {
+  public interface Task<T> {
     void run(T item) throws IOException;
   }
 
@@ -25,7 +25,7 @@ final class Workers implements AutoCloseable {
       Executors.newFixedThreadPool(THREADS, Daemons.named("keelmq-import"));
 
   /** Waits for a future, and throws its failure as it is. */
-  static <T> T join(CompletableFuture<T> future) {
+  public static <T> T join(CompletableFuture<T> future) {
     try {
       return future.join();
     } catch (CompletionException e) {
@@ -34,7 +34,7 @@ final class Workers implements AutoCloseable {
   }
 
   /** Waits for all items. One that fails does not stop the others. */
-  <T> void each(Collection<T> items, Task<T> task, BiConsumer<T, Exception> failed) {
+  public <T> void each(Collection<T> items, Task<T> task, BiConsumer<T, Exception> failed) {
     var running = new ArrayList<CompletableFuture<Void>>();
     for (T item : items) {
       running.add(

@@ -1,4 +1,4 @@
-package io.keelmq.client.migrate;
+package io.keelmq.client.migrate.copy;
 
 import io.keelmq.client.Inspector;
 import io.keelmq.v1.FindMessagesRequest;
@@ -8,8 +8,8 @@ import java.util.List;
 import java.util.Optional;
 
 /** Looks at the messages in a queue of KeelMQ, without their bodies. */
-record TargetQueue(Inspector inspector, String topic, int number) {
-  static FindMessagesRequest.Builder from(String topic, int queue, long offset) {
+public record TargetQueue(Inspector inspector, String topic, int number) {
+  public static FindMessagesRequest.Builder from(String topic, int queue, long offset) {
     return FindMessagesRequest.newBuilder()
         .setTopic(topic)
         .setQueue(queue)

@@ -1,8 +1,16 @@
-package io.keelmq.client.migrate;
+package io.keelmq.client.migrate.pending;
 
 import io.keelmq.client.Imports;
+import io.keelmq.client.migrate.copy.Checkpoint;
+import io.keelmq.client.migrate.copy.Copies;
+import io.keelmq.client.migrate.copy.Handover;
+import io.keelmq.client.migrate.copy.Sides;
+import io.keelmq.client.migrate.copy.Subscribers;
 import io.keelmq.client.migrate.rocketmq.Rocketmq.Range;
 import io.keelmq.client.migrate.rocketmq.StoredMessage;
+import io.keelmq.client.migrate.source.SourceCursor;
+import io.keelmq.client.migrate.source.SourceQueue;
+import io.keelmq.client.migrate.source.Survey;
 import io.keelmq.v1.FindMessagesRequest;
 import io.keelmq.v1.FindMessagesResponse;
 import io.keelmq.v1.FoundMessage;
@@ -15,7 +23,7 @@ import java.util.Optional;
 import java.util.function.Predicate;
 
 /** Copies retries and dead letters. Thread-safe for different {@link FailureTopic}s. */
-final class FailedMessages {
+public final class FailedMessages {
   /** Each message takes a call of its own, and the other queues wait meanwhile. */
   private static final int TURN_MESSAGES = 128;
 
@@ -25,7 +33,7 @@ final class FailedMessages {
   private final Sides sides;
   private final Survey survey;
 
-  FailedMessages(Sides sides, Survey survey) {
+  public FailedMessages(Sides sides, Survey survey) {
     this.sides = sides;
     this.survey = survey;
   }
@@ -37,7 +45,7 @@ final class FailedMessages {
    * @param finishing true: also the retries of a group that has not moved
    * @return the messages that are left for further turns
    */
-  long copy(FailureTopic failures, boolean finishing) throws IOException {
+  public long copy(FailureTopic failures, boolean finishing) throws IOException {
     long left = 0;
     for (var measured : survey.measure(failures.name()).entrySet()) {
       SourceQueue queue = measured.getKey();
@@ -148,10 +156,8 @@ final class FailedMessages {
 
   private boolean hasMoved(FailureTopic failures, String broker) throws IOException {
     return sides.source().consumers(broker, failures.group()).isEmpty()
-        && !GroupImport.in(
-                failures.topic(),
-                sides.client().admin().describeConsumerGroup(failures.group()).getQueuesList())
-            .isEmpty();
+        && sides.client().admin().describeConsumerGroup(failures.group()).getQueuesList().stream()
+            .anyMatch(queue -> queue.getTopic().equals(failures.topic()));
   }
 
   /**

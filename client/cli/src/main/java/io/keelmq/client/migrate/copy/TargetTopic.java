@@ -1,4 +1,4 @@
-package io.keelmq.client.migrate;
+package io.keelmq.client.migrate.copy;
 
 import io.keelmq.client.Admin;
 import io.keelmq.client.RequestRejected;
@@ -20,11 +20,11 @@ import java.util.TreeMap;
  * @param queueCount with the queues of removed broker groups, which the chains lack
  * @param chains each with its oldest queue first
  */
-record TargetTopic(int queueCount, List<List<QueueState>> chains) {
+public record TargetTopic(int queueCount, List<List<QueueState>> chains) {
   /**
    * @throws RequestRejected also if the brokers do not describe all queues
    */
-  static TargetTopic describe(Admin admin, String topic) {
+  public static TargetTopic describe(Admin admin, String topic) {
     TopicDescription found = admin.describeTopic(topic);
     TopicLayout layout = TopicLayout.of(found, "first");
     Map<Integer, QueueState> states = new HashMap<>();

@@ -1,9 +1,16 @@
-package io.keelmq.client.migrate;
+package io.keelmq.client.migrate.pending;
 
 import io.keelmq.client.Receipt;
 import io.keelmq.client.RequestRejected;
+import io.keelmq.client.migrate.copy.Checkpoint;
+import io.keelmq.client.migrate.copy.Copies;
+import io.keelmq.client.migrate.copy.Sides;
+import io.keelmq.client.migrate.copy.Workers;
 import io.keelmq.client.migrate.rocketmq.Rocketmq.Range;
 import io.keelmq.client.migrate.rocketmq.StoredMessage;
+import io.keelmq.client.migrate.source.SourceCursor;
+import io.keelmq.client.migrate.source.SourceQueue;
+import io.keelmq.client.migrate.source.Survey;
 import io.keelmq.v1.Message;
 import io.keelmq.v1.SendRequest;
 import java.io.IOException;
@@ -111,7 +118,7 @@ final class DelayQueueCopy implements SourceCursor.Sink {
   public void take(StoredMessage message) throws IOException {
     String topic = TimerLog.realTopic(message);
     if (topic.isEmpty()) {
-      throw new Copies.Unreadable(new IOException("it does not name its topic"));
+      throw new SourceCursor.Unreadable(new IOException("it does not name its topic"));
     }
     if (topic.startsWith(FailureTopic.RETRIES) && !deleted.contains(topic)) {
       requireSurveyed(topic, message);

@@ -1,8 +1,10 @@
-package io.keelmq.client.migrate;
+package io.keelmq.client.migrate.copy;
 
 import com.google.protobuf.UnsafeByteOperations;
 import io.keelmq.client.OutgoingMessage;
 import io.keelmq.client.migrate.rocketmq.StoredMessage;
+import io.keelmq.client.migrate.source.SourceCursor;
+import io.keelmq.client.migrate.source.SourceQueue;
 import io.keelmq.v1.FoundMessage;
 import io.keelmq.v1.Message;
 import java.io.IOException;
@@ -17,7 +19,7 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /** Turns messages of RocketMQ into those of KeelMQ, and reads the marks on such copies. */
-final class Copies {
+public final class Copies {
   /** The property with {@code broker/queue@offset}. */
   private static final String ORIGIN = "keelmq.imported_from";
 
@@ -46,18 +48,9 @@ final class Copies {
 
   private static final Pattern NUMBER = Pattern.compile("\\d{1,18}");
 
-  /** The message cannot be decoded or decompressed. */
-  static final class Unreadable extends IOException {
-    private static final long serialVersionUID = 1;
-
-    Unreadable(IOException cause) {
-      super(cause.getMessage(), cause);
-    }
-  }
-
   private Copies() {}
 
-  static Message of(SourceQueue queue, StoredMessage from) throws Unreadable {
+  public static Message of(SourceQueue queue, StoredMessage from) throws SourceCursor.Unreadable {
     Map<String, String> properties = from.properties();
     Message.Builder copy =
         Message.newBuilder()
@@ -88,7 +81,7 @@ final class Copies {
     try {
       return copy.setBody(UnsafeByteOperations.unsafeWrap(from.body().unpack())).build();
     } catch (IOException e) {
-      throw new Unreadable(e);
+      throw new SourceCursor.Unreadable(e);
     }
   }
 
@@ -111,11 +104,11 @@ final class Copies {
   }
 
   /** Tells a broker which message a send copies, so that it recognizes a repeat. */
-  static String identity(SourceQueue queue, StoredMessage message) {
+  public static String identity(SourceQueue queue, StoredMessage message) {
     return "import-" + digest(queue.describe(message.offset()) + " " + message.storeMillis());
   }
 
-  static UUID digest(String text) {
+  public static UUID digest(String text) {
     return UUID.nameUUIDFromBytes(text.getBytes(StandardCharsets.UTF_8));
   }
 
@@ -155,7 +148,7 @@ final class Copies {
   }
 
   /** 0 if the property is missing, negative or not a number. */
-  static long number(StoredMessage message, String property) {
+  public static long number(StoredMessage message, String property) {
     return number(message.properties().getOrDefault(property, "")).orElse(0);
   }
 

@@ -1,11 +1,11 @@
-package io.keelmq.client.migrate;
+package io.keelmq.client.migrate.source;
 
 import io.keelmq.client.RequestRejected;
-import io.keelmq.client.migrate.Omission.Kind;
 import io.keelmq.client.migrate.rocketmq.Page;
 import io.keelmq.client.migrate.rocketmq.Rocketmq;
 import io.keelmq.client.migrate.rocketmq.Rocketmq.Range;
 import io.keelmq.client.migrate.rocketmq.StoredMessage;
+import io.keelmq.client.migrate.source.Omission.Kind;
 import io.keelmq.v1.Code;
 import java.io.IOException;
 import java.time.Duration;
@@ -21,8 +21,8 @@ import java.util.Set;
  * <p>RocketMQ can lose its newest messages in a crash, and give their offsets to new ones. So each
  * read begins with the last message of the read before, and compares its store time.
  */
-final class SourceCursor {
-  static final int PAGE_MESSAGES = 256;
+public final class SourceCursor {
+  public static final int PAGE_MESSAGES = 256;
 
   /** The refusals that concern a message, rather than its topic or its sender. */
   private static final Set<Code> BAD_MESSAGE =
@@ -41,27 +41,27 @@ final class SourceCursor {
    * @param offset of the next message
    * @param lastStoreMillis of the message before it; 0 if that is not known
    */
-  record Position(long offset, long lastStoreMillis) {
-    static Position at(long offset) {
+  public record Position(long offset, long lastStoreMillis) {
+    public static Position at(long offset) {
       return new Position(offset, 0);
     }
 
     /** With the store time if the offset is the end of the range. */
-    static Position at(long offset, Range range) {
+    public static Position at(long offset, Range range) {
       return new Position(
           offset, offset == range.endOffset() ? Math.max(0, range.lastStoreMillis()) : 0);
     }
 
-    static Position of(List<Long> numbers) {
+    public static Position of(List<Long> numbers) {
       return new Position(numbers.get(0), numbers.get(1));
     }
 
-    List<Long> numbers() {
+    public List<Long> numbers() {
       return List.of(offset, lastStoreMillis);
     }
 
     /** The messages of the range that are not read; at least 1 if some have replaced lost ones. */
-    long lag(Range range) {
+    public long lag(Range range) {
       if (offset < range.endOffset()) {
         return range.endOffset() - offset;
       }
@@ -70,11 +70,20 @@ final class SourceCursor {
   }
 
   @FunctionalInterface
-  interface Sink {
+  public interface Sink {
     void take(StoredMessage message) throws IOException;
 
     /** The messages from this offset on are other ones than before. They come next. */
     default void replacedFrom(long offset) throws IOException {}
+  }
+
+  /** The message cannot be decoded or decompressed. */
+  public static final class Unreadable extends IOException {
+    private static final long serialVersionUID = 1;
+
+    public Unreadable(IOException cause) {
+      super(cause.getMessage(), cause);
+    }
   }
 
   private final Rocketmq source;
@@ -84,7 +93,7 @@ final class SourceCursor {
   private long missed;
   private long skipped;
 
-  SourceCursor(Rocketmq source, SourceQueue queue, Position position, ImportReport report) {
+  public SourceCursor(Rocketmq source, SourceQueue queue, Position position, ImportReport report) {
     this.source = source;
     this.queue = queue;
     this.position = position;
@@ -95,7 +104,7 @@ final class SourceCursor {
    * Reads whole pages, up to the end of the range or until it has read {@code enough} messages. It
    * stops before a message that fails.
    */
-  void read(Range range, int enough, Sink sink) throws IOException {
+  public void read(Range range, int enough, Sink sink) throws IOException {
     deletedBefore(range.firstOffset());
     for (int count = 0; count < enough && position.lag(range) > 0; ) {
       Page page = nextPage(range, sink);
@@ -118,7 +127,7 @@ final class SourceCursor {
   }
 
   /** The first offset before the position whose message RocketMQ has lost, if there is one. */
-  OptionalLong firstLost(Range range) throws IOException {
+  public OptionalLong firstLost(Range range) throws IOException {
     long last = position.offset() - 1;
     boolean lost =
         last >= range.endOffset()
@@ -129,24 +138,24 @@ final class SourceCursor {
         : OptionalLong.empty();
   }
 
-  Position position() {
+  public Position position() {
     return position;
   }
 
-  void moveTo(Position other) {
+  public void moveTo(Position other) {
     position = other;
   }
 
-  long missed() {
+  public long missed() {
     return missed;
   }
 
-  long skipped() {
+  public long skipped() {
     return skipped;
   }
 
   /** Returns only if the refusal concerns the message, and the operator accepts its loss. */
-  void refused(long offset, RequestRejected refusal) throws IOException {
+  public void refused(long offset, RequestRejected refusal) throws IOException {
     if (!BAD_MESSAGE.contains(refusal.code())) {
       throw refusal;
     }
@@ -192,7 +201,7 @@ final class SourceCursor {
   private void offer(StoredMessage message, Sink sink) throws IOException {
     try {
       sink.take(message);
-    } catch (Copies.Unreadable e) {
+    } catch (Unreadable e) {
       skipOrStop(Kind.UNREADABLE, message.offset(), e);
     } catch (RequestRejected e) {
       refused(message.offset(), e);

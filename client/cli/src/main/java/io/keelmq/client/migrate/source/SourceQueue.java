@@ -1,18 +1,18 @@
-package io.keelmq.client.migrate;
+package io.keelmq.client.migrate.source;
 
 /** A queue of RocketMQ. */
-record SourceQueue(String topic, String broker, int number) {
+public record SourceQueue(String topic, String broker, int number) {
   /** Identifies the queue within its topic. */
-  String name() {
+  public String name() {
     return broker + "/" + number;
   }
 
-  String at(long offset) {
+  public String at(long offset) {
     return name() + "@" + offset;
   }
 
   /** Names a message for the operator. */
-  String describe(long offset) {
+  public String describe(long offset) {
     return "topic " + topic + ", " + at(offset);
   }
 }

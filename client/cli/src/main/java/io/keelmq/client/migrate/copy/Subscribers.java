@@ -1,17 +1,18 @@
-package io.keelmq.client.migrate;
+package io.keelmq.client.migrate.copy;
 
+import io.keelmq.client.migrate.source.Survey;
 import java.util.List;
 
 /**
  * The groups that are known to consume a topic in RocketMQ, but have no offset in it. RocketMQ
  * forgets them when their consumers stop, so the journal keeps them.
  */
-record Subscribers(Journal journal) {
+public record Subscribers(Journal journal) {
   /** The keys do not begin with the topic, so they stay when that is created here. */
   private static final String KEY = "* subscriber ";
 
   /** Returns false if the survey knows this already, or the topic is not imported. */
-  boolean remember(Survey survey, String group, String topic) {
+  public boolean remember(Survey survey, String group, String topic) {
     boolean unknown = survey.topics().containsKey(topic) && !survey.groupsOf(topic).contains(group);
     if (unknown) {
       journal.put(KEY + topic + " " + group, List.of(1L));
@@ -19,7 +20,7 @@ record Subscribers(Journal journal) {
     return unknown;
   }
 
-  void addTo(Survey survey) {
+  public void addTo(Survey survey) {
     for (String key : journal.below(KEY).keySet()) {
       String[] topicAndGroup = key.split(" ", 2);
       survey.addSubscriber(topicAndGroup[1], topicAndGroup[0]);

@@ -1,6 +1,7 @@
-package io.keelmq.client.migrate;
+package io.keelmq.client.migrate.copy;
 
 import io.keelmq.client.migrate.rocketmq.StoredMessage;
+import io.keelmq.client.migrate.source.SourceQueue;
 import io.keelmq.v1.FoundMessage;
 import java.util.ArrayDeque;
 import java.util.Optional;

@@ -1,4 +1,4 @@
-package io.keelmq.client.migrate;
+package io.keelmq.client.migrate.copy;
 
 import com.google.protobuf.ByteString;
 import io.keelmq.client.KeelClient;
@@ -33,8 +33,8 @@ import java.util.stream.Stream;
  * <p>An entry is written after the copies that it covers are stored. So an entry that is old, or
  * that arrives late from a crashed import, repeats work but loses nothing.
  */
-final class Journal {
-  static final String TOPIC = "keelmq-import";
+public final class Journal {
+  public static final String TOPIC = "keelmq-import";
 
   private static final String FORMAT = "keelmq import journal 1";
   private static final int LINES_PER_MESSAGE = 1_000;
@@ -54,30 +54,30 @@ final class Journal {
   private final Set<Integer> queuesWithLines = new HashSet<>();
   private long storedLines;
 
-  Journal(KeelClient client, boolean stored) {
+  public Journal(KeelClient client, boolean stored) {
     this.client = client;
     this.stored = stored;
   }
 
   /** Without the topic, the journal is only in memory. It is empty until {@link #read}. */
-  static Journal of(KeelClient client) {
+  public static Journal of(KeelClient client) {
     return new Journal(
         client, client.admin().topics().stream().anyMatch(topic -> topic.getTopic().equals(TOPIC)));
   }
 
-  static Journal create(KeelClient client) {
+  public static Journal create(KeelClient client) {
     if (!of(client).isStored()) {
       client.admin().createTopic(TOPIC, 1);
     }
     return new Journal(client, true);
   }
 
-  boolean isStored() {
+  public boolean isStored() {
     return stored;
   }
 
   /** Reads what was written since the last call. */
-  synchronized void read() throws IOException {
+  public synchronized void read() throws IOException {
     for (QueueState state : stored ? queues() : List.<QueueState>of()) {
       int queue = state.getQueue();
       for (boolean complete = false; !complete; ) {
@@ -96,12 +96,12 @@ final class Journal {
     }
   }
 
-  synchronized Optional<List<Long>> get(String key) {
+  public synchronized Optional<List<Long>> get(String key) {
     return Optional.ofNullable(table.get(key));
   }
 
   /** The entries whose keys begin with the prefix, by the rest of their keys. */
-  synchronized SortedMap<String, List<Long>> below(String prefix) {
+  public synchronized SortedMap<String, List<Long>> below(String prefix) {
     var found = new TreeMap<String, List<Long>>();
     table
         .subMap(prefix, prefix + Character.MAX_VALUE)
@@ -109,20 +109,20 @@ final class Journal {
     return found;
   }
 
-  synchronized void put(String key, List<Long> numbers) {
+  public synchronized void put(String key, List<Long> numbers) {
     if (!numbers.equals(table.put(key, numbers))) {
       changed.add(key);
     }
   }
 
-  synchronized void removeBelow(String prefix) {
+  public synchronized void removeBelow(String prefix) {
     Set<String> keys = table.subMap(prefix, prefix + Character.MAX_VALUE).keySet();
     changed.addAll(keys);
     keys.clear();
   }
 
   /** Returns when all changes are stored. After a failure, the next call writes them again. */
-  synchronized void flush() {
+  public synchronized void flush() {
     if (stored && !changed.isEmpty()) {
       write(changed);
       // After a move, the table must not depend on the old broker group.

@@ -1,9 +1,14 @@
-package io.keelmq.client.migrate;
+package io.keelmq.client.migrate.pending;
 
 import com.google.protobuf.ByteString;
+import io.keelmq.client.migrate.copy.Handover;
+import io.keelmq.client.migrate.copy.Sides;
 import io.keelmq.client.migrate.rocketmq.Rocketmq;
 import io.keelmq.client.migrate.rocketmq.Rocketmq.Range;
 import io.keelmq.client.migrate.rocketmq.StoredMessage;
+import io.keelmq.client.migrate.source.Pace;
+import io.keelmq.client.migrate.source.SourceQueue;
+import io.keelmq.client.migrate.source.Survey;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -20,8 +25,8 @@ import java.util.stream.Collectors;
  * The messages that wait for their time on one broker of RocketMQ: it makes their {@link Handover},
  * and copies those that are handed over. For one thread at a time.
  */
-final class DelayedMessages {
-  static final String LEVELS = "SCHEDULE_TOPIC_XXXX";
+public final class DelayedMessages {
+  public static final String LEVELS = "SCHEDULE_TOPIC_XXXX";
 
   private static final int GET_TIMER_CHECKPOINT = 60;
 
@@ -43,7 +48,7 @@ final class DelayedMessages {
 
   private long arrived;
 
-  DelayedMessages(Sides sides, String broker) {
+  public DelayedMessages(Sides sides, String broker) {
     this.sides = sides;
     this.source = sides.source();
     this.broker = broker;
@@ -55,7 +60,7 @@ final class DelayedMessages {
    *
    * @return the number of waiting messages that cannot be handed over
    */
-  long handOver(Survey survey, Collection<String> topics, Pace pace) throws IOException {
+  public long handOver(Survey survey, Collection<String> topics, Pace pace) throws IOException {
     Map<String, String> settings = source.settings(broker);
     boolean hasTimers =
         "true".equals(settings.get("timerWheelEnable"))
@@ -90,7 +95,7 @@ final class DelayedMessages {
   }
 
   /** Copies all messages of the topics that are handed over. */
-  void copy(Survey survey, Collection<String> topics) throws IOException {
+  public void copy(Survey survey, Collection<String> topics) throws IOException {
     Map<String, Handover> handovers = handovers(topics);
     if (handovers.isEmpty()) {
       return;
@@ -135,7 +140,7 @@ final class DelayedMessages {
   }
 
   /** The copied messages that RocketMQ has got since {@link #handOver}. */
-  long arrived() {
+  public long arrived() {
     return arrived;
   }
 

@@ -1,6 +1,10 @@
-package io.keelmq.client.migrate;
+package io.keelmq.client.migrate.pending;
 
+import io.keelmq.client.migrate.copy.Journal;
+import io.keelmq.client.migrate.copy.Sides;
 import io.keelmq.client.migrate.rocketmq.Rocketmq.Range;
+import io.keelmq.client.migrate.source.SourceCursor;
+import io.keelmq.client.migrate.source.SourceQueue;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -13,12 +17,12 @@ import java.util.OptionalLong;
  * offsets that seem to be consumed. So the import remembers the end that it has seen, and believes
  * the group's offset only up to the first message that was ever lost.
  */
-record FailureProgress(Sides sides, FailureTopic failures, SourceQueue queue) {
+public record FailureProgress(Sides sides, FailureTopic failures, SourceQueue queue) {
   private static final String COPIED = "failed";
   private static final String SEEN = "seen";
 
   /** Makes the import copy again all retries that the group has not consumed in RocketMQ. */
-  static void forgetRetries(Journal journal, String group, String topic) {
+  public static void forgetRetries(Journal journal, String group, String topic) {
     journal.removeBelow(String.join(" ", topic, COPIED, group, FailureTopic.RETRIES));
   }
 

@@ -1,8 +1,13 @@
-package io.keelmq.client.migrate;
+package io.keelmq.client.migrate.copy;
 
 import io.keelmq.client.Admin;
 import io.keelmq.client.RequestRejected;
 import io.keelmq.client.migrate.rocketmq.Rocketmq.Range;
+import io.keelmq.client.migrate.source.Bisection;
+import io.keelmq.client.migrate.source.ImportReport;
+import io.keelmq.client.migrate.source.SourceCursor;
+import io.keelmq.client.migrate.source.SourceQueue;
+import io.keelmq.client.migrate.source.Survey;
 import io.keelmq.v1.Code;
 import io.keelmq.v1.QueueState;
 import io.keelmq.v1.TopicType;
@@ -21,7 +26,7 @@ import java.util.stream.Collectors;
  * One topic of an import. It gives each queue of RocketMQ a queue of its own here, and finds where
  * its copy continues. For one thread at a time.
  */
-final class TopicImport {
+public final class TopicImport {
   static final String SHARED = "without --follow or --finish, an import needs the topic for itself";
 
   /** A topic without new messages is measured less and less often, down to every tenth round. */
@@ -36,35 +41,35 @@ final class TopicImport {
   private long quietRounds;
   private boolean checked;
 
-  TopicImport(Sides sides, String topic) {
+  public TopicImport(Sides sides, String topic) {
     this.sides = sides;
     this.topic = topic;
   }
 
-  String name() {
+  public String name() {
     return topic;
   }
 
   /** Counts a round, and returns whether it should measure this topic. */
-  boolean isDue() {
+  public boolean isDue() {
     quietRounds++;
     return quietRounds % Math.min(MAX_SKIPPED_ROUNDS, 1 + quietRounds / QUIET_ROUNDS_PER_SKIP) == 0;
   }
 
   /** The next {@link #aimAt} compares the checkpoints with the topic here. */
-  void checkAgain() {
+  public void checkAgain() {
     checked = false;
   }
 
   /** The queues that can be read, with their present ranges. */
-  Map<SourceQueue, Range> measure(Survey survey) throws IOException {
+  public Map<SourceQueue, Range> measure(Survey survey) throws IOException {
     Map<SourceQueue, Range> ranges = survey.measure(topic);
     ranges.keySet().removeIf(queue -> !survey.isReadable(queue));
     return ranges;
   }
 
   /** Returns the topic's queues here. */
-  TargetTopic createIfMissing(TopicType type, int queueCount) {
+  public TargetTopic createIfMissing(TopicType type, int queueCount) {
     Admin admin = sides.client().admin();
     try {
       return TargetTopic.describe(admin, topic);
@@ -79,7 +84,7 @@ final class TopicImport {
   }
 
   /** Prepares the copying up to the ends of the ranges. The journal must be flushed before it. */
-  void aimAt(Map<SourceQueue, Range> ranges, TopicType type) throws IOException {
+  public void aimAt(Map<SourceQueue, Range> ranges, TopicType type) throws IOException {
     measured = List.of();
     if (!ranges.isEmpty() && !(checked && queues.keySet().containsAll(ranges.keySet()))) {
       open(ranges, type);
@@ -104,15 +109,15 @@ final class TopicImport {
   }
 
   /** Those of the last {@link #aimAt}. */
-  List<QueueCopy> queues() {
+  public List<QueueCopy> queues() {
     return measured;
   }
 
-  long lag() {
+  public long lag() {
     return queues.values().stream().mapToLong(QueueCopy::lag).sum();
   }
 
-  ImportReport.Result result(int groupsMoved) {
+  public ImportReport.Result result(int groupsMoved) {
     long copied = measured.stream().mapToLong(QueueCopy::copied).sum();
     return new ImportReport.Result(
         copied,

@@ -1,4 +1,4 @@
-package io.keelmq.client.migrate;
+package io.keelmq.client.migrate.copy;
 
 import io.keelmq.client.migrate.rocketmq.StoredMessage;
 import java.util.List;
@@ -14,10 +14,10 @@ import java.util.stream.Stream;
  * @param levelOffsets for each delay level that is handed over, from level 1: the first offset of
  *     its queue that RocketMQ had not released
  */
-record Handover(long logOffset, long timerMillis, List<Long> levelOffsets) {
-  static final Handover NONE = new Handover(0, 0, List.of());
+public record Handover(long logOffset, long timerMillis, List<Long> levelOffsets) {
+  public static final Handover NONE = new Handover(0, 0, List.of());
 
-  static Handover read(Journal journal, String topic, String broker) {
+  public static Handover read(Journal journal, String topic, String broker) {
     return journal
         .get(key(topic, broker))
         .map(
@@ -26,18 +26,23 @@ record Handover(long logOffset, long timerMillis, List<Long> levelOffsets) {
         .orElse(NONE);
   }
 
-  void write(Journal journal, String topic, String broker) {
+  public void write(Journal journal, String topic, String broker) {
     journal.put(
         key(topic, broker),
         Stream.concat(Stream.of(logOffset, timerMillis), levelOffsets.stream()).toList());
   }
 
-  boolean coversTimer(StoredMessage message) {
-    return timerMillis > 0 && TimerLog.endMillis(message) > timerMillis;
+  /** The due time, rounded down to the broker's precision; 0 without a timer. */
+  public static long timerEndMillis(StoredMessage message) {
+    return Copies.number(message, "TIMER_OUT_MS");
+  }
+
+  public boolean coversTimer(StoredMessage message) {
+    return timerMillis > 0 && timerEndMillis(message) > timerMillis;
   }
 
   /** Whether RocketMQ has released this message into its topic after it was handed over. */
-  boolean coversRelease(StoredMessage message) {
+  public boolean coversRelease(StoredMessage message) {
     if (!message.topic().equals(message.properties().get("REAL_TOPIC"))) {
       return false;
     }

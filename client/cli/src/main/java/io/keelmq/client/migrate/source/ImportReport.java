@@ -1,4 +1,4 @@
-package io.keelmq.client.migrate;
+package io.keelmq.client.migrate.source;
 
 /** The operator's side of an import. Several threads call it. */
 public interface ImportReport {

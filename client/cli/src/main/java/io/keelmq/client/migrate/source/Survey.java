@@ -1,4 +1,4 @@
-package io.keelmq.client.migrate;
+package io.keelmq.client.migrate.source;
 
 import io.keelmq.client.migrate.rocketmq.GroupConfig;
 import io.keelmq.client.migrate.rocketmq.Rocketmq;
@@ -18,7 +18,7 @@ import java.util.TreeSet;
 import java.util.concurrent.ConcurrentHashMap;
 
 /** The topics, groups and offsets that RocketMQ's brokers had at one time. Thread-safe. */
-final class Survey {
+public final class Survey {
   private record Broker(
       Map<String, TopicConfig> topics, Map<String, Map<String, Map<Integer, Long>>> offsets) {}
 
@@ -46,7 +46,7 @@ final class Survey {
    * @param brokers those that must answer; the others still count if one does not
    * @param only the topics to import; empty: all
    */
-  static Survey take(Rocketmq source, Collection<String> brokers, Collection<String> only) {
+  public static Survey take(Rocketmq source, Collection<String> brokers, Collection<String> only) {
     var survey = new Survey(source);
     for (String broker : new TreeSet<>(brokers)) {
       try {
@@ -62,23 +62,23 @@ final class Survey {
   }
 
   /** Those that have answered, sorted. */
-  Set<String> brokers() {
+  public Set<String> brokers() {
     return brokers.keySet();
   }
 
-  Map<String, IOException> unreachable() {
+  public Map<String, IOException> unreachable() {
     return unreachable;
   }
 
   /** The topics to import. */
-  SortedMap<String, TopicType> topics() {
+  public SortedMap<String, TopicType> topics() {
     return topics;
   }
 
   /**
    * @throws NotInSource if RocketMQ lacks one of the topics
    */
-  void require(Collection<String> wanted) {
+  public void require(Collection<String> wanted) {
     for (String topic : wanted) {
       if (!topics.containsKey(topic) && unreachable.isEmpty()) {
         throw new NotInSource(Code.TOPIC_NOT_FOUND, "topic " + topic);
@@ -87,20 +87,20 @@ final class Survey {
   }
 
   /** With RocketMQ's own. */
-  Map<String, TopicConfig> topicsOf(String broker) {
+  public Map<String, TopicConfig> topicsOf(String broker) {
     return brokers.get(broker).topics();
   }
 
-  SortedMap<String, GroupConfig> groups() {
+  public SortedMap<String, GroupConfig> groups() {
     return groups;
   }
 
-  void addSubscriber(String group, String topic) {
+  public void addSubscriber(String group, String topic) {
     subscribers.computeIfAbsent(topic, name -> ConcurrentHashMap.newKeySet()).add(group);
   }
 
   /** Asks for the topics of the group's connected consumers, unless they broadcast. */
-  Set<String> subscriptions(String group) throws IOException {
+  public Set<String> subscriptions(String group) throws IOException {
     var found = new TreeSet<String>();
     askReachable(
         broker ->
@@ -114,7 +114,7 @@ final class Survey {
   }
 
   /** A broker knows only the groups that have consumed from it, so all brokers count. */
-  SortedSet<String> groupsOf(String topic) {
+  public SortedSet<String> groupsOf(String topic) {
     var found = new TreeSet<>(subscribers.getOrDefault(topic, Set.of()));
     brokers
         .values()
@@ -125,7 +125,7 @@ final class Survey {
   }
 
   /** The offset of the next message that the group would get; 0 if it has none. */
-  long committed(String group, SourceQueue queue) {
+  public long committed(String group, SourceQueue queue) {
     return Math.max(
         0, offsets(queue.broker(), queue.topic(), group).getOrDefault(queue.number(), 0L));
   }
@@ -137,7 +137,7 @@ final class Survey {
         : Map.of();
   }
 
-  boolean isReadable(SourceQueue queue) {
+  public boolean isReadable(SourceQueue queue) {
     TopicConfig config = topicsOf(queue.broker()).get(queue.topic());
     return config != null
         && config.isReadable()
@@ -146,7 +146,7 @@ final class Survey {
   }
 
   /** The progress in a lite topic is kept for each name, so its messages cannot be imported. */
-  boolean isLite(String broker, String topic) {
+  public boolean isLite(String broker, String topic) {
     TopicConfig config = topicsOf(broker).get(topic);
     return config != null && "LITE".equals(config.attributes().get("message.type"));
   }
@@ -155,14 +155,14 @@ final class Survey {
    * Asks all reachable brokers for the present ranges of a topic's queues, also closed ones. The
    * order is by broker and number. A broker that does not answer becomes {@link #unreachable}.
    */
-  Map<SourceQueue, Range> measure(String topic) throws IOException {
+  public Map<SourceQueue, Range> measure(String topic) throws IOException {
     var ranges = new LinkedHashMap<SourceQueue, Range>();
     askReachable(broker -> ranges.putAll(measure(broker, topic)));
     return ranges;
   }
 
   /** Empty if the broker does not have the topic. */
-  Map<SourceQueue, Range> measure(String broker, String topic) throws IOException {
+  public Map<SourceQueue, Range> measure(String broker, String topic) throws IOException {
     TopicConfig config = topicsOf(broker).get(topic);
     if (config == null) {
       return Map.of();

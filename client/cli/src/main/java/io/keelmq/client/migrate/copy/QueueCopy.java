@@ -1,10 +1,12 @@
-package io.keelmq.client.migrate;
+package io.keelmq.client.migrate.copy;
 
 import io.keelmq.client.KeelException;
 import io.keelmq.client.OutgoingMessage;
 import io.keelmq.client.Receipt;
 import io.keelmq.client.migrate.rocketmq.Rocketmq.Range;
 import io.keelmq.client.migrate.rocketmq.StoredMessage;
+import io.keelmq.client.migrate.source.SourceCursor;
+import io.keelmq.client.migrate.source.SourceQueue;
 import io.keelmq.v1.Code;
 import io.keelmq.v1.Message;
 import io.keelmq.v1.QueueState;
@@ -21,7 +23,7 @@ import java.util.concurrent.CompletableFuture;
  * commit. The producer's buffer bounds the memory. After a failed send it returns to its
  * checkpoint, as it does after a crash.
  */
-final class QueueCopy implements SourceCursor.Sink {
+public final class QueueCopy implements SourceCursor.Sink {
   /** After this many messages, other queues get their turn and the checkpoint is written. */
   private static final int TURN_MESSAGES = 4_096;
 
@@ -46,7 +48,7 @@ final class QueueCopy implements SourceCursor.Sink {
   private Range range = new Range(0, 0, 0);
   private long copied;
 
-  QueueCopy(Sides sides, Checkpoint start) {
+  public QueueCopy(Sides sides, Checkpoint start) {
     this.sides = sides;
     from = start.from();
     cursor = new SourceCursor(sides.source(), from, start.position(), sides.report());
@@ -60,12 +62,12 @@ final class QueueCopy implements SourceCursor.Sink {
   }
 
   /** Sets how far the next turns go. */
-  void aimAt(Range measured) {
+  public void aimAt(Range measured) {
     range = measured;
   }
 
   /** Sends the copies of one turn. {@link #settle} must follow, also after a failure. */
-  void send() throws IOException {
+  public void send() throws IOException {
     handover = Handover.read(sides.journal(), from.topic(), from.broker());
     try {
       cursor.read(range, TURN_MESSAGES, this);
@@ -79,7 +81,7 @@ final class QueueCopy implements SourceCursor.Sink {
   }
 
   /** Waits for all receipts, and puts the checkpoint into the journal. */
-  void settle() throws IOException {
+  public void settle() throws IOException {
     try {
       confirm(true);
     } catch (IOException e) {
@@ -93,16 +95,16 @@ final class QueueCopy implements SourceCursor.Sink {
     saved.write(sides.journal());
   }
 
-  Checkpoint checkpoint() {
+  public Checkpoint checkpoint() {
     return saved;
   }
 
-  long lag() {
+  public long lag() {
     return saved.position().lag(range);
   }
 
   /** The messages that a consumer at this offset of RocketMQ has not consumed. */
-  long messagesFrom(long offset) {
+  public long messagesFrom(long offset) {
     return Math.max(0, range.endOffset() - Math.max(range.firstOffset(), offset));
   }
 

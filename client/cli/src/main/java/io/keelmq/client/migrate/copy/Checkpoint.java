@@ -1,6 +1,9 @@
-package io.keelmq.client.migrate;
+package io.keelmq.client.migrate.copy;
 
 import io.keelmq.client.Inspector;
+import io.keelmq.client.migrate.source.Bisection;
+import io.keelmq.client.migrate.source.SourceCursor;
+import io.keelmq.client.migrate.source.SourceQueue;
 import java.io.IOException;
 import java.util.Collection;
 import java.util.LinkedHashMap;
@@ -17,7 +20,7 @@ import java.util.TreeSet;
  * @param searchOffset in that queue: copies of later messages can only be here, beyond, or in a
  *     queue that has replaced it
  */
-record Checkpoint(
+public record Checkpoint(
     SourceQueue from,
     int target,
     SourceCursor.Position position,
@@ -36,7 +39,7 @@ record Checkpoint(
    * @param sourceEnd in RocketMQ: one after the original of the last copy
    * @param unbroken this many copies at the end have consecutive originals
    */
-  record Prefix(int queue, long endOffset, long sourceEnd, long unbroken) {
+  public record Prefix(int queue, long endOffset, long sourceEnd, long unbroken) {
     Prefix with(int target, long offset, long sourceOffset) {
       return target == queue && offset == endOffset
           ? new Prefix(
@@ -46,7 +49,7 @@ record Checkpoint(
   }
 
   /** Those of a topic. */
-  static Map<SourceQueue, Checkpoint> read(Journal journal, String topic) {
+  public static Map<SourceQueue, Checkpoint> read(Journal journal, String topic) {
     var found = new LinkedHashMap<SourceQueue, Checkpoint>();
     journal
         .below(topic + KEY)
@@ -78,7 +81,7 @@ record Checkpoint(
    *
    * @param only empty: all topics
    */
-  static Set<String> brokers(Journal journal, Collection<String> only) {
+  public static Set<String> brokers(Journal journal, Collection<String> only) {
     var brokers = new TreeSet<String>();
     Collection<String> topics =
         only.isEmpty()
@@ -139,7 +142,7 @@ record Checkpoint(
    * sourceOffset} on, and all direct sends. It reads messages only if the copies have a gap after
    * that offset.
    */
-  long translate(Inspector inspector, long sourceOffset) throws IOException {
+  public long translate(Inspector inspector, long sourceOffset) throws IOException {
     long distance = Math.max(0, prefix.sourceEnd() - sourceOffset);
     if (distance <= prefix.unbroken()) {
       return prefix.endOffset() - distance;
@@ -159,7 +162,7 @@ record Checkpoint(
   }
 
   /** At most this many copies from before {@code sourceOffset} follow its translation. */
-  long repeated(long sourceOffset) {
+  public long repeated(long sourceOffset) {
     return Math.max(0, Math.min(copies - prefix.endOffset(), sourceOffset - prefix.sourceEnd()));
   }
 }

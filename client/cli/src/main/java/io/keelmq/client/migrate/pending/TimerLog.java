@@ -1,9 +1,13 @@
-package io.keelmq.client.migrate;
+package io.keelmq.client.migrate.pending;
 
+import static io.keelmq.client.migrate.copy.Handover.timerEndMillis;
+
+import io.keelmq.client.migrate.copy.Copies;
 import io.keelmq.client.migrate.rocketmq.Page;
 import io.keelmq.client.migrate.rocketmq.Rocketmq;
 import io.keelmq.client.migrate.rocketmq.Rocketmq.Range;
 import io.keelmq.client.migrate.rocketmq.StoredMessage;
+import io.keelmq.client.migrate.source.SourceCursor;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.HashMap;
@@ -17,8 +21,8 @@ import java.util.UUID;
  * still valid: a later record can recall it, and the broker writes a long timer again every few
  * days. So this class reads the whole queue before any timer is copied. For one thread at a time.
  */
-final class TimerLog {
-  static final String TOPIC = "rmq_sys_wheel_timer";
+public final class TimerLog {
+  public static final String TOPIC = "rmq_sys_wheel_timer";
 
   private static final String RECALLS = "TIMER_DEL_UNIQKEY";
   private static final String REWRITTEN = "TIMER_ROLL_TIMES";
@@ -53,11 +57,6 @@ final class TimerLog {
             / 2;
   }
 
-  /** The due time, rounded down to the broker's precision; 0 without a timer. */
-  static long endMillis(StoredMessage message) {
-    return Copies.number(message, "TIMER_OUT_MS");
-  }
-
   /**
    * Reads the new records of the range.
    *
@@ -75,8 +74,9 @@ final class TimerLog {
       }
       for (StoredMessage timer : page.messages()) {
         if (realTopic(timer).startsWith(RocketmqBacklog.DELIVERIES)) {
-          deliveries += RocketmqBacklog.isDelivery(timer) && endMillis(timer) >= nowMillis ? 1 : 0;
-        } else if (endMillis(timer) > afterMillis) {
+          deliveries +=
+              RocketmqBacklog.isDelivery(timer) && timerEndMillis(timer) >= nowMillis ? 1 : 0;
+        } else if (timerEndMillis(timer) > afterMillis) {
           remember(timer);
         }
       }
@@ -106,7 +106,8 @@ final class TimerLog {
             ? timer.storeMillis() + delayMillis
             : Copies.number(timer, "TIMER_DELIVER_MS");
     // A rewritten timer has a new store time.
-    return Math.max(endMillis(timer), Math.min(asked, endMillis(timer) + precisionMillis));
+    return Math.max(
+        timerEndMillis(timer), Math.min(asked, timerEndMillis(timer) + precisionMillis));
   }
 
   static String realTopic(StoredMessage message) {
@@ -121,7 +122,7 @@ final class TimerLog {
     }
     if (timer.properties().containsKey(RECALLS)) {
       recalled.add(key(timer, timer.properties().get(RECALLS)));
-    } else if (endMillis(timer) - timer.storeMillis() >= longMillis) {
+    } else if (timerEndMillis(timer) - timer.storeMillis() >= longMillis) {
       firstOffsets.putIfAbsent(identity(timer), timer.offset());
     }
   }
@@ -131,6 +132,6 @@ final class TimerLog {
   }
 
   private static UUID key(StoredMessage timer, String name) {
-    return Copies.digest(endMillis(timer) + " " + name);
+    return Copies.digest(timerEndMillis(timer) + " " + name);
   }
 }

@@ -1,10 +1,15 @@
-package io.keelmq.client.migrate;
+package io.keelmq.client.migrate.pending;
 
-import io.keelmq.client.migrate.Omission.Kind;
+import io.keelmq.client.migrate.copy.Handover;
 import io.keelmq.client.migrate.rocketmq.Page;
 import io.keelmq.client.migrate.rocketmq.Rocketmq;
 import io.keelmq.client.migrate.rocketmq.Rocketmq.Range;
 import io.keelmq.client.migrate.rocketmq.StoredMessage;
+import io.keelmq.client.migrate.source.Omission;
+import io.keelmq.client.migrate.source.Omission.Kind;
+import io.keelmq.client.migrate.source.SourceCursor;
+import io.keelmq.client.migrate.source.SourceQueue;
+import io.keelmq.client.migrate.source.Survey;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -14,9 +19,9 @@ import java.util.Map;
 import java.util.TreeSet;
 
 /** Counts the messages of one broker of RocketMQ that an import does not copy. For one thread. */
-final class RocketmqBacklog {
+public final class RocketmqBacklog {
   /** The names of the topics with the expired deliveries of POP begin with this. */
-  static final String DELIVERIES = "rmq_sys_REVIVE_LOG_";
+  public static final String DELIVERIES = "rmq_sys_REVIVE_LOG_";
 
   /** With these settings a broker keeps such messages in RocksDB, and no call counts them. */
   private static final Map<Kind, List<String>> HIDING_SETTINGS =
@@ -32,7 +37,7 @@ final class RocketmqBacklog {
   private final String broker;
   private final List<Omission> found = new ArrayList<>();
 
-  RocketmqBacklog(Rocketmq source, Survey survey, String broker) {
+  public RocketmqBacklog(Rocketmq source, Survey survey, String broker) {
     this.source = source;
     this.survey = survey;
     this.broker = broker;
@@ -43,7 +48,7 @@ final class RocketmqBacklog {
   }
 
   /** The delayed messages and timers that wait, except those that are handed over. */
-  long waiting(Handover handover) throws IOException {
+  public long waiting(Handover handover) throws IOException {
     long waiting = 0;
     if (handover.timerMillis() == 0) {
       Map<String, String> figures = source.figures(broker);
@@ -63,11 +68,11 @@ final class RocketmqBacklog {
     return waiting;
   }
 
-  List<Omission> found() {
+  public List<Omission> found() {
     return found;
   }
 
-  void countTransactions() throws IOException {
+  public void countTransactions() throws IOException {
     requireVisible(Kind.TRANSACTIONS);
     var halves = new SourceQueue("RMQ_SYS_TRANS_HALF_TOPIC", broker, 0);
     var range =
@@ -88,7 +93,7 @@ final class RocketmqBacklog {
    *
    * @param waiting the timers and delayed messages that are not due
    */
-  void countTimers(long waiting) throws IOException {
+  public void countTimers(long waiting) throws IOException {
     requireVisible(Kind.TIMERS);
     long timers = waiting;
     for (String topic : survey.topicsOf(broker).keySet()) {
@@ -107,7 +112,7 @@ final class RocketmqBacklog {
    * @param kind retries or dead letters
    * @param finishing true: only those in closed queues, because the others are copied
    */
-  void countFailures(Kind kind, boolean finishing) throws IOException {
+  public void countFailures(Kind kind, boolean finishing) throws IOException {
     var counted = new HashSet<String>();
     for (FailureTopic failures : FailureTopic.of(survey, survey.topics().keySet())) {
       if (failures.hasDeadLetters() == (kind == Kind.DEAD_LETTERS)
@@ -128,7 +133,7 @@ final class RocketmqBacklog {
   }
 
   /** A consumer can still fail a message, and its retry would stay behind. */
-  void requireNoConsumers() throws IOException {
+  public void requireNoConsumers() throws IOException {
     var groups = new TreeSet<String>();
     survey.topics().keySet().forEach(topic -> groups.addAll(survey.groupsOf(topic)));
     for (String group : groups) {
@@ -143,7 +148,7 @@ final class RocketmqBacklog {
    *
    * @param kind retries or dead letters
    */
-  void countOtherFailures(Kind kind) throws IOException {
+  public void countOtherFailures(Kind kind) throws IOException {
     String prefix = kind == Kind.RETRIES ? FailureTopic.RETRIES : FailureTopic.DEAD_LETTERS;
     var others = new TreeSet<>(survey.topicsOf(broker).keySet());
     others.removeIf(topic -> !topic.startsWith(prefix));
@@ -166,7 +171,7 @@ final class RocketmqBacklog {
     }
   }
 
-  void countClosedQueues() throws IOException {
+  public void countClosedQueues() throws IOException {
     for (String topic : survey.topics().keySet()) {
       long closed = 0;
       for (var queue : survey.measure(broker, topic).entrySet()) {

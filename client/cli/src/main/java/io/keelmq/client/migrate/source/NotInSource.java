@@ -1,4 +1,4 @@
-package io.keelmq.client.migrate;
+package io.keelmq.client.migrate.source;
 
 import io.keelmq.v1.Code;
 
@@ -8,7 +8,7 @@ public final class NotInSource extends RuntimeException {
 
   private final Code code;
 
-  NotInSource(Code code, String what) {
+  public NotInSource(Code code, String what) {
     super("RocketMQ has no " + what);
     this.code = code;
   }
