@@ -153,7 +153,11 @@ class MigrationTest {
     kill(follow);
     follow = start("--follow");
     moveGroup("shipping");
-    moveGroup("mailer");
+    shop.tell("stop mailer");
+    assertHas(
+        run("import group", "billing", "mailer --consumes mails -o json"),
+        "{\"group\":\"mailer\",\"moved\":[\"mails\"],\"begun\":[],\"repeated\":0}");
+    consume("mailer", keel.endpoints());
 
     moveProducer("events", keel.endpoints());
     moveProducer("mails", keel.endpoints());
@@ -200,7 +204,9 @@ class MigrationTest {
   /** Afterwards these applications end, because the last step needs a RocketMQ that is unused. */
   private void goBack() throws Exception {
     moveProducer("mails", rocketmq);
-    run("--consumed", "orders", "mails");
+    assertHas(
+        run("--consumed", "orders", "mails -o json"),
+        "\"lag\":0,\"groups_here\":[\"mailer\"],\"groups_to_move\":[]");
     shop.tell("stop mailer");
     consume("mailer", rocketmq);
     // A new instance sends at once, and only the consumer at RocketMQ can get that.

@@ -136,7 +136,7 @@ class RocketmqImportTest {
     command.addAll(List.of("import", "rocketmq", "--from", nameServer, "--rocketmq-home=" + home));
     command.addAll(List.of(options));
     Path log = folder.resolve("import.txt");
-    // RocketMQ's SDK writes its log below the home folder.
+    // RocketMQ's SDK must not write to the real home folder.
     Process process =
         Processes.builder(folder, Map.of("KEELMQ_JAVA_OPTS", "-Duser.home=" + folder), log, command)
             .redirectErrorStream(true)
