@@ -12,7 +12,9 @@ import io.keelmq.broker.serve.rocketmq.wire.Statuses;
 import io.keelmq.broker.serve.rocketmq.wire.Times;
 import io.keelmq.broker.serve.rpc.ForwardedMethod;
 import io.keelmq.broker.serve.rpc.LeaderCall;
+import io.keelmq.broker.serve.rpc.ServerContext;
 import io.keelmq.broker.state.model.Command;
+import io.keelmq.broker.state.model.Feature;
 import io.keelmq.broker.state.model.Limits;
 import io.keelmq.common.Observers;
 import io.keelmq.rocketmq.Caller;
@@ -161,7 +163,8 @@ final class SettleHandler {
         request.getTopic(),
         handles,
         release ? Command.SettlementKind.RELEASE : Command.SettlementKind.ACK,
-        0);
+        0,
+        false);
   }
 
   private static Optional<Status> checkEntries(AckMessageRequest request) {
@@ -216,8 +219,6 @@ final class SettleHandler {
     // extended lease would still belong to the client, and the next leader would renew it again.
     boolean nack =
         millis < Limits.MIN_INVISIBLE_MILLIS || handle.filter(ReceiptHandle::renewed).isPresent();
-    Command.SettlementKind kind =
-        nack ? Command.SettlementKind.NACK : Command.SettlementKind.EXTEND;
     start(
         holder(handle),
         from,
@@ -227,8 +228,9 @@ final class SettleHandler {
             request.getGroup(),
             request.getTopic(),
             List.of(handle),
-            request.getSuspend() ? Command.SettlementKind.SUSPEND : kind,
-            millis),
+            nack ? Command.SettlementKind.NACK : Command.SettlementKind.EXTEND,
+            millis,
+            request.getSuspend()),
         results -> changed(request, results.get(0)),
         caller);
   }
@@ -282,7 +284,8 @@ final class SettleHandler {
             request.getTopic(),
             List.of(handle),
             Command.SettlementKind.DEAD_LETTER,
-            0),
+            0,
+            false),
         results -> response.apply(status(results.get(0))),
         caller);
   }
@@ -306,7 +309,16 @@ final class SettleHandler {
       Resource topic,
       List<Optional<ReceiptHandle>> handles,
       Command.SettlementKind kind,
-      long millis) {}
+      long millis,
+      boolean suspends) {
+
+    /** Earlier feature levels ignore the wish to suspend. */
+    Command.SettlementKind kindAt(ServerContext leader) {
+      return suspends && leader.replica().state().features().allows(Feature.LITE_TOPICS)
+          ? Command.SettlementKind.SUSPEND
+          : kind;
+    }
+  }
 
   private static <Q, R> void start(
       ServiceContext served,
@@ -352,7 +364,7 @@ final class SettleHandler {
                 served.acks(),
                 targets,
                 wanted.handles(),
-                wanted.kind(),
+                wanted.kindAt(served.context()),
                 wanted.millis(),
                 waited.getAsBoolean(),
                 answer)
