@@ -120,11 +120,18 @@ final class Census {
       stale.addAll(pairsOfTopic(topicId));
       // The retries of a group are part of its lag at all its topics.
       retryingGroup(state, topicId).ifPresent(group -> groupIds.add(group.id()));
+      if (!topics.containsKey(topicId)) {
+        // A group can be bound to a topic before that is created.
+        state.topic(topicId).filter(Topic::isLite).map(this::selecting).ifPresent(groupIds::addAll);
+      }
     }
     for (long groupId : groupIds) {
       set(groups, groupId, state.consumerGroup(groupId));
       stale.addAll(pairsOfGroup(groupId));
       state.topicsOf(groupId).forEach(topic -> stale.add(new Pair(groupId, topic.id())));
+      Optional.ofNullable(groups.get(groupId))
+          .flatMap(state::liteParent)
+          .ifPresent(parent -> stale.add(new Pair(groupId, parent.id())));
     }
     stale.forEach(pair -> countPair(state, pair));
     topicIds.addAll(estimated);
@@ -223,6 +230,14 @@ final class Census {
         .or(() -> state.topic(topicId).map(Topic::name))
         .filter(name -> name.startsWith(Names.RETRIES))
         .flatMap(name -> state.consumerGroup(name.substring(Names.RETRIES.length())));
+  }
+
+  /** The ids of the consumer groups that select names of a lite topic. */
+  private List<Long> selecting(Topic lite) {
+    return groups.values().stream()
+        .filter(group -> group.settings().selectsNames(lite))
+        .map(ConsumerGroup::id)
+        .toList();
   }
 
   private void countTopic(StateView state, long topicId) {

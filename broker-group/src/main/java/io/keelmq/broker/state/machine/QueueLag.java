@@ -112,7 +112,22 @@ public final class QueueLag {
 
   /** Of all queues of the topics that the group consumes, by topic id and queue. */
   public static List<QueueLag> of(StateView state, ConsumerGroup group) {
-    return of(state, group, state.progress(group.name()));
+    var progress = new ArrayList<>(state.progress(group.name()));
+    state
+        .liteParent(group)
+        .filter(parent -> progress.stream().noneMatch(row -> row.topicId() == parent.id()))
+        .ifPresent(parent -> progress.addAll(beforeStart(state, group, parent)));
+    return of(state, group, progress);
+  }
+
+  /** A group that selects names has a lag before its first consumer, as each of its names has. */
+  private static List<Progress> beforeStart(StateView state, ConsumerGroup group, Topic topic) {
+    if (!group.settings().selectsNames(topic) || state.isImported(group.id(), topic.id())) {
+      return List.of();
+    }
+    long first = state.bounds(topic.id(), Topic.LITE_QUEUE).firstOffset();
+    return List.of(
+        new Progress(topic.id(), Topic.LITE_QUEUE, state.epoch(group.name(), topic.id()), first));
   }
 
   /** The same for the topics with imported offsets, without their retries. */
@@ -135,7 +150,8 @@ public final class QueueLag {
 
   /** Of the queues of one topic; empty if the group does not consume it. */
   public static List<QueueLag> of(StateView state, ConsumerGroup group, Topic topic) {
-    List<Progress> rows = state.progress(group, topic.id());
+    List<Progress> stored = state.progress(group, topic.id());
+    List<Progress> rows = stored.isEmpty() ? beforeStart(state, group, topic) : stored;
     return rows.isEmpty() ? List.of() : of(state, group, topic, rows);
   }
 

@@ -355,6 +355,15 @@ public final class StateView {
         .toList();
   }
 
+  /** The topic whose names a consumer group selects, subscribed or not. */
+  public Optional<Topic> liteParent(ConsumerGroup group) {
+    return group
+        .settings()
+        .lite()
+        .flatMap(binding -> topic(binding.topic()))
+        .filter(group.settings()::selectsNames);
+  }
+
   /** The topics to which a consumer group is subscribed. */
   public List<Topic> topicsOf(long groupId) {
     return Subscriptions.topics(tables, groupId);

@@ -12,15 +12,19 @@ import io.keelmq.broker.Replica;
 import io.keelmq.broker.state.machine.StateView;
 import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.Effect;
+import io.keelmq.broker.state.model.LiteBinding;
 import io.keelmq.broker.state.model.TopicType;
 import io.keelmq.broker.state.testing.LeaseScript;
+import io.keelmq.broker.state.testing.LiteScript;
 import io.keelmq.broker.state.testing.StateScript;
 import io.keelmq.testing.Seeds;
 import io.keelmq.v1.ActivityPosition;
+import io.keelmq.v1.PreviewTopicChangeRequest;
 import io.keelmq.v1.TopicActivity;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Random;
@@ -49,6 +53,27 @@ class CensusUpdateTest {
     assertEquals(few, reads(census::update));
     assertEquals(0, reads(census::update));
     assertEquals(2, census.lag());
+  }
+
+  @Test
+  void aBoundGroupHasALagBeforeItsFirstConsumer() throws Exception {
+    LiteBinding binding = LiteBinding.to(LiteScript.TOPIC);
+    script.apply(LiteScript.createGroup("early", binding, 2));
+    census.update();
+    script.apply(LiteScript.createTopic(0, 0));
+    census.update();
+    script.apply(LiteScript.createGroup("late", binding, 2));
+    census.update();
+
+    new LiteScript(script, "early").send("a", "b", "a");
+    census.update();
+
+    assertEquals(2 * 3, census.lag());
+    var delete =
+        PreviewTopicChangeRequest.newBuilder().setTopic(LiteScript.TOPIC).setDelete(true).build();
+    assertEquals(
+        Map.of("early", 3L, "late", 3L),
+        ChangePreviews.of(script.view, delete, script.nowMillis(), () -> false).getUnconsumedMap());
   }
 
   @Test
