@@ -4,7 +4,6 @@ import io.keelmq.broker.Proposal;
 import io.keelmq.broker.serve.catalogue.SharedConsumerGroups;
 import io.keelmq.broker.serve.rpc.LeaderCall;
 import io.keelmq.broker.serve.rpc.RocketmqOptions;
-import io.keelmq.broker.serve.rpc.RpcError;
 import io.keelmq.broker.serve.rpc.ServerContext;
 import io.keelmq.broker.state.machine.StateView;
 import io.keelmq.broker.state.model.Command;
@@ -14,7 +13,6 @@ import io.keelmq.broker.state.model.Reply;
 import io.keelmq.broker.state.model.StateRecords;
 import io.keelmq.broker.state.model.Topic;
 import io.keelmq.broker.state.model.TopicType;
-import io.keelmq.v1.Code;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -42,16 +40,7 @@ public record ConsumerGroupCreator(
       Topic topic,
       OptionalLong youngMillis,
       Consumer<LeaderCall.Answer<Boolean>> done) {
-    if (topic.type() == TopicType.LITE
-        && context.replica().state().consumerGroup(groupName).isEmpty()) {
-      // Otherwise each lite consumer of a deleted group would get the messages of all others.
-      done.accept(
-          new LeaderCall.Answer.Refused<>(
-              new RpcError(
-                  Code.CONSUMER_GROUP_NOT_FOUND,
-                  "consumer group %s does not exist, and topic %s has lite topics: create the group first"
-                      .formatted(groupName, topic.name()))));
-    } else if (shared.isPresent()) {
+    if (shared.isPresent()) {
       shared
           .get()
           .find(
@@ -104,7 +93,9 @@ public record ConsumerGroupCreator(
     }
 
     // A start is refused at the limit. A creation is not, in a group that copies the catalogue.
-    if (state.consumerGroup(groupName).isPresent()
+    // In a lite topic, a start is refused without a group.
+    if (topic.isLite()
+        || state.consumerGroup(groupName).isPresent()
         || state.refusesNewGroup(groupName).isPresent()
         || settings(topic).equals(ConsumerGroupSettings.of(ConsumptionKind.LEASE))) {
       start(groupName, topic, youngMillis, done);

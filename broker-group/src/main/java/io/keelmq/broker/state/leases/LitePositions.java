@@ -150,8 +150,8 @@ final class LitePositions {
     }
   }
 
-  /** Called before a name is deleted. Its lease ends too, because the name may be created again. */
-  void deleted(NameRow name) {
+  /** Called before a name expires or loses its last message. The group keeps no row for it. */
+  void emptied(NameRow name) {
     long unread = name.end() - progress.position(name);
     passed += unread;
     lost += unread + progress.unsettled(name).size();

@@ -21,8 +21,8 @@ import java.util.Optional;
 /**
  * One step that deletes old rows of a lite topic. Two offsets move through its queue: one follows
  * retention and deletes the rows of messages, and one follows the time of expiry. A name ends when
- * either passes its last message. So the work is the same for each message, and an idle name costs
- * none.
+ * the second passes its last message, whose rows stay until then. So the work is the same for each
+ * message, and an idle name costs none.
  *
  * <p>Owned by the apply thread, for one command.
  */
@@ -73,6 +73,12 @@ public final class LiteSweep {
       if (topic.liteExpiryMillis() == 0 || totals.agedOffset() == queue.endOffset()) {
         return Optional.empty();
       }
+      if (totals.agedOffset() < totals.sweptOffset()) {
+        // The last message of the queue is the last one of a name, so it has a row.
+        totals =
+            totals.at(
+                totals.sweptOffset(), index.nextEntry(totals.agedOffset(), queue.endOffset()));
+      }
       EntryRow oldest = index.entry(totals.agedOffset()).orElseThrow();
       long expiresMillis = oldest.timeMillis() + topic.liteExpiryMillis();
       if (expiresMillis > nowMillis) {
@@ -93,18 +99,22 @@ public final class LiteSweep {
 
   private void trim(long offset) {
     EntryRow entry = index.entry(offset).orElseThrow();
-    index.name(entry.nameId()).ifPresent(name -> trimFirst(name, offset));
-    tables.delete(Table.LEASES, LiteKeys.offset(topic.id(), entry.nameId(), entry.number()));
-    tables.delete(Table.LEASES, LiteKeys.entry(topic.id(), offset));
+    Optional<NameRow> name = index.name(entry.nameId());
+    name.ifPresent(its -> trimFirst(its, offset));
+    if (name.isEmpty() || entry.number() + 1 < name.get().end()) {
+      tables.delete(Table.LEASES, LiteKeys.offset(topic.id(), entry.nameId(), entry.number()));
+      tables.delete(Table.LEASES, LiteKeys.entry(topic.id(), offset));
+    }
     totals = totals.at(offset + 1, totals.agedOffset());
   }
 
+  /** A name outlives its messages, because clients store its numbers and continue at them. */
   private void trimFirst(NameRow name, long offset) {
     if (name.first() + 1 == name.end()) {
-      delete(name);
-      return;
+      groups.forEach(group -> group.emptied(name));
+    } else {
+      groups.forEach(group -> group.trimmed(name, offset));
     }
-    groups.forEach(group -> group.trimmed(name, offset));
     tables.put(
         Table.LEASES,
         LiteKeys.name(topic.id(), name.id()),
@@ -114,7 +124,10 @@ public final class LiteSweep {
 
   /** The rows of its messages stay until retention passes them. Its subscriptions stay too. */
   private void delete(NameRow name) {
-    groups.forEach(group -> group.deleted(name));
+    groups.forEach(group -> group.emptied(name));
+    if (name.isEmpty()) {
+      LiteIndex.forgetLastMessage(tables, topic.id(), name);
+    }
     tables.delete(Table.LEASES, LiteKeys.nameId(topic.id(), name.name()));
     tables.delete(Table.LEASES, LiteKeys.name(topic.id(), name.id()));
     new Counters(tables).add(Counters.LITE_NAMES, -1);

@@ -63,7 +63,7 @@ public final class LiteView {
                     .map(last -> new Name(row.first(), row.end(), last.timeMillis())));
   }
 
-  /** The number of a message within its name; -1 if retention has deleted it. */
+  /** The number of a message within its name; -1 if retention has deleted its rows. */
   public long number(long offset) {
     return index.entry(offset).map(EntryRow::number).orElse(-1L);
   }
@@ -101,7 +101,7 @@ public final class LiteView {
         .filter(next -> !next.offsets().isEmpty());
   }
 
-  /** Empty if the name has no messages. */
+  /** Empty if the name does not exist. */
   public Optional<Standing> standing(long groupId, String name) {
     LiteProgress progress = progress(groupId);
     return index

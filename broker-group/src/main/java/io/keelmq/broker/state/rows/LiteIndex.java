@@ -7,6 +7,7 @@ import io.keelmq.broker.state.rows.LiteRows.NameRow;
 import io.keelmq.broker.state.table.RowReader;
 import io.keelmq.broker.state.table.Table;
 import io.keelmq.broker.state.table.TableReads;
+import io.keelmq.broker.state.table.Tables;
 import java.util.Optional;
 
 /**
@@ -33,12 +34,20 @@ public record LiteIndex(TableReads tables, long topicId) {
     return get(LiteKeys.entry(topicId, offset)).map(EntryRow::decode);
   }
 
-  /** Empty if the message is deleted, or its name has expired. */
+  /** The first offset in a range that has an {@link #entry}. The range must have one. */
+  public long nextEntry(long fromOffset, long toOffset) {
+    byte[] from = LiteKeys.entry(topicId, fromOffset);
+    byte[] key =
+        tables.range(Table.LEASES, from, LiteKeys.entry(topicId, toOffset), 1).get(0).key();
+    return new RowReader(key).skip(key.length - Long.BYTES).int64();
+  }
+
+  /** Empty if the message has no rows, or its name has expired. */
   public Optional<NameRow> nameAt(long offset) {
     return entry(offset).flatMap(entry -> name(entry.nameId()));
   }
 
-  /** The offset of a message; -1 if it is deleted. */
+  /** The offset of a message; -1 if it has no rows. */
   public long offset(NameRow name, long number) {
     return Rows.int64(get(LiteKeys.offset(topicId, name.id(), number)), -1);
   }
@@ -70,6 +79,13 @@ public record LiteIndex(TableReads tables, long topicId) {
       }
     }
     return low;
+  }
+
+  /** Deletes the rows that an empty name has kept of its last message. For the apply thread. */
+  public static void forgetLastMessage(Tables tables, long topicId, NameRow empty) {
+    long offset = new LiteIndex(tables, topicId).offset(empty, empty.end() - 1);
+    tables.delete(Table.LEASES, LiteKeys.offset(topicId, empty.id(), empty.end() - 1));
+    tables.delete(Table.LEASES, LiteKeys.entry(topicId, offset));
   }
 
   private Optional<byte[]> get(byte[] key) {

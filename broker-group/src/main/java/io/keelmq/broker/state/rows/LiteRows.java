@@ -13,9 +13,9 @@ public final class LiteRows {
   /**
    * The totals of a topic.
    *
-   * @param messages those that have rows, and whose names have not expired
-   * @param sweptOffset the messages before it have no rows any more
-   * @param agedOffset the messages before it are too old to keep their names from expiring
+   * @param messages those from {@code sweptOffset} on whose names have not expired
+   * @param sweptOffset the messages before it have no rows, except the last one of each name
+   * @param agedOffset no name has its last message before it
    */
   public record IndexRow(long names, long messages, long sweptOffset, long agedOffset) {
 
@@ -40,16 +40,16 @@ public final class LiteRows {
     }
 
     public IndexRow at(long swept, long aged) {
-      return new IndexRow(names, messages, swept, Math.max(swept, aged));
+      return new IndexRow(names, messages, swept, aged);
     }
   }
 
   /**
-   * A name with at least one message.
+   * A name, from its first message until it expires.
    *
    * @param id the offset of the message that created it, plus 1. Leases have it as the hash of
    *     their message group, so two names never share one
-   * @param first the number of its oldest message
+   * @param first the number of its oldest message; {@code end} if all are deleted
    * @param end the number of its next message
    */
   public record NameRow(long id, String name, long first, long end) {
@@ -61,6 +61,10 @@ public final class LiteRows {
 
     public byte[] encode() {
       return new RowWriter(10 + name.length()).text(name).varint(first).varint(end).done();
+    }
+
+    public boolean isEmpty() {
+      return first == end;
     }
 
     public NameRow between(long otherFirst, long otherEnd) {

@@ -118,6 +118,8 @@ public final class LiteSends {
       if (name.end() == 0) {
         tables.put(Table.LEASES, LiteKeys.nameId(topic.id(), name.name()), Rows.int64(name.id()));
         created++;
+      } else if (name.isEmpty()) {
+        LiteIndex.forgetLastMessage(tables, topic.id(), name);
       }
       tables.put(
           Table.LEASES, LiteKeys.offset(topic.id(), name.id(), name.end()), Rows.int64(offset));

@@ -207,12 +207,13 @@ public final class ConsumerGroups {
                         + ", so it cannot begin or cease to select its names: remove the topic from the group first"));
   }
 
-  private static Optional<Outcome> checkBinding(LiteBinding binding, boolean fifo) {
-    if (!fifo) {
+  private static Optional<Outcome> checkBinding(
+      LiteBinding binding, ConsumerGroupSettings settings) {
+    if (!settings.fifo() || settings.fromLatest()) {
       return Optional.of(
           Outcome.rejected(
               Rejection.INVALID,
-              "only a FIFO group can be bound to a lite topic: create the group with its binding"));
+              "only a FIFO group that starts at the earliest message can be bound to a lite topic: create the group with its binding"));
     }
     return binding.clientQuota() >= 1 && binding.clientQuota() <= Limits.MAX_LITE_CLIENT_QUOTA
         ? Topics.checkName(binding.topic())
@@ -451,7 +452,8 @@ public final class ConsumerGroups {
 
   public static Optional<Reply.Rejected> refusesOffsets(TableReads tables, String name) {
     return find(tables, name)
-        .filter(group -> group.kind() == ConsumptionKind.LEASE && !isUnused(tables, group))
+        .filter(group -> group.kind() == ConsumptionKind.LEASE)
+        .filter(group -> group.settings().lite().isPresent() || !isUnused(tables, group))
         .map(
             group ->
                 new Reply.Rejected(
@@ -559,6 +561,11 @@ public final class ConsumerGroups {
       return Topics.notFound(topicName);
     }
     Optional<ConsumerGroup> group = findNamed(tables, name);
+    Optional<Outcome> stranger =
+        topic.filter(Topic::isLite).flatMap(lite -> checkLiteReader(lite, name));
+    if (stranger.isPresent()) {
+      return stranger.get();
+    }
     if (group.isPresent() && group.get().kind() != ConsumptionKind.LEASE) {
       GroupRow row = find(tables, name).orElseThrow();
       if (!mayTake(row, ConsumptionKind.LEASE)) {
@@ -576,6 +583,33 @@ public final class ConsumerGroups {
       group = findNamed(tables, name);
     }
     return new Outcome(new Reply.Done(), begin.apply(topic.get(), group.orElseThrow()));
+  }
+
+  /**
+   * The running clients of a group that was deleted, or bound to another topic, would get the names
+   * of all clients.
+   */
+  private Optional<Outcome> checkLiteReader(Topic lite, String name) {
+    Optional<GroupRow> group = find(tables, name);
+    if (group.isEmpty()) {
+      return Optional.of(
+          Outcome.rejected(
+              Rejection.CONSUMER_GROUP_NOT_FOUND,
+              "consumer group %s does not exist, and topic %s has lite topics: create the group first"
+                  .formatted(name, lite.name())));
+    }
+    return group
+        .get()
+        .settings()
+        .lite()
+        .map(LiteBinding::topic)
+        .filter(parent -> !parent.equals(lite.name()))
+        .map(
+            parent ->
+                Outcome.rejected(
+                    Rejection.CONSUMER_GROUP_KIND_CONFLICT,
+                    "consumer group %s is bound to the lite topics of %s, not of %s: use another group"
+                        .formatted(name, parent, lite.name())));
   }
 
   public Outcome announced(Command.SubscriptionAnnounced command) {
@@ -870,7 +904,7 @@ public final class ConsumerGroups {
                     + settings.filterKeepMillis()
                     + " ms: expected 0 to "
                     + Limits.MAX_FILTER_KEEP_MILLIS))
-        : settings.lite().flatMap(binding -> checkBinding(binding, settings.fifo()));
+        : settings.lite().flatMap(binding -> checkBinding(binding, settings));
   }
 
   private static Outcome noLeases(String name) {

@@ -10,11 +10,18 @@ import io.keelmq.broker.serve.api.testing.ApiCluster;
 import io.keelmq.broker.serve.api.testing.TestConsumer;
 import io.keelmq.broker.serve.api.testing.TestProducer;
 import io.keelmq.broker.state.model.Command;
+import io.keelmq.broker.state.model.ConsumerGroupSettings;
+import io.keelmq.broker.state.model.ConsumptionKind;
+import io.keelmq.broker.state.model.Limits;
 import io.keelmq.broker.state.model.TopicType;
 import io.keelmq.common.StatusDetails;
+import io.keelmq.v1.AddBrokerGroupRequest;
+import io.keelmq.v1.AlterTopicRequest;
+import io.keelmq.v1.BrokerGroup;
 import io.keelmq.v1.Code;
 import io.keelmq.v1.ConsumeResponse;
 import io.keelmq.v1.CreateConsumerGroupRequest;
+import io.keelmq.v1.CreateTopicRequest;
 import io.keelmq.v1.Delivery;
 import io.keelmq.v1.DescribeConsumerGroupRequest;
 import io.keelmq.v1.ListLiteNamesRequest;
@@ -22,6 +29,7 @@ import io.keelmq.v1.ListLiteNamesResponse;
 import io.keelmq.v1.LiteName;
 import io.keelmq.v1.LiteStart;
 import io.keelmq.v1.Message;
+import io.keelmq.v1.RemoveBrokerGroupRequest;
 import io.keelmq.v1.SyncLiteNamesRequest;
 import io.keelmq.v1.SyncLiteNamesRequest.Action;
 import io.keelmq.v1.SyncLiteNamesResponse;
@@ -67,6 +75,7 @@ class LiteConsumeTest {
   void aClientGetsOnlyItsNamesFromTheirFirstMessage() {
     String longest = "n".repeat(64);
     send(List.of("other", longest, "other", longest));
+    assertEquals(4, lag());
     TestConsumer consumer = open("c");
 
     sync("c", Action.ADD, List.of(longest));
@@ -169,8 +178,44 @@ class LiteConsumeTest {
   }
 
   @Test
+  void aMemberOfADeletedGroupDoesNotGetTheMessagesOfOthers() {
+    send(List.of("other"));
+    cluster.group.apply(new Command.DeleteConsumerGroup("g"));
+
+    var returning =
+        TestConsumer.start(cluster.asyncStreams(0), TestConsumer.consumer("c", "g", TOPIC));
+
+    assertEquals(Code.CONSUMER_GROUP_NOT_FOUND, returning.error().getCode());
+  }
+
+  @Test
+  void theTopicStaysInTheFirstBrokerGroup() throws Exception {
+    cluster.host("g1", 0).raised();
+    var admin = cluster.admin(0);
+    admin.addBrokerGroup(AddBrokerGroupRequest.newBuilder().setBrokerGroup("g1").build());
+    var creation = CreateTopicRequest.newBuilder().setSpread(true).addGroups("g1");
+    creation.getTopicBuilder().setTopic("second").setType(io.keelmq.v1.TopicType.LITE);
+    var move = AlterTopicRequest.newBuilder().setTopic(TOPIC).addGroups("g1").build();
+
+    for (Executable call :
+        List.<Executable>of(
+            () -> admin.createTopic(creation.build()), () -> admin.alterTopic(move))) {
+      String why = assertThrows(StatusRuntimeException.class, call).getMessage();
+      assertTrue(why.contains("stays in the first broker group"), why);
+    }
+    send(List.of("a"));
+    var removal = RemoveBrokerGroupRequest.newBuilder().setBrokerGroup("g1").build();
+    BrokerGroup removed = admin.removeBrokerGroup(removal);
+
+    assertTrue(removed.getLeaving() || removed.getRemoved(), removed.getWaitsForList()::toString);
+    sync("c", Action.ADD, List.of("a"));
+    assertEquals(List.of(0L), open("c").delivery().getLiteOffsetsList());
+  }
+
+  @Test
   void refusesWrongRequests() {
-    cluster.group.apply(new Command.SubscribeGroup("plain", TOPIC));
+    cluster.group.apply(
+        new Command.CreateConsumerGroup("plain", ConsumerGroupSettings.of(ConsumptionKind.LEASE)));
 
     assertRefused(Code.ILLEGAL_LITE_NAME, () -> sync("c", Action.ADD, List.of("a b")));
     assertRefused(Code.INVALID_ARGUMENT, () -> sync("", Action.ADD, List.of("a")));
@@ -193,13 +238,13 @@ class LiteConsumeTest {
   void aMessageCostsNoMoreAmongTenTimesAsManyNames() {
     var consumers = new ArrayList<TestConsumer>();
 
-    int few = rowsPerMessage(consumers, 10_000);
-    int many = rowsPerMessage(consumers, 100_000);
+    long few = rowsOfAHundredMessages(consumers, 10_000);
+    long many = rowsOfAHundredMessages(consumers, 100_000);
 
-    assertTrue(many <= few, many + " rows with 100,000 names, and " + few + " with 10,000");
+    assertEquals(few, many);
   }
 
-  private int rowsPerMessage(List<TestConsumer> consumers, int names) {
+  private long rowsOfAHundredMessages(List<TestConsumer> consumers, int names) {
     int each = 2_000;
     int messages = 100;
     while (consumers.size() * each < names) {
@@ -215,13 +260,18 @@ class LiteConsumeTest {
       consumers.add(open(client));
     }
     assertEquals(names, list(listing()).getTotalNames());
-    int before = cluster.group.rowWork(0);
+    long before = rowWork();
     for (int name = 0; name < names; name += names / messages) {
       send(names(name, 1));
       consume(consumers.get(name / each));
       assertEquals(0, lag());
     }
-    return (cluster.group.rowWork(0) - before) / messages;
+    return rowWork() - before;
+  }
+
+  /** Without the write and the search for each stored digest, which follow the log's index. */
+  private long rowWork() {
+    return cluster.group.rowWork(0) - 2 * (cluster.group.applied() / Limits.DIGEST_INTERVAL);
   }
 
   private static List<String> names(int first, int count) {

@@ -7,6 +7,7 @@ import static io.keelmq.broker.state.model.Command.SettlementKind.SUSPEND;
 import static io.keelmq.broker.state.testing.LiteScript.TOPIC;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.keelmq.broker.state.machine.LiteView;
@@ -18,9 +19,13 @@ import io.keelmq.broker.state.model.LiteBinding;
 import io.keelmq.broker.state.model.LiteStart;
 import io.keelmq.broker.state.model.OffsetSet;
 import io.keelmq.broker.state.model.Reply;
+import io.keelmq.broker.state.rows.LeaseKeys;
+import io.keelmq.broker.state.table.Keys;
 import io.keelmq.broker.state.table.Table;
+import io.keelmq.broker.state.table.Tables;
 import io.keelmq.broker.state.testing.LiteScript;
 import io.keelmq.broker.state.testing.MapTables;
+import io.keelmq.broker.state.testing.PassingTables;
 import io.keelmq.broker.state.testing.StateScript;
 import io.keelmq.testing.Seeds;
 import java.util.ArrayList;
@@ -32,10 +37,12 @@ import java.util.Random;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.UnaryOperator;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Goal: each consumer group gets every message of a name, in order and at one subscriber at a time,
@@ -50,20 +57,24 @@ class LiteModelTest {
   private static final List<String> CLIENTS = List.of("x", "xy", "z");
   private static final long TICK_MILLIS = Limits.LITE_CLIENT_INTERVAL_MILLIS;
 
-  private static final class Name {
+  private final class Name {
     /** By number, including those that are purged. */
     private final List<Long> offsets = new ArrayList<>();
 
     private long sentMillis;
+
+    boolean isEmpty() {
+      return numberAt(firstOffset) == offsets.size();
+    }
 
     int numberAt(long offset) {
       return (int) offsets.stream().filter(each -> each < offset).count();
     }
   }
 
-  private final StateScript script = LiteScript.withTopic(0, 0);
   private final Map<String, Name> names = new TreeMap<>();
   private final List<Group> groups = new ArrayList<>();
+  private StateScript script;
   private Random random;
   private long expiryMillis;
   private long firstOffset;
@@ -76,18 +87,7 @@ class LiteModelTest {
   @ParameterizedTest
   @MethodSource("seeds")
   void followsTheModel(long seed) {
-    random = new Random(seed);
-    groups.add(new Group("shared", false));
-    groups.add(new Group("exclusive", true));
-
-    for (int step = 0; step < 800; step++) {
-      act(pick(groups), pick(CLIENTS), pick(NAMES));
-      groups.get(0).lite.pass(0);
-      expire();
-      assertEquals(List.copyOf(names.keySet()), groups.get(0).lite.view().names("", "", 9));
-      groups.forEach(Group::compare);
-    }
-    groups.forEach(Group::consumeAll);
+    play(seed, tables -> tables);
 
     var replayed = new MapTables();
     script.replay(replayed, 0, random::nextBoolean);
@@ -98,6 +98,51 @@ class LiteModelTest {
     assertEquals(0, script.tables.rows(Table.LEASES));
     assertEquals(0, script.view.use(Capacity.LITE_NAMES, 0).used());
     assertEquals(0, script.view.use(Capacity.LITE_SUBSCRIPTIONS, 0).used());
+  }
+
+  /** The state machine forgets its positions, its totals or its subscribers. */
+  @ParameterizedTest
+  @ValueSource(chars = {'c', 'p', 's'})
+  void findsAPlantedFault(char letter) {
+    assertThrows(AssertionError.class, () -> play(1, tables -> new Forgetful(tables, letter)));
+  }
+
+  private record Forgetful(Tables tables, char letter) implements PassingTables {
+    @Override
+    public void put(Table table, byte[] key, byte[] value) {
+      if (table != Table.LEASES || key[LeaseKeys.PREFIX_BYTES] != letter) {
+        tables.put(table, key, value);
+      }
+    }
+  }
+
+  private void play(long seed, UnaryOperator<Tables> between) {
+    script = new StateScript(between).raised();
+    script.apply(LiteScript.createTopic(0, 0));
+    random = new Random(seed);
+    groups.add(new Group("shared", false));
+    groups.add(new Group("exclusive", true));
+
+    for (int step = 0; step < 800; step++) {
+      act(pick(groups), pick(CLIENTS), pick(NAMES));
+      groups.get(0).lite.pass(0);
+      expire();
+      assertEquals(List.copyOf(names.keySet()), groups.get(0).lite.view().names("", "", 9));
+      groups.forEach(Group::compare);
+      compareRows();
+    }
+    groups.forEach(Group::consumeAll);
+  }
+
+  /** Of the purged messages, only the last one of each name has rows. */
+  private void compareRows() {
+    long kept = endOffset - firstOffset + names.values().stream().filter(Name::isEmpty).count();
+    byte[] topic = LeaseKeys.ofTopic(groups.get(0).lite.topicId());
+    assertEquals(
+        2 * kept,
+        script.tables.range(Table.LEASES, topic, Keys.after(topic), Integer.MAX_VALUE).stream()
+            .filter(row -> "mo".indexOf(row.key()[LeaseKeys.PREFIX_BYTES]) >= 0)
+            .count());
   }
 
   private void act(Group group, String client, String name) {
@@ -155,15 +200,10 @@ class LiteModelTest {
 
   private void expire() {
     long now = script.nowMillis();
-    names
-        .values()
-        .removeIf(
-            name ->
-                name.numberAt(firstOffset) == name.offsets.size()
-                    || (expiryMillis > 0 && name.sentMillis + expiryMillis <= now));
+    names.values().removeIf(name -> expiryMillis > 0 && name.sentMillis + expiryMillis <= now);
     for (Group group : groups) {
       group.committed.keySet().retainAll(names.keySet());
-      group.leases.keySet().retainAll(names.keySet());
+      group.leases.keySet().removeIf(name -> !names.containsKey(name) || names.get(name).isEmpty());
       group.leases.values().removeIf(lease -> lease.deadlineMillis() <= now);
       group
           .subscribers

@@ -7,9 +7,12 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.keelmq.broker.state.machine.LiteView;
 import io.keelmq.broker.state.model.Capacity;
 import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.Command.SettlementKind;
+import io.keelmq.broker.state.model.ConsumerGroupSettings;
+import io.keelmq.broker.state.model.ConsumptionKind;
 import io.keelmq.broker.state.model.Effect;
 import io.keelmq.broker.state.model.LeaseId;
 import io.keelmq.broker.state.model.Limits;
@@ -200,7 +203,7 @@ class LiteTest {
   }
 
   @Test
-  void retentionDeletesNamesAndReportsWhatWasNotConsumed() {
+  void retentionReportsWhatWasNotConsumed() {
     script.apply(new Command.AlterTopic(TOPIC, OptionalInt.empty(), OptionalLong.of(10_000)));
     lite.add("c", "a");
     lite.send("a", "b");
@@ -209,11 +212,62 @@ class LiteTest {
 
     lite.pass(4_000);
 
-    assertEquals(List.of("a"), lite.view().names("", "", 9));
+    assertEquals(List.of("a", "b"), lite.view().names("", "", 9));
     assertEquals(1, lite.lag().lag());
     assertEquals(2, lite.lag().expired());
     assertEquals(OffsetSet.of(2), grant("a").offsets());
     assertEquals(0, lite.lag().expired());
+  }
+
+  @Test
+  void aNameKeepsCountingWithoutMessagesUntilItExpires() {
+    script.apply(new Command.AlterTopic(TOPIC, OptionalInt.empty(), OptionalLong.of(10_000)));
+    lite.send("a", "idle", "a");
+    lite.pass(EXPIRY_MILLIS - 1);
+    assertEquals(Optional.of(new LiteView.Name(2, 2, StateScript.time(0))), lite.view().name("a"));
+
+    lite.send("a", "a", "a");
+    lite.change("c", List.of("a"), List.of(), false, new LiteStart(LiteStart.Kind.OFFSET, 2));
+
+    assertEquals(OffsetSet.of(3, 4, 5), grant("a").offsets());
+    lite.pass(1);
+    assertEquals(List.of("a"), lite.view().names("", "", 9));
+  }
+
+  @Test
+  void aBoundGroupKeepsToItsNames() {
+    script.topic("other", 1, TopicType.LITE);
+    script.apply(LiteScript.createGroup("unused", LiteBinding.to(TOPIC), 2));
+    var latest = new ConsumerGroupSettings(ConsumptionKind.LEASE, true, 2, true);
+
+    expectRejected(
+        Rejection.CONSUMER_GROUP_KIND_CONFLICT,
+        script.apply(new Command.SubscribeGroup("g", "other")));
+    expectRejected(
+        Rejection.CONSUMER_GROUP_KIND_CONFLICT,
+        script.apply(new Command.StartOffsets("unused", TOPIC, 0)));
+    expectRejected(
+        Rejection.INVALID,
+        script.apply(
+            new Command.CreateConsumerGroup("latest", latest.boundTo(LiteBinding.to(TOPIC)))));
+  }
+
+  @Test
+  void aConvertedGroupContinuesAtTheOldestOpenMessageOfAllNames() {
+    lite.add("c", "a");
+    lite.send("a", "b", "a");
+    lite.settle(SettlementKind.ACK, grant("a"), 0);
+    var offsets = ConsumerGroupSettings.of(ConsumptionKind.OFFSET);
+
+    for (var settings : List.of(offsets, offsets.boundTo(LiteBinding.to(TOPIC)))) {
+      expect(
+          Reply.Done.class,
+          script.apply(new Command.ConvertConsumerGroup("g", settings, List.of())));
+      lite.pass(0);
+      assertEquals(2, lite.lag().lag());
+    }
+
+    assertEquals(OffsetSet.of(2), grant("a").offsets());
   }
 
   @Test
