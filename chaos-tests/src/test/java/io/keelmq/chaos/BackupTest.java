@@ -3,6 +3,7 @@ package io.keelmq.chaos;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.keelmq.bench.load.ClusterBench;
 import io.keelmq.chaos.checks.Event;
 import io.keelmq.chaos.checks.Verdict;
 import io.keelmq.chaos.faults.Faults;
@@ -11,6 +12,7 @@ import io.keelmq.chaos.faults.ReplicaDigests;
 import io.keelmq.chaos.workload.History;
 import io.keelmq.chaos.workload.Workload;
 import io.keelmq.chaos.workload.WorkloadOptions;
+import io.keelmq.client.Admin;
 import io.keelmq.client.ConsumedMessage;
 import io.keelmq.client.Consumer;
 import io.keelmq.client.KeelClient;
@@ -24,13 +26,23 @@ import io.keelmq.local.LocalCluster;
 import io.keelmq.local.Node;
 import io.keelmq.local.Seed;
 import io.keelmq.testing.Seeds;
+import io.keelmq.v1.ConsumerGroup;
 import io.keelmq.v1.ConsumerGroupKind;
+import io.keelmq.v1.ListLiteNamesRequest;
+import io.keelmq.v1.LiteBinding;
+import io.keelmq.v1.LiteName;
+import io.keelmq.v1.LiteStart;
+import io.keelmq.v1.Message;
+import io.keelmq.v1.SyncLiteNamesRequest;
+import io.keelmq.v1.Topic;
+import io.keelmq.v1.TopicType;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.OptionalInt;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
@@ -55,6 +67,7 @@ class BackupTest {
   private static final String LOAD = "load";
   private static final String JOBS = "jobs";
   private static final String WORKERS = "workers";
+  private static final String CHATS = "chats";
   private static final String PLACES = "places";
   private static final Duration OPEN = Duration.ofSeconds(60);
 
@@ -89,6 +102,7 @@ class BackupTest {
     second.start(START);
     Verdict verdict = judge(second, clusterId);
     consumersContinue(second);
+    liteTopicContinues(second);
 
     System.out.printf(
         "backup: seed %d, entry %d, %d files, %d bytes; %d sends acknowledged before it%n",
@@ -108,6 +122,8 @@ class BackupTest {
     try (var history =
             History.create(cluster.dir().resolve("logs").resolve("history"), System::nanoTime);
         var client = KeelClient.connect(cluster.endpoints())) {
+      ClusterBench.awaitNewestLevel(cluster);
+      fillLiteTopic(client.admin());
       client.admin().createTopic(LOAD, WORKLOAD.queues());
       consumeSome(client);
       var workload = new Workload(client, LOAD, WORKLOAD, history, seed);
@@ -124,6 +140,46 @@ class BackupTest {
       history.replay(events::add);
       assertEquals(List.of(), workload.troubles());
     }
+  }
+
+  /** Stores two messages under one name, and moves a bound group past the first. */
+  private static void fillLiteTopic(Admin admin) {
+    admin.createTopic(Topic.newBuilder().setTopic(CHATS).setType(TopicType.LITE).build());
+    admin.createConsumerGroup(
+        ConsumerGroup.newBuilder()
+            .setConsumerGroup(CHATS)
+            .setLite(LiteBinding.newBuilder().setTopic(CHATS))
+            .build());
+    chat(admin, "first");
+    admin.syncLiteNames(
+        SyncLiteNamesRequest.newBuilder()
+            .setConsumerGroup(CHATS)
+            .setTopic(CHATS)
+            .setClientId("c")
+            .setAction(SyncLiteNamesRequest.Action.ADD)
+            .addNames("ann")
+            .setStart(LiteStart.newBuilder().setKind(LiteStart.Kind.END))
+            .build());
+    chat(admin, "second");
+  }
+
+  private static void liteTopicContinues(LocalCluster cluster) {
+    try (var client = KeelClient.connect(cluster.endpoints())) {
+      chat(client.admin(), "third");
+      var listing = ListLiteNamesRequest.newBuilder().setTopic(CHATS).setConsumerGroup(CHATS);
+      LiteName name = client.admin().liteNames(listing.build()).getNames(0);
+      assertEquals(List.of(1L, 3L), List.of(name.getCommittedOffset(), name.getEndOffset()));
+    }
+  }
+
+  private static void chat(Admin admin, String id) {
+    admin
+        .withTimeout(OPEN)
+        .sendOnce(
+            "c",
+            CHATS,
+            OptionalInt.empty(),
+            Message.newBuilder().setMessageId(id).setMessageGroup("ann").build());
   }
 
   private static Node follower(LocalCluster cluster) {

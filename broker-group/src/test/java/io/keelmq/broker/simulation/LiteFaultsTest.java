@@ -25,6 +25,7 @@ import io.keelmq.broker.simulation.oracle.Subscription;
 import io.keelmq.broker.simulation.world.FaultRates;
 import io.keelmq.broker.simulation.world.Host;
 import io.keelmq.broker.simulation.world.World;
+import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.LevelRange;
 import io.keelmq.testing.Seeds;
 import io.keelmq.v1.ConsumerGroupKind;
@@ -35,12 +36,13 @@ import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.stream.LongStream;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * Goal: a lite topic loses and reorders nothing while leaders die and names change their
- * subscribers.
+ * Goal: a lite topic loses and reorders nothing while leaders die, broker groups are drained and
+ * names change their subscribers.
  *
  * <p>Method: a shared, an exclusive and a wildcard group consume with polls and streams, and the
  * model checks its promises. Every name always has a subscriber. No subscription is repeated at the
@@ -51,13 +53,12 @@ class LiteFaultsTest {
   private static final List<String> NAMES = List.of("a", "b", "c", "batch-1", "batch-2");
   private static final List<String> MEMBERS = List.of("-stream", "-poll1", "-poll2");
 
-  private final Model model = new Model(EnumSet.complementOf(EnumSet.of(Promise.ONE_LEASE)));
-  private final ModelTopic topic = model.addTopic("chat");
-  private final Subscription shared = group("shared");
-  private final Subscription exclusive = group("exclusive");
-  private final Subscription wildcard = group("wildcard");
-  private final List<Subscription> groups = List.of(shared, exclusive, wildcard);
   private final List<Producer> producers = new ArrayList<>();
+  private Model model;
+  private ModelTopic topic;
+  private Subscription shared;
+  private Subscription exclusive;
+  private List<Subscription> groups;
   private World world;
   private Cluster cluster;
   private Client client;
@@ -70,7 +71,38 @@ class LiteFaultsTest {
   @ParameterizedTest
   @MethodSource("seeds")
   void losesAndReordersNothing(long seed) {
-    setUp(seed);
+    model = new Model(EnumSet.complementOf(EnumSet.of(Promise.ONE_LEASE)));
+
+    play(seed, Tampering.NONE);
+
+    assertEquals(Optional.empty(), model.unfulfilled(Stage.RELEASED));
+    assertTrue(cluster.leaderChanges() > 3);
+  }
+
+  @Test
+  void findsANameThatIsNeverDelivered() {
+    model = new Model(EnumSet.of(Promise.NOTHING_LOST));
+
+    play(
+        1,
+        PlantedFaultsTest.commands(
+            Command.SubscribeNames.class,
+            change ->
+                new Command.SubscribeNames(
+                    change.consumerGroup(),
+                    change.topic(),
+                    change.clientId(),
+                    change.added().stream().filter(name -> !name.equals("a")).toList(),
+                    change.removed(),
+                    change.restores(),
+                    change.start())));
+
+    String found = model.unfulfilled(Stage.RELEASED).orElseThrow().getMessage();
+    assertTrue(found.contains("never gets") && found.contains("message group \"a\""), found);
+  }
+
+  private void play(long seed, Tampering tampering) {
+    setUp(seed, tampering);
 
     world.setRates(new FaultRates(0.005, 0.01, 0.02));
     for (int i = 0; i < 200; i++) {
@@ -87,13 +119,16 @@ class LiteFaultsTest {
       groups.forEach(monitor::queryLag);
       pass(Duration.ofSeconds(1));
     }
-    assertEquals(Optional.empty(), model.unfulfilled(Stage.RELEASED));
-    assertTrue(cluster.leaderChanges() > 3);
   }
 
-  private void setUp(long seed) {
+  private void setUp(long seed, Tampering tampering) {
+    topic = model.addTopic("chat");
+    shared = group("shared");
+    exclusive = group("exclusive");
+    Subscription wildcard = group("wildcard");
+    groups = List.of(shared, exclusive, wildcard);
     world = new World(seed);
-    cluster = new Cluster(world, world.between(3, 4), 2, model, Tampering.NONE);
+    cluster = new Cluster(world, world.between(3, 4), 2, model, tampering);
     client = new Client(new Host(world, "app"), cluster, model);
     operator = new Operator(client);
     complete(() -> cluster.start(LevelRange.NEWEST));
@@ -127,6 +162,7 @@ class LiteFaultsTest {
               world.pick(List.of(ADD, ADD, REMOVE, REPLACE)),
               name);
       case 7 -> new Monitor(client).queryLag(world.pick(groups));
+      case 8 -> operator.drain(world.pick(cluster.groupNames()), world.chance(0.5));
       default -> world.pick(producers).send(world.between(1, 4));
     }
   }

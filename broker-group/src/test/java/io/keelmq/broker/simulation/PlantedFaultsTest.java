@@ -205,7 +205,7 @@ class PlantedFaultsTest {
                     .toList()));
   }
 
-  private static <C extends Command> Tampering commands(Class<C> type, UnaryOperator<C> change) {
+  static <C extends Command> Tampering commands(Class<C> type, UnaryOperator<C> change) {
     return new Tampering() {
       @Override
       public Command command(Command proposed) {

@@ -1,9 +1,12 @@
 package io.keelmq.broker.simulation.clients;
 
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
 import io.grpc.Channel;
 import io.grpc.ClientInterceptors;
 import io.grpc.Metadata;
 import io.grpc.stub.MetadataUtils;
+import io.keelmq.broker.serve.polls.ReceiptHandle;
 import io.keelmq.broker.simulation.oracle.Place;
 import io.keelmq.broker.simulation.oracle.Received;
 import io.keelmq.broker.simulation.oracle.Sent;
@@ -102,7 +105,7 @@ public final class Poller implements Member {
         SystemProperties system = frame.getMessage().getSystemProperties();
         Sent message = client.model().find(system.getMessageId(), frame.getMessage().getBody());
         delivered.put(message, system);
-        places.put(message, new Place(system.getQueueId(), system.getQueueOffset()));
+        places.put(message, place(message, system));
       }
     }
     int attempt =
@@ -111,6 +114,19 @@ public final class Poller implements Member {
     for (Sent message : Work.process(client.model(), group, delivered.keySet())) {
       acknowledge(message, delivered.get(message));
     }
+  }
+
+  /**
+   * In a lite topic, SDKs get the offset within the name. Only the handle has that of the queue.
+   */
+  private static Place place(Sent message, SystemProperties system) {
+    if (!system.hasLiteTopic()) {
+      return new Place(system.getQueueId(), system.getQueueOffset());
+    }
+    assertEquals(message.messageGroup(), system.getLiteTopic());
+    assertEquals(message.earlier().count(), system.getQueueOffset(), message::toString);
+    return new Place(
+        system.getQueueId(), ReceiptHandle.parse(system.getReceiptHandle()).orElseThrow().offset());
   }
 
   /** If this fails, the message comes again. */

@@ -52,7 +52,7 @@ public final class Sent {
   }
 
   /** The earlier messages of its message group, the latest first. */
-  Stream<Sent> earlier() {
+  public Stream<Sent> earlier() {
     return Stream.iterate(previous, Optional::isPresent, each -> each.orElseThrow().previous)
         .map(Optional::orElseThrow);
   }

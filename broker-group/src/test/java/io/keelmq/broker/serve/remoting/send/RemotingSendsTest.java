@@ -539,6 +539,27 @@ class RemotingSendsTest {
   }
 
   @Test
+  void aLiteTopicRefusesWhatNoSubscriberWouldGet() throws IOException {
+    topic += "Parent";
+    CLUSTER.group.apply(new Command.CreateTopic(topic, TopicType.LITE, 1, 0));
+
+    for (String properties :
+        List.of(
+            "",
+            "__LITE_TOPIC=a;DELAY=1",
+            "__LITE_TOPIC=a;TRAN_MSG=true",
+            "__LITE_TOPIC=" + "n".repeat(65),
+            "__SHARDINGKEY=" + "n".repeat(65))) {
+      String why = atFollower.call(SEND, fields(properties), "refused").remark();
+      assertTrue(
+          why.contains("is of type LITE") && !why.contains("mixed"), properties + ": " + why);
+    }
+    place(atFollower.call(SEND, fields("__LITE_TOPIC=a"), "named"));
+
+    assertEquals(List.of("named"), bodies());
+  }
+
+  @Test
   void levelFiveKeepsItsRules() throws IOException {
     var old = new SendCluster(5, "off");
     try {
