@@ -14,6 +14,7 @@ import org.apache.rocketmq.client.consumer.PullStatus;
 import org.apache.rocketmq.client.consumer.listener.ConsumeOrderlyStatus;
 import org.apache.rocketmq.client.consumer.listener.MessageListenerOrderly;
 import org.apache.rocketmq.client.consumer.store.ReadOffsetType;
+import org.apache.rocketmq.client.consumer.store.RemoteBrokerOffsetStore;
 import org.apache.rocketmq.client.producer.DefaultMQProducer;
 import org.apache.rocketmq.common.consumer.ConsumeFromWhere;
 import org.apache.rocketmq.common.message.Message;
@@ -332,13 +333,16 @@ final class Consuming {
     scenario.saw("another tag", describe(consumer.pull(queue, "other", 2, 32)));
     scenario.saw("at the end", describe(consumer.pull(queue, "*", 3, 32)));
     scenario.saw("beyond the end", describe(consumer.pull(queue, "*", 9, 32)));
+    // A timer commits what the consumer's own store has read, and could send 3 after the 1.
+    var store =
+        new RemoteBrokerOffsetStore(
+            consumer.getDefaultMQPullConsumerImpl().getRebalanceImpl().getmQClientFactory(),
+            consumer.getConsumerGroup());
     // An offset may go back.
     for (long offset : List.of(3L, 1L)) {
-      consumer.updateConsumeOffset(queue, offset);
-      consumer.getOffsetStore().updateConsumeOffsetToBroker(queue, offset, false);
+      store.updateConsumeOffsetToBroker(queue, offset, false);
       scenario.saw(
-          "after a commit of " + offset,
-          consumer.getOffsetStore().readOffset(queue, ReadOffsetType.READ_FROM_STORE));
+          "after a commit of " + offset, store.readOffset(queue, ReadOffsetType.READ_FROM_STORE));
     }
   }
 

@@ -15,6 +15,9 @@ import io.keelmq.broker.simulation.world.Host;
 import io.keelmq.broker.simulation.world.World;
 import io.keelmq.broker.state.model.LevelRange;
 import io.keelmq.remoting.RequestCode;
+import io.keelmq.remoting.Answer;
+import org.junit.jupiter.api.Test;
+import java.util.function.Consumer;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.EnumSet;
@@ -24,27 +27,23 @@ import java.util.OptionalInt;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Goal: idle Remoting consumers follow a move of their queue without waiting for a timeout. */
+/** Goal: a move of their queue costs Remoting consumers neither a timeout nor a commit. */
 class IdlePullMoveTest {
 
   private final World world = new World(1);
   private final Model model = new Model(EnumSet.of(Promise.STORED_ONCE));
   private final Host host = new Host(world, "app");
+  private final ModelTopic topic = model.addTopic("t");
+  private Cluster cluster;
+  private Client client;
+  private Operator operator;
+  private Sender sender;
 
   /** With four brokers, one has no replica of the old broker group, and one none of the new. */
   @ParameterizedTest
   @ValueSource(ints = {3, 4})
   void aRepeatedPullGetsTheFirstMessageOfTheNewQueue(int brokers) {
-    ModelTopic topic = model.addTopic("t");
-    var cluster = new Cluster(world, brokers, 2, model, Tampering.NONE);
-    var client = new Client(host, cluster, model);
-    var operator = new Operator(client);
-    var sender = new Sender(client, "sender", topic, OptionalInt.empty(), "key");
-    cluster.start(LevelRange.NEWEST);
-    run(2, () -> {});
-    run(5, () -> operator.addGroup("g1"));
-    run(5, () -> operator.createTopic(topic, 1, List.of("g0")));
-    run(2, () -> sender.send(1));
+    start(brokers);
     var consumers = new ArrayList<List<String>>();
     run(
         22,
@@ -55,13 +54,53 @@ class IdlePullMoveTest {
           }
         });
 
-    run(10, () -> operator.alterTopic(topic, 0, List.of("g1")));
-    run(3, () -> sender.send(1));
+    move();
 
     assertEquals(List.of(1), client.layout(topic).openQueuesOf("g1"));
     for (List<String> answers : consumers) {
       assertEquals(List.of("0 up to 1", "19 up to 1", "0 up to 2"), answers);
     }
+  }
+
+  /** Only the first commit must ask for the end of the new queue. */
+  @Test
+  void theCommitsOfAMovedQueueKeepTheirOrder() {
+    start(3);
+    move();
+    RemotingSocket socket = cluster.connect(host);
+    var stored = new ArrayList<String>();
+
+    socket.inOneRead(
+        () -> {
+          ask(socket, RequestCode.SET_OFFSET, "2", answer -> {});
+          ask(socket, RequestCode.SET_OFFSET, "1", answer -> {});
+        });
+    run(3, () -> {});
+
+    run(3, () -> ask(socket, RequestCode.GET_OFFSET, "", it -> stored.add(it.fields().get("offset"))));
+    assertEquals(List.of("1"), stored);
+  }
+
+  private void start(int brokers) {
+    cluster = new Cluster(world, brokers, 2, model, Tampering.NONE);
+    client = new Client(host, cluster, model);
+    operator = new Operator(client);
+    sender = new Sender(client, "sender", topic, OptionalInt.empty(), "key");
+    cluster.start(LevelRange.NEWEST);
+    run(2, () -> {});
+    run(5, () -> operator.addGroup("g1"));
+    run(5, () -> operator.createTopic(topic, 1, List.of("g0")));
+    run(2, () -> sender.send(1));
+  }
+
+  private void move() {
+    run(10, () -> operator.alterTopic(topic, 0, List.of("g1")));
+    run(3, () -> sender.send(1));
+  }
+
+  private static void ask(RemotingSocket socket, RequestCode code, String commit, Consumer<Answer> done) {
+    var fields = Map.of("consumerGroup", "g", "topic", "t", "queueId", "0", "commitOffset", commit);
+    socket.ask(code, fields, Duration.ofSeconds(30), done);
   }
 
   private void pull(RemotingSocket socket, String offset, List<String> answers) {

@@ -12,6 +12,8 @@ import io.keelmq.remoting.Permit;
 import io.keelmq.remoting.Request;
 import io.keelmq.remoting.RequestCode;
 import io.keelmq.rocketmq.NameScope;
+import java.util.List;
+import java.util.ArrayList;
 import java.time.Duration;
 import java.util.Map;
 import java.util.TreeMap;
@@ -34,6 +36,9 @@ public final class RemotingSocket extends MemoryConnection {
   private String language = "CPP";
   private int version;
   private boolean open = true;
+
+  /** Null outside {@link #inOneRead}. */
+  private List<Runnable> together;
 
   public RemotingSocket(Host client, Host broker, Handlers handlers) {
     this(client, broker, handlers, client.world().chance(0.3));
@@ -105,6 +110,15 @@ public final class RemotingSocket extends MemoryConnection {
     send(Frame.Kind.ONEWAY, code, fields, ByteString.EMPTY, answer -> {});
   }
 
+  /** The broker handles these requests in one task of its loop. */
+  public void inOneRead(Runnable sends) {
+    var all = new ArrayList<Runnable>();
+    together = all;
+    sends.run();
+    together = null;
+    requests.add(world.latency(), () -> all.forEach(Runnable::run));
+  }
+
   /** Announces a clustering push consumer. */
   public void heartbeat(String group) {
     String body = "{\"clientID\":\"c\",\"consumerDataSet\":[{\"groupName\":\"" + group + "\"}]}";
@@ -130,13 +144,17 @@ public final class RemotingSocket extends MemoryConnection {
     var frame =
         new Frame(Frame.Encoding.JSON, kind, code.number(), language, version, 0, "", fields, body);
     var request = new Request(code, frame, this, NameScope.GLOBAL, Permit.ALL);
-    requests.add(
-        world.latency(),
+    Runnable handle =
         () ->
             CompletableFuture.completedFuture(request)
                 .thenCompose(handlers.of(code).orElseThrow()::handle)
                 .exceptionally(failure -> RemotingErrors.of(failure).answer())
-                .thenAccept(answered));
+                .thenAccept(answered);
+    if (together == null) {
+      requests.add(world.latency(), handle);
+    } else {
+      together.add(handle);
+    }
   }
 
   private void note(String what, Map<String, String> fields) {

@@ -22,6 +22,7 @@ import io.keelmq.v1.AccessRule.Action;
 import io.keelmq.v1.ClientRefusal.Cause;
 import io.keelmq.v1.FetchProgress;
 import io.keelmq.v1.FetchResponse;
+import java.util.function.Supplier;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -175,32 +176,42 @@ final class Offsets {
       if (ConsumedQueue.isOfTools(request)) {
         return CompletableFuture.completedFuture(Answer.OK);
       }
-      if (session.watch.isPresent() && session.watch.get().makesNeedless(offset)) {
+      if (session.waitingCommits.isDone()
+          && session.watch.isPresent() && session.watch.get().makesNeedless(offset)) {
         return CompletableFuture.completedFuture(Answer.OK);
       }
-      if (!session.isNew()) {
-        return setOneway(request, session, offset);
-      }
-      CompletableFuture<CompletableFuture<Answer>> collected =
-          CompletableFuture.allOf(session.waitingCommits, arrive(connection, session))
-              .thenApplyAsync(arrived -> setOneway(request, session, offset), connection.loop());
-      session.waitingCommits = collected.exceptionally(failure -> null);
-      return collected.thenCompose(answer -> answer);
+      CompletableFuture<Void> checked =
+          session.isNew()
+              ? arrive(connection, session).thenCompose(arrived -> checkEnd(connection, session, offset))
+              : checkEnd(connection, session, offset);
+      return inOrder(connection, session, checked, () -> setOneway(request, session, offset))
+          .thenCompose(answer -> answer);
     }
     if (session.isConflicted() && session.pulls()) {
       throw Failures.conflict(at.group());
     }
-    CompletableFuture<?> known = queues.known(at.topic());
-    Function<Object, CompletableFuture<Void>> store = topic -> store(connection, session, offset);
-    // At once if possible, so that a later commit of this connection stays the later one.
-    return (known.isDone()
-            ? known.thenCompose(store)
-            : known.thenComposeAsync(store, connection.loop()))
+    return store(connection, session, offset)
         .thenApply(
             stored -> {
               checkStored(request, session, offset);
               return Answer.OK;
             });
+  }
+
+  /**
+   * Runs a step that collects a commit, after the earlier ones of its session: at once if possible.
+   * So the last commit of a connection stays, whichever of them had to ask a leader first.
+   */
+  static <T> CompletableFuture<T> inOrder(
+      Connection connection, QueueSession session, CompletableFuture<?> ready, Supplier<T> step) {
+    if (ready.isDone() && session.waitingCommits.isDone()) {
+      return ready.thenApply(done -> step.get());
+    }
+    CompletableFuture<T> collected =
+        CompletableFuture.allOf(session.waitingCommits, ready)
+            .thenApplyAsync(done -> step.get(), connection.loop());
+    session.waitingCommits = collected.handle((result, failure) -> null);
+    return collected;
   }
 
   /**
@@ -236,7 +247,6 @@ final class Offsets {
       return CompletableFuture.completedFuture(Answer.OK);
     }
     return commitInEachLink(
-            connection,
             session,
             offset,
             link -> {
@@ -276,26 +286,25 @@ final class Offsets {
    * Fails for an offset that stems from an earlier topic of this name, if that can be seen here.
    */
   private CompletableFuture<Void> commitInEachLink(
-      Connection connection,
-      QueueSession session,
-      long offset,
-      Function<Link, CompletableFuture<Void>> step) {
-    ConsumedQueue at = session.at;
-    if (queues.isReplaced(session)) {
-      return CompletableFuture.failedFuture(notInQueue(offset));
-    }
-    if (session.mayCommit(queues.chain(at), offset)) {
-      return inEachLink(at, step);
+      QueueSession session, long offset, Function<Link, CompletableFuture<Void>> step) {
+    return queues.isReplaced(session)
+        ? CompletableFuture.failedFuture(notInQueue(offset))
+        : inEachLink(session.at, step);
+  }
+
+  /** Fails for an offset beyond the end of a moved queue; see {@link QueueSession#mayCommit}. */
+  private CompletableFuture<Void> checkEnd(Connection connection, QueueSession session, long offset) {
+    if (session.mayCommit(queues.chain(session.at), offset)) {
+      return CompletableFuture.completedFuture(null);
     }
     return queues
-        .position(at)
-        .thenComposeAsync(
+        .position(session.at)
+        .thenAcceptAsync(
             position -> {
               session.reaches(position.endOffset());
               if (offset > position.endOffset()) {
                 throw notInQueue(offset);
               }
-              return inEachLink(at, step);
             },
             connection.loop());
   }
@@ -320,11 +329,19 @@ final class Offsets {
 
   /** Commits an offset at once. */
   CompletableFuture<Void> store(Connection connection, QueueSession session, long offset) {
-    return commitInEachLink(connection, session, offset, link -> store(session, link, offset));
+    CompletableFuture<?> known = queues.known(session.at.topic());
+    Function<Object, CompletableFuture<Void>> check = topic -> checkEnd(connection, session, offset);
+    return inOrder(
+            connection,
+            session,
+            known.isDone() ? known.thenCompose(check) : known.thenComposeAsync(check, connection.loop()),
+            () -> commitInEachLink(session, offset, link -> store(session, link, offset)))
+        .thenCompose(stored -> stored);
   }
 
   private CompletableFuture<Void> store(QueueSession session, Link link, long offset) {
-    session.forget(link, offset);
+    // A comparison that is under way must not repair the commit that this one replaces.
+    session.forget(link);
     // A caller that does not consume the queue is a tool, whose offset counts in any epoch.
     Optional<Command.Commit> commit =
         session.pulls()

@@ -117,13 +117,14 @@ final class Pulls {
     if (!open.allows(1)) {
       throw new RemotingException(ResponseCode.BUSY, open.refusal().message());
     }
-    // At once if possible, so that the commits of a connection keep their order.
     CompletableFuture<Boolean> isFallback =
-        query.reader() == Reader.MEMBER && session.isNew()
-            ? offsets
-                .arrive(connection, session)
-                .thenApply(arrived -> begin(connection, session, query, commitOffset))
-            : CompletableFuture.completedFuture(begin(connection, session, query, commitOffset));
+        Offsets.inOrder(
+            connection,
+            session,
+            query.reader() == Reader.MEMBER && session.isNew()
+                ? offsets.arrive(connection, session)
+                : CompletableFuture.completedFuture(null),
+            () -> begin(connection, session, query, commitOffset));
     return new Pull(context, queues, resets, starts, request, query, session)
         .start(known, filter, isFallback);
   }

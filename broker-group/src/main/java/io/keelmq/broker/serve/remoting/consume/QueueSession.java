@@ -32,7 +32,7 @@ final class QueueSession {
   /** The group's position when the client took the queue, or brought it to this connection. */
   private Optional<ChainPosition> position = Optional.empty();
 
-  /** Completes when the commits that wait for that position are collected. Never fails. */
+  /** Completes when the commits so far are collected; see {@link Offsets#inOrder}. Never fails. */
   CompletableFuture<?> waitingCommits = CompletableFuture.completedFuture(null);
 
   /** Of the latest pull. */
@@ -308,6 +308,10 @@ final class QueueSession {
   /** The next commit of this offset does not count as unchanged. Returns whether it would have. */
   boolean forget(QueueChain.Link link, long offset) {
     return lastCommits.remove(link.queue(), link.nearest(offset));
+  }
+
+  void forget(QueueChain.Link link) {
+    lastCommits.remove(link.queue());
   }
 
   private boolean isSinceMove(long offset) {

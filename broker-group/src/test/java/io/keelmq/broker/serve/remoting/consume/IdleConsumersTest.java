@@ -22,6 +22,7 @@ import io.keelmq.remoting.RequestCode;
 import io.keelmq.remoting.ResponseCode;
 import io.keelmq.server.Settings;
 import io.keelmq.v1.Message;
+import org.junit.jupiter.params.provider.CsvSource;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -399,6 +400,32 @@ class IdleConsumersTest {
     assertAll(ResponseCode.OFFSET_OUT_OF_RANGE, List.of(pullAt(1)));
     commitAt(1);
     assertEquals(0, committed());
+  }
+
+  @ParameterizedTest
+  @CsvSource({"SET_OFFSET,false", "SET_OFFSET,true", "PULL,false"})
+  void theLastCommitOfAConnectionStays(RequestCode first, boolean hasRead) throws Exception {
+    send(0);
+    send(0);
+    connect(false);
+    if (hasRead) {
+      ask(RequestCode.GET_OFFSET, fields(0));
+      commitAt(2);
+      // The next commit of 2 is then compared with a lower offset, and repaired.
+      RemotingSocket own = socket;
+      connect(false);
+      commitAt(0);
+      socket = own;
+    }
+
+    socket.inOneRead(
+        () -> {
+          socket.tell(first, fieldsAt(2));
+          socket.ask(RequestCode.SET_OFFSET, fieldsAt(1), Duration.ofSeconds(30), answer -> {});
+        });
+    cluster.advance(Duration.ofSeconds(3));
+
+    assertEquals(1, committed());
   }
 
   /** The connection stays open, and does not deliver the message at offset 0. */
