@@ -49,11 +49,14 @@ record ChainPosition(QueueChain chain, SortedMap<Integer, Position> links) {
     return link.lowestPull().stream().filter(offset -> offset != QueueStart.NO_PULL).findFirst();
   }
 
-  /** Whether a consumer that brings this offset along has missed a reset to an earlier one. */
-  boolean isResetBefore(long offset) {
+  /**
+   * Whether a consumer that brings this offset along has missed a reset. Any but a push consumer may
+   * have chosen an earlier offset itself, and must not skip messages.
+   */
+  boolean isResetFrom(long offset, boolean isPush) {
     return links.values().stream()
             .anyMatch(link -> link.awaitsPull() && link.committed().isPresent())
-        && committed().orElseThrow() < offset;
+        && (isPush ? committed().orElseThrow() != offset : committed().orElseThrow() < offset);
   }
 
   long endOffset() {

@@ -157,7 +157,7 @@ final class Offsets {
     members.committed(connection, at.group(), at.topic(), at.queue(), offset);
     if (request.frame().kind() == Frame.Kind.ONEWAY
         && !ConsumedQueue.isOfTools(request)
-        && members.member(connection, at.group()).map(Member::isPush).orElse(true)) {
+        && mayBePush(connection, at)) {
       heard(request, session);
       Sessions.of(connection).noteReturn(session, offset);
       if (session.source.isInDoubt(request.frame(), offset)) {
@@ -167,6 +167,10 @@ final class Offsets {
       }
     }
     return offset;
+  }
+
+  private boolean mayBePush(Connection connection, ConsumedQueue at) {
+    return members.member(connection, at.group()).map(Member::isPush).orElse(true);
   }
 
   CompletionStage<Answer> set(Request request, QueueSession session, long offset) {
@@ -237,7 +241,7 @@ final class Offsets {
   private CompletableFuture<Answer> setOneway(Request request, QueueSession session, long offset) {
     Connection connection = request.connection();
     if (session.source.isBroughtAlong(Sessions.of(connection).lookupBefore(session.at, offset))
-        && session.position().filter(position -> position.isResetBefore(offset)).isPresent()) {
+        && session.position().filter(position -> position.isResetFrom(offset, mayBePush(connection, session.at))).isPresent()) {
       session.missedReset();
       if (members.member(connection, session.at.group()).filter(Member::isPush).isEmpty()) {
         // The next commit asks again, because a client that only commits is never moved by a pull.

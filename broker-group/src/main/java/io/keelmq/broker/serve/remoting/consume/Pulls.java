@@ -136,10 +136,11 @@ final class Pulls {
         Sessions.of(connection).lookupBefore(query.at(), query.offset());
     boolean isMember = query.reader() == Reader.MEMBER;
     if (isMember && session.source.isBroughtAlong(lookup)) {
+      boolean isPush = members.member(connection, query.at().group()).filter(Member::isPush).isPresent();
       session
           .position()
           .ifPresent(
-              position -> Starts.checkArrival(session, position, query.offset(), commitOffset > 0));
+              position -> Starts.checkArrival(session, position, query.offset(), commitOffset, isPush));
     }
     if (query.reader() == Reader.MEMBER_IN_DOUBT) {
       session.pulledInDoubt();

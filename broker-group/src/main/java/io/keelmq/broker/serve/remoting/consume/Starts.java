@@ -31,11 +31,13 @@ record Starts(
   /**
    * Checks the first pull of a member that has brought its offset from another connection.
    *
-   * @param commits whether the pull has a commit, as those of push consumers have
+   * @param commit above 0 if the pull has one, as only those of push consumers have
+   * @param isPush whether a heartbeat has announced a push consumer
    */
   static void checkArrival(
-      QueueSession session, ChainPosition position, long offset, boolean commits) {
-    if (position.isResetBefore(offset)) {
+      QueueSession session, ChainPosition position, long offset, long commit, boolean isPush) {
+    boolean commits = commit > 0;
+    if (position.isResetFrom(offset, isPush || commits) || (commits && position.isResetFrom(commit, true))) {
       session.missedReset();
     } else if (commits && position.isUntouched()) {
       session.readEarlierTopic();

@@ -339,6 +339,29 @@ class IdleConsumersTest {
     assertEquals(0, committed());
   }
 
+  @ParameterizedTest
+  @CsvSource({"1,false", "1,true", "2,false"})
+  void aNewConnectionDoesNotUndoAForwardReset(long pulled, boolean commitsFirst) throws Exception {
+    skipTwoMessages();
+
+    if (commitsFirst) {
+      commitAt(1);
+    }
+    Answer moved = pullAt(pulled, 1);
+    commitAt(1);
+
+    assertAll(ResponseCode.OFFSET_OUT_OF_RANGE, List.of(moved));
+    assertEquals(2, next(moved));
+    assertEquals(2, committed());
+  }
+
+  @Test
+  void aPullConsumerMayStartBeforeAForwardReset() throws Exception {
+    skipTwoMessages();
+
+    assertAll(ResponseCode.SUCCESS, List.of(pullAt(1, 0)));
+  }
+
   @Test
   void aPushConsumerThatMissesTheAnswerWithAResetIsMovedAgain() throws Exception {
     takeQueueAndLeave(false);
@@ -436,6 +459,13 @@ class IdleConsumersTest {
     send(0);
   }
 
+  private void skipTwoMessages() throws Exception {
+    send(0);
+    send(0);
+    cluster.group.apply(new Command.SeekOffsets("g", "t", List.of(new Command.QueueOffset(0, 2))));
+    connect(false);
+  }
+
   private void resetToStart() {
     cluster.group.apply(new Command.SeekOffsets("g", "t", List.of(new Command.QueueOffset(0, 0))));
   }
@@ -480,6 +510,17 @@ class IdleConsumersTest {
 
   private Answer pullAt(long offset) {
     return ask(RequestCode.PULL, fieldsAt(offset));
+  }
+
+  private Answer pullAt(long offset, long commit) {
+    Map<String, String> fields = fieldsAt(offset);
+    fields.put("commitOffset", Long.toString(commit));
+    fields.put("sysFlag", commit > 0 ? "7" : "6");
+    return ask(RequestCode.PULL, fields);
+  }
+
+  private static long next(Answer answer) {
+    return Long.parseLong(answer.fields().get("nextBeginOffset"));
   }
 
   private Answer ask(RequestCode code, Map<String, String> fields) {
