@@ -711,16 +711,14 @@ class RemotingConsumersTest {
       reader.client.asOldCpp();
 
       reader.commitOneway(3);
-      assertNext(
-          ResponseCode.NOTHING_MATCHED,
-          1,
-          reader.ask(PULL, reader.pull(3, "sysFlag", "5", "commitOffset", "3")));
-      assertEquals(
-          List.of("1b", "2c"),
-          bodies(reader.ask(PULL, reader.pull(1, "sysFlag", "5", "commitOffset", "3"))));
+      Received ledBack = reader.ask(PULL, reader.pull(3, "sysFlag", "5", "commitOffset", "3"));
+      assertEquals(ResponseCode.NOTHING_MATCHED.number(), ledBack.code());
+      Received copies = reader.pullAfter(ledBack, ledBack.fields().get("nextBeginOffset"));
+      assertEquals(List.of("1b", "2c"), bodies(copies));
+      Received empty = reader.pullAfter(copies, "3");
       assertEquals("1", other.offset());
 
-      reader.ask(PULL, reader.pull(3, "sysFlag", "5", "commitOffset", "3"));
+      reader.pullAfter(empty, empty.fields().get("nextBeginOffset"));
       assertEquals("3", other.offset());
     }
   }
@@ -1086,6 +1084,11 @@ class RemotingConsumersTest {
     long fallBack() {
       assertEquals(ResponseCode.NOT_FOUND.number(), ask(GET_OFFSET, fields()).code());
       return Long.parseLong(ask(GET_END_OFFSET, fields()).field("offset"));
+    }
+
+    Received pullAfter(Received last, String commit) {
+      long next = Long.parseLong(last.fields().get("nextBeginOffset"));
+      return ask(PULL, pull(next, "sysFlag", "5", "commitOffset", commit));
     }
 
     void commitOneway(long offset) {

@@ -44,7 +44,7 @@ final class RemotingParts {
     members = new RemotingMembers(context, problemAge);
     members.addTo(handlers);
     members.addTo(servers);
-    consumers = new RemotingConsumers(context, members);
+    consumers = new RemotingConsumers(context, members, new SecureRandom()::nextLong);
     consumers.addTo(handlers);
     servers.add(consumers);
 

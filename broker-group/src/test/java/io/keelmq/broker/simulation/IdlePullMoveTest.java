@@ -14,16 +14,16 @@ import io.keelmq.broker.simulation.oracle.Promise;
 import io.keelmq.broker.simulation.world.Host;
 import io.keelmq.broker.simulation.world.World;
 import io.keelmq.broker.state.model.LevelRange;
-import io.keelmq.remoting.RequestCode;
 import io.keelmq.remoting.Answer;
-import org.junit.jupiter.api.Test;
-import java.util.function.Consumer;
+import io.keelmq.remoting.RequestCode;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Map;
 import java.util.OptionalInt;
+import java.util.function.Consumer;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -77,7 +77,9 @@ class IdlePullMoveTest {
         });
     run(3, () -> {});
 
-    run(3, () -> ask(socket, RequestCode.GET_OFFSET, "", it -> stored.add(it.fields().get("offset"))));
+    run(
+        3,
+        () -> ask(socket, RequestCode.GET_OFFSET, "", it -> stored.add(it.fields().get("offset"))));
     assertEquals(List.of("1"), stored);
   }
 
@@ -98,7 +100,8 @@ class IdlePullMoveTest {
     run(3, () -> sender.send(1));
   }
 
-  private static void ask(RemotingSocket socket, RequestCode code, String commit, Consumer<Answer> done) {
+  private static void ask(
+      RemotingSocket socket, RequestCode code, String commit, Consumer<Answer> done) {
     var fields = Map.of("consumerGroup", "g", "topic", "t", "queueId", "0", "commitOffset", commit);
     socket.ask(code, fields, Duration.ofSeconds(30), done);
   }

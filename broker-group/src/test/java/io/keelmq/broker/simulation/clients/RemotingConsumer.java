@@ -64,6 +64,7 @@ public final class RemotingConsumer implements Member {
       joined = true;
       client.model().requested(group);
       socket = client.connect();
+      previous.ifPresent(closed -> closed.like(socket));
       round();
     }
   }
@@ -85,7 +86,7 @@ public final class RemotingConsumer implements Member {
   private void round() {
     if (client.world().chance(0.1)) {
       RemotingSocket left = socket;
-      socket = previous.orElseGet(client::connect);
+      socket = previous.orElseGet(() -> client.connect().like(left));
       previous = Optional.of(left);
     }
     commit();
@@ -159,9 +160,10 @@ public final class RemotingConsumer implements Member {
             return;
           }
           client.model().started(group);
+          long next = number(answer, "nextBeginOffset");
+          offsets.put(id, next);
           process(id, answer.body());
-          offsets.put(id, number(answer, "nextBeginOffset"));
-          pull(id, offsets.get(id));
+          pull(id, next);
         });
   }
 
@@ -173,6 +175,7 @@ public final class RemotingConsumer implements Member {
       Sent message =
           client.model().find(messages.substring(from, from + in.getInt(at + BODY_SIZE_AT)));
       places.put(message, new Place(id, in.getLong(at + OFFSET_AT)));
+      offsets.put(id, in.getLong(at + OFFSET_AT) + 1);
     }
     client.model().received(new Received(group, "", 1, places));
     places.keySet().forEach(message -> client.model().processed(group, message));
@@ -197,7 +200,7 @@ public final class RemotingConsumer implements Member {
 
   private RemotingSocket socket() {
     if (!socket.isOpen()) {
-      socket = client.connect();
+      socket = client.connect().like(socket);
     }
     return socket;
   }

@@ -26,6 +26,7 @@ import java.lang.reflect.Proxy;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.SplittableRandom;
 
 /** The real services of a client port over simulated replicas. Only these survive a crash. */
 final class Broker {
@@ -96,10 +97,11 @@ final class Broker {
             routes,
             name,
             REMOTING.stableAddress().orElseThrow());
-    var consumers = new RemotingConsumers(context, noMembers());
     // Not from the world's chance, which would change the run of every seed.
-    var pops =
-        new RemotingPops(context, noMembers(), ((long) name.hashCode() << 48) + world.nowNanos());
+    long unique = ((long) name.hashCode() << 48) + world.nowNanos();
+    var consumers =
+        new RemotingConsumers(context, noMembers(), new SplittableRandom(unique)::nextLong);
+    var pops = new RemotingPops(context, noMembers(), unique);
     handlers = new Handlers();
     consumers.addTo(handlers);
     services.add(consumers);

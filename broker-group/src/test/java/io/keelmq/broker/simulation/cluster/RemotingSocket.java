@@ -12,9 +12,9 @@ import io.keelmq.remoting.Permit;
 import io.keelmq.remoting.Request;
 import io.keelmq.remoting.RequestCode;
 import io.keelmq.rocketmq.NameScope;
-import java.util.List;
-import java.util.ArrayList;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
@@ -60,6 +60,13 @@ public final class RemotingSocket extends MemoryConnection {
   public RemotingSocket asJava() {
     language = "JAVA";
     version = 513;
+    return this;
+  }
+
+  /** Makes it another connection of the same client. */
+  public RemotingSocket like(RemotingSocket other) {
+    language = other.language;
+    version = other.version;
     return this;
   }
 

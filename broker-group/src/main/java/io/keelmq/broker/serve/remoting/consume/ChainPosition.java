@@ -50,8 +50,8 @@ record ChainPosition(QueueChain chain, SortedMap<Integer, Position> links) {
   }
 
   /**
-   * Whether a consumer that brings this offset along has missed a reset. Any but a push consumer may
-   * have chosen an earlier offset itself, and must not skip messages.
+   * Whether a consumer that brings this offset along has missed a reset. Any but a push consumer
+   * may have chosen an earlier offset itself, and must not skip messages.
    */
   boolean isResetFrom(long offset, boolean isPush) {
     return links.values().stream()

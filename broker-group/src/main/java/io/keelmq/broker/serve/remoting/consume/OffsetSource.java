@@ -1,9 +1,7 @@
 package io.keelmq.broker.serve.remoting.consume;
 
-import io.keelmq.remoting.Frame;
 import java.util.Optional;
 import java.util.OptionalLong;
-import java.util.concurrent.TimeUnit;
 
 /**
  * Tells whether the offset of a pull is a <i>fallback</i>: the client has no stored offset, or
@@ -25,15 +23,6 @@ final class OffsetSource {
     KNOWN
   }
 
-  /**
-   * The old C++ client commits each queue every 5 s, and its pulls wait 15 s. It gives a pull up
-   * after 30 s, and keeps a route for as long.
-   */
-  private static final long MAX_SILENCE_NANOS = TimeUnit.SECONDS.toNanos(20);
-
-  /** Of the old C++ client's last request. */
-  private long heardNanos;
-
   /** Whether the client has got its group's offset on this connection. */
   private boolean hasGroupOffset;
 
@@ -46,38 +35,11 @@ final class OffsetSource {
   private long nextOffset = -1;
   private long lastPulled = -1;
 
-  /** Where this connection has last told the client to go on, in any answer. */
-  private long lastGiven = -1;
-
   /** Of all that were given or pulled here. Late requests from before a reset stay within it. */
   private long highest = -1;
 
   /** The offset that the client has chosen, if it did that on another connection. */
   private OptionalLong chosenElsewhere = OptionalLong.empty();
-
-  /**
-   * The old C++ client goes past a failed message even if its send-back is lost with a connection.
-   * So the offset that it brings from another one must not be committed.
-   */
-  boolean isInDoubt(Frame frame, long offset) {
-    return offset > 0 && (!hasGroupOffset || offset > lastGiven) && frame.isOfOldCpp();
-  }
-
-  /**
-   * Notes a request of the old C++ client. After a silence, it may have missed the last answer and
-   * got the same messages from another broker. Its offsets do not show that.
-   */
-  void heard(long nowNanos) {
-    if (nowNanos - heardNanos > MAX_SILENCE_NANOS) {
-      doubt();
-    }
-    heardNanos = nowNanos;
-  }
-
-  /** Whether a pull continues the answers that began with the group's offset. */
-  boolean followsOn(long offset) {
-    return hasGroupOffset && offset == lastGiven;
-  }
 
   /** The doubt lasts until the client gets its group's offset, whatever else it is given. */
   void doubt() {
@@ -170,7 +132,6 @@ final class OffsetSource {
   }
 
   private void gave(long offset) {
-    lastGiven = offset;
     highest = Math.max(highest, offset);
   }
 }

@@ -22,15 +22,17 @@ import io.keelmq.v1.AccessRule.Action;
 import io.keelmq.v1.ClientRefusal.Cause;
 import io.keelmq.v1.FetchProgress;
 import io.keelmq.v1.FetchResponse;
-import java.util.function.Supplier;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.LongSupplier;
+import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -58,6 +60,7 @@ final class Offsets {
   private final Commits commits;
   private final Resets resets;
   private final ClientDirectory members;
+  private final LongSupplier random;
   private final AtomicLong nextWarningNanos;
 
   Offsets(
@@ -66,13 +69,15 @@ final class Offsets {
       QueueLookup queues,
       Commits commits,
       Resets resets,
-      ClientDirectory members) {
+      ClientDirectory members,
+      LongSupplier random) {
     this.context = context;
     this.calls = calls;
     this.queues = queues;
     this.commits = commits;
     this.resets = resets;
     this.members = members;
+    this.random = random;
     this.nextWarningNanos = new AtomicLong(context.port().now());
   }
 
@@ -81,7 +86,6 @@ final class Offsets {
     ConsumedQueue at = ConsumedQueue.of(request);
     QueueSession session = Sessions.of(request.connection()).at(at);
     Sessions.of(request.connection()).askedOffset(at);
-    heard(request, session);
     return flush(session)
         .thenCompose(flushed -> queues.known(at.topic()))
         .thenCompose(known -> queues.position(at, isOfConsumer(request, at)))
@@ -91,7 +95,11 @@ final class Offsets {
                 session.take(position);
                 Answer answer = answer(request, position);
                 if (answer.is(ResponseCode.SUCCESS)) {
-                  session.source.told(position.committed().orElse(0));
+                  long offset = position.committed().orElse(0);
+                  session.source.told(offset);
+                  if (request.frame().isOfOldCpp()) {
+                    session.run = Optional.of(AnswerRun.taken(newShift(), offset));
+                  }
                 }
                 return answer;
               }
@@ -110,11 +118,11 @@ final class Offsets {
             request.connection().loop());
   }
 
-  /** See {@link OffsetSource#heard}. */
-  void heard(Request request, QueueSession session) {
-    if (request.frame().isOfOldCpp()) {
-      session.source.heard(context.port().now());
-    }
+  /** A broker that cannot run level 6 would move a shifted pull to the queue's first message. */
+  long newShift() {
+    return queues.allHave(Feature.OFFSET_START)
+        ? AnswerRun.shift(random.getAsLong())
+        : AnswerRun.NO_SHIFT;
   }
 
   /** Tools and monitors read offsets too, and start no group. */
@@ -154,19 +162,29 @@ final class Offsets {
     }
     Connection connection = request.connection();
     ConsumedQueue at = session.at;
-    members.committed(connection, at.group(), at.topic(), at.queue(), offset);
     if (request.frame().kind() == Frame.Kind.ONEWAY
         && !ConsumedQueue.isOfTools(request)
         && mayBePush(connection, at)) {
-      heard(request, session);
-      Sessions.of(connection).noteReturn(session, offset);
-      if (session.source.isInDoubt(request.frame(), offset)) {
-        throw new RemotingException(
-            ResponseCode.NOT_AVAILABLE,
-            "this C++ client has reconnected, and goes on at its group's offset");
+      if (request.frame().isOfOldCpp() && offset > 0) {
+        offset = inRun(session, offset);
+      } else {
+        Sessions.of(connection).noteReturn(session, offset);
       }
     }
+    members.committed(connection, at.group(), at.topic(), at.queue(), offset);
     return offset;
+  }
+
+  private static long inRun(QueueSession session, long commit) {
+    return session
+        .run
+        .map(run -> run.commit(commit))
+        .orElse(OptionalLong.empty())
+        .orElseThrow(
+            () ->
+                new RemotingException(
+                    ResponseCode.NOT_AVAILABLE,
+                    "this C++ client has reconnected, and goes on at its group's offset"));
   }
 
   private boolean mayBePush(Connection connection, ConsumedQueue at) {
@@ -181,12 +199,14 @@ final class Offsets {
         return CompletableFuture.completedFuture(Answer.OK);
       }
       if (session.waitingCommits.isDone()
-          && session.watch.isPresent() && session.watch.get().makesNeedless(offset)) {
+          && session.watch.isPresent()
+          && session.watch.get().makesNeedless(offset)) {
         return CompletableFuture.completedFuture(Answer.OK);
       }
       CompletableFuture<Void> checked =
           session.isNew()
-              ? arrive(connection, session).thenCompose(arrived -> checkEnd(connection, session, offset))
+              ? arrive(connection, session)
+                  .thenCompose(arrived -> checkEnd(connection, session, offset))
               : checkEnd(connection, session, offset);
       return inOrder(connection, session, checked, () -> setOneway(request, session, offset))
           .thenCompose(answer -> answer);
@@ -241,7 +261,10 @@ final class Offsets {
   private CompletableFuture<Answer> setOneway(Request request, QueueSession session, long offset) {
     Connection connection = request.connection();
     if (session.source.isBroughtAlong(Sessions.of(connection).lookupBefore(session.at, offset))
-        && session.position().filter(position -> position.isResetFrom(offset, mayBePush(connection, session.at))).isPresent()) {
+        && session
+            .position()
+            .filter(position -> position.isResetFrom(offset, mayBePush(connection, session.at)))
+            .isPresent()) {
       session.missedReset();
       if (members.member(connection, session.at.group()).filter(Member::isPush).isEmpty()) {
         // The next commit asks again, because a client that only commits is never moved by a pull.
@@ -297,7 +320,8 @@ final class Offsets {
   }
 
   /** Fails for an offset beyond the end of a moved queue; see {@link QueueSession#mayCommit}. */
-  private CompletableFuture<Void> checkEnd(Connection connection, QueueSession session, long offset) {
+  private CompletableFuture<Void> checkEnd(
+      Connection connection, QueueSession session, long offset) {
     if (session.mayCommit(queues.chain(session.at), offset)) {
       return CompletableFuture.completedFuture(null);
     }
@@ -334,11 +358,14 @@ final class Offsets {
   /** Commits an offset at once. */
   CompletableFuture<Void> store(Connection connection, QueueSession session, long offset) {
     CompletableFuture<?> known = queues.known(session.at.topic());
-    Function<Object, CompletableFuture<Void>> check = topic -> checkEnd(connection, session, offset);
+    Function<Object, CompletableFuture<Void>> check =
+        topic -> checkEnd(connection, session, offset);
     return inOrder(
             connection,
             session,
-            known.isDone() ? known.thenCompose(check) : known.thenComposeAsync(check, connection.loop()),
+            known.isDone()
+                ? known.thenCompose(check)
+                : known.thenComposeAsync(check, connection.loop()),
             () -> commitInEachLink(session, offset, link -> store(session, link, offset)))
         .thenCompose(stored -> stored);
   }

@@ -37,6 +37,8 @@ import java.util.function.Consumer;
  */
 final class Pull {
 
+  static final String NEXT_OFFSET = "nextBeginOffset";
+
   /** How long after its own wait a pull still waits for quota, memory and its client. */
   private static final long HELD_BACK_MILLIS = 2_000;
 
@@ -463,10 +465,18 @@ final class Pull {
     return Answer.of(code, remark)
         .withFields(
             Map.of(
-                "nextBeginOffset", Long.toString(next),
-                "minOffset", Long.toString(first),
-                "maxOffset", Long.toString(end),
-                "suggestWhichBrokerId", "0"));
+                NEXT_OFFSET,
+                Long.toString(next),
+                "minOffset",
+                Long.toString(first),
+                "maxOffset",
+                Long.toString(end),
+                "suggestWhichBrokerId",
+                "0"));
+  }
+
+  static long nextOffset(Answer answer) {
+    return Long.parseLong(answer.fields().get(NEXT_OFFSET));
   }
 
   /**

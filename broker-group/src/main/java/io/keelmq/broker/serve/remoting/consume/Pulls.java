@@ -14,6 +14,7 @@ import io.keelmq.remoting.ResponseCode;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.TimeUnit;
 
 /** Accepts pulls, and has what all of them share. Runs on the loops of the connections. */
 final class Pulls {
@@ -23,6 +24,9 @@ final class Pulls {
 
   /** Of a response. A single message may be larger. */
   private static final int MAX_BYTES = 512 << 10;
+
+  /** The time between the empty answers that ask whether a listener has finished. */
+  private static final long LISTENER_PAUSE_MILLIS = 500;
 
   private static final int HAS_COMMIT = 1;
   private static final int MAY_WAIT = 2;
@@ -37,7 +41,7 @@ final class Pulls {
   enum Reader {
     MEMBER,
     MEMBER_WITHOUT_OFFSET,
-    /** See {@link OffsetSource#isInDoubt} and {@link QueueSession#isBeyondMove}. */
+    /** See {@link AnswerRun} and {@link QueueSession#isBeyondMove}. */
     MEMBER_IN_DOUBT,
     /** A tool, or a broadcast consumer. */
     OTHER
@@ -92,17 +96,92 @@ final class Pulls {
     ConsumedQueue at = ConsumedQueue.of(request);
     QueueSession session = Sessions.of(request.connection()).at(at);
     Optional<Member> member = members.member(request.connection(), at.group());
-    Query query = query(request, session, member, flags);
+    if (request.frame().isOfOldCpp() && belongsInRun(request, session, member)) {
+      return pullInRun(request, session, flags);
+    }
+    Reader reader = reader(request, session, member, flags);
+    Query query = query(request, session.at, reader, request.number("queueOffset"), flags);
+    long commit = (flags & HAS_COMMIT) == 0 ? NO_OFFSET : request.number("commitOffset", NO_OFFSET);
     var asker = new BroadcastStart.Asker(request, query, session, member);
     return asker.mayBroadcast()
         ? broadcasts
-            .check(asker, () -> serve(request, session, query, flags))
+            .check(asker, () -> serve(request, session, query, flags, commit))
             .exceptionally(failure -> RemotingErrors.of(failure).answer())
-        : serve(request, session, query, flags);
+        : serve(request, session, query, flags, commit);
+  }
+
+  /**
+   * Pull and broadcast consumers keep the offsets that they get, so theirs are never shifted. They
+   * send the commit 0. A push consumer that looks like them is led back with its first commit.
+   */
+  private static boolean belongsInRun(
+      Request request, QueueSession session, Optional<Member> member) {
+    return !isOther(request, member)
+        && (request.number("commitOffset", 0) != 0
+            || AnswerRun.isShifted(request.number("queueOffset"))
+            || (session.run.isPresent() && member.filter(Member::isPush).isPresent()));
+  }
+
+  private CompletionStage<Answer> pullInRun(Request request, QueueSession session, int flags) {
+    long number = request.number("queueOffset");
+    int ordinal = ++session.requests;
+    session.run = session.run.filter(run -> run.isContinuedAt(number));
+    CompletionStage<Answer> served;
+    if (session.run.isPresent()) {
+      served = continueRun(request, session, session.run.get(), flags);
+    } else {
+      session.source.doubt();
+      Query query = query(request, session.at, Reader.MEMBER_IN_DOUBT, number, flags);
+      served = serve(request, session, query, flags, NO_OFFSET);
+    }
+    // The client can still take its commit from a late answer, so that belongs to no run.
+    return served.thenApply(
+        answer ->
+            ordinal == session.requests
+                ? inRun(session, answer)
+                : AnswerRun.shifted(answer, offsets.newShift()));
+  }
+
+  private CompletionStage<Answer> continueRun(
+      Request request, QueueSession session, AnswerRun run, int flags) {
+    long offset = run.pulled();
+    if (session.lockOwner.isPresent()) {
+      run.skipWait();
+    }
+    long brought = request.number("commitOffset", 0);
+    long commit = brought > 0 ? run.commit(brought).orElse(NO_OFFSET) : NO_OFFSET;
+    if (!run.hasEarlierMessages()) {
+      return serve(
+          request,
+          session,
+          query(request, session.at, Reader.MEMBER, offset, flags),
+          flags,
+          commit);
+    }
+    var later = new CompletableFuture<Answer>();
+    Answer empty = Pull.answer(ResponseCode.NOTHING_MATCHED, "", offset, 0, offset);
+    var unused =
+        request
+            .connection()
+            .loop()
+            .schedule(() -> later.complete(empty), LISTENER_PAUSE_MILLIS, TimeUnit.MILLISECONDS);
+    return later;
+  }
+
+  /** An answer that leads the client back begins a run, and one that moves it ends the run. */
+  private Answer inRun(QueueSession session, Answer answer) {
+    if (answer.is(ResponseCode.OFFSET_OUT_OF_RANGE)) {
+      session.run = Optional.empty();
+    } else if (session.run.isEmpty() && answer.is(ResponseCode.NOTHING_MATCHED)) {
+      long end = session.position().map(ChainPosition::endOffset).orElse(Long.MAX_VALUE);
+      session.run =
+          Optional.of(AnswerRun.ledBack(offsets.newShift(), Pull.nextOffset(answer), end));
+    }
+    return session.run.map(run -> run.answered(answer)).orElse(answer);
   }
 
   private CompletionStage<Answer> serve(
-      Request request, QueueSession session, Query query, int flags) {
+      Request request, QueueSession session, Query query, int flags, long commitOffset) {
     Connection connection = request.connection();
     ConsumedQueue at = query.at();
     members.pulled(connection, at.group(), at.topic(), at.queue(), query.offset());
@@ -110,8 +189,6 @@ final class Pulls {
       return CompletableFuture.completedFuture(
           Pull.answer(ResponseCode.NOTHING_MATCHED, "", query.offset(), 0, query.offset()));
     }
-    long brought = (flags & HAS_COMMIT) == 0 ? -1 : request.number("commitOffset", -1);
-    long commitOffset = session.source.isInDoubt(request.frame(), brought) ? -1 : brought;
     CompletableFuture<FilterText> filter = filter(request, at, flags);
     CompletableFuture<?> known = queues.known(at.topic());
     if (!open.allows(1)) {
@@ -136,11 +213,13 @@ final class Pulls {
         Sessions.of(connection).lookupBefore(query.at(), query.offset());
     boolean isMember = query.reader() == Reader.MEMBER;
     if (isMember && session.source.isBroughtAlong(lookup)) {
-      boolean isPush = members.member(connection, query.at().group()).filter(Member::isPush).isPresent();
+      boolean isPush =
+          members.member(connection, query.at().group()).filter(Member::isPush).isPresent();
       session
           .position()
           .ifPresent(
-              position -> Starts.checkArrival(session, position, query.offset(), commitOffset, isPush));
+              position ->
+                  Starts.checkArrival(session, position, query.offset(), commitOffset, isPush));
     }
     if (query.reader() == Reader.MEMBER_IN_DOUBT) {
       session.pulledInDoubt();
@@ -154,17 +233,17 @@ final class Pulls {
     return isFallback;
   }
 
-  private Query query(Request request, QueueSession session, Optional<Member> member, int flags) {
+  private Query query(Request request, ConsumedQueue at, Reader reader, long offset, int flags) {
     // Go's pull consumer asks for 0 by default, and RocketMQ always returns the first message.
     int maxMessages = Math.max(1, request.smallNumber("maxMsgNums"));
     long maxBytes = request.number("maxMsgBytes", 0);
     long waitMillis = (flags & MAY_WAIT) == 0 ? 0 : request.number("suspendTimeoutMillis", 0);
 
     return new Query(
-        session.at,
-        reader(request, session, member, flags),
+        at,
+        reader,
         (flags & LITE) != 0,
-        request.number("queueOffset"),
+        offset,
         Math.min(maxMessages, context.options().pullMessages()),
         maxBytes > 0 ? (int) Math.min(maxBytes, MAX_BYTES) : MAX_BYTES,
         Math.max(0, Math.min(waitMillis, MAX_WAIT_MILLIS)));
@@ -172,7 +251,7 @@ final class Pulls {
 
   /** Also notes in the session if the offset is from another connection. */
   private Reader reader(Request request, QueueSession session, Optional<Member> member, int flags) {
-    if (member.filter(Member::broadcast).isPresent() || ConsumedQueue.isOfTools(request)) {
+    if (isOther(request, member)) {
       return Reader.OTHER;
     }
     long commitOffset = request.number("commitOffset", 0);
@@ -181,17 +260,9 @@ final class Pulls {
     if (isPush || (flags & LITE) != 0) {
       Sessions.of(request.connection()).noteReturn(session, offset);
     }
-    offsets.heard(request, session);
     if (isPush && session.isBeyondMove(offset)) {
       session.source.doubt();
       return Reader.MEMBER_IN_DOUBT;
-    }
-    if (request.frame().isOfOldCpp() && !session.source.followsOn(offset)) {
-      session.source.doubt();
-      // Pull consumers send 0, and choose their offsets themselves.
-      if (commitOffset != 0) {
-        return Reader.MEMBER_IN_DOUBT;
-      }
     }
     // A tool's question makes a client read the offset that it lacks, but it keeps its fallback.
     boolean readTooLate =
@@ -200,6 +271,10 @@ final class Pulls {
             && !session.pulls()
             && Sessions.of(request.connection()).lookupOf(session.at, offset).isPresent();
     return commitOffset == NO_OFFSET || readTooLate ? Reader.MEMBER_WITHOUT_OFFSET : Reader.MEMBER;
+  }
+
+  private static boolean isOther(Request request, Optional<Member> member) {
+    return member.filter(Member::broadcast).isPresent() || ConsumedQueue.isOfTools(request);
   }
 
   private CompletableFuture<FilterText> filter(Request request, ConsumedQueue at, int flags) {

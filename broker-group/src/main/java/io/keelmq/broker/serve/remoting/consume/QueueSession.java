@@ -35,6 +35,12 @@ final class QueueSession {
   /** Completes when the commits so far are collected; see {@link Offsets#inOrder}. Never fails. */
   CompletableFuture<?> waitingCommits = CompletableFuture.completedFuture(null);
 
+  /** Only of the old C++ client. */
+  Optional<AnswerRun> run = Optional.empty();
+
+  /** Counts that client's pulls and reads of its offset. It waits only for the last of them. */
+  int requests;
+
   /** Of the latest pull. */
   Optional<QueueWatch> watch = Optional.empty();
 

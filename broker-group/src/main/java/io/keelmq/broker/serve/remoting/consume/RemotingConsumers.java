@@ -20,6 +20,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
+import java.util.function.LongSupplier;
 
 /** The handlers for consumers, and their part in each broker group on this broker. Thread-safe. */
 public final class RemotingConsumers implements Function<GrpcServers.Shared, GrpcServers.Protocol> {
@@ -35,7 +36,10 @@ public final class RemotingConsumers implements Function<GrpcServers.Shared, Grp
   private final Assignments assignments;
   private final SendBacks sendBacks;
 
-  public RemotingConsumers(RemotingContext context, ClientDirectory members) {
+  /**
+   * @param random thread-safe; draws numbers that no other process has
+   */
+  public RemotingConsumers(RemotingContext context, ClientDirectory members, LongSupplier random) {
     var calls = new OffsetCalls(context.groups());
 
     this.members = members;
@@ -45,7 +49,7 @@ public final class RemotingConsumers implements Function<GrpcServers.Shared, Grp
     this.bounds = new QueueBounds(queues, context.wall());
     var resets = new Resets(context, queues, members);
     this.commits = new Commits(owed, context.port()::callLater);
-    this.offsets = new Offsets(context, calls, queues, commits, resets, members);
+    this.offsets = new Offsets(context, calls, queues, commits, resets, members, random);
     this.pulls =
         new Pulls(
             context,

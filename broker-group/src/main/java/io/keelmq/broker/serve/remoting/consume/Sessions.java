@@ -101,6 +101,8 @@ final class Sessions {
     askedFirst.remove(new Queue(at.topic(), at.queue()));
     at(at).askedForOffset = true;
     at(at).source.asked();
+    at(at).run = Optional.empty();
+    at(at).requests++;
   }
 
   void lookedUp(String topic, int id, long offset, long askedMillis) {

@@ -37,7 +37,8 @@ record Starts(
   static void checkArrival(
       QueueSession session, ChainPosition position, long offset, long commit, boolean isPush) {
     boolean commits = commit > 0;
-    if (position.isResetFrom(offset, isPush || commits) || (commits && position.isResetFrom(commit, true))) {
+    if (position.isResetFrom(offset, isPush || commits)
+        || (commits && position.isResetFrom(commit, true))) {
       session.missedReset();
     } else if (commits && position.isUntouched()) {
       session.readEarlierTopic();
@@ -105,8 +106,11 @@ record Starts(
       }
       return CompletableFuture.completedFuture(start);
     }
+    long latest = Math.min(chosen, position.lowestPull());
+    // The number of another run does not show how far the client has got.
     CompletableFuture<Long> found =
-        withoutOffset(session.at, position, Math.min(chosen, position.lowestPull()));
+        withoutOffset(
+            session.at, position, AnswerRun.isShifted(latest) ? position.firstOffset() : latest);
     if (query.reader() == Pulls.Reader.MEMBER && position.awaitsPull()) {
       return found;
     }

@@ -22,18 +22,21 @@ import io.keelmq.remoting.RequestCode;
 import io.keelmq.remoting.ResponseCode;
 import io.keelmq.server.Settings;
 import io.keelmq.v1.Message;
-import org.junit.jupiter.params.provider.CsvSource;
+import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.OptionalLong;
+import java.util.Random;
+import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
@@ -62,7 +65,7 @@ class IdleConsumersTest {
             "n" + node,
             HostPort.parse("127.0.0.1:1"));
     var members = new RemotingMembers(context, Duration.ofMinutes(1));
-    var consumers = new RemotingConsumers(context, members);
+    var consumers = new RemotingConsumers(context, members, new Random(node)::nextLong);
     members.addTo(node == FOLLOWER ? handlers : new Handlers());
     consumers.addTo(node == FOLLOWER ? handlers : new Handlers());
     members.addTo(server);
@@ -222,55 +225,39 @@ class IdleConsumersTest {
     assertEquals(2, reads.size(), "one task reads and encodes");
   }
 
-  @Test
-  void anOldCppConsumerThatComesBackGoesOnAtTheOffsetOfItsGroup() throws Exception {
-    takeQueueAndLeave(true);
-
-    commitAt(1);
-    assertEquals(0, committed());
-    assertEquals("0", pullAt(1).fields().get("nextBeginOffset"));
-
-    assertTrue(pullAt(0).is(ResponseCode.SUCCESS));
-    commitAt(1);
-    assertEquals(1, committed());
-  }
-
-  /**
-   * It has given the pull up, got the message from another broker, and lost its send-back there.
-   */
+  /** It has given a pull up, got the messages elsewhere, and lost a send-back there. */
   @ParameterizedTest
-  @ValueSource(booleans = {false, true})
-  void anOldCppConsumerMayHaveMissedTheAnswerBeforeItsSilence(boolean commitsFirst)
+  @CsvSource({"0,true", "1,false", "1,true", "2,false"})
+  void anOldCppConsumerThatComesBackGoesOnAtTheOffsetOfItsGroup(int missed, boolean commitsFirst)
       throws Exception {
-    takeQueueAndLeave(true);
-    pullAt(0);
-    cluster.advance(Duration.ofSeconds(30));
+    var consumer = new OldCpp(2);
+    RemotingSocket first = socket;
+    if (missed > 0) {
+      consumer.request(missed);
+    }
+    connect(true);
+    consumer.finish(consumer.receive(1));
+    socket = first;
 
     if (commitsFirst) {
-      commitAt(1);
+      consumer.assertCommits(0);
     }
+    assertEquals(List.of(0L), consumer.receive(1));
+    consumer.assertCommits(0);
 
-    assertGoesOnAt(0, pullAt(1));
-  }
-
-  @Test
-  void anOldCppConsumerThatPullsWithinTheLastAnswerHasMissedIt() throws Exception {
-    takeQueueAndLeave(true);
-    send(0);
-    assertGoesOnAt(2, pullAt(0));
-
-    assertGoesOnAt(0, pullAt(1));
+    consumer.finish(List.of(0L));
+    consumer.finish(consumer.receive(1));
+    consumer.idle();
+    consumer.assertCommits(2);
   }
 
   @Test
   void aPullThatArrivesAfterAStallMakesNoLaterOffsetTrusted() throws Exception {
-    takeQueueAndLeave(true);
-    pullAt(0);
-    commitAt(1);
-    send(0);
+    var consumer = new OldCpp(2);
+    consumer.finish(consumer.receive(1));
     cluster.advance(Duration.ofSeconds(30));
 
-    pullAt(1);
+    consumer.request(1);
     commitAt(2);
 
     assertEquals(1, committed());
@@ -278,37 +265,101 @@ class IdleConsumersTest {
 
   @Test
   void anOldCppPullCommitsNothingBeyondItsOwnOffset() throws Exception {
-    takeQueueAndLeave(true);
-    Map<String, String> ledBackElsewhere = fieldsAt(0);
-    ledBackElsewhere.put("commitOffset", "1");
+    var consumer = new OldCpp(1);
+    consumer.commit = 1;
 
-    assertGoesOnAt(1, ask(RequestCode.PULL, ledBackElsewhere));
+    assertEquals(List.of(0L), consumer.pull(1));
+    consumer.assertCommits(0);
+  }
+
+  /** The send-backs of all three messages were lost. The consumer may die at any step. */
+  @Test
+  void anOldCppConsumerCommitsNoCopyThatItsListenerStillHas() throws Exception {
+    var consumer = new OldCpp(3);
+    consumer.finish(consumer.receive(3));
+    connect(true);
+
+    consumer.finish(consumer.receive(1));
+    assertEquals(List.of(1L, 2L), consumer.receive(2));
+    consumer.idle();
+    assertEquals(3, consumer.commit);
+    consumer.assertCommits(0);
+
+    consumer.finish(List.of(1L));
+    consumer.assertCommits(2);
+    consumer.finish(List.of(2L));
+    consumer.idle();
+    consumer.assertCommits(3);
   }
 
   @Test
-  void anOldCppConsumerObeysAForwardResetAfterItsSilence() throws Exception {
-    takeQueueAndLeave(true);
-    pullAt(0);
-    send(0);
+  void anOldCppConsumerGetsNoCopyWhileItsListenerHasTheOriginal() throws Exception {
+    var consumer = new OldCpp(1);
+    List<Long> original = consumer.receive(1);
+    connect(true);
+    socket.heartbeat("g");
+
+    consumer.idle();
+    consumer.finish(original);
+    consumer.assertCommits(0);
+
+    assertEquals(original, consumer.receive(1));
+    consumer.idle();
+    consumer.assertCommits(0);
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void anOldCppConsumerObeysAForwardReset(boolean reconnects) throws Exception {
+    var consumer = new OldCpp(3);
+    consumer.finish(consumer.receive(1));
     cluster.group.apply(new Command.SeekOffsets("g", "t", List.of(new Command.QueueOffset(0, 2))));
-    cluster.advance(Duration.ofSeconds(30));
-
-    assertEquals("2", pullAt(1).fields().get("nextBeginOffset"));
-    commitAt(1);
-    assertEquals(2, committed());
-  }
-
-  @Test
-  void aSlowOldCppConsumerThatStaysGetsNoCopies() throws Exception {
-    takeQueueAndLeave(true);
-    pullAt(0);
-    cluster.group.elect(FOLLOWER);
-    for (int i = 0; i < 12; i++) {
-      commitAt(0);
-      cluster.advance(Duration.ofSeconds(3));
+    if (reconnects) {
+      anotherMemberPulls();
+      connect(true);
     }
 
-    assertAll(ResponseCode.NOTHING_NEW, List.of(pullAt(1)));
+    assertEquals(List.of(2L), consumer.receive(1));
+    consumer.assertCommits(2);
+  }
+
+  @Test
+  void aSlowOrSilentOldCppConsumerThatStaysGetsNoCopies() throws Exception {
+    var consumer = new OldCpp(1);
+    List<Long> slow = consumer.receive(1);
+    cluster.group.elect(FOLLOWER);
+    consumer.assertCommits(0);
+    cluster.advance(Duration.ofSeconds(60));
+
+    consumer.idle();
+    consumer.finish(slow);
+
+    consumer.assertCommits(1);
+  }
+
+  @Test
+  void theLateAnswerForAQueueThatWasGivenUpCommitsNothing() throws Exception {
+    var consumer = new OldCpp(1);
+    consumer.receive(1);
+    Map<String, String> fields = fieldsAt(consumer.next);
+    fields.put("commitOffset", "0");
+    var late = new CompletableFuture<Answer>();
+    socket.ask(RequestCode.PULL, fields, Duration.ofSeconds(30), late::complete);
+
+    ask(RequestCode.GET_OFFSET, fields(0));
+    consumer.commit = next(cluster.await(late));
+    consumer.next = 0;
+
+    assertEquals(List.of(0L), consumer.pull(1));
+    consumer.idle();
+    consumer.assertCommits(0);
+  }
+
+  @Test
+  void anOldCppPullConsumerGetsPlainOffsets() throws Exception {
+    takeQueueAndLeave(true);
+
+    assertEquals(1, next(pullAt(0, 0)));
   }
 
   @ParameterizedTest
@@ -606,5 +657,75 @@ class IdleConsumersTest {
 
   private static void assertAll(ResponseCode code, List<Answer> answers) {
     answers.forEach(answer -> assertTrue(answer.is(code), answer::toString));
+  }
+
+  /** How a push consumer of C++ 1.2.4 keeps its offsets. It uses the test's current connection. */
+  private final class OldCpp {
+    private static final int OFFSET_AT = 20;
+    private static final int MAX_PULLS = 30;
+
+    private final TreeSet<Long> unfinished = new TreeSet<>();
+    private long highest;
+    long next;
+    long commit;
+
+    /** Takes the empty queue, which then gets messages. */
+    OldCpp(int messages) throws Exception {
+      connect(true);
+      socket.heartbeat("g");
+      cluster.advance(Duration.ofSeconds(3));
+      ask(RequestCode.GET_OFFSET, fields(0));
+      pull(1);
+      for (int i = 0; i < messages; i++) {
+        send(0);
+      }
+    }
+
+    Answer request(int most) {
+      Map<String, String> fields = fieldsAt(next);
+      fields.put("commitOffset", Long.toString(commit));
+      fields.put("maxMsgNums", Integer.toString(most));
+      return ask(RequestCode.PULL, fields);
+    }
+
+    List<Long> pull(int most) {
+      Answer answer = request(most);
+      next = next(answer);
+      var got = new ArrayList<Long>();
+      ByteBuffer in = ByteBuffer.wrap(answer.body().toByteArray());
+      for (int at = 0; at < in.limit(); at += in.getInt(at)) {
+        got.add(in.getLong(at + OFFSET_AT));
+        highest = Math.max(highest, in.getLong(at + OFFSET_AT));
+      }
+      unfinished.addAll(got);
+      if (unfinished.isEmpty() && next > 0 && !answer.is(ResponseCode.OFFSET_OUT_OF_RANGE)) {
+        commit = next;
+      }
+      return got;
+    }
+
+    List<Long> receive(int most) {
+      List<Long> got = List.of();
+      for (int i = 0; i < MAX_PULLS && got.isEmpty(); i++) {
+        got = pull(most);
+      }
+      return got;
+    }
+
+    void idle() {
+      for (int i = 0; i < 3; i++) {
+        assertEquals(List.of(), pull(1));
+      }
+    }
+
+    void finish(List<Long> offsets) {
+      offsets.forEach(unfinished::remove);
+      commit = unfinished.isEmpty() ? highest + 1 : unfinished.first();
+    }
+
+    void assertCommits(long stored) {
+      commitAt(commit);
+      assertEquals(stored, committed());
+    }
   }
 }

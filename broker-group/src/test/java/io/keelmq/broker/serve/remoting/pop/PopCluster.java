@@ -28,6 +28,7 @@ import java.lang.reflect.Proxy;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Random;
 
 /** Three brokers that serve POP consumers, in virtual time. A test decides on rights and quotas. */
 final class PopCluster {
@@ -73,7 +74,7 @@ final class PopCluster {
     var handlers = new Handlers();
     members.addTo(server);
     members.addTo(handlers);
-    new RemotingConsumers(context, members).addTo(handlers);
+    new RemotingConsumers(context, members, new Random(node)::nextLong).addTo(handlers);
     pops.add(new RemotingPops(context, members, (long) node << 32));
     server.add(pops.get(node));
     var ofPops = new Handlers();

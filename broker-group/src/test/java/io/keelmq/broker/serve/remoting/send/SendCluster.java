@@ -33,6 +33,7 @@ import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Random;
 import java.util.stream.Stream;
 
 /** Three brokers that serve Remoting producers, in virtual time. */
@@ -82,7 +83,7 @@ final class SendCluster {
     var members = new RemotingMembers(context, Duration.ofMinutes(1));
     members.addTo(handlers);
     members.addTo(server);
-    var consumers = new RemotingConsumers(context, members);
+    var consumers = new RemotingConsumers(context, members, new Random(node)::nextLong);
     consumers.addTo(handlers);
     server.add(consumers);
     var part = new RemotingSends(context, members, node + 1);
