@@ -67,7 +67,7 @@ class IdlePullMoveTest {
   void theCommitsOfAMovedQueueKeepTheirOrder() {
     start(3);
     move();
-    RemotingSocket socket = cluster.connect(host);
+    RemotingSocket socket = cluster.connect(host).asJava();
     var stored = new ArrayList<String>();
 
     socket.inOneRead(

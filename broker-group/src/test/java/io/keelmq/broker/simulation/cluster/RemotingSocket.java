@@ -63,6 +63,12 @@ public final class RemotingSocket extends MemoryConnection {
     return this;
   }
 
+  public RemotingSocket asGo() {
+    language = "GO";
+    version = 317;
+    return this;
+  }
+
   /** Makes it another connection of the same client. */
   public RemotingSocket like(RemotingSocket other) {
     language = other.language;
@@ -114,7 +120,9 @@ public final class RemotingSocket extends MemoryConnection {
   }
 
   public void tell(RequestCode code, Map<String, String> fields) {
-    send(Frame.Kind.ONEWAY, code, fields, ByteString.EMPTY, answer -> {});
+    // Only Java marks its oneway requests.
+    Frame.Kind kind = language.equals("JAVA") ? Frame.Kind.ONEWAY : Frame.Kind.REQUEST;
+    send(kind, code, fields, ByteString.EMPTY, answer -> {});
   }
 
   /** The broker handles these requests in one task of its loop. */

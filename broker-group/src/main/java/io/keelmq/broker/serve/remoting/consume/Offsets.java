@@ -162,9 +162,9 @@ final class Offsets {
     }
     Connection connection = request.connection();
     ConsumedQueue at = session.at;
-    if (request.frame().kind() == Frame.Kind.ONEWAY
+    if (isOneway(request.frame())
         && !ConsumedQueue.isOfTools(request)
-        && mayBePush(connection, at)) {
+        && mayBePush(connection, session)) {
       if (request.frame().isOfOldCpp() && offset > 0) {
         offset = inRun(session, offset);
       } else {
@@ -187,14 +187,24 @@ final class Offsets {
                     "this C++ client has reconnected, and goes on at its group's offset"));
   }
 
-  private boolean mayBePush(Connection connection, ConsumedQueue at) {
-    return members.member(connection, at.group()).map(Member::isPush).orElse(true);
+  /** C++ and Go never wait for the answer to a commit, but their frames do not say so. */
+  private static boolean isOneway(Frame commit) {
+    return commit.kind() == Frame.Kind.ONEWAY
+        || commit.language().equals("CPP")
+        || commit.language().equals("GO");
+  }
+
+  private boolean mayBePush(Connection connection, QueueSession session) {
+    return members
+        .member(connection, session.at.group())
+        .map(Member::isPush)
+        .orElse(!session.isOfPullConsumer);
   }
 
   CompletionStage<Answer> set(Request request, QueueSession session, long offset) {
     Connection connection = request.connection();
     ConsumedQueue at = session.at;
-    if (request.frame().kind() == Frame.Kind.ONEWAY) {
+    if (isOneway(request.frame())) {
       if (ConsumedQueue.isOfTools(request)) {
         return CompletableFuture.completedFuture(Answer.OK);
       }
@@ -263,7 +273,7 @@ final class Offsets {
     if (session.source.isBroughtAlong(Sessions.of(connection).lookupBefore(session.at, offset))
         && session
             .position()
-            .filter(position -> position.isResetFrom(offset, mayBePush(connection, session.at)))
+            .filter(position -> position.isResetFrom(offset, mayBePush(connection, session)))
             .isPresent()) {
       session.missedReset();
       if (members.member(connection, session.at.group()).filter(Member::isPush).isEmpty()) {

@@ -96,8 +96,11 @@ final class Pulls {
     ConsumedQueue at = ConsumedQueue.of(request);
     QueueSession session = Sessions.of(request.connection()).at(at);
     Optional<Member> member = members.member(request.connection(), at.group());
-    if (request.frame().isOfOldCpp() && belongsInRun(request, session, member)) {
-      return pullInRun(request, session, flags);
+    if (request.frame().isOfOldCpp()) {
+      session.isOfPullConsumer = request.number("subVersion", -1) == 0;
+      if (belongsInRun(request, session, member)) {
+        return pullInRun(request, session, flags);
+      }
     }
     Reader reader = reader(request, session, member, flags);
     Query query = query(request, session.at, reader, request.number("queueOffset"), flags);

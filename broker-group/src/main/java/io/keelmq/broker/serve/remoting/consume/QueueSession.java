@@ -41,6 +41,9 @@ final class QueueSession {
   /** Counts that client's pulls and reads of its offset. It waits only for the last of them. */
   int requests;
 
+  /** Whether that client's last pull lacked the filter's version, which push consumers send. */
+  boolean isOfPullConsumer;
+
   /** Of the latest pull. */
   Optional<QueueWatch> watch = Optional.empty();
 

@@ -356,10 +356,14 @@ class IdleConsumersTest {
   }
 
   @Test
-  void anOldCppPullConsumerGetsPlainOffsets() throws Exception {
+  void anOldCppPullConsumerGetsPlainOffsetsAndCommitsWithoutAHeartbeat() throws Exception {
     takeQueueAndLeave(true);
+    var pull = new HashMap<>(fields(0));
+    pull.put("subVersion", "0");
 
-    assertEquals(1, next(pullAt(0, 0)));
+    assertEquals(1, next(ask(RequestCode.PULL, pull)));
+    commitAt(1);
+    assertEquals(1, committed());
   }
 
   @ParameterizedTest
@@ -403,6 +407,16 @@ class IdleConsumersTest {
 
     assertAll(ResponseCode.OFFSET_OUT_OF_RANGE, List.of(moved));
     assertEquals(2, next(moved));
+    assertEquals(2, committed());
+  }
+
+  @Test
+  void theCommitOfAGoConsumerIsNotTakenForThatOfATool() throws Exception {
+    skipTwoMessages();
+    socket.asGo();
+
+    commitAt(1);
+
     assertEquals(2, committed());
   }
 
@@ -482,6 +496,7 @@ class IdleConsumersTest {
     send(0);
     send(0);
     connect(false);
+    socket.asJava();
     if (hasRead) {
       ask(RequestCode.GET_OFFSET, fields(0));
       commitAt(2);
