@@ -226,8 +226,7 @@ class RemotingPopsTest {
     brokers.group.apply(
         new Command.ImportRetries("g", "t", 0, List.of(new Command.ImportedRetry(0, 3, 0, 0))));
 
-    RemotingContext context = cluster.contexts.get(1);
-    brokers.await(new ConsumeModes(context).startPopping("g", brokers.await(context.topic("t"))));
+    brokers.await(new ConsumeModes(cluster.contexts.get(1)).startPopping("g"));
     pass(1);
 
     assertEquals(List.of("a 3", "c 0"), shown(new Popper(1).pop()));
