@@ -464,6 +464,9 @@ final class GoldenContent {
   private void startedOffsets() {
     Topic topic = replica.replica().state().topic(topic(TopicType.NORMAL)).orElseThrow();
     apply(
+        new Command.CreateConsumerGroup(
+            "golden-popping", ConsumerGroupSettings.of(ConsumptionKind.LEASE)));
+    apply(
         new Command.StartSubscription("golden-popping", topic.name(), 1_234, OptionalLong.of(600)));
     apply(new Command.AssignPops("golden-popping"));
     apply(new Command.StartOffsets("golden-started", topic.name(), 0));
