@@ -128,7 +128,7 @@ public final class SendHandler {
                     + " messages, and this one is "
                     + type
                     + " by its properties"
-                    + (mixedHelps ? ". " + ReplyMapper.MIXED_ADVICE : "")));
+                    + (mixedHelps ? ". " + TopicType.MIXED_ADVICE : "")));
         return;
       }
     }

@@ -18,28 +18,14 @@ import io.keelmq.v1.Topic;
 import io.keelmq.v1.TopicRoute;
 import io.keelmq.v1.TopicType;
 import java.util.Optional;
-import java.util.regex.Pattern;
 
 /** Converts replies of the state machine to {@code keelmq.v1}. */
 public final class ReplyMapper {
 
-  public static final String MIXED_ADVICE =
-      "`keelmq topic alter NAME --type mixed` lets a topic take normal, ordered, delayed and half messages";
-
-  /** The conflicts that this advice solves. Lite and priority topics have others. */
-  private static final Pattern MIXABLE =
-      Pattern.compile("is of type (NORMAL|FIFO|DELAY|TRANSACTION), (delayed|half) messages need");
-
   private ReplyMapper() {}
 
   public static RpcError refusal(Reply.Rejected rejected) {
-    // The texts of the state machine change only with a feature level.
-    String advice =
-        rejected.reason() == Rejection.MESSAGE_TYPE_CONFLICT
-                && MIXABLE.matcher(rejected.message()).find()
-            ? ". " + MIXED_ADVICE
-            : "";
-    return new RpcError(code(rejected.reason()), rejected.message() + advice);
+    return new RpcError(code(rejected.reason()), rejected.message());
   }
 
   static Code code(Rejection reason) {

@@ -12,6 +12,9 @@ public enum TopicType {
   /** Ordered messages whose message groups are names, to which each consumer subscribes. */
   LITE(7);
 
+  public static final String MIXED_ADVICE =
+      "`keelmq topic alter NAME --type mixed` lets a topic take normal, ordered, delayed and half messages";
+
   private static final TopicType[] ALL = values();
 
   private final int code;

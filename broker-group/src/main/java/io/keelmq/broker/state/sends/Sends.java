@@ -319,7 +319,7 @@ public final class Sends {
                 + run.bytes()
                 + " bytes: expected at least one message, and a byte for each");
       }
-      Optional<Outcome> misplaced = HeldMessages.check(entry, topic, run.placing());
+      Optional<Outcome> misplaced = HeldMessages.check(tables, entry, topic, run.placing());
       if (misplaced.isPresent()) {
         return misplaced;
       }

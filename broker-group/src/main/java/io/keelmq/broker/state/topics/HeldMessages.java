@@ -20,6 +20,7 @@ import io.keelmq.broker.state.model.TopicType;
 import io.keelmq.broker.state.rows.Capacities;
 import io.keelmq.broker.state.rows.Counters;
 import io.keelmq.broker.state.rows.Deadlines.Deadline;
+import io.keelmq.broker.state.rows.FeatureLevels;
 import io.keelmq.broker.state.rows.Rows;
 import io.keelmq.broker.state.rows.Rows.DecisionRow;
 import io.keelmq.broker.state.rows.Rows.HeldRow;
@@ -71,7 +72,8 @@ public final class HeldMessages {
   }
 
   /** Why a topic does not accept a run with this placing; empty if it does. */
-  public static Optional<Outcome> check(LogEntryInfo entry, Topic topic, Command.Placing placing) {
+  public static Optional<Outcome> check(
+      TableReads tables, LogEntryInfo entry, Topic topic, Command.Placing placing) {
     if (placing.deliverAtMillis() != 0 && placing.half()) {
       return reject(
           Rejection.INVALID, "a message is delayed or half, not both: send it as one of them");
@@ -97,10 +99,10 @@ public final class HeldMessages {
           Rejection.INVALID, "the schedule of checks is out of range, or the run is not half");
     }
     if (placing.deliverAtMillis() != 0 && !placing.anyTopicType() && !topic.type().takesDelayed()) {
-      return conflict(topic, "delayed messages", TopicType.DELAY);
+      return conflict(tables, topic, "delayed messages", TopicType.DELAY);
     }
     if (placing.half() && !placing.anyTopicType() && !topic.type().takesHalf()) {
-      return conflict(topic, "half messages", TopicType.TRANSACTION);
+      return conflict(tables, topic, "half messages", TopicType.TRANSACTION);
     }
     // A difference, because the sum of two times may overflow.
     if (placing.deliverAtMillis() - entry.timeMillis() > Limits.MAX_DELAY_MILLIS) {
@@ -529,7 +531,11 @@ public final class HeldMessages {
     return new Reply.Stored(List.of(decision.queue()), List.of(decision.offset()), duplicate);
   }
 
-  private static Optional<Outcome> conflict(Topic topic, String what, TopicType needed) {
+  private static Optional<Outcome> conflict(
+      TableReads tables, Topic topic, String what, TopicType needed) {
+    boolean mixedHelps =
+        topic.type().canBecome(TopicType.MIXED)
+            && FeatureLevels.read(tables).allows(Feature.CHANGED_TYPES);
     return reject(
         Rejection.MESSAGE_TYPE_CONFLICT,
         "topic "
@@ -539,7 +545,8 @@ public final class HeldMessages {
             + ", "
             + what
             + " need one of type "
-            + needed);
+            + needed
+            + (mixedHelps ? ". " + TopicType.MIXED_ADVICE : ""));
   }
 
   private static Optional<Outcome> reject(Rejection reason, String message) {

@@ -185,6 +185,14 @@ class HeldMessagesTest {
   }
 
   @Test
+  void aTypeConflictNamesItsRemedy() {
+    var refusal =
+        (Reply.Rejected) script.raised().apply(batch("x", 1, held("later", 0, 100, HALF)));
+
+    assertTrue(refusal.message().contains("--type mixed"), refusal.message());
+  }
+
+  @Test
   void rejectsWhatTheTopicDoesNotTake() {
     long far = time(0) + Limits.MAX_DELAY_MILLIS;
     script.at(0);

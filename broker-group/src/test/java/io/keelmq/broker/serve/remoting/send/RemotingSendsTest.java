@@ -567,7 +567,11 @@ class RemotingSendsTest {
       RemotingTestClient client = old.connect(1);
 
       place(client.call(SEND, fields("DELAY=1"), "m"));
-      assertTrue(client.call(SEND, fields("TRAN_MSG=true"), "m").remark().contains("--type mixed"));
+      assertTrue(
+          client
+              .call(SEND, fields("TRAN_MSG=true"), "m")
+              .remark()
+              .endsWith("need one of type TRANSACTION"));
       assertTrue(
           client
               .call(SEND, fields("", "batch", "true"), batchOf(4_097))
