@@ -6,15 +6,13 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.keelmq.local.Distribution;
-import io.keelmq.local.Node;
-import io.keelmq.local.PortPlan;
 import io.keelmq.sdk.Processes;
+import io.keelmq.testing.FreePorts;
 import io.keelmq.testing.Progress;
 import io.keelmq.testing.Tools;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.security.SecureRandom;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -69,14 +67,18 @@ final class Machines implements AutoCloseable {
     Tools.require(System.getProperty("os.name").equals("Linux"), "Linux");
     this.folder = folder;
     this.archive = archive;
-    List<Node> free = new PortPlan.Free(new SecureRandom()).place(1, 1);
     ports =
         Map.of(
-            "9876", free.get(0).clientPort(),
-            "9877", free.get(0).opsPort(),
-            "8081", free.get(1).clientPort(),
-            "10911", free.get(1).raftPort(),
-            "8091", free.get(1).opsPort());
+            "9876",
+            FreePorts.next(),
+            "9877",
+            FreePorts.next(),
+            "8081",
+            FreePorts.nextWithVipPort(),
+            "10911",
+            FreePorts.next(),
+            "8091",
+            FreePorts.next());
     for (String machine : Stream.concat(NODES.stream(), Stream.of(WORKSTATION)).toList()) {
       for (String each : List.of("/root", "/opt", "/usr/local/bin", "/etc/systemd/system")) {
         Files.createDirectories(path(machine, each));

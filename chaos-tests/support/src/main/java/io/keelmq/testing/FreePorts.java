@@ -48,7 +48,7 @@ public final class FreePorts {
     return Stream.generate(FreePorts::next).limit(count).toList();
   }
 
-  /** A port for a broker of RocketMQ, which also listens on its port minus 2. */
+  /** A port for a broker that also listens on its port minus 2. */
   public static int nextWithVipPort() {
     List<Integer> free = take(6);
     return free.stream().filter(each -> free.contains(each - 2)).findFirst().orElseThrow();

@@ -44,7 +44,7 @@ class RemotingListenersTest {
 
   private final ScriptedGroup group = new ScriptedGroup(World.steady(1), 1);
   private final MemoryBudget memory = MemoryBudget.standard();
-  private final int port = portWithFreeVipPort();
+  private final int port = FreePorts.nextWithVipPort();
   private final GrpcServers servers =
       new GrpcServers(
           "g0",
@@ -103,7 +103,7 @@ class RemotingListenersTest {
 
   @Test
   void opensARemotingPortWithItsVipPortAndNoOther() throws Exception {
-    int own = portWithFreeVipPort();
+    int own = FreePorts.nextWithVipPort();
     servers.serveRemoting(ECHO, options("remoting.port=" + own));
     servers.start();
 
@@ -118,14 +118,5 @@ class RemotingListenersTest {
 
   private static RemotingOptions options(String setting) {
     return RemotingOptions.of(Settings.parse(RemotingOptions.KEYS, setting));
-  }
-
-  private static int portWithFreeVipPort() {
-    while (true) {
-      var ports = FreePorts.take(3);
-      if (ports.get(2) - 2 == ports.get(0)) {
-        return ports.get(2);
-      }
-    }
   }
 }
