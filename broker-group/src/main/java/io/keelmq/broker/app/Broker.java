@@ -68,6 +68,7 @@ final class Broker {
   private static final Duration STOP_CALLS_WITHIN = Duration.ofSeconds(3);
   private static final Duration CLOSE_WITHIN = Duration.ofSeconds(30);
   private static final long READINESS_MILLIS = 200;
+  private static final int ROUNDS_FOR_ROUTES = 10;
 
   /** The parts that answer calls. */
   private record Serving(
@@ -389,6 +390,10 @@ final class Broker {
     groups.startOthers(port);
     groups.first().serve(port);
     serving.access().start();
+    // Without routes, sends to other broker groups fail, and SDKs repeat them on the same
+    // connection.
+    // A closed port sends them to another broker.
+    serving.routes().awaitFirstAnswer(timing.rounds(ROUNDS_FOR_ROUTES));
     int clientPort = serving.servers().start();
     // After the client port: a client may call this broker as soon as the port reports it as ready.
     openOps();

@@ -28,11 +28,14 @@ import io.keelmq.v1.ReplicaReport;
 import io.keelmq.v1.ReplicaRole;
 import io.keelmq.v1.ReplicaStatus;
 import java.io.IOException;
+import java.net.ConnectException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
+import java.net.Socket;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Set;
+import java.util.concurrent.FutureTask;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -132,6 +135,34 @@ class HostedReplicasTest {
       }
     } finally {
       shutdown.unwind();
+    }
+  }
+
+  /**
+   * Goal: a restarted broker takes no client whose sends it cannot forward. Method: the name server
+   * sends no routes while the test holds its monitor.
+   */
+  @Test
+  void opensItsClientPortAfterTheFirstRoutes() throws Exception {
+    try (var nameServer = new FakeNameServer(0)) {
+      BrokerOptions options = TestBroker.options(folder, "name.servers=" + nameServer.address());
+      var start = new FutureTask<>(() -> TestBroker.start(options, new RealDisk()));
+      var starter = new Thread(start);
+      synchronized (nameServer) {
+        starter.start();
+        Progress.until(
+            () -> List.of(starter.getStackTrace()).toString(),
+            stack -> start.isDone() || stack.contains("awaitFirstAnswer"));
+
+        assertThrows(
+            ConnectException.class,
+            () ->
+                new Socket(InetAddress.getLoopbackAddress(), options.clientListen().port())
+                    .close());
+      }
+      try (var broker = start.get()) {
+        assertEquals("g0", broker.admin().getReplicaStatus(STATUS).getBrokerGroup());
+      }
     }
   }
 

@@ -13,8 +13,10 @@ import io.keelmq.server.Scheduler;
 import io.keelmq.server.Timing;
 import io.keelmq.v1.NameServerGrpc;
 import io.keelmq.v1.Routes;
+import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
@@ -42,6 +44,7 @@ public final class RouteWatch implements KnownRoutes, AutoCloseable {
   private final List<Watch> watches;
   private final List<Runnable> listeners = new CopyOnWriteArrayList<>();
   private final DoubleSupplier jitter;
+  private final CountDownLatch firstAnswer;
   private volatile RouteTable table = RouteTable.EMPTY;
   private volatile boolean complete;
 
@@ -58,6 +61,7 @@ public final class RouteWatch implements KnownRoutes, AutoCloseable {
       Timing timing) {
     this.jitter = jitter;
     this.complete = nameServers.isEmpty();
+    this.firstAnswer = new CountDownLatch(nameServers.isEmpty() ? 0 : 1);
     this.retryMillis = timing.round().toMillis();
     this.thread = scheduler.timer("routes");
     this.watches = nameServers.stream().map(server -> new Watch(server, memberCalls)).toList();
@@ -66,6 +70,17 @@ public final class RouteWatch implements KnownRoutes, AutoCloseable {
   /** Returns at once, whether or not a name server can be reached. */
   public void start() {
     thread.execute(() -> watches.forEach(Watch::open));
+  }
+
+  /** Blocks until a name server has sent its routes, all have failed, or the time is over. */
+  public void awaitFirstAnswer(Duration limit) {
+    try {
+      if (!firstAnswer.await(limit.toMillis(), TimeUnit.MILLISECONDS)) {
+        LOG.warn("no name server has sent its routes within {} ms", limit.toMillis());
+      }
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    }
   }
 
   @Override
@@ -113,6 +128,7 @@ public final class RouteWatch implements KnownRoutes, AutoCloseable {
     private final HostPort server;
     private final ManagedChannel channel;
     private final WatchedRoutes watched = new WatchedRoutes();
+    private boolean hasFailed;
 
     Watch(HostPort server, MemberCalls memberCalls) {
       this.server = server;
@@ -137,6 +153,7 @@ public final class RouteWatch implements KnownRoutes, AutoCloseable {
     @Override
     public void onNext(Routes routes) {
       take(watched, routes);
+      firstAnswer.countDown();
     }
 
     @Override
@@ -151,6 +168,10 @@ public final class RouteWatch implements KnownRoutes, AutoCloseable {
     }
 
     private void openLater() {
+      hasFailed = true;
+      if (watches.stream().allMatch(watch -> watch.hasFailed)) {
+        firstAnswer.countDown();
+      }
       if (channel.isShutdown()) {
         return;
       }

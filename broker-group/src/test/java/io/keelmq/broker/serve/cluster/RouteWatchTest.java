@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.keelmq.broker.operate.peers.FakeNameServer;
+import io.keelmq.common.HostPort;
 import io.keelmq.edge.guard.MemberCalls;
 import io.keelmq.server.Scheduler;
 import io.keelmq.server.Timing;
@@ -12,6 +13,7 @@ import io.keelmq.testing.FreePorts;
 import io.keelmq.testing.Progress;
 import io.keelmq.v1.BrokerGroupRoute;
 import io.keelmq.v1.Routes;
+import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import org.junit.jupiter.api.Test;
@@ -65,6 +67,23 @@ class RouteWatchTest {
 
       assertTrue(watch.isComplete());
       assertEquals(List.of("n1 of 1", "n2 of 1", "n2 of 2"), changes);
+    }
+  }
+
+  @Test
+  void doesNotWaitForNameServersThatAreDown() {
+    try (var watch =
+        new RouteWatch(
+            List.of(new HostPort("127.0.0.1", FreePorts.next())),
+            () -> 0,
+            MemberCalls.PLAIN,
+            Scheduler.SYSTEM,
+            Timing.DEFAULT)) {
+      watch.start();
+
+      watch.awaitFirstAnswer(Duration.ofDays(1));
+
+      assertFalse(watch.isComplete());
     }
   }
 
