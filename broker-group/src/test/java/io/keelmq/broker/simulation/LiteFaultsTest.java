@@ -105,7 +105,8 @@ class LiteFaultsTest {
     setUp(seed, tampering);
 
     world.setRates(new FaultRates(0.005, 0.01, 0.02));
-    for (int i = 0; i < 200; i++) {
+    // Some seeds need more steps for their leader changes.
+    for (int i = 0; i < 200 || (i < 2_000 && cluster.leaderChanges() <= 3); i++) {
       act();
       pass(Duration.ofNanos(world.upToMillis(world.chance(0.4) ? 10 : 300)));
     }
