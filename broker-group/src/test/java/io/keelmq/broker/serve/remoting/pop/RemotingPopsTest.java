@@ -226,10 +226,13 @@ class RemotingPopsTest {
     brokers.group.apply(
         new Command.ImportRetries("g", "t", 0, List.of(new Command.ImportedRetry(0, 3, 0, 0))));
 
-    brokers.await(new ConsumeModes(cluster.contexts.get(1)).startPopping("g"));
-    pass(1);
+    setToPop();
+    var member = new Popper(1);
 
-    assertEquals(List.of("a 3", "c 0"), shown(new Popper(1).pop()));
+    // The first pop subscribes the group, and the next step of time releases its retries.
+    assertEquals(List.of("c 0"), shown(member.pop()));
+    pass(1);
+    assertEquals(List.of("a 3"), shown(member.pop()));
   }
 
   @Test
