@@ -9,6 +9,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Properties;
+import java.util.concurrent.TimeUnit;
 import org.apache.rocketmq.broker.BrokerController;
 import org.apache.rocketmq.common.BrokerConfig;
 import org.apache.rocketmq.common.MQVersion;
@@ -96,7 +97,23 @@ final class Servers {
                 : BrokerController.class.getMethod("getFastRemotingServer").invoke(broker)));
     withoutReplication((DefaultMessageStore) broker.getMessageStore());
     broker.start();
+    if (!VERSION_4 && config.getNamesrvAddr() != null) {
+      awaitNameServer(broker);
+      broker.registerBrokerAll(true, false, true);
+    }
     return broker;
+  }
+
+  /** Version 5 skips a registration until another thread has connected to the name server. */
+  private static void awaitNameServer(BrokerController broker) throws Exception {
+    Object calls = broker.getBrokerOuterAPI();
+    Object client = field(calls.getClass(), "remotingClient").get(calls);
+    var reached = (Map<?, ?>) field(client.getClass(), "availableNamesrvAddrMap").get(client);
+    long endNanos = System.nanoTime() + TimeUnit.MINUTES.toNanos(1);
+    while (reached.isEmpty()) {
+      check(System.nanoTime() - endNanos < 0);
+      TimeUnit.MILLISECONDS.sleep(10);
+    }
   }
 
   static void check(boolean expected) {
