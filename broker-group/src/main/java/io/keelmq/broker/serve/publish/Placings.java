@@ -55,6 +55,6 @@ final class Placings {
   }
 
   private static boolean allows(ServerContext leader, Feature feature) {
-    return leader.replica().state().caching().features().allows(feature);
+    return leader.replica().state().caching().allows(feature);
   }
 }

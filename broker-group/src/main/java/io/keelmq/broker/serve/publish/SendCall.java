@@ -88,7 +88,7 @@ final class SendCall implements LeaderCall.AtLeader<SendResponse> {
   }
 
   private boolean allows(Feature feature) {
-    return context.replica().state().caching().features().allows(feature);
+    return context.replica().state().caching().allows(feature);
   }
 
   private boolean hasContentId() {

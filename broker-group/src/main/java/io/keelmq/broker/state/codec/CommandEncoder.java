@@ -379,19 +379,23 @@ public final class CommandEncoder {
               .setEpoch(producer.epoch())
               .setSequence(producer.sequence()));
     } else if (send.dedup() instanceof ClientMessageIds ids) {
-      log.setClientId(ids.clientId()).addAllLaterClientIds(ids.laterClientIds());
+      log.setClientId(ids.clientId());
+      // Adding an empty list would allocate one.
+      if (!ids.laterClientIds().isEmpty()) {
+        log.addAllLaterClientIds(ids.laterClientIds());
+      }
       ids.topicVersion().ifPresent(log::setTopicVersion);
     }
     for (Command.Run run : send.runs()) {
-      log.addRuns(
+      RunHeader.Builder header =
           placed(run.placing())
               .setTopic(run.topic())
               .setQueue(run.queue())
               .setCount(run.count())
               .setRecordBytes(run.storedBytes())
               .setSavedBytes(run.bytes() - run.storedBytes())
-              .addAllMessageIds(run.messageIds())
-              .addAllLiteNames(run.liteNames()));
+              .addAllMessageIds(run.messageIds());
+      log.addRuns(run.liteNames().isEmpty() ? header : header.addAllLiteNames(run.liteNames()));
     }
     return log.build();
   }

@@ -110,11 +110,13 @@ public final class ChangedRows {
    * {@link Keys} has the layouts. Runs need no case: they come and go with the row of their queue.
    */
   private void writes(Table table, byte[] key) {
-    var in = new RowReader(key);
     switch (table) {
-      case CATALOG -> writesCatalog(in);
-      case LEASES -> add(subjects, new Subject(in.int64(), in.int64()));
-      case HELD -> add(subjects, new Subject(in.int64(), 0));
+      case CATALOG -> writesCatalog(new RowReader(key));
+      case LEASES -> {
+        var in = new RowReader(key);
+        add(subjects, new Subject(in.int64(), in.int64()));
+      }
+      case HELD -> add(subjects, new Subject(new RowReader(key).int64(), 0));
       case META -> {
         // A feature level can give the same rows another meaning.
         if (Arrays.equals(key, Keys.featureLevel())) {

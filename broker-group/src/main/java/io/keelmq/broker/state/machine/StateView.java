@@ -11,6 +11,7 @@ import io.keelmq.broker.state.model.CommandOrigin;
 import io.keelmq.broker.state.model.ConsumerGroupSettings;
 import io.keelmq.broker.state.model.ConsumptionKind;
 import io.keelmq.broker.state.model.DeadLetterSettings;
+import io.keelmq.broker.state.model.Feature;
 import io.keelmq.broker.state.model.Features;
 import io.keelmq.broker.state.model.HeldId;
 import io.keelmq.broker.state.model.LeaseId;
@@ -767,6 +768,11 @@ public final class StateView {
   /** The group's feature level. */
   public Features features() {
     return FeatureLevels.read(tables);
+  }
+
+  /** Cheaper than {@link #features}. */
+  public boolean allows(Feature feature) {
+    return FeatureLevels.allows(tables, feature);
   }
 
   /** The group's members by node; empty until the first change of members. */

@@ -96,7 +96,12 @@ public final class Names {
   }
 
   private static boolean isName(String name, int maxLength) {
-    return !name.isEmpty() && name.length() <= maxLength && name.chars().allMatch(Names::isOfName);
+    boolean fits = !name.isEmpty() && name.length() <= maxLength;
+    // Not a stream, because each send is checked.
+    for (int i = 0; fits && i < name.length(); i++) {
+      fits = isOfName(name.charAt(i));
+    }
+    return fits;
   }
 
   /** Whether the name of a topic or consumer group may contain the character. */

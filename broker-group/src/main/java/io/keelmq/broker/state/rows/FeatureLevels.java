@@ -2,6 +2,7 @@ package io.keelmq.broker.state.rows;
 
 import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.Effect;
+import io.keelmq.broker.state.model.Feature;
 import io.keelmq.broker.state.model.Features;
 import io.keelmq.broker.state.model.LevelRange;
 import io.keelmq.broker.state.model.Limits;
@@ -16,6 +17,7 @@ import io.keelmq.broker.state.table.RowWriter;
 import io.keelmq.broker.state.table.Table;
 import io.keelmq.broker.state.table.TableReads;
 import io.keelmq.broker.state.table.Tables;
+import java.util.Optional;
 
 /**
  * The row with the group's feature level. The level rises by one at a time and never falls. Each
@@ -35,6 +37,16 @@ public final class FeatureLevels {
         .get(Table.META, Keys.featureLevel())
         .map(FeatureLevels::row)
         .orElse(Features.FIRST);
+  }
+
+  /** Reads only the level, because each send asks. */
+  public static boolean allows(TableReads tables, Feature feature) {
+    return level(tables) >= feature.level();
+  }
+
+  private static int level(TableReads tables) {
+    Optional<byte[]> row = tables.get(Table.META, Keys.featureLevel());
+    return row.isPresent() ? new RowReader(row.get()).int32() : LevelRange.FIRST;
   }
 
   public Outcome raise(LogEntryInfo entry, Command.RaiseLevel command) {
@@ -65,7 +77,7 @@ public final class FeatureLevels {
   }
 
   public boolean allow(Command command) {
-    return command.neededLevel() <= LevelRange.FIRST || read(tables).reaches(command.neededLevel());
+    return command.neededLevel() <= LevelRange.FIRST || level(tables) >= command.neededLevel();
   }
 
   private static byte[] row(Features features) {

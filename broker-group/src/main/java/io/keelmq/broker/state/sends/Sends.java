@@ -182,7 +182,7 @@ public final class Sends {
   private MessageIds.Place store(
       LogEntryInfo entry, Topic topic, Command.Run sent, List<Effect> effects) {
     Command.Run run =
-        FeatureLevels.read(tables).allows(Feature.RUN_CHECKSUMS) ? sent : sent.withoutChecksum();
+        FeatureLevels.allows(tables, Feature.RUN_CHECKSUMS) ? sent : sent.withoutChecksum();
     if (HeldMessages.waits(entry, run.placing())) {
       return new MessageIds.Place(
           run.queue(), Reply.Stored.HELD, Optional.of(held.hold(entry, topic, run, effects)));
@@ -217,7 +217,7 @@ public final class Sends {
     if (full.isPresent()) {
       return full.get();
     }
-    var effects = new ArrayList<Effect>();
+    var effects = new ArrayList<Effect>(send.runs().size());
     var queuesUsed = new ArrayList<Integer>(send.runs().size());
     var firstOffsets = new ArrayList<Long>(send.runs().size());
     var names = new ArrayList<Optional<HeldId>>(send.runs().size());
@@ -249,7 +249,7 @@ public final class Sends {
       Command.SendMessages send,
       Command.ClientMessageIds ids,
       Map<String, Topic> topics) {
-    if (!FeatureLevels.read(tables).allows(Feature.SET_LIMITS)) {
+    if (!FeatureLevels.allows(tables, Feature.SET_LIMITS)) {
       return true;
     }
     for (int i = 0; i < send.runs().size(); i++) {
@@ -343,7 +343,7 @@ public final class Sends {
         send.dedup() instanceof Command.ClientMessageIds
             && send.runs().size() == 1
             && send.runs().get(0).placing().equals(Command.Placing.AT_ONCE);
-    return isOneBatch && FeatureLevels.read(tables).allows(Feature.LARGE_BATCHES)
+    return isOneBatch && FeatureLevels.allows(tables, Feature.LARGE_BATCHES)
         ? Limits.MAX_BATCH_MESSAGES
         : Limits.MAX_MESSAGES;
   }

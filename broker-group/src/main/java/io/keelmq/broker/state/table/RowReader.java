@@ -1,7 +1,8 @@
 package io.keelmq.broker.state.table;
 
-import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
+import java.util.Arrays;
+import java.util.Objects;
 
 /**
  * Reads what {@link RowWriter} wrote. All rows are written by the broker, so a row that ends early
@@ -9,31 +10,34 @@ import java.nio.charset.StandardCharsets;
  */
 public final class RowReader {
 
-  private final ByteBuffer row;
+  /** Not a ByteBuffer, which would triple the size of the several readers that each send needs. */
+  private final byte[] row;
+
+  private int at;
 
   public RowReader(byte[] row) {
-    this.row = ByteBuffer.wrap(row);
+    this.row = row;
   }
 
   public RowReader skip(int bytes) {
-    row.position(row.position() + bytes);
+    take(bytes);
     return this;
   }
 
   public int int8() {
-    return row.get() & 0xff;
+    return (int) number(Byte.BYTES);
   }
 
   public int int16() {
-    return row.getShort() & 0xffff;
+    return (int) number(Short.BYTES);
   }
 
   public int int32() {
-    return row.getInt();
+    return (int) number(Integer.BYTES);
   }
 
   public long int64() {
-    return row.getLong();
+    return number(Long.BYTES);
   }
 
   public long varint() {
@@ -48,19 +52,32 @@ public final class RowReader {
   }
 
   public String text() {
-    byte[] utf8 = new byte[int16()];
-    row.get(utf8);
-    return new String(utf8, StandardCharsets.UTF_8);
+    int bytes = int16();
+    return new String(row, take(bytes), bytes, StandardCharsets.UTF_8);
   }
 
   /** False at the end of the row. Rows of older versions may end before newer fields. */
   public boolean hasMore() {
-    return row.hasRemaining();
+    return at < row.length;
   }
 
   public byte[] rest() {
-    byte[] rest = new byte[row.remaining()];
-    row.get(rest);
-    return rest;
+    return Arrays.copyOfRange(row, take(row.length - at), row.length);
+  }
+
+  /** Big-endian, without a sign. */
+  private long number(int bytes) {
+    long value = 0;
+    for (int i = take(bytes); i < at; i++) {
+      value = (value << 8) | (row[i] & 0xff);
+    }
+    return value;
+  }
+
+  /** Moves past some bytes, and returns the position of the first. */
+  private int take(int bytes) {
+    int first = Objects.checkFromIndexSize(at, bytes, row.length);
+    at += bytes;
+    return first;
   }
 }
