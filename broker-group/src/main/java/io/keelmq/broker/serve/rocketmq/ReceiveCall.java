@@ -3,6 +3,8 @@ package io.keelmq.broker.serve.rocketmq;
 import io.grpc.CallOptions;
 import io.grpc.Channel;
 import io.grpc.ClientCall;
+import io.grpc.Context;
+import io.grpc.Deadline;
 import io.grpc.stub.ClientCalls;
 import io.grpc.stub.StreamObserver;
 import io.keelmq.broker.Leadership;
@@ -29,6 +31,7 @@ import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -49,6 +52,9 @@ final class ReceiveCall implements PollTranslation<ReceiveMessageResponse> {
   private final PollOptions options;
   private final Optional<ClientConnection> connection = ClientConnection.current();
 
+  /** From when a response may reach its client only after the deadline of the call. */
+  private final Optional<Deadline> lateFrom;
+
   ReceiveCall(
       ServiceContext served,
       SettleHandler settles,
@@ -63,6 +69,18 @@ final class ReceiveCall implements PollTranslation<ReceiveMessageResponse> {
     this.request = request;
     this.wanted = wanted;
     this.options = wanted.options(caller.clientId(), ForwardHeaders.confirmsDelivery(caller));
+    this.lateFrom =
+        Optional.ofNullable(Context.current().getDeadline())
+            .map(deadline -> lateFrom(deadline, wanted.waitMillis()));
+  }
+
+  /**
+   * The client's deadline is earlier than this one, by the time that its request took. That gets
+   * half of the time after the wait, and the response the other half.
+   */
+  private static Deadline lateFrom(Deadline deadline, long waitMillis) {
+    long reserveMillis = deadline.timeRemaining(TimeUnit.MILLISECONDS) - waitMillis;
+    return deadline.offset(-Math.max(0, reserveMillis / 2), TimeUnit.MILLISECONDS);
   }
 
   @Override
@@ -190,8 +208,17 @@ final class ReceiveCall implements PollTranslation<ReceiveMessageResponse> {
             });
   }
 
+  /**
+   * A client's transport also confirms a response that it drops, because the call has just timed
+   * out. So the leases of a late response are not renewed, unless the client settles a message.
+   */
   private void arrived(List<String> sent) {
-    if (wanted.kept()) {
+    if (!wanted.kept()) {
+      return;
+    }
+    if (lateFrom.filter(Deadline::isExpired).isPresent()) {
+      served.reached().unconfirmed(sent);
+    } else {
       served.reached().add(sent);
     }
   }

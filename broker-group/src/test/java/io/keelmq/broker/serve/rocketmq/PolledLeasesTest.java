@@ -226,6 +226,27 @@ class PolledLeasesTest {
     comesAgain(0);
   }
 
+  /**
+   * Its client may have dropped the response, and SDKs then do not ask for these messages again.
+   */
+  @Test
+  void doesNotRenewALeaseWhoseResponseCrossesTheDeadline() {
+    findsNothing(0);
+    sdk(0).send("t", "m1");
+    cluster.group.pauseApply(true);
+    // The wait is 20 s, and the deadline 30 s.
+    var poll = sdk(0).poll(kept());
+    skip(29_000);
+    cluster.group.pauseApply(false);
+    cluster.runUntil(poll::isDone);
+    assertEquals(List.of("m1"), poll.join().ids());
+
+    skipUntilDisowned(0, newestDeadline(), PolledLeases.FIRST_CHECK_MILLIS + 1);
+    passTime(PolledLeases.DOUBTFUL_MILLIS + 1);
+
+    comesAgain(0);
+  }
+
   /** The client may try for ever to acknowledge the message at the dead broker. */
   @Test
   void doesNotKeepUpWhatIsOlderThanTheDeathOfAMachine() {
