@@ -72,7 +72,10 @@ public final class RouteWatch implements KnownRoutes, AutoCloseable {
     thread.execute(() -> watches.forEach(Watch::open));
   }
 
-  /** Blocks until a name server has sent its routes, all have failed, or the time is over. */
+  /**
+   * Blocks until a name server has sent complete routes, all have failed or are warming up, or the
+   * time is over.
+   */
   public void awaitFirstAnswer(Duration limit) {
     try {
       if (!firstAnswer.await(limit.toMillis(), TimeUnit.MILLISECONDS)) {
@@ -81,6 +84,11 @@ public final class RouteWatch implements KnownRoutes, AutoCloseable {
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }
+  }
+
+  /** Whether {@link #awaitFirstAnswer} returns at once. */
+  boolean hasFirstAnswer() {
+    return firstAnswer.getCount() == 0;
   }
 
   @Override
@@ -128,7 +136,7 @@ public final class RouteWatch implements KnownRoutes, AutoCloseable {
     private final HostPort server;
     private final ManagedChannel channel;
     private final WatchedRoutes watched = new WatchedRoutes();
-    private boolean hasFailed;
+    private boolean hasReplied;
 
     Watch(HostPort server, MemberCalls memberCalls) {
       this.server = server;
@@ -153,7 +161,7 @@ public final class RouteWatch implements KnownRoutes, AutoCloseable {
     @Override
     public void onNext(Routes routes) {
       take(watched, routes);
-      firstAnswer.countDown();
+      replied();
     }
 
     @Override
@@ -167,11 +175,15 @@ public final class RouteWatch implements KnownRoutes, AutoCloseable {
       openLater();
     }
 
-    private void openLater() {
-      hasFailed = true;
-      if (watches.stream().allMatch(watch -> watch.hasFailed)) {
+    private void replied() {
+      hasReplied = true;
+      if (complete || watches.stream().allMatch(watch -> watch.hasReplied)) {
         firstAnswer.countDown();
       }
+    }
+
+    private void openLater() {
+      replied();
       if (channel.isShutdown()) {
         return;
       }

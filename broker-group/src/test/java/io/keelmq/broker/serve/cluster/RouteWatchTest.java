@@ -13,6 +13,8 @@ import io.keelmq.testing.FreePorts;
 import io.keelmq.testing.Progress;
 import io.keelmq.v1.BrokerGroupRoute;
 import io.keelmq.v1.Routes;
+import java.net.InetAddress;
+import java.net.ServerSocket;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -67,6 +69,32 @@ class RouteWatchTest {
 
       assertTrue(watch.isComplete());
       assertEquals(List.of("n1 of 1", "n2 of 1", "n2 of 2"), changes);
+    }
+  }
+
+  @Test
+  void routesOfANameServerThatWarmsUpAreNotEnough() throws Exception {
+    try (var warming = new FakeNameServer(0);
+        var silent = new ServerSocket(0, 1, InetAddress.getByName("127.0.0.1"));
+        var watch =
+            new RouteWatch(
+                List.of(warming.address(), new HostPort("127.0.0.1", silent.getLocalPort())),
+                () -> 0,
+                MemberCalls.PLAIN,
+                Scheduler.SYSTEM,
+                Timing.DEFAULT)) {
+      watch.start();
+      // When the second answer shows, the first one has had all its effects.
+      for (int term = 1; term <= 2; term++) {
+        warming.setRoutes(routes("n" + term, term).toBuilder().setWarmingUp(true).build());
+        Progress.until(() -> leader(watch), ("n" + term)::equals);
+      }
+
+      assertFalse(watch.hasFirstAnswer());
+      warming.setRoutes(routes("n3", 3));
+      watch.awaitFirstAnswer(Duration.ofDays(1));
+
+      assertEquals("n3", leader(watch));
     }
   }
 
