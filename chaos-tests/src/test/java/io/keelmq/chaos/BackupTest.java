@@ -22,9 +22,11 @@ import io.keelmq.common.BackupManifest;
 import io.keelmq.common.BackupRestorer;
 import io.keelmq.common.BackupRestorer.Member;
 import io.keelmq.embedded.TestClusters;
+import io.keelmq.local.ClusterFolder;
 import io.keelmq.local.LocalCluster;
 import io.keelmq.local.Node;
 import io.keelmq.local.Seed;
+import io.keelmq.testing.Progress;
 import io.keelmq.testing.Seeds;
 import io.keelmq.v1.ConsumerGroup;
 import io.keelmq.v1.ConsumerGroupKind;
@@ -37,6 +39,7 @@ import io.keelmq.v1.SyncLiteNamesRequest;
 import io.keelmq.v1.Topic;
 import io.keelmq.v1.TopicType;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -55,9 +58,9 @@ import org.junit.jupiter.api.io.TempDir;
 /**
  * Goal: a backup taken under load can be restored as another cluster. That cluster has everything
  * that was acknowledged before the backup began, and its consumers continue where they were.
- * Method: a follower sends the backup while the group stores messages. The test starts a cluster
- * from the restored folders, reads every replica, and compares it with the history of the first
- * cluster.
+ * Method: while the group stores messages, the leader sends a backup, and a follower an incremental
+ * one on top of it. The test starts a cluster from the restored folders, reads every replica, and
+ * compares it with the history of the first cluster.
  */
 @Tag("cluster")
 class BackupTest {
@@ -93,8 +96,12 @@ class BackupTest {
   void aBackupUnderLoadHasAllMessagesAcknowledgedBefore() throws IOException {
     LocalCluster first = CLUSTERS.create(SETTINGS).start();
     Path backup = folder.resolve("backup");
-    backUp(first, backup);
+    Path base = folder.resolve("base");
+    backUp(first, base, backup);
     first.stop(Duration.ofSeconds(10));
+    String oldest = "log/00000000000000000001.seg";
+    assertTrue(Files.isSameFile(base.resolve(oldest), backup.resolve(oldest)));
+    ClusterFolder.deleteTree(base);
     assertEquals(List.of(), BackupManifest.read(backup).flaws(backup));
 
     LocalCluster second = CLUSTERS.create(SETTINGS);
@@ -118,7 +125,7 @@ class BackupTest {
         "too few messages were acknowledged before the backup began");
   }
 
-  private void backUp(LocalCluster cluster, Path backup) throws IOException {
+  private void backUp(LocalCluster cluster, Path base, Path backup) throws IOException {
     try (var history =
             History.create(cluster.dir().resolve("logs").resolve("history"), System::nanoTime);
         var client = KeelClient.connect(cluster.endpoints())) {
@@ -131,8 +138,12 @@ class BackupTest {
       try (workload) {
         workload.start();
         faults.awaitMoreOks(2_000, OPEN);
+        Progress.until(() -> sealedSegments(cluster), count -> count > 0);
+        client.admin().backup(cluster.leader().client().toString(), base, LIMIT);
+        faults.awaitMoreOks(500, OPEN);
         beganNanos = System.nanoTime();
-        manifest = client.admin().backup(follower(cluster).client().toString(), backup, LIMIT);
+        String follower = follower(cluster).client().toString();
+        manifest = client.admin().backup("", follower, backup, base, LIMIT);
         faults.awaitMoreOks(500, OPEN);
         workload.stopSending();
       }
@@ -140,6 +151,10 @@ class BackupTest {
       history.replay(events::add);
       assertEquals(List.of(), workload.troubles());
     }
+  }
+
+  private static long sealedSegments(LocalCluster cluster) {
+    return new DataFolder(cluster.dataDir(cluster.leader())).sealedSegments().size();
   }
 
   /** Stores two messages under one name, and moves a bound group past the first. */

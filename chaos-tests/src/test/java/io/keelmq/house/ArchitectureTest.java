@@ -85,7 +85,7 @@ class ArchitectureTest {
           broker.replica                broker.replica.replication broker.replica.retention
           broker.replica                broker.replica.snapshot broker.state.machine
           broker.replica                broker.state.model broker.state.store common failpoint
-          broker.replica                raftlog raftlog.disk server server.tls
+          broker.replica                broker.state.codec raftlog raftlog.disk server server.tls
           broker.replica.datadir        broker broker.state.model broker.state.store common
           broker.replica.datadir        failpoint raftlog raftlog.disk server
           broker.replica.jraft          broker broker.memory broker.replica.datadir

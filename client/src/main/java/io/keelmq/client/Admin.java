@@ -1,6 +1,7 @@
 package io.keelmq.client;
 
 import io.grpc.MethodDescriptor;
+import io.keelmq.client.admin.BackupBase;
 import io.keelmq.client.admin.BackupDownload;
 import io.keelmq.client.admin.Bootstrap;
 import io.keelmq.client.admin.BrokerGroupCreation;
@@ -523,7 +524,21 @@ public final class Admin {
    */
   public BackupManifest backup(String group, String clientAddress, Path folder, Duration limit)
       throws IOException {
-    return new BackupDownload(folder, InstantSource.system())
+    return new BackupDownload(folder, Optional.empty(), InstantSource.system())
+        .from(core.channels().of(group, clientAddress), limit);
+  }
+
+  /**
+   * Backs up a broker group incrementally. The result is a complete backup, which shares its
+   * unchanged files with the base by hard links. Only the others are downloaded.
+   *
+   * @param group empty: the first one
+   * @param base an earlier backup of this group and cluster; it may be deleted afterwards
+   */
+  public BackupManifest backup(
+      String group, String clientAddress, Path folder, Path base, Duration limit)
+      throws IOException {
+    return new BackupDownload(folder, Optional.of(BackupBase.read(base)), InstantSource.system())
         .from(core.channels().of(group, clientAddress), limit);
   }
 

@@ -52,6 +52,9 @@ import java.util.stream.Stream;
  */
 public final class RestoredFolders implements BackupRestorer {
 
+  static final ReplicaVersion VERSION =
+      new ReplicaVersion("of this tool", LevelRange.OF_THIS_VERSION);
+
   private static final String WORK = "restoring.tmp";
   private static final String ROWS = "rows";
   private static final Disk DISK = new RealDisk();
@@ -62,8 +65,14 @@ public final class RestoredFolders implements BackupRestorer {
   @Override
   public void restore(List<Path> backups, Path target, String clusterId, Layout layout)
       throws IOException {
-    Map<String, Source> sources = sources(backups, clusterId, layout);
     requireEmpty(target);
+    restoreInto(backups, target, clusterId, layout);
+  }
+
+  /** As {@link #restore}, but the target may have the caller's temporary files. */
+  static void restoreInto(List<Path> backups, Path target, String clusterId, Layout layout)
+      throws IOException {
+    Map<String, Source> sources = sources(backups, clusterId, layout);
     Files.createDirectories(target);
     Path work = target.resolve(WORK);
     try {
@@ -141,7 +150,10 @@ public final class RestoredFolders implements BackupRestorer {
     }
   }
 
-  private static Plan plan(String clusterId, String group, Layout layout) {
+  /**
+   * @throws IllegalArgumentException if the layout is invalid for this group
+   */
+  static Plan plan(String clusterId, String group, Layout layout) {
     List<String> all = layout.members().stream().map(Member::node).toList();
     List<String> nodes = layout.nodes().getOrDefault(group, all);
     if (nodes.isEmpty() || !all.containsAll(nodes)) {
@@ -204,7 +216,7 @@ public final class RestoredFolders implements BackupRestorer {
     return folder;
   }
 
-  private static void requireEmpty(Path target) throws IOException {
+  static void requireEmpty(Path target) throws IOException {
     if (!Files.exists(target)) {
       return;
     }
@@ -250,7 +262,7 @@ public final class RestoredFolders implements BackupRestorer {
     for (BackupManifest.Entry file : manifest.files()) {
       if (file.name().startsWith(SnapshotFile.LOG + "/")) {
         Path copied = snapshot.resolve(file.name());
-        Files.copy(backup.resolve(file.name()), copied);
+        copy(backup.resolve(file.name()), copied);
         SnapshotFiles.force(DISK, copied);
         add(table, listed(file));
       }
@@ -289,10 +301,7 @@ public final class RestoredFolders implements BackupRestorer {
               .formatted(
                   backup, manifest.brokerGroup(), manifest.index(), old.group(), old.index()));
     }
-    UnsupportedLevelException.require(
-        new ReplicaVersion("of this tool", LevelRange.OF_THIS_VERSION),
-        old.features(),
-        "the backup " + backup);
+    UnsupportedLevelException.require(VERSION, old.features(), "the backup " + backup);
     return new SnapshotInfo(
         plan.clusterId(), old.group(), old.index(), old.applied(), old.features());
   }
@@ -332,12 +341,20 @@ public final class RestoredFolders implements BackupRestorer {
   private static void copyFiles(Path from, Path to) throws IOException {
     try (Stream<Path> files = Files.list(from)) {
       for (Path file : files.toList()) {
-        Files.copy(file, to.resolve(file.getFileName().toString()));
+        copy(file, to.resolve(file.getFileName().toString()));
       }
     }
   }
 
-  private static void delete(Path folder) throws IOException {
+  /** Without the permissions of the source, which may be read-only. */
+  static void copy(Path source, Path target) throws IOException {
+    try (var bytes = Files.newInputStream(source)) {
+      Files.copy(bytes, target);
+    }
+  }
+
+  /** Follows no symbolic link. */
+  static void delete(Path folder) throws IOException {
     if (!Files.exists(folder)) {
       return;
     }

@@ -23,20 +23,27 @@ import java.nio.file.StandardOpenOption;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.Iterator;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.zip.CRC32C;
 
 /**
  * Downloads a snapshot of one replica to a folder, checks every file against the replica's listing,
- * and writes the manifest last. Not thread-safe; used once.
+ * and writes the manifest last. With a base, it downloads only the files that this lacks. Not
+ * thread-safe; used once.
  */
 public final class BackupDownload {
 
   private final Path folder;
+  private final Optional<BackupBase> base;
   private final InstantSource clock;
+
+  /** The files that came from the base, by name. */
+  private final Map<String, BackupManifest.Entry> shared = new HashMap<>();
 
   private SnapshotHeader header = SnapshotHeader.getDefaultInstance();
   private int file = -1;
@@ -47,8 +54,10 @@ public final class BackupDownload {
   /**
    * @param folder empty or missing
    */
-  public BackupDownload(Path folder, InstantSource clock) throws IOException {
+  public BackupDownload(Path folder, Optional<BackupBase> base, InstantSource clock)
+      throws IOException {
     this.folder = folder;
+    this.base = base;
     this.clock = clock;
     BackupManifest.requireEmpty(folder);
     Files.createDirectories(folder.resolve("db"));
@@ -70,7 +79,7 @@ public final class BackupDownload {
               replica,
               AdminGrpc.getCopySnapshotMethod(),
               CallOptions.DEFAULT.withDeadlineAfter(limit.toMillis(), TimeUnit.MILLISECONDS),
-              CopySnapshotRequest.getDefaultInstance());
+              base.map(BackupBase::request).orElse(CopySnapshotRequest.getDefaultInstance()));
       while (events.hasNext()) {
         take(events.next());
       }
@@ -89,6 +98,9 @@ public final class BackupDownload {
       header = event.getHeader();
       // Validates the file names before a file is created: they come from another machine.
       manifest();
+      if (base.isPresent()) {
+        base.get().requireSameLog(header);
+      }
     } else if (event.hasPiece()) {
       take(event.getPiece());
     }
@@ -98,8 +110,12 @@ public final class BackupDownload {
     while (file < piece.getFile()) {
       next();
     }
-    if (file != piece.getFile()) {
+    if (file < 0 || file != piece.getFile()) {
       throw new DamagedBackupException("received file " + piece.getFile() + " after file " + file);
+    }
+    if (header.getFiles(file).getInBase()) {
+      throw new DamagedBackupException(
+          "received a piece of file " + file + ", which is in the base");
     }
     ByteBuffer data = piece.getData().asReadOnlyByteBuffer();
     crc.update(data.duplicate());
@@ -115,17 +131,23 @@ public final class BackupDownload {
     if (file >= header.getFilesCount()) {
       throw new DamagedBackupException("the replica sent more files than it listed");
     }
+    String name = header.getFiles(file).getName();
+    if (header.getFiles(file).getInBase()) {
+      if (base.isEmpty()) {
+        throw new DamagedBackupException("the replica left out " + name + ", but there is no base");
+      }
+      shared.put(name, base.get().share(name, folder));
+      return;
+    }
     channel =
         FileChannel.open(
-            folder.resolve(header.getFiles(file).getName()),
-            StandardOpenOption.CREATE_NEW,
-            StandardOpenOption.WRITE);
+            folder.resolve(name), StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE);
     written = 0;
     crc = new CRC32C();
   }
 
   private void endFile() throws IOException {
-    if (file < 0) {
+    if (file < 0 || header.getFiles(file).getInBase()) {
       return;
     }
     channel.force(true);
@@ -168,16 +190,7 @@ public final class BackupDownload {
     List<BackupManifest.Entry> entries = new ArrayList<>();
     try {
       for (SnapshotFile listed : header.getFilesList()) {
-        entries.add(
-            new BackupManifest.Entry(
-                listed.getName(),
-                listed.getBytes(),
-                listed.getCrc32C(),
-                listed.getSealed()
-                    ? Optional.of(
-                        new BackupManifest.Content(
-                            listed.getLastIndex(), listed.getContentCrc32C()))
-                    : Optional.empty()));
+        entries.add(shared.getOrDefault(listed.getName(), entry(listed)));
       }
       return new BackupManifest(
           header.getClusterId(),
@@ -192,5 +205,16 @@ public final class BackupDownload {
       throw new DamagedBackupException(
           "the replica sent an invalid snapshot listing: " + e.getMessage());
     }
+  }
+
+  private static BackupManifest.Entry entry(SnapshotFile listed) {
+    return new BackupManifest.Entry(
+        listed.getName(),
+        listed.getBytes(),
+        listed.getCrc32C(),
+        listed.getSealed()
+            ? Optional.of(
+                new BackupManifest.Content(listed.getLastIndex(), listed.getContentCrc32C()))
+            : Optional.empty());
   }
 }

@@ -33,6 +33,7 @@ import java.time.Instant;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.zip.CRC32C;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -52,6 +53,7 @@ class BackupDownloadTest {
   private Server server;
   private ManagedChannel channel;
   private boolean breaksOff;
+  private volatile List<String> offered = List.of();
 
   @BeforeEach
   void start() throws IOException {
@@ -60,6 +62,7 @@ class BackupDownloadTest {
           @Override
           public void copySnapshot(
               CopySnapshotRequest request, StreamObserver<CopySnapshotResponse> caller) {
+            offered = request.getBaseFilesList().stream().map(SnapshotFile::getName).toList();
             events.forEach(caller::onNext);
             if (breaksOff) {
               caller.onError(StatusDetails.toException(Code.PRECONDITION_FAILED, "busy"));
@@ -92,7 +95,8 @@ class BackupDownloadTest {
     piece(2, "messages");
     Path folder = temp.resolve("b");
 
-    BackupManifest manifest = new BackupDownload(folder, CLOCK).from(channel, LIMIT);
+    BackupManifest manifest =
+        new BackupDownload(folder, Optional.empty(), CLOCK).from(channel, LIMIT);
 
     assertEquals(manifest, BackupManifest.read(folder));
     assertEquals(List.of(), manifest.flaws(folder));
@@ -138,7 +142,7 @@ class BackupDownloadTest {
     breaksOff = true;
     header(file("about", "whose"));
     Path folder = temp.resolve("b");
-    var download = new BackupDownload(folder, CLOCK);
+    var download = new BackupDownload(folder, Optional.empty(), CLOCK);
 
     var failure = assertThrows(RequestRejected.class, () -> download.from(channel, LIMIT));
 
@@ -150,12 +154,75 @@ class BackupDownloadTest {
   void rejectsAFolderThatIsNotEmpty() throws IOException {
     Files.createFile(temp.resolve("something"));
 
-    assertThrows(IOException.class, () -> new BackupDownload(temp, CLOCK));
+    assertThrows(IOException.class, () -> new BackupDownload(temp, Optional.empty(), CLOCK));
+  }
+
+  @Test
+  void linksTheFilesOfItsBaseAndOutlivesIt() throws IOException {
+    Path base = base();
+    // Another replica has other bytes for the same entries.
+    header(file("about", "later"), inBase(file(SEGMENT, "other bytes")));
+    piece(0, "later");
+    Path folder = temp.resolve("b");
+
+    BackupManifest manifest = onTopOf(base, folder);
+
+    assertEquals(List.of("about", SEGMENT), offered);
+    assertTrue(Files.isSameFile(base.resolve(SEGMENT), folder.resolve(SEGMENT)));
+    Files.delete(base.resolve(SEGMENT));
+    assertEquals(List.of(), manifest.flaws(folder));
+    assertEquals("messages", Files.readString(folder.resolve(SEGMENT)));
+    assertEquals("whose", Files.readString(base.resolve("about")));
+  }
+
+  @Test
+  void doesNotRelyOnAFileThatTheBaseHasLost() throws IOException {
+    Path base = base();
+    Files.writeString(base.resolve(SEGMENT), "mess");
+    header(inBase(file(SEGMENT, "messages")));
+
+    var failure =
+        assertThrows(DamagedBackupException.class, () -> onTopOf(base, temp.resolve("b")));
+
+    assertEquals(List.of("about"), offered);
+    assertTrue(failure.getMessage().contains("which the base lacks"), failure.getMessage());
+  }
+
+  @Test
+  void rejectsABaseOfAnotherCluster() throws IOException {
+    Path base = base();
+    header(inBase(file(SEGMENT, "messages")));
+    var other = events.remove(0).toBuilder();
+    other.getHeaderBuilder().setClusterId("c2");
+    events.add(other.build());
+
+    var failure = assertThrows(IOException.class, () -> onTopOf(base, temp.resolve("b")));
+
+    assertTrue(failure.getMessage().contains("of cluster c1, expected"), failure.getMessage());
+  }
+
+  private Path base() throws IOException {
+    header(file("about", "whose"), file(SEGMENT, "messages"));
+    piece(0, "whose");
+    piece(1, "messages");
+    Path base = temp.resolve("base");
+    new BackupDownload(base, Optional.empty(), CLOCK).from(channel, LIMIT);
+    events.clear();
+    return base;
+  }
+
+  private BackupManifest onTopOf(Path base, Path folder) throws IOException {
+    return new BackupDownload(folder, Optional.of(BackupBase.read(base)), CLOCK)
+        .from(channel, LIMIT);
+  }
+
+  private static SnapshotFile inBase(SnapshotFile file) {
+    return file.toBuilder().setInBase(true).build();
   }
 
   private String refusal() throws IOException {
     Path folder = temp.resolve("b");
-    var download = new BackupDownload(folder, CLOCK);
+    var download = new BackupDownload(folder, Optional.empty(), CLOCK);
     var failure = assertThrows(DamagedBackupException.class, () -> download.from(channel, LIMIT));
     assertFalse(Files.exists(folder.resolve(BackupManifest.NAME)));
     return failure.getMessage();

@@ -6,8 +6,10 @@ import java.nio.channels.FileChannel;
 import java.nio.channels.FileLock;
 import java.nio.channels.OverlappingFileLockException;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
+import java.util.Optional;
 
 /**
  * Prevents a second process from using a data folder. The operating system releases the lock when
@@ -35,7 +37,7 @@ public final class FolderLock implements AutoCloseable {
             file, StandardOpenOption.CREATE, StandardOpenOption.READ, StandardOpenOption.WRITE);
     boolean taken = false;
     try {
-      taken = tryLock(channel);
+      taken = tryLock(channel, false);
       if (!taken) {
         throw new UnusableFolderException(
             "data folder %s is in use by process %s: stop it first, or give this replica a data.dir of its own"
@@ -52,10 +54,39 @@ public final class FolderLock implements AutoCloseable {
     }
   }
 
-  private static boolean tryLock(FileChannel channel) throws IOException {
+  /**
+   * Keeps brokers out of a folder that was in use before, and changes nothing in it.
+   *
+   * @return empty if the folder has no lock file, as a copy may not
+   * @throws UnusableFolderException if a broker uses the folder
+   */
+  public static Optional<FolderLock> takeToRead(Path dataFolder)
+      throws IOException, UnusableFolderException {
+    Path file = dataFolder.resolve(NAME);
+    if (!Files.exists(file)) {
+      return Optional.empty();
+    }
+    var channel = FileChannel.open(file, StandardOpenOption.READ);
+    boolean taken = false;
+    try {
+      taken = tryLock(channel, true);
+      if (!taken) {
+        throw new UnusableFolderException(
+            "data folder %s is in use by process %s: stop it first"
+                .formatted(dataFolder, pidIn(channel)));
+      }
+      return Optional.of(new FolderLock(channel));
+    } finally {
+      if (!taken) {
+        channel.close();
+      }
+    }
+  }
+
+  private static boolean tryLock(FileChannel channel, boolean shared) throws IOException {
     try {
       // After the process id, which other processes may read while this range is locked.
-      FileLock lock = channel.tryLock(MAX_PID_BYTES, 1, false);
+      FileLock lock = channel.tryLock(MAX_PID_BYTES, 1, shared);
       return lock != null;
     } catch (OverlappingFileLockException e) {
       return false;

@@ -617,7 +617,7 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
   @Override
   public void copySnapshot(
       CopySnapshotRequest request, StreamObserver<CopySnapshotResponse> caller) {
-    snapshotSending.send(caller);
+    snapshotSending.send(request, caller);
   }
 
   @Override

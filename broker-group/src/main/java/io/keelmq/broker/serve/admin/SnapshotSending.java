@@ -10,12 +10,14 @@ import io.keelmq.broker.serve.rpc.ReportedIdentity;
 import io.keelmq.broker.serve.rpc.RpcError;
 import io.keelmq.broker.serve.rpc.ServerContext;
 import io.keelmq.v1.Code;
+import io.keelmq.v1.CopySnapshotRequest;
 import io.keelmq.v1.CopySnapshotResponse;
 import io.keelmq.v1.SnapshotFile;
 import io.keelmq.v1.SnapshotHeader;
 import io.keelmq.v1.SnapshotPiece;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.util.Set;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -49,7 +51,7 @@ final class SnapshotSending {
   }
 
   /** Must be called before the handler of the call returns. */
-  void send(StreamObserver<CopySnapshotResponse> caller) {
+  void send(CopySnapshotRequest request, StreamObserver<CopySnapshotResponse> caller) {
     var receiver = new Receiver((ServerCallStreamObserver<CopySnapshotResponse>) caller);
     if (!context.initialized()) {
       receiver.refuse(RpcError.notInitialized());
@@ -63,10 +65,10 @@ final class SnapshotSending {
       return;
     }
     // At the read point, this replica's state includes everything acknowledged before the call.
-    context.replica().readPoint(READ_POINT_MILLIS, point -> reached(point, receiver));
+    context.replica().readPoint(READ_POINT_MILLIS, point -> reached(point, request, receiver));
   }
 
-  private void reached(ReadPoint point, Receiver receiver) {
+  private void reached(ReadPoint point, CopySnapshotRequest request, Receiver receiver) {
     if (point instanceof ReadPoint.NotReached not) {
       sending.set(false);
       receiver.refuse(RpcError.noLeader("no leader confirmed what is stored: " + not.message()));
@@ -85,16 +87,20 @@ final class SnapshotSending {
                   context
                       .port()
                       .scheduler()
-                      .thread("keelmq-snapshot-sending", () -> send(snapshot, receiver));
+                      .thread("keelmq-snapshot-sending", () -> send(snapshot, request, receiver));
               thread.start();
             });
   }
 
-  private void send(SnapshotCopy snapshot, Receiver receiver) {
+  private void send(SnapshotCopy snapshot, CopySnapshotRequest request, Receiver receiver) {
     try (snapshot) {
-      receiver.send(CopySnapshotResponse.newBuilder().setHeader(header(snapshot)).build());
+      Set<String> inBase = BaseFiles.among(snapshot.files(), request.getBaseFilesList());
+      receiver.send(CopySnapshotResponse.newBuilder().setHeader(header(snapshot, inBase)).build());
       for (int i = 0; i < snapshot.files().size(); i++) {
         SnapshotCopy.File file = snapshot.files().get(i);
+        if (inBase.contains(file.name())) {
+          continue;
+        }
         for (long at = 0; at < file.bytes(); ) {
           // A new buffer each time: the bytes are sent later, without being copied.
           var piece = ByteBuffer.allocate((int) Math.min(PIECE_BYTES, file.bytes() - at));
@@ -111,9 +117,10 @@ final class SnapshotSending {
       }
       receiver.complete();
       LOG.info(
-          "sent a copy of the snapshot at {}, files={}",
+          "sent a copy of the snapshot at {}, files={} in_base={}",
           snapshot.about().index(),
-          snapshot.files().size());
+          snapshot.files().size(),
+          inBase.size());
     } catch (Gone e) {
       LOG.info("a copy of the snapshot was not read to the end: {}", e.getMessage());
     } catch (IOException e) {
@@ -128,7 +135,7 @@ final class SnapshotSending {
     }
   }
 
-  private SnapshotHeader header(SnapshotCopy snapshot) {
+  private SnapshotHeader header(SnapshotCopy snapshot, Set<String> inBase) {
     var header =
         SnapshotHeader.newBuilder()
             .setClusterId(snapshot.about().clusterId())
@@ -142,7 +149,8 @@ final class SnapshotSending {
           SnapshotFile.newBuilder()
               .setName(file.name())
               .setBytes(file.bytes())
-              .setCrc32C(file.checksum());
+              .setCrc32C(file.checksum())
+              .setInBase(inBase.contains(file.name()));
       file.content()
           .ifPresent(
               held ->

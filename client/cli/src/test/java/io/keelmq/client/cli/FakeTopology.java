@@ -58,6 +58,9 @@ public final class FakeTopology implements Topology {
   /** The groups that were backed up, in this order. */
   public final List<String> saved = new ArrayList<>();
 
+  /** The bases of these backups, by group. */
+  public final Map<String, Path> bases = new TreeMap<>();
+
   public Runnable afterBackup = () -> {};
 
   Duration patience;
@@ -191,7 +194,8 @@ public final class FakeTopology implements Topology {
   }
 
   @Override
-  public BackupManifest backup(String group, String clientAddress, Path folder, Duration limit)
+  public BackupManifest backup(
+      String group, String clientAddress, Path folder, Optional<Path> base, Duration limit)
       throws IOException {
     Files.createDirectories(folder);
     Files.writeString(folder.resolve("about"), "of " + clientAddress);
@@ -205,6 +209,7 @@ public final class FakeTopology implements Topology {
         new BackupManifest("c1", group, "n1", "1.0", 17 + saved.size(), 3, 1_000, List.of(about));
     manifest.write(folder);
     saved.add(group);
+    base.ifPresent(earlier -> bases.put(group, earlier));
     afterBackup.run();
     return manifest;
   }

@@ -19,6 +19,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.List;
+import java.util.Optional;
 
 /** The topology as a client finds it. Thread-safe. */
 record ClientTopology(KeelClient client, Admin admin) implements Topology {
@@ -112,8 +113,11 @@ record ClientTopology(KeelClient client, Admin admin) implements Topology {
   }
 
   @Override
-  public BackupManifest backup(String group, String clientAddress, Path folder, Duration limit)
+  public BackupManifest backup(
+      String group, String clientAddress, Path folder, Optional<Path> base, Duration limit)
       throws IOException {
-    return admin.backup(group, clientAddress, folder, limit);
+    return base.isPresent()
+        ? admin.backup(group, clientAddress, folder, base.get(), limit)
+        : admin.backup(group, clientAddress, folder, limit);
   }
 }

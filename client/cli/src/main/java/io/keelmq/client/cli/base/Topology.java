@@ -14,6 +14,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.List;
+import java.util.Optional;
 
 /**
  * The name servers, broker groups and replicas of a cluster. It hides the calls to several
@@ -75,7 +76,12 @@ public interface Topology {
   /** Rebuilds a replica from another one. */
   Rebuilding.Group rebuilding(String group);
 
-  /** Downloads a backup from the replica at that address to a folder. */
-  BackupManifest backup(String group, String clientAddress, Path folder, Duration limit)
+  /**
+   * Downloads a backup from the replica at that address to a folder.
+   *
+   * @param base an earlier backup of the group, whose files need no download
+   */
+  BackupManifest backup(
+      String group, String clientAddress, Path folder, Optional<Path> base, Duration limit)
       throws IOException;
 }

@@ -13,32 +13,28 @@ import io.keelmq.client.cli.base.Topology;
 import io.keelmq.common.BackupManifest;
 import io.keelmq.common.BackupRestorer;
 import io.keelmq.common.BackupRestorer.Layout;
-import io.keelmq.common.BackupRestorer.Member;
 import io.keelmq.common.BackupSet;
 import io.keelmq.common.Json;
 import io.keelmq.common.Sizes;
 import io.keelmq.v1.BrokerGroup;
 import io.keelmq.v1.ReplicaRole;
-import java.io.File;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
+import java.nio.file.LinkOption;
 import java.nio.file.Path;
-import java.security.SecureRandom;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
-import java.util.HexFormat;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import java.util.TreeMap;
-import java.util.TreeSet;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.Stream;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
@@ -64,10 +60,17 @@ public final class BackupCommand extends ParentCommand {
     Path folder;
 
     @Option(
+        names = "--base",
+        converter = Converters.File.class,
+        paramLabel = "FOLDER",
+        description = "an earlier backup: its unchanged files are linked instead of downloaded")
+    Optional<Path> base = Optional.empty();
+
+    @Option(
         names = "--node",
         paramLabel = "NODE",
         defaultValue = "",
-        description = "replica that sends the snapshot; default: one that is not the leader")
+        description = "replica that sends the snapshot; default: that of the base, or a follower")
     String node;
 
     @Option(
@@ -85,8 +88,14 @@ public final class BackupCommand extends ParentCommand {
         description = "time limit for the whole backup; default 6h")
     Duration limit;
 
+    /** The backup of a group in the base, and the replica that sent it. */
+    private record Earlier(Path folder, String node) {}
+
+    private final Map<String, Earlier> earlier = new TreeMap<>();
+
     @Override
     public Integer call() {
+      base.ifPresent(this::readBase);
       return withCluster(
           cluster -> {
             try {
@@ -96,6 +105,22 @@ public final class BackupCommand extends ParentCommand {
             }
             return ExitCodes.OK;
           });
+    }
+
+    private void readBase(Path backup) {
+      try {
+        for (Path part : BackupSet.folders(backup)) {
+          BackupManifest manifest = BackupManifest.read(part);
+          earlier.put(manifest.brokerGroup(), new Earlier(part, manifest.node()));
+        }
+      } catch (IOException e) {
+        throw failed("the base cannot be used", e);
+      }
+    }
+
+    /** Empty also for a group that was added after the base. */
+    private Optional<Earlier> earlier(String group) {
+      return Optional.ofNullable(earlier.get(group));
     }
 
     private void create(Topology cluster) throws IOException {
@@ -156,7 +181,7 @@ public final class BackupCommand extends ParentCommand {
         throws IOException {
       var progress = ProgressLine.start(console(), () -> "group " + group + ": " + written(target));
       try (progress) {
-        return cluster.backup(group, replica, target, left);
+        return cluster.backup(group, replica, target, earlier(group).map(Earlier::folder), left);
       }
     }
 
@@ -181,13 +206,16 @@ public final class BackupCommand extends ParentCommand {
     }
 
     private Optional<ReplicaState> choose(GroupState group) {
-      // Prefers a follower, to spare the leader the load.
+      // Only the replica of the base has the same files of rows. A follower spares the leader.
+      String before = earlier(group.route().getBrokerGroup()).map(Earlier::node).orElse("");
       return group.replicas().stream()
           .filter(replica -> replica.status().filter(reported -> reported.getReady()).isPresent())
           .filter(replica -> node.isEmpty() || replica.route().getNode().equals(node))
           .min(
               Comparator.comparing(
-                  replica -> replica.status().orElseThrow().getRole() == ReplicaRole.LEADER));
+                      (ReplicaState replica) -> !replica.route().getNode().equals(before))
+                  .thenComparing(
+                      replica -> replica.status().orElseThrow().getRole() == ReplicaRole.LEADER));
     }
 
     private CliError notReady(String group) {
@@ -198,13 +226,29 @@ public final class BackupCommand extends ParentCommand {
               .formatted(node.isEmpty() ? "" : " " + node, group));
     }
 
-    private void print(Path backup, BackupManifest manifest) {
+    /** The size of the files that are links to those of the base. */
+    private long sharedBytes(Path backup, BackupManifest manifest) throws IOException {
+      long bytes = 0;
+      for (BackupManifest.Entry file : manifest.files()) {
+        Optional<Path> before =
+            earlier(manifest.brokerGroup()).map(part -> part.folder().resolve(file.name()));
+        if (before.filter(Files::exists).isPresent()
+            && Files.isSameFile(before.get(), backup.resolve(file.name()))) {
+          bytes += file.bytes();
+        }
+      }
+      return bytes;
+    }
+
+    private void print(Path backup, BackupManifest manifest) throws IOException {
+      long shared = sharedBytes(backup, manifest);
       if (json()) {
-        out().line(BackupCommand.json(backup, manifest).toString());
+        Json object = BackupCommand.json(backup, manifest);
+        out().line((base.isPresent() ? object.put("shared_bytes", shared) : object).toString());
       } else {
         out()
             .line(
-                "group %s of cluster %s up to log entry %d, from %s: %d files, %.1f MB, in %s"
+                "group %s of cluster %s up to log entry %d, from %s: %d files, %.1f MB%s, in %s"
                     .formatted(
                         manifest.brokerGroup(),
                         manifest.clusterId(),
@@ -212,6 +256,9 @@ public final class BackupCommand extends ParentCommand {
                         manifest.node(),
                         manifest.files().size(),
                         manifest.bytes() / 1e6,
+                        base.isPresent()
+                            ? " (%.1f MB shared with the base)".formatted(shared / 1e6)
+                            : "",
                         backup));
       }
     }
@@ -281,113 +328,27 @@ public final class BackupCommand extends ParentCommand {
       name = "restore",
       description = "Creates data folders from a backup, for the brokers of a new cluster.")
   static final class Restore extends CliCommand {
-    private static final int CLUSTER_ID_BYTES = 16;
-
     @Parameters(
         paramLabel = "FOLDER",
         arity = "1..*",
         description = "of a backup, or one for each broker group")
     List<Path> folders;
 
-    @Option(
-        names = "--to",
-        converter = Converters.File.class,
-        required = true,
-        paramLabel = "FOLDER",
-        description = "empty or new folder; gets a subfolder for each member")
-    Path target;
-
-    @Option(
-        names = "--member",
-        required = true,
-        paramLabel = "NODE=RAFT,CLIENT",
-        description =
-            "name, Raft address and client address (host:port) of a member; a group has 1, 3 or 5")
-    List<String> members;
-
-    @Option(
-        names = "--nodes",
-        paramLabel = "GROUP=N1,N2,N3",
-        description = "the 1, 3 or 5 members that get this broker group; default: all")
-    Map<String, String> nodes = new TreeMap<>();
-
-    @Option(
-        names = "--without",
-        paramLabel = "GROUP",
-        description = "do not restore this broker group: its messages are lost")
-    Set<String> without = new TreeSet<>();
+    @Mixin NewCluster cluster;
 
     @Override
     public Integer call() {
-      BackupRestorer restorer =
-          BackupRestorer.find()
-              .orElseThrow(
-                  () ->
-                      new CliError(
-                          ExitCodes.PRECONDITION,
-                          "FAILED",
-                          "the broker library is missing: run bin/keelmq of a distribution"));
-      var parsed = new ArrayList<Member>();
-      members.forEach(text -> parsed.add(member(text)));
-      var placed = new TreeMap<String, List<String>>();
-      nodes.forEach((group, names) -> placed.put(group, List.of(names.split(",", -1))));
-      var random = new byte[CLUSTER_ID_BYTES];
-      new SecureRandom().nextBytes(random);
-      String clusterId = HexFormat.of().formatHex(random);
-      var progress = ProgressLine.start(console(), () -> "restoring: " + written(target));
+      BackupRestorer restorer = BackupRestorer.find().orElseThrow(NewCluster::noBrokerLibrary);
+      Layout layout = cluster.layout();
+      var progress = ProgressLine.start(console(), () -> "restoring: " + written(cluster.target));
       try (progress) {
-        restorer.restore(folders, target, clusterId, new Layout(parsed, placed, without));
+        restorer.restore(folders, cluster.target, cluster.id(), layout);
       } catch (IllegalArgumentException e) {
         throw CliError.usage(FailureMessages.oneLine(e.getMessage()));
       } catch (IOException e) {
         throw failed("nothing was restored", e);
       }
-      print(clusterId, parsed);
-      return ExitCodes.OK;
-    }
-
-    private static Member member(String text) {
-      String[] parts = text.split("[=,]", -1);
-      if (parts.length != 3) {
-        throw CliError.usage(
-            "--member "
-                + text
-                + ": expected NODE=RAFT,CLIENT, e.g. n1=10.0.0.1:10911,10.0.0.1:8081");
-      }
-      return new Member(parts[0], parts[1], parts[2]);
-    }
-
-    private void print(String clusterId, List<Member> restored) {
-      if (json()) {
-        out()
-            .line(
-                new Json()
-                    .put("cluster_id", clusterId)
-                    .putObjects(
-                        "members",
-                        restored.stream()
-                            .map(
-                                member ->
-                                    new Json()
-                                        .put("node", member.node())
-                                        .put("raft_address", member.raftAddress())
-                                        .put("client_address", member.clientAddress())
-                                        .put("data_dir", target.resolve(member.node()).toString()))
-                            .toList())
-                    .toString());
-        return;
-      }
-      out().line("cluster " + clusterId + "; start its brokers with name servers of their own:");
-      restored.forEach(
-          member ->
-              out()
-                  .line(
-                      "  node=%s data.dir=%s raft.advertised=%s client.advertised=%s"
-                          .formatted(
-                              member.node(),
-                              target.resolve(member.node()),
-                              member.raftAddress(),
-                              member.clientAddress())));
+      return printResult(cluster.json(), cluster.text());
     }
   }
 
@@ -403,9 +364,13 @@ public final class BackupCommand extends ParentCommand {
   }
 
   /** The size of the files in a folder that is being filled. */
-  private static String written(Path folder) {
+  static String written(Path folder) {
     try (Stream<Path> files = Files.walk(folder)) {
-      return Sizes.text(files.map(Path::toFile).filter(File::isFile).mapToLong(File::length).sum())
+      return Sizes.text(
+              files
+                  .filter(file -> Files.isRegularFile(file, LinkOption.NOFOLLOW_LINKS))
+                  .mapToLong(file -> file.toFile().length())
+                  .sum())
           + " written";
     } catch (IOException | UncheckedIOException e) {
       // The folder does not exist yet, or a file was just renamed.
@@ -413,7 +378,7 @@ public final class BackupCommand extends ParentCommand {
     }
   }
 
-  private static CliError failed(String what, IOException why) {
+  static CliError failed(String what, IOException why) {
     return new CliError(
         ExitCodes.FAILED,
         "FAILED",

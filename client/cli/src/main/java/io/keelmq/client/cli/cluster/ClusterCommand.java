@@ -40,6 +40,7 @@ import picocli.CommandLine.Option;
       MemberChangeCommand.Promote.class,
       ReplaceCommand.class,
       RebuildCommand.class,
+      RecoverCommand.class,
     })
 public final class ClusterCommand extends ParentCommand {
   @Command(

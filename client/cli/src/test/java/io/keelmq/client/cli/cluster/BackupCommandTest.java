@@ -10,6 +10,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Set;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
@@ -65,6 +66,30 @@ class BackupCommandTest {
 
     assertEquals(List.of("g2", "g1", "g0"), groups.saved);
     assertEquals(0, keelmq.run("backup", "verify", temp.toString()));
+  }
+
+  @Test
+  void givesEachGroupItsOwnBaseAndANewGroupNone() {
+    FakeTopology groups = threeGroups();
+    Path base = temp.resolve("monday");
+    keelmq.run("backup", "create", base.toString());
+    addGroup("g3");
+
+    int exitCode =
+        keelmq.run("backup", "create", temp.resolve("b").toString(), "--base", base.toString());
+
+    assertEquals(0, exitCode, () -> keelmq.errLines().toString());
+    assertEquals(Set.of("g0", "g1", "g2"), groups.bases.keySet());
+    assertEquals(base.resolve("groups/g1"), groups.bases.get("g1"));
+  }
+
+  @Test
+  void refusesABaseThatIsNoBackup() {
+    assertEquals(
+        1, keelmq.run("backup", "create", temp.resolve("b").toString(), "--base", temp.toString()));
+
+    assertTrue(keelmq.errLines().get(0).contains("the base cannot be used"));
+    assertEquals(List.of(), keelmq.topology.saved);
   }
 
   @Test
