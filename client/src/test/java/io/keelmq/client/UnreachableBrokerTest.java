@@ -40,17 +40,19 @@ class UnreachableBrokerTest extends ConsumerFixture {
   void aNewClientWorksWithOnlyAbsentVoters() {
     group.nameServer.say(withoutReports());
 
-    try (var fresh = KeelClient.connect(group.nameServer.address());
-        Producer producer = fresh.producer().open()) {
-      String id =
-          producer.sendSync(OutgoingMessage.builder("orders").body("m").build()).messageId();
+    aNewClientSendsConsumesAndReads();
+  }
 
-      try (Consumer consumer = fresh.consumer().group("billing").topic("orders").open();
-          Reader reader = fresh.reader("orders").open()) {
-        assertEquals(id, receiveOne(consumer).messageId());
-        assertEquals(id, reader.poll(LONG).get(0).messageId());
-      }
-    }
+  @Test
+  void aNewClientNeedsOnlyTheStableAddress() {
+    BrokerGroupRoute.Builder route = group.route().toBuilder();
+    String stable = route.getReplicas(1).getClientAddress();
+    route
+        .getReplicasBuilderList()
+        .forEach(replica -> replica.setClientAddress("127.0.0.1:1").setStableAddress(stable));
+    group.nameServer.say(route.build());
+
+    aNewClientSendsConsumesAndReads();
   }
 
   @Test
@@ -77,6 +79,20 @@ class UnreachableBrokerTest extends ConsumerFixture {
                         "n2 false connection refused",
                         "n9 false n1 answers at its last known address"),
                     texts(admin.clusterStatusOfAllVoters().groups().get(0).replicas())));
+  }
+
+  private void aNewClientSendsConsumesAndReads() {
+    try (var fresh = KeelClient.connect(group.nameServer.address());
+        Producer producer = fresh.producer().open()) {
+      String id =
+          producer.sendSync(OutgoingMessage.builder("orders").body("m").build()).messageId();
+
+      try (Consumer consumer = fresh.consumer().group("billing").topic("orders").open();
+          Reader reader = fresh.reader("orders").open()) {
+        assertEquals(id, receiveOne(consumer).messageId());
+        assertEquals(id, reader.poll(LONG).get(0).messageId());
+      }
+    }
   }
 
   private static List<String> texts(List<ReplicaState> replicas) {

@@ -170,10 +170,14 @@ final class BrokerGroupRegistry {
               List<RegisteredBrokerGroup> having =
                   layout.groups().stream().flatMap(name -> group(name).stream()).toList();
               return new TopicPlace(
-                  new RouteShaper.Place(
-                      layout, having.stream().map(RegisteredBrokerGroup::forSdks).toList()),
-                  calls(having));
+                  forSdks(layout, having, false), forSdks(layout, having, true), calls(having));
             });
+  }
+
+  private static RouteShaper.Place forSdks(
+      TopicLayout layout, List<RegisteredBrokerGroup> groups, boolean isOuter) {
+    return new RouteShaper.Place(
+        layout, groups.stream().map(group -> group.forSdks(isOuter)).toList());
   }
 
   /** The replicas of all groups to which calls can be forwarded, best first. */

@@ -174,6 +174,7 @@ final class NameServer implements AutoCloseable {
         remotingService(metrics)
             .map(service -> new RemotingPort(service, gate, REMOTING_LIMITS, scheduler::nanoTime));
     remotingPort.ifPresent(port -> port.register(metrics));
+    remotingPort.ifPresent(port -> port.listensOn(options.outer()));
     security.register(metrics);
     register(metrics);
   }
@@ -198,8 +199,10 @@ final class NameServer implements AutoCloseable {
     ServerCredentials credentials =
         remotingPort.map(port -> port.share(security.credentials())).orElse(security.credentials());
     Server built =
-        NettyServerBuilder.forAddress(address, gate.guard(credentials))
-            .addService(new Calls())
+        options
+            .outer()
+            .addTo(NettyServerBuilder.forAddress(address, gate.guard(credentials)))
+            .addService(ServerInterceptors.intercept(new Calls(), Caller.reader()))
             .addService(securityService)
             .addService(
                 ServerInterceptors.interceptForward(
@@ -228,7 +231,7 @@ final class NameServer implements AutoCloseable {
       Throwable cause = e.getCause() == null ? e : e.getCause();
       throw new IOException(
           "cannot listen on %s for brokers and clients: %s; stop what uses the port or set listen"
-              .formatted(listen, cause.getMessage()),
+              .formatted(listen + options.outer().orThese(), cause.getMessage()),
           e);
     }
     ops.guard(security::mayOpen);
@@ -242,7 +245,7 @@ final class NameServer implements AutoCloseable {
 
   /** The port for brokers and clients, also if the configured port is 0. */
   int port() {
-    return server.getPort();
+    return options.outer().innerPortOf(server);
   }
 
   int opsPort() {
@@ -384,12 +387,12 @@ final class NameServer implements AutoCloseable {
 
     @Override
     public void watchRoutes(WatchRoutesRequest request, StreamObserver<Routes> routes) {
-      routeService.watch(request, routes);
+      routeService.watch(request, Caller.current().isOuter(), routes);
     }
 
     @Override
     public void getRoutes(GetRoutesRequest request, StreamObserver<Routes> routes) {
-      routeService.get(request, routes);
+      routeService.get(request, Caller.current().isOuter(), routes);
     }
   }
 }

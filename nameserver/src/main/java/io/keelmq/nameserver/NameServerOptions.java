@@ -5,14 +5,17 @@ import io.keelmq.edge.guard.SecurityOptions;
 import io.keelmq.remoting.RemotingOptions;
 import io.keelmq.rocketmq.Namespaces;
 import io.keelmq.rocketmq.ResolveNames;
+import io.keelmq.server.OuterListener;
 import io.keelmq.server.Settings;
 import java.time.Duration;
 import java.util.List;
+import java.util.Set;
 import java.util.stream.Stream;
 
 /**
  * The configuration of a name server. Immutable.
  *
+ * @param outer the port for clients in another network
  * @param warmUp how long after the start the routes are marked as possibly incomplete
  * @param replicaExpiry how long a replica may be silent before it is removed from the routes
  * @param security how clients are authenticated
@@ -22,6 +25,7 @@ import java.util.stream.Stream;
  */
 record NameServerOptions(
     HostPort listen,
+    OuterListener outer,
     HostPort opsListen,
     Duration warmUp,
     Duration replicaExpiry,
@@ -39,6 +43,7 @@ record NameServerOptions(
       SecurityOptions security) {
     this(
         listen,
+        OuterListener.NONE,
         opsListen,
         warmUp,
         replicaExpiry,
@@ -51,6 +56,7 @@ record NameServerOptions(
   private static final List<Settings.Key> OWN_KEYS =
       List.of(
           Settings.key("listen", "127.0.0.1:9876", "where brokers and clients connect"),
+          Settings.key("outer.listen", "", "where clients in another network connect"),
           Settings.key("ops.listen", "127.0.0.1:9877", "/metrics, /health and /ready (HTTP)"),
           Settings.key("warm.up", "3s", "how long after the start routes may be incomplete"),
           Settings.key("replica.expiry", "4s", "a replica leaves the routes after this silence"),
@@ -63,10 +69,16 @@ record NameServerOptions(
 
   /** Throws ConfigurationException. */
   static NameServerOptions from(Settings settings) {
+    HostPort listen = settings.hostPort("listen");
+    HostPort opsListen = settings.hostPort("ops.listen");
     var options =
         new NameServerOptions(
-            settings.hostPort("listen"),
-            settings.hostPort("ops.listen"),
+            listen,
+            OuterListener.address(
+                    settings, "outer.listen", Set.copyOf(List.of(listen.port(), opsListen.port())))
+                .map(outer -> new OuterListener(outer.host(), Set.of(outer.port())))
+                .orElse(OuterListener.NONE),
+            opsListen,
             settings.duration("warm.up", Duration.ZERO, Duration.ofMinutes(5)),
             // Replicas report every second: with less, one late report would remove them.
             settings.duration("replica.expiry", Duration.ofSeconds(2), Duration.ofMinutes(5)),

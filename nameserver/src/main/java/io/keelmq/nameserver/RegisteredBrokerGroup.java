@@ -2,6 +2,7 @@ package io.keelmq.nameserver;
 
 import io.keelmq.common.HostPort;
 import io.keelmq.rocketmq.RouteShaper;
+import io.keelmq.route.OuterRoutes;
 import io.keelmq.route.RouteTable;
 import io.keelmq.v1.BrokerGroupRoute;
 import io.keelmq.v1.Code;
@@ -40,6 +41,13 @@ final class RegisteredBrokerGroup {
   // Sorted by node, which is the order in the routes.
   private final Map<String, Replica> replicas = new TreeMap<>();
   private String clusterId = "";
+
+  /** Kept while no replica reports, as the voters are. */
+  private Optional<HostPort> stableAddress = Optional.empty();
+
+  /** By client address. Those of absent voters are kept. */
+  private Map<String, String> outerAddresses = Map.of();
+
   private long term;
   private String leaderNode = "";
   private final TopicRoutes topics;
@@ -232,7 +240,16 @@ final class RegisteredBrokerGroup {
    * addresses change. So a restarting replica stays in the list: it refuses connections, and SDKs
    * try the next address. A silent one is left out, because SDKs keep their connections to it.
    */
-  RouteShaper.Group forSdks() {
+  RouteShaper.Group forSdks(boolean isOuter) {
+    if (isOuter && !outerAddresses.isEmpty()) {
+      return withOwnAddresses().seenFromOutside(outerAddresses);
+    }
+    return stableAddress
+        .map(address -> RouteShaper.Group.at(name, address))
+        .orElseGet(this::withOwnAddresses);
+  }
+
+  private RouteShaper.Group withOwnAddresses() {
     var addresses = new TreeMap<>(voters);
     leftOut.forEach(addresses::remove);
     return new RouteShaper.Group(
@@ -359,6 +376,10 @@ final class RegisteredBrokerGroup {
             .toList();
     leftOut = silentVoters.update(voters.keySet(), silent, nowMillis);
     BrokerGroupRoute now = build(false).build();
+    if (isAlive()) {
+      stableAddress = RouteTable.stableAddressOf(now).map(HostPort::parse);
+      outerAddresses = OuterRoutes.addresses(List.of(now));
+    }
     if (now.equals(acted) && topicsVersion == actedTopicsVersion) {
       return false;
     }
@@ -422,7 +443,9 @@ final class RegisteredBrokerGroup {
                 route.addAbsentVoters(
                     Voter.newBuilder()
                         .setNode(node)
-                        .setClientAddress(voters.get(node).toString())));
+                        .setClientAddress(voters.get(node).toString())
+                        .setOuterAddress(
+                            outerAddresses.getOrDefault(voters.get(node).toString(), ""))));
     return route.addAllSilentNodes(leftOut).addAllDuplicateNodes(duplicates.among(replicas));
   }
 
@@ -456,6 +479,8 @@ final class RegisteredBrokerGroup {
         .setClientAddress(report.getClientAddress())
         .setRaftAddress(report.getRaftAddress())
         .setOpsAddress(report.getOpsAddress())
+        .setStableAddress(report.getStableAddress())
+        .setOuterAddress(report.getOuterAddress())
         .setReady(report.getReady() && !superseded)
         .setAppliedIndex(withAppliedIndex ? report.getAppliedIndex() : 0)
         .setSoftwareVersion(report.getSoftwareVersion())

@@ -294,11 +294,11 @@ final class RemotingRoutes {
 
   private CompletionStage<Answer> answer(
       Request request, Function<View, CompletionStage<Answer>> answer) {
-    OfferedBrokers offered = directory.offered();
+    OfferedBrokers offered = directory.offeredAt(request.connection());
     if (offered.isEmpty()) {
       return now(directory.knowsBrokers() ? notOffered() : sendAway(request));
     }
-    InetAddress caller = request.connection().remote().getAddress();
+    InetAddress caller = OfferedBrokers.callerOf(request.connection());
     List<OfferedBrokers.Broker> own = offered.of(caller);
     // A client with TLS may compare the name with the certificate.
     ResolveNames resolve =

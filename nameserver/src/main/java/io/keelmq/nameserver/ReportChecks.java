@@ -65,6 +65,8 @@ final class ReportChecks {
     return addressFault("client_address", report.getClientAddress())
         .or(() -> addressFault("raft_address", report.getRaftAddress()))
         .or(() -> addressFault("ops_address", report.getOpsAddress()))
+        .or(() -> optionalAddressFault("stable_address", report.getStableAddress()))
+        .or(() -> optionalAddressFault("outer_address", report.getOuterAddress()))
         .or(() -> votersFault(report))
         .or(() -> report.hasRemoting() ? offerFault(report.getRemoting()) : Optional.empty())
         .or(() -> topicsFault(report));
@@ -123,9 +125,11 @@ final class ReportChecks {
     if (offer.getPort() < 0 || offer.getPort() > 65_535) {
       return Optional.of("remoting.port %d: expected 0 to 65535".formatted(offer.getPort()));
     }
-    return offer.getStableAddress().isEmpty()
-        ? Optional.empty()
-        : addressFault("remoting.stable_address", offer.getStableAddress());
+    return optionalAddressFault("remoting.stable_address", offer.getStableAddress());
+  }
+
+  private static Optional<String> optionalAddressFault(String field, String address) {
+    return address.isEmpty() ? Optional.empty() : addressFault(field, address);
   }
 
   private static Optional<String> topicsFault(ReplicaReport report) {

@@ -1,6 +1,7 @@
 package io.keelmq.nameserver;
 
 import io.keelmq.common.HostPort;
+import io.keelmq.remoting.Connection;
 import io.keelmq.remoting.OfferedBrokers;
 import io.keelmq.route.TopicLayout;
 import io.keelmq.v1.BrokerGroupRoute;
@@ -142,6 +143,11 @@ final class RouteDirectory {
       offered = new OfferedBrokers(replicas());
     }
     return offered;
+  }
+
+  /** The same for the listener that a connection has come through. */
+  synchronized OfferedBrokers offeredAt(Connection connection) {
+    return connection.isOuter() ? OfferedBrokers.at(connection, replicas()) : offered();
   }
 
   /** Whether brokers report here, and during the warm-up, whether all voters of their groups do. */

@@ -178,7 +178,7 @@ final class RouteQueries {
           ? status(Code.HA_NOT_AVAILABLE, "this name server is starting: routes may be incomplete")
           : status(Code.TOPIC_NOT_FOUND, "topic " + topic + " does not exist: create it");
     }
-    RouteShaper.Place place = found.get().forSdks();
+    RouteShaper.Place place = found.get().seenBy(caller);
     // The first group that reports a topic names all its groups. The others will report soon.
     boolean incomplete = warmingUp && !last && !place.isComplete();
     if (incomplete || !place.isReachable()) {
@@ -206,7 +206,7 @@ final class RouteQueries {
     return namespaces.scopes(topic, caller).stream()
         .flatMap(scope -> directory.place(scope.topic(topic.getName())).stream())
         .findFirst()
-        .map(TopicPlace::forSdks)
+        .map(place -> place.seenBy(caller))
         .filter(RouteShaper.Place::isReachable)
         .map(place -> resolveNames.apply(place, hostNames, caller, request.getEndpoints()))
         .map(

@@ -82,12 +82,13 @@ final class RouteService {
     metrics.gauge("keelmq_nameserver_watchers", "Clients that watch the routes.", open::get);
   }
 
-  void get(GetRoutesRequest request, StreamObserver<Routes> out) {
-    out.onNext(request.getOnlyReplicas() ? directory.onlyReplicas() : directory.routes());
+  void get(GetRoutesRequest request, boolean isOuter, StreamObserver<Routes> out) {
+    Routes routes = request.getOnlyReplicas() ? directory.onlyReplicas() : directory.routes();
+    out.onNext(isOuter ? routes.toBuilder().setOuter(true).build() : routes);
     out.onCompleted();
   }
 
-  void watch(WatchRoutesRequest request, StreamObserver<Routes> out) {
+  void watch(WatchRoutesRequest request, boolean isOuter, StreamObserver<Routes> out) {
     var observer = (ServerCallStreamObserver<Routes>) out;
     if (open.incrementAndGet() > MAX_WATCHERS) {
       open.decrementAndGet();
@@ -98,7 +99,7 @@ final class RouteService {
       return;
     }
     observer.setCompression("gzip");
-    var watcher = new Watcher(observer, request.getTakesTopicChanges());
+    var watcher = new Watcher(observer, request.getTakesTopicChanges(), isOuter);
     observer.setOnReadyHandler(watcher::feedSoon);
     observer.setOnCancelHandler(() -> routesThread.execute(() -> remove(watcher)));
     routesThread.execute(() -> add(watcher));
@@ -200,10 +201,12 @@ final class RouteService {
     // The version of the rights with which the client got the topics, by group.
     private final Map<String, Long> sentRights = new HashMap<>();
     private final boolean takesChanges;
+    private final boolean isOuter;
     private boolean greeted;
     private boolean sentWarmingUp;
 
-    Watcher(ServerCallStreamObserver<Routes> observer, boolean takesChanges) {
+    Watcher(ServerCallStreamObserver<Routes> observer, boolean takesChanges, boolean isOuter) {
+      this.isOuter = isOuter;
       this.takesChanges = takesChanges;
       this.observer = observer;
     }
@@ -236,7 +239,11 @@ final class RouteService {
               || (!outdated.contains(this)
                   && now.groups().stream().mapToInt(group -> newTopics(group, rights)).sum()
                       <= FEW_TOPICS);
-      var message = Routes.newBuilder().setWarmingUp(now.warmingUp()).setVersion(now.version());
+      var message =
+          Routes.newBuilder()
+              .setWarmingUp(now.warmingUp())
+              .setVersion(now.version())
+              .setOuter(isOuter);
       for (PublishedRoute group : now.groups()) {
         PublishedRoute known = known(group);
         if (withTopics && known.topics() != group.topics()) {

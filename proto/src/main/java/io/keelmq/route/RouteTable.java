@@ -203,6 +203,15 @@ public final class RouteTable {
     return addresses;
   }
 
+  /** The address that leads to any broker. Empty unless all known replicas have the same one. */
+  public static Optional<String> stableAddressOf(BrokerGroupRoute group) {
+    List<String> addresses =
+        group.getReplicasList().stream().map(ReplicaRoute::getStableAddress).distinct().toList();
+    return addresses.size() == 1 && !addresses.get(0).isEmpty()
+        ? Optional.of(addresses.get(0))
+        : Optional.empty();
+  }
+
   /** A group with a cluster id and no replicas is unavailable, not new. */
   public static boolean isInitialized(BrokerGroupRoute group) {
     if (group.getReplicasCount() == 0) {

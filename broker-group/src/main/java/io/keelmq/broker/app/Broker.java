@@ -142,6 +142,7 @@ final class Broker {
             this::show);
     this.drain = new RemotingDrain(options.remoting(), scheduler);
     this.ops = new OpsServer(options.opsListen(), metrics, this::health, this::readiness);
+    ops.balanceBy(this::standing);
   }
 
   /**
@@ -253,6 +254,7 @@ final class Broker {
             scheduler,
             timing,
             routes);
+    servers.listenOn(options.outerListener());
     if (!options.sharesFairly()) {
       servers.port().quietSenders().ignore();
     }
@@ -516,7 +518,16 @@ final class Broker {
 
   private OpsServer.Readiness readiness() {
     OpsServer.Readiness now = groups.readiness();
-    String obstacle = drain.hasBegun() ? "stopping" : guard.map(MemoryGuard::shortage).orElse("");
+    String obstacle = obstacle();
     return obstacle.isEmpty() ? now : new OpsServer.Readiness(false, now.role(), obstacle);
+  }
+
+  private OpsServer.Standing standing() {
+    return obstacle().isEmpty() ? groups.standing() : OpsServer.Standing.WITHDRAWN;
+  }
+
+  /** Why the whole broker wants no clients; empty if it does. */
+  private String obstacle() {
+    return drain.hasBegun() ? "stopping" : guard.map(MemoryGuard::shortage).orElse("");
   }
 }

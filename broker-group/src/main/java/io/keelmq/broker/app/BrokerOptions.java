@@ -12,11 +12,14 @@ import io.keelmq.common.HostPort;
 import io.keelmq.common.Sizes;
 import io.keelmq.edge.guard.SecurityOptions;
 import io.keelmq.remoting.RemotingOptions;
+import io.keelmq.server.OuterListener;
 import io.keelmq.server.Settings;
 import io.keelmq.v1.ServerProcess;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
+import java.util.Set;
 import java.util.function.Function;
 import java.util.function.ToLongFunction;
 import java.util.stream.Stream;
@@ -26,6 +29,9 @@ import java.util.stream.Stream;
  *
  * @param node the replica's name, one for each data folder
  * @param clientAdvertised the address to which clients and the other replicas connect
+ * @param stableAddress leads to any broker, and replaces the brokers' addresses in routes
+ * @param outerListener the ports for clients in another network
+ * @param outerAdvertised the address that these clients get
  * @param raftAdvertised the address to which the other replicas of the group connect
  * @param memoryBytes of the whole process; {@code scripts/memory.sh} derives the JVM's limits
  * @param electionTimeout how long a follower waits for a heartbeat of the leader
@@ -47,6 +53,9 @@ record BrokerOptions(
     Path dataFolder,
     HostPort clientListen,
     HostPort clientAdvertised,
+    Optional<HostPort> stableAddress,
+    OuterListener outerListener,
+    Optional<HostPort> outerAdvertised,
     HostPort raftListen,
     HostPort raftAdvertised,
     HostPort opsListen,
@@ -86,6 +95,11 @@ record BrokerOptions(
           Settings.key("data.dir", "data", "commit log, indexes and identity"),
           Settings.key("client.listen", "127.0.0.1:8081", "where clients connect"),
           Settings.key("client.advertised", "", "address for clients, if it differs"),
+          Settings.key(
+              "client.stable.address", "", "one address for all clients that leads to any broker"),
+          Settings.key("outer.listen", "", "where clients in another network connect"),
+          Settings.key(
+              "outer.advertised", "", "address for the clients of outer.listen, if it differs"),
           Settings.key("raft.listen", "127.0.0.1:10911", "where other replicas connect (Raft)"),
           Settings.key("raft.advertised", "", "address for other replicas, if it differs"),
           Settings.key("ops.listen", "127.0.0.1:8091", "metrics and health (HTTP)"),
@@ -174,12 +188,28 @@ record BrokerOptions(
     HostPort clientListen = settings.hostPort("client.listen");
     HostPort raftListen = settings.raftHostPort("raft.listen");
     HostPort opsListen = settings.hostPort("ops.listen");
+    Optional<HostPort> stable = RemotingOptions.stableAddress(settings, "client.stable.address");
+    Optional<HostPort> outerListen =
+        OuterListener.address(
+            settings,
+            "outer.listen",
+            Set.copyOf(List.of(clientListen.port(), raftListen.port(), opsListen.port())));
+    if (outerListen.isEmpty() && settings.isSet("outer.advertised")) {
+      throw settings.bad("outer.advertised", "no value, unless outer.listen is set");
+    }
+    Optional<HostPort> outer =
+        outerListen.map(
+            listen -> advertised(settings, "outer.advertised", listen, settings::hostPort));
+    RemotingOptions remoting = RemotingOptions.of(settings, stable, outer);
     return new BrokerOptions(
         name(settings, "node"),
         name(settings, "broker.group"),
         Path.of(settings.string("data.dir")).toAbsolutePath().normalize(),
         clientListen,
         advertised(settings, "client.advertised", clientListen, settings::hostPort),
+        stable,
+        outerListen.map(remoting::outerListener).orElse(OuterListener.NONE),
+        outer,
         raftListen,
         advertised(settings, "raft.advertised", raftListen, settings::raftHostPort),
         opsListen,
@@ -205,7 +235,7 @@ record BrokerOptions(
         SecurityOptions.of(settings),
         RocketmqOptions.of(settings),
         CheckOptions.of(settings),
-        RemotingOptions.of(settings),
+        remoting,
         InspectOptions.of(settings),
         settings.oneOf("console", ON, OFF).equals(ON),
         settings.list());

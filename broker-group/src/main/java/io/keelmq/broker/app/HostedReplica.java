@@ -280,7 +280,9 @@ final class HostedReplica {
             options.raftAdvertised().toString(),
             options.opsAdvertised().toString(),
             process.version(),
-            process.scheduler().wall().millis());
+            process.scheduler().wall().millis(),
+            options.stableAddress(),
+            options.outerAdvertised());
     var registry =
         new RegistryAgent(
             options.nameServers(),
@@ -516,6 +518,18 @@ final class HostedReplica {
     var status = open.get().status();
     return new OpsServer.Readiness(
         status.ready(), open.get().leadership().role().name(), status.reason());
+  }
+
+  /** Whether this replica can serve clients, at the latest after an election. */
+  boolean takesClients() {
+    return replica
+            .filter(open -> open.leadership().role() != Leadership.Role.UNINITIALIZED)
+            .isPresent()
+        && !isWithdrawn();
+  }
+
+  boolean leads() {
+    return replica.filter(open -> open.leadership().isLeader()).isPresent();
   }
 
   /** Memory outside the heap that the rows use. */

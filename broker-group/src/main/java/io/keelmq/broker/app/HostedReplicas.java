@@ -242,6 +242,17 @@ final class HostedReplicas implements BrokerGroupHosting {
         ready, used.get(0).readiness().role(), String.join("; ", reasons));
   }
 
+  /** As in the routes, a broker has the worst standing of its replicas. */
+  OpsServer.Standing standing() {
+    List<HostedReplica> used = all().stream().filter(group -> !group.isEmpty()).toList();
+    if (used.isEmpty() || !used.stream().allMatch(HostedReplica::takesClients)) {
+      return OpsServer.Standing.WITHDRAWN;
+    }
+    return used.stream().anyMatch(HostedReplica::leads)
+        ? OpsServer.Standing.LEADS
+        : OpsServer.Standing.SERVES;
+  }
+
   /** Runs a step for all groups at the same time, and waits for the end. */
   void sideBySide(Consumer<HostedReplica> step) throws InterruptedException {
     var threads = new ArrayList<Thread>();

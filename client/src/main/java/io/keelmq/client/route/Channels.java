@@ -5,6 +5,7 @@ import io.grpc.Channel;
 import io.grpc.ChannelCredentials;
 import io.grpc.ClientInterceptor;
 import io.grpc.ClientInterceptors;
+import io.grpc.ConnectivityState;
 import io.grpc.ManagedChannel;
 import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
 import io.grpc.netty.shaded.io.netty.channel.ChannelOption;
@@ -12,6 +13,7 @@ import io.keelmq.client.ClientClosed;
 import io.keelmq.common.BrokerGroupHeader;
 import io.keelmq.common.HostPort;
 import io.keelmq.common.SocketBuffers;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.Iterator;
@@ -21,6 +23,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
+import java.util.stream.Collectors;
 
 /**
  * One connection to each address, shared by all calls to it. Thread-safe: the monitor guards the
@@ -49,6 +52,9 @@ public final class Channels {
   private final Map<String, Entry> open = new HashMap<>();
   private boolean closed;
 
+  /** Where this client reaches the brokers that the routes name by other addresses. */
+  private Map<String, String> outer = Map.of();
+
   /**
    * @param credentials the transport credentials
    * @param interceptors of each call, such as the one that signs it
@@ -72,7 +78,21 @@ public final class Channels {
     return connection(address).channel();
   }
 
-  private synchronized Connection connection(String address) {
+  /**
+   * @param addresses the outer address for each client address. One that several brokers share
+   *     leads to any of them, so it is no use for the calls to a certain one
+   */
+  synchronized void reachAt(Map<String, String> addresses) {
+    outer = new HashMap<>(addresses);
+    outer.values().removeIf(address -> Collections.frequency(addresses.values(), address) > 1);
+  }
+
+  private String reached(String address) {
+    return outer.getOrDefault(address, address);
+  }
+
+  private synchronized Connection connection(String named) {
+    String address = reached(named);
     if (closed) {
       throw new ClientClosed(io.keelmq.v1.Code.SHUTTING_DOWN, "the client is closed");
     }
@@ -113,8 +133,18 @@ public final class Channels {
 
   /** Whether the server has gone silent, and has not answered since. */
   synchronized boolean isSilent(String address) {
-    Entry entry = open.get(address);
+    Entry entry = open.get(reached(address));
     return entry != null && entry.connection.isSilent();
+  }
+
+  /** False if the last attempt to connect has failed. Then the next one begins at once. */
+  boolean mayConnect(String address) {
+    ManagedChannel channel = at(address);
+    if (channel.getState(false) != ConnectivityState.TRANSIENT_FAILURE) {
+      return true;
+    }
+    channel.resetConnectBackoff();
+    return false;
   }
 
   /** Why the name servers do not answer this client; see {@link Admission#refusal}. */
@@ -130,7 +160,7 @@ public final class Channels {
     var hurried = new HashSet<ManagedChannel>();
     synchronized (this) {
       for (String address : addresses) {
-        Entry entry = open.get(address);
+        Entry entry = open.get(reached(address));
         if (entry != null) {
           hurried.add(entry.connection.channel());
         }
@@ -144,9 +174,10 @@ public final class Channels {
     var gone = new HashSet<ManagedChannel>();
     long now = loop.nanoTime();
     synchronized (this) {
+      Set<String> wanted = addresses.stream().map(this::reached).collect(Collectors.toSet());
       for (Iterator<Map.Entry<String, Entry>> all = open.entrySet().iterator(); all.hasNext(); ) {
         Map.Entry<String, Entry> each = all.next();
-        if (addresses.contains(each.getKey())) {
+        if (wanted.contains(each.getKey())) {
           each.getValue().lastWantedNanos = now;
         } else if (now - each.getValue().lastWantedNanos
             > TimeUnit.SECONDS.toNanos(FORGET_AFTER_SECONDS)) {

@@ -5,6 +5,7 @@ import io.grpc.ClientInterceptor;
 import io.keelmq.client.ClientClosed;
 import io.keelmq.common.Credentials;
 import io.keelmq.common.HostPort;
+import io.keelmq.route.RouteTable;
 import io.keelmq.v1.Code;
 import java.time.Duration;
 import java.time.InstantSource;
@@ -175,6 +176,10 @@ public final class ClientCore {
     }
     var wanted = routes.table().clientAddresses();
     nameServers.forEach(server -> wanted.add(server.toString()));
+    routes
+        .table()
+        .groups()
+        .forEach(group -> RouteTable.stableAddressOf(group).ifPresent(wanted::add));
     channels.forgetAllBut(wanted);
     loop.schedule(this::sweepChannels, CHANNEL_SWEEP_MILLIS);
   }

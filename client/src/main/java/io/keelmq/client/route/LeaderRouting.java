@@ -16,7 +16,8 @@ import java.util.concurrent.ThreadLocalRandom;
 /**
  * Chooses the replica to call: the leader if it is known and has not just failed, otherwise a ready
  * replica, which forwards, otherwise any, and last a voter that does not report to the name
- * servers. A silent replica is called only if all are silent. Owned by the loop.
+ * servers. A silent replica is called only if all are silent. A group's stable address replaces
+ * that choice, unless no connection to it can be opened. Owned by the loop.
  */
 public final class LeaderRouting {
 
@@ -26,6 +27,9 @@ public final class LeaderRouting {
   /** How long an answer that names the leader takes precedence over the route. */
   static final long HINT_MILLIS = 3_000;
 
+  /** For messages. No node has a name with a space. */
+  static final String ANY_NODE = "a broker";
+
   private static final int MAX_MARKS = 1_024;
 
   private final ClientLoop loop;
@@ -34,7 +38,11 @@ public final class LeaderRouting {
   private final Map<String, Long> avoidUntilNanos = new HashMap<>();
   private final Map<String, Hint> leaderHints = new HashMap<>();
 
-  /** The chosen replica, with the term of the route and whether a leader was known. */
+  /**
+   * The chosen replica, with the term of the route and whether a leader was known.
+   *
+   * @param node {@link #ANY_NODE} at a stable address
+   */
   public record Target(String group, String node, String address, long term, boolean leaderKnown) {}
 
   private record Hint(String node, long term, long untilNanos) {}
@@ -57,6 +65,14 @@ public final class LeaderRouting {
     }
     BrokerGroupRoute route = found.get();
     String leader = leaderNode(route);
+    Optional<String> stable = RouteTable.stableAddressOf(route);
+    if (stable.isPresent()
+        && RouteTable.isInitialized(route)
+        && channels.mayConnect(stable.get())) {
+      return Optional.of(
+          new Target(
+              route.getBrokerGroup(), ANY_NODE, stable.get(), route.getTerm(), !leader.isEmpty()));
+    }
     ReplicaRoute best = null;
     int bestRank = Integer.MAX_VALUE;
     for (ReplicaRoute replica : shuffled(route)) {
@@ -91,7 +107,7 @@ public final class LeaderRouting {
   /** True if the routes name another replica as the leader, and it has not just failed. */
   public boolean leadsElsewhere(Target target) {
     Optional<BrokerGroupRoute> route = routes.table().group(target.group());
-    if (route.isEmpty()) {
+    if (route.isEmpty() || target.node().equals(ANY_NODE)) {
       return false;
     }
     Optional<ReplicaRoute> leader = RouteTable.leaderOf(route.get());

@@ -8,6 +8,7 @@ import io.keelmq.client.ClientClosed;
 import io.keelmq.client.RequestRejected;
 import io.keelmq.client.Unavailable;
 import io.keelmq.common.HostPort;
+import io.keelmq.route.OuterRoutes;
 import io.keelmq.route.RouteTable;
 import io.keelmq.route.TopicLayout;
 import io.keelmq.route.WatchedRoutes;
@@ -223,7 +224,12 @@ public final class RouteCache {
             : "no broker reports to it, start the brokers";
     RouteTable before = table;
     // Only adds and updates routes: an empty answer removes none, even after the warm-up.
-    RouteTable after = from.watched.merge(before, routes);
+    RouteTable after =
+        from.watched.merge(before, routes.getOuter() ? seenFromOutside(routes) : routes);
+    if (routes.getOuter()) {
+      // Before the table, whose readers connect at once.
+      channels.reachAt(OuterRoutes.addresses(after.groups()));
+    }
     table = after;
     // After the table: callers that wait for an answer use it at once.
     from.answered(true);
@@ -232,6 +238,13 @@ public final class RouteCache {
     }
     channels.hurry(after.clientAddresses());
     listeners.forEach(Runnable::run);
+  }
+
+  private static Routes seenFromOutside(Routes routes) {
+    return routes.toBuilder()
+        .clearGroups()
+        .addAllGroups(routes.getGroupsList().stream().map(OuterRoutes::of).toList())
+        .build();
   }
 
   /** The watch on one name server, reopened for as long as the client lives. */

@@ -18,6 +18,11 @@ public interface Connection {
 
   Optional<SSLSession> tls();
 
+  /** Whether the client has come through an outer listener. */
+  default boolean isOuter() {
+    return false;
+  }
+
   /** The thread that hands this connection's requests to their handlers, in their order. */
   ScheduledExecutorService loop();
 

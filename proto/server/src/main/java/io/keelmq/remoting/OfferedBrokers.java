@@ -1,6 +1,7 @@
 package io.keelmq.remoting;
 
 import io.keelmq.common.HostPort;
+import io.keelmq.route.OuterRoutes;
 import io.keelmq.route.RouteTable;
 import io.keelmq.v1.BrokerGroupRoute;
 import io.keelmq.v1.RemotingOffer;
@@ -81,6 +82,22 @@ public final class OfferedBrokers {
     leaders.removeIf(leader -> standings.get(leader) != Standing.READY);
     this.leaderFirst = offers.values().stream().allMatch(RemotingOffer::getLeaderFirst);
     this.retryQueues = mostQueues;
+  }
+
+  /** The brokers for the clients of the listener that a connection has come through. */
+  public static OfferedBrokers at(Connection connection, Collection<BrokerGroupRoute> groups) {
+    return new OfferedBrokers(
+        connection.isOuter() ? groups.stream().map(OuterRoutes::of).toList() : groups);
+  }
+
+  /**
+   * The address by which a client's brokers are ranked. All servers must agree on it, but behind
+   * NAT each may see another one. So the clients of outer listeners count as one.
+   */
+  public static InetAddress callerOf(Connection connection) {
+    return connection.isOuter()
+        ? InetAddress.getLoopbackAddress()
+        : connection.remote().getAddress();
   }
 
   /**

@@ -2,10 +2,12 @@ package io.keelmq.remoting;
 
 import io.keelmq.common.HostPort;
 import io.keelmq.common.ResourceNames;
+import io.keelmq.server.OuterListener;
 import io.keelmq.server.Settings;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 
@@ -15,6 +17,7 @@ import java.util.TreeMap;
  *
  * @param cluster the name by which RocketMQ's tools know the cluster
  * @param stableAddress leads to any ready broker, and replaces the brokers' addresses in routes
+ * @param outerAddress replaces the broker's address for the clients of outer listeners
  * @param leaderFirst whether routes send clients to a leader, or spread them over all brokers
  * @param createsTopics whether a send creates its topic
  * @param deduplicates the default of topics: whether sends with the same id and content are one
@@ -30,6 +33,7 @@ public record RemotingOptions(
     boolean isOn,
     String cluster,
     Optional<HostPort> stableAddress,
+    Optional<HostPort> outerAddress,
     boolean leaderFirst,
     boolean createsTopics,
     boolean deduplicates,
@@ -64,7 +68,7 @@ public record RemotingOptions(
           SWITCH,
           DelayLevels.KEY,
           Settings.key(CLUSTER, "DefaultCluster", "name of the cluster in RocketMQ's tools"),
-          Settings.key(ADDRESS, "", "one address for Remoting clients that leads to any broker"),
+          Settings.key(ADDRESS, "", "replaces client.stable.address for Remoting clients"),
           Settings.key(LEADER_FIRST, ON, "on: Remoting clients go to a leader; off: to any broker"),
           Settings.key(CREATE, OFF, "on: a Remoting producer's first send creates a topic; or off"),
           Settings.key(
@@ -81,15 +85,19 @@ public record RemotingOptions(
    * @throws io.keelmq.common.ConfigurationException naming the key, what was expected and found
    */
   public static RemotingOptions of(Settings settings) {
+    return of(settings, Optional.empty(), Optional.empty());
+  }
+
+  /**
+   * @param ofAllClients the stable address, unless Remoting clients have their own
+   */
+  public static RemotingOptions of(
+      Settings settings, Optional<HostPort> ofAllClients, Optional<HostPort> outerAddress) {
     String cluster = settings.string(CLUSTER);
     if (!ResourceNames.isTopic(BrokerNames.replyTopic(cluster))) {
       throw settings.bad(CLUSTER, "1 to 115 letters, digits, _ and -");
     }
-    Optional<HostPort> address =
-        settings.isSet(ADDRESS) ? Optional.of(settings.hostPort(ADDRESS)) : Optional.empty();
-    if (address.isPresent() && address.get().port() == 0) {
-      throw settings.bad(ADDRESS, "host:port that clients can reach");
-    }
+    Optional<HostPort> address = stableAddress(settings, ADDRESS).or(() -> ofAllClients);
     int port = settings.integer(PORT, 0, 65_535);
     if (port > 0 && port <= VIP_DISTANCE) {
       throw settings.bad(PORT, "0, or a port from 3 to 65535");
@@ -98,6 +106,7 @@ public record RemotingOptions(
         isOn(settings),
         cluster,
         address,
+        outerAddress,
         isOn(settings, LEADER_FIRST),
         isOn(settings, CREATE),
         isOn(settings, DEDUPLICATE),
@@ -107,6 +116,16 @@ public record RemotingOptions(
         settings.duration(YOUNG, Duration.ZERO, Duration.ofDays(3_650)),
         settings.integer(PULL, 1, 1_024),
         DelayLevels.of(settings));
+  }
+
+  /** Reads a setting with the address of a load balancer. */
+  public static Optional<HostPort> stableAddress(Settings settings, String key) {
+    Optional<HostPort> address =
+        settings.isSet(key) ? Optional.of(settings.hostPort(key)) : Optional.empty();
+    if (address.isPresent() && address.get().port() == 0) {
+      throw settings.bad(key, "host:port that clients can reach");
+    }
+    return address;
   }
 
   /** The ports that serve only Remoting, each with the setting that asks for it. */
@@ -123,8 +142,23 @@ public record RemotingOptions(
     return ports;
   }
 
-  /** What routes name for the broker with this client address. */
-  public HostPort target(HostPort own) {
+  /** The ports of an outer listener at this address. */
+  public OuterListener outerListener(HostPort listen) {
+    int outer = listen.port();
+    return new OuterListener(
+        listen.host(), hasVipPort ? Set.of(outer, outer - VIP_DISTANCE) : Set.of(outer));
+  }
+
+  /** Whether brokers may see other IP addresses than those of the clients. */
+  public boolean hidesClients() {
+    return stableAddress.isPresent() || outerAddress.isPresent();
+  }
+
+  /** What the routes of a caller name for the broker with this client address. */
+  public HostPort target(HostPort own, Connection caller) {
+    if (caller.isOuter() && outerAddress.isPresent()) {
+      return outerAddress.get();
+    }
     return stableAddress.orElse(port == 0 ? own : new HostPort(own.host(), port));
   }
 

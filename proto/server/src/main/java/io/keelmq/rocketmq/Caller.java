@@ -7,6 +7,7 @@ import io.grpc.Metadata;
 import io.grpc.ServerCall;
 import io.grpc.ServerCallHandler;
 import io.grpc.ServerInterceptor;
+import io.keelmq.server.OuterListener;
 import java.net.InetSocketAddress;
 import java.net.SocketAddress;
 import java.util.List;
@@ -42,7 +43,8 @@ public record Caller(
           REQUEST_ID,
           NAMESPACE,
           key("x-mq-session-token"),
-          key("authorization"));
+          key("authorization"),
+          OuterListener.HEADER);
 
   public static final Caller UNKNOWN = new Caller("", Sdk.OTHER, "", "", new Metadata());
 
@@ -116,6 +118,11 @@ public record Caller(
    */
   public String firstHost() {
     return headers.containsKey(FIRST_HOST) ? text(headers, FIRST_HOST) : host;
+  }
+
+  /** Whether the client has come through an outer listener, here or at the first server. */
+  public boolean isOuter() {
+    return headers.containsKey(OuterListener.HEADER);
   }
 
   /** For display. */

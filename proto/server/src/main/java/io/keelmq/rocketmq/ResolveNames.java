@@ -51,7 +51,11 @@ public enum ResolveNames {
   public RouteShaper.Place apply(
       RouteShaper.Place place, HostNames names, Caller caller, Endpoints accessPoint) {
     // A producer of Node's SDK keeps its first route for ever, and IP addresses may change.
-    if (this == NEVER || caller.checksCertificates() || caller.sdk() == Sdk.NODE) {
+    // An outer name may mean another host here.
+    if (this == NEVER
+        || caller.checksCertificates()
+        || caller.sdk() == Sdk.NODE
+        || caller.isOuter()) {
       return place;
     }
     Predicate<InetAddress> usable =

@@ -19,6 +19,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.Function;
 import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 
@@ -61,6 +62,27 @@ public final class RouteShaper {
 
     public Group {
       replicas = List.copyOf(replicas);
+    }
+
+    /** A group behind a load balancer. With one address, it has no lanes. */
+    public static Group at(String name, HostPort stableAddress) {
+      return new Group(name, List.of(stableAddress), Optional.empty(), Optional.empty());
+    }
+
+    /**
+     * The group for a client of an outer listener. Replicas without a known outer address are left
+     * out, unless none has one.
+     *
+     * @param outer the outer address for each client address
+     */
+    public Group seenFromOutside(Map<String, String> outer) {
+      Function<HostPort, Optional<HostPort>> translate =
+          inner -> Optional.ofNullable(outer.get(inner.toString())).map(HostPort::parse);
+      List<HostPort> known =
+          replicas.stream().map(translate).flatMap(Optional::stream).distinct().toList();
+      return known.isEmpty()
+          ? this
+          : new Group(name, known, leader.flatMap(translate), serving.flatMap(translate));
     }
 
     /** The replica that SDKs should try first. Any other one may be down. */

@@ -46,6 +46,16 @@ public final class OpsServer implements AutoCloseable {
    */
   public record Readiness(boolean ready, String role, String reason) {}
 
+  /**
+   * Whether a load balancer should bring new clients. Unlike readiness, it does not fail during an
+   * election, which concerns all brokers alike.
+   */
+  public enum Standing {
+    LEADS,
+    SERVES,
+    WITHDRAWN
+  }
+
   /** Decides who may open a page. */
   @FunctionalInterface
   public interface PageCheck {
@@ -73,6 +83,7 @@ public final class OpsServer implements AutoCloseable {
   private final Supplier<Readiness> readiness;
 
   private volatile Optional<Map.Entry<String, HttpHandler>> mounted = Optional.empty();
+  private volatile Optional<Supplier<Standing>> standing = Optional.empty();
   private volatile PageCheck check = (path, authorization, from) -> true;
   private Optional<SSLContext> tls = Optional.empty();
   private HttpServer server;
@@ -112,6 +123,11 @@ public final class OpsServer implements AutoCloseable {
     server.setExecutor(pool);
     server.createContext("/", this::answer);
     server.start();
+  }
+
+  /** Serves {@code /ready?for=leader} and {@code /ready?for=clients}. */
+  public void balanceBy(Supplier<Standing> current) {
+    standing = Optional.of(current);
   }
 
   /**
@@ -227,13 +243,23 @@ public final class OpsServer implements AutoCloseable {
         Readiness now = readiness.get();
         send(
             exchange,
-            now.ready() ? 200 : 503,
+            statusForBalancer(exchange.getRequestURI().getQuery()).orElse(now.ready() ? 200 : 503),
             "application/json",
             new Json().put("ready", now.ready()).put("role", now.role()).put("reason", now.reason())
                 + "\n");
       }
       default -> throw new IllegalStateException("no content for " + path);
     }
+  }
+
+  /** For HAProxy, 404 means: bring no new connections, but keep those that are open. */
+  private Optional<Integer> statusForBalancer(String query) {
+    return standing
+        .filter(current -> "for=leader".equals(query) || "for=clients".equals(query))
+        .map(Supplier::get)
+        .map(
+            now -> now == Standing.LEADS || (now == Standing.SERVES && query.equals("for=clients")))
+        .map(isWanted -> isWanted ? 200 : 404);
   }
 
   private static void send(HttpExchange exchange, int status, String type, String body)

@@ -68,6 +68,8 @@ public final class ReplicaReports implements ReplicaFacts {
             .setClientAddress(identity.clientAddress())
             .setRaftAddress(identity.raftAddress())
             .setOpsAddress(identity.opsAddress())
+            .setStableAddress(identity.stableAddress().map(HostPort::toString).orElse(""))
+            .setOuterAddress(identity.outerAddress().map(HostPort::toString).orElse(""))
             .setReady(status.ready())
             .setAppliedIndex(status.appliedIndex())
             .setSoftwareVersion(identity.softwareVersion());

@@ -106,8 +106,8 @@ final class ToolCluster implements AutoCloseable {
 
   Addressee addressee(Request request) {
     return new Addressee(
-        new OfferedBrokers(context.routes().table().groups()),
-        request.connection().remote().getAddress(),
+        OfferedBrokers.at(request.connection(), context.routes().table().groups()),
+        OfferedBrokers.callerOf(request.connection()),
         context.address().toString());
   }
 

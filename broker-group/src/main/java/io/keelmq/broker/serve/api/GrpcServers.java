@@ -42,6 +42,7 @@ import io.keelmq.remoting.FrameCodec;
 import io.keelmq.remoting.FrameService;
 import io.keelmq.remoting.RemotingOptions;
 import io.keelmq.remoting.transport.RemotingPort;
+import io.keelmq.server.OuterListener;
 import io.keelmq.server.Scheduler;
 import io.keelmq.server.Timing;
 import io.keelmq.server.tls.TlsOrPlaintext;
@@ -137,6 +138,7 @@ public final class GrpcServers {
   private BiPredicate<String, Metadata> stickyCalls = (method, headers) -> false;
   private Optional<RemotingPort> remoting = Optional.empty();
   private RemotingOptions remotingOptions = RemotingOptions.DEFAULTS;
+  private OuterListener outer = OuterListener.NONE;
   private Server server;
 
   /**
@@ -229,6 +231,11 @@ public final class GrpcServers {
     return remoting.orElseThrow();
   }
 
+  /** Opens further ports. Must be called before {@link #start}. */
+  public void listenOn(OuterListener listener) {
+    outer = listener;
+  }
+
   /** Sets what HostGroup does. Must be called before the first {@link #serve}. */
   public void hostsWith(BrokerGroupHosting newHosting) {
     services.hostsWith(newHosting);
@@ -283,21 +290,28 @@ public final class GrpcServers {
    * @throws IOException if the port cannot be opened; the message names the address
    */
   public int start() throws IOException {
+    remoting.ifPresent(its -> its.listensOn(outer));
     server = newServer();
     try {
       server.start();
     } catch (IOException e) {
       throw new IOException(
-          "client.listen=" + listen + " cannot be opened: " + rootMessage(e) + "; is it in use?",
+          "client.listen="
+              + listen
+              + outer.orThese()
+              + " cannot be opened: "
+              + rootMessage(e)
+              + "; is it in use?",
           e);
     }
-    for (var further : remotingOptions.portsBeside(server.getPort()).entrySet()) {
+    int clientPort = outer.innerPortOf(server);
+    for (var further : remotingOptions.portsBeside(clientPort).entrySet()) {
       remotingServers.add(startRemotingServer(further.getKey(), further.getValue()));
     }
     if (remoting.isPresent()) {
       port.scheduler().repeat(port.timer(), CUT_OFF_CHECK_EVERY, this::evictIfCutOff);
     }
-    return server.getPort();
+    return clientPort;
   }
 
   /** It has no gRPC services. It only accepts connections, and does their TLS handshakes. */
@@ -373,9 +387,9 @@ public final class GrpcServers {
             .keepAliveTimeout(KEEP_ALIVE_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)
             .addService(health.getHealthService())
             .addService(ProtoReflectionServiceV1.newInstance())
-            .addService(ChannelzService.newInstance(CHANNELZ_PAGE))
-            // Applies to every service, including those added below.
-            .intercept(security.callCheck());
+            .addService(ChannelzService.newInstance(CHANNELZ_PAGE));
+    // Applies to every service, including those added below.
+    outer.addTo(builder).intercept(security.callCheck());
     List<ServerServiceDefinition> ofGroups = services.definitions();
     ofGroups.forEach(builder::addService);
     ofBroker.forEach(builder::addService);

@@ -12,6 +12,7 @@ import io.keelmq.broker.serve.rpc.ServerContext;
 import io.keelmq.broker.serve.rpc.VoterAddresses;
 import io.keelmq.broker.state.model.Effect;
 import io.keelmq.common.HostPort;
+import io.keelmq.route.OuterRoutes;
 import io.keelmq.route.RouteTable;
 import io.keelmq.route.TopicLayout;
 import io.keelmq.v1.BrokerGroupRoute;
@@ -236,6 +237,11 @@ public final class ReachableBrokerGroups implements BrokerGroups {
         .group(group)
         .ifPresent(route -> route.getSilentNodesList().forEach(voters::remove));
     return voters.isEmpty() ? members(group) : List.copyOf(voters.values());
+  }
+
+  @Override
+  public Map<String, String> outerAddresses() {
+    return OuterRoutes.addresses(routes.table().groups());
   }
 
   /** The client addresses of a group's members, sorted by node. */

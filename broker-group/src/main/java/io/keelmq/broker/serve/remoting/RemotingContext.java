@@ -147,7 +147,7 @@ public record RemotingContext(
    * another broker has become its first one. Cheap.
    */
   public HostPort thisBrokerFor(Connection caller) {
-    return resolved(options.target(address), caller);
+    return resolved(options.target(address, caller), caller);
   }
 
   private HostPort resolved(HostPort broker, Connection caller) {
@@ -173,7 +173,7 @@ public record RemotingContext(
     synchronized List<OfferedBrokers.Broker> in(RouteTable table, Connection caller) {
       if (!source.refersTo(table)) {
         source = new WeakReference<>(table);
-        brokers = new OfferedBrokers(table.groups()).of(caller.remote().getAddress());
+        brokers = OfferedBrokers.at(caller, table.groups()).of(OfferedBrokers.callerOf(caller));
       }
       return brokers;
     }

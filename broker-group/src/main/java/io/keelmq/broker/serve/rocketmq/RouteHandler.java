@@ -22,6 +22,7 @@ import io.keelmq.rocketmq.v2.QueryRouteResponse;
 import io.keelmq.rocketmq.v2.Resource;
 import io.keelmq.rocketmq.v2.Status;
 import io.keelmq.route.TopicLayout;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
@@ -120,8 +121,22 @@ final class RouteHandler {
   }
 
   private RouteShaper.Place place(TopicLayout layout, Caller caller, Endpoints accessPoint) {
-    var place = new RouteShaper.Place(layout, layout.groups().stream().map(this::group).toList());
+    var place =
+        new RouteShaper.Place(
+            layout, layout.groups().stream().map(name -> groupFor(caller, name)).toList());
     return resolveNames.apply(place, context.port().hostNames(), caller, accessPoint);
+  }
+
+  private RouteShaper.Group groupFor(Caller caller, String name) {
+    if (caller.isOuter() && identity.outerAddress().isPresent()) {
+      var outer = new HashMap<>(context.groups().outerAddresses());
+      outer.put(identity.clientAddress(), identity.outerAddress().get().toString());
+      return group(name).seenFromOutside(outer);
+    }
+    return identity
+        .stableAddress()
+        .map(address -> RouteShaper.Group.at(name, address))
+        .orElseGet(() -> group(name));
   }
 
   private RouteShaper.Group group(String name) {

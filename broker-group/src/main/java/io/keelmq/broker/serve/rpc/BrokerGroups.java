@@ -4,6 +4,7 @@ import io.keelmq.common.HostPort;
 import io.keelmq.route.TopicLayout;
 import java.util.Collection;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 
 /** The broker groups that this broker can reach. Thread-safe; no call blocks. */
@@ -38,7 +39,12 @@ public interface BrokerGroups {
   /** The client addresses of a group's members, ordered by node, with those that are down. */
   List<HostPort> members(String group);
 
-  /** The same without the members whose machines the name servers take for dead. */
+  /** The outer address for each client address, as far as the name servers know them. */
+  default Map<String, String> outerAddresses() {
+    return Map.of();
+  }
+
+  /** As {@link #members}, without those whose machines the name servers take for dead. */
   default List<HostPort> membersForSdks(String group) {
     return members(group);
   }

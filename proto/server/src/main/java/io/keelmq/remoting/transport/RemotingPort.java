@@ -7,6 +7,7 @@ import io.keelmq.edge.memory.LimitedMemory;
 import io.keelmq.edge.memory.RequestGate;
 import io.keelmq.remoting.FrameService;
 import io.keelmq.server.Metrics;
+import io.keelmq.server.OuterListener;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Set;
@@ -51,6 +52,7 @@ public final class RemotingPort {
   private final Map<ScheduledExecutorService, DeadlineChecks> checks = new ConcurrentHashMap<>();
   private final AtomicLong unsentBytes = new AtomicLong();
   private volatile boolean stopping;
+  private volatile OuterListener outer = OuterListener.NONE;
 
   /**
    * @param gate the one of the gRPC requests of the same server
@@ -71,6 +73,15 @@ public final class RemotingPort {
   public ServerCredentials share(ServerCredentials credentials) {
     return Negotiators.with(
         credentials, (grpc, negotiator) -> new ProtocolSwitch(this, grpc, negotiator));
+  }
+
+  /** Must be called before the first connection. */
+  public void listensOn(OuterListener listener) {
+    outer = listener;
+  }
+
+  boolean isOuter(int localPort) {
+    return outer.ports().contains(localPort);
   }
 
   /** The number of open connections. */

@@ -80,6 +80,7 @@ final class SocketConnection implements Connection {
   private final RemotingPort port;
   private final Channel channel;
   private final InetSocketAddress remote;
+  private final boolean isOuter;
   private final Optional<SSLSession> tls;
   private final FrameReader reader;
   private final FrameWriter writer;
@@ -99,6 +100,8 @@ final class SocketConnection implements Connection {
     this.port = port;
     this.channel = channel;
     this.remote = (InetSocketAddress) channel.remoteAddress();
+    this.isOuter =
+        channel.localAddress() instanceof InetSocketAddress local && port.isOuter(local.getPort());
     this.tls =
         Optional.ofNullable(channel.pipeline().get(SslHandler.class))
             .map(handler -> handler.engine().getSession());
@@ -122,6 +125,11 @@ final class SocketConnection implements Connection {
   @Override
   public InetSocketAddress remote() {
     return remote;
+  }
+
+  @Override
+  public boolean isOuter() {
+    return isOuter;
   }
 
   @Override

@@ -33,7 +33,7 @@ record Locks(
     QueueLookup lookup,
     Offsets offsets,
     ClientDirectory members,
-    boolean hasStableAddress) {
+    boolean hidesClients) {
 
   /** A client waits this long for its locks. */
   private static final long CLIENT_WAITS_MILLIS = 1_000;
@@ -135,7 +135,7 @@ record Locks(
 
   /** Behind a load balancer, each connection of a client can come from another address. */
   private String origin(Request request) {
-    return hasStableAddress
+    return hidesClients
         ? request.permit().user()
         : request.connection().remote().getAddress().getHostAddress();
   }

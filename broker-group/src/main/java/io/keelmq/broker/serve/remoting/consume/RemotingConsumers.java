@@ -58,12 +58,12 @@ public final class RemotingConsumers implements Function<GrpcServers.Shared, Grp
             resets,
             new Starts(context, calls, queues, bounds, offsets),
             members);
-    this.locks =
-        new Locks(calls, queues, offsets, members, context.options().stableAddress().isPresent());
+    this.locks = new Locks(calls, queues, offsets, members, context.options().hidesClients());
     this.assignments = new Assignments(queues, members, new ConsumeModes(context));
     this.sendBacks = new SendBacks(context, calls, queues, members, owed, new AddressedTopics());
     // Some consumers send failed messages to the IP address that a pull gave them.
     context.options().stableAddress().ifPresent(context.port().hostNames()::keep);
+    context.options().outerAddress().ifPresent(context.port().hostNames()::keep);
     context.routes().onChange(queues::layoutsChanged);
     members.onUnregister(
         (connection, group, member) -> {
