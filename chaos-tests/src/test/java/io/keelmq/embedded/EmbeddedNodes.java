@@ -127,6 +127,7 @@ final class EmbeddedNodes implements NodeRunner {
       settings.put("client.advertised", node.client().toString());
       SingleNode.SMALL_DISK.forEach(settings::putIfAbsent);
     } else {
+      settings.putAll(ownSettings.getOrDefault(node, Map.of()));
       settings.put("listen", listen);
       if (!initialized) {
         // No broker has reported to an earlier name server, so there is nothing to wait for.

@@ -3,21 +3,13 @@ package io.keelmq.sdk;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.grpc.Grpc;
-import io.grpc.InsecureChannelCredentials;
-import io.grpc.ManagedChannel;
-import io.grpc.Metadata;
-import io.grpc.stub.MetadataUtils;
 import io.keelmq.client.KeelClient;
+import io.keelmq.common.HostPort;
 import io.keelmq.local.Forwarder;
 import io.keelmq.local.LocalCluster;
 import io.keelmq.local.ScratchCluster;
-import io.keelmq.rocketmq.v2.MessagingServiceGrpc;
-import io.keelmq.rocketmq.v2.QueryRouteRequest;
-import io.keelmq.rocketmq.v2.Resource;
-import java.util.List;
 import java.util.Map;
-import java.util.stream.Collectors;
+import java.util.Set;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -49,35 +41,12 @@ class MappedPortTest {
       }
       int before = forwarder.connections();
 
-      assertEquals(List.of(forwarder.port()), ports(forwarder.port()));
+      HostPort mapped = HostPort.parse(forwarder.address());
+      assertEquals(Set.of(mapped), SdkRoutes.ofProducers(mapped, "mapped-normal"));
       SdkRun.Outcome outcome = SDK.run(forwarder.address());
 
       SDK.scenarios().forEach(outcome::check);
       assertTrue(forwarder.connections() > before, "the SDK must use the mapped port");
-    }
-  }
-
-  /** The ports of all brokers in the route. */
-  private static List<Integer> ports(int port) {
-    ManagedChannel channel =
-        Grpc.newChannelBuilder("127.0.0.1:" + port, InsecureChannelCredentials.create()).build();
-    var headers = new Metadata();
-    headers.put(Metadata.Key.of("x-mq-client-id", Metadata.ASCII_STRING_MARSHALLER), "asks");
-    try {
-      return MessagingServiceGrpc.newBlockingStub(channel)
-          .withInterceptors(MetadataUtils.newAttachHeadersInterceptor(headers))
-          .queryRoute(
-              QueryRouteRequest.newBuilder()
-                  .setTopic(Resource.newBuilder().setName("mapped-normal"))
-                  .build())
-          .getMessageQueuesList()
-          .stream()
-          .flatMap(queue -> queue.getBroker().getEndpoints().getAddressesList().stream())
-          .map(address -> address.getPort())
-          .distinct()
-          .collect(Collectors.toList());
-    } finally {
-      channel.shutdownNow();
     }
   }
 }

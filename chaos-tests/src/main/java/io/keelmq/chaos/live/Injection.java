@@ -1,6 +1,7 @@
 package io.keelmq.chaos.live;
 
 import io.keelmq.chaos.faults.Faults;
+import io.keelmq.chaos.network.Haproxy;
 import io.keelmq.chaos.network.Network;
 import io.keelmq.chaos.report.Election;
 import io.keelmq.chaos.report.Episode;
@@ -254,12 +255,13 @@ final class Injection {
     if (programs.clients().isEmpty()) {
       return;
     }
-    if (fault.isSilent()) {
+    boolean changesRoutes = fault.isSilent() && !programs.hasHaproxy();
+    if (changesRoutes) {
       // The routes leave the broker out for as long again. Without it, they survive no other
       // silence.
       Waiting.pause(Duration.ofMillis(healedMillis - beganMillis));
     }
-    Waiting.pause(fault == Fault.ROLLING_UPDATE || fault.isSilent() ? AFTER_UPDATE : AFTER_FAULT);
+    Waiting.pause(fault == Fault.ROLLING_UPDATE || changesRoutes ? AFTER_UPDATE : AFTER_FAULT);
     for (String client : programs.names()) {
       Waiting.until(
           WITHIN,
@@ -304,7 +306,8 @@ final class Injection {
   }
 
   private List<String> otherHosts() {
-    return Stream.of(otherBrokers(), ids(cluster.nameServers()), programs.names())
+    return Stream.of(
+            otherBrokers(), ids(cluster.nameServers()), List.of(Haproxy.HOST), programs.names())
         .flatMap(List::stream)
         .toList();
   }

@@ -1,5 +1,6 @@
 package io.keelmq.chaos.live;
 
+import io.keelmq.chaos.network.Haproxy;
 import io.keelmq.chaos.network.Network;
 import io.keelmq.chaos.power.PowerDisks;
 import io.keelmq.chaos.report.Part;
@@ -69,10 +70,14 @@ public final class LiveRounds {
             : Optional.empty();
     Optional<Forwarder> balancer =
         options.hasStableAddress() ? Optional.of(Forwarder.open()) : Optional.empty();
+    Optional<Haproxy> haproxy = network.filter(any -> options.hasHaproxy()).map(Haproxy::in);
     var cluster =
         new ClusterOptions(folder, Distribution.find(), ports(network))
             .withBrokerSettings(
-                balancer.map(it -> Map.of("remoting.address", it.address())).orElse(Map.of()))
+                balancer
+                    .map(it -> Map.of("remoting.address", it.address()))
+                    .or(() -> haproxy.map(Haproxy::settings))
+                    .orElse(Map.of()))
             .withBrokerJvm(Distribution.QUICK_START);
     Runnable onExit =
         () -> {
@@ -86,7 +91,7 @@ public final class LiveRounds {
             .map(client -> network.isPresent() ? client.through(Node.enter(client.name())) : client)
             .toList();
     String title = String.join(", ", faults.stream().map(Fault::label).toList());
-    var programs = new Programs(options, title, placed, balancer, progress);
+    var programs = new Programs(options, title, placed, balancer, haproxy, progress);
     Part part;
     try {
       part =
@@ -97,6 +102,7 @@ public final class LiveRounds {
               injector -> play(new Testbed(injector, programs, network, disks)));
     } finally {
       balancer.ifPresent(Forwarder::close);
+      haproxy.ifPresent(Haproxy::close);
       disks.ifPresent(PowerDisks::close);
     }
     if (part.holds()) {
@@ -113,6 +119,7 @@ public final class LiveRounds {
     }
     var hosts = new ArrayList<>(BROKERS);
     hosts.addAll(NAME_SERVERS);
+    hosts.add(Haproxy.HOST);
     clients.forEach(client -> hosts.add(client.name()));
     return Optional.of(Network.create(folder, hosts));
   }

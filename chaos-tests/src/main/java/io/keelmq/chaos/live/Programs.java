@@ -1,6 +1,7 @@
 package io.keelmq.chaos.live;
 
 import io.keelmq.chaos.faults.Faults;
+import io.keelmq.chaos.network.Haproxy;
 import io.keelmq.chaos.report.ClientTrace;
 import io.keelmq.chaos.report.Episode;
 import io.keelmq.chaos.report.Part;
@@ -43,6 +44,10 @@ final class Programs implements Clients<Part> {
   private static final Duration REMOTING_SETTLED_WITHIN = Duration.ofSeconds(60);
 
   private static final Duration MAX_PAUSE_AT_STABLE_ADDRESS = Duration.ofSeconds(5);
+
+  /** It includes the time in which HAProxy finds a machine silent. */
+  private static final Duration MAX_PAUSE_BEHIND_HAPROXY = Duration.ofSeconds(8);
+
   private static final Duration POLL = Duration.ofMillis(500);
 
   /** The last messages have a delay of 3 s. */
@@ -56,6 +61,7 @@ final class Programs implements Clients<Part> {
   private final String title;
   private final List<Client> clients;
   private final Optional<Forwarder> balancer;
+  private final Optional<Haproxy> haproxy;
   private final Progress progress;
   private final List<Episode> episodes = new ArrayList<>();
   private final List<SdkHistory> histories = new ArrayList<>();
@@ -69,16 +75,21 @@ final class Programs implements Clients<Part> {
       String title,
       List<Client> clients,
       Optional<Forwarder> balancer,
+      Optional<Haproxy> haproxy,
       Progress progress) {
     this.options = options;
     this.title = title;
     this.clients = clients;
     this.balancer = balancer;
+    this.haproxy = haproxy;
     this.progress = progress;
   }
 
   @Override
   public void start(LocalCluster cluster, KeelClient client) throws IOException {
+    if (haproxy.isPresent()) {
+      haproxy.get().start(cluster);
+    }
     operator = client;
     watch = new ReplicaWatch(clock, cluster.brokers(), options.groups());
     load =
@@ -113,6 +124,10 @@ final class Programs implements Clients<Part> {
 
   long fails() {
     return histories.stream().mapToLong(SdkHistory::failed).sum();
+  }
+
+  boolean hasHaproxy() {
+    return haproxy.isPresent();
   }
 
   KeelClient operator() {
@@ -157,6 +172,11 @@ final class Programs implements Clients<Part> {
       names().stream()
           .filter(SdkLoad::isRemoting)
           .flatMap(client -> runTrace.pausesBeyond(MAX_PAUSE_AT_STABLE_ADDRESS, client).stream())
+          .forEach(faults::problem);
+    }
+    if (haproxy.isPresent()) {
+      names().stream()
+          .flatMap(client -> runTrace.pausesBeyond(MAX_PAUSE_BEHIND_HAPROXY, client).stream())
           .forEach(faults::problem);
     }
     return new Part(title, faults.problems(), figures, Optional.of(runTrace));
@@ -210,7 +230,12 @@ final class Programs implements Clients<Part> {
             SdkLoad::mustSucceed,
             (client, kind) ->
                 episodes.stream()
-                    .flatMap(episode -> episode.excuse(client, kind).stream())
+                    .map(
+                        episode ->
+                            hasHaproxy()
+                                ? episode.excuseBehindHaproxy(client, kind)
+                                : episode.excuse(client, kind))
+                    .flatMap(Optional::stream)
                     .toList());
     result.broken().forEach(faults::problem);
     figures.putObjects("histories", result.figures());

@@ -105,6 +105,7 @@ public final class Chaos implements Callable<Integer> {
     if (!Sandbox.isInside()
         && !shared.isEmpty()
         && (options.hostNames()
+            || options.hasHaproxy()
             || shared.stream().anyMatch(fault -> fault.needs() == Needs.NETWORK))
         && Sandbox.obstacle().isEmpty()) {
       return Sandbox.run(Chaos.class, arguments);
@@ -146,6 +147,16 @@ public final class Chaos implements Callable<Integer> {
   }
 
   private List<Fault> possibleFaults() {
+    if (options.hasHaproxy()) {
+      Sandbox.obstacle()
+          .or(() -> fails("haproxy -v"))
+          .ifPresent(
+              error -> {
+                throw new ClusterFailure(
+                    ClusterFailure.Kind.PRECONDITION,
+                    "--haproxy needs HAProxy, and %s (%s)".formatted(Needs.NETWORK.text(), error));
+              });
+    }
     var possible = new ArrayList<>(options.faults());
     for (Needs needs : Needs.values()) {
       List<Fault> needing = possible.stream().filter(fault -> fault.needs() == needs).toList();

@@ -39,6 +39,7 @@ public record Episode(
   private static final long UNTIL_NEW_ROUTE_MILLIS = 40_000;
 
   private static final long ATTEMPTS_MILLIS = 9_000;
+  private static final long UNTIL_RESET_MILLIS = 5_000;
 
   /** The SDKs that have three connections to a broker group. */
   private static final Set<String> ON_LANES = Set.of("java", "node", "python");
@@ -81,6 +82,18 @@ public record Episode(
     return fault.isSilent() && sameConnection
         ? Optional.of(
             new Outage(beganMillis, Math.min(endedMillis, beganMillis + UNTIL_NEW_ROUTE_MILLIS)))
+        : Optional.empty();
+  }
+
+  /** As {@link #excuse}, behind a load balancer that resets the connections of a failed broker. */
+  public Optional<Outage> excuseBehindHaproxy(String client, String kind) {
+    return SdkLoad.isRemoting(client)
+        ? excuse(client, kind)
+            .map(
+                outage ->
+                    new Outage(
+                        outage.fromMillis(),
+                        Math.min(outage.toMillis(), beganMillis + UNTIL_RESET_MILLIS)))
         : Optional.empty();
   }
 

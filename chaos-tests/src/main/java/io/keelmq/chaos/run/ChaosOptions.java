@@ -101,6 +101,12 @@ public final class ChaosOptions {
   private boolean stableAddress;
 
   @Option(
+      names = "--haproxy",
+      description =
+          "All clients reach the brokers through HAProxy, and no send of an SDK may fail. It needs root.")
+  private boolean haproxy;
+
+  @Option(
       names = "--request-seconds",
       paramLabel = "N",
       description =
@@ -138,6 +144,15 @@ public final class ChaosOptions {
           !stableAddress,
           "--all-consumers: restarts pause for longer than --stable-address allows");
     }
+    require(
+        !haproxy
+            || (!stableAddress
+                && !allConsumers
+                && !hostNames()
+                && faults().stream()
+                    .allMatch(
+                        fault -> fault.isKill() || fault.isPlannedStop() || fault.isSilent())),
+        "--haproxy: expected only the faults kill, kill-follower, power, restart, rolling-restart, freeze and silent-*, and neither host names, --all-consumers nor --stable-address");
     if (stableAddress) {
       require(
           clients.stream().anyMatch(REMOTING_CLIENTS::contains),
@@ -232,6 +247,10 @@ public final class ChaosOptions {
 
   public int slowdown() {
     return slowdown;
+  }
+
+  public boolean hasHaproxy() {
+    return haproxy;
   }
 
   public boolean hasStableAddress() {

@@ -72,6 +72,7 @@ class ChaosOptionsTest {
       --clients none               | need clients
       --stable-address             | needs a Remoting client
       --stable-address --clients remoting | expected only the faults
+      --haproxy                    | --haproxy: expected only the faults
       --minutes 0                  | --minutes
       --minutes NaN                | --minutes
       --rounds 0                   | --rounds
