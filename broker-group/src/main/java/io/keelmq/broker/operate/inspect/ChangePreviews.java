@@ -79,6 +79,9 @@ final class ChangePreviews {
         first = Math.max(first, excess.toOffset());
         loss.setIncomplete(loss.getIncomplete() || !excess.isComplete());
       }
+      if (!request.getDelete()) {
+        first = Math.min(first, state.firstKept(topic.id(), queue));
+      }
       if (request.hasPurgeTo() && (!request.hasQueue() || request.getQueue() == queue)) {
         first = Math.max(first, purgeEnd(state, topic, queue, bounds, request.getPurgeTo()));
         if (first > bounds.firstOffset()) {

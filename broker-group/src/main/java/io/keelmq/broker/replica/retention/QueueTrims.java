@@ -128,6 +128,9 @@ final class QueueTrims {
     long to =
         QueueSizes.endOfOldest(
             state, queue.topicId(), queue.number(), bounds, bytes - limit, () -> --rowsLeft <= 0);
+    if (to > bounds.firstOffset()) {
+      to = Math.min(to, state.firstKept(queue.topicId(), queue.number()));
+    }
     if (to == bounds.firstOffset()) {
       return Optional.empty();
     }

@@ -23,6 +23,7 @@ import io.keelmq.broker.state.model.Reply;
 import io.keelmq.broker.state.model.Topic;
 import io.keelmq.broker.state.offsets.Conversions;
 import io.keelmq.broker.state.offsets.ImportedRetries;
+import io.keelmq.broker.state.offsets.KeptMessages;
 import io.keelmq.broker.state.offsets.QueueLocks;
 import io.keelmq.broker.state.offsets.Retries;
 import io.keelmq.broker.state.rows.Capacities;
@@ -530,7 +531,11 @@ public final class BrokerState {
     public Outcome visit(Command.TrimQueues trim) {
       return withLiteSweeps(
           entry,
-          retryDrops.afterTrim(entry, trim, trims.apply(entry, trim)),
+          retryDrops.afterTrim(
+              entry,
+              trim,
+              trims.apply(
+                  entry, trim, one -> KeptMessages.sweep(tables, one.topicId(), one.queue()))),
           trim.trims().stream().flatMap(one -> Topics.find(tables, one.topicId()).stream()));
     }
 
@@ -620,7 +625,13 @@ public final class BrokerState {
           case QUEUE_RETENTION -> {
             Optional<Topic> found = Topics.find(tables, deadline.id());
             found
-                .flatMap(topic -> queues.trim(entry, topic, deadline.queue()))
+                .flatMap(
+                    topic ->
+                        queues.trim(
+                            entry,
+                            topic,
+                            deadline.queue(),
+                            KeptMessages.sweep(tables, topic.id(), deadline.queue())))
                 .ifPresent(deadlines::add);
             found
                 .filter(Topic::isLite)

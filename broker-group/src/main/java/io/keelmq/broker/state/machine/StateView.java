@@ -44,6 +44,7 @@ import io.keelmq.broker.state.model.Topic;
 import io.keelmq.broker.state.model.WantedBy;
 import io.keelmq.broker.state.offsets.Conversions;
 import io.keelmq.broker.state.offsets.ImportedRetries;
+import io.keelmq.broker.state.offsets.KeptMessages;
 import io.keelmq.broker.state.offsets.QueueLocks;
 import io.keelmq.broker.state.rows.Capacities;
 import io.keelmq.broker.state.rows.CatalogueRows;
@@ -343,6 +344,11 @@ public final class StateView {
   /** See {@link ImportedRetries#count}. */
   public long importedRetries(Subscription at) {
     return ImportedRetries.count(tables, at);
+  }
+
+  /** See {@link KeptMessages#first}. */
+  public long firstKept(long topicId, int queue) {
+    return KeptMessages.first(tables, topicId, queue);
   }
 
   /** See {@link ImportedRetries#countBefore}. */

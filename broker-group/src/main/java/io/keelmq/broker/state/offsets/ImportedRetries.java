@@ -43,7 +43,7 @@ import java.util.function.IntSupplier;
  * Messages that a consumer group has failed to process in another system. The form of a retry
  * depends on the kind of its group, which may be undecided. So each waits in a row until the group
  * is subscribed. Bounded steps then turn the rows into lease batches, or into pending messages of
- * the retry topic.
+ * the retry topic. Retention spares their messages; see {@link KeptMessages}.
  *
  * <p>Owned by the apply thread.
  */
@@ -78,6 +78,13 @@ public record ImportedRetries(
         : rows(tables, at, 0, offset, MAX_COUNTED_ROWS).size();
   }
 
+  /** The lowest offset from this one on whose retry the group has not got yet. */
+  static Optional<Long> firstFrom(TableReads tables, Subscription at, long offset) {
+    return rows(tables, at, offset, Long.MAX_VALUE, 1).stream()
+        .map(row -> read(row.value()).offset())
+        .findFirst();
+  }
+
   private static List<TableReads.Row> rows(
       TableReads tables, Subscription at, long fromOffset, long toOffset, int limit) {
     return tables.range(
@@ -106,6 +113,7 @@ public record ImportedRetries(
         put(entry, at, retry);
       }
     }
+    KeptMessages.imported(tables, at);
     // A subscribed group with earlier rows has its deadline already.
     if (before == 0 && Subscriptions.exists(tables, group.id(), topic.id())) {
       deadlines.addDue(Deadlines.Kind.IMPORTED_RETRIES, at);
@@ -221,6 +229,7 @@ public record ImportedRetries(
       List<Effect> effects) {
     if (group.kind() == ConsumptionKind.LEASE) {
       effects.addAll(redeliveries.retry(entry, at, retries));
+      KeptMessages.leased(tables, at, retries.get(retries.size() - 1).offset());
     }
     for (ImportedRetry retry : retries) {
       int ordinal = ordinals.getAsInt();

@@ -20,6 +20,7 @@ import java.util.Arrays;
  *            t topic id                       topic name
  *            Q topic id, queue                first offset, end offset, last run
  *            Q topic id, queue, F             the finished dead letters
+ *            Q topic id, queue, I, group id   it has imported retries: generation, end of the leased ones
  *            Q topic id, -1, followed by, in a topic of retries or dead letters:
  *              S source, held id or offset    one of them by its original message: log index
  *              N source topic id, queue       number of retries that wait for their time
@@ -183,6 +184,11 @@ public final class Keys {
 
   public static byte[] finishedLetters(long topicId, int queue) {
     return new RowWriter(14).int8('Q').int64(topicId).int32(queue).int8('F').done();
+  }
+
+  /** The start of a key, which the id of a consumer group completes. */
+  public static byte[] keptMessages(long topicId, int queue) {
+    return new RowWriter(14).int8('Q').int64(topicId).int32(queue).int8('I').done();
   }
 
   /** The start of a key. These rows are among those of the queues, and are swept with them. */

@@ -194,9 +194,10 @@ public final class Queues {
    * Deletes the messages of a queue that are older than its topic's retention, or the retries that
    * are consumed, a limited number of rows at a time.
    *
+   * @param keptFrom the messages from this offset on stay, whatever their age
    * @return when to check again; empty if there is nothing to wait for
    */
-  public Optional<Deadline> trim(LogEntryInfo entry, Topic topic, int queue) {
+  public Optional<Deadline> trim(LogEntryInfo entry, Topic topic, int queue, long keptFrom) {
     QueueRow row = find(tables, topic.id(), queue);
     boolean isOfRetries = RetryTopics.isPart(tables, topic);
     if ((topic.retentionMillis() == 0 && !isOfRetries) || row.firstOffset() == row.endOffset()) {
@@ -204,7 +205,8 @@ public final class Queues {
     }
     long firstOffset = row.firstOffset();
     Optional<Deadline> next = Optional.empty();
-    long toOffset = isOfRetries ? RetryTopics.consumed(tables, topic) : row.endOffset();
+    long toOffset =
+        isOfRetries ? RetryTopics.consumed(tables, topic) : Math.min(keptFrom, row.endOffset());
     for (var candidate : oldestRuns(entry, topic, queue, firstOffset, toOffset)) {
       StoredRun run = read(candidate);
       if (run.firstOffset() + run.count() > toOffset) {
@@ -223,6 +225,9 @@ public final class Queues {
     if (next.isEmpty() && firstOffset < toOffset) {
       // The limit for one step is reached: continue with the next command.
       return Optional.of(new Deadline(entry.timeMillis(), Kind.QUEUE_RETENTION, topic.id(), queue));
+    }
+    if (next.isEmpty() && keptFrom < row.endOffset()) {
+      return Optional.of(trimDeadline(topic, queue, entry.timeMillis(), MAX_TRIM_INTERVAL_MILLIS));
     }
     return next;
   }
@@ -265,7 +270,10 @@ public final class Queues {
         Math.max(
             MIN_TRIM_INTERVAL_MILLIS,
             Math.min(MAX_TRIM_INTERVAL_MILLIS, topic.retentionMillis() / 20));
-    long expires = storedMillis + topic.retentionMillis();
+    return trimDeadline(topic, queue, storedMillis + topic.retentionMillis(), interval);
+  }
+
+  private static Deadline trimDeadline(Topic topic, int queue, long expires, long interval) {
     // Rounded up, so that one check covers all runs that expire within the interval.
     long due = expires + interval - Math.floorMod(expires, interval);
     return new Deadline(due, Kind.QUEUE_RETENTION, topic.id(), queue);

@@ -12,6 +12,7 @@ import io.keelmq.broker.state.rows.Rows.QueueRow;
 import io.keelmq.broker.state.table.Keys;
 import io.keelmq.broker.state.table.Table;
 import io.keelmq.broker.state.table.Tables;
+import java.util.function.ToLongFunction;
 
 /**
  * Deletes the oldest messages of queues that are too large or purged, or when free disk space is
@@ -28,7 +29,11 @@ public final class Trims {
     this.tables = tables;
   }
 
-  public Outcome apply(LogEntryInfo entry, Command.TrimQueues command) {
+  /**
+   * @param keptFrom the offset from which a size limit deletes nothing in the queue of a trim
+   */
+  public Outcome apply(
+      LogEntryInfo entry, Command.TrimQueues command, ToLongFunction<Command.Trim> keptFrom) {
     if (command.trims().size() > Limits.MAX_TRIMS) {
       return Outcome.rejected(
           Rejection.INVALID,
@@ -40,7 +45,15 @@ public final class Trims {
         break;
       }
       if (isDue(trim)) {
-        rows -= trim(entry, trim, rows);
+        long toOffset =
+            trim.reason() instanceof Command.BySize
+                ? Math.min(trim.toOffset(), keptFrom.applyAsLong(trim))
+                : trim.toOffset();
+        rows -=
+            trim(
+                entry,
+                new Command.Trim(trim.topicId(), trim.queue(), toOffset, trim.reason()),
+                rows);
       }
     }
     return Outcome.of(new Reply.Done());

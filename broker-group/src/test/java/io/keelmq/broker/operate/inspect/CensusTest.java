@@ -47,6 +47,10 @@ class CensusTest {
     assertEquals(Map.of("g", 1L), unconsumedBefore(5));
     assertEquals(Map.of("g", 4L), unconsumedBefore(9));
     assertEquals(2, ChangePreviews.of(script.view, seek.build()).getSkippedMessages());
+    var expiry = PreviewTopicChangeRequest.newBuilder().setTopic("t").setRetentionMillis(1).build();
+    assertEquals(
+        0,
+        ChangePreviews.of(script.view, expiry, script.nowMillis() + 9, () -> false).getMessages());
   }
 
   private Map<String, Long> unconsumedBefore(long offset) throws Exception {

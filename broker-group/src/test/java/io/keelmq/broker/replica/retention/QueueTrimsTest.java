@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.keelmq.broker.state.model.Command;
+import io.keelmq.broker.state.model.ConsumptionKind;
 import io.keelmq.broker.state.model.Limits;
 import io.keelmq.broker.state.table.Table;
 import io.keelmq.broker.state.table.Tables;
@@ -101,6 +102,20 @@ class QueueTrimsTest {
 
     assertEquals(queues, bySize.size());
     assertEquals(queues, byDisk.size());
+  }
+
+  @Test
+  void aSizeLimitEndsBeforeAnImportedRetry() {
+    script.topic("t", 1);
+    send(1, 5);
+    script.apply(new Command.CreateConsumerGroup("g", ConsumptionKind.LEASE));
+    script.apply(new Command.ImportOffsets("g", "t", List.of(new Command.QueueOffset(0, 5))));
+    script.apply(
+        new Command.ImportRetries("g", "t", 0, List.of(new Command.ImportedRetry(2, 1, 0, 0))));
+
+    limit(10);
+
+    assertEquals(List.of(2L), ends(trims.bySize()));
   }
 
   @Test

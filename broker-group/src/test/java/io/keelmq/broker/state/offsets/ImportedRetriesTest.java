@@ -21,11 +21,13 @@ import io.keelmq.broker.state.model.Rejection;
 import io.keelmq.broker.state.model.Reply;
 import io.keelmq.broker.state.model.StateRecords;
 import io.keelmq.broker.state.model.Subscription;
+import io.keelmq.broker.state.table.Keys;
 import io.keelmq.broker.state.table.Table;
 import io.keelmq.broker.state.testing.LeaseScript;
 import io.keelmq.broker.state.testing.StateScript;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.OptionalLong;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.AfterEach;
@@ -38,6 +40,9 @@ import org.junit.jupiter.params.provider.MethodSource;
 /** The group "g" is imported into the topic "t", which has two queues. */
 class ImportedRetriesTest {
   private static final int MESSAGES = 20_000;
+  private static final int RUN = MESSAGES / 5;
+  private static final long MINUTE = 60_000;
+  private static final long HOUR = 60 * MINUTE;
 
   private final StateScript script = new StateScript().raised();
   private Subscription at;
@@ -46,7 +51,7 @@ class ImportedRetriesTest {
   void fill() {
     script.topic("t", 2);
     for (int i = 1; i <= 5; i++) {
-      script.apply(batch("filler", i, run("t", 0, MESSAGES / 5), run("t", 1, 1)));
+      script.apply(batch("filler", i, run("t", 0, RUN), run("t", 1, 1)));
     }
     done(
         new Command.CreateConsumerGroup(
@@ -214,6 +219,97 @@ class ImportedRetriesTest {
     assertEquals(List.of(OffsetSet.of(0), 3), List.of(first.offsets(), first.attempt()));
     story.ack(first.id());
     assertEquals(1, story.grantReady().get(0).offsets().first());
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void retentionKeepsARetryUntilItsGroupHasIt(ConsumptionKind kind) {
+    importARetryAndExpireAll();
+    passTo(HOUR);
+    assertEquals(RUN, firstOffset());
+
+    done(begin(kind));
+    passTo(HOUR + 1);
+    passTo(2 * HOUR);
+
+    assertEquals(List.of(RUN + 2 + "/3"), due());
+    assertEquals(kind == ConsumptionKind.LEASE ? RUN : MESSAGES, firstOffset());
+  }
+
+  @Test
+  void retentionContinuesWhenALeaseGroupHasSettledItsRetry() {
+    var story = new LeaseScript(script, false, 5);
+    story.sendPlain(3);
+    story.seek(3);
+    done(new Command.ImportRetries("billing", "orders", 0, List.of(new ImportedRetry(1, 1, 0, 0))));
+    script.apply(new Command.AlterTopic("orders", OptionalInt.empty(), OptionalLong.of(MINUTE)));
+    passTo(HOUR);
+    story.nack(story.grantReady().get(0).id(), HOUR);
+    passTo(2 * HOUR);
+    Reply.Lease last = story.grantReady().get(0);
+    assertEquals(List.of(OffsetSet.of(1), 3), List.of(last.offsets(), last.attempt()));
+
+    story.ack(last.id());
+    passTo(2 * HOUR + MINUTE);
+
+    assertEquals(3, script.view.bounds(story.topicId(), 0).firstOffset());
+  }
+
+  @ParameterizedTest
+  @MethodSource("dropsOfRetries")
+  void retentionContinuesWhenTheRetriesAreDropped(List<Command> commands) {
+    importARetryAndExpireAll();
+    passTo(HOUR);
+
+    for (Command command : commands) {
+      assertEquals(RUN, firstOffset());
+      script.apply(command);
+      passTo(HOUR);
+    }
+    passTo(HOUR + MINUTE);
+
+    assertEquals(MESSAGES, firstOffset());
+    byte[] kept = Keys.keptMessages(at.topicId(), 0);
+    assertEquals(List.of(), script.tables.range(Table.CATALOG, kept, Keys.after(kept), 1));
+  }
+
+  static List<List<Command>> dropsOfRetries() {
+    Command lease = begin(ConsumptionKind.LEASE);
+    return List.of(
+        List.of(new Command.EndSubscription("g", "t")),
+        List.of(new Command.DeleteConsumerGroup("g")),
+        List.of(lease, new Command.EndSubscription("g", "t")),
+        List.of(lease, new Command.DeleteConsumerGroup("g")),
+        List.of(
+            lease, new Command.SeekOffsets("g", "t", List.of(new Command.QueueOffset(0, RUN)))));
+  }
+
+  @Test
+  void aSizeLimitKeepsARetryAndAPurgeDoesNot() {
+    done(offset(MESSAGES));
+    done(retries(RUN + 2, 1, 3));
+    script.apply(
+        new Command.AlterTopic("t", OptionalInt.empty(), OptionalLong.empty(), OptionalLong.of(1)));
+
+    trim(3 * RUN, new Command.BySize(1));
+    assertEquals(RUN, firstOffset());
+    trim(2 * RUN, new Command.ByPurge());
+    trim(3 * RUN, new Command.BySize(1));
+    assertEquals(3 * RUN, firstOffset());
+  }
+
+  private void importARetryAndExpireAll() {
+    done(offset(MESSAGES));
+    done(retries(RUN + 2, 1, 3));
+    script.apply(new Command.AlterTopic("t", OptionalInt.empty(), OptionalLong.of(MINUTE)));
+  }
+
+  private void trim(long toOffset, Command.TrimReason reason) {
+    done(new Command.TrimQueues(List.of(new Command.Trim(at.topicId(), 0, toOffset, reason))));
+  }
+
+  private long firstOffset() {
+    return script.view.bounds(at.topicId(), 0).firstOffset();
   }
 
   @Test
