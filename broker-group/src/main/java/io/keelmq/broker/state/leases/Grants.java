@@ -96,6 +96,8 @@ public final class Grants {
     Optional<ConsumerGroup> group = ConsumerGroups.findNamed(tables, command.consumerGroup());
     Optional<Outcome> wrong =
         ConsumerGroups.checkLeases(topic.get(), command.consumerGroup(), group, command.queue())
+            // A reset or a conversion subscribes a group without this check.
+            .or(() -> ConsumerGroups.checkLostBinding(tables, topic.get(), command.consumerGroup()))
             .or(() -> check(topic.get(), command));
     if (wrong.isPresent()) {
       return wrong.get();

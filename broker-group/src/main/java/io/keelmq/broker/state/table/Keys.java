@@ -32,6 +32,7 @@ import java.util.Arrays;
  *            Q topic id, -1, p, topic id      the reverse: a topic that has had its retries
  *            G consumer group name            id, kind, whether it is paused or set to POP
  *            g consumer group id              name
+ *            b consumer group name, topic name  a lite topic whose names the group has ceased to select
  *            E consumer group id, topic id    epoch; its complement after the subscription has ended
  *            O topic id, group id, queue      committed offset
  *            M node                           member record: addresses and incarnations
@@ -230,6 +231,14 @@ public final class Keys {
 
   public static byte[] groupName(long groupId) {
     return new RowWriter(9).int8('g').int64(groupId).done();
+  }
+
+  public static byte[] lostBinding(String group, String topic) {
+    return new RowWriter(5 + group.length() + topic.length())
+        .int8('b')
+        .text(group)
+        .text(topic)
+        .done();
   }
 
   public static byte[] epoch(long groupId, long topicId) {

@@ -266,12 +266,43 @@ public final class ConsumerGroups {
     boolean assignsPops =
         settings.kind() == ConsumptionKind.LEASE
             && before.filter(GroupRow::assignsPops).isPresent();
+    noteBinding(name, before.flatMap(row -> row.settings().lite()), settings.lite());
     put(entry, name, new GroupRow(id, settings, paused, assignsPops));
   }
 
   private void put(LogEntryInfo entry, String name, GroupRow row) {
     tables.put(Table.CATALOG, Keys.group(name), Rows.group(row));
     catalogue.changed(entry, CatalogueRows.Kind.CONSUMER_GROUP, row.id());
+  }
+
+  /**
+   * A poll does not show whether its client has subscribed to names, and clients outlive their
+   * group. So the name of the group remembers a lost binding until it is bound to that topic again.
+   */
+  private void noteBinding(String name, Optional<LiteBinding> before, Optional<LiteBinding> after) {
+    if (before.map(LiteBinding::topic).equals(after.map(LiteBinding::topic))) {
+      return;
+    }
+    before
+        .filter(binding -> !binding.wildcard())
+        .map(binding -> Keys.lostBinding(name, binding.topic()))
+        .ifPresent(key -> tables.put(Table.CATALOG, key, new byte[0]));
+    after
+        .map(binding -> Keys.lostBinding(name, binding.topic()))
+        .filter(key -> tables.get(Table.CATALOG, key).isPresent())
+        .ifPresent(key -> tables.delete(Table.CATALOG, key));
+  }
+
+  /** The rejection if the group would give all names to clients that have subscribed to some. */
+  public static Optional<Outcome> checkLostBinding(TableReads tables, Topic topic, String name) {
+    return topic.isLite()
+            && tables.get(Table.CATALOG, Keys.lostBinding(name, topic.name())).isPresent()
+        ? Optional.of(
+            Outcome.rejected(
+                Rejection.CONSUMER_GROUP_KIND_CONFLICT,
+                "consumer group %s has lost its binding to the lite topics of %s, so its lite consumers would get all of them: create it with --lite-parent, or use another group"
+                    .formatted(name, topic.name())))
+        : Optional.empty();
   }
 
   public Outcome assignPops(LogEntryInfo entry, Command.AssignPops command) {
@@ -321,6 +352,7 @@ public final class ConsumerGroups {
     catalogue.deleted(entry, CatalogueRows.Kind.CONSUMER_GROUP, id, command.consumerGroup());
     tables.delete(Table.CATALOG, Keys.group(command.consumerGroup()));
     tables.delete(Table.CATALOG, Keys.groupName(id));
+    noteBinding(command.consumerGroup(), found.get().settings().lite(), Optional.empty());
     counters.add(Counters.CONSUMER_GROUPS, -1);
     var effects = new ArrayList<Effect>(retryTopics.delete(entry, command.consumerGroup()));
     effects.add(deadlines.add(new Deadline(entry.timeMillis(), Kind.SWEEP_CONSUMER_GROUP, id, 0)));
@@ -586,8 +618,8 @@ public final class ConsumerGroups {
   }
 
   /**
-   * The running clients of a group that was deleted, or bound to another topic, would get the names
-   * of all clients.
+   * The running clients of a group that was deleted, or is not bound to the topic, would get the
+   * names of all clients.
    */
   private Optional<Outcome> checkLiteReader(Topic lite, String name) {
     Optional<GroupRow> group = find(tables, name);
@@ -609,7 +641,8 @@ public final class ConsumerGroups {
                 Outcome.rejected(
                     Rejection.CONSUMER_GROUP_KIND_CONFLICT,
                     "consumer group %s is bound to the lite topics of %s, not of %s: use another group"
-                        .formatted(name, parent, lite.name())));
+                        .formatted(name, parent, lite.name())))
+        .or(() -> checkLostBinding(tables, lite, name));
   }
 
   public Outcome announced(Command.SubscriptionAnnounced command) {
@@ -804,6 +837,7 @@ public final class ConsumerGroups {
       return full;
     }
     long id = counters.nextId();
+    noteBinding(name, Optional.empty(), settings.lite());
     tables.put(Table.CATALOG, Keys.group(name), Rows.group(new GroupRow(id, settings)));
     tables.put(
         Table.CATALOG, Keys.groupName(id), new RowWriter(name.length() + 2).text(name).done());

@@ -9,6 +9,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.keelmq.broker.serve.api.testing.ApiCluster;
 import io.keelmq.broker.state.model.Command;
+import io.keelmq.broker.state.model.ConsumptionKind;
 import io.keelmq.broker.state.model.LiteStart;
 import io.keelmq.common.Observers;
 import io.keelmq.rocketmq.v2.ChangeInvisibleDurationRequest;
@@ -289,12 +290,38 @@ class LiteConsumersTest {
     subscribe(one, "a");
     send("b0");
 
+    deleteGroup();
+
+    assertEquals(Code.CONSUMER_GROUP_NOT_FOUND, one.receive(poll()).code());
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aGroupThatHasLostItsBindingDeliversNothingUntilItIsBoundAgain(boolean isReset) {
+    subscribe(one, "a");
+    send("a0", "b0");
+    deleteGroup();
+    cluster.group.apply(new Command.CreateConsumerGroup(GROUP, ConsumptionKind.LEASE));
+    if (isReset) {
+      cluster.group.apply(
+          new Command.SeekOffsets(GROUP, TOPIC, List.of(new Command.QueueOffset(0, 0))));
+    }
+
+    TestSdk.Received got = one.receive(poll());
+
+    assertEquals(List.of(), got.ids());
+    assertEquals(Code.PRECONDITION_FAILED, got.code());
+    deleteGroup();
+    bind(GROUP, LiteBinding.newBuilder());
+    subscribe(one, "a");
+    assertEquals(List.of("a0"), one.receive(poll()).ids());
+  }
+
+  private void deleteGroup() {
     cluster
         .admin(0)
         .deleteConsumerGroup(
             DeleteConsumerGroupRequest.newBuilder().setConsumerGroup(GROUP).build());
-
-    assertEquals(Code.CONSUMER_GROUP_NOT_FOUND, one.receive(poll()).code());
   }
 
   private void bind(String group, LiteBinding.Builder binding) {

@@ -154,6 +154,31 @@ class LiteTest {
   }
 
   @Test
+  void aConversionDoesNotGiveAllNamesToTheClientsOfAGroup() {
+    lite.add("c", "a");
+    lite.send("b");
+    for (ConsumptionKind kind : List.of(ConsumptionKind.OFFSET, ConsumptionKind.LEASE)) {
+      expect(
+          Reply.Done.class,
+          script.apply(
+              new Command.ConvertConsumerGroup("g", ConsumerGroupSettings.of(kind), List.of())));
+    }
+
+    expectRejected(
+        Rejection.CONSUMER_GROUP_KIND_CONFLICT,
+        script.apply(
+            new Command.GrantLeases(
+                "g",
+                TOPIC,
+                0,
+                lite.generation(),
+                "c",
+                "",
+                LiteScript.INVISIBLE_MILLIS,
+                List.of())));
+  }
+
+  @Test
   void refusesWrongMessagesAndSettings() {
     expectRejected(Rejection.MESSAGE_TYPE_CONFLICT, lite.send("a", ""));
     expectRejected(Rejection.ILLEGAL_LITE_NAME, lite.send("a%b"));
