@@ -329,26 +329,13 @@ final class ImportCommand extends ParentCommand {
     List<String> check(MigrationStatus status, Rocketmq from) throws IOException {
       MigrationStatus.GroupMove move = status.moveGroup(from, source.only, group, consumes, limit);
       if (move.waitsFor().isEmpty()) {
-        var lines = new ArrayList<String>();
-        move.begun()
-            .forEach(
-                topic ->
-                    lines.add(
-                        "group %s consumes topic %s here already, and keeps its offsets"
-                            .formatted(group, topic)));
-        if (move.repeated() > 0) {
-          lines.add(
-              "it gets up to %d messages again, because they follow one that RocketMQ does not have"
-                  .formatted(move.repeated()));
-        }
-        lines.add("group " + group + " is ready: start its consumers with KeelMQ's address");
         printResult(
             new Json()
                 .put("group", group)
                 .putTexts("moved", move.moved())
                 .putTexts("begun", move.begun())
                 .put("repeated", move.repeated()),
-            String.join("\n", lines));
+            String.join("\n", move.describe(group)));
       }
       return move.waitsFor();
     }

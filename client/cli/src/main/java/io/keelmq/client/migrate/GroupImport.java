@@ -83,6 +83,26 @@ final class GroupImport {
         .toList();
   }
 
+  /** The groups that have not consumed here, and have a start in some of the topics but not all. */
+  List<String> withSomeTopics(Survey survey) {
+    return survey.groups().keySet().stream()
+        .filter(present::contains)
+        .filter(
+            group -> {
+              ConsumerGroupDescription here = client.admin().describeConsumerGroup(group);
+              return here.getQueuesCount() == 0
+                  && here.getImportedCount() > 0
+                  && survey.topics().keySet().stream()
+                      .anyMatch(topic -> in(topic, here.getImportedList()).isEmpty());
+            })
+        .toList();
+  }
+
+  static String otherTopics(List<String> groups) {
+    return "these groups have a start only in the topics that `keelmq group lag` shows, and may skip the messages of any other unless `keelmq import group GROUP --consumes` names it: "
+        + String.join(", ", groups);
+  }
+
   static String noTopics(String group) {
     return "RocketMQ shows no topic of group %s: unless it broadcasts, name its topics with `keelmq import group %s --consumes`, or it may skip messages"
         .formatted(group, group);

@@ -49,7 +49,30 @@ public final class MigrationStatus {
    * @param repeated at most this many consumed messages come again, because of direct sends
    */
   public record GroupMove(
-      List<String> moved, List<String> begun, long repeated, List<String> waitsFor) {}
+      List<String> moved, List<String> begun, long repeated, List<String> waitsFor) {
+
+    /** What the operator reads when the group is ready. */
+    public List<String> describe(String group) {
+      var lines = new ArrayList<String>();
+      for (String topic : begun) {
+        lines.add(
+            "group %s consumes topic %s here already, and keeps its offsets"
+                .formatted(group, topic));
+      }
+      if (repeated > 0) {
+        lines.add(
+            "it gets up to %d messages again, because they follow one that RocketMQ does not have"
+                .formatted(repeated));
+      }
+      if (!moved.isEmpty()) {
+        lines.add("group %s has its start in %s".formatted(group, String.join(", ", moved)));
+      }
+      lines.add(
+          "if it consumes another topic, name that with --consumes first, or it may skip messages");
+      lines.add("group " + group + " is ready: start its consumers with KeelMQ's address");
+      return lines;
+    }
+  }
 
   /**
    * A queue and an offset as Remoting clients see them.

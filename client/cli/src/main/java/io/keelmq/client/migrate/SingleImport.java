@@ -91,6 +91,10 @@ public final class SingleImport {
           .withoutTopics(survey)
           .forEach(group -> report.note(GroupImport.noTopics(group)));
     }
+    List<String> partlyKnown = finishing ? migration.groups().withSomeTopics(survey) : List.of();
+    if (!partlyKnown.isEmpty()) {
+      report.note(GroupImport.otherTopics(partlyKnown));
+    }
     outside.forEach(report::omitted);
     survey.unreachable().forEach((broker, why) -> uncounted(Kind.UNREADABLE, why));
   }

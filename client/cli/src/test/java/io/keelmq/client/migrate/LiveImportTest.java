@@ -416,6 +416,23 @@ class LiveImportTest extends ImportRig {
   }
 
   @Test
+  void warnsOfTopicsWithoutATraceOfAGroupThatHasOthers() throws IOException {
+    fill(1);
+    commit("billing", 101);
+    source.add(new SourceQueue("refunds", "a", 0), "refund");
+    follow();
+
+    String shown = String.join("\n", move().describe("billing"));
+    assertTrue(shown.contains("start in orders\nif it consumes another topic"), shown);
+    run(Mode.FINISH);
+    report.assertHas("--consumes` names it: billing");
+
+    assertEquals(List.of("orders", "refunds"), move("refunds").moved());
+    run(Mode.FINISH);
+    assertFalse(report.lines.toString().contains("--consumes"), report.lines::toString);
+  }
+
+  @Test
   void noticesReplacedMessagesInQueuesThatItHasNotReadItself() throws IOException {
     fill(1);
     source.release(B, source.delay(B, "released"));
