@@ -222,7 +222,7 @@ class ArchitectureTest {
           client.migrate.copy           client client.migrate.rocketmq client.migrate.source
           client.migrate.copy           common route v1
           client.migrate.pending        client client.migrate.copy client.migrate.rocketmq
-          client.migrate.pending        client.migrate.source v1
+          client.migrate.pending        client.migrate.source common v1
           client.migrate.plan           access client client.definitions client.migrate.rocketmq
           client.migrate.plan           common remoting route v1
           client.migrate.rocketmq       common remoting v1

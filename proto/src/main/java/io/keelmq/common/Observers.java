@@ -1,5 +1,6 @@
 package io.keelmq.common;
 
+import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
@@ -36,6 +37,14 @@ public final class Observers {
   /** For a call with one response. */
   public static <R> StreamObserver<R> completing(CompletableFuture<R> result) {
     return of(result::complete, result::completeExceptionally);
+  }
+
+  /**
+   * For the caller of a service. Without a cancel handler, a response to a cancelled call throws.
+   */
+  public static <R> StreamObserver<R> calm(StreamObserver<R> caller) {
+    ((ServerCallStreamObserver<R>) caller).setOnCancelHandler(() -> {});
+    return caller;
   }
 
   public static <R> StreamObserver<R> ignoring() {

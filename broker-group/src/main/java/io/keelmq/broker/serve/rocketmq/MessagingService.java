@@ -1,5 +1,7 @@
 package io.keelmq.broker.serve.rocketmq;
 
+import static io.keelmq.common.Observers.calm;
+
 import io.grpc.Context;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
@@ -150,12 +152,6 @@ final class MessagingService extends MessagingServiceGrpc.MessagingServiceImplBa
       ForwardMessageToDeadLetterQueueRequest request,
       StreamObserver<ForwardMessageToDeadLetterQueueResponse> caller) {
     settles.forwardToDeadLetters(request, calm(caller));
-  }
-
-  /** Without a cancel handler, a response to a cancelled call would throw. */
-  private static <R> StreamObserver<R> calm(StreamObserver<R> caller) {
-    ((ServerCallStreamObserver<R>) caller).setOnCancelHandler(() -> {});
-    return caller;
   }
 
   @Override

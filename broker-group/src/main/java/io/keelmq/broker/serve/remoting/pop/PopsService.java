@@ -1,5 +1,7 @@
 package io.keelmq.broker.serve.remoting.pop;
 
+import static io.keelmq.common.Observers.calm;
+
 import io.grpc.ServerServiceDefinition;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
@@ -93,11 +95,5 @@ final class PopsService extends PopsGrpc.PopsImplBase implements GrpcServers.Pro
   public void stop() {
     onStop.run();
     polls.stop();
-  }
-
-  /** Without a cancel handler, a response to a cancelled call would throw. */
-  private static <R> StreamObserver<R> calm(StreamObserver<R> caller) {
-    ((ServerCallStreamObserver<R>) caller).setOnCancelHandler(() -> {});
-    return caller;
   }
 }

@@ -5,6 +5,7 @@ import io.keelmq.client.OutgoingMessage;
 import io.keelmq.client.migrate.rocketmq.StoredMessage;
 import io.keelmq.client.migrate.source.SourceCursor;
 import io.keelmq.client.migrate.source.SourceQueue;
+import io.keelmq.common.MessageLimits;
 import io.keelmq.v1.FoundMessage;
 import io.keelmq.v1.Message;
 import java.io.IOException;
@@ -37,9 +38,8 @@ public final class Copies {
 
   private static final int SAFE_PROPERTIES_BYTES = 16_384;
   private static final String SHARDING_KEY = "__SHARDINGKEY";
-  private static final int MAX_GROUP_BYTES = 63;
   private static final int MAX_HOST_BYTES = 256;
-  private static final int MAX_TRACE_BYTES = 768;
+  private static final int MAX_TRACE_BYTES = MessageLimits.MAX_ORIGIN_BYTES - MAX_HOST_BYTES;
 
   /** RocketMQ reserves these properties, but applications set or read them. */
   private static final List<String> KEPT =
@@ -69,7 +69,7 @@ public final class Copies {
             .putProperties(ORIGIN, queue.at(from.offset()))
             .putProperties(TOPIC, queue.topic());
     // As in a send of a Remoting client, a key that cannot be a message group stays a property.
-    String group = field(from, SHARDING_KEY, MAX_GROUP_BYTES);
+    String group = field(from, SHARDING_KEY, MessageLimits.MAX_MESSAGE_GROUP_BYTES);
     if (!group.isEmpty() && group.chars().noneMatch(Character::isISOControl)) {
       copy.setMessageGroup(group);
     } else if (properties.containsKey(SHARDING_KEY)) {

@@ -11,6 +11,7 @@ import io.keelmq.client.migrate.rocketmq.StoredMessage;
 import io.keelmq.client.migrate.source.SourceCursor;
 import io.keelmq.client.migrate.source.SourceQueue;
 import io.keelmq.client.migrate.source.Survey;
+import io.keelmq.common.ResourceNames;
 import io.keelmq.v1.Message;
 import io.keelmq.v1.SendRequest;
 import java.io.IOException;
@@ -120,7 +121,7 @@ final class DelayQueueCopy implements SourceCursor.Sink {
     if (topic.isEmpty()) {
       throw new SourceCursor.Unreadable(new IOException("it does not name its topic"));
     }
-    if (topic.startsWith(FailureTopic.RETRIES) && !deleted.contains(topic)) {
+    if (topic.startsWith(ResourceNames.RETRIES) && !deleted.contains(topic)) {
       requireSurveyed(topic, message);
     }
     OptionalLong due = due(topic, message);
@@ -147,7 +148,7 @@ final class DelayQueueCopy implements SourceCursor.Sink {
    * passed it, it would be lost, because the import ignores its release.
    */
   private void requireSurveyed(String retryTopic, StoredMessage retry) throws IOException {
-    String group = retryTopic.substring(FailureTopic.RETRIES.length());
+    String group = retryTopic.substring(ResourceNames.RETRIES.length());
     if (survey.groups().containsKey(group)
         && survey.topicsOf(queue.broker()).containsKey(retryTopic)) {
       new FailedMessages(sides, survey).requireSubscribed(group, retry);

@@ -5,6 +5,7 @@ import io.keelmq.client.migrate.copy.Sides;
 import io.keelmq.client.migrate.rocketmq.Rocketmq.Range;
 import io.keelmq.client.migrate.source.SourceCursor;
 import io.keelmq.client.migrate.source.SourceQueue;
+import io.keelmq.common.ResourceNames;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -23,7 +24,7 @@ public record FailureProgress(Sides sides, FailureTopic failures, SourceQueue qu
 
   /** Makes the import copy again all retries that the group has not consumed in RocketMQ. */
   public static void forgetRetries(Journal journal, String group, String topic) {
-    journal.removeBelow(String.join(" ", topic, COPIED, group, FailureTopic.RETRIES));
+    journal.removeBelow(String.join(" ", topic, COPIED, group, ResourceNames.RETRIES));
   }
 
   SourceCursor.Position position(Range range) {

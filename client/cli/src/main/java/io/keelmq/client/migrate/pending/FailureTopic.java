@@ -1,5 +1,8 @@
 package io.keelmq.client.migrate.pending;
 
+import static io.keelmq.common.ResourceNames.DEAD_LETTERS;
+import static io.keelmq.common.ResourceNames.RETRIES;
+
 import io.keelmq.client.migrate.rocketmq.StoredMessage;
 import io.keelmq.client.migrate.source.Survey;
 import java.util.ArrayList;
@@ -12,8 +15,6 @@ import java.util.stream.Stream;
  * consume.
  */
 public record FailureTopic(String name, String group, String topic) {
-  static final String RETRIES = "%RETRY%";
-  static final String DEAD_LETTERS = "%DLQ%";
 
   /**
    * Those that exist. A push consumer has one retry topic, and a POP consumer one for each topic,

@@ -10,6 +10,7 @@ import io.keelmq.client.migrate.source.Omission.Kind;
 import io.keelmq.client.migrate.source.SourceCursor;
 import io.keelmq.client.migrate.source.SourceQueue;
 import io.keelmq.client.migrate.source.Survey;
+import io.keelmq.common.ResourceNames;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -149,7 +150,7 @@ public final class RocketmqBacklog {
    * @param kind retries or dead letters
    */
   public void countOtherFailures(Kind kind) throws IOException {
-    String prefix = kind == Kind.RETRIES ? FailureTopic.RETRIES : FailureTopic.DEAD_LETTERS;
+    String prefix = kind == Kind.RETRIES ? ResourceNames.RETRIES : ResourceNames.DEAD_LETTERS;
     var others = new TreeSet<>(survey.topicsOf(broker).keySet());
     others.removeIf(topic -> !topic.startsWith(prefix));
     FailureTopic.of(survey, survey.topics().keySet())

@@ -1,5 +1,6 @@
 package io.keelmq.client.migrate.rocketmq;
 
+import io.keelmq.remoting.BrokerNames;
 import io.keelmq.remoting.MessageQueue;
 import io.keelmq.remoting.RemotingJson;
 import io.keelmq.remoting.RequestCode;
@@ -32,9 +33,6 @@ public final class Rocketmq implements AutoCloseable {
   private static final int GET_DELAY_OFFSETS = 45;
   private static final int PULL_WAITS = 2;
   private static final int PULL_HAS_FILTER = 4;
-
-  /** Every broker has this group, so a pull does not create one. */
-  private static final String READER = "TOOLS_CONSUMER";
 
   private static final Pattern OWN_GROUP =
       Pattern.compile(
@@ -222,7 +220,8 @@ public final class Rocketmq implements AutoCloseable {
       String broker, String topic, int queue, long offset, int maxMessages, Duration wait)
       throws IOException {
     Map<String, String> fields = naming(topic, queue);
-    fields.put("consumerGroup", READER);
+    // Every broker has this group, so a pull does not create one.
+    fields.put("consumerGroup", BrokerNames.TOOLS_GROUP);
     fields.put("queueOffset", Long.toString(offset));
     fields.put("maxMsgNums", Integer.toString(maxMessages));
     fields.put("maxMsgBytes", Integer.toString(Integer.MAX_VALUE));
@@ -252,18 +251,6 @@ public final class Rocketmq implements AutoCloseable {
             : messages.get(messages.size() - 1).offset() + 1,
         answer.number("minOffset"),
         answer.number("maxOffset"));
-  }
-
-  /** Empty if no record begins there, or retention has deleted it. */
-  public Optional<StoredMessage> messageAt(String broker, String topic, long commitLogOffset)
-      throws IOException {
-    Map<String, String> fields = Map.of("topic", topic, "offset", Long.toString(commitLogOffset));
-    Answer answer = ask(broker, RequestCode.GET_MESSAGE, fields, ResponseCode.SYSTEM_ERROR);
-    // This case has no code of its own.
-    if (answer.is(ResponseCode.SYSTEM_ERROR) && !answer.remark().startsWith("can not find")) {
-      throw new Refusal("broker " + broker, answer);
-    }
-    return messages(answer, 0).stream().findFirst();
   }
 
   /** Any other request. It must be one that only reads. */
