@@ -176,10 +176,21 @@ final class Programs implements Clients<Part> {
     }
     if (haproxy.isPresent()) {
       names().stream()
-          .flatMap(client -> runTrace.pausesBeyond(MAX_PAUSE_BEHIND_HAPROXY, client).stream())
+          .flatMap(
+              client ->
+                  runTrace
+                      .pausesBeyond(MAX_PAUSE_BEHIND_HAPROXY, invisibleDuration(client), client)
+                      .stream())
           .forEach(faults::problem);
     }
     return new Part(title, faults.problems(), figures, Optional.of(runTrace));
+  }
+
+  /** The programs of the SDKs receive their ordered messages with a simple consumer. */
+  private static Duration invisibleDuration(String client) {
+    return SdkLoad.isRemoting(client) || client.equals(SdkLoad.OWN)
+        ? Duration.ZERO
+        : Duration.ofSeconds(15);
   }
 
   @Override

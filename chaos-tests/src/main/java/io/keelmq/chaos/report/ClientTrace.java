@@ -61,14 +61,18 @@ public final class ClientTrace {
           Math.max(slowestOrderedMillis, other.slowestOrderedMillis));
     }
 
-    /** The longest pause of any lane, or wait of any message. */
-    long longestMillis() {
+    /**
+     * The longest pause of any lane, or wait of any message.
+     *
+     * @param invisibleMillis the part of an ordered message's wait that does not count
+     */
+    long longestMillis(long invisibleMillis) {
       return LongStream.of(
               sendPauseMillis,
               orderedPauseMillis,
               deliveryPauseMillis,
               slowestDeliveryMillis,
-              slowestOrderedMillis)
+              slowestOrderedMillis - invisibleMillis)
           .max()
           .orElseThrow();
     }

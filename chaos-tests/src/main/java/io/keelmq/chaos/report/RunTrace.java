@@ -21,9 +21,17 @@ public record RunTrace(
 
   /** A line for each fault in which a client's sends or deliveries paused for longer. */
   public List<String> pausesBeyond(Duration limit, String client) {
+    return pausesBeyond(limit, Duration.ZERO, client);
+  }
+
+  /**
+   * @param invisible what the consumer of ordered messages asks for. One whose response or
+   *     acknowledgement is lost has to wait that much longer
+   */
+  public List<String> pausesBeyond(Duration limit, Duration invisible, String client) {
     var found = new ArrayList<String>();
     for (Episode episode : episodes) {
-      long millis = figures(client, episode).longestMillis();
+      long millis = figures(client, episode).longestMillis(invisible.toMillis());
       if (millis > limit.toMillis()) {
         found.add(
             "%s: sends or deliveries paused for %s s in %s at %s, expected at most %d s"

@@ -123,6 +123,8 @@ class ChaosReportTest {
     assertEquals(
         List.of("it: sends or deliveries paused for 5.50 s in kill at n1, expected at most 5 s"),
         course.pausesBeyond(Duration.ofSeconds(5), "it"));
+    // The message is not an ordered one, so no invisible duration excuses it.
+    assertEquals(1, course.pausesBeyond(Duration.ofSeconds(5), Duration.ofDays(1), "it").size());
   }
 
   @Test
