@@ -91,6 +91,10 @@ class RecoveryTest {
     assertTrue(run.output().get(1).startsWith("group g1: n3 has the data up to 20"), run::toString);
     assertTrue(run.errors().get(0).contains("may lack what the old one acknowledged after"));
 
+    // A new folder has only a snapshot, as has a replica that dies after downloading one.
+    CommandRun again = recoverTo(folder.resolve("again"), cluster.dataDir(survivor));
+    assertEquals(run.output().subList(0, 2), again.succeeded().subList(0, 2));
+
     // The survivor returns with its old folder, and its old address is that of a new member.
     ClusterFolder.deleteTree(cluster.dataDir(survivor));
     Files.move(survived, cluster.dataDir(survivor));
