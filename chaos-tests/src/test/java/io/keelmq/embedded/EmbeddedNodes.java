@@ -127,7 +127,8 @@ final class EmbeddedNodes implements NodeRunner {
       settings.put("client.advertised", node.client().toString());
       SingleNode.SMALL_DISK.forEach(settings::putIfAbsent);
     } else {
-      settings.putAll(ownSettings.getOrDefault(node, Map.of()));
+      // The values that are there already have the name of the node filled in.
+      ownSettings.getOrDefault(node, Map.of()).forEach(settings::putIfAbsent);
       settings.put("listen", listen);
       if (!initialized) {
         // No broker has reported to an earlier name server, so there is nothing to wait for.
