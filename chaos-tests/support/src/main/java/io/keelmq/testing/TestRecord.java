@@ -14,7 +14,7 @@ import java.util.stream.Stream;
  *
  * @param test a class, or a class and a method
  * @param value the milliseconds of a {@code DURATION} or of {@code CPU} time, the reason of a
- *     {@code SKIP}
+ *     {@code SKIP} or {@code FAILURE}
  */
 record TestRecord(Kind kind, String test, String value) {
 
@@ -22,7 +22,8 @@ record TestRecord(Kind kind, String test, String value) {
     DURATION,
     /** Of the JVM of the tests, without the processes that they start. */
     CPU,
-    SKIP
+    SKIP,
+    FAILURE
   }
 
   private static final String SUFFIX = ".tsv";

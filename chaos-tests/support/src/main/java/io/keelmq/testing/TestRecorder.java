@@ -18,9 +18,9 @@ import org.junit.platform.launcher.TestIdentifier;
 import org.junit.platform.launcher.TestPlan;
 
 /**
- * Records the duration and CPU time of each test class, and each skipped or aborted test with its
- * reason, in the folder that the property {@code test.records} names. JUnit registers it for all
- * tests. Thread-safe.
+ * Records the duration and CPU time of each test class, and each failed, skipped or aborted test
+ * with its reason, in the folder that the property {@code test.records} names. JUnit registers it
+ * for all tests. Thread-safe.
  */
 public final class TestRecorder implements TestExecutionListener {
 
@@ -57,6 +57,8 @@ public final class TestRecorder implements TestExecutionListener {
   public synchronized void executionFinished(TestIdentifier test, TestExecutionResult result) {
     if (result.getStatus() == TestExecutionResult.Status.ABORTED) {
       write(Kind.SKIP, test, result.getThrowable().map(Throwable::getMessage).orElse("no reason"));
+    } else if (result.getStatus() == TestExecutionResult.Status.FAILED) {
+      write(Kind.FAILURE, test, result.getThrowable().map(Throwable::toString).orElse("no reason"));
     }
     Start start = starts.remove(test);
     if (start != null) {

@@ -8,23 +8,34 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.function.Function;
 
 /**
- * Prints what {@link TestRecorder} recorded: {@code TestReport slowest|skipped FOLDER}. It needs
- * only the JDK.
+ * Prints what {@link TestRecorder} recorded: {@code TestReport slowest|skipped|failed FOLDER}. It
+ * needs only the JDK.
  */
 public final class TestReport {
 
   private static final int SLOWEST_SHOWN = 20;
+  private static final int FAILURES_SHOWN = 4;
+  private static final int REASON_CHARS = 240;
+  private static final Map<String, Function<List<TestRecord>, List<String>>> REPORTS =
+      Map.of(
+          "slowest",
+          TestReport::slowest,
+          "skipped",
+          TestReport::skipped,
+          "failed",
+          TestReport::failed);
 
   private TestReport() {}
 
   public static void main(String[] args) throws IOException {
-    if (args.length != 2 || !List.of("slowest", "skipped").contains(args[0])) {
-      throw new IllegalArgumentException("usage: TestReport slowest|skipped FOLDER");
+    if (args.length != 2 || !REPORTS.containsKey(args[0])) {
+      throw new IllegalArgumentException("usage: TestReport slowest|skipped|failed FOLDER");
     }
     List<TestRecord> records = TestRecord.readAll(Path.of(args[1]));
-    (args[0].equals("slowest") ? slowest(records) : skipped(records)).forEach(System.out::println);
+    REPORTS.get(args[0]).apply(records).forEach(System.out::println);
   }
 
   /** A class that ran in several executions appears once, with the sum of its times. */
@@ -55,6 +66,18 @@ public final class TestReport {
       }
     }
     return millis;
+  }
+
+  /** Short enough for the last screen of a run. */
+  static List<String> failed(List<TestRecord> records) {
+    List<TestRecord> failures =
+        records.stream().filter(record -> record.kind() == Kind.FAILURE).toList();
+    var lines = new ArrayList<>(List.of("Failed tests: " + failures.size()));
+    failures.stream()
+        .limit(FAILURES_SHOWN)
+        .map(each -> String.format("  %s: %." + REASON_CHARS + "s", each.test(), each.value()))
+        .forEach(lines::add);
+    return lines;
   }
 
   static List<String> skipped(List<TestRecord> records) {

@@ -38,6 +38,17 @@ class TestReportTest {
   }
 
   @Test
+  void listsAFailureWithTheStartOfItsReason() throws IOException {
+    Samples.run(Sample.class, folder, Map.of());
+
+    assertEquals(
+        List.of(
+            "Failed tests: 1",
+            "  " + SAMPLE + ".fails(): java.lang.AssertionError: " + "x".repeat(214)),
+        TestReport.failed(TestRecord.readAll(folder)));
+  }
+
+  @Test
   void recordsOneDurationForAClassWithItsNestedClasses() throws IOException {
     Samples.run(Sample.class, folder, Map.of());
 
@@ -96,6 +107,11 @@ class TestReportTest {
     @Test
     @Disabled("not today")
     void isDisabled() {}
+
+    @Test
+    void fails() {
+      throw new AssertionError("x".repeat(1000));
+    }
 
     @Nested
     class Inner {
