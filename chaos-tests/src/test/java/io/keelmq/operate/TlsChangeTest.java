@@ -31,8 +31,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Goal: a running cluster changes from plaintext to mutual TLS without a failed send. Method: the
  * steps of docs/tls.md, each a restart of one node after the other, while a producer sends.
  */
-@Tag("chaos")
-@Tag("system")
+@Tag("cluster")
 class TlsChangeTest {
 
   @RegisterExtension static final TestClusters CLUSTERS = new TestClusters();
@@ -42,7 +41,7 @@ class TlsChangeTest {
     SecureSetup setup = SecureSetup.in(folder);
     ScheduledExecutorService timer = Executors.newSingleThreadScheduledExecutor();
     var results = new ConcurrentLinkedQueue<CompletableFuture<?>>();
-    TestCluster cluster = CLUSTERS.create().start();
+    TestCluster cluster = CLUSTERS.create(TestClusters.PATIENT).start();
     try (var client =
             KeelClient.builder().endpoints(cluster.endpoints()).callTimeout(DEADLINE).build();
         Producer producer = client.producer().deliveryTimeout(DEADLINE).open()) {
