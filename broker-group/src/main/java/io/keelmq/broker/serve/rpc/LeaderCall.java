@@ -13,6 +13,7 @@ import io.grpc.stub.StreamObserver;
 import io.keelmq.broker.ProposalOutcome;
 import io.keelmq.broker.state.model.Reply;
 import io.keelmq.common.StatusDetails;
+import io.keelmq.edge.connections.ReplicaChannels;
 import io.keelmq.server.WaitBudget;
 import io.keelmq.v1.Code;
 import io.keelmq.v1.ErrorDetail;
@@ -412,9 +413,15 @@ public final class LeaderCall<Q, R> {
   }
 
   private void broken(Throwable defect) {
-    LOG.error("call={} failed", method.getFullMethodName(), defect);
+    RpcError why;
+    if (defect instanceof ReplicaChannels.Closed) {
+      why = unclear ? outcomeUnknown() : RpcError.shuttingDown();
+    } else {
+      LOG.error("call={} failed", method.getFullMethodName(), defect);
+      why = RpcError.internal(defect);
+    }
     if (!ended) {
-      end(RpcError.internal(defect));
+      end(why);
     }
   }
 

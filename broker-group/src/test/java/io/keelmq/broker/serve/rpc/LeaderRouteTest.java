@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.grpc.Context;
 import io.grpc.SynchronizationContext;
+import io.grpc.stub.StreamObserver;
 import io.keelmq.broker.memory.MemoryBudget;
 import io.keelmq.broker.serve.cluster.KnownRoutes;
 import io.keelmq.broker.serve.cluster.ReachableBrokerGroups;
@@ -13,9 +14,13 @@ import io.keelmq.broker.serve.rpc.LeaderRoute.Step;
 import io.keelmq.broker.simulation.cluster.ScriptedGroup;
 import io.keelmq.broker.simulation.world.Host;
 import io.keelmq.broker.simulation.world.World;
+import io.keelmq.common.StatusDetails;
 import io.keelmq.edge.guard.MemberCalls;
 import io.keelmq.server.Timing;
+import io.keelmq.v1.AdminGrpc;
 import io.keelmq.v1.Code;
+import io.keelmq.v1.ListReplicasRequest;
+import io.keelmq.v1.ListReplicasResponse;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.ScheduledExecutorService;
@@ -62,6 +67,36 @@ class LeaderRouteTest {
   private void elect(int leader) {
     group.elect(leader);
     watch.changed();
+  }
+
+  @Test
+  void aCallThatIsForwardedDuringTheShutdownIsToldToGoElsewhere() {
+    elect(1);
+    forwarder.close();
+    var caller =
+        new StreamObserver<ListReplicasResponse>() {
+          @Override
+          public void onNext(ListReplicasResponse response) {
+            reports.add("answered");
+          }
+
+          @Override
+          public void onError(Throwable failure) {
+            reports.add(StatusDetails.fromThrowable(failure).getCode().name());
+          }
+
+          @Override
+          public void onCompleted() {}
+        };
+
+    LeaderCall.start(
+        context,
+        AdminGrpc.getListReplicasMethod(),
+        ListReplicasRequest.getDefaultInstance(),
+        done -> reports.add("served"),
+        caller);
+
+    assertEquals(List.of("SHUTTING_DOWN"), reports);
   }
 
   @Test

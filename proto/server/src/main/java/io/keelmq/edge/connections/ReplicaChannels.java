@@ -17,6 +17,15 @@ import java.util.Map;
  */
 public final class ReplicaChannels implements AutoCloseable {
 
+  /** The server is stopping, so no call can start. */
+  public static final class Closed extends IllegalStateException {
+    private static final long serialVersionUID = 1L;
+
+    Closed(String message) {
+      super(message);
+    }
+  }
+
   private final int most;
   private final ChannelCredentials credentials;
   private final Scheduler scheduler;
@@ -41,7 +50,7 @@ public final class ReplicaChannels implements AutoCloseable {
    * waits for others to end.
    *
    * @param address host:port
-   * @throws IllegalStateException after {@link #close}
+   * @throws Closed after {@link #close}
    */
   public Channel to(String address) {
     return connections(address);
@@ -50,7 +59,7 @@ public final class ReplicaChannels implements AutoCloseable {
   /**
    * Whether the replica answers on its channel.
    *
-   * @throws IllegalStateException after {@link #close}
+   * @throws Closed after {@link #close}
    */
   public Reachability reachability(String address) {
     return connections(address).reachability();
@@ -61,7 +70,7 @@ public final class ReplicaChannels implements AutoCloseable {
     ReplicaConnections replica;
     synchronized (replicas) {
       if (closed) {
-        throw new IllegalStateException(whenClosed);
+        throw new Closed(whenClosed);
       }
       replica = replicas.get(address);
       if (replica == null) {
