@@ -35,22 +35,16 @@ public final class FolderLock implements AutoCloseable {
     var channel =
         FileChannel.open(
             file, StandardOpenOption.CREATE, StandardOpenOption.READ, StandardOpenOption.WRITE);
-    boolean taken = false;
+    FolderLock lock =
+        lock(channel, false, dataFolder, ", or give this replica a data.dir of its own");
     try {
-      taken = tryLock(channel, false);
-      if (!taken) {
-        throw new UnusableFolderException(
-            "data folder %s is in use by process %s: stop it first, or give this replica a data.dir of its own"
-                .formatted(dataFolder, pidIn(channel)));
-      }
       channel.truncate(0);
       channel.write(
           StandardCharsets.US_ASCII.encode(Long.toString(ProcessHandle.current().pid())), 0);
-      return new FolderLock(channel);
-    } finally {
-      if (!taken) {
-        channel.close();
-      }
+      return lock;
+    } catch (IOException e) {
+      lock.close();
+      throw e;
     }
   }
 
@@ -66,16 +60,22 @@ public final class FolderLock implements AutoCloseable {
     if (!Files.exists(file)) {
       return Optional.empty();
     }
-    var channel = FileChannel.open(file, StandardOpenOption.READ);
+    return Optional.of(lock(FileChannel.open(file, StandardOpenOption.READ), true, dataFolder, ""));
+  }
+
+  /** Closes the channel if it does not get the lock. */
+  private static FolderLock lock(
+      FileChannel channel, boolean shared, Path dataFolder, String otherRemedy)
+      throws IOException, UnusableFolderException {
     boolean taken = false;
     try {
-      taken = tryLock(channel, true);
+      taken = tryLock(channel, shared);
       if (!taken) {
         throw new UnusableFolderException(
-            "data folder %s is in use by process %s: stop it first"
-                .formatted(dataFolder, pidIn(channel)));
+            "data folder %s is in use by process %s: stop it first%s"
+                .formatted(dataFolder, pidIn(channel), otherRemedy));
       }
-      return Optional.of(new FolderLock(channel));
+      return new FolderLock(channel);
     } finally {
       if (!taken) {
         channel.close();
