@@ -19,6 +19,7 @@ import java.util.stream.Stream;
  * @param home another distribution of KeelMQ than this one
  * @param syncMillis added to each sync of the log
  * @param roundTripMillis added to each round trip between replicas
+ * @param standbyMillis adds a standby with this round trip
  */
 record Contender(
     Kind kind,
@@ -28,7 +29,8 @@ record Contender(
     Map<String, String> settings,
     Optional<Distribution> home,
     int syncMillis,
-    int roundTripMillis) {
+    int roundTripMillis,
+    Optional<Integer> standbyMillis) {
 
   enum Kind {
     KEELMQ(ClientLibrary.KEELMQ),
@@ -53,7 +55,7 @@ record Contender(
   private static final Pattern OPTION =
       Pattern.compile("name=\\w[\\w.-]*|(client-)?jvm=.+|set=[^=]+=.*");
   private static final Pattern KEELMQ_OPTION =
-      Pattern.compile("home=.+|(sync|round-trip)-ms=\\d{1,3}");
+      Pattern.compile("home=.+|(sync|round-trip|standby)-ms=\\d{1,3}");
 
   static Contender parse(String text) {
     List<String> words = List.of(text.split(",", -1));
@@ -89,7 +91,8 @@ record Contender(
                     pair -> pair[0], pair -> pair[1], (earlier, later) -> later)),
         last(words, "home=").map(Path::of).map(Distribution::at),
         Integer.parseInt(last(words, "sync-ms=").orElse("0")),
-        Integer.parseInt(last(words, "round-trip-ms=").orElse("0")));
+        Integer.parseInt(last(words, "round-trip-ms=").orElse("0")),
+        last(words, "standby-ms=").map(Integer::valueOf));
   }
 
   private static Optional<String> last(List<String> words, String prefix) {

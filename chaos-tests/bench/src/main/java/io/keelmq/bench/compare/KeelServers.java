@@ -20,7 +20,7 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * Three brokers of KeelMQ and a name server.
+ * Three brokers of KeelMQ, perhaps a standby, and a name server.
  *
  * @param leader of the warm-up. Only this broker has compiled the code of a leader
  */
@@ -43,20 +43,35 @@ record KeelServers(LocalCluster cluster, List<Long> pids, Node leader) implement
             contender.syncMillis() > 0 ? Optional.of(SlowSyncBroker.class) : Optional.empty());
     var cluster = LocalCluster.create(options, new ClientBootstrap());
     if (contender.roundTripMillis() > 0) {
-      for (Node broker : cluster.brokers()) {
-        var relay =
-            Forwarder.open(
-                Node::raftPort, Duration.ofMillis(contender.roundTripMillis()).dividedBy(2));
-        relay.leadTo(List.of(broker), any -> true);
-        var settings = new HashMap<>(contender.settings());
-        settings.put("raft.advertised", relay.address());
-        cluster.install(broker, new Release(distribution, settings));
-      }
+      cluster
+          .brokers()
+          .forEach(broker -> delay(cluster, broker, contender, contender.roundTripMillis()));
     }
     cluster.start(DEADLINE);
     ClusterBench.awaitNewestLevel(cluster);
+    contender.standbyMillis().ifPresent(millis -> addStandby(cluster, contender, millis));
     return new KeelServers(
         cluster, cluster.nodes().stream().map(cluster::pid).toList(), cluster.leader());
+  }
+
+  /** Puts a relay in front of a broker's Raft port, and returns its address. */
+  private static String delay(LocalCluster cluster, Node broker, Contender contender, int millis) {
+    var relay = Forwarder.open(Node::raftPort, Duration.ofMillis(millis).dividedBy(2));
+    relay.leadTo(List.of(broker), any -> true);
+    var settings = new HashMap<>(contender.settings());
+    settings.put("raft.advertised", relay.address());
+    cluster.install(broker, new Release(contender.home().orElseGet(Distribution::find), settings));
+    return relay.address();
+  }
+
+  private static void addStandby(LocalCluster cluster, Contender contender, int millis) {
+    Node standby = cluster.addNode();
+    String raft = delay(cluster, standby, contender, millis);
+    cluster.startNode(standby);
+    try (var client = KeelClient.connect(cluster.endpoints())) {
+      client.admin().addReplica("g0", standby.id(), raft, standby.client().toString(), true);
+    }
+    cluster.awaitReady(cluster.nodes(), DEADLINE);
   }
 
   @Override
