@@ -105,7 +105,7 @@ interface Replica {
     ready: boolean;
     reason: string;
     term: number;
-
+    lagMillis?: number;
     appliedIndex: number;
     clientAddress: string;
     softwareVersion: string;

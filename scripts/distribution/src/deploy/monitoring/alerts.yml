@@ -33,6 +33,11 @@ groups:
         for: 2m
         labels: { severity: warning }
         annotations: { summary: "{{ $labels.instance }} is about a minute or more behind its group." }
+      - alert: KeelMQStandbyLags
+        expr: max by (instance) (keelmq_standby_lag_seconds) > 30
+        for: 2m
+        labels: { severity: warning }
+        annotations: { summary: "The standby {{ $labels.instance }} is more than 30 s behind. A disaster would lose that much." }
       - alert: KeelMQDiskLow
         expr: min by (instance) (keelmq_disk_free_bytes) < 10 * 2^30
         for: 5m

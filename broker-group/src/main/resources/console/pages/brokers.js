@@ -1,7 +1,7 @@
 // Replicas, name servers and elections.
 import { html } from "../lib/lit-html.js";
 import { ask, call, session } from "../api.js";
-import { count, size, time, words } from "../format.js";
+import { age, count, size, time, words } from "../format.js";
 import { action, dialog } from "../forms.js";
 import { alert, badge, card, findings, heading, pair } from "../parts.js";
 import { table } from "../table.js";
@@ -9,6 +9,12 @@ import { later } from "../later.js";
 import { processTable } from "./servers.js";
 
 const SHOWN_ELECTIONS = 30;
+
+const STANDBY_LAG = {
+  head: "Standby lag",
+  value: (/** @type {Replica} */ row) => row.status?.lagMillis ?? 0,
+  show: (/** @type {Replica} */ row) => age(row.status?.lagMillis ?? 0),
+};
 
 /** @type {Page} */
 export function brokers() {
@@ -92,6 +98,7 @@ function replicaTable(replicas) {
             : badge("warn", status.reason || "not ready"),
     },
     { head: "Entries behind", value: behind, show: (row) => (row.status ? count(behind(row)) : "–") },
+    ...(replicas.some((row) => row.status?.lagMillis !== undefined) ? [STANDBY_LAG] : []),
     {
       head: "Free disk",
       value: (row) => row.diskFreeBytes ?? 0,

@@ -44,8 +44,9 @@ public interface Membership {
    * The leader's reply to an {@link Arrival}.
    *
    * @param plan the current group, which includes the reporting replica with {@code incarnation}
+   * @param appliedIndex of the leader; 0 if it does not tell
    */
-  record Place(Plan plan, int incarnation) {}
+  record Place(Plan plan, int incarnation, long appliedIndex) {}
 
   /** The membership phase of a node. */
   enum Phase {
@@ -82,8 +83,8 @@ public interface Membership {
   Place place(Arrival arrival) throws Refused;
 
   /**
-   * Announces, promotes or retires a node. Fails with {@link Refused} if the group cannot be
-   * changed in this way at the moment.
+   * Announces, promotes, demotes or retires a node. Fails with {@link Refused} if the group cannot
+   * be changed in this way at the moment.
    *
    * @param force retire the node even if the remaining replicas are not a majority
    */

@@ -2,6 +2,7 @@ package io.keelmq.broker;
 
 import io.keelmq.broker.state.machine.Members.MemberRecord;
 import io.keelmq.broker.state.model.LevelRange;
+import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -217,6 +218,14 @@ public interface ReplicaControl {
   /** How long ago this replica last heard from a leader, or started; 0 if it leads. */
   default long leaderSilentMillis() {
     return 0;
+  }
+
+  /**
+   * A learner has everything that was acknowledged this long ago. Empty for a voter, and for a
+   * learner that has nothing yet.
+   */
+  default Optional<Duration> lag() {
+    return Optional.empty();
   }
 
   /** The membership of this replica and its group. */

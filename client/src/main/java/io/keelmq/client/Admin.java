@@ -28,6 +28,7 @@ import io.keelmq.v1.CreateConsumerGroupRequest;
 import io.keelmq.v1.CreateTopicRequest;
 import io.keelmq.v1.DeleteConsumerGroupRequest;
 import io.keelmq.v1.DeleteTopicRequest;
+import io.keelmq.v1.DemoteReplicaRequest;
 import io.keelmq.v1.DescribeServerRequest;
 import io.keelmq.v1.DrainBrokerGroupRequest;
 import io.keelmq.v1.FinishDeadLettersRequest;
@@ -606,6 +607,17 @@ public final class Admin {
         group,
         AdminGrpc.getPromoteReplicaMethod(),
         PromoteReplicaRequest.newBuilder()
+            .setOrigin(core.calls().newOrigin())
+            .setNode(node)
+            .build());
+  }
+
+  /** Makes a voter a standby, which keeps its data; {@link #replicas} shows when it is done. */
+  public void demoteReplica(String group, String node) {
+    change(
+        group,
+        AdminGrpc.getDemoteReplicaMethod(),
+        DemoteReplicaRequest.newBuilder()
             .setOrigin(core.calls().newOrigin())
             .setNode(node)
             .build());

@@ -169,8 +169,10 @@ final class BrokerGroupRegistry {
             layout -> {
               List<RegisteredBrokerGroup> having =
                   layout.groups().stream().flatMap(name -> group(name).stream()).toList();
+              RouteShaper.Place inner = forSdks(layout, having, false);
+              boolean hasOuter = having.stream().anyMatch(RegisteredBrokerGroup::hasOuterAddresses);
               return new TopicPlace(
-                  forSdks(layout, having, false), forSdks(layout, having, true), calls(having));
+                  inner, hasOuter ? forSdks(layout, having, true) : inner, calls(having));
             });
   }
 

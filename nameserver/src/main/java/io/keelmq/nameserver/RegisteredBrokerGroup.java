@@ -241,12 +241,16 @@ final class RegisteredBrokerGroup {
    * try the next address. A silent one is left out, because SDKs keep their connections to it.
    */
   RouteShaper.Group forSdks(boolean isOuter) {
-    if (isOuter && !outerAddresses.isEmpty()) {
+    if (isOuter && hasOuterAddresses()) {
       return withOwnAddresses().seenFromOutside(outerAddresses);
     }
     return stableAddress
         .map(address -> RouteShaper.Group.at(name, address))
         .orElseGet(this::withOwnAddresses);
+  }
+
+  boolean hasOuterAddresses() {
+    return !outerAddresses.isEmpty();
   }
 
   private RouteShaper.Group withOwnAddresses() {
@@ -300,6 +304,7 @@ final class RegisteredBrokerGroup {
   Stream<Callee> callees() {
     return replicas.entrySet().stream()
         .filter(entry -> entry.getValue().isPresent() && entry.getValue().isInitialized())
+        .filter(entry -> !onlyLearns(entry.getValue()))
         .map(
             entry ->
                 new Callee(
@@ -433,7 +438,9 @@ final class RegisteredBrokerGroup {
             .addAllRemovedGroups(removedGroups);
     replicas.forEach(
         (node, replica) -> {
-          if (replica.isPresent() || node.equals(leaderNode)) {
+          if (replica.isPresent() && onlyLearns(replica)) {
+            route.addLearners(routeOf(replica, withAppliedIndex));
+          } else if (replica.isPresent() || node.equals(leaderNode)) {
             route.addReplicas(routeOf(replica, withAppliedIndex));
           }
         });
@@ -447,6 +454,14 @@ final class RegisteredBrokerGroup {
                         .setOuterAddress(
                             outerAddresses.getOrDefault(voters.get(node).toString(), ""))));
     return route.addAllSilentNodes(leftOut).addAllDuplicateNodes(duplicates.among(replicas));
+  }
+
+  /** A voter that is being rebuilt is a learner too, but keeps its clients. */
+  private boolean onlyLearns(Replica replica) {
+    String node = replica.report().getNode();
+    return replica.report().getRole() == ReplicaRole.LEARNER
+        && !voters.containsKey(node)
+        && !node.equals(leaderNode);
   }
 
   private Stream<String> absentVoters() {

@@ -96,6 +96,17 @@ class BrokerGroupRegistryTest {
   }
 
   @Test
+  void offersClientsARebuiltVoterButNoOtherLearner() {
+    var script =
+        GroupScript.withVoters("n1", "n2", "n3")
+            .play("n1 LEADER 5 n1; n3 LEARNER 5 n1; n4 LEARNER 5 n1");
+
+    assertEquals("5 n1: n1 LEADER, n3 LEARNER", script.seen());
+    assertEquals("n4", script.registry.routes().get(0).getLearners(0).getNode());
+    assertEquals(2, script.registry.group("g0").orElseThrow().callees().count());
+  }
+
+  @Test
   void supersededLeaderIsNotReady() {
     var script = new GroupScript().play("n1 LEADER 5 n1; n2 LEADER 6 n2");
 

@@ -25,6 +25,8 @@ public interface ClusterRecovery {
    *     replica of the first group lacks
    * @param movingTopics those with a queue that was moving, which can leave a gap in a message
    *     group
+   * @param clusterId of the old cluster
+   * @param voters the client addresses of the group's old voters
    */
   record Survived(
       String brokerGroup,
@@ -32,10 +34,13 @@ public interface ClusterRecovery {
       long index,
       Instant time,
       long entriesLeftOut,
-      List<String> movingTopics) {
+      List<String> movingTopics,
+      String clusterId,
+      List<String> voters) {
 
     public Survived {
       movingTopics = List.copyOf(movingTopics);
+      voters = List.copyOf(voters);
     }
   }
 

@@ -5,6 +5,7 @@ import io.keelmq.v1.ReplicaRoute;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.stream.Stream;
 
 /** The routes as clients need them that come through an outer listener. Stateless. */
 public final class OuterRoutes {
@@ -18,7 +19,7 @@ public final class OuterRoutes {
       group.getAbsentVotersList().stream()
           .filter(voter -> !voter.getOuterAddress().isEmpty())
           .forEach(voter -> outer.putIfAbsent(voter.getClientAddress(), voter.getOuterAddress()));
-      group.getReplicasList().stream()
+      Stream.concat(group.getReplicasList().stream(), group.getLearnersList().stream())
           .filter(replica -> !replica.getOuterAddress().isEmpty())
           .forEach(replica -> outer.put(replica.getClientAddress(), replica.getOuterAddress()));
     }

@@ -203,10 +203,17 @@ public final class RouteTable {
     return addresses;
   }
 
-  /** The address that leads to any broker. Empty unless all known replicas have the same one. */
+  /**
+   * The address that leads to any broker. Empty unless all initialized replicas have the same one.
+   */
   public static Optional<String> stableAddressOf(BrokerGroupRoute group) {
     List<String> addresses =
-        group.getReplicasList().stream().map(ReplicaRoute::getStableAddress).distinct().toList();
+        group.getReplicasList().stream()
+            // An empty broker may be about to become a standby at another site.
+            .filter(replica -> replica.getRole() != ReplicaRole.UNINITIALIZED)
+            .map(ReplicaRoute::getStableAddress)
+            .distinct()
+            .toList();
     return addresses.size() == 1 && !addresses.get(0).isEmpty()
         ? Optional.of(addresses.get(0))
         : Optional.empty();

@@ -399,12 +399,22 @@ final class RaftMember {
     speeds.setVoters(others.stream().map(ReplicaIdentity::peerId).toList());
     List<Peer> peers = peers();
     peerWatch.observe(peers);
+    memory.standbys.set(group.roster.standbys());
+    memory.standbys.lag.isAnyBehind(folder.log()::bytesAfter);
     commands.proposer.slowDown(
-        memory.followers.isAnyBehind(folder.log()::bytesAfter)
-            || (snapshots.status().sending() && peers.stream().allMatch(Peer::alive)));
+        memory.followers.isAnyBehind(folder.log()::bytesAfter) || sendsSnapshotToVoter(peers));
     memory.measureLog(node);
     members.poll();
     snapshots.check();
+  }
+
+  /** A learner that is to become a voter counts too. */
+  private boolean sendsSnapshotToVoter(List<Peer> peers) {
+    List<Peer> voters =
+        peers.stream().filter(peer -> !memory.standbys.include(peer.peerId())).toList();
+    return snapshots.status().sending()
+        && voters.stream().allMatch(Peer::alive)
+        && voters.stream().anyMatch(peer -> Followers.needsSnapshot(node, peer.peerId()));
   }
 
   private final class Remedies implements Watchdog.Remedies {

@@ -369,6 +369,11 @@ public final class RaftReplica implements Replica, ReplicaControl {
   }
 
   @Override
+  public Optional<Duration> lag() {
+    return membership.lag();
+  }
+
+  @Override
   public long leaderSilentMillis() {
     return running().map(RaftMember::leaderSilentMillis).orElse(0L);
   }

@@ -1,5 +1,6 @@
 package io.keelmq.broker.replica;
 
+import io.keelmq.broker.ReplicaControl.Member;
 import io.keelmq.broker.ReplicaControl.Plan;
 import io.keelmq.broker.replica.datadir.SnapshotFile;
 import io.keelmq.broker.replica.datadir.UnsupportedLevelException;
@@ -71,7 +72,9 @@ record ReplayedBackup(Path folder, SavedCatalogue catalogue, Survived survived) 
               last,
               Instant.ofEpochMilli(state.applied().timeMillis()),
               stored - last,
-              movingTopics(view));
+              movingTopics(view),
+              plan.clusterId(),
+              plan.voters(view.members()).stream().map(Member::clientAddress).toList());
       manifest(replica, backup, survived).write(backup);
       return new ReplayedBackup(backup, SavedCatalogue.of(plan.brokerGroup(), view), survived);
     }

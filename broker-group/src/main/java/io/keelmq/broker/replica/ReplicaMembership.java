@@ -7,12 +7,14 @@ import io.keelmq.broker.ReplicaControl.Plan;
 import io.keelmq.broker.ReplicaControl.Refused;
 import io.keelmq.broker.replica.datadir.ReplicaIdentity;
 import io.keelmq.broker.replica.datadir.ReplicaIdentity.Stage;
+import io.keelmq.broker.replica.membership.LearnerLag;
 import io.keelmq.broker.replica.membership.MembershipDriver;
 import io.keelmq.broker.state.machine.Members.MemberRecord;
 import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.CommandOrigin;
 import io.keelmq.failpoint.Failpoint;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -41,6 +43,7 @@ final class ReplicaMembership implements Membership {
   private final Supplier<Optional<RaftMember>> running;
   private final ReplicaParts parts;
   private final Rejoin rejoin;
+  private final LearnerLag lag;
 
   /** Distinguishes this process from an earlier one that also had an empty folder. */
   private final long bootId;
@@ -61,12 +64,35 @@ final class ReplicaMembership implements Membership {
     this.running = running;
     this.parts = parts;
     this.rejoin = rejoin;
+    this.lag = new LearnerLag(options.nanos());
     this.bootId = options.wall().millis();
   }
 
   /** Why the replica is not in its group, if known. */
   Optional<String> note() {
     return note;
+  }
+
+  /**
+   * See {@link io.keelmq.broker.ReplicaControl#lag}. Until a learner has reached an answer of its
+   * leader, the age of its last entry counts.
+   */
+  Optional<Duration> lag() {
+    if (running.get().filter(member -> !member.votes()).isEmpty()) {
+      return Optional.empty();
+    }
+    long lastMillis = parts.view().applied().timeMillis();
+    return lag.at(storedIndex())
+        .or(
+            () ->
+                lastMillis == 0
+                    ? Optional.empty()
+                    : Optional.of(
+                        Duration.ofMillis(Math.max(0, options.wall().millis() - lastMillis))));
+  }
+
+  private long storedIndex() {
+    return Math.min(parts.view().applied().index(), folder.log().durableLast());
   }
 
   /** Called once a round by the timer. */
@@ -103,10 +129,14 @@ final class ReplicaMembership implements Membership {
     if (member.isEmpty()) {
       return Optional.empty();
     }
-    boolean joining = identity.get().wasGiven() && !member.get().votes();
-    if (!joining && !isLeaderless()) {
+    // A demoted voter may never learn that Raft has removed it.
+    boolean learns =
+        !member.get().votes()
+            || parts.view().member(options.node()).filter(MemberRecord::staysLearner).isPresent();
+    if (!learns && !isLeaderless()) {
       return Optional.empty();
     }
+    lag.asks();
     // Until the identity records that the log must exist, its entries do not count.
     long durable = identity.get().hasJoined() ? folder.log().durableLast() : 0;
     return Optional.of(
@@ -129,6 +159,7 @@ final class ReplicaMembership implements Membership {
       rejoin.as(place.plan());
       return;
     }
+    lag.answered(place.appliedIndex(), storedIndex());
     int own = identity.get().self().incarnation();
     if (place.incarnation() == own || identity.get().stage() == Stage.REPLACED) {
       return;
@@ -163,11 +194,14 @@ final class ReplicaMembership implements Membership {
   public Place place(Arrival arrival) throws Refused {
     ReplicaIdentity own = folder.identity().orElseThrow();
     String node = arrival.self().node();
+    long applied = parts.view().applied().index();
     Optional<MemberRecord> found = parts.view().member(node);
     if (found.isEmpty()) {
       // No member has joined or left since the group was created.
       return new Place(
-          own.plan(), own.member(node).map(Member::incarnation).orElse(arrival.incarnation()));
+          own.plan(),
+          own.member(node).map(Member::incarnation).orElse(arrival.incarnation()),
+          applied);
     }
     MemberRecord memberRecord = found.get();
     boolean overtaken =
@@ -190,7 +224,7 @@ final class ReplicaMembership implements Membership {
       }
     }
     return new Place(
-        new Plan(own.plan().clusterId(), own.plan().brokerGroup(), members), incarnation);
+        new Plan(own.plan().clusterId(), own.plan().brokerGroup(), members), incarnation, applied);
   }
 
   @Override

@@ -62,6 +62,16 @@ final class ReplicaMetrics {
         "1 while this replica leads its broker group",
         () -> replica.leadership().role() == Leadership.Role.LEADER ? 1 : 0);
     metrics.gauge("keelmq_term", "Raft term", () -> replica.leadership().term());
+    gauge(
+        "keelmq_standby_lag_seconds",
+        "a learner has all that was acknowledged this long ago; 0 on a voter",
+        member ->
+            member.votes()
+                ? 0
+                : replica
+                    .lag()
+                    .map(lag -> lag.toMillis() / MILLIS_PER_SECOND)
+                    .orElse(Double.POSITIVE_INFINITY));
     gauge("keelmq_committed_index", "last committed log index", RaftMember::committedIndex);
     gauge(
         "keelmq_applied_index",

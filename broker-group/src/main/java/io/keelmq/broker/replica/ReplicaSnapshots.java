@@ -20,9 +20,10 @@ import io.keelmq.broker.replica.snapshot.SnapshotTrigger;
 import io.keelmq.broker.replica.snapshot.Snapshots;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
-import java.util.stream.LongStream;
+import java.util.stream.Stream;
 
 /**
  * The snapshots of a running replica, and the retention that frees disk space with them. Both work
@@ -109,8 +110,11 @@ final class ReplicaSnapshots {
             options.snapshots().keptBytes(),
             group::isOwn,
             () ->
-                LongStream.concat(
-                        storage.oldestSent().stream(), raft.followers.catchingUpAfter().stream())
+                Stream.of(
+                        storage.oldestSent(),
+                        raft.followers.catchingUpAfter(),
+                        raft.standbys.lag.catchingUpAfter())
+                    .flatMapToLong(OptionalLong::stream)
                     .min(),
             disk::wantsSnapshot,
             known ->

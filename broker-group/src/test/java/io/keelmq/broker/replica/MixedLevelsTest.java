@@ -163,6 +163,7 @@ class MixedLevelsTest {
               place,
               new Command.MarkRetries("g", List.of(0L), true),
               new Command.SetLimits("topics", 300_000),
+              new Command.DemoteReplica("n9"),
               LiteScript.createTopic(0, 0),
               LiteScript.createGroup("lite", LiteBinding.to(LiteScript.TOPIC), 3),
               new Command.SubscribeNames(

@@ -138,6 +138,7 @@ public final class ClusterSurvey {
                     && other.getClusterId().equals(group.getClusterId()))
         .flatMap(other -> other.getReplicasList().stream())
         .forEach(replica -> routes.replace(replica.getNode(), replica));
+    group.getLearnersList().forEach(replica -> routes.put(replica.getNode(), replica));
     group.getReplicasList().forEach(replica -> routes.put(replica.getNode(), replica));
     List<AskedReplica> replicas =
         routes.values().stream()

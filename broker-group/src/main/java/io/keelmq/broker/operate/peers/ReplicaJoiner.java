@@ -60,7 +60,8 @@ public final class ReplicaJoiner implements Joiner {
                             member.getClientAddress()))
                 .toList());
     try {
-      membership.take(new Membership.Place(plan, response.getIncarnation()));
+      membership.take(
+          new Membership.Place(plan, response.getIncarnation(), response.getAppliedIndex()));
     } catch (Refused refused) {
       membership.notTaken(refused.getMessage());
     }

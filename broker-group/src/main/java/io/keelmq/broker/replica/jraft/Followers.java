@@ -26,6 +26,15 @@ public final class Followers {
     }
   }
 
+  /** Whether a member needs entries that the leader's log has forgotten. */
+  public static boolean needsSnapshot(Node leader, String member) {
+    ThreadId replicator =
+        JRaftInternals.replicators(leader).getReplicator(PeerId.parsePeer(member));
+    return replicator != null
+        && Replicator.getNextIndexUnsafe(replicator)
+            <= JRaftInternals.log(leader).getFirstLogIndex();
+  }
+
   /**
    * Makes a leader replicate to all members, each as soon as it can be reached. When a transfer
    * begins, JRaft forgets the members that it has not reached since its election

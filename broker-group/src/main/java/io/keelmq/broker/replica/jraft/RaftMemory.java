@@ -8,6 +8,7 @@ import io.keelmq.broker.memory.MemoryShare;
 import io.keelmq.broker.memory.MemoryUse;
 import io.keelmq.broker.replica.replication.FollowerLag;
 import java.util.OptionalInt;
+import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 
 /**
@@ -16,7 +17,8 @@ import java.util.function.Supplier;
  * <p>JRaft limits the requests in flight to a follower by their number, but a request may have ten
  * times its usual size. JRaft reads that limit before each request, so the value returned here
  * depends on the bytes in flight ({@link RaftTransport} counts them). One request to each follower
- * is always allowed, so that a slow follower does not keep entries from the others.
+ * is always allowed, so that a slow follower does not keep entries from the others. {@link
+ * Standbys} have a pipeline of their own.
  */
 public final class RaftMemory extends RaftOptions {
 
@@ -41,11 +43,14 @@ public final class RaftMemory extends RaftOptions {
   /** Here, because the transport knows a node only by its options. */
   public final FollowerLag followers = new FollowerLag();
 
+  public final Standbys standbys = new Standbys();
+
   private final MemoryShare log;
   private final MemoryShare replication;
   private final MemoryShare snapshots;
 
   volatile Supplier<OptionalInt> unhandledAnswers = OptionalInt::empty;
+  volatile BooleanSupplier servesStandby = () -> false;
 
   public RaftMemory(MemoryBudget budget) {
     this.log = budget.share(MemoryUse.RAFT_LOG);
@@ -59,6 +64,7 @@ public final class RaftMemory extends RaftOptions {
   /** Call this before the node is initialized. */
   public void limitReplicatorsOf(Node node) {
     unhandledAnswers = () -> JRaftInternals.unhandledAnswers(node);
+    servesStandby = () -> standbys.haveReplicatorOnThisThread(node);
   }
 
   /**
@@ -69,8 +75,10 @@ public final class RaftMemory extends RaftOptions {
    */
   @Override
   public int getMaxReplicatorInflightMsgs() {
-    boolean enough =
-        replication.usedBytes() > (long) COPIES * PIPELINE_BYTES || replication.isFull();
+    long toStandbys = standbys.bytesInFlight.get();
+    long inFlight =
+        servesStandby.getAsBoolean() ? toStandbys : replication.usedBytes() - toStandbys;
+    boolean enough = inFlight > (long) COPIES * PIPELINE_BYTES || replication.isFull();
     return enough
         ? Math.min(INFLIGHT_APPENDS, unhandledAnswers.get().orElse(INFLIGHT_APPENDS))
         : INFLIGHT_APPENDS;

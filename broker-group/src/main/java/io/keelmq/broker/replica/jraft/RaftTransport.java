@@ -253,11 +253,50 @@ public final class RaftTransport extends BoltRaftRpcFactory {
                     done,
                     entries.getPeerId(),
                     entries.getPrevLogIndex() + entries.getEntriesCount());
-        return new Counted(noted, memory.replication(), bytes);
+        return new Counted(
+            noted, memory.replication(), bytes, memory.standbys.include(entries.getPeerId()));
       } else if (request instanceof GetFileRequest piece) {
-        return new Counted(done, memory.snapshots(), RaftMemory.COPIES * memory.pieceBytes(piece));
+        return new Counted(
+            done, memory.snapshots(), RaftMemory.COPIES * memory.pieceBytes(piece), false);
       }
       return done;
+    }
+
+    /** Counts the bytes of a request until it is answered or JRaft gives it up. */
+    private final class Counted implements InvokeCallback {
+      private final InvokeCallback done;
+      private final MemoryShare share;
+      private final long bytes;
+      private final boolean isToStandby;
+      private final AtomicBoolean released = new AtomicBoolean();
+
+      Counted(InvokeCallback done, MemoryShare share, long bytes, boolean isToStandby) {
+        this.done = done;
+        this.share = share;
+        this.bytes = bytes;
+        this.isToStandby = isToStandby;
+        share.acquire(bytes);
+        memory.standbys.bytesInFlight.addAndGet(isToStandby ? bytes : 0);
+      }
+
+      void release() {
+        if (released.compareAndSet(false, true)) {
+          memory.standbys.bytesInFlight.addAndGet(isToStandby ? -bytes : 0);
+          share.release(bytes);
+        }
+      }
+
+      @Override
+      public void complete(Object result, Throwable failure) {
+        // Released first: the callback sends the next requests, if memory is available.
+        release();
+        done.complete(result, failure);
+      }
+
+      @Override
+      public Executor executor() {
+        return done.executor();
+      }
     }
 
     /**
@@ -281,7 +320,8 @@ public final class RaftTransport extends BoltRaftRpcFactory {
       public void complete(Object result, Throwable failure) {
         boolean stored = result instanceof AppendEntriesResponse answer && answer.getSuccess();
         if (stored) {
-          memory.followers.stored(peer, lastIndex);
+          (memory.standbys.include(peer) ? memory.standbys.lag : memory.followers)
+              .stored(peer, lastIndex);
           node.speeds.measured(peer, node.nanos.getAsLong() - sentNanos);
           node.readers.answered(peer, (AppendEntriesResponse) result);
         }
@@ -337,39 +377,6 @@ public final class RaftTransport extends BoltRaftRpcFactory {
       } else {
         done.complete(result, failure);
       }
-    }
-
-    @Override
-    public Executor executor() {
-      return done.executor();
-    }
-  }
-
-  /** Counts the bytes of a request until it is answered or JRaft gives it up. */
-  private static final class Counted implements InvokeCallback {
-    private final InvokeCallback done;
-    private final MemoryShare share;
-    private final long bytes;
-    private final AtomicBoolean released = new AtomicBoolean();
-
-    Counted(InvokeCallback done, MemoryShare share, long bytes) {
-      this.done = done;
-      this.share = share;
-      this.bytes = bytes;
-      share.acquire(bytes);
-    }
-
-    void release() {
-      if (released.compareAndSet(false, true)) {
-        share.release(bytes);
-      }
-    }
-
-    @Override
-    public void complete(Object result, Throwable failure) {
-      // Released first: the callback sends the next requests, if memory is available.
-      release();
-      done.complete(result, failure);
     }
 
     @Override

@@ -199,17 +199,20 @@ public final class MembershipDriver {
     if (!leads(done)) {
       return;
     }
+    Optional<Refused> loss = Optional.empty();
     if (change instanceof Command.RetireReplica retire && !force) {
-      Optional<Refused> loss = lossOfMajority(retire.node());
-      if (loss.isPresent()) {
-        done.completeExceptionally(loss.get());
-        return;
-      }
+      loss = lossOfMajority(retire.node(), "Bring the others back first, or use --force");
+    } else if (change instanceof Command.DemoteReplica demote) {
+      loss = lossOfMajority(demote.node(), "Bring the others back first");
+    }
+    if (loss.isPresent()) {
+      done.completeExceptionally(loss.get());
+      return;
     }
     recorded(done, () -> propose(Optional.of(origin), change, done::complete));
   }
 
-  private Optional<Refused> lossOfMajority(String leaving) {
+  private Optional<Refused> lossOfMajority(String leaving, String advice) {
     Optional<Member> member = roster.voter(leaving);
     if (member.isEmpty()) {
       return Optional.empty();
@@ -227,8 +230,8 @@ public final class MembershipDriver {
     return Optional.of(
         new Refused(
             Refused.Reason.PRECONDITION,
-            "without %s the group has %d voters, of which %d answer: no majority. Bring the others back first, or use --force"
-                .formatted(leaving, left.size(), alive)));
+            "without %s the group has %d voters, of which %d answer: no majority. %s"
+                .formatted(leaving, left.size(), alive, advice)));
   }
 
   /** Makes sure that the initial members are in the rows, then runs {@code next}. */

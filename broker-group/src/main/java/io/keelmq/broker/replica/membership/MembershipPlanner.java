@@ -19,6 +19,8 @@ import java.util.Optional;
  * it is removed as a learner, because Raft cannot turn a learner into a voter in one change. Then
  * it becomes a voter and replaces its former incarnation, in one change. Last, the rows are
  * updated.
+ *
+ * <p>A demoted voter takes the steps of one that is removed, and then joins again as a learner.
  */
 final class MembershipPlanner {
 
@@ -67,7 +69,7 @@ final class MembershipPlanner {
       List<MemberRecord> memberRecords, RaftGroup raft, Map<String, Heard> heard) {
     for (MemberRecord memberRecord : memberRecords) {
       Optional<Step> step =
-          memberRecord.leaving()
+          memberRecord.leaving() || memberRecord.demoted()
               ? leave(memberRecord, raft)
               : memberRecord.joining() == 0
                   ? strayLearner(memberRecord, raft)

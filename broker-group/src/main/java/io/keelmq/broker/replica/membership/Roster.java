@@ -49,6 +49,14 @@ public final class Roster {
     return voters().stream().filter(member -> member.node().equals(node)).findFirst();
   }
 
+  /** The learners that stay learners. */
+  public List<PeerId> standbys() {
+    return state.members().stream()
+        .filter(member -> member.staysLearner() && member.joining() != 0)
+        .map(member -> MembershipPlanner.peer(member, member.joining()))
+        .toList();
+  }
+
   /** The voters, each with its voting incarnation. */
   public List<Member> voters() {
     return identity.plan().voters(state.members());

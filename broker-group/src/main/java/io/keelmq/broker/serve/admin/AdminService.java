@@ -44,6 +44,8 @@ import io.keelmq.v1.DeleteConsumerGroupRequest;
 import io.keelmq.v1.DeleteConsumerGroupResponse;
 import io.keelmq.v1.DeleteTopicRequest;
 import io.keelmq.v1.DeleteTopicResponse;
+import io.keelmq.v1.DemoteReplicaRequest;
+import io.keelmq.v1.DemoteReplicaResponse;
 import io.keelmq.v1.DescribeConsumerGroupRequest;
 import io.keelmq.v1.DescribeTopicRequest;
 import io.keelmq.v1.DrainBrokerGroupRequest;
@@ -562,6 +564,23 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
                 new Command.PromoteReplica(request.getNode()),
                 false,
                 PromoteReplicaResponse.getDefaultInstance()));
+  }
+
+  @Override
+  public void demoteReplica(
+      DemoteReplicaRequest request, StreamObserver<DemoteReplicaResponse> caller) {
+    Origin origin = changes.name(request.getOrigin());
+    change(
+        caller,
+        MembershipCalls.node(request.getNode()),
+        AdminGrpc.getDemoteReplicaMethod(),
+        request.toBuilder().setOrigin(origin).build(),
+        () ->
+            membershipCalls.change(
+                origin,
+                new Command.DemoteReplica(request.getNode()),
+                false,
+                DemoteReplicaResponse.getDefaultInstance()));
   }
 
   @Override

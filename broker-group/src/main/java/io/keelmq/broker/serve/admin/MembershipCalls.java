@@ -76,6 +76,7 @@ final class MembershipCalls {
           JoinReplicaResponse.newBuilder()
               .setPlan(ReplicaCalls.plan(place.plan()))
               .setIncarnation(place.incarnation())
+              .setAppliedIndex(place.appliedIndex())
               .build());
     } catch (Refused refused) {
       return new LeaderCall.Answer.Refused<>(ReplicaCalls.refusal(refused));

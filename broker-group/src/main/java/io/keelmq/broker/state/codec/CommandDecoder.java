@@ -147,6 +147,7 @@ final class CommandDecoder {
           JOIN_REPLICA,
           ANNOUNCE_REPLICA,
           PROMOTE_REPLICA,
+          DEMOTE_REPLICA,
           RETIRE_REPLICA,
           REPLICA_VOTES,
           REPLICA_LEFT ->

@@ -3,6 +3,7 @@ package io.keelmq.broker.state.codec;
 import com.google.protobuf.Message;
 import io.keelmq.broker.state.model.Command;
 import io.keelmq.v1.log.AnnounceReplica;
+import io.keelmq.v1.log.DemoteReplica;
 import io.keelmq.v1.log.JoinReplica;
 import io.keelmq.v1.log.LogCommand;
 import io.keelmq.v1.log.PromoteReplica;
@@ -36,6 +37,8 @@ final class MembershipCodec {
               .setStaysLearner(announce.staysLearner()));
     } else if (command instanceof Command.PromoteReplica promote) {
       log.setPromoteReplica(PromoteReplica.newBuilder().setNode(promote.node()));
+    } else if (command instanceof Command.DemoteReplica demote) {
+      log.setDemoteReplica(DemoteReplica.newBuilder().setNode(demote.node()));
     } else if (command instanceof Command.RetireReplica retire) {
       log.setRetireReplica(RetireReplica.newBuilder().setNode(retire.node()));
     } else if (command instanceof Command.ReplicaVotes votes) {
@@ -84,6 +87,8 @@ final class MembershipCodec {
       }
       case PROMOTE_REPLICA ->
           new Command.PromoteReplica(known(index, log.getPromoteReplica()).getNode());
+      case DEMOTE_REPLICA ->
+          new Command.DemoteReplica(known(index, log.getDemoteReplica()).getNode());
       case RETIRE_REPLICA ->
           new Command.RetireReplica(known(index, log.getRetireReplica()).getNode());
       case REPLICA_VOTES -> {

@@ -71,9 +71,20 @@ public final class Members {
           node, raftAddress, clientAddress, voting, joining, bootId, stays, leaving);
     }
 
+    /** A replacement that is already joining takes the place of the demoted voter. */
+    MemberRecord withoutVote() {
+      int learner = joining == 0 ? voting : joining;
+      return new MemberRecord(node, raftAddress, clientAddress, 0, learner, bootId, true, leaving);
+    }
+
     MemberRecord withLeaving() {
       return new MemberRecord(
           node, raftAddress, clientAddress, voting, joining, bootId, staysLearner, true);
+    }
+
+    /** Whether the node is to stay a learner, but Raft may still count its vote. */
+    public boolean demoted() {
+      return voting != 0 && staysLearner;
     }
 
     /** Whether the node was added, but its replica has not joined yet. */
@@ -87,6 +98,9 @@ public final class Members {
     public Optional<String> underWay() {
       if (leaving) {
         return Optional.of(node + " is being removed");
+      }
+      if (demoted()) {
+        return Optional.of(node + " is becoming a standby");
       }
       if (announced()) {
         return Optional.of(node + " was added and has not come yet");
@@ -140,6 +154,8 @@ public final class Members {
       return announce(announce);
     } else if (command instanceof Command.PromoteReplica promote) {
       return promote(promote.node());
+    } else if (command instanceof Command.DemoteReplica demote) {
+      return demote(demote.node());
     } else if (command instanceof Command.RetireReplica retire) {
       return retire(retire.node());
     } else if (command instanceof Command.ReplicaVotes votes) {
@@ -272,8 +288,8 @@ public final class Members {
     if (found.isEmpty()) {
       return noMember(node);
     }
-    if (found.get().leaving()) {
-      return refused(node + " is being removed");
+    if (found.get().leaving() || found.get().demoted()) {
+      return refused(found.get().underWay().orElseThrow());
     }
     if (!found.get().staysLearner()) {
       return Outcome.of(new Reply.Done());
@@ -286,6 +302,40 @@ public final class Members {
     return changed();
   }
 
+  private Outcome demote(String node) {
+    Optional<MemberRecord> found = find(tables, node);
+    if (found.isEmpty()) {
+      return noMember(node);
+    }
+    if (found.get().staysLearner()) {
+      return Outcome.of(new Reply.Done());
+    }
+    return found
+        .get()
+        .underWay()
+        .map(Members::refused)
+        .or(() -> obstacleToLeaving(node))
+        .orElseGet(
+            () -> {
+              put(found.get().withStaysLearner(true));
+              return changed();
+            });
+  }
+
+  /** Why a node cannot give up its vote. */
+  private Optional<Outcome> obstacleToLeaving(String node) {
+    List<MemberRecord> memberRecords = all(tables);
+    boolean hasOtherVoter =
+        memberRecords.stream().anyMatch(other -> other.voting() != 0 && !other.node().equals(node));
+    return otherUnderWay(memberRecords, node)
+        .or(
+            () ->
+                hasOtherVoter
+                    ? Optional.empty()
+                    : Optional.of(
+                        refused(node + " is the only voter: a group cannot be without one")));
+  }
+
   private Outcome retire(String node) {
     Optional<MemberRecord> found = find(tables, node);
     if (found.isEmpty()) {
@@ -294,15 +344,9 @@ public final class Members {
     if (found.get().leaving()) {
       return Outcome.of(new Reply.Done());
     }
-    List<MemberRecord> memberRecords = all(tables);
-    Optional<Outcome> running = otherUnderWay(memberRecords, node);
-    if (running.isPresent()) {
-      return running.get();
-    }
-    if (memberRecords.stream()
-        .noneMatch(
-            memberRecord -> memberRecord.voting() != 0 && !memberRecord.node().equals(node))) {
-      return refused(node + " is the only voter: a group cannot be without one");
+    Optional<Outcome> obstacle = obstacleToLeaving(node);
+    if (obstacle.isPresent()) {
+      return obstacle.get();
     }
     put(found.get().withLeaving());
     return changed();
@@ -322,6 +366,10 @@ public final class Members {
     Optional<MemberRecord> found = find(tables, command.node());
     if (found.isPresent() && found.get().leaving()) {
       tables.delete(Table.CATALOG, Keys.member(command.node()));
+      return changed();
+    }
+    if (found.isPresent() && found.get().demoted()) {
+      put(found.get().withoutVote());
       return changed();
     }
     if (found.isEmpty()

@@ -1974,6 +1974,15 @@ public sealed interface Command {
   /** Makes a voter of a learner that was added to stay a learner. */
   record PromoteReplica(String node) implements Membership {}
 
+  /** Starts to make a voter a learner that stays one, under the same incarnation. */
+  record DemoteReplica(String node) implements Membership {
+
+    @Override
+    public int neededLevel() {
+      return Feature.DEMOTED_VOTERS.level();
+    }
+  }
+
   /** Starts the removal of a node. */
   record RetireReplica(String node) implements Membership {}
 
@@ -1981,8 +1990,8 @@ public sealed interface Command {
   record ReplicaVotes(String node, int incarnation) implements Membership {}
 
   /**
-   * Raft's configuration does not contain a node that is being removed, or an incarnation that was
-   * not used.
+   * Raft's configuration does not contain a node that is being removed or demoted, or an
+   * incarnation that was not used.
    */
   record ReplicaLeft(String node, int incarnation) implements Membership {}
 }

@@ -128,7 +128,10 @@ public enum Feature {
   /**
    * A topic can store equal Remoting sends once, and broker groups find the sends of each other.
    */
-  DEDUPLICATED_TOPICS(6);
+  DEDUPLICATED_TOPICS(6),
+
+  /** A voter can become a learner that stays one. */
+  DEMOTED_VOTERS(6);
 
   private final int level;
 

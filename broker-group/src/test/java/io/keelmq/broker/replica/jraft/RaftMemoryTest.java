@@ -35,6 +35,21 @@ class RaftMemoryTest {
   }
 
   @Test
+  void votersAndStandbysDoNotFillThePipelineOfEachOther() {
+    long pipeline = (long) RaftMemory.COPIES * RaftMemory.PIPELINE_BYTES + 1;
+    replication.acquire(pipeline);
+    assertEquals(0, limitOfReplicator(0));
+    memory.servesStandby = () -> true;
+    assertEquals(RaftMemory.INFLIGHT_APPENDS, limitOfReplicator(0));
+
+    memory.standbys.bytesInFlight.set(pipeline);
+
+    assertEquals(0, limitOfReplicator(0));
+    memory.servesStandby = () -> false;
+    assertEquals(RaftMemory.INFLIGHT_APPENDS, limitOfReplicator(0));
+  }
+
+  @Test
   void keepsTheBoundForAnswersOutOfOrder() {
     replication.acquire(replication.limitBytes());
 

@@ -71,6 +71,23 @@ class MembershipPlannerTest {
   }
 
   @Test
+  void takesADemotedVoterOutBeforeItLearns() {
+    var demoted = new MemberRecord("n3", "h:3", "c:3", 300, 0, 0, true, false);
+    var learns = new MemberRecord("n3", "h:3", "c:3", 0, 300, 0, true, false);
+    var without = group(List.of(A, B), List.of());
+
+    assertEquals(
+        Optional.of(new Step.ChangePeers(List.of(A, B))),
+        next(memberRecords(demoted), group(List.of(A, B, OLD), List.of()), null));
+    assertEquals(
+        Optional.of(new Step.Propose(new Command.ReplicaLeft("n3", 0))),
+        next(memberRecords(demoted), without, null));
+    assertEquals(
+        Optional.of(new Step.AddLearner(OLD)),
+        next(memberRecords(learns), without, new Heard(300, true)));
+  }
+
+  @Test
   void makesALearnerAgainOfOneThatFellBehindBetweenTheTwoChanges() {
     assertEquals(
         Optional.of(new Step.AddLearner(NEW)),

@@ -280,6 +280,7 @@ class LogEntryBytesTest {
           new Command.JoinReplica("n1", "h:1", "h:2", -7),
           new Command.AnnounceReplica("n4", "h:1", "h:2", true),
           new Command.PromoteReplica("n4"),
+          new Command.DemoteReplica("n4"),
           new Command.RetireReplica("n4"),
           new Command.ReplicaVotes("n4", 1_000_000_000),
           new Command.ReplicaLeft("n4", 0),

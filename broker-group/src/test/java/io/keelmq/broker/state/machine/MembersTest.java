@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.Command.AnnounceReplica;
+import io.keelmq.broker.state.model.Command.DemoteReplica;
 import io.keelmq.broker.state.model.Command.Founder;
 import io.keelmq.broker.state.model.Command.JoinReplica;
 import io.keelmq.broker.state.model.Command.PromoteReplica;
@@ -152,6 +153,40 @@ class MembersTest {
     assertTrue(memberRecord("n4").underWay().isPresent());
     expectRejected(Rejection.MEMBERSHIP, script.apply(new PromoteReplica("n9")));
     expect(Reply.Done.class, script.apply(new PromoteReplica("n1")));
+  }
+
+  @Test
+  void demotesAVoterUnderItsIncarnation() {
+    script.raised().apply(founders(2));
+
+    expect(Reply.Done.class, script.apply(new DemoteReplica("n1")));
+    expect(Reply.Done.class, script.apply(new DemoteReplica("n1")));
+    assertEquals(FIRST + 1, memberRecord("n1").voting());
+    expectRejected(Rejection.MEMBERSHIP, script.apply(new PromoteReplica("n1")));
+    expectRejected(Rejection.MEMBERSHIP, script.apply(new DemoteReplica("n2")));
+    script.apply(new ReplicaLeft("n1", 0));
+
+    assertEquals(
+        new Members.MemberRecord("n1", "h:10911", "h:8081", 0, FIRST + 1, 0, true, false),
+        memberRecord("n1"));
+    expectRejected(Rejection.MEMBERSHIP, script.apply(new DemoteReplica("n2")));
+    expectRejected(Rejection.MEMBERSHIP, script.apply(new DemoteReplica("n9")));
+    expect(Reply.Done.class, script.apply(new PromoteReplica("n1")));
+  }
+
+  @Test
+  void aVoterThatLosesItsDiskWhileItIsDemotedLearnsUnderTheNewIncarnation() {
+    script.raised().apply(founders(3));
+    script.apply(join("n2", 1));
+    expectRejected(Rejection.MEMBERSHIP, script.apply(new DemoteReplica("n2")));
+    script.apply(new ReplicaVotes("n2", FIRST + 4));
+
+    script.apply(new DemoteReplica("n2"));
+    script.apply(join("n2", 2));
+    script.apply(new ReplicaLeft("n2", 0));
+
+    assertEquals(0, memberRecord("n2").voting());
+    assertEquals(FIRST + 5, memberRecord("n2").joining());
   }
 
   @Test

@@ -253,6 +253,18 @@ public final class FakeTopology implements Topology {
   }
 
   @Override
+  public void demote(String group, String node) {
+    members.computeIfPresent(
+        node,
+        (name, member) ->
+            member.toBuilder()
+                .setStage(MemberStage.CATCHING_UP)
+                .setIncarnation(0)
+                .setStaysLearner(true)
+                .build());
+  }
+
+  @Override
   public List<GroupReplica> members(String group) {
     return List.copyOf(members.values());
   }

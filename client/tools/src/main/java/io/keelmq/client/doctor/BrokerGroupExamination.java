@@ -91,6 +91,7 @@ final class BrokerGroupExamination {
     members();
     group.replicas().forEach(this::replica);
     lags();
+    findings.addAll(StandbyExamination.lags(group));
     findings.addAll(new RowExamination(name, Voters.of(group), reported).findings());
     return findings;
   }
@@ -119,14 +120,16 @@ final class BrokerGroupExamination {
     Set<String> leaders = new TreeSet<>();
     byTerm.values().forEach(leaders::addAll);
     if (leaders.isEmpty() && unreachableLeader.isEmpty()) {
-      int known = Math.max(Voters.of(group).size(), group.replicas().size());
+      Set<String> standbys = StandbyExamination.standbys(group);
+      int known = Math.max(Voters.of(group).size(), group.replicas().size() - standbys.size());
+      long answering = reported.stream().filter(each -> !standbys.contains(each.getNode())).count();
       findings.add(
           Finding.critical(
               Kind.NO_LEADER,
               name,
               "has no leader, so messages cannot be sent: %d of %d known replicas answer"
-                  .formatted(reported.size(), known),
-              2 * reported.size() > known
+                  .formatted(answering, known),
+              2 * answering > known
                   ? "a majority runs: check the network between their raft addresses, and read their logs"
                   : "start stopped brokers, or repair the network to them, until a majority is connected"));
     } else if (leaders.size() > 1) {
@@ -159,17 +162,15 @@ final class BrokerGroupExamination {
                   "start its broker; if it runs, repair the network to its machine"));
     }
     for (GroupReplica member : group.members()) {
-      if (member.getStage() != MemberStage.VOTER) {
+      if (member.getStage() != MemberStage.VOTER && !StandbyExamination.isStandby(member)) {
         findings.add(
             Finding.note(
                 Kind.MEMBER_CHANGES,
                 member.getNode(),
                 "has membership stage " + member.getStage().name().toLowerCase(Locale.ROOT),
-                member.getStaysLearner()
-                    ? "nothing, or make it a voter: keelmq cluster promote " + member.getNode()
-                    : member.getStage() == MemberStage.ANNOUNCED
-                        ? "start its broker with an empty data folder"
-                        : "nothing: it completes automatically"));
+                member.getStage() == MemberStage.ANNOUNCED
+                    ? "start its broker with an empty data folder"
+                    : "nothing: it completes automatically"));
       }
     }
   }
@@ -252,7 +253,8 @@ final class BrokerGroupExamination {
     long committed = reported.stream().mapToLong(ReplicaStatus::getCommittedIndex).max().orElse(0);
     for (ReplicaStatus status : reported) {
       long lag = committed - status.getAppliedIndex();
-      if (lag > MAX_LAG_ENTRIES && !status.getSnapshotInstalling()) {
+      boolean isStandby = StandbyExamination.standbys(group).contains(status.getNode());
+      if (lag > MAX_LAG_ENTRIES && !status.getSnapshotInstalling() && !isStandby) {
         findings.add(
             Finding.warning(
                 Kind.REPLICA_LAGS,

@@ -92,7 +92,9 @@ public record Finding(Severity severity, Kind kind, String subject, String found
     NOT_SERVED,
     REQUEST_REFUSED,
     LIMIT_NEAR,
-    LIMIT_REACHED
+    LIMIT_REACHED,
+    STANDBY_LAGS,
+    STANDBY_MISSING
   }
 
   static Finding critical(Kind kind, String subject, String found, String action) {

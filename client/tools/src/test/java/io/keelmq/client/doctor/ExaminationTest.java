@@ -4,6 +4,8 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.keelmq.client.ClusterStatus;
+import io.keelmq.client.ClusterStatus.GroupState;
 import io.keelmq.client.Unavailable;
 import io.keelmq.client.doctor.Finding.Kind;
 import io.keelmq.client.doctor.Finding.Severity;
@@ -292,6 +294,43 @@ class ExaminationTest {
     cluster.members.get("n3").setStage(MemberStage.CATCHING_UP).setIncarnation(0);
 
     only(cluster, Severity.NOTE, Kind.MEMBER_CHANGES, "n3");
+  }
+
+  @Test
+  void standbyThatLagsOrHasNoData() {
+    cluster
+        .members
+        .get("n3")
+        .setStage(MemberStage.CATCHING_UP)
+        .setIncarnation(0)
+        .setStaysLearner(true);
+    only(cluster, Severity.WARNING, Kind.STANDBY_LAGS, "n3");
+
+    cluster.statuses.get("n3").setLagMillis(30_000);
+    only(cluster, Severity.NOTE, Kind.MEMBER_CHANGES, "n3");
+
+    cluster.statuses.get("n3").setLagMillis(30_001);
+    assertEquals(
+        "is a standby, at most 31 s behind",
+        only(cluster, Severity.WARNING, Kind.STANDBY_LAGS, "n3").found());
+  }
+
+  @Test
+  void groupWithoutTheStandbyOfAnother() {
+    GroupState without = cluster.observationOfTwoGroups().status().groups().get(1);
+    cluster
+        .members
+        .get("n3")
+        .setStage(MemberStage.CATCHING_UP)
+        .setIncarnation(0)
+        .setStaysLearner(true);
+    GroupState with = cluster.observation().status().groups().get(0);
+
+    List<Finding> found =
+        StandbyExamination.missing(new ClusterStatus(List.of(), List.of(with, without)));
+
+    assertEquals(List.of("g1"), found.stream().map(Finding::subject).toList());
+    FOUND.add(found.get(0).kind());
   }
 
   @Test

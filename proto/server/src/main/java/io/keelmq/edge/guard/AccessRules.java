@@ -276,6 +276,7 @@ public final class AccessRules {
         AdminGrpc.getAddReplicaMethod(),
         AdminGrpc.getRemoveReplicaMethod(),
         AdminGrpc.getPromoteReplicaMethod(),
+        AdminGrpc.getDemoteReplicaMethod(),
         AdminGrpc.getAddBrokerGroupMethod(),
         AdminGrpc.getRemoveBrokerGroupMethod(),
         AdminGrpc.getHostGroupMethod());

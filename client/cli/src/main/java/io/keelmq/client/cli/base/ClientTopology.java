@@ -98,6 +98,11 @@ record ClientTopology(KeelClient client, Admin admin) implements Topology {
   }
 
   @Override
+  public void demote(String group, String node) {
+    admin.demoteReplica(group, node);
+  }
+
+  @Override
   public List<GroupReplica> members(String group) {
     return admin.replicas(group);
   }

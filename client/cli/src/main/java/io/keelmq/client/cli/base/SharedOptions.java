@@ -5,8 +5,10 @@ import io.keelmq.common.Json;
 import io.keelmq.tls.ClientTls;
 import java.time.Duration;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.function.Supplier;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.ScopeType;
 
@@ -153,13 +155,22 @@ public abstract class SharedOptions {
   }
 
   public Session connect() {
+    return connect(this::endpoints);
+  }
+
+  /** Connects to other servers than those of {@code --endpoints}, as the same user. */
+  public Session connectTo(List<String> servers) {
+    return connect(() -> String.join(",", servers));
+  }
+
+  private Session connect(Supplier<String> endpoints) {
     if (timeout.isZero()) {
       throw CliError.usage("--timeout 0: give a time above zero, e.g. 10s");
     }
     useProfile();
     setUser();
     try {
-      return connector.connect(endpoints(), timeout);
+      return connector.connect(endpoints.get(), timeout);
     } catch (IllegalArgumentException e) {
       throw CliError.usage(e.getMessage() + ": give --endpoints HOST:PORT,HOST:PORT");
     }

@@ -67,6 +67,8 @@ public interface Topology {
 
   void promote(String group, String node);
 
+  void demote(String group, String node);
+
   /** Ordered by node. */
   List<GroupReplica> members(String group);
 

@@ -134,6 +134,7 @@ final class BrokerGroupsCommand extends CliCommand {
       return withCluster(
           cluster -> {
             BrokerGroup added = cluster.topology().create(group, nodes, replicas, wait);
+            StandbyCommand.extendTo(cluster, group, wait);
             out()
                 .line(
                     json()

@@ -38,6 +38,8 @@ import picocli.CommandLine.Option;
       MemberChangeCommand.Add.class,
       MemberChangeCommand.Remove.class,
       MemberChangeCommand.Promote.class,
+      StandbyCommand.class,
+      SwitchCommand.class,
       ReplaceCommand.class,
       RebuildCommand.class,
       RecoverCommand.class,

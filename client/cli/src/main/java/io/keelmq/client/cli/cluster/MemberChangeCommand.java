@@ -42,8 +42,12 @@ abstract class MemberChangeCommand extends CliCommand {
    * Polls a group until the node is in the wanted state. Returns empty if the node is not a member.
    * With a wait of zero, returns the current state.
    */
-  Optional<GroupReplica> await(
-      Session cluster, String group, Duration wait, Predicate<Optional<GroupReplica>> done) {
+  static Optional<GroupReplica> await(
+      Session cluster,
+      String group,
+      String node,
+      Duration wait,
+      Predicate<Optional<GroupReplica>> done) {
     long deadlineNanos = System.nanoTime() + wait.toNanos();
     while (true) {
       Optional<GroupReplica> now =
@@ -78,7 +82,10 @@ abstract class MemberChangeCommand extends CliCommand {
   static String describe(GroupReplica member) {
     String name = member.getNode();
     return switch (member.getStage()) {
-      case VOTER -> "%s votes as incarnation %d".formatted(name, member.getIncarnation());
+      case VOTER ->
+          member.getStaysLearner()
+              ? name + " is becoming a standby"
+              : "%s votes as incarnation %d".formatted(name, member.getIncarnation());
       case ANNOUNCED -> name + " may join: start its broker with an empty data folder";
       case JOINING -> "%s joins as incarnation %d".formatted(name, member.getJoiningIncarnation());
       case CATCHING_UP ->
@@ -162,7 +169,7 @@ abstract class MemberChangeCommand extends CliCommand {
       return withCluster(
           cluster -> {
             cluster.topology().add(brokerGroup.name, node, raft, client, learner);
-            await(cluster, brokerGroup.name, wait, this::isDone).ifPresent(this::print);
+            await(cluster, brokerGroup.name, node, wait, this::isDone).ifPresent(this::print);
             return ExitCodes.OK;
           });
     }
@@ -201,7 +208,7 @@ abstract class MemberChangeCommand extends CliCommand {
             var left = new ArrayList<GroupReplica>();
             for (String group : groups(cluster)) {
               remove(cluster, group);
-              await(cluster, group, wait, Optional::isEmpty).ifPresent(left::add);
+              await(cluster, group, node, wait, Optional::isEmpty).ifPresent(left::add);
             }
             if (left.isEmpty()) {
               printResult(
@@ -251,7 +258,7 @@ abstract class MemberChangeCommand extends CliCommand {
       return withCluster(
           cluster -> {
             cluster.topology().promote(brokerGroup.name, node);
-            await(cluster, brokerGroup.name, wait, MemberChangeCommand::votes)
+            await(cluster, brokerGroup.name, node, wait, MemberChangeCommand::votes)
                 .ifPresent(this::print);
             return ExitCodes.OK;
           });

@@ -4,12 +4,16 @@ import io.keelmq.client.cli.base.CliCommand;
 import io.keelmq.client.cli.base.CliError;
 import io.keelmq.client.cli.base.Confirmation;
 import io.keelmq.client.cli.base.Converters;
+import io.keelmq.client.cli.base.ExitCodes;
 import io.keelmq.client.cli.base.FailureMessages;
 import io.keelmq.client.cli.base.MessageWriter;
 import io.keelmq.client.cli.base.ProgressLine;
+import io.keelmq.client.cli.base.Session;
 import io.keelmq.common.ClusterRecovery;
 import io.keelmq.common.ClusterRecovery.Survived;
 import io.keelmq.common.Json;
+import io.keelmq.v1.ReplicaRole;
+import io.keelmq.v1.ReplicaStatus;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Instant;
@@ -58,6 +62,7 @@ final class RecoverCommand extends CliCommand {
 
   private void ask(List<Survived> groups) {
     endProgress();
+    refuseWhileLed(groups.get(0));
     if (!json()) {
       groups.forEach(this::print);
     }
@@ -67,6 +72,26 @@ final class RecoverCommand extends CliCommand {
         "creates a new cluster, which may lack what the old one acknowledged after "
             + Converters.describe(earliest));
     showProgress("copying");
+  }
+
+  /** An old cluster that only this machine cannot reach passes the check. */
+  private void refuseWhileLed(Survived first) {
+    try (Session old = root().connectTo(first.voters())) {
+      for (String address : first.voters()) {
+        Optional<ReplicaStatus> leader =
+            old.admin()
+                .replicaStatus(address)
+                .filter(status -> status.getClusterId().equals(first.clusterId()))
+                .filter(status -> status.getRole() == ReplicaRole.LEADER);
+        if (leader.isPresent()) {
+          throw new CliError(
+              ExitCodes.PRECONDITION,
+              "PRECONDITION_FAILED",
+              "the old cluster works: %s leads it at %s. Stop its brokers first, or use `keelmq cluster switch`, which loses nothing"
+                  .formatted(leader.get().getNode(), address));
+        }
+      }
+    }
   }
 
   private void print(Survived group) {

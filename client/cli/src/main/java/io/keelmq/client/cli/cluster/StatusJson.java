@@ -112,10 +112,11 @@ final class StatusJson {
           .putNull("digest")
           .putNull("feature_level")
           .putNull("feature_level_most")
-          .putNull("feature_level_newest");
+          .putNull("feature_level_newest")
+          .putNull("lag_seconds");
     }
     ReplicaStatus status = replica.status().get();
-    return json.put("peer_id", status.getPeerId())
+    json.put("peer_id", status.getPeerId())
         .put("term", status.getTerm())
         .put("committed_index", status.getCommittedIndex())
         .put("applied_index", status.getAppliedIndex())
@@ -125,5 +126,8 @@ final class StatusJson {
         .put("feature_level", GroupLevels.now(status))
         .put("feature_level_most", GroupLevels.most(status))
         .put("feature_level_newest", GroupLevels.newest(status));
+    return status.hasLagMillis()
+        ? json.put("lag_seconds", status.getLagMillis() / 1e3)
+        : json.putNull("lag_seconds");
   }
 }

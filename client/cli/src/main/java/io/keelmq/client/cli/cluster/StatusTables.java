@@ -8,6 +8,7 @@ import io.keelmq.client.GroupLevels;
 import io.keelmq.client.cli.base.Output;
 import io.keelmq.client.cli.base.Table;
 import io.keelmq.client.doctor.LinkExamination;
+import io.keelmq.client.doctor.StandbyExamination;
 import io.keelmq.client.doctor.Voters;
 import io.keelmq.common.Paragraph;
 import io.keelmq.v1.MemberStage;
@@ -189,7 +190,9 @@ final class StatusTables {
     LinkExamination.of(group).forEach(link -> problems.add(link.subject() + " " + link.found()));
     group.members().stream()
         .filter(member -> member.getStage() != MemberStage.VOTER)
+        .filter(member -> !StandbyExamination.isStandby(member))
         .forEach(member -> problems.add(MemberChangeCommand.describe(member)));
+    StandbyExamination.lags(group).forEach(lag -> problems.add(lag.subject() + " " + lag.found()));
     return problems;
   }
 
