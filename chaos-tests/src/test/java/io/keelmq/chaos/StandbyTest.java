@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.keelmq.client.ClusterStatus.GroupState;
 import io.keelmq.client.KeelClient;
 import io.keelmq.client.OutgoingMessage;
+import io.keelmq.client.Producer;
 import io.keelmq.client.ReadMessage;
 import io.keelmq.client.cli.CommandRun;
 import io.keelmq.embedded.Cut;
@@ -28,9 +29,11 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
-import java.util.concurrent.locks.LockSupport;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
 import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
@@ -266,23 +269,17 @@ class StandbyTest {
   /** Sends the numbers from 0 on, one at a time. A failed send fails the test. */
   private final class Load implements AutoCloseable {
 
-    private static final long PACE_NANOS = 20_000_000;
-
     /** The time of each receipt. */
     final List<Long> acknowledged = new CopyOnWriteArrayList<>();
 
-    private volatile boolean isStopped;
-    private final CompletableFuture<Void> sending =
-        CompletableFuture.runAsync(this::send, task -> new Thread(task, "load").start());
+    private final Producer producer = client.producer().deliveryTimeout(WITHIN).open();
+    private final ScheduledExecutorService timer = Executors.newSingleThreadScheduledExecutor();
+    private final Future<?> sending =
+        timer.scheduleWithFixedDelay(this::send, 0, 20, TimeUnit.MILLISECONDS);
 
     private void send() {
-      try (var producer = client.producer().deliveryTimeout(WITHIN).open()) {
-        while (!isStopped) {
-          producer.sendSync(OutgoingMessage.of("orders", Integer.toString(acknowledged.size())));
-          acknowledged.add(System.nanoTime());
-          LockSupport.parkNanos(PACE_NANOS);
-        }
-      }
+      producer.sendSync(OutgoingMessage.of("orders", Integer.toString(acknowledged.size())));
+      acknowledged.add(System.nanoTime());
     }
 
     void awaitMore() {
@@ -292,8 +289,10 @@ class StandbyTest {
 
     @Override
     public void close() {
-      isStopped = true;
-      sending.join();
+      timer.shutdown();
+      Progress.until(timer::isTerminated, isDone -> isDone);
+      producer.close();
+      assertTrue(sending.isCancelled(), sending::toString);
     }
   }
 }

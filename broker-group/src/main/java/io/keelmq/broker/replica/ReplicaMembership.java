@@ -78,7 +78,7 @@ final class ReplicaMembership implements Membership {
    * leader, the age of its last entry counts.
    */
   Optional<Duration> lag() {
-    if (running.get().filter(member -> !member.votes()).isEmpty()) {
+    if (running.get().filter(this::learns).isEmpty()) {
       return Optional.empty();
     }
     long lastMillis = parts.view().applied().timeMillis();
@@ -89,6 +89,12 @@ final class ReplicaMembership implements Membership {
                     ? Optional.empty()
                     : Optional.of(
                         Duration.ofMillis(Math.max(0, options.wall().millis() - lastMillis))));
+  }
+
+  /** A demoted voter may never hear that Raft has removed it. */
+  private boolean learns(RaftMember member) {
+    return !member.votes()
+        || parts.view().member(options.node()).filter(MemberRecord::staysLearner).isPresent();
   }
 
   private long storedIndex() {
@@ -129,11 +135,7 @@ final class ReplicaMembership implements Membership {
     if (member.isEmpty()) {
       return Optional.empty();
     }
-    // A demoted voter may never learn that Raft has removed it.
-    boolean learns =
-        !member.get().votes()
-            || parts.view().member(options.node()).filter(MemberRecord::staysLearner).isPresent();
-    if (!learns && !isLeaderless()) {
+    if (!learns(member.get()) && !isLeaderless()) {
       return Optional.empty();
     }
     lag.asks();

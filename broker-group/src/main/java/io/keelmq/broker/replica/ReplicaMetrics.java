@@ -66,12 +66,10 @@ final class ReplicaMetrics {
         "keelmq_standby_lag_seconds",
         "a learner has all that was acknowledged this long ago; 0 on a voter",
         member ->
-            member.votes()
-                ? 0
-                : replica
-                    .lag()
-                    .map(lag -> lag.toMillis() / MILLIS_PER_SECOND)
-                    .orElse(Double.POSITIVE_INFINITY));
+            replica
+                .lag()
+                .map(lag -> lag.toMillis() / MILLIS_PER_SECOND)
+                .orElse(member.votes() ? 0 : Double.POSITIVE_INFINITY));
     gauge("keelmq_committed_index", "last committed log index", RaftMember::committedIndex);
     gauge(
         "keelmq_applied_index",

@@ -22,9 +22,10 @@ class ContenderTest {
             Map.of("log.sync", "os"),
             Optional.empty(),
             2,
-            1),
+            1,
+            Optional.of(80)),
         Contender.parse(
-            "keelmq-sdk,name=slow,jvm=-Da=b,jvm=-Xmx1g,client-jvm=-Xint,set=log.sync=os,sync-ms=2,round-trip-ms=1"));
+            "keelmq-sdk,name=slow,jvm=-Da=b,jvm=-Xmx1g,client-jvm=-Xint,set=log.sync=os,sync-ms=2,round-trip-ms=1,standby-ms=80"));
   }
 
   @Test

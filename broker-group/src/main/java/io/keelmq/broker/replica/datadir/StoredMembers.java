@@ -126,14 +126,15 @@ public final class StoredMembers {
 
   /**
    * A replica that rejoins receives the log from its beginning, or a snapshot, and may stop before
-   * the entry that names it. Then a member must have an address from the replica's plan.
+   * the entry that names it. Then a member must have an address from the replica's plan. The same
+   * holds for a demoted voter, which Raft removes before it adds the learner.
    */
   private static boolean fits(StoredConfiguration members, ReplicaIdentity identity) {
     if (members.names(identity.peerId())) {
       return true;
     }
     var addresses = members.all().map(PeerId::getEndpoint).toList();
-    return identity.wasGiven()
+    return (identity.wasGiven() || !addresses.contains(identity.peerId().getEndpoint()))
         && identity.plan().members().stream()
             .anyMatch(member -> addresses.contains(ReplicaIdentity.peerId(member).getEndpoint()));
   }

@@ -68,7 +68,8 @@ final class NameServerExamination {
 
   private static boolean isCutOff(NameServerState server, Observation observation) {
     return server.routes().isPresent()
-        && groups(server).stream().allMatch(group -> group.getReplicasCount() == 0)
+        && groups(server).stream()
+            .allMatch(group -> group.getReplicasCount() + group.getLearnersCount() == 0)
         && observation.replicas().stream().anyMatch(ReplicaState::reachable);
   }
 

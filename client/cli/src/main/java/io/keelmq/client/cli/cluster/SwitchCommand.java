@@ -103,7 +103,11 @@ final class SwitchCommand extends CliCommand {
       return Optional.of("has feature level %d, and needs %d".formatted(level, LEVEL_OF_DEMOTION));
     }
     // A promotion that has begun leaves the member out of Raft for a moment.
-    return first(wanted, member -> !member.getAlive() && member.getStage() != MemberStage.JOINING)
+    return first(
+            wanted,
+            member ->
+                !member.getAlive()
+                    && (member.getStaysLearner() || member.getStage() != MemberStage.JOINING))
         .map(member -> "has no contact with " + member.getNode());
   }
 
