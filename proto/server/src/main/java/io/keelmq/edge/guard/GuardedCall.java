@@ -22,6 +22,7 @@ import io.keelmq.v1.AccessRule.Action;
 import io.keelmq.v1.Batch;
 import io.keelmq.v1.ErrorDetail;
 import io.keelmq.v1.PublishRequest;
+import io.keelmq.v1.Routes;
 import io.keelmq.v1.StreamsGrpc;
 import java.util.ArrayDeque;
 import java.util.HashSet;
@@ -338,7 +339,7 @@ final class GuardedCall<Q, R> extends ServerCall.Listener<Q> {
 
   /** Called on any thread. */
   private Optional<R> visible(R response) {
-    Principal caller = responses.caller;
+    Principal caller = response instanceof Routes ? withCurrentRights() : responses.caller;
     if (!caller.isRestricted()) {
       return Optional.of(response);
     }
@@ -353,6 +354,20 @@ final class GuardedCall<Q, R> extends ServerCall.Listener<Q> {
         later(0, () -> refuse(why));
       }
       return Optional.empty();
+    }
+  }
+
+  /**
+   * After a change of rights, a name server sends each list of topics once, perhaps before {@link
+   * #checkAgain} has run. Called on any thread.
+   */
+  private Principal withCurrentRights() {
+    Principal caller = responses.caller;
+    try {
+      return caller.account().isPresent() ? guard.authentication.renew(caller) : caller;
+    } catch (Refusal why) {
+      // The user is gone, and checkAgain ends the call.
+      return caller;
     }
   }
 
