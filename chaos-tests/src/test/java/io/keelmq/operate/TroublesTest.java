@@ -1,5 +1,7 @@
 package io.keelmq.operate;
 
+import org.junit.jupiter.api.extension.ExtendWith;
+import io.keelmq.testing.ManyPrograms;
 import static io.keelmq.operate.Operator.assertHas;
 import static io.keelmq.operate.Operator.eventually;
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -35,6 +37,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 /** Goal: metrics, doctor, console and explain name the cause of each planted trouble. */
 @Tag("chaos")
 @Tag("system")
+@ExtendWith(ManyPrograms.class)
 class TroublesTest {
   @RegisterExtension
   static final KeelExtension KEEL = new KeelExtension().with("problem.age", "100ms");

@@ -1,5 +1,7 @@
 package io.keelmq.sdk;
 
+import org.junit.jupiter.api.extension.ExtendWith;
+import io.keelmq.testing.ManyPrograms;
 import io.keelmq.bench.access.SecureSetup;
 import io.keelmq.client.KeelClient;
 import io.keelmq.local.ScratchCluster;
@@ -23,6 +25,7 @@ import org.junit.jupiter.api.io.TempDir;
  */
 @Tag("chaos")
 @Tag("system")
+@ExtendWith(ManyPrograms.class)
 class RemotingTest {
 
   private static final Duration DEADLINE = Duration.ofMinutes(4);

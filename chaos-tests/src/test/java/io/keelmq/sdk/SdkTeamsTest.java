@@ -1,5 +1,7 @@
 package io.keelmq.sdk;
 
+import org.junit.jupiter.api.extension.ExtendWith;
+import io.keelmq.testing.ManyPrograms;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -27,6 +29,7 @@ import org.junit.jupiter.params.provider.EnumSource;
  */
 @Tag("chaos")
 @Tag("system")
+@ExtendWith(ManyPrograms.class)
 class SdkTeamsTest {
 
   private static final Duration DEADLINE = Duration.ofMinutes(4);
