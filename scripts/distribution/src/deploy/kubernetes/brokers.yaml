@@ -1,3 +1,22 @@
+# Generated from the chart in deploy/helm. See docs/kubernetes.md.
+---
+# Raft traffic is not authenticated without tls.members=require.
+apiVersion: networking.k8s.io/v1
+kind: NetworkPolicy
+metadata: { name: keelmq }
+spec:
+  podSelector: { matchLabels: { app: keelmq } }
+  ingress:
+    - ports: [{ port: 8079 }, { port: 8081 }, { port: 8091 }]
+    - from: [{ podSelector: { matchLabels: { app: keelmq } } }]
+---
+apiVersion: policy/v1
+kind: PodDisruptionBudget
+metadata: { name: keelmq }
+spec:
+  maxUnavailable: 1
+  selector: { matchLabels: { app: keelmq } }
+---
 apiVersion: v1
 kind: Service
 metadata: { name: keelmq }
@@ -15,13 +34,6 @@ metadata: { name: keelmq-remoting }
 spec:
   selector: { app: keelmq }
   ports: [{ name: remoting, port: 8081 }, { name: remoting-vip, port: 8079 }]
----
-apiVersion: policy/v1
-kind: PodDisruptionBudget
-metadata: { name: keelmq }
-spec:
-  maxUnavailable: 1
-  selector: { matchLabels: { app: keelmq } }
 ---
 apiVersion: apps/v1
 kind: StatefulSet
@@ -52,20 +64,26 @@ spec:
         fsGroup: 10001
         fsGroupChangePolicy: OnRootMismatch
         seccompProfile: { type: RuntimeDefault }
-      volumes: [{ name: tmp, emptyDir: {} }]
+      volumes:
+        - { name: tmp, emptyDir: {} }
       containers:
         - name: keelmq
+          ports: [{ name: ops, containerPort: 8091 }]
           image: keelmq
           imagePullPolicy: IfNotPresent
           securityContext: { readOnlyRootFilesystem: true, allowPrivilegeEscalation: false, capabilities: { drop: [ALL] } }
-          ports: [{ name: ops, containerPort: 8091 }]
           # With ops.tls=on, each httpGet needs `scheme: HTTPS`.
           startupProbe: { httpGet: { path: /health, port: ops }, periodSeconds: 2, failureThreshold: 300 }
           livenessProbe: { httpGet: { path: /health, port: ops }, timeoutSeconds: 5, failureThreshold: 6 }
           readinessProbe: { httpGet: { path: /ready, port: ops }, periodSeconds: 2, timeoutSeconds: 2 }
-          # What exceeds the setting memory is page cache for the log.
-          resources: { requests: { cpu: "1" }, limits: { memory: 2Gi } }
-          volumeMounts: [{ name: tmp, mountPath: /tmp }, { name: data, mountPath: /var/lib/keelmq }]
+          resources:
+            limits:
+              memory: 2Gi
+            requests:
+              cpu: "1"
+          volumeMounts:
+            - { name: tmp, mountPath: /tmp }
+            - { name: data, mountPath: /var/lib/keelmq }
           env:
             - { name: POD, valueFrom: { fieldRef: { fieldPath: metadata.name } } }
             - { name: NAMESPACE, valueFrom: { fieldRef: { fieldPath: metadata.namespace } } }
@@ -90,13 +108,3 @@ spec:
       spec:
         accessModes: [ReadWriteOnce]
         resources: { requests: { storage: 100Gi } }
----
-# Raft traffic is not authenticated without tls.members=require.
-apiVersion: networking.k8s.io/v1
-kind: NetworkPolicy
-metadata: { name: keelmq }
-spec:
-  podSelector: { matchLabels: { app: keelmq } }
-  ingress:
-    - ports: [{ port: 8079 }, { port: 8081 }, { port: 8091 }]
-    - from: [{ podSelector: { matchLabels: { app: keelmq } } }]

@@ -1,3 +1,12 @@
+# Generated from the chart in deploy/helm. See docs/kubernetes.md.
+---
+apiVersion: policy/v1
+kind: PodDisruptionBudget
+metadata: { name: keelmq-ns }
+spec:
+  maxUnavailable: 1
+  selector: { matchLabels: { app: keelmq-ns } }
+---
 apiVersion: v1
 kind: Service
 metadata: { name: keelmq-ns }
@@ -7,13 +16,6 @@ spec:
   publishNotReadyAddresses: true
   selector: { app: keelmq-ns }
   ports: [{ name: grpc, port: 9876 }, { name: ops, port: 9877 }]
----
-apiVersion: policy/v1
-kind: PodDisruptionBudget
-metadata: { name: keelmq-ns }
-spec:
-  maxUnavailable: 1
-  selector: { matchLabels: { app: keelmq-ns } }
 ---
 apiVersion: apps/v1
 kind: StatefulSet
@@ -41,17 +43,27 @@ spec:
         fsGroup: 10001
         fsGroupChangePolicy: OnRootMismatch
         seccompProfile: { type: RuntimeDefault }
-      volumes: [{ name: tmp, emptyDir: {} }]
+      volumes:
+        - { name: tmp, emptyDir: {} }
       containers:
         - name: keelmq
+          ports: [{ name: ops, containerPort: 9877 }]
           image: keelmq
           imagePullPolicy: IfNotPresent
           securityContext: { readOnlyRootFilesystem: true, allowPrivilegeEscalation: false, capabilities: { drop: [ALL] } }
-          ports: [{ name: ops, containerPort: 9877 }]
           # With ops.tls=on, each httpGet needs `scheme: HTTPS`.
           startupProbe: { httpGet: { path: /health, port: ops }, periodSeconds: 2, failureThreshold: 300 }
           livenessProbe: { httpGet: { path: /health, port: ops }, timeoutSeconds: 5, failureThreshold: 6 }
           readinessProbe: { httpGet: { path: /ready, port: ops }, periodSeconds: 2, timeoutSeconds: 2 }
-          resources: { requests: { cpu: 100m }, limits: { memory: 512Mi } }
-          volumeMounts: [{ name: tmp, mountPath: /tmp }]
-          args: [nameserver, "listen=0.0.0.0:9876", "ops.listen=0.0.0.0:9877", sdk.resolve.names=always]
+          resources:
+            limits:
+              memory: 512Mi
+            requests:
+              cpu: 100m
+          volumeMounts:
+            - { name: tmp, mountPath: /tmp }
+          args:
+            - nameserver
+            - listen=0.0.0.0:9876
+            - ops.listen=0.0.0.0:9877
+            - sdk.resolve.names=always
