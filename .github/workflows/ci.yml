@@ -1,0 +1,51 @@
+# Runs each phase of .ci/run on each supported JDK.
+name: CI
+
+on:
+  push:
+    branches: [main]
+  pull_request:
+  workflow_dispatch:
+
+permissions:
+  contents: read
+
+concurrency:
+  group: ${{ github.workflow }}-${{ github.ref }}
+  cancel-in-progress: ${{ github.event_name == 'pull_request' }}
+
+jobs:
+  phase:
+    name: ${{ matrix.phase }} on JDK ${{ matrix.jdk }}
+    runs-on: ubuntu-24.04
+    timeout-minutes: 90
+    strategy:
+      fail-fast: false
+      matrix:
+        jdk: [17, 21, 25]
+        phase: [check, test, cluster, system, demo]
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          # The upgrade tests build earlier releases from their commits.
+          fetch-depth: 0
+          persist-credentials: false
+      - uses: actions/setup-java@v5
+        with:
+          distribution: temurin
+          java-version: ${{ matrix.jdk }}
+      # As root with CI=true, a phase installs its tools, and fails if one is missing.
+      - name: Run the phase
+        run: sudo env CI=true "PATH=$PATH" "JAVA_HOME=$JAVA_HOME" .ci/run ${{ matrix.phase }}
+      # Some of the files are readable only by root.
+      - name: Pack the logs
+        if: failure()
+        run: |
+          sudo find . -type f -path '*/target/*' \( -name '*.log' -o -path '*/surefire-reports/*' \) -print0 |
+            sudo tar --null --files-from - -czf "$RUNNER_TEMP/logs.tar.gz"
+      - uses: actions/upload-artifact@v5
+        if: failure()
+        with:
+          name: logs-${{ matrix.phase }}-jdk${{ matrix.jdk }}
+          path: ${{ runner.temp }}/logs.tar.gz
+          retention-days: 14
