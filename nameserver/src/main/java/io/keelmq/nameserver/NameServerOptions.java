@@ -55,11 +55,21 @@ record NameServerOptions(
 
   private static final List<Settings.Key> OWN_KEYS =
       List.of(
-          Settings.key("listen", "127.0.0.1:9876", "where brokers and clients connect"),
-          Settings.key("outer.listen", "", "where clients in another network connect"),
-          Settings.key("ops.listen", "127.0.0.1:9877", "/metrics, /health and /ready (HTTP)"),
-          Settings.key("warm.up", "3s", "how long after the start routes may be incomplete"),
-          Settings.key("replica.expiry", "4s", "a replica leaves the routes after this silence"),
+          Settings.key(
+              "listen",
+              "127.0.0.1:9876",
+              "Address on which the name server accepts brokers and clients."),
+          Settings.key("outer.listen", "", "Second address, for clients in another network."),
+          Settings.key(
+              "ops.listen", "127.0.0.1:9877", "HTTP address for metrics and health checks."),
+          Settings.key(
+              "warm.up",
+              "3s",
+              "How long after its start the name server treats its routes as incomplete."),
+          Settings.key(
+              "replica.expiry",
+              "4s",
+              "A replica that has not reported for this long is removed from the routes."),
           Namespaces.KEY,
           ResolveNames.KEY,
           RemotingOptions.SWITCH);

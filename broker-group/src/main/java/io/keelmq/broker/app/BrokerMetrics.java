@@ -30,7 +30,7 @@ final class BrokerMetrics {
     metrics.counter("keelmq_read_messages_total", "messages read", api::readMessages);
     metrics.counter("keelmq_read_bytes_total", "bytes read", api::readBytes);
     metrics.counter("keelmq_forwards_total", "calls forwarded to the leader", api::forwards);
-    metrics.counter("keelmq_holds_total", "waits for a leader", api::holds);
+    metrics.counter("keelmq_holds_total", "how often a call waited for a leader", api::holds);
     metrics.counter("keelmq_republished_batches_total", "batches proposed again", api::republished);
     metrics.gauge("keelmq_open_producers", "open Publish streams", api::openProducers);
     metrics.gauge("keelmq_open_readers", "open Read streams", api::openReaders);
@@ -73,7 +73,7 @@ final class BrokerMetrics {
         "keelmq_settle_commands_total", "commands that settled leases", api::settleCommands);
     metrics.counter(
         "keelmq_delivery_turns_total",
-        "how often a planner checked for messages for a consumer",
+        "how often the leader looked for messages for a consumer",
         api::plannerRuns);
     metrics.counter(
         "keelmq_trimmed_ranges_total",
@@ -183,7 +183,7 @@ final class BrokerMetrics {
         digests::polls);
     metrics.gauge(
         "keelmq_digests_contradicted",
-        "1 while another voter has other rows and there is no majority for either",
+        "1 while another voter's state differs and neither has a majority",
         () -> digests.isContradicted() ? 1 : 0);
   }
 

@@ -90,58 +90,116 @@ record BrokerOptions(
 
   private static final List<Settings.Key> OWN_KEYS =
       List.of(
-          Settings.key("node", "n1", "name of this replica, one for each data folder"),
-          Settings.key("broker.group", "g0", "first broker group, the same on all brokers"),
-          Settings.key("data.dir", "data", "commit log, indexes and identity"),
-          Settings.key("client.listen", "127.0.0.1:8081", "where clients connect"),
-          Settings.key("client.advertised", "", "address for clients, if it differs"),
+          Settings.key("node", "n1", "Unique name of this broker. It belongs to the data folder."),
           Settings.key(
-              "client.stable.address", "", "one address for all clients that leads to any broker"),
-          Settings.key("outer.listen", "", "where clients in another network connect"),
+              "broker.group",
+              "g0",
+              "Name of the first broker group. It must be the same on all brokers."),
+          Settings.key("data.dir", "data", "Folder for the broker's log, indexes and identity."),
           Settings.key(
-              "outer.advertised", "", "address for the clients of outer.listen, if it differs"),
-          Settings.key("raft.listen", "127.0.0.1:10911", "where other replicas connect (Raft)"),
-          Settings.key("raft.advertised", "", "address for other replicas, if it differs"),
-          Settings.key("ops.listen", "127.0.0.1:8091", "metrics and health (HTTP)"),
-          Settings.key("ops.advertised", "", "address for operators, if it differs"),
-          Settings.key("console", ON, "on: the web console, at ops.listen; or off"),
-          Settings.key("name.servers", "127.0.0.1:9876", "all name servers, separated by commas"),
+              "client.listen", "127.0.0.1:8081", "Address on which the broker accepts clients."),
           Settings.key(
-              "memory", "768MiB", "of the whole process; determines heap, buffers and caches"),
+              "client.advertised",
+              "",
+              "Address that clients are given, if it differs from client.listen."),
           Settings.key(
-              "raft.election.timeout", "1000ms", "time without heartbeats until an election"),
+              "client.stable.address",
+              "",
+              "Address of a load balancer in front of all brokers. Clients are then given"
+                  + " only this address."),
+          Settings.key("outer.listen", "", "Second address, for clients in another network."),
           Settings.key(
-              "balance.leaders", ON, "on: brokers that return after a failure lead again; or off"),
-          Settings.key("send.fair", ON, "on: busy producers slow down for quiet ones; or off"),
-          Settings.key("log.segment.bytes", "256MiB", "size of a log segment"),
-          Settings.key("log.sync", SYNC_FSYNC, "fsync, or os: not safe against power loss"),
+              "outer.advertised",
+              "",
+              "Address that clients in another network are given, if it differs from"
+                  + " outer.listen."),
+          Settings.key(
+              "raft.listen",
+              "127.0.0.1:10911",
+              "Address on which the broker accepts other brokers for replication."),
+          Settings.key(
+              "raft.advertised",
+              "",
+              "Address that other brokers are given, if it differs from raft.listen."),
+          Settings.key(
+              "ops.listen", "127.0.0.1:8091", "HTTP address for metrics and health checks."),
+          Settings.key(
+              "ops.advertised",
+              "",
+              "Address that operators and tools are given, if it differs from ops.listen."),
+          Settings.key("console", ON, "If on, the broker serves the web console at ops.listen."),
+          Settings.key(
+              "name.servers",
+              "127.0.0.1:9876",
+              "Addresses of all name servers, separated by commas."),
+          Settings.key(
+              "memory",
+              "768MiB",
+              "Memory for the whole process, at least 512MiB. The sizes of heap, buffers and"
+                  + " caches follow from it."),
+          Settings.key(
+              "raft.election.timeout",
+              "1000ms",
+              "How long a follower waits for a silent leader before it starts an election."),
+          Settings.key(
+              "balance.leaders",
+              ON,
+              "If on, leaders are spread evenly over the brokers again after a failure."),
+          Settings.key(
+              "send.fair",
+              ON,
+              "If on, busy producers are slowed down to keep the latency of quiet ones low."),
+          Settings.key(
+              "log.segment.bytes", "256MiB", "Size at which the log continues in a new file."),
+          Settings.key(
+              "log.sync",
+              SYNC_FSYNC,
+              "With fsync, a send is acknowledged when it is on a majority of disks. With"
+                  + " os, a power cut can lose acknowledged messages."),
           Settings.key(
               "disk.min.free",
               "5%",
-              "free part of the disk, or bytes; below it, sends are refused"),
+              "Free disk space below which sends are refused. A percentage is capped at 1"
+                  + " GiB or 1% of the disk, whichever is more."),
           Settings.key(
               "disk.trim.free",
               "0",
-              "free part of the disk, or bytes; below it, oldest messages are deleted; 0: never"),
+              "Free disk space, as a size or percentage, below which the oldest messages are"
+                  + " deleted despite their retention. 0 turns this off."),
           Settings.key(
-              "disk.trim.keep", "1h", "younger messages are never deleted to free disk space"),
+              "disk.trim.keep",
+              "1h",
+              "Messages younger than this are never deleted because of disk.trim.free."),
           Settings.key(
               "relocate.bytes.per.second",
               "8MiB",
-              "rate of copying messages to free old segments; 0: off"),
-          Settings.key("disk.stall", "5s", "a leader whose fsync takes longer loses leadership"),
+              "Rate at which long-lived messages are copied, so that old log files can be"
+                  + " deleted. 0 turns this off."),
           Settings.key(
-              "scrub.bytes.per.second", "8MiB", "rate of verifying sealed segments; 0: off"),
-          Settings.key("scrub.pause", "1h", "pause between verifications of the whole log"),
-          Settings.key("snapshot.bytes", "4GiB", "log growth after which a snapshot is taken"),
+              "disk.stall",
+              "5s",
+              "A leader gives up its leadership if an fsync takes longer than this."),
           Settings.key(
-              "snapshot.age", "30m", "age of a snapshot from which snapshot.age.bytes applies"),
+              "scrub.bytes.per.second",
+              "8MiB",
+              "Rate at which stored data is checked for damage in the background. 0 turns"
+                  + " this off."),
+          Settings.key("scrub.pause", "1h", "Pause between two checks of all stored data."),
           Settings.key(
-              "snapshot.age.bytes", "64MiB", "log growth after which an old snapshot is replaced"),
+              "snapshot.bytes", "4GiB", "Growth of the log after which a snapshot is taken."),
+          Settings.key(
+              "snapshot.age",
+              "30m",
+              "Age at which a snapshot is replaced, if the log has grown by snapshot.age.bytes."),
+          Settings.key(
+              "snapshot.age.bytes",
+              "64MiB",
+              "Growth of the log after which a snapshot older than snapshot.age is replaced."),
           Settings.key(
               "feature.level.max",
               String.valueOf(LevelRange.NEWEST),
-              "highest feature level to use, to allow a downgrade"));
+              "Highest feature level that the broker uses. Keep it at the old level to allow"
+                  + " a downgrade."));
 
   static final List<Settings.Key> KEYS =
       Stream.of(

@@ -64,7 +64,7 @@ final class ReplicaMetrics {
     metrics.gauge("keelmq_term", "Raft term", () -> replica.leadership().term());
     gauge(
         "keelmq_standby_lag_seconds",
-        "a learner has all that was acknowledged this long ago; 0 on a voter",
+        "how far this standby or learner is behind; 0 on a voter",
         member ->
             replica
                 .lag()
@@ -116,7 +116,7 @@ final class ReplicaMetrics {
   private void storage(ReplicaFolder folder, LogStats log) {
     metrics.gauge(
         "keelmq_disk_free_bytes",
-        "free on the data folder's disk",
+        "free space on the data folder's disk",
         // A replica without data does not measure it.
         () ->
             running
@@ -137,7 +137,7 @@ final class ReplicaMetrics {
         member -> member.storage().health().stalls());
     gauge(
         "keelmq_may_lead",
-        "0 while a disk problem keeps it from standing",
+        "0 while a disk problem keeps this replica from becoming the leader",
         member -> member.storage().health().mayStand() ? 1 : 0);
     counter(
         "keelmq_raft_append_requests_total",
@@ -273,20 +273,22 @@ final class ReplicaMetrics {
         member -> member.snapshots().retention.counters().trimsByDisk.sum());
     gauge(
         "keelmq_log_live_bytes",
-        "bytes of the log that rows refer to, when this leader last checked",
+        "bytes of the log that are in use, when this leader last checked",
         member -> member.snapshots().retention.counters().liveBytes);
     gauge(
         "keelmq_log_dead_bytes",
-        "bytes of the log that no row refers to, in segments that live bytes keep from being freed",
+        "unused bytes of the log, in segments that cannot be deleted yet",
         member -> member.snapshots().retention.counters().deadBytes);
   }
 
   private void state(LevelRange supported) {
     metrics.gauge(
-        "keelmq_held_runs", "pending delayed and half runs", () -> heldCounts().waiting());
+        "keelmq_held_runs",
+        "batches of pending delayed and half messages",
+        () -> heldCounts().waiting());
     metrics.counter(
         "keelmq_unanswered_transactions_total",
-        "half runs rolled back because no check was answered, in the whole group",
+        "batches of half messages that the group rolled back because no check was answered",
         () -> heldCounts().unanswered());
     metrics.gauge(
         "keelmq_feature_level",

@@ -17,7 +17,7 @@ public record DelayLevels(String text, List<Duration> delays) {
       Settings.key(
           "remoting.delay.levels",
           "1s 5s 10s 30s 1m 2m 3m 4m 5m 6m 7m 8m 9m 10m 20m 30m 1h 2h",
-          "delays of the levels from 1, also for retries");
+          "Delays of RocketMQ's delay levels, starting with level 1. Retries use them too.");
 
   /** The longest delay that a broker group stores. */
   private static final Duration LONGEST = Duration.ofDays(40);

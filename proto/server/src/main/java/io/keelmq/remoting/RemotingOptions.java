@@ -61,23 +61,50 @@ public record RemotingOptions(
   private static final String PULL = "remoting.pull.messages";
 
   public static final Settings.Key SWITCH =
-      Settings.key("remoting", ON, "on: serve RocketMQ's Remoting protocol beside gRPC; or off");
+      Settings.key(
+          "remoting",
+          ON,
+          "If on, the server accepts RocketMQ's Remoting protocol as well as gRPC.");
 
   public static final List<Settings.Key> KEYS =
       List.of(
           SWITCH,
           DelayLevels.KEY,
-          Settings.key(CLUSTER, "DefaultCluster", "name of the cluster in RocketMQ's tools"),
-          Settings.key(ADDRESS, "", "replaces client.stable.address for Remoting clients"),
-          Settings.key(LEADER_FIRST, ON, "on: Remoting clients go to a leader; off: to any broker"),
-          Settings.key(CREATE, OFF, "on: a Remoting producer's first send creates a topic; or off"),
+          Settings.key(CLUSTER, "DefaultCluster", "Name of the cluster in RocketMQ's tools."),
           Settings.key(
-              DEDUPLICATE, OFF, "on: by default, a topic stores equal Remoting sends once; or off"),
-          Settings.key(VIP, OFF, "on: also listen on the client port minus 2; or off"),
-          Settings.key(PORT, "0", "another port for Remoting, with its port minus 2; 0: none"),
-          Settings.key(DRAIN, "35s", "how long a stopping broker serves its Remoting clients"),
-          Settings.key(YOUNG, "10m", "new Remoting groups read a younger queue from its beginning"),
-          Settings.key(PULL, "32", "most messages in the answer to a Remoting pull"));
+              ADDRESS,
+              "",
+              "Address that Remoting clients are given instead of client.stable.address."),
+          Settings.key(
+              LEADER_FIRST,
+              ON,
+              "If on, Remoting clients are sent to a leader. If off, they are spread over"
+                  + " all brokers."),
+          Settings.key(
+              CREATE, OFF, "If on, a Remoting producer's first send creates a missing topic."),
+          Settings.key(
+              DEDUPLICATE,
+              OFF,
+              "If on, Remoting sends with the same id and content are stored once. A topic"
+                  + " can override this."),
+          Settings.key(
+              VIP,
+              OFF,
+              "If on, the broker also listens two ports below the client port, for"
+                  + " RocketMQ's dashboard and old Java clients."),
+          Settings.key(
+              PORT,
+              "0",
+              "Port that Remoting clients are given instead of the client port. The broker"
+                  + " also listens two ports below it. 0 turns this off."),
+          Settings.key(
+              DRAIN, "35s", "How long a stopping broker continues to serve its Remoting clients."),
+          Settings.key(
+              YOUNG,
+              "10m",
+              "A new Remoting consumer group reads a queue from offset 0 if that message is"
+                  + " younger than this."),
+          Settings.key(PULL, "32", "Maximum number of messages in the answer to a Remoting pull."));
 
   public static final RemotingOptions DEFAULTS = of(Settings.parse(KEYS));
 

@@ -25,8 +25,9 @@ public enum Namespaces {
       Settings.key(
           SETTING,
           FALLBACK.lowerCase(),
-          "a RocketMQ client's namespace ns with topic t: ns%t if it exists, else t; or prefix"
-              + " (always ns%t), ignore (always t)");
+          "Which topic a RocketMQ client with namespace ns gets for the name t. With"
+              + " prefix it is ns%t, and with ignore t. With fallback it is ns%t if that"
+              + " exists, and otherwise t.");
 
   /**
    * @throws io.keelmq.common.ConfigurationException naming the key, what was expected and found

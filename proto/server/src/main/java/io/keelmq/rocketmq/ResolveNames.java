@@ -33,8 +33,9 @@ public enum ResolveNames {
       Settings.key(
           SETTING,
           "auto",
-          "give RocketMQ clients the IP addresses of brokers that advertise host names: auto"
-              + " (clients in the brokers' network), always or never");
+          "Whether RocketMQ's clients get IP addresses instead of the brokers' host"
+              + " names: always, never or auto. With auto, only clients in the brokers' network"
+              + " do.");
 
   /**
    * @throws io.keelmq.common.ConfigurationException naming the key, what was expected and found

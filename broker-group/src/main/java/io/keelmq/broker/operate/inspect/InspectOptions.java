@@ -14,10 +14,20 @@ public record InspectOptions(
 
   public static final List<Settings.Key> KEYS =
       List.of(
-          Settings.key(SERIES, "10000", "series by topic and consumer group"),
-          Settings.key(INDEX, "1", "of a core, to index keys and message ids ahead; 0: no index"),
-          Settings.key(HISTORY, "32MiB", "delivery history of each broker group; 0: none"),
-          Settings.key(AGE, "1m", "a message that waits longer is reported as a problem"));
+          Settings.key(
+              SERIES, "10000", "Maximum number of metric series for topics and consumer groups."),
+          Settings.key(
+              INDEX,
+              "1",
+              "Percent of one core for building the search index in the background. 0 turns"
+                  + " the index off."),
+          Settings.key(
+              HISTORY,
+              "32MiB",
+              "Disk space in each broker group for the deliveries that keelmq message"
+                  + " explain shows. 0 turns this off."),
+          Settings.key(
+              AGE, "1m", "A message that waits longer than this is reported as a problem."));
 
   /**
    * @throws io.keelmq.common.ConfigurationException naming the key, what was expected and found

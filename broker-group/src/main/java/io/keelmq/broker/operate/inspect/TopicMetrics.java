@@ -109,7 +109,9 @@ final class TopicMetrics {
   private static final List<Gauge<QueueSize>> OF_QUEUE =
       List.of(
           new Gauge<>(
-              "keelmq_queue_bytes", "the same for each queue that has messages", QueueSize::bytes));
+              "keelmq_queue_bytes",
+              "size of the retained messages of a queue, on one replica",
+              QueueSize::bytes));
 
   private static final List<Gauge<Problem>> OF_PROBLEM =
       List.of(
@@ -121,7 +123,7 @@ final class TopicMetrics {
   private final GaugeSnapshot.Builder cut =
       GaugeSnapshot.builder()
           .name("keelmq_metrics_cut")
-          .help("items that gauges sum under the name other, because of metrics.max.series");
+          .help("items summed under the name other, because of metrics.max.series");
   private int seriesLeft;
 
   private TopicMetrics(Labels common, int seriesLeft) {

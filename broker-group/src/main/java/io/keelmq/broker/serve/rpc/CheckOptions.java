@@ -23,11 +23,16 @@ public record CheckOptions(Duration first, Duration firstOfRemoting, CheckSchedu
 
   public static final List<Settings.Key> KEYS =
       List.of(
-          Settings.key(FIRST, "6s", "time until the first check of a half message"),
+          Settings.key(FIRST, "6s", "Time until the first transaction check of a half message."),
           Settings.key(
-              FIRST_OF_REMOTING, "30s", "time until the first check of a Remoting half message"),
-          Settings.key(INTERVAL, "30s", "time between the checks of a half message"),
-          Settings.key(MAX, "15", "checks without a decision until a half message is rolled back"));
+              FIRST_OF_REMOTING,
+              "30s",
+              "Time until the first transaction check of a Remoting producer's half message."),
+          Settings.key(INTERVAL, "30s", "Time between two transaction checks of a half message."),
+          Settings.key(
+              MAX,
+              "15",
+              "Number of checks without a decision after which a half message is rolled back."));
 
   static final CheckOptions DEFAULTS = of(Settings.parse(KEYS));
 

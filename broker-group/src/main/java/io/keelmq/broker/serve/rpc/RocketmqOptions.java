@@ -47,15 +47,18 @@ public record RocketmqOptions(
           Settings.key(
               DELAY,
               "",
-              "longest delay for RocketMQ clients; default: 3d for Remoting, 24h for gRPC SDKs"),
+              "Longest delay that RocketMQ's clients may ask for, up to 40d. The default is"
+                  + " 3d for Remoting clients, and 24h for gRPC SDKs."),
           Settings.key(
               BEGIN,
               EARLIEST,
-              "where groups created by their first consumer begin: earliest or latest"),
+              "Where a consumer group begins if its first consumer creates it: earliest or"
+                  + " latest."),
           Settings.key(
               FIFO,
               "off",
-              "on: groups that RocketMQ clients create on a FIFO topic are FIFO; or off"),
+              "If on, a consumer group that a RocketMQ client creates on a FIFO topic is a"
+                  + " FIFO group."),
           Namespaces.KEY,
           ResolveNames.KEY);
 

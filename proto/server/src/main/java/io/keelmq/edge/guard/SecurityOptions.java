@@ -27,17 +27,30 @@ public record SecurityOptions(
 
   private static final List<Settings.Key> OWN_KEYS =
       List.of(
-          Settings.key("users.file", "", "lines accessKey=secret; default: no authentication"),
-          Settings.key("users.key.file", "", "the key for the secrets of users in the catalogue"),
+          Settings.key(
+              "users.file",
+              "",
+              "File with lines of the form accessKey=secret. Without it, no caller needs"
+                  + " credentials."),
+          Settings.key(
+              "users.key.file", "", "File with the key that encrypts the users' stored secrets."),
           Settings.key(
               "users.protect",
               "all",
-              "calls that need a user: all, or rocketmq (SDKs only, for the transition)"),
-          Settings.key("users.metrics", "open", "who reads /metrics: open, or login"),
+              "With all, every call needs a user. With rocketmq, only RocketMQ's clients do,"
+                  + " which is for turning users on in a running cluster."),
           Settings.key(
-              "audit.file", "", "JSON lines; a broker's default is audit/audit.log in data.dir"),
+              "users.metrics",
+              "open",
+              "With open, anyone can read /metrics. With login, it needs a user."),
           Settings.key(
-              "audit.file.bytes", "16MiB", "size at which it is rotated; four older files stay"));
+              "audit.file",
+              "",
+              "File of the audit log. A broker's default is audit/audit.log in data.dir."),
+          Settings.key(
+              "audit.file.bytes",
+              "16MiB",
+              "Size at which the audit log is rotated. Four older files are kept."));
 
   /** A program needs {@link Namespaces#KEY} too. */
   public static final List<Settings.Key> KEYS =

@@ -36,13 +36,25 @@ public record TlsOptions(
 
   public static final List<Settings.Key> KEYS =
       List.of(
-          Settings.key("tls.certificate", "", "PEM file; default: a self-signed certificate"),
-          Settings.key("tls.key", "", "its private key, PEM file, not encrypted"),
-          Settings.key("tls.ca", "", "PEM file; the authorities that sign members and users"),
           Settings.key(
-              "tls.members", "accept", "mutual TLS between servers: accept, use or require"),
-          Settings.key("tls.clients", "accept", "TLS from clients: accept or require"),
-          Settings.key("ops.tls", "off", "on: HTTPS at ops.listen"));
+              "tls.certificate",
+              "",
+              "PEM file with the server's certificate. The default is a self-signed one."),
+          Settings.key("tls.key", "", "PEM file with the server's unencrypted private key."),
+          Settings.key(
+              "tls.ca",
+              "",
+              "PEM file with the authorities that sign the certificates of servers and users."),
+          Settings.key(
+              "tls.members",
+              "accept",
+              "Mutual TLS between servers. With accept, the server accepts it. With use, it"
+                  + " also connects with it. With require, it refuses servers without it."),
+          Settings.key(
+              "tls.clients",
+              "accept",
+              "With accept, clients may use TLS. With require, they must."),
+          Settings.key("ops.tls", "off", "If on, ops.listen uses HTTPS."));
 
   /** Throws ConfigurationException. */
   public static TlsOptions of(Settings settings) {
