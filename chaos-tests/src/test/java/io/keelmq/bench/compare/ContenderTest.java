@@ -23,9 +23,10 @@ class ContenderTest {
             Optional.empty(),
             2,
             1,
-            Optional.of(80)),
+            Optional.of(80),
+            true),
         Contender.parse(
-            "keelmq-sdk,name=slow,jvm=-Da=b,jvm=-Xmx1g,client-jvm=-Xint,set=log.sync=os,sync-ms=2,round-trip-ms=1,standby-ms=80"));
+            "keelmq-sdk,name=slow,jvm=-Da=b,jvm=-Xmx1g,client-jvm=-Xint,set=log.sync=os,sync-ms=2,round-trip-ms=1,standby-ms=80,stable=leader"));
   }
 
   @Test

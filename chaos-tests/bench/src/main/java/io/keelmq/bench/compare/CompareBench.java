@@ -42,7 +42,7 @@ public final class CompareBench implements Callable<Integer> {
       paramLabel = "CONTENDER",
       description = {
         "keelmq, keelmq-remoting, keelmq-sdk, rocketmq-ha, rocketmq-ha-sync or kafka.",
-        "Options follow after commas: name=NAME, jvm=OPTION, client-jvm=OPTION, set=KEY=VALUE; for KeelMQ also home=FOLDER, sync-ms=N, round-trip-ms=N, standby-ms=N."
+        "Options follow after commas: name=NAME, jvm=OPTION, client-jvm=OPTION, set=KEY=VALUE; for KeelMQ also home=FOLDER, sync-ms=N, round-trip-ms=N, standby-ms=N, stable=leader."
       })
   List<String> texts = List.of("keelmq-remoting", "rocketmq-ha");
 

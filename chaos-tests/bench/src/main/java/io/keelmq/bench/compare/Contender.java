@@ -20,6 +20,7 @@ import java.util.stream.Stream;
  * @param syncMillis added to each sync of the log
  * @param roundTripMillis added to each round trip between replicas
  * @param standbyMillis adds a standby with this round trip
+ * @param toLeader whether the routes name the leader as the stable address
  */
 record Contender(
     Kind kind,
@@ -30,7 +31,8 @@ record Contender(
     Optional<Distribution> home,
     int syncMillis,
     int roundTripMillis,
-    Optional<Integer> standbyMillis) {
+    Optional<Integer> standbyMillis,
+    boolean toLeader) {
 
   enum Kind {
     KEELMQ(ClientLibrary.KEELMQ),
@@ -55,7 +57,7 @@ record Contender(
   private static final Pattern OPTION =
       Pattern.compile("name=\\w[\\w.-]*|(client-)?jvm=.+|set=[^=]+=.*");
   private static final Pattern KEELMQ_OPTION =
-      Pattern.compile("home=.+|(sync|round-trip|standby)-ms=\\d{1,3}");
+      Pattern.compile("home=.+|stable=leader|(sync|round-trip|standby)-ms=\\d{1,3}");
 
   static Contender parse(String text) {
     List<String> words = List.of(text.split(",", -1));
@@ -92,7 +94,8 @@ record Contender(
         last(words, "home=").map(Path::of).map(Distribution::at),
         Integer.parseInt(last(words, "sync-ms=").orElse("0")),
         Integer.parseInt(last(words, "round-trip-ms=").orElse("0")),
-        last(words, "standby-ms=").map(Integer::valueOf));
+        last(words, "standby-ms=").map(Integer::valueOf),
+        words.contains("stable=leader"));
   }
 
   private static Optional<String> last(List<String> words, String prefix) {

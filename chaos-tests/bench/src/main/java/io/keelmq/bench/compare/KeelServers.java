@@ -42,31 +42,42 @@ record KeelServers(LocalCluster cluster, List<Long> pids, Node leader) implement
             Map.of(),
             contender.syncMillis() > 0 ? Optional.of(SlowSyncBroker.class) : Optional.empty());
     var cluster = LocalCluster.create(options, new ClientBootstrap());
-    if (contender.roundTripMillis() > 0) {
-      cluster
-          .brokers()
-          .forEach(broker -> delay(cluster, broker, contender, contender.roundTripMillis()));
+    Node first = cluster.brokers().get(0);
+    for (Node broker : cluster.brokers()) {
+      var settings = new HashMap<>(contender.settings());
+      if (contender.roundTripMillis() > 0) {
+        settings.put("raft.advertised", relay(broker, contender.roundTripMillis()));
+      }
+      if (contender.toLeader()) {
+        settings.put("client.stable.address", first.client().toString());
+      }
+      cluster.install(broker, new Release(distribution, settings));
     }
     cluster.start(DEADLINE);
     ClusterBench.awaitNewestLevel(cluster);
-    contender.standbyMillis().ifPresent(millis -> addStandby(cluster, contender, millis));
+    contender
+        .standbyMillis()
+        .ifPresent(millis -> addStandby(cluster, distribution, contender.settings(), millis));
     return new KeelServers(
-        cluster, cluster.nodes().stream().map(cluster::pid).toList(), cluster.leader());
+        cluster,
+        cluster.nodes().stream().map(cluster::pid).toList(),
+        contender.toLeader() ? first : cluster.leader());
   }
 
   /** Puts a relay in front of a broker's Raft port, and returns its address. */
-  private static String delay(LocalCluster cluster, Node broker, Contender contender, int millis) {
+  private static String relay(Node broker, int millis) {
     var relay = Forwarder.open(Node::raftPort, Duration.ofMillis(millis).dividedBy(2));
     relay.leadTo(List.of(broker), any -> true);
-    var settings = new HashMap<>(contender.settings());
-    settings.put("raft.advertised", relay.address());
-    cluster.install(broker, new Release(contender.home().orElseGet(Distribution::find), settings));
     return relay.address();
   }
 
-  private static void addStandby(LocalCluster cluster, Contender contender, int millis) {
+  private static void addStandby(
+      LocalCluster cluster, Distribution distribution, Map<String, String> common, int millis) {
     Node standby = cluster.addNode();
-    String raft = delay(cluster, standby, contender, millis);
+    String raft = relay(standby, millis);
+    var settings = new HashMap<>(common);
+    settings.put("raft.advertised", raft);
+    cluster.install(standby, new Release(distribution, settings));
     cluster.startNode(standby);
     try (var client = KeelClient.connect(cluster.endpoints())) {
       client.admin().addReplica("g0", standby.id(), raft, standby.client().toString(), true);
