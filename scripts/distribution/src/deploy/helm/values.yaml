@@ -70,8 +70,8 @@ stableAddress:
   # HAProxy 2.6 or later.
   image: haproxy:2.6
   replicas: 2
-  # Of each HAProxy. A connection takes up to 40 KiB of memory.
-  maxConnections: 10000
+  # Of each HAProxy. A connection takes up to 40 KiB of memory, and two open files.
+  maxConnections: 8000
   resources:
     requests: { cpu: 500m }
     limits: { memory: 512Mi }
