@@ -5,7 +5,7 @@
   <modelVersion>4.0.0</modelVersion>
   <groupId>io.keelmq</groupId>
   <artifactId>keelmq</artifactId>
-  <version>0.1.0-SNAPSHOT</version>
+  <version>1.0.0</version>
   <packaging>pom</packaging>
   <name>KeelMQ</name>
   <description>A message broker that cannot lose what it acknowledged.</description>
@@ -172,13 +172,14 @@
         <plugin><artifactId>maven-resources-plugin</artifactId><version>3.3.1</version></plugin>
         <plugin><artifactId>maven-install-plugin</artifactId><version>3.1.4</version></plugin>
         <plugin><artifactId>maven-deploy-plugin</artifactId><version>3.1.4</version></plugin>
+        <plugin><artifactId>maven-antrun-plugin</artifactId><version>3.1.0</version></plugin>
         <plugin><artifactId>maven-assembly-plugin</artifactId><version>3.7.1</version></plugin>
         <plugin>
           <artifactId>maven-jar-plugin</artifactId>
           <version>3.4.2</version>
           <configuration>
             <archive>
-              <!-- What `keelmq version` and the routes say. -->
+              <!-- The version that the programs and the routes show. -->
               <manifest><addDefaultImplementationEntries>true</addDefaultImplementationEntries></manifest>
             </archive>
           </configuration>
@@ -283,7 +284,7 @@
         </plugins>
       </build>
     </profile>
-    <!-- mvn -Prelease install: adds a jar of sources to each module, and Javadoc to those that set maven.javadoc.skip to false. -->
+    <!-- scripts/release: adds a jar of sources to each module, and Javadoc to those that set maven.javadoc.skip to false. -->
     <profile>
       <id>release</id>
       <properties>

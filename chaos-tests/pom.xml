@@ -6,7 +6,7 @@
   <parent>
     <groupId>io.keelmq</groupId>
     <artifactId>keelmq</artifactId>
-    <version>0.1.0-SNAPSHOT</version>
+    <version>1.0.0</version>
   </parent>
   <artifactId>keelmq-chaos-tests</artifactId>
   <name>KeelMQ chaos-tests</name>
@@ -45,6 +45,7 @@
         <configuration>
           <systemPropertyVariables>
             <keelmq.home>${project.build.directory}/keelmq</keelmq.home>
+            <keelmq.version>${project.version}</keelmq.version>
             <chaos.dir>${project.build.directory}/chaos</chaos.dir>
           </systemPropertyVariables>
         </configuration>
@@ -123,6 +124,33 @@
                 <artifactItem><groupId>org.apache.rocketmq</groupId><artifactId>rocketmq-client-java</artifactId><version>5.2.0</version></artifactItem>
                 <artifactItem><groupId>org.apache.rocketmq</groupId><artifactId>rocketmq-client-java</artifactId><version>5.0.8</version></artifactItem>
               </artifactItems>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
+      <!-- The assembly only adds files, and the jars of an earlier version would stay on the class path. -->
+      <plugin>
+        <artifactId>maven-clean-plugin</artifactId>
+        <executions>
+          <execution>
+            <id>other-versions</id>
+            <phase>prepare-package</phase>
+            <goals><goal>clean</goal></goals>
+            <configuration>
+              <excludeDefaultDirectories>true</excludeDefaultDirectories>
+              <filesets>
+                <fileset>
+                  <directory>${project.build.directory}</directory>
+                  <includes>
+                    <include>keelmq-*.tar.gz</include>
+                    <include>keelmq/lib/keelmq-*.jar</include>
+                  </includes>
+                  <excludes>
+                    <exclude>keelmq-${project.version}.tar.gz</exclude>
+                    <exclude>keelmq/lib/keelmq-*-${project.version}.jar</exclude>
+                  </excludes>
+                </fileset>
+              </filesets>
             </configuration>
           </execution>
         </executions>

@@ -6,7 +6,7 @@
   <parent>
     <groupId>io.keelmq</groupId>
     <artifactId>keelmq</artifactId>
-    <version>0.1.0-SNAPSHOT</version>
+    <version>1.0.0</version>
   </parent>
   <artifactId>keelmq-proto</artifactId>
   <name>KeelMQ proto</name>

@@ -6,12 +6,16 @@
   <parent>
     <groupId>io.keelmq</groupId>
     <artifactId>keelmq</artifactId>
-    <version>0.1.0-SNAPSHOT</version>
+    <version>1.0.0</version>
     <relativePath>../../pom.xml</relativePath>
   </parent>
   <artifactId>keelmq-test-support</artifactId>
   <name>KeelMQ test support</name>
   <description>What the tests of all modules share: seeds, ports, time limits and reports.</description>
+
+  <properties>
+    <maven.deploy.skip>true</maven.deploy.skip>
+  </properties>
 
   <dependencies>
     <dependency><groupId>org.junit.jupiter</groupId><artifactId>junit-jupiter-api</artifactId></dependency>

@@ -23,6 +23,15 @@
       <outputDirectory>bin</outputDirectory>
       <fileMode>0755</fileMode>
     </fileSet>
+    <!-- Only the profile "release" writes it. -->
+    <fileSet>
+      <directory>${project.build.directory}</directory>
+      <outputDirectory>.</outputDirectory>
+      <includes>
+        <include>THIRD-PARTY.txt</include>
+      </includes>
+      <fileMode>0644</fileMode>
+    </fileSet>
     <!-- The pages keep their paths, so that their links work. -->
     <fileSet>
       <directory>${maven.multiModuleProjectDirectory}</directory>
@@ -30,6 +39,7 @@
       <includes>
         <include>README.md</include>
         <include>CONTRIBUTING.md</include>
+        <include>SECURITY.md</include>
         <include>docs/**</include>
         <include>raft-log/FORMAT.md</include>
       </includes>

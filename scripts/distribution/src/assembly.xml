@@ -19,17 +19,19 @@
     <fileSet>
       <directory>${maven.multiModuleProjectDirectory}/scripts</directory>
       <outputDirectory>bin</outputDirectory>
-      <excludes>
-        <exclude>distribution/**</exclude>
-        <exclude>chaos</exclude>
-        <exclude>format</exclude>
-        <exclude>check</exclude>
-        <exclude>fuzz</exclude>
-        <exclude>lint</exclude>
-        <exclude>record</exclude>
-        <exclude>tools</exclude>
-        <exclude>*.sh</exclude>
-      </excludes>
+      <!-- The other scripts need a checkout. -->
+      <includes>
+        <include>bench</include>
+        <include>broker</include>
+        <include>class-archive</include>
+        <include>cluster</include>
+        <include>demo</include>
+        <include>dev</include>
+        <include>keelmq</include>
+        <include>maven-install</include>
+        <include>nameserver</include>
+        <include>stress</include>
+      </includes>
       <fileMode>0755</fileMode>
     </fileSet>
     <fileSet>
@@ -61,8 +63,12 @@
       <fileMode>0644</fileMode>
     </fileSet>
   </fileSets>
-  <!-- For bin/maven-install. -->
   <files>
+    <file>
+      <source>${project.build.directory}/keelmq.commit</source>
+      <outputDirectory>lib</outputDirectory><fileMode>0644</fileMode>
+    </file>
+    <!-- For bin/maven-install. -->
     <file>
       <source>${maven.multiModuleProjectDirectory}/pom.xml</source>
       <outputDirectory>maven</outputDirectory><destName>keelmq.pom</destName><fileMode>0644</fileMode>

@@ -1,4 +1,4 @@
-# In the folder of the unpacked distribution: docker build -f deploy/Dockerfile -t keelmq .
+# In the folder of the unpacked distribution: docker build -f deploy/Dockerfile -t keelmq:VERSION .
 FROM eclipse-temurin:17-jre
 COPY bin /opt/keelmq/bin
 COPY conf /opt/keelmq/conf

@@ -38,7 +38,12 @@ public record Page(Path file, String text) {
   static List<Page> allIn(Path root) throws IOException {
     try (Stream<Path> docs = Files.walk(root.resolve("docs"))) {
       return Stream.concat(
-              Stream.of("README.md", "CHANGELOG.md", "CONTRIBUTING.md", "raft-log/FORMAT.md")
+              Stream.of(
+                      "README.md",
+                      "CHANGELOG.md",
+                      "CONTRIBUTING.md",
+                      "SECURITY.md",
+                      "raft-log/FORMAT.md")
                   .map(root::resolve),
               docs.filter(file -> file.toString().endsWith(".md")).sorted())
           .map(Page::read)

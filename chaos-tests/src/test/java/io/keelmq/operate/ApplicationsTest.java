@@ -52,6 +52,7 @@ class ApplicationsTest {
             .getFileName()
             .toString()
             .replaceAll("^keelmq-client-|\\.jar$", "");
+    Maven.removeKeelmq();
     Operator.run(
         projects,
         Distribution.find().home().resolve("bin/maven-install").toString(),

@@ -62,6 +62,7 @@ class JavaClientPageTest {
     Tools.require("mvn");
     Path archive = InstallTest.archive();
     Files.copy(archive, folder.resolve(archive.getFileName()));
+    Maven.removeKeelmq();
     Maven.addJvmOptions(folder);
     Files.writeString(folder.resolve("pom.xml"), page.blocks("xml").get(0));
     Set<String> notRun = savePrograms();

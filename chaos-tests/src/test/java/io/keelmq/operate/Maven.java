@@ -5,6 +5,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.stream.Stream;
+import org.apache.commons.io.file.PathUtils;
 
 /** Builds the project of an application outside the checkout. */
 final class Maven {
@@ -27,6 +28,14 @@ final class Maven {
     return Operator.run(
         project,
         Stream.concat(Stream.of(maven, "-q", "-B"), Stream.of(arguments)).toArray(String[]::new));
+  }
+
+  /** The jars of an earlier run have the same version, and would hide a failed installation. */
+  static void removeKeelmq() throws IOException {
+    Path installed = REPOSITORY.resolve("io/keelmq");
+    if (Files.exists(installed)) {
+      PathUtils.deleteDirectory(installed);
+    }
   }
 
   static void addJvmOptions(Path project) throws IOException {

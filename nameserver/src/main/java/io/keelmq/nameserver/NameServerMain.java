@@ -1,5 +1,6 @@
 package io.keelmq.nameserver;
 
+import io.keelmq.common.Build;
 import io.keelmq.common.ConfigurationException;
 import io.keelmq.edge.guard.EdgeSecurity;
 import io.keelmq.edge.guard.ProductionGaps;
@@ -37,6 +38,10 @@ public final class NameServerMain {
           "nameserver [--config FILE] [key=value ...]\n" + Settings.help(NameServerOptions.KEYS));
       return;
     }
+    if (List.of(arguments).contains("--version")) {
+      System.out.println(Build.describe(NameServerMain.class));
+      return;
+    }
     DnsCaches.shorten();
     GrpcLog.warningsOnly();
     Logger log = LoggerFactory.getLogger(NameServerMain.class);
@@ -46,7 +51,11 @@ public final class NameServerMain {
     try {
       Settings settings = Settings.parse(NameServerOptions.KEYS, arguments);
       options = NameServerOptions.from(settings);
-      log.info("name server starting {}", settings.describe());
+      log.info(
+          "name server starting version={} commit={} {}",
+          Build.version(NameServerMain.class),
+          Build.commit(NameServerMain.class),
+          settings.describe());
       ProductionGaps.warning(
               options.security(),
               Map.of("listen", options.listen(), "ops.listen", options.opsListen()))

@@ -3,6 +3,7 @@ package io.keelmq.broker.app;
 import io.keelmq.broker.memory.MemoryBudget;
 import io.keelmq.broker.replica.datadir.UnusableFolderException;
 import io.keelmq.broker.state.store.RocksTables;
+import io.keelmq.common.Build;
 import io.keelmq.common.ConfigurationException;
 import io.keelmq.failpoint.Failpoint;
 import io.keelmq.raftlog.disk.Disk;
@@ -43,6 +44,10 @@ public final class BrokerMain {
           "broker [--config FILE] [key=value ...]\n" + Settings.help(BrokerOptions.KEYS));
       return;
     }
+    if (List.of(arguments).contains("--version")) {
+      System.out.println(Build.describe(BrokerMain.class));
+      return;
+    }
     DnsCaches.shorten();
     GrpcLog.warningsOnly();
     MemoryGuard.endOnUncaughtError();
@@ -52,9 +57,13 @@ public final class BrokerMain {
     try {
       Settings settings = Settings.parse(BrokerOptions.KEYS, arguments);
       options = BrokerOptions.of(settings, BrokerMain::diskBytes);
+      log.info(
+          "broker starting version={} commit={} {}",
+          version(),
+          Build.commit(BrokerMain.class),
+          settings.describe());
       JvmMemory.check(options.memoryBytes());
       RocksTables.useCache(MemoryBudget.cacheBytesOf(options.memoryBytes()));
-      log.info("broker starting {}", settings.describe());
     } catch (ConfigurationException e) {
       log.error("bad configuration: {}", e.getMessage());
       shutdown.exit(2, "bad configuration");
@@ -117,7 +126,6 @@ public final class BrokerMain {
   }
 
   static String version() {
-    String version = BrokerMain.class.getPackage().getImplementationVersion();
-    return version == null ? "unknown" : version;
+    return Build.version(BrokerMain.class);
   }
 }

@@ -1,5 +1,6 @@
 package io.keelmq.local;
 
+import io.keelmq.common.Build;
 import io.keelmq.common.ConfigurationException;
 import io.keelmq.common.HomePath;
 import io.keelmq.common.ProcessCharset;
@@ -9,8 +10,8 @@ import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.ScopeType;
 
 /**
- * Runs a command as this JVM's program: adds {@code --help}, prints one line for a failure and
- * returns its exit code.
+ * Runs a command as this JVM's program: adds {@code --help} and {@code --version}, prints one line
+ * for a failure and returns its exit code.
  */
 public final class LocalProgram {
 
@@ -33,7 +34,8 @@ public final class LocalProgram {
       return CommandLine.ExitCode.USAGE;
     }
     var program = new CommandLine(command);
-    program.getCommandSpec().addOption(help());
+    program.getCommandSpec().addOption(help()).addOption(version());
+    provideVersion(program);
     return program
         .setCaseInsensitiveEnumValuesAllowed(true)
         .registerConverter(Path.class, HomePath::of)
@@ -55,5 +57,21 @@ public final class LocalProgram {
         .scopeType(ScopeType.INHERIT)
         .description("Show this help.")
         .build();
+  }
+
+  private static OptionSpec version() {
+    return OptionSpec.builder("-V", "--version")
+        .versionHelp(true)
+        .scopeType(ScopeType.INHERIT)
+        .description("Show the version and its commit.")
+        .build();
+  }
+
+  /** Subcommands inherit the option, but not its text. */
+  private static void provideVersion(CommandLine command) {
+    command
+        .getCommandSpec()
+        .versionProvider(() -> new String[] {Build.describe(LocalProgram.class)});
+    command.getSubcommands().values().forEach(LocalProgram::provideVersion);
   }
 }

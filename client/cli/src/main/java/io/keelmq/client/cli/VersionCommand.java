@@ -2,6 +2,7 @@ package io.keelmq.client.cli;
 
 import io.keelmq.client.cli.base.CliCommand;
 import io.keelmq.client.cli.base.ExitCodes;
+import io.keelmq.common.Build;
 import io.keelmq.common.Json;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.IVersionProvider;
@@ -16,8 +17,9 @@ final class VersionCommand extends CliCommand implements IVersionProvider {
       out()
           .line(
               new Json()
-                  .put("version", version())
+                  .put("version", Build.version(KeelmqMain.class))
                   .put("java_version", Runtime.version().toString())
+                  .put("commit", Build.commit(KeelmqMain.class))
                   .toString());
     } else {
       out().line(getVersion()[0]);
@@ -27,11 +29,6 @@ final class VersionCommand extends CliCommand implements IVersionProvider {
 
   @Override
   public String[] getVersion() {
-    return new String[] {"keelmq " + version() + " (Java " + Runtime.version() + ")"};
-  }
-
-  private static String version() {
-    String version = KeelmqMain.class.getPackage().getImplementationVersion();
-    return version == null ? "development" : version;
+    return new String[] {Build.describe(KeelmqMain.class)};
   }
 }
