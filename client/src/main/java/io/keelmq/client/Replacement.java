@@ -130,12 +130,6 @@ public final class Replacement {
           "%s cannot replace itself: a replica with the same name and address rejoins by itself after its data folder is emptied"
               .formatted(change.leaving()));
     }
-    if (leaving.filter(GroupReplica::getStaysLearner).isPresent()
-        && coming.map(GroupReplica::getStaysLearner).orElse(true)) {
-      throw refused(
-          "%s is a standby, and its successor would get a vote: add %s with `keelmq cluster standby`, then run `keelmq cluster remove %s`"
-              .formatted(change.leaving(), change.coming(), change.leaving()));
-    }
     if (coming.isEmpty()) {
       if (leaving.isEmpty()) {
         throw refused(

@@ -131,15 +131,6 @@ class ReplacementTest {
   }
 
   @Test
-  void givesNoVoteToTheSuccessorOfAStandby() {
-    group.put("n2", MemberStage.CATCHING_UP, "h2:1");
-    group.members.compute("n2", (node, member) -> member.toBuilder().setStaysLearner(true).build());
-
-    assertTrue(refusal().startsWith("n2 is a standby"), this::refusal);
-    assertEquals(List.of(), group.calls);
-  }
-
-  @Test
   void changesNothingWhenItIsDone() {
     run();
     group.calls.clear();
