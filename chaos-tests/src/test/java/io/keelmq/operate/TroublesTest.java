@@ -1,7 +1,5 @@
 package io.keelmq.operate;
 
-import org.junit.jupiter.api.extension.ExtendWith;
-import io.keelmq.testing.ManyPrograms;
 import static io.keelmq.operate.Operator.assertHas;
 import static io.keelmq.operate.Operator.eventually;
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -14,6 +12,7 @@ import io.keelmq.client.Inspector;
 import io.keelmq.embedded.KeelExtension;
 import io.keelmq.local.PortPlan;
 import io.keelmq.sdk.Processes;
+import io.keelmq.testing.ManyPrograms;
 import io.keelmq.testing.Tools;
 import io.keelmq.v1.FindMessagesRequest;
 import java.net.URI;
@@ -29,6 +28,7 @@ import java.util.regex.Pattern;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;

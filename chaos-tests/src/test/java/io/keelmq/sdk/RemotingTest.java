@@ -1,10 +1,9 @@
 package io.keelmq.sdk;
 
-import org.junit.jupiter.api.extension.ExtendWith;
-import io.keelmq.testing.ManyPrograms;
 import io.keelmq.bench.access.SecureSetup;
 import io.keelmq.client.KeelClient;
 import io.keelmq.local.ScratchCluster;
+import io.keelmq.testing.ManyPrograms;
 import io.keelmq.v1.AccessRule.Action;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -16,6 +15,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.DynamicTest;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.TestFactory;
+import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
