@@ -16,7 +16,7 @@
     <chaos.report>chaos</chaos.report>
     <!-- The archive makes nodes start faster. It pays only in the tiers that start many. -->
     <class.archive.phase>none</class.archive.phase>
-    <!-- More would starve the clusters of processes on two cores. -->
+    <!-- More would starve the cluster of processes on two cores. -->
     <test.forks>2</test.forks>
     <!-- The cluster of processes starts first. -->
     <surefire.runOrder>reversealphabetical</surefire.runOrder>
@@ -200,6 +200,12 @@
   </build>
 
   <profiles>
+    <!-- -Dtest can name system tests. -->
+    <profile>
+      <id>named-tests</id>
+      <activation><property><name>test</name></property></activation>
+      <properties><test.forks>1</test.forks></properties>
+    </profile>
     <profile>
       <id>cluster</id>
       <properties>
@@ -214,6 +220,8 @@
       <properties>
         <chaos.report>system</chaos.report>
         <class.archive.phase>pre-integration-test</class.archive.phase>
+        <!-- One cluster of processes with its clients fills two cores. Beside another, a broker can need a minute to start. -->
+        <test.forks>1</test.forks>
       </properties>
     </profile>
     <profile>
@@ -221,6 +229,7 @@
       <properties>
         <chaos.report>long</chaos.report>
         <class.archive.phase>pre-integration-test</class.archive.phase>
+        <test.forks>1</test.forks>
       </properties>
     </profile>
     <!-- Does nothing, because every build makes the archive. Scripts may still name it. -->

@@ -8,7 +8,6 @@ import io.keelmq.embedded.KeelExtension;
 import io.keelmq.local.Distribution;
 import io.keelmq.manual.Page;
 import io.keelmq.sdk.CachedTool;
-import io.keelmq.testing.ManyPrograms;
 import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -23,7 +22,6 @@ import org.apache.commons.io.file.PathUtils;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -35,7 +33,6 @@ import org.junit.jupiter.params.provider.CsvSource;
  */
 @Tag("chaos")
 @Tag("system")
-@ExtendWith(ManyPrograms.class)
 class ApplicationsTest {
   @RegisterExtension static final KeelExtension KEEL = new KeelExtension();
 

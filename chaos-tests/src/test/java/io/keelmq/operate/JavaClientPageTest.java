@@ -6,7 +6,6 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.keelmq.manual.Page;
 import io.keelmq.sdk.Processes;
-import io.keelmq.testing.ManyPrograms;
 import io.keelmq.testing.Tools;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -21,7 +20,6 @@ import java.util.regex.Pattern;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
@@ -30,7 +28,6 @@ import org.junit.jupiter.api.io.TempDir;
  */
 @Tag("chaos")
 @Tag("system")
-@ExtendWith(ManyPrograms.class)
 class JavaClientPageTest {
   private static final Pattern CLASS = Pattern.compile("(?m)^public class (\\w+)");
   private static final Pattern COMMAND = Pattern.compile("(?m)^\\$ (.+)\\R((?:[^$].*\\R)*)");

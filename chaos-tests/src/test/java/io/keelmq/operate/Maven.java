@@ -16,7 +16,7 @@ final class Maven {
   /** Stands for the user's home folder, whose repository must not get this build's jars. */
   static final Path HOME = Path.of("target/applications-home").toAbsolutePath();
 
-  /** Only one Maven may use it at a time: see {@code ManyPrograms}. */
+  /** Only one Maven may use it at a time, so system tests must not run side by side. */
   static final Path REPOSITORY = HOME.resolve(".m2/repository");
 
   private Maven() {}

@@ -14,7 +14,6 @@ import io.keelmq.manual.Page;
 import io.keelmq.sdk.CachedTool;
 import io.keelmq.sdk.Processes;
 import io.keelmq.testing.FreePorts;
-import io.keelmq.testing.ManyPrograms;
 import io.keelmq.testing.Tools;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -34,7 +33,6 @@ import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
@@ -48,7 +46,6 @@ import org.junit.jupiter.api.io.TempDir;
  */
 @Tag("chaos")
 @Tag("system")
-@ExtendWith(ManyPrograms.class)
 class MigrationTest {
   private static final Path USERS = Path.of("src/test/console").toAbsolutePath();
   private static final Map<String, String> TOPIC_OF_GROUP =

@@ -10,7 +10,6 @@ import io.keelmq.embedded.KeelExtension;
 import io.keelmq.local.Distribution;
 import io.keelmq.sdk.CachedTool;
 import io.keelmq.sdk.Processes;
-import io.keelmq.testing.ManyPrograms;
 import io.keelmq.testing.Progress;
 import io.keelmq.testing.Tools;
 import io.keelmq.v1.FindMessagesRequest;
@@ -26,14 +25,12 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Runs {@code keelmq import} against the real RocketMQ of src/test/rocketmq/Source.java. */
 @Tag("chaos")
 @Tag("system")
-@ExtendWith(ManyPrograms.class)
 class RocketmqImportTest {
   @RegisterExtension final KeelExtension keel = new KeelExtension();
 

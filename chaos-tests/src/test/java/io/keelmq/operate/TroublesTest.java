@@ -12,7 +12,6 @@ import io.keelmq.client.Inspector;
 import io.keelmq.embedded.KeelExtension;
 import io.keelmq.local.PortPlan;
 import io.keelmq.sdk.Processes;
-import io.keelmq.testing.ManyPrograms;
 import io.keelmq.testing.Tools;
 import io.keelmq.v1.FindMessagesRequest;
 import java.net.URI;
@@ -28,7 +27,6 @@ import java.util.regex.Pattern;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -37,7 +35,6 @@ import org.junit.jupiter.params.provider.CsvSource;
 /** Goal: metrics, doctor, console and explain name the cause of each planted trouble. */
 @Tag("chaos")
 @Tag("system")
-@ExtendWith(ManyPrograms.class)
 class TroublesTest {
   @RegisterExtension
   static final KeelExtension KEEL = new KeelExtension().with("problem.age", "100ms");

@@ -4,7 +4,6 @@ import io.keelmq.client.KeelClient;
 import io.keelmq.local.LocalCluster;
 import io.keelmq.local.Node;
 import io.keelmq.local.ScratchCluster;
-import io.keelmq.testing.ManyPrograms;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -21,7 +20,6 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.TestFactory;
 import org.junit.jupiter.api.TestMethodOrder;
 import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.extension.ExtendWith;
 
 /**
  * Goal: applications see with KeelMQ what they saw with RocketMQ, also while their topics move and
@@ -30,7 +28,6 @@ import org.junit.jupiter.api.extension.ExtendWith;
  */
 @Tag("chaos")
 @Tag("system")
-@ExtendWith(ManyPrograms.class)
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 @Timeout(value = 15, unit = TimeUnit.MINUTES)
 class OracleTest {

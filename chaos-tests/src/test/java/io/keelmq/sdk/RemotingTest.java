@@ -3,7 +3,6 @@ package io.keelmq.sdk;
 import io.keelmq.bench.access.SecureSetup;
 import io.keelmq.client.KeelClient;
 import io.keelmq.local.ScratchCluster;
-import io.keelmq.testing.ManyPrograms;
 import io.keelmq.v1.AccessRule.Action;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -15,7 +14,6 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.DynamicTest;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.TestFactory;
-import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
@@ -25,7 +23,6 @@ import org.junit.jupiter.api.io.TempDir;
  */
 @Tag("chaos")
 @Tag("system")
-@ExtendWith(ManyPrograms.class)
 class RemotingTest {
 
   private static final Duration DEADLINE = Duration.ofMinutes(4);

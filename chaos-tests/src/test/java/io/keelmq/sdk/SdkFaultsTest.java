@@ -15,7 +15,6 @@ import io.keelmq.local.ScratchCluster;
 import io.keelmq.local.Seed;
 import io.keelmq.local.Waiting;
 import io.keelmq.sdk.SdkVerdict.Outage;
-import io.keelmq.testing.ManyPrograms;
 import io.keelmq.testing.Seeds;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -34,7 +33,6 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.extension.ExtendWith;
 
 /**
  * Goal: users of RocketMQ's own SDKs notice the death of a leader only as a pause. Method: for each
@@ -49,7 +47,6 @@ import org.junit.jupiter.api.extension.ExtendWith;
  */
 @Tag("chaos")
 @Timeout(value = 24, unit = TimeUnit.HOURS)
-@ExtendWith(ManyPrograms.class)
 class SdkFaultsTest {
 
   private static final int OUTAGES = 2;

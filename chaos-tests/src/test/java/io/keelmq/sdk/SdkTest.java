@@ -7,7 +7,6 @@ import io.keelmq.client.KeelClient;
 import io.keelmq.local.LocalCluster;
 import io.keelmq.local.Node;
 import io.keelmq.local.ScratchCluster;
-import io.keelmq.testing.ManyPrograms;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.time.Duration;
@@ -28,7 +27,6 @@ import org.junit.jupiter.api.DynamicTest;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.TestFactory;
 import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -39,7 +37,6 @@ import org.junit.jupiter.params.provider.ValueSource;
  */
 @Tag("chaos")
 @Tag("system")
-@ExtendWith(ManyPrograms.class)
 class SdkTest {
 
   /** Several at once, because SDKs wait most of the time. */

@@ -29,7 +29,7 @@ class UpgradeRoundsTest {
   /** Messages per second for each topic. */
   private static final int RATE = 50;
 
-  /** Leaves processor time for the nodes that start, and for another test. */
+  /** Leaves processor time for the nodes that start. */
   private static final int LIGHT_RATE = 20;
 
   @Test
