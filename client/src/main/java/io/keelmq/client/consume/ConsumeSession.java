@@ -7,6 +7,7 @@ import io.keelmq.client.MessagesTrimmed;
 import io.keelmq.client.RequestRejected;
 import io.keelmq.client.Unavailable;
 import io.keelmq.client.route.ClientCore;
+import io.keelmq.common.Build;
 import io.keelmq.common.SqlConsumers;
 import io.keelmq.v1.ClientDetails;
 import io.keelmq.v1.Code;
@@ -17,7 +18,6 @@ import io.keelmq.v1.Delivery;
 import io.keelmq.v1.OpenConsumer;
 import io.keelmq.v1.Trimmed;
 import java.util.List;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
@@ -228,10 +228,7 @@ final class ConsumeSession implements ConsumeLink.Events {
         .setDetails(
             ClientDetails.newBuilder()
                 .setLanguage("JAVA")
-                .setVersion(
-                    "keelmq "
-                        + Objects.requireNonNullElse(
-                            getClass().getPackage().getImplementationVersion(), "development")))
+                .setVersion("keelmq " + Build.version(getClass())))
         .setClientId(options.clientId())
         .setConsumerGroup(options.consumerGroup())
         .setTopic(options.topic())
