@@ -194,7 +194,8 @@ class BackupTest {
             "c",
             CHATS,
             OptionalInt.empty(),
-            Message.newBuilder().setMessageId(id).setMessageGroup("ann").build());
+            Message.newBuilder().setMessageId(id).setMessageGroup("ann").build())
+        .join();
   }
 
   private static Node follower(LocalCluster cluster) {
