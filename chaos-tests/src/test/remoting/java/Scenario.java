@@ -8,6 +8,9 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.Callable;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
@@ -33,8 +36,9 @@ import org.apache.rocketmq.remoting.RPCHook;
  * The clients of one scenario of README.md.
  *
  * @param name of its topic and its groups
+ * @param clients those that it has configured
  */
-record Scenario(String nameServers, String title, String name) {
+record Scenario(String nameServers, String title, String name, Collection<ClientConfig> clients) {
 
   /** The steps of a scenario. They throw if it fails. */
   interface Steps {
@@ -49,27 +53,34 @@ record Scenario(String nameServers, String title, String name) {
   /** With the waits of the brokers, these attempts fill the timeout. */
   private static final int RETRIES = 12;
 
+  /**
+   * Each scenario starts clients and moves a topic. All at once, they leave a thread of a new
+   * broker so little of two cores that its calls to the other brokers run out of time.
+   */
+  private static final int AT_ONCE = 3;
+
   private static final int NOT_AVAILABLE = 14;
   private static final long POLL_MILLIS = 100;
 
-  /** Runs scenarios at the same time, prints a line for each, and ends the process. */
+  Scenario(String nameServers, String title, String name) {
+    this(nameServers, title, name, new ConcurrentLinkedQueue<>());
+  }
+
+  /** Runs scenarios side by side, prints a line for each, and ends the process. */
   static void runAll(String[] args, Map<String, Steps> all) throws InterruptedException {
     System.setProperty(
         "com.rocketmq.remoting.client.connect.timeout", Integer.toString(TIMEOUT_MILLIS));
     Runner.start();
-    List<String> wanted = List.of(args).subList(2, args.length);
-    List<Thread> threads =
-        all.keySet().stream()
-            .filter(wanted::contains)
-            .map(
-                name ->
-                    new Thread(
-                        () -> new Scenario(args[0], name, args[1] + "-" + name).run(all.get(name))))
-            .toList();
-    threads.forEach(Thread::start);
-    for (Thread thread : threads) {
-      thread.join();
+    ExecutorService threads = Executors.newFixedThreadPool(AT_ONCE);
+    for (String title : List.of(args).subList(2, args.length)) {
+      if (all.containsKey(title)) {
+        var scenario = new Scenario(args[0], title, args[1] + "-" + title);
+        threads.execute(() -> scenario.run(all.get(title)));
+      }
     }
+    threads.shutdown();
+    // The test limits the time of this process.
+    threads.awaitTermination(Long.MAX_VALUE, TimeUnit.SECONDS);
     Runner.OUT.flush();
     // Clients leave non-daemon threads behind.
     Runtime.getRuntime().halt(0);
@@ -83,6 +94,24 @@ record Scenario(String nameServers, String title, String name) {
     } catch (Exception | AssertionError e) {
       e.printStackTrace(Runner.ERR);
       Runner.OUT.println("FAIL " + title + " " + e.toString().replaceAll("\\s+", " "));
+    }
+    stopClients();
+  }
+
+  /** An idle client takes CPU time from later scenarios: it polls routes, and its own buffers. */
+  private void stopClients() {
+    // In 4.5.2 the consumers share an instance of this name. It ends with its last consumer, even
+    // if another one is just starting.
+    String shared = Long.toString(ProcessHandle.current().pid());
+    for (ClientConfig client : clients) {
+      if (!client.getInstanceName().equals(shared)) {
+        try {
+          // No interface of all clients has this method.
+          client.getClass().getMethod("shutdown").invoke(client);
+        } catch (ReflectiveOperationException e) {
+          e.printStackTrace(Runner.ERR);
+        }
+      }
     }
   }
 
@@ -120,6 +149,7 @@ record Scenario(String nameServers, String title, String name) {
   }
 
   <T extends ClientConfig> T configured(T client) throws ReflectiveOperationException {
+    clients.add(client);
     client.setNamesrvAddr(nameServers);
     client.setPollNameServerInterval(2_000);
     return withTimeout(client, TIMEOUT_MILLIS);
