@@ -36,7 +36,8 @@ import org.slf4j.LoggerFactory;
  * <p>Every replica gets every check and sends it to one of its own producers, if it has any. The
  * replicas take turns, the leader first, and skip messages that are decided by then. An SDK has
  * streams to several replicas, and Java's can deadlock if each of its threads gets a check at the
- * same moment: they all wait for the answers to their decisions, and none is left to read them.
+ * same moment: they all wait for the answers to their decisions, and none is left to read them. For
+ * the same reason, a broker uses only one stream of a client, whichever broker group asks.
  *
  * <p>A message that names a producer group is checked only by that group. The leader alone sends
  * such a check, and finds a producer at any broker.
@@ -59,6 +60,11 @@ public final class TransactionChecks {
 
     /** Whether the producer's stream accepts more data. */
     boolean isReady();
+
+    /** Whether this is a later stream of the same client. */
+    default boolean supersedes(Asked other) {
+      return false;
+    }
 
     /**
      * Sends a check, or drops it if the producer is not ready any more.
@@ -247,10 +253,21 @@ public final class TransactionChecks {
     for (int i = 0; i < now.length; i++) {
       Asked candidate = now[(first + i) % now.length];
       if (candidate.isReady()) {
-        return Optional.of(candidate);
+        return Optional.of(newestStream(candidate, now));
       }
     }
     return Optional.empty();
+  }
+
+  /** The newest, because a client may have replaced a stream that only looks open. */
+  private static Asked newestStream(Asked any, Asked[] all) {
+    Asked newest = any;
+    for (Asked other : all) {
+      if (other.supersedes(newest) && other.isReady()) {
+        newest = other;
+      }
+    }
+    return newest;
   }
 
   private Optional<ByteString> records(long topicId, HeldRun held) {

@@ -20,6 +20,7 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.Stream;
 
 /**
@@ -49,6 +50,7 @@ final class ServedBrokerGroups {
   /** The open telemetry streams of all groups. */
   final Set<TelemetrySession> sessions = ConcurrentHashMap.newKeySet();
 
+  final AtomicLong openedSessions = new AtomicLong();
   final LiteNotices liteNotices = new LiteNotices();
 
   ServedBrokerGroups(RocketmqOptions options) {

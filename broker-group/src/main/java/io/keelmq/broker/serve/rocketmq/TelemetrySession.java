@@ -72,6 +72,7 @@ public final class TelemetrySession
   private final Caller caller;
   private final ServerCallStreamObserver<TelemetryCommand> client;
   private final Runnable onEnd;
+  private final long number;
   private final SynchronizationContext serial =
       new SynchronizationContext((thread, defect) -> defect(defect));
 
@@ -100,6 +101,7 @@ public final class TelemetrySession
     this.caller = caller;
     this.client = client;
     this.onEnd = onEnd;
+    this.number = groups.openedSessions.incrementAndGet();
   }
 
   /** Called on the event loop before anything arrives. */
@@ -380,6 +382,13 @@ public final class TelemetrySession
   @Override
   public boolean isReady() {
     return client.isReady();
+  }
+
+  @Override
+  public boolean supersedes(TransactionChecks.Asked other) {
+    return other instanceof TelemetrySession session
+        && session.number < number
+        && session.isOf(caller.clientId());
   }
 
   @Override

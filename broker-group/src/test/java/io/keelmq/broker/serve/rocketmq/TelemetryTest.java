@@ -337,6 +337,52 @@ class TelemetryTest {
     assertEquals("m1", asked.getSystemProperties().getMessageId());
   }
 
+  /** Java's SDK would block one of its few threads for each stream with a check. */
+  @Test
+  void aClientGetsChecksOnlyOnItsNewestStream() throws Exception {
+    Stream older = producerStream(sdk(2));
+    Stream newer = producerStream(sdk(2));
+    Stream ofAnotherClient = producerStream(new TestSdk(cluster, 2, "another"));
+
+    makeChecksDue(6);
+    cluster.runUntil(
+        () -> older.commands.size() + newer.commands.size() + ofAnotherClient.commands.size() == 6);
+
+    assertEquals(0, older.commands.size());
+    assertFalse(newer.commands.isEmpty());
+    assertFalse(ofAnotherClient.commands.isEmpty());
+  }
+
+  @Test
+  void anOlderStreamGetsTheChecksWhenTheNewestHasEnded() throws Exception {
+    Stream older = producerStream(sdk(2));
+    Stream newer = producerStream(sdk(2));
+    newer.toServer.onCompleted();
+    cluster.await(newer.end);
+
+    makeChecksDue(1);
+
+    assertTrue(older.next().hasRecoverOrphanedTransactionCommand());
+  }
+
+  private Stream producerStream(TestSdk sdk) {
+    var stream = new Stream(sdk);
+    stream.say(producer("tx"));
+    stream.next();
+    return stream;
+  }
+
+  private void makeChecksDue(int count) {
+    for (int i = 0; i < count; i++) {
+      sdk(1)
+          .send(
+              TestSdk.message(
+                  "tx", "m" + i, system -> system.setMessageType(MessageType.TRANSACTION)));
+    }
+    cluster.group.passTime(7_000);
+    cluster.group.apply(new Command.AdvanceTime());
+  }
+
   @Test
   void asksAConnectedProducerWhatBecameOfItsTransaction() throws Exception {
     var stream = new Stream(sdk(2));
