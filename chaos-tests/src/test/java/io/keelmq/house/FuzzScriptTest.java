@@ -1,6 +1,7 @@
 package io.keelmq.house;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.io.IOException;
@@ -13,16 +14,29 @@ import org.junit.jupiter.api.Test;
 /** With a phase before that of this module's tests, Maven would skip them and report a success. */
 class FuzzScriptTest {
 
+  private static final Path SCRIPT = Path.of("../scripts/fuzz");
+
   @Test
   void asksForThePhaseThatRunsTheTestsOfThisModule() throws IOException {
-    assertEquals(
-        find("pom.xml", "<id>chaos</id>\\s*<phase>(.+)</phase>"),
-        find("../scripts/fuzz", "(?m)^exec mvn .* (\\S+)$"));
+    check(Files.readString(SCRIPT));
   }
 
-  private static String find(String file, String pattern) throws IOException {
-    Matcher found = Pattern.compile(pattern).matcher(Files.readString(Path.of(file)));
-    assertTrue(found.find(), () -> file + " does not contain " + pattern);
+  @Test
+  void findsAnEarlierPhase() throws IOException {
+    String planted = Files.readString(SCRIPT).replace(" integration-test", " test");
+
+    assertThrows(AssertionError.class, () -> check(planted));
+  }
+
+  private static void check(String script) throws IOException {
+    assertEquals(
+        find(Files.readString(Path.of("pom.xml")), "<id>chaos</id>\\s*<phase>(.+)</phase>"),
+        find(script, "(?m)^exec mvn .* (\\S+)$"));
+  }
+
+  private static String find(String text, String pattern) {
+    Matcher found = Pattern.compile(pattern).matcher(text);
+    assertTrue(found.find(), () -> "nothing matches " + pattern);
     return found.group(1);
   }
 }

@@ -47,11 +47,11 @@ import org.junit.jupiter.params.provider.MethodSource;
  * Sends random bytes and well-formed messages with absurd values to each RPC. Each call must end
  * with a status, and the broker must work as before.
  *
- * <p>{@code -Dseed} repeats the requests of a run.
+ * <p>{@code -Dseed} repeats the requests of a run, and {@code -Dfuzz.factor} multiplies them.
  */
 class FuzzTest {
 
-  private static final int ROUNDS = Seeds.rounds(20, 1_000);
+  private static final int ROUNDS = Seeds.rounds(20, 1_000) * Integer.getInteger("fuzz.factor", 1);
   private static final long SEED = Seeds.one(20_261_126);
   private static final int AT_ONCE = 8;
 
