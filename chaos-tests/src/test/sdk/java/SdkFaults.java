@@ -61,17 +61,19 @@ final class SdkFaults {
     Producer fifo = producer("fifo");
     Producer delay = producer("delay");
     Producer transaction = producer("transaction");
-    Producer lite = producer("lite");
     startPush();
-    startLite();
     SimpleConsumer simple = simple();
     start(() -> consume(simple));
     List<Thread> lanes = new ArrayList<>();
+    if (Boolean.parseBoolean(System.getenv("HAS_LITE_TOPIC"))) {
+      Producer lite = producer("lite");
+      startLite();
+      lanes.add(start(() -> every(100, number -> lite(lite, number))));
+    }
     lanes.add(start(() -> every(50, number -> normal(normal, number))));
     lanes.add(start(() -> every(50, number -> fifo(fifo, number))));
     lanes.add(start(() -> every(200, number -> delay(delay, number))));
     lanes.add(start(() -> every(200, number -> transaction(transaction, number))));
-    lanes.add(start(() -> every(100, number -> lite(lite, number))));
     say("open");
     var orders = new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8));
     orders.readLine();

@@ -160,6 +160,7 @@ public final class SdkLoad implements AutoCloseable {
   private final List<String> liteParents = new ArrayList<>();
   private final StoredCopies stored = new StoredCopies();
   private final Map<String, SdkProgram> programs = new LinkedHashMap<>();
+  private boolean hasLiteTopics = true;
 
   SdkLoad(LocalCluster cluster, KeelClient client, Duration requestTimeout) {
     this(cluster, client, requestTimeout, 1, Toolchain.BUILD);
@@ -191,6 +192,11 @@ public final class SdkLoad implements AutoCloseable {
     return program.endsWith(OWN) ? RETRIED_BY_OWN : RETRIED;
   }
 
+  /** For servers of a release that has no lite topics. Call it before topics are created. */
+  void leaveOutLiteTopics() {
+    hasLiteTopics = false;
+  }
+
   /** Creates the topics of a program with the client's name, and starts it. */
   public void start(Client kind) throws IOException {
     createTopics(kind.name(), kind);
@@ -200,12 +206,11 @@ public final class SdkLoad implements AutoCloseable {
   /** Creates the topics and the FIFO group of a program. Its name ends with that of the client. */
   public void createTopics(String name, Client kind) {
     if (isRemoting(name)) {
-
       TOPICS.keySet().forEach(topic -> createTopic(prefix(name) + "-" + topic, TopicType.MIXED));
       return;
     }
     TOPICS.forEach((topic, type) -> createTopic(name + "-" + topic, type));
-    if (kind.sdk().equals(Optional.of(Toolchain.JAVA))) {
+    if (hasLiteTopics && kind.sdk().equals(Optional.of(Toolchain.JAVA))) {
       new LiteSetup(name + "-lite", false, LITE_ATTEMPTS, LITE_QUOTA).create(client.admin());
       liteParents.add(name + "-lite");
     }
@@ -364,6 +369,7 @@ public final class SdkLoad implements AutoCloseable {
     var environment = new HashMap<>(kind.sdk().map(Toolchain::environment).orElse(Map.of()));
     environment.put("REQUEST_SECONDS", Long.toString(requestTimeout.toSeconds()));
     environment.put("SLOWDOWN", Integer.toString(slowdown));
+    environment.put("HAS_LITE_TOPIC", Boolean.toString(hasLiteTopics));
     Path log = Files.createDirectories(logs).resolve(name + "-faults.log");
     var program =
         SdkProgram.start(kind.sdk().map(Toolchain::folder).orElse(logs), environment, log, command);
