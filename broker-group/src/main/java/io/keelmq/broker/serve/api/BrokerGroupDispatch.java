@@ -13,6 +13,7 @@ import io.keelmq.common.StatusDetails;
 import io.keelmq.v1.AdminGrpc;
 import io.keelmq.v1.Code;
 import io.keelmq.v1.InspectGrpc;
+import io.keelmq.v1.SdkProducersGrpc;
 import io.keelmq.v1.StreamsGrpc;
 import java.util.List;
 import java.util.Map;
@@ -35,6 +36,10 @@ final class BrokerGroupDispatch {
           StreamsGrpc.SERVICE_NAME, AdminGrpc.SERVICE_NAME, InspectGrpc.SERVICE_NAME, SDK_SERVICE);
 
   private static final String HOST_GROUP = AdminGrpc.getHostGroupMethod().getFullMethodName();
+
+  /** Calls that concern the broker, so the services of any group can answer them. */
+  private static final Set<String> FOR_ANY_GROUP =
+      Set.of(HOST_GROUP, SdkProducersGrpc.getGiveCheckMethod().getFullMethodName());
 
   /** Calls that concern the replica that receives them, or its broker. */
   private static final Set<String> FOR_THIS_REPLICA =
@@ -107,8 +112,7 @@ final class BrokerGroupDispatch {
       String method, ServerCall<Q, R> call, Metadata headers) {
     String named = headers.get(BrokerGroupHeader.KEY);
     BrokerGroupServices services = named == null ? ofFirst : here.get(named);
-    if (services == null && method.equals(HOST_GROUP)) {
-      // It concerns the broker, so the services of any group can answer it.
+    if (services == null && FOR_ANY_GROUP.contains(method)) {
       services = here.values().stream().findAny().orElse(null);
     }
     if (named == null && (services == null || !services.isInitialized()) && isOfSdk(call)) {

@@ -240,6 +240,18 @@ public final class ReachableBrokerGroups implements BrokerGroups {
   }
 
   @Override
+  public List<HostPort> liveBrokers() {
+    Stream<HostPort> voters = hosted().stream().flatMap(group -> membersForSdks(group).stream());
+    Stream<HostPort> reporting =
+        routes.table().groups().stream()
+            .flatMap(group -> group.getReplicasList().stream())
+            .map(ReplicaRoute::getClientAddress)
+            .filter(address -> !address.isEmpty())
+            .map(HostPort::parse);
+    return Stream.concat(voters, reporting).distinct().toList();
+  }
+
+  @Override
   public Map<String, String> outerAddresses() {
     return OuterRoutes.addresses(routes.table().groups());
   }

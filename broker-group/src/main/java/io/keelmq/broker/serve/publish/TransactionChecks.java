@@ -34,10 +34,8 @@ import org.slf4j.LoggerFactory;
  * Sends transaction checks for undecided half messages to producers connected to this replica.
  *
  * <p>Every replica gets every check and sends it to one of its own producers, if it has any. The
- * replicas take turns, the leader first, and skip messages that are decided by then. An SDK has
- * streams to several replicas, and Java's can deadlock if each of its threads gets a check at the
- * same moment: they all wait for the answers to their decisions, and none is left to read them. For
- * the same reason, a broker uses only one stream of a client, whichever broker group asks.
+ * replicas take turns, the leader first, and skip messages that are decided by then, because a gRPC
+ * SDK has streams to several of them.
  *
  * <p>A message that names a producer group is checked only by that group. The leader alone sends
  * such a check, and finds a producer at any broker.
@@ -61,15 +59,10 @@ public final class TransactionChecks {
     /** Whether the producer's stream accepts more data. */
     boolean isReady();
 
-    /** Whether this is a later stream of the same client. */
-    default boolean supersedes(Asked other) {
-      return false;
-    }
-
     /**
      * Sends a check, or drops it if the producer is not ready any more.
      *
-     * @param heard called after the check was sent
+     * @param heard called if the producer got the check
      */
     void ask(TransactionCheck check, Runnable heard);
   }
@@ -96,7 +89,7 @@ public final class TransactionChecks {
   /**
    * @param place of this replica among the members of its group, from 0
    * @param later runs a task after some milliseconds
-   * @param onHeard called for each check sent to a producer, on that producer's thread
+   * @param onHeard called for each check that a producer got, on any thread
    * @param names of messages for clients
    */
   public TransactionChecks(
@@ -253,21 +246,10 @@ public final class TransactionChecks {
     for (int i = 0; i < now.length; i++) {
       Asked candidate = now[(first + i) % now.length];
       if (candidate.isReady()) {
-        return Optional.of(newestStream(candidate, now));
+        return Optional.of(candidate);
       }
     }
     return Optional.empty();
-  }
-
-  /** The newest, because a client may have replaced a stream that only looks open. */
-  private static Asked newestStream(Asked any, Asked[] all) {
-    Asked newest = any;
-    for (Asked other : all) {
-      if (other.supersedes(newest) && other.isReady()) {
-        newest = other;
-      }
-    }
-    return newest;
   }
 
   private Optional<ByteString> records(long topicId, HeldRun held) {

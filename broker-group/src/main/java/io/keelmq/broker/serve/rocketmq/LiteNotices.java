@@ -6,9 +6,6 @@ import io.keelmq.broker.state.machine.StateView;
 import io.keelmq.broker.state.model.Effect;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
-import java.util.concurrent.ConcurrentHashMap;
-import java.util.stream.Stream;
 
 /**
  * Notifies the lite consumers whose telemetry streams end at this broker that another client has
@@ -17,25 +14,7 @@ import java.util.stream.Stream;
  */
 final class LiteNotices {
 
-  /** By client id. The lists are immutable. */
-  private final Map<String, List<TelemetrySession>> sessions = new ConcurrentHashMap<>();
-
-  void add(String clientId, TelemetrySession session) {
-    sessions.merge(
-        clientId,
-        List.of(session),
-        (known, added) -> Stream.concat(known.stream(), added.stream()).distinct().toList());
-  }
-
-  void remove(String clientId, TelemetrySession session) {
-    sessions.computeIfPresent(
-        clientId,
-        (same, known) -> {
-          List<TelemetrySession> others =
-              known.stream().filter(each -> !each.equals(session)).toList();
-          return others.isEmpty() ? null : others;
-        });
-  }
+  final SessionsByClient sessions = new SessionsByClient();
 
   /**
    * Does not block.
@@ -49,7 +28,7 @@ final class LiteNotices {
     }
     var losses = new ArrayList<Effect.LiteNameTaken>();
     for (Effect effect : effects) {
-      if (effect instanceof Effect.LiteNameTaken loss && sessions.containsKey(loss.clientId())) {
+      if (effect instanceof Effect.LiteNameTaken loss && !sessions.of(loss.clientId()).isEmpty()) {
         losses.add(loss);
       }
     }
@@ -73,7 +52,7 @@ final class LiteNotices {
     for (Effect.LiteNameTaken loss : losses) {
       if (!isSubscribed(state, loss)) {
         sessions
-            .getOrDefault(loss.clientId(), List.of())
+            .of(loss.clientId())
             .forEach(session -> session.liteTopicTaken(loss.consumerGroup(), loss.name()));
       }
     }

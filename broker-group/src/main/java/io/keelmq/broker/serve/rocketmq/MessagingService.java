@@ -78,6 +78,7 @@ final class MessagingService extends MessagingServiceGrpc.MessagingServiceImplBa
   private final RouteHandler routes;
   private final SettleHandler settles;
   private final SettingsAnswers answers;
+  private final CheckStreams checkStreams;
   // A field, because removing the callback takes the same object that was added.
   private final Runnable groupAdded = this::followGroups;
   private final Heartbeats messageState;
@@ -89,6 +90,7 @@ final class MessagingService extends MessagingServiceGrpc.MessagingServiceImplBa
       ServiceContext served,
       ServedBrokerGroups groups,
       GrpcServers.Shared shared,
+      CheckStreams checkStreams,
       RocketmqOptions options,
       InstantSource wall) {
     this.served = served;
@@ -96,6 +98,7 @@ final class MessagingService extends MessagingServiceGrpc.MessagingServiceImplBa
     this.polls = new OpenPolls(limits);
     this.groups = groups;
     this.wall = wall;
+    this.checkStreams = checkStreams;
     this.sends = new SendHandler(shared.context(), served.topics(), options, wall);
     this.held = new HeldHandler(served, groups, shared.changes());
     this.routes =
@@ -213,6 +216,7 @@ final class MessagingService extends MessagingServiceGrpc.MessagingServiceImplBa
             served,
             groups,
             answers,
+            checkStreams,
             caller,
             client,
             () -> {

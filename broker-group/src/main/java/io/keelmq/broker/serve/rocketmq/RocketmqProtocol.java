@@ -21,6 +21,7 @@ final class RocketmqProtocol implements GrpcServers.Protocol {
   private final MessagingService service;
   private final ServerServiceDefinition definition;
   private final PollsService polls;
+  private final CheckStreams checkStreams;
 
   /**
    * @param wall used to check clients' delivery times first; log time decides later
@@ -43,14 +44,16 @@ final class RocketmqProtocol implements GrpcServers.Protocol {
             Optional.of(shared.checks()));
     groups.add(served);
     context.replica().onApplied(effects -> groups.liteNotices.send(context, effects));
-    this.service = new MessagingService(served, groups, shared, options, wall);
+    this.checkStreams =
+        new CheckStreams(context, shared.identity().clientAddress(), groups.producers);
+    this.service = new MessagingService(served, groups, shared, checkStreams, options, wall);
     this.definition = ServerInterceptors.intercept(service, Caller.reader());
     this.polls = new PollsService(served);
   }
 
   @Override
   public List<ServerServiceDefinition> services() {
-    return List.of(definition, polls.bindService());
+    return List.of(definition, polls.bindService(), checkStreams.bindService());
   }
 
   @Override

@@ -20,7 +20,6 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.Stream;
 
 /**
@@ -50,7 +49,7 @@ final class ServedBrokerGroups {
   /** The open telemetry streams of all groups. */
   final Set<TelemetrySession> sessions = ConcurrentHashMap.newKeySet();
 
-  final AtomicLong openedSessions = new AtomicLong();
+  final SessionsByClient producers = new SessionsByClient();
   final LiteNotices liteNotices = new LiteNotices();
 
   ServedBrokerGroups(RocketmqOptions options) {

@@ -13,6 +13,7 @@ import io.keelmq.broker.serve.rocketmq.wire.StoredMessages;
 import io.keelmq.broker.serve.rpc.HeldName;
 import io.keelmq.broker.serve.rpc.RpcError;
 import io.keelmq.broker.serve.rpc.StoredRecord;
+import io.keelmq.edge.connections.ClientConnection;
 import io.keelmq.edge.guard.CallGuard;
 import io.keelmq.rocketmq.Caller;
 import io.keelmq.rocketmq.Sdk;
@@ -45,7 +46,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * One client's telemetry stream: its settings, the responses to them, and the transaction checks
- * that it is sent. No other call depends on it. Its fields are owned by {@link #serial}.
+ * that it is sent. No other call depends on it. Created in the context of the call. Its fields are
+ * owned by {@link #serial}.
  */
 public final class TelemetrySession
     implements StreamObserver<TelemetryCommand>, TransactionChecks.Asked {
@@ -69,10 +71,11 @@ public final class TelemetrySession
   private final ServiceContext served;
   private final ServedBrokerGroups all;
   private final SettingsAnswers answers;
+  private final CheckStreams checkStreams;
   private final Caller caller;
   private final ServerCallStreamObserver<TelemetryCommand> client;
   private final Runnable onEnd;
-  private final long number;
+  private final Optional<ClientConnection> connection = ClientConnection.current();
   private final SynchronizationContext serial =
       new SynchronizationContext((thread, defect) -> defect(defect));
 
@@ -85,23 +88,24 @@ public final class TelemetrySession
   private List<ServiceContext> groups = List.of();
   private boolean answering;
   private volatile Settings published = Settings.getDefaultInstance();
-  private Map<String, Resource> topics = Map.of();
+  private volatile Map<String, Resource> topics = Map.of();
   private boolean ended;
 
   TelemetrySession(
       ServiceContext served,
       ServedBrokerGroups groups,
       SettingsAnswers answers,
+      CheckStreams checkStreams,
       Caller caller,
       ServerCallStreamObserver<TelemetryCommand> client,
       Runnable onEnd) {
     this.served = served;
     this.all = groups;
     this.answers = answers;
+    this.checkStreams = checkStreams;
     this.caller = caller;
     this.client = client;
     this.onEnd = onEnd;
-    this.number = groups.openedSessions.incrementAndGet();
   }
 
   /** Called on the event loop before anything arrives. */
@@ -244,7 +248,10 @@ public final class TelemetrySession
     }
     publishes(settings);
     if (SettingsAnswers.isLite(settings)) {
-      all.liteNotices.add(caller.clientId(), this);
+      all.liteNotices.sessions.add(caller.clientId(), this);
+    }
+    if (isOfProducer()) {
+      all.producers.add(caller.clientId(), this);
     }
     asked.add(settings);
     answerNext();
@@ -385,45 +392,69 @@ public final class TelemetrySession
   }
 
   @Override
-  public boolean supersedes(TransactionChecks.Asked other) {
-    return other instanceof TelemetrySession session
-        && session.number < number
-        && session.isOf(caller.clientId());
+  public void ask(TransactionCheck check, Runnable heard) {
+    var unused =
+        checkStreams
+            .give(caller, check)
+            .thenAccept(
+                received -> {
+                  if (received) {
+                    heard.run();
+                  }
+                });
   }
 
-  @Override
-  public void ask(TransactionCheck check, Runnable heard) {
+  boolean takesChecksOf(String topic) {
+    return topics.containsKey(topic) && client.isReady();
+  }
+
+  /**
+   * The result is true if the client has received the check. A stream can look open although its
+   * client gets nothing, and such checks must not count towards the rollback of the message.
+   */
+  CompletableFuture<Boolean> sendCheck(TransactionCheck check) {
+    var received = new CompletableFuture<Boolean>();
     serial.execute(
         () -> {
-          Optional<HeldName> held = HeldName.parse(check.getHeldId());
-          if (ended || held.isEmpty() || !client.isReady()) {
-            return;
+          boolean sent = false;
+          try {
+            sent = !ended && client.isReady() && write(check);
+          } finally {
+            if (sent && connection.isPresent()) {
+              connection.get().confirm(received::complete);
+            } else {
+              received.complete(sent);
+            }
           }
-          Resource topic =
-              topics.getOrDefault(
-                  check.getTopic(), Resource.newBuilder().setName(check.getTopic()).build());
-          List<Message.Builder> messages =
-              StoredMessages.read(check.getRecord(), topic, MessageType.TRANSACTION, caller.sdk());
-          if (messages.isEmpty()) {
-            return;
-          }
-          Message message = messages.get(0).build();
-          TelemetryCommand command =
-              TelemetryCommand.newBuilder()
-                  .setStatus(Statuses.OK)
-                  .setRecoverOrphanedTransactionCommand(
-                      RecoverOrphanedTransactionCommand.newBuilder()
-                          .setMessage(message)
-                          .setTransactionId(
-                              new HeldHandle(
-                                      held.get(), message.getSystemProperties().getMessageId())
-                                  .transactionId()))
-                  .build();
-          Context.current()
-              .withValue(CallGuard.CHECKED, StoredRecord.split(check.getRecord()).get(0).head())
-              .run(() -> send(command));
-          heard.run();
         });
+    return received;
+  }
+
+  /** Returns false if the check has no message. */
+  private boolean write(TransactionCheck check) {
+    Optional<HeldName> held = HeldName.parse(check.getHeldId());
+    Resource topic =
+        topics.getOrDefault(
+            check.getTopic(), Resource.newBuilder().setName(check.getTopic()).build());
+    List<Message.Builder> messages =
+        StoredMessages.read(check.getRecord(), topic, MessageType.TRANSACTION, caller.sdk());
+    if (held.isEmpty() || messages.isEmpty()) {
+      return false;
+    }
+    Message message = messages.get(0).build();
+    var handle = new HeldHandle(held.get(), message.getSystemProperties().getMessageId());
+    TelemetryCommand command =
+        TelemetryCommand.newBuilder()
+            .setStatus(Statuses.OK)
+            .setRecoverOrphanedTransactionCommand(
+                RecoverOrphanedTransactionCommand.newBuilder()
+                    .setMessage(message)
+                    .setTransactionId(handle.transactionId()))
+            .build();
+    Context.current()
+        .withValue(CallGuard.CHECKED, StoredRecord.split(check.getRecord()).get(0).head())
+        .run(() -> send(command));
+    return true;
   }
 
   private void end() {
@@ -433,7 +464,8 @@ public final class TelemetrySession
     ended = true;
     asked.clear();
     all.sessions.remove(this);
-    all.liteNotices.remove(caller.clientId(), this);
+    all.liteNotices.sessions.remove(caller.clientId(), this);
+    all.producers.remove(caller.clientId(), this);
     checks().forEach(checks -> checks.remove(topics.keySet(), this));
     groups.forEach(group -> group.clients().streamClosed(caller.clientId()));
     onEnd.run();

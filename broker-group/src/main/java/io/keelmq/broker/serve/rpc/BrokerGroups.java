@@ -49,6 +49,12 @@ public interface BrokerGroups {
     return members(group);
   }
 
+  /**
+   * The client addresses of all brokers, without those whose machines the name servers take for
+   * dead.
+   */
+  List<HostPort> liveBrokers();
+
   /** The cluster to which all these groups belong; empty while it is not known. */
   Optional<String> clusterId();
 

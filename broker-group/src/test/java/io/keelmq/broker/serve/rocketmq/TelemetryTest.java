@@ -36,6 +36,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -363,6 +364,42 @@ class TelemetryTest {
     makeChecksDue(1);
 
     assertTrue(older.next().hasRecoverOrphanedTransactionCommand());
+  }
+
+  @Test
+  void allBrokersCheckAJavaClientOnTheSameStream() {
+    List<Stream> streams =
+        IntStream.range(0, 3).mapToObj(node -> producerStream(sdk(node))).toList();
+
+    makeChecksDue(2);
+    cluster.runUntil(() -> streams.stream().mapToInt(each -> each.commands.size()).sum() == 6);
+
+    assertEquals(List.of(6, 0, 0), streams.stream().map(each -> each.commands.size()).toList());
+  }
+
+  @Test
+  void anotherBrokerChecksAJavaClientWhenTheFirstIsGone() {
+    cluster.group.elect(2);
+    producerStream(sdk(0));
+    Stream second = producerStream(sdk(1));
+    Stream third = producerStream(sdk(2));
+    cluster.process(0).crash();
+
+    makeChecksDue(1);
+    cluster.runUntil(() -> second.commands.size() + third.commands.size() == 2);
+
+    assertEquals(0, third.commands.size());
+  }
+
+  @Test
+  void eachBrokerChecksAClientOfAnotherSdkItself() {
+    Stream first = producerStream(sdk(0).put("x-mq-language", "PYTHON"));
+    Stream second = producerStream(sdk(1).put("x-mq-language", "PYTHON"));
+
+    makeChecksDue(1);
+    cluster.runUntil(() -> first.commands.size() + second.commands.size() == 2);
+
+    assertEquals(1, second.commands.size());
   }
 
   private Stream producerStream(TestSdk sdk) {

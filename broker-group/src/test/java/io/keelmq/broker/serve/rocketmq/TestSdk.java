@@ -3,6 +3,7 @@ package io.keelmq.broker.serve.rocketmq;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.Duration;
 import com.google.protobuf.Timestamp;
+import io.grpc.Channel;
 import io.grpc.ClientInterceptors;
 import io.grpc.Metadata;
 import io.grpc.stub.MetadataUtils;
@@ -81,9 +82,12 @@ final class TestSdk {
   }
 
   MessagingServiceGrpc.MessagingServiceStub asyncCalls() {
+    return asyncCalls(cluster.channel(node));
+  }
+
+  MessagingServiceGrpc.MessagingServiceStub asyncCalls(Channel channel) {
     return MessagingServiceGrpc.newStub(
-        ClientInterceptors.intercept(
-            cluster.channel(node), MetadataUtils.newAttachHeadersInterceptor(headers)));
+        ClientInterceptors.intercept(channel, MetadataUtils.newAttachHeadersInterceptor(headers)));
   }
 
   /**

@@ -50,6 +50,7 @@ import io.keelmq.v1.PreviewTopicChangeRequest;
 import io.keelmq.v1.PublishRequest;
 import io.keelmq.v1.PullsGrpc;
 import io.keelmq.v1.RemotingClientsGrpc;
+import io.keelmq.v1.SdkProducersGrpc;
 import io.keelmq.v1.SecurityGrpc;
 import io.keelmq.v1.StorageGrpc;
 import io.keelmq.v1.StreamsGrpc;
@@ -115,6 +116,7 @@ public final class AccessRules {
             OffsetsGrpc.SERVICE_NAME,
             PullsGrpc.SERVICE_NAME,
             RemotingClientsGrpc.SERVICE_NAME,
+            SdkProducersGrpc.SERVICE_NAME,
             CatalogueGrpc.SERVICE_NAME)
         .forEach(name -> RULES.put(name, INTERNAL));
     add(

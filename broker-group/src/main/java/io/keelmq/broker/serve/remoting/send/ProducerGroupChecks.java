@@ -5,6 +5,7 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 import com.google.protobuf.ByteString;
 import io.keelmq.access.Need;
 import io.keelmq.access.SenderMark;
+import io.keelmq.broker.serve.publish.CheckOffers;
 import io.keelmq.broker.serve.publish.TransactionChecks;
 import io.keelmq.broker.serve.remoting.RemotingContext;
 import io.keelmq.broker.serve.remoting.members.ClientDirectory;
@@ -14,7 +15,6 @@ import io.keelmq.broker.serve.remoting.message.MessageWriter;
 import io.keelmq.broker.serve.remoting.message.Placement;
 import io.keelmq.broker.serve.remoting.message.StoreHost;
 import io.keelmq.broker.serve.rpc.HeldName;
-import io.keelmq.broker.serve.rpc.InFlightBytes;
 import io.keelmq.broker.serve.rpc.StoredRecord;
 import io.keelmq.common.HostPort;
 import io.keelmq.remoting.Connection;
@@ -25,7 +25,6 @@ import io.keelmq.rocketmq.NameScope;
 import io.keelmq.v1.AccessRule.Action;
 import io.keelmq.v1.ConnectedProducersGrpc;
 import io.keelmq.v1.RelayCheckRequest;
-import io.keelmq.v1.ReplicaRoute;
 import io.keelmq.v1.TransactionCheck;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -62,34 +61,11 @@ record ProducerGroupChecks(RemotingContext context, ClientDirectory members)
   @Override
   public CompletionStage<Boolean> ask(TransactionCheck check) {
     List<Optional<HostPort>> places = new ArrayList<>(List.of(Optional.empty()));
-    otherBrokers().forEach(broker -> places.add(Optional.of(broker)));
-    InFlightBytes memory = context.port().deliveries();
-    if (memory.isFull()) {
-      return completedFuture(false);
-    }
-    int bytes = check.getRecord().size();
-    memory.add(bytes);
-    CompletableFuture<Boolean> delivered = completedFuture(false);
-    for (Optional<HostPort> place : inTurn(places, check)) {
-      delivered = delivered.thenCompose(done -> done ? completedFuture(true) : ask(place, check));
-    }
-    return delivered.whenComplete((done, failure) -> memory.release(bytes));
-  }
-
-  /** Without those whose machines the name servers take for dead. */
-  private Stream<HostPort> otherBrokers() {
-    Stream<HostPort> voters =
-        context.groups().hosted().stream()
-            .flatMap(group -> context.groups().membersForSdks(group).stream());
-    Stream<HostPort> reporting =
-        context.routes().table().groups().stream()
-            .flatMap(group -> group.getReplicasList().stream())
-            .map(ReplicaRoute::getClientAddress)
-            .filter(address -> !address.isEmpty())
-            .map(HostPort::parse);
-    return Stream.concat(voters, reporting)
-        .distinct()
-        .filter(address -> !address.equals(context.address()));
+    context.groups().liveBrokers().stream()
+        .filter(broker -> !broker.equals(context.address()))
+        .forEach(broker -> places.add(Optional.of(broker)));
+    return CheckOffers.untilTaken(
+        check, context.port().deliveries(), inTurn(places, check), place -> ask(place, check));
   }
 
   /** Returns false if no producer of the group at this broker takes the check. */

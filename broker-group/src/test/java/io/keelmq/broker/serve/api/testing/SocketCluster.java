@@ -5,6 +5,7 @@ import io.grpc.ManagedChannel;
 import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
 import io.keelmq.broker.memory.MemoryBudget;
 import io.keelmq.broker.serve.api.GrpcServers;
+import io.keelmq.broker.serve.rocketmq.RocketmqProtocols;
 import io.keelmq.broker.simulation.world.World;
 import io.keelmq.common.HostPort;
 import io.keelmq.edge.guard.EdgeSecurity;
@@ -75,6 +76,7 @@ public final class SocketCluster extends ServingCluster {
           new GrpcServers(
               FIRST, new HostPort("127.0.0.1", 0), ofNode, memory, scheduler, patient, routes);
       serveSdks(server);
+      server.watchConnectionsOf(RocketmqProtocols::isOfSdk);
       add(server, () -> start(server));
     }
     group.elect(0);
