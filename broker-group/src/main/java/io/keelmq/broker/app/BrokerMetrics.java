@@ -106,7 +106,7 @@ final class BrokerMetrics {
   private static void checks(Metrics metrics, ApiStats api) {
     metrics.counter(
         "keelmq_transaction_checks_total",
-        "transaction checks sent to producers of this replica",
+        "transaction checks that this replica gave to producers",
         api::checksAsked);
     metrics.counter(
         "keelmq_dropped_transaction_checks_total",

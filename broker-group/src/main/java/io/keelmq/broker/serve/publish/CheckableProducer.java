@@ -60,7 +60,6 @@ final class CheckableProducer implements TransactionChecks.Asked {
             stats.checksDropped.increment();
             return;
           }
-          stats.checksAsked.increment();
           producerSide.onNext(PublishResponse.newBuilder().setCheck(check).build());
           heard.run();
         });

@@ -209,8 +209,10 @@ public final class TransactionChecks {
               .setCheck(check.check())
               .build(),
           all,
-          () ->
-              onHeard.accept(new Command.HeardCheck(check.topicId(), check.held(), check.check())));
+          () -> {
+            stats.checksAsked.increment();
+            onHeard.accept(new Command.HeardCheck(check.topicId(), check.held(), check.check()));
+          });
     } catch (RuntimeException e) {
       stats.checksDropped.increment();
       LOG.error("half message={} the transaction check could not be sent", check.held(), e);
@@ -232,7 +234,6 @@ public final class TransactionChecks {
               .thenAccept(
                   delivered -> {
                     if (delivered) {
-                      stats.checksAsked.increment();
                       heard.run();
                     }
                   });

@@ -375,6 +375,8 @@ class TelemetryTest {
     cluster.runUntil(() -> streams.stream().mapToInt(each -> each.commands.size()).sum() == 6);
 
     assertEquals(List.of(6, 0, 0), streams.stream().map(each -> each.commands.size()).toList());
+    cluster.runUntil(
+        () -> IntStream.range(0, 3).allMatch(node -> cluster.stats(node).checksAsked() == 2));
   }
 
   @Test
