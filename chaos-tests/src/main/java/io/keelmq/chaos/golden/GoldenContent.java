@@ -124,6 +124,8 @@ final class GoldenContent {
     changedType();
     liteTopic();
     apply(new Command.SetLimits("topics", 300_000));
+    // The only voter keeps its vote, but the command is in the log.
+    replica.apply(Reply.Rejected.class, new Command.DemoteReplica("n1"));
     send(TopicType.NORMAL, 0, 30);
     sendByMessageId(TopicType.FIFO, 1, 5);
   }

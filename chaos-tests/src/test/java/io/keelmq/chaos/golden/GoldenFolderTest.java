@@ -109,7 +109,11 @@ class GoldenFolderTest {
         "SetOffsets of level 6",
         "SendMessages of level 6",
         "PlaceTopic of level 6",
-        "HeldForwarded of level 6"
+        "HeldForwarded of level 6",
+        "AlterTopic of level 6",
+        "SetLimits of level 6",
+        "SubscribeNames of level 6",
+        "DemoteReplica of level 6"
       })
   void level6HasEachOfItsRowsAndCommands(String kind) throws Exception {
     assertTrue(manifest("level-6").stream().anyMatch(line -> line.contains(kind)), kind);

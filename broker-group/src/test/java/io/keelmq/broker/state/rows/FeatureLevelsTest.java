@@ -17,11 +17,27 @@ import io.keelmq.broker.state.model.LevelRange;
 import io.keelmq.broker.state.model.Rejection;
 import io.keelmq.broker.state.model.Reply;
 import io.keelmq.broker.state.testing.StateScript;
+import java.util.Map;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 class FeatureLevelsTest {
 
   private final StateScript script = new StateScript();
+
+  /** A released replica reports its level without knowing what is added to that level later. */
+  @Test
+  void releasedLevelsAreFrozen() {
+    Map<Integer, Long> released = Map.of(2, 2L, 3, 1L, 4, 5L, 5, 15L, 6, 18L);
+
+    assertEquals(
+        released,
+        Stream.of(Feature.values())
+            .filter(feature -> released.containsKey(feature.level()))
+            .collect(Collectors.groupingBy(Feature::level, Collectors.counting())),
+        "features by level: a new one needs a new level");
+  }
 
   @Test
   void beginsAtTheFirstLevelWithoutARow() {
