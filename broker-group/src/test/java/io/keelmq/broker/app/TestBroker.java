@@ -40,7 +40,7 @@ final class TestBroker implements AutoCloseable {
   }
 
   static BrokerOptions options(Path folder, String... more) throws IOException {
-    List<Integer> ports = FreePorts.take(3);
+    List<Integer> ports = FreePorts.take(4);
     var settings =
         new ArrayList<>(
             List.of(
@@ -50,6 +50,10 @@ final class TestBroker implements AutoCloseable {
                 "ops.listen=127.0.0.1:" + ports.get(2),
                 "log.segment.bytes=1MiB"));
     settings.addAll(List.of(more));
+    if (settings.stream().noneMatch(setting -> setting.startsWith("name.servers="))) {
+      // At the default address, the broker would report to a developer's own cluster.
+      settings.add("name.servers=127.0.0.1:" + ports.get(3));
+    }
     return BrokerOptions.of(
         Settings.parse(BrokerOptions.KEYS, settings.toArray(String[]::new)), data -> 1L << 40);
   }
