@@ -32,6 +32,7 @@ import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.stream.IntStream;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Help.Visibility;
 import picocli.CommandLine.Option;
 
 /** The program of {@code scripts/bench}. */
@@ -91,12 +92,14 @@ public final class BenchMain implements Callable<Integer> {
 
   @Option(
       names = "--baseline",
+      showDefaultValue = Visibility.NEVER,
       paramLabel = "FOLDER",
       description = "Compare with this distribution of KeelMQ.")
   Optional<Path> baseline = Optional.empty();
 
   @Option(
       names = "--against",
+      showDefaultValue = Visibility.NEVER,
       paramLabel = "FOLDER",
       description =
           "Compare with other brokers. The harness in this folder measures both sides, with its own times.")

@@ -19,6 +19,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Help.Visibility;
 import picocli.CommandLine.Option;
 
 /**
@@ -67,6 +68,7 @@ public final class SizeBench implements Callable<Integer> {
 
   @Option(
       names = "--servers",
+      showDefaultValue = Visibility.NEVER,
       paramLabel = "FOLDER",
       description = "Take the servers from this distribution of KeelMQ.")
   Optional<Path> servers = Optional.empty();
