@@ -91,13 +91,22 @@ public final class Migration implements AutoCloseable {
   /** Becomes the only writer of the journal, and reads it. */
   void start(Pace pace) throws IOException {
     if (sides.journal().isStored()) {
-      if (!pace.await(mode == Mode.ONCE ? Duration.ZERO : LOCK_PATIENCE, lock::isOnlyImport)) {
+      if (!lock.isOnlyImport() && !waitsForOtherImport(pace)) {
         throw new IOException("another import is running: end it first");
       }
       lock.take();
       sides.journal().read();
       brokers.addAll(Checkpoint.brokers(sides.journal(), only));
     }
+  }
+
+  /** Returns whether it has ended. One that has crashed keeps its lock for a moment. */
+  private boolean waitsForOtherImport(Pace pace) throws IOException {
+    if (mode == Mode.ONCE) {
+      return false;
+    }
+    sides.report().note("waiting up to a minute for another import to end");
+    return pace.await(LOCK_PATIENCE, lock::isOnlyImport);
   }
 
   Sides sides() {

@@ -69,6 +69,18 @@ class LiveImportTest extends ImportRig {
   }
 
   @Test
+  void saysThatItWaitsForAnotherImport() throws IOException {
+    try (Migration following = open(Mode.FOLLOW)) {
+      started(following);
+
+      var refusal = assertThrows(IOException.class, () -> run(Mode.FINISH));
+
+      assertEquals("another import is running: end it first", refusal.getMessage());
+      report.assertHas("waiting up to a minute");
+    }
+  }
+
+  @Test
   void continuesWithoutABrokerAndDoesNotFinishWithoutIt() throws IOException {
     follow();
     fill(1);
