@@ -88,7 +88,7 @@ final class RefusalExamination {
       case ACCESS_DENIED ->
           Advice.of(
               "requests without credentials or rights",
-              "correct the client's credentials, or grant the right with `keelmq acl set`");
+              "correct the client's credentials or TLS as the reason says, or grant the right with `keelmq acl set`");
       case SUBSCRIPTION_REFUSED ->
           Advice.of(
               "refused requests to consume",
