@@ -17,25 +17,31 @@ import io.keelmq.broker.state.model.LevelRange;
 import io.keelmq.broker.state.model.Rejection;
 import io.keelmq.broker.state.model.Reply;
 import io.keelmq.broker.state.testing.StateScript;
-import java.util.Map;
-import java.util.stream.Collectors;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 class FeatureLevelsTest {
 
+  /** A line for each feature of a released level. */
+  private static final Path RELEASED = Path.of("src/test/resources/golden/features.txt");
+
+  private static final int NEWEST_RELEASED = 6;
+
   private final StateScript script = new StateScript();
 
   /** A released replica reports its level without knowing what is added to that level later. */
   @Test
-  void releasedLevelsAreFrozen() {
-    Map<Integer, Long> released = Map.of(2, 2L, 3, 1L, 4, 5L, 5, 15L, 6, 18L);
-
+  void releasedLevelsAreFrozen() throws IOException {
     assertEquals(
-        released,
+        Files.readAllLines(RELEASED),
         Stream.of(Feature.values())
-            .filter(feature -> released.containsKey(feature.level()))
-            .collect(Collectors.groupingBy(Feature::level, Collectors.counting())),
+            .filter(feature -> feature.level() <= NEWEST_RELEASED)
+            .map(feature -> feature.level() + " " + feature)
+            .sorted()
+            .toList(),
         "features by level: a new one needs a new level");
   }
 
