@@ -110,7 +110,7 @@ final class BrokerMetrics {
         api::checksAsked);
     metrics.counter(
         "keelmq_dropped_transaction_checks_total",
-        "transaction checks that were due without a connected producer",
+        "transaction checks that no producer received",
         api::checksDropped);
     metrics.counter(
         "keelmq_late_commits_total",

@@ -2,10 +2,10 @@ package io.keelmq.broker.serve.publish;
 
 import io.grpc.SynchronizationContext;
 import io.grpc.stub.ServerCallStreamObserver;
-import io.keelmq.broker.serve.rpc.ApiStats;
 import io.keelmq.v1.PublishResponse;
 import io.keelmq.v1.TransactionCheck;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
 
 /**
@@ -19,7 +19,6 @@ final class CheckableProducer implements TransactionChecks.Asked {
   private final SynchronizationContext serial;
   private final ServerCallStreamObserver<PublishResponse> producerSide;
   private final BooleanSupplier ended;
-  private final ApiStats stats;
 
   /**
    * @param ended called on the session's serial executor
@@ -29,14 +28,12 @@ final class CheckableProducer implements TransactionChecks.Asked {
       Set<String> topics,
       SynchronizationContext serial,
       ServerCallStreamObserver<PublishResponse> producerSide,
-      BooleanSupplier ended,
-      ApiStats stats) {
+      BooleanSupplier ended) {
     this.checks = checks;
     this.topics = topics;
     this.serial = serial;
     this.producerSide = producerSide;
     this.ended = ended;
-    this.stats = stats;
   }
 
   void begin() {
@@ -53,15 +50,16 @@ final class CheckableProducer implements TransactionChecks.Asked {
   }
 
   @Override
-  public void ask(TransactionCheck check, Runnable heard) {
+  public CompletableFuture<Boolean> ask(TransactionCheck check) {
+    var sent = new CompletableFuture<Boolean>();
     serial.execute(
         () -> {
-          if (ended.getAsBoolean() || !producerSide.isReady()) {
-            stats.checksDropped.increment();
-            return;
+          boolean ready = !ended.getAsBoolean() && producerSide.isReady();
+          if (ready) {
+            producerSide.onNext(PublishResponse.newBuilder().setCheck(check).build());
           }
-          producerSide.onNext(PublishResponse.newBuilder().setCheck(check).build());
-          heard.run();
+          sent.complete(ready);
         });
+    return sent;
   }
 }

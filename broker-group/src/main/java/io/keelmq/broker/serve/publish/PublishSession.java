@@ -195,8 +195,7 @@ public final class PublishSession implements StreamObserver<PublishRequest>, Pub
     List<String> topics = producer.orElseThrow().getCheckTopicsList();
     if (!route.isForwarded() && !topics.isEmpty()) {
       var willAnswer =
-          new CheckableProducer(
-              checks, Set.copyOf(topics), serial, producerSide, () -> ended, context.stats());
+          new CheckableProducer(checks, Set.copyOf(topics), serial, producerSide, () -> ended);
       asked = Optional.of(willAnswer);
       // Before the producer is notified that it is open. Checks are sent on the serial executor,
       // after that notification.

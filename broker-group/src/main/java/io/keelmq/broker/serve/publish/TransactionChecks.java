@@ -17,6 +17,7 @@ import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -59,12 +60,8 @@ public final class TransactionChecks {
     /** Whether the producer's stream accepts more data. */
     boolean isReady();
 
-    /**
-     * Sends a check, or drops it if the producer is not ready any more.
-     *
-     * @param heard called if the producer got the check
-     */
-    void ask(TransactionCheck check, Runnable heard);
+    /** Does not block. The result is false if the producer did not get the check. */
+    CompletionStage<Boolean> ask(TransactionCheck check);
   }
 
   /** The producers of the cluster that answer checks by their producer group. */
@@ -220,24 +217,26 @@ public final class TransactionChecks {
   }
 
   private void send(TransactionCheck check, List<Asked> ofTopic, Runnable heard) {
-    if (StoredRecord.split(check.getRecord()).get(0).head().getProducerGroup().isEmpty()) {
-      if (!ofTopic.isEmpty()) {
-        firstReady(ofTopic)
-            .ifPresentOrElse(
-                producer -> producer.ask(check, heard), stats.checksDropped::increment);
-      }
-    } else if (asksGroups()) {
-      var unused =
-          producerGroups
-              .orElseThrow()
-              .ask(check)
-              .thenAccept(
-                  delivered -> {
-                    if (delivered) {
-                      heard.run();
-                    }
-                  });
+    boolean namesGroup =
+        !StoredRecord.split(check.getRecord()).get(0).head().getProducerGroup().isEmpty();
+    if (namesGroup ? !asksGroups() : ofTopic.isEmpty()) {
+      return;
     }
+    CompletionStage<Boolean> received =
+        namesGroup
+            ? producerGroups.orElseThrow().ask(check)
+            : firstReady(ofTopic)
+                .map(producer -> producer.ask(check))
+                .orElseGet(() -> CompletableFuture.completedFuture(false));
+    var unused =
+        received.thenAccept(
+            got -> {
+              if (got) {
+                heard.run();
+              } else {
+                stats.checksDropped.increment();
+              }
+            });
   }
 
   /** Selects producers in rotation and skips those that do not read their stream. */

@@ -392,16 +392,8 @@ public final class TelemetrySession
   }
 
   @Override
-  public void ask(TransactionCheck check, Runnable heard) {
-    var unused =
-        checkStreams
-            .give(caller, check)
-            .thenAccept(
-                received -> {
-                  if (received) {
-                    heard.run();
-                  }
-                });
+  public CompletableFuture<Boolean> ask(TransactionCheck check) {
+    return checkStreams.give(caller, check);
   }
 
   boolean takesChecksOf(String topic) {

@@ -146,6 +146,8 @@ class TransactionChecksTest {
 
     assertEquals(2, producer.asked.size());
     assertEquals(List.of(new Command.HeardCheck(topicId, half, 2)), heard);
+    assertEquals(1, stats.checksAsked());
+    assertEquals(1, stats.checksDropped());
   }
 
   @Test
@@ -227,11 +229,9 @@ class TransactionChecksTest {
     }
 
     @Override
-    public void ask(TransactionCheck check, Runnable heard) {
+    public CompletableFuture<Boolean> ask(TransactionCheck check) {
       asked.add(check);
-      if (hears) {
-        heard.run();
-      }
+      return CompletableFuture.completedFuture(hears);
     }
   }
 }
