@@ -2,6 +2,7 @@ package io.keelmq.bench.stress;
 
 import io.grpc.CallOptions;
 import io.grpc.ClientCall;
+import io.grpc.Context;
 import io.grpc.ManagedChannel;
 import io.grpc.Metadata;
 import io.grpc.Status;
@@ -32,7 +33,7 @@ final class StalledReaders implements Load {
   private final int readers;
   private final List<ManagedChannel> channels = new ArrayList<>();
   private final ScheduledExecutorService timer = LoadContext.timer();
-  private volatile boolean ending;
+  private final Context.CancellableContext calls = Context.ROOT.withCancellation();
 
   /**
    * @param topic that another load fills
@@ -49,13 +50,14 @@ final class StalledReaders implements Load {
     for (int i = 0; i < readers; i++) {
       ManagedChannel channel = Connections.to(leader);
       channels.add(channel);
-      open(channel);
+      calls.run(() -> open(channel));
     }
   }
 
   @Override
   public void close() {
-    ending = true;
+    // Closing a channel does not free the unread responses of a stream that the broker has ended.
+    calls.close();
     timer.shutdownNow();
     channels.forEach(ManagedChannel::shutdownNow);
   }
@@ -72,9 +74,9 @@ final class StalledReaders implements Load {
 
           @Override
           public void onClose(Status status, Metadata trailers) {
-            if (!ending) {
+            if (!calls.isCancelled()) {
               stage.tally().failed(status.asRuntimeException(trailers));
-              timer.schedule(() -> open(channel), REOPEN_MILLIS, TimeUnit.MILLISECONDS);
+              timer.schedule(calls.wrap(() -> open(channel)), REOPEN_MILLIS, TimeUnit.MILLISECONDS);
             }
           }
         },
