@@ -71,7 +71,7 @@ final class ForwardedCall<Q, R> {
   void start() {
     List<HostPort> best = replicas.get();
     if (best.isEmpty()) {
-      again("no replica of its group reports here");
+      again("the name server has no contact with the brokers of the topic");
       return;
     }
     HostPort replica = best.get(attempts++ % best.size());
