@@ -200,7 +200,7 @@ public final class SdkLoad implements AutoCloseable {
   /** Creates the topics of a program with the client's name, and starts it. */
   public void start(Client kind) throws IOException {
     createTopics(kind.name(), kind);
-    start(kind.name(), kind);
+    start(kind.name(), kind, hasLiteTopics);
   }
 
   /** Creates the topics and the FIFO group of a program. Its name ends with that of the client. */
@@ -228,12 +228,14 @@ public final class SdkLoad implements AutoCloseable {
   }
 
   /**
-   * Starts a program whose topics exist, waits until its messages arrive, and ends it.
+   * Starts a program whose topics exist, waits until its messages arrive, and ends it. The name
+   * servers need no contact with the brokers for that. So the program uses no lite topics, because
+   * SDKs subscribe to them through a name server.
    *
    * @throws IllegalStateException if it does not work in time
    */
   public void visit(String name, Client kind, Duration within) throws IOException {
-    try (SdkProgram program = start(name, kind)) {
+    try (SdkProgram program = start(name, kind, /* usesLiteTopics= */ false)) {
       program.await("open", within);
       boolean works = Waiting.until(within, () -> program.history().worksSince(0));
       program.stopSending();
@@ -362,14 +364,14 @@ public final class SdkLoad implements AutoCloseable {
     programs.values().forEach(SdkProgram::close);
   }
 
-  private SdkProgram start(String name, Client kind) throws IOException {
+  private SdkProgram start(String name, Client kind, boolean usesLiteTopics) throws IOException {
     var command = new ArrayList<>(kind.command());
     command.add(accessPoint(kind));
     command.add(prefix(name));
     var environment = new HashMap<>(kind.sdk().map(Toolchain::environment).orElse(Map.of()));
     environment.put("REQUEST_SECONDS", Long.toString(requestTimeout.toSeconds()));
     environment.put("SLOWDOWN", Integer.toString(slowdown));
-    environment.put("HAS_LITE_TOPIC", Boolean.toString(hasLiteTopics));
+    environment.put("HAS_LITE_TOPIC", Boolean.toString(usesLiteTopics));
     Path log = Files.createDirectories(logs).resolve(name + "-faults.log");
     var program =
         SdkProgram.start(kind.sdk().map(Toolchain::folder).orElse(logs), environment, log, command);

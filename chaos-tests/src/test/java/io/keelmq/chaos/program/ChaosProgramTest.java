@@ -3,6 +3,7 @@ package io.keelmq.chaos.program;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import com.google.gson.JsonElement;
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
 import io.keelmq.local.Sandbox;
@@ -27,7 +28,8 @@ import org.junit.jupiter.api.io.TempDir;
 
 /**
  * Goal: {@code scripts/chaos} drops real packets, and leaves nothing on the machine. Method: cut
- * off a leader under the Java SDK and KeelMQ's client, and follow the namespaces of all processes.
+ * off a leader, and then the name servers, under the Java SDK and KeelMQ's client. Follow the
+ * namespaces of all processes.
  */
 @Tag("chaos")
 @Tag("system")
@@ -43,7 +45,8 @@ class ChaosProgramTest {
     String before = machine();
     Path log = folder.resolve("output");
     String arguments =
-        " --faults cut-leader --rounds 1 --seconds 3 --clients java,keel --request-seconds 15 --seed "
+        " --faults cut-leader,no-name-servers --rounds 1 --seconds 3 --clients java,keel"
+            + " --request-seconds 15 --seed "
             + Seeds.one(1);
     var command =
         List.of(
@@ -77,8 +80,12 @@ class ChaosProgramTest {
             .getAsJsonArray("parts")
             .get(0)
             .getAsJsonObject();
-    JsonObject cut =
-        part.getAsJsonObject("course").getAsJsonArray("episodes").get(0).getAsJsonObject();
+    var episodes = new HashMap<String, JsonObject>();
+    for (JsonElement episode : part.getAsJsonObject("course").getAsJsonArray("episodes")) {
+      episodes.put(episode.getAsJsonObject().get("fault").getAsString(), episode.getAsJsonObject());
+    }
+    assertEquals(Set.of("cut-leader", "no-name-servers"), episodes.keySet());
+    JsonObject cut = episodes.get("cut-leader");
     assertTrue(cut.get("terms").getAsLong() > 0, output);
     assertEquals(Set.of("java", "keel"), cut.getAsJsonObject("clients").keySet());
     assertTrue(Set.copyOf(namespaces.values()).size() > HOSTS, namespaces::toString);
