@@ -4,6 +4,7 @@ import io.grpc.Context;
 import io.grpc.ServerStreamTracer;
 import io.grpc.Status;
 import io.grpc.netty.shaded.io.netty.buffer.ByteBuf;
+import io.grpc.netty.shaded.io.netty.buffer.Unpooled;
 import io.grpc.netty.shaded.io.netty.channel.Channel;
 import io.grpc.netty.shaded.io.netty.channel.ChannelHandlerContext;
 import io.grpc.netty.shaded.io.netty.handler.codec.http2.Http2Exception;
@@ -148,7 +149,7 @@ public final class GatedCall extends ServerStreamTracer implements RequestGate.W
   void arrived(ByteBuf data, boolean endOfStream) throws Http2Exception {
     widenOnce(data.readableBytes());
     if (waits) {
-      kept.add(new Frame(data.retainedSlice(), endOfStream));
+      kept.add(new Frame(onHeap(data), endOfStream));
     } else {
       take(data, endOfStream);
     }
@@ -181,15 +182,24 @@ public final class GatedCall extends ServerStreamTracer implements RequestGate.W
 
   /** Forwards the admitted part of a frame and buffers the rest. */
   private void take(ByteBuf data, boolean endOfStream) throws Http2Exception {
-    int admitted = admittedUpTo(data);
-    int rest = data.writerIndex() - admitted;
+    int admittedBytes = admittedUpTo(data) - data.readerIndex();
     if (!waits) {
       connection.pass(context, stream, data, endOfStream);
       return;
     }
-    kept.addFirst(new Frame(data.retainedSlice(admitted, rest), endOfStream));
-    connection.pass(
-        context, stream, data.slice(data.readerIndex(), admitted - data.readerIndex()), false);
+    ByteBuf rest = onHeap(data);
+    ByteBuf admitted = rest.readSlice(admittedBytes);
+    kept.addFirst(new Frame(rest, endOfStream));
+    connection.pass(context, stream, admitted, false);
+  }
+
+  /**
+   * Returns the bytes of a frame that has to wait, which the caller must release. A frame is a
+   * slice of the socket's read buffer. Keeping it would keep that whole buffer, and the chunk of
+   * direct memory around it, which the admitted requests need.
+   */
+  private static ByteBuf onHeap(ByteBuf data) {
+    return data.isDirect() ? Unpooled.copiedBuffer(data) : data.retainedSlice();
   }
 
   /** Parses the messages in a frame, up to its end or to a message that has to wait. */

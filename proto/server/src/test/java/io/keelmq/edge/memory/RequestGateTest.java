@@ -20,6 +20,8 @@ import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
 import io.grpc.netty.shaded.io.grpc.netty.NettyServerBuilder;
+import io.grpc.netty.shaded.io.netty.buffer.UnpooledByteBufAllocator;
+import io.grpc.netty.shaded.io.netty.channel.ChannelOption;
 import io.grpc.stub.ClientCallStreamObserver;
 import io.grpc.stub.ClientCalls;
 import io.grpc.stub.ClientResponseObserver;
@@ -40,6 +42,7 @@ import java.util.List;
 import java.util.Random;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
@@ -118,6 +121,8 @@ class RequestGateTest {
   private final Counted memory = new Counted();
   private final BlockingQueue<StreamObserver<byte[]>> held = new LinkedBlockingQueue<>();
   private final List<ManagedChannel> channels = new ArrayList<>();
+  private final List<GatedCall> calls = new CopyOnWriteArrayList<>();
+  private final UnpooledByteBufAllocator buffers = new UnpooledByteBufAllocator(true);
   private Server server;
 
   @BeforeEach
@@ -134,6 +139,7 @@ class RequestGateTest {
                 new InetSocketAddress("127.0.0.1", 0),
                 gate.guard(InsecureServerCredentials.create()))
             .directExecutor()
+            .withChildOption(ChannelOption.ALLOCATOR, buffers)
             .maxInboundMessageSize(MAX_MESSAGE)
             .flowControlWindow(RequestGate.FIRST_WINDOW_BYTES)
             .maxConcurrentCallsPerConnection(MAX_CALLS)
@@ -164,7 +170,7 @@ class RequestGateTest {
     Progress.untilEquals(0, () -> memory.used.get());
   }
 
-  private static final class Refuses implements ServerInterceptor {
+  private final class Refuses implements ServerInterceptor {
     @Override
     public <Q, R> ServerCall.Listener<Q> interceptCall(
         ServerCall<Q, R> call, io.grpc.Metadata headers, ServerCallHandler<Q, R> next) {
@@ -172,6 +178,7 @@ class RequestGateTest {
           .orElseThrow()
           .onRefusal(() -> call.close(Status.RESOURCE_EXHAUSTED, new io.grpc.Metadata()));
       GatedCall gated = GatedCall.current().orElseThrow();
+      calls.add(gated);
       return new SimpleForwardingServerCallListener<>(next.startCall(call, headers)) {
         @Override
         public void onMessage(Q request) {
@@ -244,6 +251,24 @@ class RequestGateTest {
     StreamObserver<byte[]> caller = held.poll(60, TimeUnit.SECONDS);
     caller.onNext(new byte[1]);
     caller.onCompleted();
+  }
+
+  @Test
+  void aRequestThatWaitsKeepsNoReadBufferOfItsSocket() throws Exception {
+    var first = hold(MAX_MESSAGE);
+    Progress.untilEquals(1, held::size);
+    var second = hold(MAX_MESSAGE);
+    Progress.until(
+        () -> calls.size() < 2 ? 0 : calls.get(1).receivedBytes(),
+        bytes -> bytes > MAX_MESSAGE / 2);
+
+    Progress.untilEquals(0, () -> buffers.metric().usedDirectMemory());
+
+    assertEquals(1, held.size());
+    answerOne();
+    answerOne();
+    assertEquals(1, first.get(60, TimeUnit.SECONDS).length);
+    assertEquals(1, second.get(60, TimeUnit.SECONDS).length);
   }
 
   @Test
