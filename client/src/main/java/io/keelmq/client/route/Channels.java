@@ -13,6 +13,7 @@ import io.keelmq.client.ClientClosed;
 import io.keelmq.common.BrokerGroupHeader;
 import io.keelmq.common.HostPort;
 import io.keelmq.common.SocketBuffers;
+import io.keelmq.common.UnreadResponses;
 import java.util.Collections;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -205,6 +206,7 @@ public final class Channels {
         .withOption(ChannelOption.CONNECT_TIMEOUT_MILLIS, CONNECT_TIMEOUT_MILLIS)
         // Callbacks only pass events to the loop or to a bounded queue.
         .directExecutor()
+        .intercept(new UnreadResponses())
         .intercept(interceptors.stream().map(Connection::exceptProbes).toList())
         .intercept(admission.listener(address))
         .keepAliveTime(KEEP_ALIVE_SECONDS, TimeUnit.SECONDS)

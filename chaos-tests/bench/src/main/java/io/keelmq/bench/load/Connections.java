@@ -2,6 +2,7 @@ package io.keelmq.bench.load;
 
 import io.grpc.ManagedChannel;
 import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
+import io.keelmq.common.UnreadResponses;
 import io.keelmq.local.Node;
 
 /** Plain gRPC connections to one node. Stateless. */
@@ -21,6 +22,7 @@ public final class Connections {
     return NettyChannelBuilder.forAddress(Node.HOST, node.clientPort())
         .usePlaintext()
         .directExecutor()
+        .intercept(new UnreadResponses())
         .flowControlWindow(WINDOW_BYTES)
         .maxInboundMessageSize(MAX_INBOUND_BYTES)
         .disableRetry()

@@ -2,7 +2,6 @@ package io.keelmq.bench.stress;
 
 import io.grpc.CallOptions;
 import io.grpc.ClientCall;
-import io.grpc.Context;
 import io.grpc.ManagedChannel;
 import io.grpc.Metadata;
 import io.grpc.Status;
@@ -14,6 +13,8 @@ import io.keelmq.v1.ReadResponse;
 import io.keelmq.v1.StreamsGrpc;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 
@@ -33,7 +34,8 @@ final class StalledReaders implements Load {
   private final int readers;
   private final List<ManagedChannel> channels = new ArrayList<>();
   private final ScheduledExecutorService timer = LoadContext.timer();
-  private final Context.CancellableContext calls = Context.ROOT.withCancellation();
+  private final Map<ManagedChannel, ClientCall<?, ?>> calls = new ConcurrentHashMap<>();
+  private volatile boolean ending;
 
   /**
    * @param topic that another load fills
@@ -50,15 +52,16 @@ final class StalledReaders implements Load {
     for (int i = 0; i < readers; i++) {
       ManagedChannel channel = Connections.to(leader);
       channels.add(channel);
-      calls.run(() -> open(channel));
+      open(channel);
     }
   }
 
   @Override
   public void close() {
-    // Closing a channel does not free the unread responses of a stream that the broker has ended.
-    calls.close();
+    ending = true;
     timer.shutdownNow();
+    // Closing a channel does not free the unread responses of a stream that the broker has ended.
+    calls.values().forEach(call -> call.cancel("the case has ended", null));
     channels.forEach(ManagedChannel::shutdownNow);
   }
 
@@ -74,9 +77,9 @@ final class StalledReaders implements Load {
 
           @Override
           public void onClose(Status status, Metadata trailers) {
-            if (!calls.isCancelled()) {
+            if (!ending) {
               stage.tally().failed(status.asRuntimeException(trailers));
-              timer.schedule(calls.wrap(() -> open(channel)), REOPEN_MILLIS, TimeUnit.MILLISECONDS);
+              timer.schedule(() -> open(channel), REOPEN_MILLIS, TimeUnit.MILLISECONDS);
             }
           }
         },
@@ -89,5 +92,6 @@ final class StalledReaders implements Load {
             .setFollow(true)
             .build());
     call.halfClose();
+    calls.put(channel, call);
   }
 }

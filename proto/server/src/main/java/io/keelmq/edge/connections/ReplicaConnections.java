@@ -16,6 +16,7 @@ import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
 import io.grpc.netty.shaded.io.netty.channel.ChannelOption;
 import io.keelmq.common.HostPort;
 import io.keelmq.common.StatusDetails;
+import io.keelmq.common.UnreadResponses;
 import io.keelmq.server.Scheduler;
 import java.util.ArrayList;
 import java.util.List;
@@ -118,6 +119,7 @@ final class ReplicaConnections extends Channel {
   private ManagedChannel open() {
     return NettyChannelBuilder.forAddress(replica.host(), replica.port(), credentials)
         .directExecutor()
+        .intercept(new UnreadResponses())
         .disableRetry()
         .maxInboundMessageSize(MAX_INBOUND_BYTES)
         .flowControlWindow(WINDOW_BYTES)
