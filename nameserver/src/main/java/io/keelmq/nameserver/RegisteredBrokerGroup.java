@@ -404,20 +404,20 @@ final class RegisteredBrokerGroup {
     }
     return stable(
         replicas.values().stream()
-            .filter(checksumReport -> checksumReport.speaksFor(term))
-            .filter(checksumReport -> isCredible(checksumReport))
-            .map(checksumReport -> checksumReport.report().getLeaderNode())
+            .filter(witness -> witness.speaksFor(term))
+            .filter(witness -> isCredible(witness))
+            .map(witness -> witness.report().getLeaderNode())
             .sorted()
             .toList());
   }
 
-  private boolean isCredible(Replica checksumReport) {
-    String named = checksumReport.report().getLeaderNode();
-    if (named.isEmpty() || named.equals(checksumReport.report().getNode())) {
+  private boolean isCredible(Replica witness) {
+    String named = witness.report().getLeaderNode();
+    if (named.isEmpty() || named.equals(witness.report().getNode())) {
       return false;
     }
     Replica leader = replicas.get(named);
-    return leader == null || leader.mayLead(term, checksumReport);
+    return leader == null || leader.mayLead(term, witness);
   }
 
   /** Raft elects one leader a term; if that is violated, the routes at least do not flap. */

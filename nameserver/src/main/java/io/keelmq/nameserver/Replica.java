@@ -103,16 +103,16 @@ final class Replica {
   }
 
   /**
-   * Whether a report of {@code checksumReport} that this replica leads {@code term} counts.
+   * Whether a report of {@code witness} that this replica leads {@code term} counts.
    *
    * <p>This replica's own report takes precedence. If it is a follower in the same term, it has
    * stepped down, because a candidacy would have raised the term. If it is uninitialized, it has
    * lost its data. If it is a candidate, or reported an earlier term, its report is only out of
    * date, and its own claim will follow.
    */
-  boolean mayLead(long term, Replica checksumReport) {
+  boolean mayLead(long term, Replica witness) {
     if (!present) {
-      return checksumReport.heardMillis >= vouchedFromMillis;
+      return witness.heardMillis >= vouchedFromMillis;
     }
     return isInitialized()
         && (report.getTerm() != term
