@@ -5,7 +5,7 @@ import io.keelmq.common.ResourceNames;
 import io.keelmq.common.StatusDetails;
 import io.keelmq.remoting.Answer;
 import io.keelmq.remoting.BrokerNames;
-import io.keelmq.remoting.Connection;
+import io.keelmq.remoting.Dismissal;
 import io.keelmq.remoting.Handler;
 import io.keelmq.remoting.Handlers;
 import io.keelmq.remoting.OfferedBrokers;
@@ -29,7 +29,6 @@ import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Semaphore;
-import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BiFunction;
 import java.util.function.Function;
 import java.util.function.Predicate;
@@ -44,9 +43,6 @@ final class RemotingRoutes {
   private static final int WRITE = 2;
   private static final int READ_AND_WRITE = 6;
   private static final long RETRY_MILLIS = 100;
-
-  /** How long a connection gets the last known routes: a client starts, and polls much later. */
-  private static final long LAST_ROUTES_MILLIS = 5_000;
 
   /** A producer takes fewer, by default 4. */
   private static final int DEFAULT_TOPIC_QUEUES = 8;
@@ -78,9 +74,6 @@ final class RemotingRoutes {
    */
   private record View(
       List<String> addresses, RemotingOffer offer, int retryQueues, boolean favoursFirst) {}
-
-  /** Marks a connection whose close is scheduled. */
-  private record Leaving(AtomicBoolean scheduled) {}
 
   private final RouteDirectory directory;
   private final BrokerQueries brokers;
@@ -284,13 +277,14 @@ final class RemotingRoutes {
     if (directory.knowsBrokers()) {
       return answer(request, answer);
     }
-    if (directory.hasLostBrokers() && isJava(request)) {
-      // Java's consumers do not start if a query fails, although they may reach the brokers. Go's
-      // client asks the name servers in turn, so it would get old routes again and again.
-      sendAwaySoon(request.connection());
+    Dismissal dismissal = Dismissal.of(request.connection());
+    if (directory.hasLostBrokers() && request.frame().isFromJava()) {
+      // The client may still reach the brokers. Go's client asks the name servers in turn,
+      // so it would get old routes again and again.
+      dismissal.closeSoon();
       return answer(request, answer);
     }
-    if (!waiting.tryAcquire()) {
+    if (dismissal.isPending() || !waiting.tryAcquire()) {
       return now(sendAway(request));
     }
     var waited = new CompletableFuture<Void>();
@@ -330,27 +324,16 @@ final class RemotingRoutes {
             .map(Object::toString)
             .toList();
     // Java's retry skips to the other name. Go's takes the next entry, and would not get there.
-    boolean favoursFirst = offered.isLeaderFirst() && isJava(request);
+    boolean favoursFirst = offered.isLeaderFirst() && request.frame().isFromJava();
     return answer.apply(
         new View(addresses, own.get(0).offer(), offered.retryQueues(), favoursFirst));
   }
 
-  /** Only a broken connection makes a client try another name server. */
   private static Answer sendAway(Request request) {
-    request.connection().close();
-    return Answer.SILENCE;
-  }
-
-  private static boolean isJava(Request request) {
-    return request.frame().language().equals("JAVA");
-  }
-
-  private void sendAwaySoon(Connection connection) {
-    Leaving leaving = connection.attachment(Leaving.class, () -> new Leaving(new AtomicBoolean()));
-    if (!leaving.scheduled().getAndSet(true)
-        && !timer.executeAfter(LAST_ROUTES_MILLIS, connection::close)) {
-      connection.close();
-    }
+    return Dismissal.of(request.connection())
+        .refuse(
+            request.frame(),
+            Answer.of(ResponseCode.NOT_AVAILABLE, "this name server has no contact with brokers"));
   }
 
   private static Answer notOffered() {

@@ -66,6 +66,7 @@ final class RouteDirectory {
         return outcome;
       }
       if (!accepted.changed()) {
+        // Another replica may have left since the last report.
         lastHeard = replicas();
         return outcome;
       }

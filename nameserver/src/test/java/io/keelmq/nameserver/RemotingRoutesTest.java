@@ -223,8 +223,21 @@ class RemotingRoutesTest {
   }
 
   @Test
-  void closesTheConnectionIfNoBrokerReportsInTime() throws IOException {
+  void givesJavaErrorsIfNoBrokerReportsInTimeAndThenClosesTheConnection() throws IOException {
     start();
+    int waiting = askForRouteAndSync();
+
+    clockMillis.addAndGet(Timing.DEFAULT.leaderWait().toMillis());
+
+    assertEquals(ResponseCode.NOT_AVAILABLE.number(), client.response(waiting).code());
+    assertEquals("this name server has no contact with brokers", route("%RETRY%g").remark());
+    assertClosedSoon();
+  }
+
+  @Test
+  void closesTheConnectionOfOtherLanguagesIfNoBrokerReportsInTime() throws IOException {
+    start();
+    client.asOldCpp();
     int waiting = askForRouteAndSync();
 
     clockMillis.addAndGet(Timing.DEFAULT.leaderWait().toMillis());
@@ -243,6 +256,10 @@ class RemotingRoutesTest {
 
     assertEquals(before, route("orders").text());
     assertEquals(TWO, addresses(route("%RETRY%billing")));
+    assertClosedSoon();
+  }
+
+  private void assertClosedSoon() {
     int neverSent = Integer.MAX_VALUE;
     var ended = assertThrows(UncheckedIOException.class, () -> client.response(neverSent));
     assertEquals(SocketException.class, ended.getCause().getClass());

@@ -60,4 +60,8 @@ public record Frame(
   public boolean replacesCheckpoints() {
     return version < JAVA_5_1_0_VERSION && language.equals("JAVA");
   }
+
+  public boolean isFromJava() {
+    return language.equals("JAVA");
+  }
 }

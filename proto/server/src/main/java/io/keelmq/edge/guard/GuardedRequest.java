@@ -9,6 +9,7 @@ import io.keelmq.edge.guard.FrameRules.Rule;
 import io.keelmq.edge.guard.RequestOrder.Ticket;
 import io.keelmq.remoting.Answer;
 import io.keelmq.remoting.Connection;
+import io.keelmq.remoting.Dismissal;
 import io.keelmq.remoting.Frame;
 import io.keelmq.remoting.Handler;
 import io.keelmq.remoting.Permit;
@@ -99,7 +100,7 @@ final class GuardedRequest {
           guard.authentication.check(
               signature, from, connection.tls().isPresent(), session.certificate()));
     } catch (Refusal why) {
-      if (guard.authentication.beginWait(why, pollsLeft)) {
+      if (!Dismissal.of(connection).isPending() && guard.authentication.beginWait(why, pollsLeft)) {
         later(
             Authentication.EARLY_POLL_NANOS,
             () -> {
@@ -223,9 +224,7 @@ final class GuardedRequest {
 
   private void refuse(Refusal why) {
     if (why.kind == Refusal.Kind.AGAIN && code == RequestCode.GET_ROUTE) {
-      // Only a closed connection makes the client ask another name server.
-      connection.close();
-      end(Answer.SILENCE);
+      end(Dismissal.of(connection).refuse(frame, why.toRemoting().answer()));
     } else {
       end(why.toRemoting().answer());
     }

@@ -344,7 +344,10 @@ class FrameGuardTest {
     assertTrue(afterWaiting(SEND).is(ResponseCode.NOT_AVAILABLE));
     assertEquals(Answer.SILENCE, afterWaiting(GET_OFFSET));
     assertTrue(connection.isWritable());
-    assertEquals(Answer.SILENCE, afterWaiting(GET_ROUTE));
+    assertTrue(afterWaiting(GET_ROUTE).is(ResponseCode.NOT_AVAILABLE));
+    assertTrue(signed(GET_ROUTE, "topic=t").is(ResponseCode.NOT_AVAILABLE));
+    assertTrue(connection.isWritable());
+    connection.fireTimers();
     assertFalse(connection.isWritable());
   }
 
