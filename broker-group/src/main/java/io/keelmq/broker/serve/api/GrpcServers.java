@@ -219,6 +219,8 @@ public final class GrpcServers {
             Math.max(
                 port.memory().share(MemoryUse.DELIVERIES).limitBytes(), FrameCodec.MAX_FRAME_BYTES),
             port.clientLimits().scaled(RemotingPort.MAX_BODILESS_BYTES),
+            port.clientLimits().scaled(RemotingPort.MAX_KEPT_BYTES),
+            port.clientLimits().scaled(RemotingPort.MAX_SKIPPED_BYTES),
             bytes -> {
               if (bytes > 0) {
                 deliveries.add(bytes);

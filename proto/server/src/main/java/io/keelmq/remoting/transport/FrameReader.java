@@ -10,9 +10,7 @@ import io.keelmq.remoting.FrameCodec.Prefix;
 import io.keelmq.remoting.RemotingException;
 import io.keelmq.remoting.ResponseCode;
 import java.nio.ByteBuffer;
-import java.util.ArrayDeque;
 import java.util.ArrayList;
-import java.util.Deque;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
@@ -27,7 +25,10 @@ final class FrameReader {
   /** As for gRPC: a request is in memory as it arrived, and in the form that its handler needs. */
   private static final int COPIES = 2;
 
-  /** Small frames skip a gate's queue while their connection has reserved less than this there. */
+  /** The objects of an open send, which outweigh a short message. */
+  static final int OBJECT_BYTES = 2 << 10;
+
+  /** Small frames may skip a gate's queue while their connection has less than this there. */
   static final int FREE_BYTES = 64 << 10;
 
   /** An open request also has some objects, however short its frame is. */
@@ -53,7 +54,7 @@ final class FrameReader {
   private final RemotingPort port;
   private final SocketConnection connection;
   private final Runnable wake;
-  private final Deque<ByteBuf> unread = new ArrayDeque<>();
+  private final ReadAhead unread;
   private final byte[] prefixBytes = new byte[FrameCodec.PREFIX_BYTES];
 
   /** A new connection has begun its first frame, so a silent one soon ends. */
@@ -77,6 +78,7 @@ final class FrameReader {
     this.port = port;
     this.connection = connection;
     this.wake = connection::wake;
+    this.unread = new ReadAhead(port::keptChanged);
     expect(0);
   }
 
@@ -104,7 +106,20 @@ final class FrameReader {
             case REFUSED_BODY -> skipTo(prefix.bodyBytes()) && next(Step.TURN);
           };
     }
+    if (unread.keep() && port.keepsTooMuch()) {
+      port.warnOfWaiting();
+      throw new RemotingException(ResponseCode.BUSY, "too many connections wait for memory");
+    }
     return step != Step.MEMORY && unread.isEmpty();
+  }
+
+  /** How many more bytes of the current frame can be read without a wait. */
+  int admittedBytes() {
+    return switch (step) {
+      case TURN, PREFIX, MEMORY -> 0;
+      case HEADER, REFUSED_HEADER -> prefix.headerBytes() - done;
+      case BODY, REFUSED_BODY -> prefix.bodyBytes() - done;
+    };
   }
 
   /** Whether the client has begun a frame and takes too long for the rest. */
@@ -114,7 +129,6 @@ final class FrameReader {
 
   /** Releases the unread bytes, and the memory of an incomplete frame. */
   void close() {
-    unread.forEach(ByteBuf::release);
     unread.clear();
     admissions.forEach(Admission::end);
     admissions = List.of();
@@ -144,7 +158,9 @@ final class FrameReader {
       admissions = bodilessBytes < FREE_BYTES ? List.of() : List.of(atGate());
       return next(Step.MEMORY);
     }
-    if (bytes <= RequestGate.SMALL_BYTES && reservedBytes < FREE_BYTES) {
+    if (bytes <= RequestGate.SMALL_BYTES
+        && reservedBytes < FREE_BYTES
+        && port.allowsSkip(reservedBytes == 0)) {
       return next(Step.MEMORY);
     }
     var wanted = new ArrayList<Admission>(2);
@@ -173,7 +189,7 @@ final class FrameReader {
   }
 
   private long cost() {
-    return isBodiless() ? countedBytes() : COPIES * countedBytes();
+    return isBodiless() ? countedBytes() : COPIES * countedBytes() + OBJECT_BYTES;
   }
 
   private Admission atGate() {
@@ -220,8 +236,12 @@ final class FrameReader {
     if (admissions.isEmpty()) {
       RequestGate gate = gate();
       long cost = cost();
+      // Pulls and other requests without a body have limits of their own.
+      long skipped = bodiless ? 0 : cost;
       gate.acquire(cost);
+      port.skippedChanged(skipped);
       return () -> {
+        port.skippedChanged(-skipped);
         count(bodiless, -bytes);
         gate.release(cost);
       };
@@ -290,8 +310,8 @@ final class FrameReader {
   /** Copies the bytes of this step up to {@code end}; the byte at n goes to n - {@code shift}. */
   private boolean copyTo(int end, byte[] target, int shift) {
     while (done < end && !unread.isEmpty()) {
-      int count = Math.min(end - done, unread.element().readableBytes());
-      unread.element().readBytes(target, done - shift, count);
+      int count = Math.min(end - done, unread.first().readableBytes());
+      unread.first().readBytes(target, done - shift, count);
       advance(count);
     }
     return done >= end;
@@ -299,8 +319,8 @@ final class FrameReader {
 
   private boolean skipTo(int end) {
     while (done < end && !unread.isEmpty()) {
-      int count = Math.min(end - done, unread.element().readableBytes());
-      unread.element().skipBytes(count);
+      int count = Math.min(end - done, unread.first().readableBytes());
+      unread.first().skipBytes(count);
       advance(count);
     }
     return done >= end;
@@ -308,8 +328,6 @@ final class FrameReader {
 
   private void advance(int count) {
     done += count;
-    if (!unread.element().isReadable()) {
-      unread.remove().release();
-    }
+    unread.dropIfRead();
   }
 }

@@ -62,8 +62,8 @@ final class ProtocolSwitch extends FirstByte {
     }
     // gRPC forgets the connection: it cancels its handshake timeout, and its stop does not wait.
     grpc.notifyUnused();
-    readSize.limit();
-    port.accept(pipeline.channel());
+    SocketConnection connection = port.accept(pipeline.channel());
+    readSize.limit(connection::maxReadBytes);
   }
 
   /** Sees the end of the handshake before gRPC does, which would close the connection. */

@@ -5,6 +5,7 @@ import io.grpc.netty.shaded.io.netty.buffer.ByteBufAllocator;
 import io.grpc.netty.shaded.io.netty.channel.ChannelConfig;
 import io.grpc.netty.shaded.io.netty.channel.MaxMessagesRecvByteBufAllocator;
 import io.grpc.netty.shaded.io.netty.util.UncheckedBooleanSupplier;
+import java.util.function.IntSupplier;
 
 /**
  * Limits the size of one read from a socket. Owned by the connection's event loop.
@@ -17,10 +18,8 @@ import io.grpc.netty.shaded.io.netty.util.UncheckedBooleanSupplier;
 @SuppressWarnings("deprecation")
 final class ReadSize implements MaxMessagesRecvByteBufAllocator {
 
-  private static final int MAX_BYTES = 64 << 10;
-
   private final MaxMessagesRecvByteBufAllocator standard;
-  private boolean limited;
+  private IntSupplier maxBytes = () -> Integer.MAX_VALUE;
 
   private ReadSize(MaxMessagesRecvByteBufAllocator standard) {
     this.standard = standard;
@@ -32,8 +31,8 @@ final class ReadSize implements MaxMessagesRecvByteBufAllocator {
     return size;
   }
 
-  void limit() {
-    limited = true;
+  void limit(IntSupplier bytes) {
+    maxBytes = bytes;
   }
 
   @Override
@@ -60,7 +59,7 @@ final class ReadSize implements MaxMessagesRecvByteBufAllocator {
 
     @Override
     public ByteBuf allocate(ByteBufAllocator buffers) {
-      return limited ? buffers.ioBuffer(Math.min(guess(), MAX_BYTES)) : super.allocate(buffers);
+      return buffers.ioBuffer(Math.min(guess(), maxBytes.getAsInt()));
     }
 
     @Override

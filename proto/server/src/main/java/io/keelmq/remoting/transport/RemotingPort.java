@@ -16,6 +16,8 @@ import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongConsumer;
 import java.util.function.LongSupplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** The Remoting connections of one server, and the limits that they share. Thread-safe. */
 public final class RemotingPort {
@@ -26,10 +28,18 @@ public final class RemotingPort {
    * @param maxFrameBytes a larger frame is refused
    * @param maxUnsentBytes of all connections together
    * @param maxBodilessBytes of their open requests without a body
-   * @param unsentChanged gets each change of that sum, on any thread; must not block
+   * @param maxKeptBytes of what they have read ahead of a wait. Above an eighth of it, they read
+   *     ahead very little, and a connection that exceeds it is closed
+   * @param maxSkippedBytes of their small requests with a body that have skipped the gate's queue
+   * @param unsentChanged gets each change of the unsent bytes, on any thread; must not block
    */
   public record Limits(
-      int maxFrameBytes, long maxUnsentBytes, long maxBodilessBytes, LongConsumer unsentChanged) {}
+      int maxFrameBytes,
+      long maxUnsentBytes,
+      long maxBodilessBytes,
+      long maxKeptBytes,
+      long maxSkippedBytes,
+      LongConsumer unsentChanged) {}
 
   /** Holds the largest message, which may be the first request of a connection. */
   static final int MAX_STRANGERS_BYTES = 5 << 20;
@@ -39,8 +49,17 @@ public final class RemotingPort {
    */
   public static final int MAX_BODILESS_BYTES = 32 << 20;
 
+  /** For the default memory: 28,000 waiting connections, or 1,800 that each keep a TLS record. */
+  public static final int MAX_KEPT_BYTES = 32 << 20;
+
+  /** For the default memory: a heartbeat or a send of 1 KiB from each of 8,000 connections. */
+  public static final int MAX_SKIPPED_BYTES = 32 << 20;
+
   /** The longest time for which a connection that is being closed can still send. */
   static final Duration CLOSE_WITHIN = Duration.ofSeconds(1);
+
+  private static final Logger LOG = LoggerFactory.getLogger(RemotingPort.class);
+  private static final Duration WARN_EVERY = Duration.ofMinutes(1);
 
   private final FrameService service;
   private final RequestGate gate;
@@ -51,6 +70,9 @@ public final class RemotingPort {
   private final Set<SocketConnection> connections = ConcurrentHashMap.newKeySet();
   private final Map<ScheduledExecutorService, DeadlineChecks> checks = new ConcurrentHashMap<>();
   private final AtomicLong unsentBytes = new AtomicLong();
+  private final AtomicLong keptBytes = new AtomicLong();
+  private final AtomicLong skippedBytes = new AtomicLong();
+  private final AtomicLong nextWarningNanos;
   private volatile boolean stopping;
   private volatile OuterListener outer = OuterListener.NONE;
 
@@ -67,6 +89,7 @@ public final class RemotingPort {
     this.bodiless = RequestGate.of(new LimitedMemory(limits.maxBodilessBytes()));
     this.limits = limits;
     this.nanos = nanos;
+    this.nextWarningNanos = new AtomicLong(nanos.getAsLong());
   }
 
   /** Wraps the credentials of a gRPC server, so that its port serves Remoting too. */
@@ -119,7 +142,7 @@ public final class RemotingPort {
     }
   }
 
-  void accept(Channel channel) {
+  SocketConnection accept(Channel channel) {
     var connection = new SocketConnection(this, channel);
     connections.add(connection);
     checks.computeIfAbsent(connection.loop(), DeadlineChecks::new).add(connection);
@@ -127,6 +150,7 @@ public final class RemotingPort {
     if (stopping) {
       connection.reset("the server stops");
     }
+    return connection;
   }
 
   void forget(SocketConnection connection) {
@@ -168,6 +192,44 @@ public final class RemotingPort {
    */
   boolean hasBacklog() {
     return unsentBytes.get() > limits.maxUnsentBytes() / 2;
+  }
+
+  void keptChanged(long bytes) {
+    keptBytes.addAndGet(bytes);
+  }
+
+  long keptBytes() {
+    return keptBytes.get();
+  }
+
+  boolean allowsReadAhead() {
+    return keptBytes() < limits.maxKeptBytes() / 8;
+  }
+
+  boolean keepsTooMuch() {
+    return keptBytes() > limits.maxKeptBytes();
+  }
+
+  void warnOfWaiting() {
+    long due = nextWarningNanos.get();
+    if (now() - due >= 0 && nextWarningNanos.compareAndSet(due, now() + WARN_EVERY.toNanos())) {
+      LOG.warn(
+          "closing Remoting connections, because too many wait for memory: send less, or raise the setting memory");
+    }
+  }
+
+  void skippedChanged(long bytes) {
+    skippedBytes.addAndGet(bytes);
+  }
+
+  /**
+   * Whether a small frame may skip the gate's queue. Most of the room is for quiet connections, so
+   * that the heartbeats of consumers pass a flood of sends.
+   *
+   * @param isQuiet whether its connection has no other open request with a body
+   */
+  boolean allowsSkip(boolean isQuiet) {
+    return skippedBytes.get() < limits.maxSkippedBytes() / (isQuiet ? 1 : 8);
   }
 
   void unsentChanged(long bytes) {

@@ -63,6 +63,11 @@ final class SocketConnection implements Connection {
   /** With more, no request is read, and none is sent. */
   static final int BACKLOG_BYTES = 4 << 20;
 
+  static final int LARGE_READ_BYTES = 64 << 10;
+  static final int SMALL_READ_BYTES = 1 << 10;
+
+  private static final int TLS_RECORD_BYTES = 16 << 10;
+
   private static final Logger LOG = LoggerFactory.getLogger(SocketConnection.class);
 
   /** A reset discards what the kernel has not sent yet. */
@@ -240,6 +245,19 @@ final class SocketConnection implements Connection {
     return !channel.config().isAutoRead();
   }
 
+  /**
+   * The most that the next read may take. While many connections wait, frames without memory stay
+   * in their sockets, so that TCP stops their senders.
+   */
+  int maxReadBytes() {
+    if (port.allowsReadAhead()) {
+      return LARGE_READ_BYTES;
+    }
+    // TLS may have taken most of a record from the socket already.
+    int admitted = reader.admittedBytes() - (tls.isPresent() ? TLS_RECORD_BYTES : 0);
+    return Math.max(SMALL_READ_BYTES, Math.min(admitted, LARGE_READ_BYTES));
+  }
+
   boolean takesRequests() {
     return hasCapacity() && openRequests < MAX_OPEN_REQUESTS;
   }
@@ -355,9 +373,9 @@ final class SocketConnection implements Connection {
     try {
       channel.config().setAutoRead(state == State.OPEN && reader.read());
     } catch (RemotingException e) {
-      // The next frame cannot be found, or the client would wait for an answer to this one.
+      // The next frame cannot be found or kept, or the client would wait for an answer to this one.
       LOG.debug("closing the Remoting connection of {}: {}", remote, e.getMessage());
-      beginClose(State.FLUSHING, RemotingPort.CLOSE_WITHIN);
+      beginClose(State.ANSWERING, RemotingPort.CLOSE_WITHIN);
     }
   }
 

@@ -53,6 +53,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.SplittableRandom;
@@ -69,6 +70,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /** The port's clock moves only when a test moves it, so no deadline passes by chance. */
@@ -82,6 +84,8 @@ class RemotingPortTest {
 
   private static final int MEMORY_BYTES = 32 << 20;
   private static final int MAX_UNSENT_BYTES = 24 << 20;
+  private static final int MAX_KEPT_BYTES = 512 << 10;
+  private static final int MAX_SKIPPED_BYTES = 3 << 19;
   private static final byte[] NONE = new byte[0];
   private static final Duration LONG = Duration.ofMinutes(10);
 
@@ -115,6 +119,8 @@ class RemotingPortTest {
             FrameCodec.MAX_FRAME_BYTES,
             MAX_UNSENT_BYTES,
             RemotingPort.MAX_BODILESS_BYTES,
+            MAX_KEPT_BYTES,
+            MAX_SKIPPED_BYTES,
             unsent::addAndGet);
     port = new RemotingPort(new Service(), gate, limits, nanos::get);
     server =
@@ -134,8 +140,8 @@ class RemotingPortTest {
     Progress.untilEquals(0, port::connections);
     held.forEach(request -> request.answer().complete(Answer.OK));
     Progress.untilTrue(
-        () -> memory.usedBytes() == 0 && unsent.get() == 0,
-        () -> List.of(memory.usedBytes(), unsent.get()));
+        () -> memory.usedBytes() == 0 && unsent.get() == 0 && port.keptBytes() == 0,
+        () -> List.of(memory.usedBytes(), unsent.get(), port.keptBytes()));
     assertTrue(server.shutdownNow().awaitTermination(1, MINUTES));
   }
 
@@ -367,10 +373,95 @@ class RemotingPortTest {
 
     Progress.untilTrue(() -> isPaused(ofLarge) && isPaused(ofFlood), this::describe);
     assertEquals(free, held.size());
-    assertEquals(MEMORY_BYTES + 2 * FrameReader.FREE_BYTES, memory.usedBytes());
+    assertEquals(
+        MEMORY_BYTES + 2 * FrameReader.FREE_BYTES + free * FrameReader.OBJECT_BYTES,
+        memory.usedBytes());
     assertEquals("beat", client().call(ECHO, Map.of(), "beat").text());
     gate.release(MEMORY_BYTES);
     Progress.untilEquals(free + 2, held::size);
+  }
+
+  @Test
+  void theSmallFramesOfAllConnectionsShareOneAllowanceAboveAFullBudget() throws Exception {
+    var floods = new LinkedHashMap<RemotingTestClient, Connection>();
+    for (int i = 0; i < 4; i++) {
+      RemotingTestClient client = client();
+      floods.put(client, connectionOf(client));
+    }
+    RemotingTestClient quiet = client();
+    Connection ofQuiet = connectionOf(quiet);
+    gate.acquire(MEMORY_BYTES);
+    int free = FrameReader.FREE_BYTES / 2_048;
+
+    floods.forEach(
+        (client, connection) -> {
+          for (int i = 0; i < free + 1; i++) {
+            client.send(HOLD, Map.of(), new byte[2_019]);
+          }
+          Progress.untilTrue(() -> isPaused(connection), this::describe);
+        });
+
+    // The first flood has used up the part for busy connections.
+    assertEquals(free + floods.size() - 1, held.size());
+    assertEquals("beat", quiet.call(ECHO, Map.of(), "beat").text());
+    port.skippedChanged(MAX_SKIPPED_BYTES);
+    int number = quiet.send(ECHO, Map.of(), new byte[1]);
+    Progress.untilTrue(() -> isPaused(ofQuiet), this::describe);
+    port.skippedChanged(-MAX_SKIPPED_BYTES);
+    gate.release(MEMORY_BYTES);
+    assertEquals(0, quiet.response(number).code());
+    Progress.untilEquals(floods.size() * (free + 1), held::size);
+    held.forEach(request -> request.answer().complete(Answer.OK));
+    Progress.untilTrue(() -> port.allowsSkip(false), this::describe);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"false, 40", "true, 20"})
+  void theFramesOfManyWaitingConnectionsStayInTheirSockets(boolean withTls, int connections)
+      throws Exception {
+    byte[] body = new byte[SocketConnection.LARGE_READ_BYTES];
+    new SplittableRandom(Seeds.one(1)).nextBytes(body);
+    var clients = new LinkedHashMap<RemotingTestClient, Connection>();
+    for (int i = 0; i < connections; i++) {
+      RemotingTestClient client = withTls ? tlsClient() : client();
+      // A connection's reads grow with its frames.
+      client.call(ECHO, Map.of(), new byte[4 * body.length]);
+      clients.put(client, connectionOf(client));
+    }
+    gate.acquire(MEMORY_BYTES);
+    var numbers = new LinkedHashMap<RemotingTestClient, Integer>();
+
+    clients.forEach(
+        (client, connection) -> {
+          numbers.put(client, client.send(ECHO, Map.of(), body));
+          Progress.untilTrue(() -> isPaused(connection), this::describe);
+        });
+
+    assertFalse(port.allowsReadAhead());
+    assertFalse(port.keepsTooMuch());
+    assertEquals("beat", client().call(ECHO, Map.of(), "beat").text());
+    gate.release(MEMORY_BYTES);
+    numbers.forEach((client, number) -> assertArrayEquals(body, client.response(number).body()));
+  }
+
+  @Test
+  void closesOnlyTheConnectionWhoseWaitingBytesExceedTheLimit() throws Exception {
+    byte[] body = new byte[RequestGate.SMALL_BYTES];
+    gate.acquire(MEMORY_BYTES);
+    RemotingTestClient earlier = client();
+    Connection ofEarlier = connectionOf(earlier);
+    int number = earlier.send(ECHO, Map.of(), body);
+    Progress.untilTrue(() -> isPaused(ofEarlier), this::describe);
+    port.keptChanged(MAX_KEPT_BYTES);
+
+    Socket later = socket();
+    later.getOutputStream().write(announcing(body.length));
+
+    assertReset(later);
+    assertEquals("beat", client().call(ECHO, Map.of(), "beat").text());
+    gate.release(MEMORY_BYTES);
+    assertArrayEquals(body, earlier.response(number).body());
+    port.keptChanged(-MAX_KEPT_BYTES);
   }
 
   @Test
@@ -416,7 +507,7 @@ class RemotingPortTest {
     Connection ofSecond = connectionOf(second);
     Socket first = socket();
     first.getOutputStream().write(head);
-    long ofOne = 2L * (head.length + (4 << 20));
+    long ofOne = 2L * (head.length + (4 << 20)) + FrameReader.OBJECT_BYTES;
     Progress.untilEquals(ofOne, memory::usedBytes);
 
     second.write(head);
