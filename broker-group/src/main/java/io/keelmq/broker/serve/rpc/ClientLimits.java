@@ -67,6 +67,9 @@ public final class ClientLimits {
   public final Limit producers;
   public final Limit consumers;
   public final Limit readers;
+  public final Limit sends;
+
+  final OpenSends openSends;
 
   private final long heapBytes;
 
@@ -83,6 +86,8 @@ public final class ClientLimits {
     producers = new Limit("Publish streams", scaled(10_000));
     consumers = new Limit("Consume streams", scaled(20_000));
     readers = new Limit("Read streams", scaled(20_000));
+    sends = new Limit("open gRPC sends", scaled(10_000));
+    openSends = new OpenSends(sends);
   }
 
   /** The size of a bound that has to grow with these limits. */
@@ -92,7 +97,15 @@ public final class ClientLimits {
 
   public List<LimitUse> uses() {
     return Stream.of(
-            pulls, relayedPulls, memberBytes, polls, sdkClients, producers, consumers, readers)
+            pulls,
+            relayedPulls,
+            memberBytes,
+            polls,
+            sdkClients,
+            producers,
+            consumers,
+            readers,
+            sends)
         .map(
             limit ->
                 LimitUse.newBuilder()

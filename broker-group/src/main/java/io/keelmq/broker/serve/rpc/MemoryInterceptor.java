@@ -14,23 +14,41 @@ import java.util.Optional;
 
 /**
  * Ends a call with TOO_MANY_REQUESTS if no memory became free for its request in time. Its body is
- * never read. Reports the size of all other requests to the gate.
+ * never read. Reports the size of all other requests to the gate. Sends must also fit into {@link
+ * OpenSends}.
  */
 record MemoryInterceptor(ServerContext context) implements ServerInterceptor {
 
   private static final String SDK_SERVICES = "apache.rocketmq.";
-  private static final String REASON =
-      "this broker has no memory for the request now: send it again shortly";
+  private static final RpcError NO_MEMORY =
+      new RpcError(
+          Code.TOO_MANY_REQUESTS,
+          "this broker has no memory for the request now: send it again shortly");
 
   @Override
   public <Q, R> ServerCall.Listener<Q> interceptCall(
+      ServerCall<Q, R> call, Metadata headers, ServerCallHandler<Q, R> next) {
+    if (!OpenSends.isSend(call.getMethodDescriptor())) {
+      return startGated(call, headers, next);
+    }
+    ClientLimits limits = context.port().clientLimits();
+    if (!limits.openSends.allows(call, headers)) {
+      refuse(call, limits.sends.refusal());
+      // The answer is only queued, and a reset by the gate would overtake it.
+      GatedCall.current().ifPresent(gated -> gated.onRefusal(() -> {}));
+      return new ServerCall.Listener<>() {};
+    }
+    return limits.openSends.count(call, startGated(call, headers, next));
+  }
+
+  private <Q, R> ServerCall.Listener<Q> startGated(
       ServerCall<Q, R> call, Metadata headers, ServerCallHandler<Q, R> next) {
     Optional<GatedCall> current = GatedCall.current();
     if (current.isEmpty()) {
       return next.startCall(call, headers);
     }
     GatedCall gated = current.get();
-    gated.onRefusal(() -> refuse(call));
+    gated.onRefusal(() -> refuse(call, NO_MEMORY));
     if (!call.getMethodDescriptor().getType().clientSendsOneMessage()) {
       return next.startCall(call, headers);
     }
@@ -45,10 +63,10 @@ record MemoryInterceptor(ServerContext context) implements ServerInterceptor {
     };
   }
 
-  private <Q, R> void refuse(ServerCall<Q, R> call) {
-    StatusRuntimeException status = context.refuse(new RpcError(Code.TOO_MANY_REQUESTS, REASON));
+  private <Q, R> void refuse(ServerCall<Q, R> call, RpcError why) {
+    StatusRuntimeException status = context.refuse(why);
     if (call.getMethodDescriptor().getFullMethodName().startsWith(SDK_SERVICES)) {
-      SdkRefusal.overloaded(call, REASON);
+      SdkRefusal.overloaded(call, why.message());
     } else {
       call.close(status.getStatus(), status.getTrailers());
     }

@@ -195,7 +195,7 @@ public final class GatedCall extends ServerStreamTracer implements RequestGate.W
   private void take(ByteBuf data, boolean endOfStream) throws Http2Exception {
     int admittedBytes = admittedUpTo(data) - data.readerIndex();
     if (!waits) {
-      connection.pass(context, stream, data, endOfStream);
+      pass(data, endOfStream);
       return;
     }
     Frame rest = keep(data, endOfStream);
@@ -205,12 +205,34 @@ public final class GatedCall extends ServerStreamTracer implements RequestGate.W
   }
 
   /**
-   * Returns a frame that has to wait, on the heap, which the caller must {@link #drop}. A frame is
-   * a slice of the socket's read buffer. Keeping it would keep that whole buffer, and the chunk of
-   * direct memory around it, which the admitted requests need.
+   * gRPC keeps a frame until its last message is complete. A busy client cuts even small requests
+   * into several frames, and the gate has not looked for direct memory for those.
    */
+  private void pass(ByteBuf data, boolean endOfStream) throws Http2Exception {
+    if (prefixSeen == 0 && (bodyLeft == 0 || length > RequestGate.SMALL_BYTES)) {
+      connection.pass(context, stream, data, endOfStream);
+      return;
+    }
+    ByteBuf copy = onHeap(data);
+    try {
+      connection.pass(context, stream, copy, endOfStream);
+    } finally {
+      copy.release();
+    }
+  }
+
+  /**
+   * Returns bytes that the caller must release. A frame is a slice of the socket's read buffer.
+   * Keeping it would keep that whole buffer, and the chunk of direct memory around it, which the
+   * admitted requests need.
+   */
+  private static ByteBuf onHeap(ByteBuf data) {
+    return data.isDirect() ? Unpooled.copiedBuffer(data) : data.retainedSlice();
+  }
+
+  /** Returns a frame that has to wait, which the caller must {@link #drop}. */
   private Frame keep(ByteBuf data, boolean endOfStream) {
-    ByteBuf onHeap = data.isDirect() ? Unpooled.copiedBuffer(data) : data.retainedSlice();
+    ByteBuf onHeap = onHeap(data);
     gate.keptChanged(onHeap.capacity());
     return new Frame(onHeap, endOfStream);
   }

@@ -19,8 +19,16 @@ import io.grpc.ServerServiceDefinition;
 import io.grpc.Status;
 import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
 import io.grpc.netty.shaded.io.grpc.netty.NettyServerBuilder;
+import io.grpc.netty.shaded.io.netty.buffer.ByteBuf;
+import io.grpc.netty.shaded.io.netty.buffer.ByteBufUtil;
+import io.grpc.netty.shaded.io.netty.buffer.Unpooled;
 import io.grpc.netty.shaded.io.netty.buffer.UnpooledByteBufAllocator;
 import io.grpc.netty.shaded.io.netty.channel.ChannelOption;
+import io.grpc.netty.shaded.io.netty.handler.codec.http2.DefaultHttp2Headers;
+import io.grpc.netty.shaded.io.netty.handler.codec.http2.DefaultHttp2HeadersEncoder;
+import io.grpc.netty.shaded.io.netty.handler.codec.http2.Http2Exception;
+import io.grpc.netty.shaded.io.netty.handler.codec.http2.Http2Flags;
+import io.grpc.netty.shaded.io.netty.handler.codec.http2.Http2FrameTypes;
 import io.grpc.stub.ClientCallStreamObserver;
 import io.grpc.stub.ClientCalls;
 import io.grpc.stub.ClientResponseObserver;
@@ -30,10 +38,13 @@ import io.grpc.stub.StreamObserver;
 import io.keelmq.testing.Progress;
 import io.keelmq.testing.Seeds;
 import java.io.ByteArrayInputStream;
+import java.io.DataOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.net.Socket;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -273,6 +284,49 @@ class RequestGateTest {
     answerOne();
     assertEquals(1, first.get(60, TimeUnit.SECONDS).length);
     assertEquals(1, second.get(60, TimeUnit.SECONDS).length);
+  }
+
+  @Test
+  void aSmallRequestThatArrivesInPiecesKeepsNoReadBufferOfItsSocket() throws Exception {
+    try (var socket = new Socket(InetAddress.getLoopbackAddress(), server.getPort())) {
+      var out = new DataOutputStream(socket.getOutputStream());
+      out.writeBytes("PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n");
+      writeFrame(out, Http2FrameTypes.SETTINGS, 0, new byte[0]);
+      writeFrame(out, Http2FrameTypes.HEADERS, Http2Flags.END_HEADERS, headersOfHold());
+      // The prefix announces 100 bytes.
+      writeFrame(out, Http2FrameTypes.DATA, 0, new byte[] {0, 0, 0, 0, 100, 0});
+      Progress.untilEquals(
+          PREFIX_BYTES + 1, () -> calls.isEmpty() ? 0 : calls.get(0).receivedBytes());
+
+      Progress.untilEquals(0, () -> buffers.metric().usedDirectMemory());
+
+      writeFrame(out, Http2FrameTypes.DATA, Http2Flags.END_STREAM, new byte[99]);
+      Progress.untilEquals(1, held::size);
+    }
+  }
+
+  private static byte[] headersOfHold() throws Http2Exception {
+    ByteBuf block = Unpooled.buffer();
+    try (var encoder = new DefaultHttp2HeadersEncoder()) {
+      encoder.encodeHeaders(
+          1,
+          new DefaultHttp2Headers()
+              .method("POST")
+              .scheme("http")
+              .path("/" + HOLD.getFullMethodName())
+              .add("content-type", "application/grpc")
+              .add("te", "trailers"),
+          block);
+    }
+    return ByteBufUtil.getBytes(block);
+  }
+
+  private static void writeFrame(DataOutputStream out, int type, int flags, byte[] payload)
+      throws IOException {
+    out.writeInt(payload.length << 8 | type);
+    out.writeByte(flags);
+    out.writeInt(type == Http2FrameTypes.SETTINGS ? 0 : 1);
+    out.write(payload);
   }
 
   @Test
