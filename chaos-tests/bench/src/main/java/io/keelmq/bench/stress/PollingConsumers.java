@@ -61,7 +61,7 @@ final class PollingConsumers implements Load, PollLoop.Outcomes {
 
   @Override
   public void refused(Status status) {
-    var unused = UnaryCallers.isOk(status, stage.tally());
+    var unused = GrpcSender.isOk(status, stage.tally());
   }
 
   @Override

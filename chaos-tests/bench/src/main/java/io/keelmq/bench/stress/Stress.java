@@ -47,8 +47,8 @@ public final class Stress implements Callable<Integer> {
       split = ",",
       paramLabel = "CASE",
       description =
-          "Only these of: small, large, producers, unary, readers, follower, pollers, backlog,"
-              + " all.")
+          "Only these of: small, large, producers, unary, remoting, sdks, remoting-async,"
+              + " sdks-async, readers, follower, pollers, backlog, all.")
   List<String> names = StressCase.labels();
 
   @Option(names = "--seconds", defaultValue = "180", description = "Seconds of load in each case.")

@@ -1,5 +1,6 @@
 package io.keelmq.bench.stress;
 
+import io.keelmq.bench.stress.UnaryCallers.Protocol;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
@@ -12,11 +13,15 @@ enum StressCase {
   LARGE("2 producers, 3 MB messages, 16 in flight"),
   PRODUCERS("50 producers, each with a message of 4 MiB in flight"),
   UNARY("24 callers that send 3 MB and wait for the response"),
+  REMOTING("3,000 Remoting producers that send 100 kB and wait for the response"),
+  SDKS("3,000 producers of gRPC SDKs that do the same"),
+  REMOTING_ASYNC("3,000 Remoting producers that send 40 messages of 1 KiB at a time"),
+  SDKS_ASYNC("100 producers of gRPC SDKs that send 100 messages of 3 KiB at a time"),
   READERS("200 readers that stop reading while their topic grows"),
   FOLLOWER("a follower that is stopped during the load and then catches up"),
   POLLERS("1,000 consumers that poll a topic with few messages"),
   BACKLOG("a reader of a long backlog while producers send 256-byte messages at full speed"),
-  ALL("all of these loads together");
+  ALL("the loads of large, producers, unary, readers, follower, pollers and backlog together");
 
   private static final int LARGE_BYTES = 3_000_000;
 
@@ -40,7 +45,7 @@ enum StressCase {
 
   /** The name for {@code --cases}. */
   String label() {
-    return name().toLowerCase(Locale.ROOT);
+    return name().toLowerCase(Locale.ROOT).replace('_', '-');
   }
 
   static List<String> labels() {
@@ -53,7 +58,13 @@ enum StressCase {
       case SMALL -> List.of(new SendLoad(stage, "small", 2, 4_096, 1 << 10));
       case LARGE -> List.of(new SendLoad(stage, "large", 2, 16, LARGE_BYTES));
       case PRODUCERS -> List.of(new SendLoad(stage, "producers", 50, 1, LARGEST_BYTES));
-      case UNARY -> List.of(new UnaryCallers(stage, 24, LARGE_BYTES));
+      case UNARY ->
+          List.of(new UnaryCallers(stage, 24, 1, LARGE_BYTES, Protocol.KEELMQ, Protocol.GRPC_SDK));
+      case REMOTING -> List.of(new UnaryCallers(stage, 3_000, 1, 100_000, Protocol.REMOTING));
+      case SDKS -> List.of(new UnaryCallers(stage, 3_000, 1, 100_000, Protocol.GRPC_SDK));
+      case REMOTING_ASYNC ->
+          List.of(new UnaryCallers(stage, 3_000, 40, 1 << 10, Protocol.REMOTING));
+      case SDKS_ASYNC -> List.of(new UnaryCallers(stage, 100, 100, 3 << 10, Protocol.GRPC_SDK));
       case READERS ->
           List.of(
               new SendLoad(stage, "stalled", 1, 16, 64 << 10),

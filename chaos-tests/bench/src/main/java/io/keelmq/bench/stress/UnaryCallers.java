@@ -2,61 +2,52 @@ package io.keelmq.bench.stress;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
-import io.grpc.ManagedChannel;
-import io.grpc.StatusRuntimeException;
-import io.grpc.stub.MetadataUtils;
-import io.keelmq.bench.load.Connections;
-import io.keelmq.bench.load.SdkCalls;
 import io.keelmq.common.Daemons;
 import io.keelmq.local.Node;
 import io.keelmq.local.Seed;
 import io.keelmq.local.Waiting;
-import io.keelmq.rocketmq.v2.Code;
-import io.keelmq.rocketmq.v2.MessagingServiceGrpc;
-import io.keelmq.rocketmq.v2.Resource;
-import io.keelmq.rocketmq.v2.SendMessageRequest;
-import io.keelmq.rocketmq.v2.SendMessageResponse;
-import io.keelmq.rocketmq.v2.Status;
-import io.keelmq.rocketmq.v2.SystemProperties;
-import io.keelmq.v1.Message;
-import io.keelmq.v1.SendRequest;
-import io.keelmq.v1.StreamsGrpc;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.TimeUnit;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Semaphore;
 
 /**
- * Callers at the leader that send one message per call and wait for the response, each with its own
- * connection. Half of them call like RocketMQ's SDKs, half use {@code keelmq.v1.Streams/Send}. A
- * refused message is sent again with the same ID.
+ * Callers at the leader that send one message per call, each with its own connection. A refused
+ * message is sent again with the same ID.
  */
 final class UnaryCallers implements Load {
+
+  /** How a caller sends. */
+  enum Protocol {
+    KEELMQ,
+    GRPC_SDK,
+    REMOTING
+  }
 
   private static final String TOPIC = "unary";
   private static final int QUEUES = 4;
   private static final long RETAINED_BYTES = 1L << 30;
-  private static final long DEADLINE_SECONDS = 30;
 
   private final LoadContext stage;
   private final int callers;
-  private final int bodyBytes;
+  private final int burst;
   private final ByteString body;
+  private final List<Protocol> protocols;
   private final List<Thread> threads = new ArrayList<>();
-  private final List<ManagedChannel> channels = new ArrayList<>();
+  private final List<Sender> senders = new ArrayList<>();
+  private final CompletableFuture<Void> started = new CompletableFuture<>();
+  private final Semaphore connected = new Semaphore(0);
   private volatile boolean ending;
 
-  /** Sends one message; throws gRPC's exceptions. */
-  @FunctionalInterface
-  private interface Call {
-    /** True if the message is stored. */
-    boolean send(String messageId);
-  }
-
-  UnaryCallers(LoadContext stage, int callers, int bodyBytes) {
+  /**
+   * @param burst how many messages a caller sends before it waits for their responses
+   * @param protocols each gets the same share of the callers
+   */
+  UnaryCallers(LoadContext stage, int callers, int burst, int bodyBytes, Protocol... protocols) {
     this.stage = stage;
     this.callers = callers;
-    this.bodyBytes = bodyBytes;
+    this.burst = burst;
+    this.protocols = List.of(protocols);
     var bytes = new byte[bodyBytes];
     new Seed(1).random().nextBytes(bytes);
     this.body = UnsafeByteOperations.unsafeWrap(bytes);
@@ -65,87 +56,52 @@ final class UnaryCallers implements Load {
   @Override
   public void prepare() {
     stage.createTopic(TOPIC, QUEUES, RETAINED_BYTES);
+    Node leader = stage.cluster().leader();
+    for (int i = 0; i < callers; i++) {
+      String client = "unary-" + i;
+      Protocol protocol = protocols.get(i % protocols.size());
+      Sender sender =
+          protocol == Protocol.REMOTING
+              ? new RemotingSender(leader)
+              : new GrpcSender(leader, client, protocol == Protocol.GRPC_SDK);
+      senders.add(sender);
+      threads.add(Daemons.thread(() -> run(sender, client), client));
+    }
+    // Under full load, two cores cannot greet thousands of connections within the broker's limit.
+    threads.forEach(Thread::start);
+    connected.acquireUninterruptibly(callers);
   }
 
   @Override
   public void start() {
-    Node leader = stage.cluster().leader();
-    for (int i = 0; i < callers; i++) {
-      ManagedChannel channel = Connections.to(leader);
-      String client = "unary-" + i;
-      Call call = i % 2 == 0 ? ours(channel, client) : rocketmq(channel, client);
-      var thread = Daemons.thread(() -> run(call, client), client);
-      channels.add(channel);
-      threads.add(thread);
-      thread.start();
-    }
+    started.complete(null);
   }
 
   @Override
   public void close() {
     ending = true;
-    threads.forEach(thread -> LoadContext.join(thread, Duration.ofSeconds(DEADLINE_SECONDS)));
-    channels.forEach(ManagedChannel::shutdownNow);
+    threads.forEach(thread -> LoadContext.join(thread, Sender.DEADLINE));
+    senders.forEach(Sender::close);
   }
 
-  private void run(Call call, String client) {
+  private void run(Sender sender, String client) {
+    try {
+      sender.send(TOPIC, List.of(client), body.substring(0, 1), new Tally());
+    } finally {
+      connected.release();
+    }
+    started.join();
     long number = 0;
+    List<String> failed = List.of();
     while (!ending) {
-      try {
-        if (call.send(client + "-" + number)) {
-          stage.tally().acknowledged(bodyBytes);
-          number++;
-          continue;
-        }
-      } catch (StatusRuntimeException e) {
-        stage.tally().failed(e);
+      var ids = new ArrayList<>(failed);
+      while (ids.size() < burst) {
+        ids.add(client + "-" + number++);
       }
-      Waiting.pause(LoadContext.AFTER_REFUSAL);
+      failed = sender.send(TOPIC, ids, body, stage.tally());
+      if (!failed.isEmpty()) {
+        Waiting.pause(LoadContext.AFTER_REFUSAL);
+      }
     }
-  }
-
-  private Call ours(ManagedChannel channel, String client) {
-    var stub = StreamsGrpc.newBlockingStub(channel);
-    return messageId -> {
-      stub.withDeadlineAfter(DEADLINE_SECONDS, TimeUnit.SECONDS)
-          .send(
-              SendRequest.newBuilder()
-                  .setClientId(client)
-                  .setTopic(TOPIC)
-                  .setMessage(Message.newBuilder().setMessageId(messageId).setBody(body))
-                  .build());
-      return true;
-    };
-  }
-
-  private Call rocketmq(ManagedChannel channel, String client) {
-    var stub =
-        MessagingServiceGrpc.newBlockingStub(channel)
-            .withInterceptors(MetadataUtils.newAttachHeadersInterceptor(SdkCalls.headers(client)));
-    return messageId -> {
-      SendMessageResponse response =
-          stub.withDeadlineAfter(DEADLINE_SECONDS, TimeUnit.SECONDS)
-              .sendMessage(
-                  SendMessageRequest.newBuilder()
-                      .addMessages(
-                          io.keelmq.rocketmq.v2.Message.newBuilder()
-                              .setTopic(Resource.newBuilder().setName(TOPIC))
-                              .setSystemProperties(
-                                  SystemProperties.newBuilder().setMessageId(messageId))
-                              .setBody(body))
-                      .build());
-      return isOk(response.getStatus(), stage.tally());
-    };
-  }
-
-  /** Counts every status but OK; a code is retryable if RocketMQ's SDKs retry it. */
-  static boolean isOk(Status status, Tally tally) {
-    if (status.getCode() == Code.OK) {
-      return true;
-    }
-    boolean retryable =
-        status.getCode() == Code.TOO_MANY_REQUESTS || status.getCode() == Code.HA_NOT_AVAILABLE;
-    tally.failed(status.getCode().name(), retryable, status.getMessage());
-    return false;
   }
 }
