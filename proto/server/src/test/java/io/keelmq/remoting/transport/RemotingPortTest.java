@@ -410,7 +410,7 @@ class RemotingPortTest {
     port.skippedChanged(-MAX_SKIPPED_BYTES);
     gate.release(MEMORY_BYTES);
     assertEquals(0, quiet.response(number).code());
-    Progress.untilEquals(floods.size() * (free + 1), held::size);
+    Progress.untilEquals(floods.size() * (free + 1L), held::size);
     held.forEach(request -> request.answer().complete(Answer.OK));
     Progress.untilTrue(() -> port.allowsSkip(false), this::describe);
   }
