@@ -99,7 +99,8 @@ final class BrokerGroupServices {
             : Optional.empty();
     var consumerGroups = new SharedConsumerGroups(context, follower);
     this.streams =
-        new StreamsService(context, parked, planners, consumerGroups, readers, changes, checks);
+        new StreamsService(
+            context, parked, planners, consumerGroups, readers, changes, checks, originId);
     var shared =
         new GrpcServers.Shared(
             context, identity, control, planners, checks, changes, consumerGroups);

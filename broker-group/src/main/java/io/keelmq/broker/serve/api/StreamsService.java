@@ -42,6 +42,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BiConsumer;
 
 /**
@@ -61,6 +62,7 @@ final class StreamsService extends StreamsGrpc.StreamsImplBase {
   private final TransactionChecks checks;
   private final Set<PublishSession> sessions = ConcurrentHashMap.newKeySet();
   private final BusyProducers busy;
+  private final AtomicLong sessionIds;
   private final Set<ConsumeSession> consumers = ConcurrentHashMap.newKeySet();
   private final Set<ReadStream> reads = ConcurrentHashMap.newKeySet();
   private final Set<MergedRead> mergedReads = ConcurrentHashMap.newKeySet();
@@ -68,6 +70,7 @@ final class StreamsService extends StreamsGrpc.StreamsImplBase {
 
   /**
    * @param readers accepts as many tasks as there can be read streams
+   * @param originId see {@link AdminChanges}
    */
   StreamsService(
       ServerContext context,
@@ -76,7 +79,9 @@ final class StreamsService extends StreamsGrpc.StreamsImplBase {
       SharedConsumerGroups consumerGroups,
       Executor readers,
       AdminChanges changes,
-      TransactionChecks checks) {
+      TransactionChecks checks,
+      long originId) {
+    this.sessionIds = new AtomicLong(originId);
     this.changes = changes;
     this.checks = checks;
     this.context = context;
@@ -134,6 +139,7 @@ final class StreamsService extends StreamsGrpc.StreamsImplBase {
             planners,
             consumerGroups,
             consumerSide,
+            sessionIds.incrementAndGet(),
             () -> remove(session[0], consumers, limits.consumers));
     consumers.add(session[0]);
     session[0].start(!limits.consumers.add(1));

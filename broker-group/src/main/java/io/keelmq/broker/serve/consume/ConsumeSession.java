@@ -47,6 +47,7 @@ public final class ConsumeSession implements StreamObserver<ConsumeRequest>, Con
   private final DeliveryPlanners planners;
   private final SharedConsumerGroups consumerGroups;
   private final ServerCallStreamObserver<ConsumeResponse> consumerSide;
+  private final long id;
   private final Runnable onEnd;
   private final PendingSettles settles = new PendingSettles();
   private final HeldLeases held = new HeldLeases();
@@ -69,16 +70,21 @@ public final class ConsumeSession implements StreamObserver<ConsumeRequest>, Con
   private long lastSequence;
   private Optional<ConsumeTarget> target = Optional.empty();
 
+  /**
+   * @param id not 0, and of no other session in the cluster
+   */
   public ConsumeSession(
       ServerContext context,
       DeliveryPlanners planners,
       SharedConsumerGroups consumerGroups,
       StreamObserver<ConsumeResponse> consumerSide,
+      long id,
       Runnable onEnd) {
     this.context = context;
     this.planners = planners;
     this.consumerGroups = consumerGroups;
     this.consumerSide = (ServerCallStreamObserver<ConsumeResponse>) consumerSide;
+    this.id = id;
     this.onEnd = onEnd;
     this.route = new LeaderRoute(context, serial, this::proceed, this::leaderLost);
   }
@@ -268,6 +274,10 @@ public final class ConsumeSession implements StreamObserver<ConsumeRequest>, Con
       return request;
     }
     var next = request.toBuilder().setForwardNumber(++targets);
+    if (request.getConsumerId() == 0) {
+      // Without an id, an abandoned attempt that reaches the leader late would replace this one.
+      next.setConsumerId(id);
+    }
     if (reportedOpened) {
       next.clearHeld().addAllHeld(held.leases());
     }
