@@ -14,6 +14,8 @@ import java.util.TreeMap;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class ReaderTest {
 
@@ -157,6 +159,34 @@ class ReaderTest {
     try (Reader reader = client.reader("orders").from(StartAt.committed("billing")).open()) {
       assertEquals(5, reader.nextOffsets().get(1));
       assertEquals(0, reader.nextOffsets().get(0));
+    }
+  }
+
+  /** Without a commit here, the consumer group may still have one in another broker group. */
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void skipsNothingInAQueueThatIsNewerThanTheCommittedOffsets(boolean hasCommit) {
+    fill(10, 10);
+    if (hasCommit) {
+      try (Reader reader = client.reader("orders").queues(0).from(StartAt.latest()).open()) {
+        reader.commitSync("billing");
+      }
+    }
+    group.afterOffsets =
+        () -> {
+          group.grow("orders");
+          // This send also adds the queue to the client's routes.
+          try (Producer producer = client.producer().open()) {
+            producer.sendSync(OutgoingMessage.builder("orders").queue(QUEUES).body("new").build());
+          }
+        };
+
+    try (Reader reader =
+        client.reader("orders").from(StartAt.committed("billing", StartAt.latest())).open()) {
+      var read = new ArrayList<String>();
+      reader.forEach(message -> read.add(text(message)));
+
+      assertEquals(List.of("new"), read);
     }
   }
 

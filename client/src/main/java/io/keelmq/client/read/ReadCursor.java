@@ -108,9 +108,8 @@ public final class ReadCursor implements ClientCore.Resource {
         : queues.stream().anyMatch(queue -> options.queues().contains(queue));
   }
 
-  /** By queue, the committed offsets of the consumer group at which this reader starts. */
-  private SortedMap<Integer, Long> committed(String group) {
-    var starts = new TreeMap<Integer, Long>();
+  /** The committed offsets of the consumer group at which this reader starts. */
+  private GetOffsetsResponse committed(String group) {
     if (options.from() instanceof StartAt.Committed committed) {
       var request =
           GetOffsetsRequest.newBuilder()
@@ -119,9 +118,9 @@ public final class ReadCursor implements ClientCore.Resource {
               .build();
       GetOffsetsResponse found = getOffsets(group, request);
       commits.learn(group, committed.consumerGroup(), found.getEpoch());
-      found.getOffsetsList().forEach(each -> starts.put(each.getQueue(), each.getOffset()));
+      return found;
     }
-    return starts;
+    return GetOffsetsResponse.getDefaultInstance();
   }
 
   /** Reads queues that were added in other broker groups from their beginning. */

@@ -15,6 +15,7 @@ import io.keelmq.client.route.RetryPolicy;
 import io.keelmq.common.SharedBytes;
 import io.keelmq.v1.Code;
 import io.keelmq.v1.ErrorDetail;
+import io.keelmq.v1.GetOffsetsResponse;
 import io.keelmq.v1.ReadBatch;
 import io.keelmq.v1.ReadFrom;
 import io.keelmq.v1.ReadOpened;
@@ -73,9 +74,13 @@ final class ReadSession implements PacedStream.Events<ReadResponse> {
   /** The queues that took no more messages while a stream was open. */
   private final Set<Integer> seenClosed = new HashSet<>();
 
+  private final SortedMap<Integer, Long> committed = new TreeMap<>();
+
+  /** The queues that existed when {@link #committed} was looked up, if the broker has said so. */
+  private Optional<Set<Integer>> covered = Optional.empty();
+
   private final String group;
   private StartAt.Fixed from;
-  private SortedMap<Integer, Long> committed;
   private PacedStream<ReadRequest, ReadResponse> stream;
   private boolean streamOpened;
   private boolean reconnecting;
@@ -100,16 +105,19 @@ final class ReadSession implements PacedStream.Events<ReadResponse> {
   }
 
   /**
-   * @param committed by queue, the offset to start at instead of {@code from}
+   * @param offsets where to start instead of {@code from}
    * @return the start offset of each queue, when a replica has reported them
    */
   CompletableFuture<SortedMap<Integer, Long>> start(
-      StartAt.Fixed from, SortedMap<Integer, Long> committed) {
+      StartAt.Fixed from, GetOffsetsResponse offsets) {
     core.loop()
         .execute(
             () -> {
               this.from = from;
-              this.committed = committed;
+              offsets.getOffsetsList().forEach(at -> committed.put(at.getQueue(), at.getOffset()));
+              if (offsets.hasCovered()) {
+                covered = Optional.of(Set.copyOf(offsets.getCovered().getQueuesList()));
+              }
               long now = core.loop().nanoTime();
               withoutStreamSinceNanos = now;
               core.routes().onChange(routeListener);
@@ -125,7 +133,7 @@ final class ReadSession implements PacedStream.Events<ReadResponse> {
   void startLate() {
     // No caller waits for this session, so it keeps trying like one whose stream broke.
     everOpened = true;
-    var unused = start((StartAt.Fixed) StartAt.earliest(), new TreeMap<>());
+    var unused = start((StartAt.Fixed) StartAt.earliest(), GetOffsetsResponse.getDefaultInstance());
   }
 
   /** Called by the polling thread when the buffer may have free space. */
@@ -195,16 +203,16 @@ final class ReadSession implements PacedStream.Events<ReadResponse> {
     SortedSet<Integer> queues = new TreeSet<>(options.queues());
     if (!queues.isEmpty() && !known.isEmpty()) {
       queues.retainAll(known);
-    } else if (everOpened || !committed.isEmpty()) {
+    } else if (queues.isEmpty() && (everOpened || !committed.isEmpty() || covered.isPresent())) {
       // If starts are given by queue, the request must list every queue.
       queues.addAll(known);
+      covered.ifPresent(queues::addAll);
     }
     for (int queue : queues) {
       if (committed.containsKey(queue)) {
         starts.put(queue, at(committed.get(queue)));
       } else {
-        // A queue that was added later is read from its beginning.
-        starts.put(queue, everOpened ? EARLIEST : from.from());
+        starts.put(queue, isAddedLater(queue) ? EARLIEST : from.from());
       }
     }
     next.forEach((queue, offset) -> starts.put(queue, at(offset)));
@@ -212,6 +220,11 @@ final class ReadSession implements PacedStream.Events<ReadResponse> {
         (queue, start) ->
             request.addQueues(ReadRequest.QueueStart.newBuilder().setQueue(queue).setFrom(start)));
     return request.build();
+  }
+
+  /** Whether a queue is newer than the reader's start, so that all its messages must be read. */
+  private boolean isAddedLater(int queue) {
+    return everOpened || covered.filter(queues -> !queues.contains(queue)).isPresent();
   }
 
   /** The topic's queues in this broker group; empty if they are not known. */

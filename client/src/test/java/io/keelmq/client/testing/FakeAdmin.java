@@ -101,6 +101,8 @@ final class FakeAdmin extends AdminGrpc.AdminImplBase {
                 QueueOffset.newBuilder().setQueue(Integer.parseInt(parts[1])).setOffset(offset));
           }
         });
+    response.getCoveredBuilder().addAllQueues(group.log.queueNumbers(request.getTopic()));
+    group.afterOffsets.run();
     responses.onNext(response.build());
     responses.onCompleted();
   }

@@ -58,6 +58,9 @@ public final class FakeGroup implements AutoCloseable {
   /** What receipts ask of producers. */
   public volatile int preferredBatchBytes;
 
+  /** Runs after the offsets of a consumer group were looked up, before the caller gets them. */
+  public volatile Runnable afterOffsets = () -> {};
+
   /** Copies of batches that will be applied later. Guarded by itself. */
   final List<Runnable> lingering = new ArrayList<>();
 
@@ -107,6 +110,13 @@ public final class FakeGroup implements AutoCloseable {
     topicsVersion++;
     announce();
     return this;
+  }
+
+  /** Adds a queue to a topic that is whole in this group. */
+  public void grow(String topic) {
+    log.openQueue(topic, log.queues(topic));
+    topicsVersion++;
+    announce();
   }
 
   public FakeGroup withTopic(String topic, int queues, TopicType type) {

@@ -73,7 +73,11 @@ public final class FakeLog {
     spread.add(topic);
   }
 
-  /** Adds a queue to a topic that is spread. */
+  synchronized List<Integer> queueNumbers(String topic) {
+    return List.copyOf(topics.get(topic).keySet());
+  }
+
+  /** Adds a queue to a topic. */
   public synchronized void openQueue(String topic, int queue) {
     topics.get(topic).put(queue, new ArrayList<>());
   }

@@ -161,6 +161,7 @@ final class AdminQueries {
     int inheritsFrom = state.inheritsFrom(topic.id()).orElse(Integer.MAX_VALUE);
     var unknown = new TreeSet<>(topic.readableQueues()).tailSet(inheritsFrom);
     var response = GetOffsetsResponse.newBuilder().setEpoch(state.epoch(consumerGroup, topic.id()));
+    response.getCoveredBuilder().addAllQueues(topic.readableQueues());
     var offsets = new TreeMap<Integer, Long>();
     state.consumerGroup(consumerGroup).stream()
         .flatMap(

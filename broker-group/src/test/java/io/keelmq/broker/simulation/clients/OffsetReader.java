@@ -84,6 +84,9 @@ public final class OffsetReader implements Member {
     }
     for (int queue : queues) {
       ReadRequest.QueueStart.Builder start = request.addQueuesBuilder().setQueue(queue);
+      if (!committed.getCovered().getQueuesList().contains(queue)) {
+        start.getFromBuilder().setEarliest(true);
+      }
       committed.getOffsetsList().stream()
           .filter(offset -> offset.getQueue() == queue)
           .forEach(offset -> start.getFromBuilder().setOffset(offset.getOffset()));
