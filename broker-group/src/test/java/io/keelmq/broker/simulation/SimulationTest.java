@@ -64,7 +64,7 @@ class SimulationTest {
 
   @ParameterizedTest(name = "seed {0}")
   @MethodSource("growthSeeds")
-  @ValueSource(longs = 568668159786L)
+  @ValueSource(longs = {568668159786L, 1026318795792L, 1026318795954L})
   void storesASendOnceWhileItsTopicGrows(long seed) {
     Runs.pass(
         Scenario.everything().with(Scenario.Habit.ANY_QUEUE_WHILE_GROWING),

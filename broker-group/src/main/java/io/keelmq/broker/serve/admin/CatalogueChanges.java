@@ -38,6 +38,9 @@ import io.keelmq.v1.UnsubscribeResponse;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.OptionalLong;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Consumer;
 import java.util.function.Function;
 
 /**
@@ -54,6 +57,9 @@ final class CatalogueChanges {
   private final BrokerGroupList brokerGroups;
   private final ConsumerRemovals removals;
   private final SharedDeadLetterTopics deadLetters;
+
+  /** The topics outside the catalogue for which a change is running, one for each open call. */
+  private final Set<String> changing = ConcurrentHashMap.newKeySet();
 
   CatalogueChanges(ServerContext context, AdminChanges changes) {
     this.context = context;
@@ -238,15 +244,42 @@ final class CatalogueChanges {
                     : OptionalLong.empty()),
             CatalogueChanges::topic);
     return done -> {
-      // Naming broker groups spreads a topic that is in one of them.
-      if (request.getGroupsCount() > 0 || isInCatalogue(request.getTopic())) {
+      if (isInCatalogue(request.getTopic())) {
         placer.alter(request).run(done);
+      } else if (request.getGroupsCount() > 0) {
+        // Naming broker groups spreads a topic that is in one of them.
+        runAlone(request.getTopic(), placer.alter(request), done);
       } else if (holdsDeadLetters(request.getTopic())) {
         alterDeadLetters(origin, request, here).run(done);
       } else {
-        unlessSpread(request, here).run(done);
+        runAlone(request.getTopic(), unlessSpread(request, here), done);
       }
     };
+  }
+
+  /**
+   * A topic has no version until it is spread. Spreading stores all settings as it has read them,
+   * so it would undo a change that is applied in between. A call that finds another one running is
+   * repeated by {@link LeaderCall}.
+   */
+  private void runAlone(
+      String topic, LeaderCall.AtLeader<Topic> change, Consumer<LeaderCall.Answer<Topic>> done) {
+    if (!changing.add(topic)) {
+      done.accept(
+          new LeaderCall.Answer.NotDone<>(
+              RpcError.noLeader("another change of topic " + topic + " is running: try again")));
+      return;
+    }
+    try {
+      change.run(
+          answer -> {
+            changing.remove(topic);
+            done.accept(answer);
+          });
+    } catch (RuntimeException e) {
+      changing.remove(topic);
+      throw e;
+    }
   }
 
   /** Another change may spread the topic just before this one is applied. */

@@ -113,6 +113,17 @@ public final class Operator {
     change(AdminGrpc.getAlterTopicMethod(), request.build(), () -> {}, Code.INVALID_ARGUMENT);
   }
 
+  public void setRetention(ModelTopic topic, long millis) {
+    change(
+        AdminGrpc.getAlterTopicMethod(),
+        AlterTopicRequest.newBuilder()
+            .setOrigin(origin())
+            .setTopic(topic.name())
+            .setRetentionMillis(millis)
+            .build(),
+        () -> {});
+  }
+
   /** Calls one broker group that has dead letters. Does nothing while the last change is open. */
   public void setDeadLetterRetention(long millis) {
     List<String> groups = client.groupsOf(Rejecter.DEAD_LETTERS);
