@@ -7,6 +7,7 @@ import io.keelmq.common.Sizes;
 import io.keelmq.common.StatusDetails;
 import io.keelmq.edge.guard.CallGuard;
 import io.keelmq.server.Metrics;
+import io.keelmq.server.RateLimitedLog;
 import io.keelmq.server.tls.Identity;
 import io.keelmq.v1.Code;
 import io.keelmq.v1.ReplicaReport;

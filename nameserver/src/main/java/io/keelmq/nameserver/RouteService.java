@@ -4,6 +4,7 @@ import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import io.keelmq.common.StatusDetails;
 import io.keelmq.server.Metrics;
+import io.keelmq.server.RateLimitedLog;
 import io.keelmq.v1.Code;
 import io.keelmq.v1.GetRoutesRequest;
 import io.keelmq.v1.Routes;

@@ -53,12 +53,12 @@ public record Frame(
 
   /** Whether the client is known to distinguish an error from "the group has no offset". */
   public boolean takesOffsetErrors() {
-    return version >= JAVA_5_3_2_VERSION && language.equals("JAVA");
+    return version >= JAVA_5_3_2_VERSION && isFromJava();
   }
 
   /** Whether the client is known to overwrite the property by which a popped message is settled. */
   public boolean replacesCheckpoints() {
-    return version < JAVA_5_1_0_VERSION && language.equals("JAVA");
+    return version < JAVA_5_1_0_VERSION && isFromJava();
   }
 
   public boolean isFromJava() {

@@ -8,6 +8,7 @@ import io.keelmq.edge.memory.RequestGate;
 import io.keelmq.remoting.FrameService;
 import io.keelmq.server.Metrics;
 import io.keelmq.server.OuterListener;
+import io.keelmq.server.RateLimitedLog;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Set;
@@ -18,6 +19,7 @@ import java.util.function.LongConsumer;
 import java.util.function.LongSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.slf4j.event.Level;
 
 /** The Remoting connections of one server, and the limits that they share. Thread-safe. */
 public final class RemotingPort {
@@ -59,7 +61,6 @@ public final class RemotingPort {
   static final Duration CLOSE_WITHIN = Duration.ofSeconds(1);
 
   private static final Logger LOG = LoggerFactory.getLogger(RemotingPort.class);
-  private static final Duration WARN_EVERY = Duration.ofMinutes(1);
 
   private final FrameService service;
   private final RequestGate gate;
@@ -72,7 +73,7 @@ public final class RemotingPort {
   private final AtomicLong unsentBytes = new AtomicLong();
   private final AtomicLong keptBytes = new AtomicLong();
   private final AtomicLong skippedBytes = new AtomicLong();
-  private final AtomicLong nextWarningNanos;
+  private final RateLimitedLog warnings;
   private volatile boolean stopping;
   private volatile OuterListener outer = OuterListener.NONE;
 
@@ -89,7 +90,7 @@ public final class RemotingPort {
     this.bodiless = RequestGate.of(new LimitedMemory(limits.maxBodilessBytes()));
     this.limits = limits;
     this.nanos = nanos;
-    this.nextWarningNanos = new AtomicLong(nanos.getAsLong());
+    this.warnings = new RateLimitedLog(LOG, () -> Duration.ofNanos(nanos.getAsLong()).toMillis());
   }
 
   /** Wraps the credentials of a gRPC server, so that its port serves Remoting too. */
@@ -211,11 +212,10 @@ public final class RemotingPort {
   }
 
   void warnOfWaiting() {
-    long due = nextWarningNanos.get();
-    if (now() - due >= 0 && nextWarningNanos.compareAndSet(due, now() + WARN_EVERY.toNanos())) {
-      LOG.warn(
-          "closing Remoting connections, because too many wait for memory: send less, or raise the setting memory");
-    }
+    warnings.write(
+        Level.WARN,
+        "memory",
+        "closing Remoting connections, because too many wait for memory: send less, or raise the setting memory");
   }
 
   void skippedChanged(long bytes) {

@@ -37,7 +37,7 @@ record RetryLimit(int retries) {
    *     if no count is safe for it
    */
   static CompletableFuture<Optional<RetryLimit>> ask(Request pop, String clientId) {
-    if (!pop.frame().language().equals("JAVA")) {
+    if (!pop.frame().isFromJava()) {
       return CompletableFuture.completedFuture(Optional.empty());
     }
     Map<String, String> fields =

@@ -1,4 +1,4 @@
-package io.keelmq.nameserver;
+package io.keelmq.server;
 
 import java.util.HashMap;
 import java.util.HashSet;
@@ -13,7 +13,7 @@ import org.slf4j.event.Level;
  * Writes a few log lines for each reason and interval. Peers repeat an error every second, and one
  * cause can affect the replicas of dozens of groups at once. Thread-safe; the lock guards the map.
  */
-final class RateLimitedLog {
+public final class RateLimitedLog {
 
   static final int LINES_PER_REASON = 5;
   static final long INTERVAL_MILLIS = 30_000;
@@ -27,7 +27,7 @@ final class RateLimitedLog {
   private final LongSupplier clockMillis;
   private final Map<String, Written> reasons = new HashMap<>();
 
-  RateLimitedLog(Logger log, LongSupplier clockMillis) {
+  public RateLimitedLog(Logger log, LongSupplier clockMillis) {
     this((level, line) -> log.atLevel(level).log(line), clockMillis);
   }
 
@@ -42,7 +42,7 @@ final class RateLimitedLog {
    *
    * @param reason one of a few
    */
-  void write(Level level, String reason, String line) {
+  public void write(Level level, String reason, String line) {
     int place = place(reason, line);
     if (place <= LINES_PER_REASON) {
       out.accept(level, line);

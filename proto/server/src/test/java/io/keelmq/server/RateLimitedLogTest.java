@@ -1,4 +1,4 @@
-package io.keelmq.nameserver;
+package io.keelmq.server;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
