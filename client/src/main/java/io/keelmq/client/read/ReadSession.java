@@ -28,7 +28,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
-import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
@@ -200,7 +199,7 @@ final class ReadSession implements PacedStream.Events<ReadResponse> {
             .setFrom(from.from());
     var starts = new TreeMap<Integer, ReadFrom>();
     List<Integer> known = knownQueues();
-    SortedSet<Integer> queues = new TreeSet<>(options.queues());
+    var queues = new TreeSet<>(options.queues());
     if (!queues.isEmpty() && !known.isEmpty()) {
       queues.retainAll(known);
     } else if (queues.isEmpty() && (everOpened || !committed.isEmpty() || covered.isPresent())) {
