@@ -43,6 +43,9 @@ class SlowMoveTest {
   /** While the head is closed. */
   private boolean idsAreEndless;
 
+  /** Whether the old group does not say where a closed queue ends, as during its election. */
+  private boolean endIsUnknown;
+
   @BeforeEach
   void createTopic() {
     cluster.start(LevelRange.NEWEST);
@@ -106,14 +109,55 @@ class SlowMoveTest {
     assertEquals(drains ? QUEUES : QUEUES + 1, client.layout(topic).openQueuesOf("g2").size());
   }
 
+  @Test
+  void aClosedQueueDoesNotWaitForTheMoveOfAnotherTopic() {
+    ModelTopic other = model.addTopic("payments");
+    operator.createTopic(other, 1, List.of("g0"));
+    world.slowDown(Duration.ofMillis(50));
+    endIsUnknown = true;
+    operator.alterTopic(topic, 0, List.of("g2"));
+    pass(20);
+    openPagesLeft = 1_000;
+    operator.alterTopic(other, 0, List.of("g2"));
+    pass(20);
+    assertEquals(QUEUES - 1, client.layout(topic).openQueuesOf("g1").size());
+
+    endIsUnknown = false;
+    pass(3);
+
+    assertTrue(openPagesLeft > 0 && openPagesLeft < 1_000, "the other topic must be moving");
+    assertEquals(QUEUES, client.layout(topic).openQueuesOf("g1").size());
+    pass(300);
+    assertEquals(QUEUES, client.layout(topic).openQueuesOf("g2").size());
+    assertEquals(1, client.layout(other).openQueuesOf("g2").size());
+  }
+
+  @Test
+  void movesThatAreCancelledLateStopToo() {
+    operator.alterTopic(topic, 0, List.of("g2"));
+
+    for (int round = 0; round < 12; round++) {
+      endIsUnknown = true;
+      pass(70);
+      endIsUnknown = false;
+      pass(1);
+    }
+
+    assertEquals(QUEUES + 8, client.layout(topic).queues());
+    assertEquals(QUEUES, client.layout(topic).openQueuesOf("g1").size());
+  }
+
   private void pass(long seconds) {
     world.pass(Duration.ofSeconds(seconds), 3_000_000);
   }
 
-  /** Lets the old broker group report further message ids. */
+  /** Lets the old broker group report further message ids, or leave out the end of a queue. */
   private final class FurtherIds implements Tampering {
     @Override
     public Object message(Object sent) {
+      if (endIsUnknown && sent instanceof ListMessageIdsResponse page && page.hasSealedEnd()) {
+        return page.toBuilder().clearSealedEnd().build();
+      }
       return sent instanceof ListMessageIdsResponse page
               && (page.hasSealedEnd() ? idsAreEndless : openPagesLeft-- > 0)
           ? page.toBuilder().setComplete(false).build()

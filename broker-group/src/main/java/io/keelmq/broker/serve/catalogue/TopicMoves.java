@@ -1,5 +1,7 @@
 package io.keelmq.broker.serve.catalogue;
 
+import static io.keelmq.broker.serve.catalogue.InterruptedMoves.hasClosedHead;
+
 import io.keelmq.broker.Leadership;
 import io.keelmq.broker.serve.catalogue.SpreadChanges.Move;
 import io.keelmq.broker.serve.rpc.Peers;
@@ -16,21 +18,15 @@ import io.keelmq.broker.state.model.Topic;
 import io.keelmq.route.TopicLayout;
 import io.keelmq.v1.CatalogueGrpc;
 import io.keelmq.v1.FollowRequest;
-import io.keelmq.v1.ListMessageIdsRequest;
-import io.keelmq.v1.ListMessageIdsResponse;
-import io.keelmq.v1.PrepareQueueRequest;
 import java.util.ArrayList;
-import java.util.Collection;
 import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
-import java.util.function.Function;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -52,23 +48,19 @@ public final class TopicMoves {
    * A move that copies no ids for so long may have lost an answer, so the next one begins. If both
    * go on, the catalogue decides between them.
    */
-  private static final long STUCK_MILLIS = 60_000;
-
-  /** Longer than a busy group needs to answer, which includes a call of its own and a commit. */
-  private static final long CALL_MILLIS = 5_000;
+  static final long STUCK_MILLIS = 60_000;
 
   private static final long REPORT_NANOS = TimeUnit.MINUTES.toNanos(1);
 
   private static final Logger LOG = LoggerFactory.getLogger(TopicMoves.class);
 
   private final ServerContext context;
-  private final TopicPlacer placer;
-  private final FollowingBrokerGroups others;
+  private final MoveCalls calls;
+  private final InterruptedMoves interrupted;
   private final Peers peers;
   private final MoveObstacles obstacles;
   private final MovePauses pauses = new MovePauses();
   private final LeaderTask task;
-  private final AtomicLong pages = new AtomicLong();
   private BrokerGroups knownBefore = BrokerGroups.NONE;
   private TopicSelection unsettled = unsettled(BrokerGroups.NONE);
   private long pausedUntilNanos;
@@ -92,20 +84,20 @@ public final class TopicMoves {
   /** The topic of the last attempt, so that one that cannot move does not delay the others. */
   private String last = "";
 
-  /**
-   * These topics take their turn like any other, because their closed head may wait for a group
-   * that is away.
-   */
-  private final Set<String> triedToReopen = ConcurrentHashMap.newKeySet();
+  /** The topic of the running step, or empty. Any thread reads it. */
+  private volatile String moving = "";
+
+  /** The topics whose move has failed after it closed a head. Their pause begins when it opens. */
+  private final Set<String> failed = new TreeSet<>();
 
   /**
    * @param context of the first broker group
    */
   public TopicMoves(ServerContext context) {
     this.context = context;
-    this.placer = new TopicPlacer(context);
+    this.calls = new MoveCalls(context);
+    this.interrupted = new InterruptedMoves(context, topic -> topic.equals(moving));
     this.obstacles = new MoveObstacles(context);
-    this.others = new FollowingBrokerGroups(context);
     this.peers = context.groups().peers();
     this.task = new LeaderTask(context, this::round);
     this.reportedNanos = context.now() - REPORT_NANOS;
@@ -113,17 +105,20 @@ public final class TopicMoves {
   }
 
   public void start() {
-    // Messages may wait for a queue that the last leader has closed.
+    interrupted.start();
     task.startWithLeadership();
     task.repeat();
   }
 
   public void stop() {
     task.stop();
+    interrupted.stop();
   }
 
   /** Makes the next step, if there is one. */
   private CompletableFuture<Void> round() {
+    // A full executor may have dropped the end of the last step.
+    moving = "";
     Leadership leadership = context.replica().leadership();
     long version = context.replica().state().catalogueVersion();
     boolean isDone = doneVersion == version && doneTerm == leadership.term();
@@ -147,20 +142,13 @@ public final class TopicMoves {
             .filter(
                 group -> topics.stream().noneMatch(topic -> spread(topic).groups().contains(group)))
             .findFirst();
+    failed.removeIf(this::pauseIfOpen);
     Optional<Topic> next =
-        topics.stream()
-            .filter(topic -> hasClosedHead(topic) && !triedToReopen.contains(topic.name()))
-            .findFirst()
-            .or(
-                () ->
-                    Stream.concat(
-                            topics.stream().filter(topic -> topic.name().compareTo(last) > 0),
-                            topics.stream())
-                        .filter(topic -> isUnfinished(topic, known))
-                        .filter(
-                            topic ->
-                                !pauses.waits(topic.name(), spread(topic).version(), context.now()))
-                        .findFirst());
+        Stream.concat(
+                topics.stream().filter(topic -> topic.name().compareTo(last) > 0), topics.stream())
+            .filter(topic -> isUnfinished(topic, known) && !hasClosedHead(topic))
+            .filter(topic -> !pauses.waits(topic.name(), spread(topic).version(), context.now()))
+            .findFirst();
     if (unnamed.isPresent()) {
       var removal = new Command.RemoveBrokerGroup(unnamed.get(), version);
       return step(
@@ -170,12 +158,12 @@ public final class TopicMoves {
     }
     if (next.isPresent()) {
       last = next.get().name();
-      queuesBefore = next.get().queues() - (hasClosedHead(next.get()) ? 1 : 0);
+      queuesBefore = next.get().queues();
+      moving = last;
       return step(done -> begin(last, spread(next.get()), known, done));
     }
     if (topics.stream().noneMatch(topic -> isUnfinished(topic, known))) {
       pauses.clear();
-      triedToReopen.clear();
       doneVersion = version;
       doneTerm = leadership.term();
     }
@@ -193,10 +181,10 @@ public final class TopicMoves {
   }
 
   private void failIfStuck(CompletableFuture<Boolean> step) {
-    long pagesBefore = pages.get();
+    long pagesBefore = calls.pages();
     context.callLater(
         () -> {
-          if (pages.get() == pagesBefore) {
+          if (calls.pages() == pagesBefore) {
             step.complete(false);
           } else if (!step.isDone()) {
             failIfStuck(step);
@@ -219,10 +207,6 @@ public final class TopicMoves {
     return topic.spread().orElseThrow();
   }
 
-  private static boolean hasClosedHead(Topic topic) {
-    return spread(topic).moves().opening() >= 0;
-  }
-
   private static boolean isUnfinished(Topic topic, BrokerGroups known) {
     return hasClosedHead(topic)
         || groupToDrop(spread(topic), known).isPresent()
@@ -243,24 +227,23 @@ public final class TopicMoves {
   }
 
   private void begin(String topic, Spread spread, BrokerGroups known, Consumer<Boolean> done) {
-    if (spread.moves().opening() >= 0) {
-      reopen(topic, spread, known, done);
-      return;
-    }
     Optional<String> leaving = groupToDrop(spread, known);
     if (leaving.isPresent()) {
-      change(topic, now -> SpreadChanges.without(now, leaving.get(), context.group()), done);
+      calls.changeAndAnnounce(
+          topic, now -> SpreadChanges.without(now, leaving.get(), context.group()), done);
       return;
     }
     Move move = nextOf(topic, spread, known).orElseThrow();
     if (!spread.groups().contains(move.to())) {
-      change(topic, now -> SpreadChanges.joinedBy(now, move.to(), context.group()), done);
+      calls.changeAndAnnounce(
+          topic, now -> SpreadChanges.joinedBy(now, move.to(), context.group()), done);
       return;
     }
     boolean continues = context.replica().state().features().allows(Feature.CONTINUED_QUEUES);
     if (!known.stage(move.from()).stays()) {
       // An operator has forced the removal of a group that does not answer.
-      change(topic, now -> SpreadChanges.replaced(now, continues ? move.continuing() : move), done);
+      calls.changeAndAnnounce(
+          topic, now -> SpreadChanges.replaced(now, continues ? move.continuing() : move), done);
     } else if (continues) {
       moveIfUpgraded(topic, spread, move.continuing(), done);
     } else {
@@ -271,26 +254,12 @@ public final class TopicMoves {
     }
   }
 
-  /** Ends a move that was interrupted. Messages wait for its queue. */
-  private void reopen(String topic, Spread spread, BrokerGroups known, Consumer<Boolean> done) {
-    int opening = spread.moves().opening();
-    triedToReopen.add(topic);
-    if (known.stage(SpreadChanges.current(spread).from()).stays()) {
-      HeadMove.cancelInterrupted(new Groups(), topic, spread, () -> done.accept(false));
-    } else {
-      change(
-          topic,
-          now -> SpreadChanges.opened(SpreadChanges.sealedAt(now, SpreadChanges.LOST_END), opening),
-          done);
-    }
-  }
-
   /** A group of an earlier feature level would not seal its queue. */
   private void moveIfUpgraded(String topic, Spread spread, Move move, Consumer<Boolean> done) {
     var request = FollowRequest.newBuilder().setVersion(spread.version()).build();
     List<String> both = List.of(move.from(), move.to());
     peers
-        .callAll(both, CatalogueGrpc.getFollowMethod(), request, CALL_MILLIS)
+        .callAll(both, CatalogueGrpc.getFollowMethod(), request, MoveCalls.CALL_MILLIS)
         .thenAccept(
             answers -> {
               if (answers.keySet().containsAll(both)
@@ -318,9 +287,8 @@ public final class TopicMoves {
   }
 
   private void move(String topic, Spread spread, Move move, Consumer<Boolean> done) {
-    triedToReopen.remove(topic);
     new HeadMove(
-            new Groups(),
+            calls,
             topic,
             move,
             moved -> {
@@ -328,20 +296,6 @@ public final class TopicMoves {
               done.accept(moved);
             })
         .start(spread.version());
-  }
-
-  /** Makes a change of one step, and asks the topic's groups to follow it. */
-  private void change(
-      String topic, Function<Spread, Optional<Spread>> change, Consumer<Boolean> done) {
-    placer.move(
-        topic,
-        change,
-        changed -> {
-          changed.ifPresent(
-              spread ->
-                  others.follow(spread.version(), spread.groups(), CALL_MILLIS, pending -> {}));
-          done.accept(changed.isPresent());
-        });
   }
 
   /** A move that fails is tried again for as long as a group is away. */
@@ -363,64 +317,41 @@ public final class TopicMoves {
   }
 
   private void proceed(boolean succeeded) {
+    moving = "";
     if (succeeded) {
       pauses.moved(last);
       task.wake();
     } else {
+      interrupted.wake();
       pause();
     }
   }
 
-  /** There is no pause while messages wait for a closed head. */
   private void pause() {
     StateView state = context.replica().state();
     pausedTerm = context.replica().leadership().term();
     pausedVersion = state.catalogueVersion();
-    Optional<Topic> topic = state.topic(last).filter(Topic::isInCatalogue);
-    long pauseMillis = SHORT_PAUSE_MILLIS;
-    if (topic.filter(TopicMoves::hasClosedHead).isPresent()) {
-      pauseMillis = 0;
-      task.retry();
-    } else if (topic.filter(now -> now.queues() > queuesBefore).isPresent()
-        && !pauses.cancelled(last, spread(topic.get()).version(), context.now())) {
+    pausedUntilNanos = context.now() + TimeUnit.MILLISECONDS.toNanos(SHORT_PAUSE_MILLIS);
+    boolean usedNumber = state.topic(last).filter(now -> now.queues() > queuesBefore).isPresent();
+    if (usedNumber && !pauseIfOpen(last)) {
+      failed.add(last);
+    }
+  }
+
+  /** Counts a cancelled move of the topic. Returns false instead while its head is closed. */
+  private boolean pauseIfOpen(String name) {
+    Optional<Topic> topic = context.replica().state().topic(name).filter(Topic::isInCatalogue);
+    if (topic.filter(InterruptedMoves::hasClosedHead).isPresent()) {
+      return false;
+    }
+    if (topic.isPresent()
+        && !pauses.cancelled(name, spread(topic.get()).version(), context.now())) {
       LOG.error(
           "topic={} stops moving after {} cancelled moves in a row: check its broker groups,"
               + " then change any setting of the topic to continue",
-          last,
+          name,
           MovePauses.MAX_CANCELLED);
     }
-    pausedUntilNanos = context.now() + TimeUnit.MILLISECONDS.toNanos(pauseMillis);
-  }
-
-  private final class Groups implements HeadMove.Cluster {
-
-    @Override
-    public void change(
-        String topic, Function<Spread, Optional<Spread>> change, Consumer<Optional<Spread>> done) {
-      placer.move(topic, change, done);
-    }
-
-    @Override
-    public void follow(long version, Collection<String> groups, Consumer<Boolean> done) {
-      others.follow(version, groups, CALL_MILLIS, pending -> done.accept(pending.isEmpty()));
-    }
-
-    @Override
-    public void messageIds(
-        String group,
-        ListMessageIdsRequest request,
-        Consumer<Optional<ListMessageIdsResponse>> done) {
-      pages.incrementAndGet();
-      peers
-          .callLeader(group, CatalogueGrpc.getListMessageIdsMethod(), request, CALL_MILLIS)
-          .whenComplete((page, failure) -> done.accept(Optional.ofNullable(page)));
-    }
-
-    @Override
-    public void prepare(String group, PrepareQueueRequest request, Consumer<Boolean> done) {
-      peers
-          .callLeader(group, CatalogueGrpc.getPrepareQueueMethod(), request, CALL_MILLIS)
-          .whenComplete((prepared, failure) -> done.accept(failure == null));
-    }
+    return true;
   }
 }
