@@ -27,6 +27,7 @@ import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 import java.util.function.LongConsumer;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
@@ -128,7 +129,7 @@ class SdkFaultsTest {
   @Test
   @Tag("long")
   void clusterDies() throws Exception {
-    run("cluster dies", end -> killLeadersAndCluster(end, () -> {}), true);
+    run("cluster dies", end -> killLeadersAndCluster(end, () -> {}, this::killAndRestart), true);
   }
 
   /** As {@link #clusterDies}, while broker groups are added and removed, and queues move. */
@@ -148,7 +149,7 @@ class SdkFaultsTest {
     }
   }
 
-  private void killLeadersAndCluster(long endNanos, Runnable beforeKill) {
+  private void killLeadersAndCluster(long endNanos, Runnable beforeKill, Consumer<Node> kill) {
     long partNanos = (endNanos - System.nanoTime()) / (OUTAGES + 1);
     while (System.nanoTime() - endNanos < 0 || outages.size() < OUTAGES) {
       beforeKill.run();
@@ -157,7 +158,7 @@ class SdkFaultsTest {
           && endNanos - System.nanoTime() < (OUTAGES - outages.size()) * partNanos) {
         killCluster();
       } else {
-        killAndRestart(someLeader());
+        kill.accept(someLeader());
       }
     }
   }
@@ -190,11 +191,22 @@ class SdkFaultsTest {
     cluster.awaitReady(List.of(broker), LocalCluster.START_DEADLINE);
   }
 
+  /**
+   * Keeps the start of a broker apart from the failovers before and after it. With many groups on
+   * two shared cores, a start leaves the event loops of the new leader a tenth of a core.
+   */
+  private void killUntilSendsResume(Node broker) {
+    faults.kill(broker);
+    load.awaitSends();
+    faults.startAndAwait(broker);
+    Waiting.pause(EVERY);
+  }
+
   private void changeGroups(long endNanos) {
     var changes =
         new GroupChanges(client, load.topics(), load.stored(), new Random(seed), DRAIN_WITHIN);
     var operator = CompletableFuture.runAsync(() -> changes.run(groups, endNanos));
-    killLeadersAndCluster(endNanos, changes::awaitLateAddition);
+    killLeadersAndCluster(endNanos, changes::awaitLateAddition, this::killUntilSendsResume);
     try {
       operator.join();
     } catch (CompletionException e) {
