@@ -79,6 +79,7 @@ class SimulationTest {
 
   @ParameterizedTest(name = "seed {0}")
   @MethodSource("cutOffSeeds")
+  @ValueSource(longs = 341306720474L)
   void skipsNothingIfBrokerGroupsAreCutOffAtTheStart(long seed) {
     Runs.pass(Scenario.cutOffStart(), seed, "skipsNothingIfBrokerGroupsAreCutOffAtTheStart");
   }

@@ -10,14 +10,18 @@ import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.ConsumptionKind;
 import io.keelmq.broker.state.model.Feature;
 import io.keelmq.broker.state.model.Names;
+import io.keelmq.broker.state.model.Rejection;
+import io.keelmq.broker.state.model.Reply;
 import io.keelmq.broker.state.model.Spread;
 import io.keelmq.broker.state.model.StateRecords.ConsumerGroup;
 import io.keelmq.broker.state.model.StateRecords.Unannounced;
 import io.keelmq.broker.state.model.Topic;
+import io.keelmq.common.StatusDetails;
 import io.keelmq.route.TopicLayout;
 import io.keelmq.v1.AnnounceSubscriptionRequest;
 import io.keelmq.v1.AnnounceSubscriptionResponse;
 import io.keelmq.v1.CatalogueGrpc;
+import io.keelmq.v1.Code;
 import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
@@ -219,7 +223,9 @@ final class SharedSubscriptions {
             CatalogueGrpc.getAnnounceSubscriptionMethod(),
             request.build(),
             patienceMillis,
-            answer -> Peers.orIfTooOld(answer, AnnounceSubscriptionResponse.getDefaultInstance()))
+            answer ->
+                Peers.orIfTooOld(answer, AnnounceSubscriptionResponse.getDefaultInstance())
+                    .whenComplete((confirmed, failure) -> registerIfUnknown(start, failure)))
         .thenAccept(
             answers -> {
               if (answers.size() == others.size()) {
@@ -229,6 +235,35 @@ final class SharedSubscriptions {
                 done.run();
               }
             });
+  }
+
+  /**
+   * A consumer group that another broker group does not know is deleted, or was created here while
+   * the first group was away. Only in the second case does it outlast a copy of the catalogue. It
+   * is then added to the catalogue, and the next round announces it again.
+   */
+  private void registerIfUnknown(Start start, Throwable failure) {
+    if (failure == null
+        || StatusDetails.fromThrowable(failure).getCode() != Code.CONSUMER_GROUP_NOT_FOUND) {
+      return;
+    }
+    follower.followTo(
+        0,
+        notFollowed -> {
+          if (notFollowed.isEmpty()) {
+            context.call(() -> registerIfPresent(start.group().id()), full -> {});
+          }
+        });
+  }
+
+  private void registerIfPresent(long groupId) {
+    context
+        .replica()
+        .state()
+        .consumerGroup(groupId)
+        .ifPresent(
+            group ->
+                SharedConsumerGroups.create(context, group.name(), group.settings(), () -> {}));
   }
 
   /**
@@ -287,7 +322,6 @@ final class SharedSubscriptions {
                     () -> done.accept(Optional.of(silent))));
   }
 
-  /** A rejection is final: the topic or consumer group is deleted, or of the other kind. */
   private void start(
       AnnounceSubscriptionRequest request, long startMillis, Consumer<Optional<RpcError>> done) {
     OptionalLong young =
@@ -295,7 +329,16 @@ final class SharedSubscriptions {
     propose(
         new Command.StartSubscription(
             request.getConsumerGroup(), request.getTopic(), startMillis, ifSupported(young)),
-        outcome -> done.accept(Proposals.unlessApplied(outcome)));
+        outcome -> done.accept(reasonToRepeat(outcome)));
+  }
+
+  /** Other rejections are final: the topic is deleted, or the group is of the other kind. */
+  private static Optional<RpcError> reasonToRepeat(ProposalOutcome outcome) {
+    return outcome instanceof ProposalOutcome.Applied applied
+            && applied.reply() instanceof Reply.Rejected rejected
+            && rejected.reason() == Rejection.CONSUMER_GROUP_NOT_FOUND
+        ? Optional.of(new RpcError(Code.CONSUMER_GROUP_NOT_FOUND, rejected.message()))
+        : Proposals.unlessApplied(outcome);
   }
 
   private void propose(Command command, Consumer<ProposalOutcome> done) {

@@ -1,12 +1,15 @@
 package io.keelmq.broker.serve.catalogue;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.keelmq.broker.serve.api.testing.TestConsumer;
 import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.StateRecords.Unannounced;
 import io.keelmq.v1.PrepareQueueRequest;
 import java.util.List;
+import java.util.Optional;
+import java.util.OptionalLong;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -60,6 +63,33 @@ class CutOffStartTest {
 
     assertEquals(
         List.of("meanwhile"), TestConsumer.bodies(groups.consume("g0", "g", "t").delivery()));
+  }
+
+  @Test
+  void aConsumerGroupThatBeginsWithoutTheCatalogueReachesItLater() throws Exception {
+    groups.first.elect(-1);
+    groups.consume("g1", "new", "t").cancel();
+
+    groups.first.elect(0);
+    awaitAnnouncementsOfSecondGroup();
+
+    assertTrue(TwoGroups.isSubscribed(groups.first, "new", "t"));
+  }
+
+  @Test
+  void anAnnouncementDoesNotBringADeletedConsumerGroupBack() throws Exception {
+    groups.createConsumerGroup("deleted", false);
+    groups.first.apply(new Command.DeleteConsumerGroup("deleted", OptionalLong.empty()));
+    groups.consume("g1", "deleted", "t").cancel();
+
+    awaitAnnouncementsOfSecondGroup();
+
+    assertEquals(Optional.empty(), groups.first.state().consumerGroup("deleted"));
+  }
+
+  private void awaitAnnouncementsOfSecondGroup() {
+    groups.cluster.runUntil(
+        () -> groups.second.state().unannounced(Unannounced.BEFORE_ALL, 1).isEmpty());
   }
 
   /** g1 takes the topic for its own alone, as it does until it has copied a growth. */
