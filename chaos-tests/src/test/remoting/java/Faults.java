@@ -24,6 +24,8 @@ import org.apache.rocketmq.client.producer.TransactionListener;
 import org.apache.rocketmq.client.producer.TransactionMQProducer;
 import org.apache.rocketmq.common.message.Message;
 import org.apache.rocketmq.common.message.MessageExt;
+import org.apache.rocketmq.remoting.protocol.RemotingCommand;
+import org.apache.rocketmq.remoting.protocol.RemotingSerializable;
 
 /** The program of README.md that sends and consumes while brokers die, with default settings. */
 final class Faults implements TransactionListener {
@@ -97,7 +99,17 @@ final class Faults implements TransactionListener {
     Runtime.getRuntime().halt(exitCode);
   }
 
+  /**
+   * The client would load its JSON library during its first request. On a busy machine that takes
+   * longer than the request may, and the start of a consumer fails whatever the server does.
+   */
+  private static void loadJsonCodec() {
+    RemotingCommand request = RemotingCommand.createRequestCommand(0, null);
+    RemotingSerializable.decode(RemotingSerializable.encode(request), RemotingCommand.class);
+  }
+
   private void run(Consumers consumers) throws Exception {
+    loadJsonCodec();
     transactions.setTransactionListener(this);
     for (DefaultMQProducer each : List.of(producer, normalSends, delayedSends, transactions)) {
       each.setSendMsgTimeout(TIMEOUT_MILLIS);
