@@ -29,7 +29,7 @@ import org.slf4j.LoggerFactory;
  * leads that group: once a second, and at once on request. Every step can be repeated, because the
  * state machine ignores what it has. Nothing survives a crash; the state knows how far it is. Every
  * group, the first one too, then inherits the subscriptions of the topics that it got queues of,
- * and announces its own new subscriptions.
+ * and announces its own new subscriptions. The other groups also register their consumer groups.
  *
  * <p>Thread-safe.
  */
@@ -53,6 +53,7 @@ public final class CatalogueFollower {
   private final LeaderTask copying;
   private final LeaderTask inheriting;
   private final LeaderTask announcing;
+  private final LeaderTask registering;
   private final Semaphore waiting = new Semaphore(MAX_WAITING);
 
   /** The version at the end of the last complete round. */
@@ -77,6 +78,8 @@ public final class CatalogueFollower {
     this.copying = new LeaderTask(context, this::copy);
     this.inheriting = new LeaderTask(context, inheritance::round);
     this.announcing = new LeaderTask(context, subscriptions::round);
+    var registration = new ConsumerGroupRegistration(context);
+    this.registering = new LeaderTask(context, () -> registration.round(followedVersion));
   }
 
   /** Whether this group has the catalogue, so that there is nothing to follow. */
@@ -92,13 +95,16 @@ public final class CatalogueFollower {
   }
 
   public void stop() {
-    List.of(polling, copying, inheriting, announcing).forEach(LeaderTask::stop);
+    List.of(polling, copying, inheriting, announcing, registering).forEach(LeaderTask::stop);
   }
 
-  /** The tasks do not wait for each other, because only copying needs the first group. */
+  /** The tasks do not wait for each other, because only some of them need the first group. */
   private CompletableFuture<Void> poll() {
     inheriting.run();
     announcing.run();
+    if (followedVersion > 0) {
+      registering.run();
+    }
     if (!isFirst() && (++polls % ASK_EVERY_POLLS == 0 || !hasLocalVersion())) {
       copying.run();
     }

@@ -33,6 +33,8 @@ import io.keelmq.v1.ListTopicUseRequest;
 import io.keelmq.v1.ListTopicUseResponse;
 import io.keelmq.v1.PrepareQueueRequest;
 import io.keelmq.v1.PrepareQueueResponse;
+import io.keelmq.v1.RegisterConsumerGroupsRequest;
+import io.keelmq.v1.RegisterConsumerGroupsResponse;
 import io.keelmq.v1.ShareDeadLetterSettingsRequest;
 import io.keelmq.v1.ShareDeadLetterSettingsResponse;
 import io.keelmq.v1.StoreDueRequest;
@@ -170,6 +172,19 @@ public final class CatalogueService extends CatalogueGrpc.CatalogueImplBase {
         caller,
         AnnounceSubscriptionResponse.getDefaultInstance(),
         done -> follower.subscriptions().adopt(request, done));
+  }
+
+  @Override
+  public void registerConsumerGroups(
+      RegisterConsumerGroupsRequest request,
+      StreamObserver<RegisterConsumerGroupsResponse> caller) {
+    change(
+        caller,
+        RegisterConsumerGroupsResponse.getDefaultInstance(),
+        done ->
+            context.atReadPoint(
+                () -> ConsumerGroupRegistration.accept(context, request, done),
+                why -> done.accept(Optional.of(why))));
   }
 
   @Override

@@ -14,8 +14,9 @@ import java.util.Set;
 
 /**
  * Reads the whole catalogue again, for a broker group that was away for so long that the first
- * group has forgotten some deletions: what the catalogue does not have is deleted at the end. Owned
- * by the round of its follower.
+ * group has forgotten some deletions: what the catalogue does not have is deleted at the end. A
+ * consumer group with offsets stays, because it may have begun here in that time. Owned by the
+ * round of its follower.
  */
 final class FullCopy {
 
@@ -74,7 +75,7 @@ final class FullCopy {
         .forEach(name -> deletions.add(new Command.DeleteTopic(name, later)));
     state.consumerGroups().stream()
         .map(StateRecords.ConsumerGroup::name)
-        .filter(name -> !consumerGroups.contains(name))
+        .filter(name -> !consumerGroups.contains(name) && state.progress(name).isEmpty())
         .forEach(name -> deletions.add(new Command.DeleteConsumerGroup(name, later)));
     return deletions;
   }

@@ -16,7 +16,6 @@ import io.keelmq.broker.state.model.Spread;
 import io.keelmq.broker.state.model.StateRecords.ConsumerGroup;
 import io.keelmq.broker.state.model.StateRecords.Unannounced;
 import io.keelmq.broker.state.model.Topic;
-import io.keelmq.common.StatusDetails;
 import io.keelmq.route.TopicLayout;
 import io.keelmq.v1.AnnounceSubscriptionRequest;
 import io.keelmq.v1.AnnounceSubscriptionResponse;
@@ -223,9 +222,7 @@ final class SharedSubscriptions {
             CatalogueGrpc.getAnnounceSubscriptionMethod(),
             request.build(),
             patienceMillis,
-            answer ->
-                Peers.orIfTooOld(answer, AnnounceSubscriptionResponse.getDefaultInstance())
-                    .whenComplete((confirmed, failure) -> registerIfUnknown(start, failure)))
+            answer -> Peers.orIfTooOld(answer, AnnounceSubscriptionResponse.getDefaultInstance()))
         .thenAccept(
             answers -> {
               if (answers.size() == others.size()) {
@@ -235,35 +232,6 @@ final class SharedSubscriptions {
                 done.run();
               }
             });
-  }
-
-  /**
-   * A consumer group that another broker group does not know is deleted, or was created here while
-   * the first group was away. Only in the second case does it outlast a copy of the catalogue. It
-   * is then added to the catalogue, and the next round announces it again.
-   */
-  private void registerIfUnknown(Start start, Throwable failure) {
-    if (failure == null
-        || StatusDetails.fromThrowable(failure).getCode() != Code.CONSUMER_GROUP_NOT_FOUND) {
-      return;
-    }
-    follower.followTo(
-        0,
-        notFollowed -> {
-          if (notFollowed.isEmpty()) {
-            context.call(() -> registerIfPresent(start.group().id()), full -> {});
-          }
-        });
-  }
-
-  private void registerIfPresent(long groupId) {
-    context
-        .replica()
-        .state()
-        .consumerGroup(groupId)
-        .ifPresent(
-            group ->
-                SharedConsumerGroups.create(context, group.name(), group.settings(), () -> {}));
   }
 
   /**
@@ -332,7 +300,10 @@ final class SharedSubscriptions {
         outcome -> done.accept(reasonToRepeat(outcome)));
   }
 
-  /** Other rejections are final: the topic is deleted, or the group is of the other kind. */
+  /**
+   * An unknown consumer group may not be in the catalogue yet. Other rejections are final: the
+   * topic is deleted, or the group is of the other kind.
+   */
   private static Optional<RpcError> reasonToRepeat(ProposalOutcome outcome) {
     return outcome instanceof ProposalOutcome.Applied applied
             && applied.reply() instanceof Reply.Rejected rejected

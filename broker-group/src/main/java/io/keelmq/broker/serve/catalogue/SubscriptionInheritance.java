@@ -194,7 +194,7 @@ final class SubscriptionInheritance {
           }
           ConsumerGroupSettings settings = ReplyMapper.settings(reported.getConsumerGroup());
           if (id.isEmpty()) {
-            // A group that its first commit created is not in the catalogue.
+            // A group that its first commit created may not be in the catalogue yet.
             commands.add(new Command.CreateConsumerGroup(name, settings));
           }
           commands.add(

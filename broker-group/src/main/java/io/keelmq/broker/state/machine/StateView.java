@@ -258,6 +258,16 @@ public final class StateView {
     return ConsumerGroups.find(tables, groupId);
   }
 
+  /** The next consumer groups in the order of their ids, which is that of their creation. */
+  public List<ConsumerGroup> consumerGroupsAfter(long groupId, int limit) {
+    byte[] end = Keys.after(Keys.prefix('g'));
+    return tables.range(Table.CATALOG, Keys.groupName(groupId + 1), end, limit).stream()
+        .map(row -> new RowReader(row.key()).skip(1).int64())
+        // The name may belong to a newer group by the time that its row is read.
+        .flatMap(id -> consumerGroup(id).filter(group -> group.id() == id).stream())
+        .toList();
+  }
+
   /** All consumer groups by name. */
   public List<ConsumerGroup> consumerGroups() {
     byte[] all = Keys.prefix('G');
