@@ -65,7 +65,8 @@ final class BrokerGroupView {
     this.poller =
         new LeaderPoller(
             options.name(), leadership, () -> node.get().getLeaderId(), options.scheduler());
-    this.successors = new TransferTargets(identity.peerId(), node, roster, options.nanos());
+    this.successors =
+        new TransferTargets(() -> Followers.candidates(node.get()), node, roster, options.nanos());
   }
 
   /** Transfers of the leadership that an operator or a shutdown requests. */
@@ -78,8 +79,8 @@ final class BrokerGroupView {
           }
 
           @Override
-          public boolean hasStored(PeerId follower, long index) {
-            return Followers.hasStored(node.get(), follower, index);
+          public boolean hasApplied(PeerId follower, long index) {
+            return successors.hasApplied(follower, index);
           }
 
           @Override

@@ -4,10 +4,11 @@ import com.alipay.sofa.jraft.entity.PeerId;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
+import java.util.OptionalLong;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 
-/** The other voters, by the time that they take to store entries. Thread-safe. */
+/** How fast the other voters store entries, and how far they have applied them. Thread-safe. */
 public final class FollowerSpeeds {
 
   /** The weight of an average against one new measurement. */
@@ -16,6 +17,7 @@ public final class FollowerSpeeds {
   private static final class Voter {
     private final PeerId peer;
     private long nanos;
+    private OptionalLong appliedIndex = OptionalLong.empty();
 
     Voter(PeerId peer) {
       this.peer = peer;
@@ -46,6 +48,19 @@ public final class FollowerSpeeds {
     if (voter != null) {
       voter.nanos += nanos;
     }
+  }
+
+  synchronized void applied(String peer, OptionalLong index) {
+    Voter voter = voters.get(peer);
+    if (voter != null) {
+      voter.appliedIndex = index;
+    }
+  }
+
+  /** From the voter's last answer; empty if that did not have it. */
+  synchronized OptionalLong appliedIndex(PeerId peer) {
+    Voter voter = voters.get(peer.toString());
+    return voter == null ? OptionalLong.empty() : voter.appliedIndex;
   }
 
   synchronized List<PeerId> fastestFirst() {

@@ -6,6 +6,9 @@ import com.alipay.sofa.jraft.core.Replicator;
 import com.alipay.sofa.jraft.core.ReplicatorType;
 import com.alipay.sofa.jraft.entity.PeerId;
 import com.alipay.sofa.jraft.util.ThreadId;
+import io.keelmq.broker.replica.membership.TransferTargets.Candidate;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.concurrent.locks.Lock;
 
 /** The followers of a leading node. Stateless; each call may wait for JRaft's locks. */
@@ -13,17 +16,24 @@ public final class Followers {
 
   private Followers() {}
 
-  /** Whether a voter answers this leader, and has confirmed the log up to this index. */
-  public static boolean hasStored(Node leader, PeerId voter, long index) {
-    ThreadId replicator = JRaftInternals.replicators(leader).getReplicator(voter);
-    try {
-      return replicator != null
-          && Replicator.getNextIndex(replicator) > index
-          && leader.listAlivePeers().contains(voter);
-    } catch (IllegalStateException e) {
-      // The node lost leadership in between.
-      return false;
+  /**
+   * The other voters that answer this leader. A voter of an earlier version does not report its
+   * applied index, so its stored index counts.
+   *
+   * @throws IllegalStateException if the node does not lead
+   */
+  public static List<Candidate> candidates(Node leader) {
+    FollowerSpeeds speeds = ((RaftTransport.OfNode) leader.getOptions()).speeds;
+    var candidates = new ArrayList<Candidate>();
+    for (PeerId voter : leader.listAlivePeers()) {
+      ThreadId replicator = JRaftInternals.replicators(leader).getReplicator(voter);
+      if (replicator != null) {
+        long stored = Replicator.getNextIndex(replicator) - 1;
+        long applied = Math.min(stored, speeds.appliedIndex(voter).orElse(stored));
+        candidates.add(new Candidate(voter, stored, applied));
+      }
     }
+    return candidates;
   }
 
   /** Whether a member needs entries that the leader's log has forgotten. */

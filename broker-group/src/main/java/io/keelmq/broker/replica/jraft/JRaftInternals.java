@@ -1,6 +1,7 @@
 package io.keelmq.broker.replica.jraft;
 
 import com.alipay.remoting.TimerHolder;
+import com.alipay.sofa.jraft.FSMCaller;
 import com.alipay.sofa.jraft.Node;
 import com.alipay.sofa.jraft.ReplicatorGroup;
 import com.alipay.sofa.jraft.conf.ConfigurationEntry;
@@ -58,6 +59,7 @@ final class JRaftInternals {
   private static final Field CONFIGURATION = field(NodeImpl.class, "conf");
   private static final Field TERM = field(NodeImpl.class, "currTerm");
   private static final Field BALLOTS = field(NodeImpl.class, "ballotBox");
+  private static final Field APPLIER = field(NodeImpl.class, "fsmCaller");
   private static final Field NODE_LOCK = field(NodeImpl.class, "writeLock");
   private static final Field CLIENT = field(NodeImpl.class, "rpcService");
   private static final Field LEADER_HEARD_AT = field(NodeImpl.class, "lastLeaderTimestamp");
@@ -178,6 +180,11 @@ final class JRaftInternals {
 
   static BallotBox ballots(Node node) {
     return (BallotBox) read(BALLOTS, node);
+  }
+
+  /** It reports the applied index without the node's lock. */
+  static FSMCaller applier(Node node) {
+    return (FSMCaller) read(APPLIER, node);
   }
 
   static Lock writeLock(Node node) {

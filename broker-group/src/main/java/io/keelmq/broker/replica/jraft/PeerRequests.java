@@ -22,6 +22,7 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.LongPredicate;
+import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 import org.slf4j.Logger;
@@ -64,6 +65,7 @@ public final class PeerRequests {
   private final LeaderContact contact;
   private final Consumer<String> onDisconnected;
   private final Function<String, Optional<String>> nodes;
+  private volatile LongSupplier appliedIndex = () -> 0;
 
   // The connection and the sender of the latest entries or heartbeat. Guarded by the queue.
   private String lastConnection = "";
@@ -156,6 +158,7 @@ public final class PeerRequests {
   /** Call this when the node is initialized. */
   public void belongTo(Node node) {
     queue.belongTo(node);
+    appliedIndex = JRaftInternals.applier(node)::getLastAppliedIndex;
   }
 
   /**
@@ -172,14 +175,13 @@ public final class PeerRequests {
     lastSender = request.getServerId();
     contact.heard(request.getCommittedIndex());
     doubt.heard(request);
-    appends.handleRequest(
-        hasReaders.getAsBoolean() ? caller : new Amended(caller, PeerRequests::withNoReaders),
-        request);
+    appends.handleRequest(new Amended(caller, this::withFollowerState), request);
   }
 
-  private static Object withNoReaders(Object response) {
+  private Object withFollowerState(Object response) {
     return response instanceof AppendEntriesResponse answer && answer.getSuccess()
-        ? RequestNotes.withNoReaders(answer)
+        ? RequestNotes.withFollowerState(
+            answer, appliedIndex.getAsLong(), hasReaders.getAsBoolean())
         : response;
   }
 

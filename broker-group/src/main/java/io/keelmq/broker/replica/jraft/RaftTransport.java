@@ -80,6 +80,12 @@ public final class RaftTransport extends BoltRaftRpcFactory {
       doubt = ofNode;
     }
 
+    /** A follower has accepted entries or a heartbeat. */
+    private void answered(String peer, AppendEntriesResponse answer) {
+      readers.answered(peer, answer);
+      speeds.applied(peer, RequestNotes.appliedIndex(answer));
+    }
+
     /** See {@link FollowersWithReaders#reportCommit}. */
     public void reportCommit() {
       commitReport.run();
@@ -239,7 +245,7 @@ public final class RaftTransport extends BoltRaftRpcFactory {
 
     private InvokeCallback observed(Object request, InvokeCallback done) {
       if (RequestNotes.isHeartbeat(request)) {
-        return new Paced(done, pace, node.readers, ((AppendEntriesRequest) request).getPeerId());
+        return new Paced(done, pace, node, ((AppendEntriesRequest) request).getPeerId());
       } else if (request instanceof RequestVoteRequest vote && vote.getPreVote()) {
         return new PreVoted(done, node, vote);
       } else if (request instanceof AppendEntriesRequest entries) {
@@ -323,7 +329,7 @@ public final class RaftTransport extends BoltRaftRpcFactory {
           (memory.standbys.include(peer) ? memory.standbys.lag : memory.followers)
               .stored(peer, lastIndex);
           node.speeds.measured(peer, node.nanos.getAsLong() - sentNanos);
-          node.readers.answered(peer, (AppendEntriesResponse) result);
+          node.answered(peer, (AppendEntriesResponse) result);
         }
         if (stored && node.isIdleAt.test(lastIndex)) {
           handle(result, failure);
@@ -366,13 +372,12 @@ public final class RaftTransport extends BoltRaftRpcFactory {
   }
 
   /** The answer to a heartbeat. After a failure, the next one follows at JRaft's own interval. */
-  private record Paced(
-      InvokeCallback done, HeartbeatPace pace, FollowersWithReaders readers, String peer)
+  private record Paced(InvokeCallback done, HeartbeatPace pace, OfNode node, String peer)
       implements InvokeCallback {
     @Override
     public void complete(Object result, Throwable failure) {
       if (result instanceof AppendEntriesResponse answer && answer.getSuccess()) {
-        readers.answered(peer, answer);
+        node.answered(peer, answer);
         pace.answered(() -> done.complete(result, failure));
       } else {
         done.complete(result, failure);

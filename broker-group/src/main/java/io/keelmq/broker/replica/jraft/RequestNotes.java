@@ -12,15 +12,13 @@ import java.util.stream.Collectors;
 
 /**
  * What a replica adds to JRaft's requests for a receiver with a {@link TailDoubt}, and to its
- * answers for {@link FollowersWithReaders}. A note is a protobuf field that JRaft does not know, so
- * brokers of earlier versions ignore it. Stateless.
+ * answers for {@link FollowersWithReaders} and {@link FollowerSpeeds}. A note is a protobuf field
+ * that JRaft does not know, so brokers of earlier versions ignore it. Stateless.
  */
 final class RequestNotes {
 
   private static final int FIELD = 1_000;
-
-  private static final UnknownFieldSet NO_READERS =
-      note(UnknownFieldSet.Field.newBuilder().addVarint(1));
+  private static final int APPLIED_FIELD = 1_001;
 
   private RequestNotes() {}
 
@@ -33,8 +31,7 @@ final class RequestNotes {
 
   /** Adds the leader's last index, which includes entries that are not on its disk yet. */
   static AppendEntriesRequest withLastIndex(AppendEntriesRequest heartbeat, long lastIndex) {
-    var field = UnknownFieldSet.Field.newBuilder().addVarint(lastIndex);
-    return heartbeat.toBuilder().setUnknownFields(note(field)).build();
+    return heartbeat.toBuilder().setUnknownFields(note(number(lastIndex))).build();
   }
 
   /**
@@ -54,7 +51,7 @@ final class RequestNotes {
   static RequestVoteRequest withVoters(RequestVoteRequest request, Set<String> voters) {
     var field = UnknownFieldSet.Field.newBuilder();
     voters.forEach(voter -> field.addLengthDelimited(ByteString.copyFromUtf8(voter)));
-    return request.toBuilder().setUnknownFields(note(field)).build();
+    return request.toBuilder().setUnknownFields(note(field.build())).build();
   }
 
   /** The voters in the sender's log; empty if it has an earlier version. */
@@ -64,8 +61,19 @@ final class RequestNotes {
         .collect(Collectors.toSet());
   }
 
-  static AppendEntriesResponse withNoReaders(AppendEntriesResponse answer) {
-    return answer.toBuilder().setUnknownFields(NO_READERS).build();
+  static AppendEntriesResponse withFollowerState(
+      AppendEntriesResponse answer, long appliedIndex, boolean hasReaders) {
+    var notes = UnknownFieldSet.newBuilder().addField(APPLIED_FIELD, number(appliedIndex));
+    if (!hasReaders) {
+      notes.addField(FIELD, number(1));
+    }
+    return answer.toBuilder().setUnknownFields(notes.build()).build();
+  }
+
+  /** Empty for a follower of an earlier version. */
+  static OptionalLong appliedIndex(AppendEntriesResponse answer) {
+    List<Long> noted = answer.getUnknownFields().getField(APPLIED_FIELD).getVarintList();
+    return noted.isEmpty() ? OptionalLong.empty() : OptionalLong.of(noted.get(0));
   }
 
   /** False for a follower of an earlier version, which may have some. */
@@ -73,7 +81,11 @@ final class RequestNotes {
     return answer.getUnknownFields().hasField(FIELD);
   }
 
-  private static UnknownFieldSet note(UnknownFieldSet.Field.Builder field) {
-    return UnknownFieldSet.newBuilder().addField(FIELD, field.build()).build();
+  private static UnknownFieldSet.Field number(long value) {
+    return UnknownFieldSet.Field.newBuilder().addVarint(value).build();
+  }
+
+  private static UnknownFieldSet note(UnknownFieldSet.Field field) {
+    return UnknownFieldSet.newBuilder().addField(FIELD, field).build();
   }
 }

@@ -5,7 +5,6 @@ import com.alipay.sofa.jraft.Status;
 import com.alipay.sofa.jraft.entity.PeerId;
 import com.alipay.sofa.jraft.error.RaftError;
 import io.keelmq.broker.ReplicaControl.Member;
-import io.keelmq.broker.replica.datadir.ReplicaIdentity;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -16,11 +15,13 @@ import java.util.function.Predicate;
 import java.util.function.Supplier;
 
 /**
- * Chooses the replica that a leader transfers leadership to when the caller names none. JRaft
- * chooses the replica with the longest log, and does not know that one whose disk stalls refuses:
- * it raises the term, steps down, and the group has no leader until an election timeout ends. Such
- * replicas report this every second, and are excluded. Replicas whose disk failed or stalled
- * recently are used only if there is no other.
+ * Chooses the replica that a leader transfers leadership to when the caller names none: the one
+ * with the least left to store and apply. JRaft would compare only the logs, but a new leader
+ * serves only when it has applied its log.
+ *
+ * <p>A replica whose disk stalls refuses: it raises the term, steps down, and the group has no
+ * leader until an election timeout ends. Such replicas report this every second, and are excluded.
+ * Replicas whose disk failed or stalled recently are used only if there is no other.
  *
  * <p>Thread-safe. The reports are lost with the process and received again within a second.
  */
@@ -29,20 +30,32 @@ public final class TransferTargets {
   /** A replica without such a report for this long stands for election again, or does not run. */
   static final long HEARD_MILLIS = 3_000;
 
-  private final PeerId self;
+  /** Another voter that answers the leader. */
+  public record Candidate(PeerId peer, long storedIndex, long appliedIndex) {
+    private long progress() {
+      return storedIndex + appliedIndex;
+    }
+  }
+
+  private final Supplier<List<Candidate>> candidates;
   private final Supplier<Node> node;
   private final Roster roster;
   private final LongSupplier nanos;
   private final Map<String, LastReport> notStanding = new ConcurrentHashMap<>();
 
-  /** Guarded by this: the next attempt after a failed one chooses another replica. */
+  /** Guarded by this: equally good candidates take turns. */
   private int tries;
 
   /**
+   * @param candidates throws {@link IllegalStateException} unless this replica leads
    * @param node throws {@link IllegalStateException} while there is no node
    */
-  public TransferTargets(PeerId self, Supplier<Node> node, Roster roster, LongSupplier nanos) {
-    this.self = self;
+  public TransferTargets(
+      Supplier<List<Candidate>> candidates,
+      Supplier<Node> node,
+      Roster roster,
+      LongSupplier nanos) {
+    this.candidates = candidates;
     this.node = node;
     this.roster = roster;
     this.nanos = nanos;
@@ -82,29 +95,31 @@ public final class TransferTargets {
             "no other replica can take over: they do not answer, or their disks stall");
   }
 
-  /** Empty if no replica can take over. */
-  Optional<PeerId> next() {
-    List<Member> others =
-        roster.voters().stream()
-            .filter(member -> !ReplicaIdentity.peerId(member).equals(self))
-            .toList();
-    if (others.stream().allMatch(member -> lately(member).isEmpty())) {
-      return Optional.of(PeerId.ANY_PEER);
+  /** Whether a voter answers this leader, and has applied the log up to this index. */
+  public boolean hasApplied(PeerId voter, long index) {
+    try {
+      return candidates.get().stream()
+          .anyMatch(one -> one.peer().equals(voter) && one.appliedIndex() >= index);
+    } catch (IllegalStateException e) {
+      // The node lost leadership in between.
+      return false;
     }
-    List<PeerId> alive = node.get().listAlivePeers();
-    return oneOf(others, alive, latest -> latest.isEmpty())
-        .or(() -> oneOf(others, alive, latest -> latest.map(LastReport::onProbation).orElse(true)));
   }
 
-  private Optional<PeerId> oneOf(
-      List<Member> others, List<PeerId> alive, Predicate<Optional<LastReport>> fit) {
-    List<PeerId> fits =
-        others.stream()
-            .filter(member -> fit.test(lately(member)))
-            .map(ReplicaIdentity::peerId)
-            .filter(alive::contains)
-            .toList();
-    return fits.isEmpty() ? Optional.empty() : Optional.of(fits.get(nextIndex(fits.size())));
+  /** Empty if no replica can take over. */
+  private Optional<PeerId> next() {
+    List<Candidate> all = candidates.get();
+    return bestOf(all, Optional::isEmpty)
+        .or(() -> bestOf(all, latest -> latest.map(LastReport::onProbation).orElse(true)));
+  }
+
+  private Optional<PeerId> bestOf(List<Candidate> all, Predicate<Optional<LastReport>> fit) {
+    List<Candidate> fits =
+        all.stream().filter(one -> fit.test(roster.at(one.peer()).flatMap(this::lately))).toList();
+    long most = fits.stream().mapToLong(Candidate::progress).max().orElse(0);
+    List<PeerId> best =
+        fits.stream().filter(one -> one.progress() == most).map(Candidate::peer).toList();
+    return best.isEmpty() ? Optional.empty() : Optional.of(best.get(nextIndex(best.size())));
   }
 
   private synchronized int nextIndex(int of) {

@@ -32,8 +32,8 @@ public final class Transfers {
   public interface Raft {
     long committedIndex();
 
-    /** Whether a follower answers, and has stored the log up to this index. */
-    boolean hasStored(PeerId follower, long index);
+    /** Whether a follower answers, and has applied the log up to this index. */
+    boolean hasApplied(PeerId follower, long index);
 
     /** Starts an attempt, with a suitable replica if none is named. */
     Status attempt(Optional<PeerId> target);
@@ -126,12 +126,12 @@ public final class Transfers {
     }
 
     /**
-     * Under load a follower always lacks something. In each round it has to store what was
+     * Under load a follower always lacks something. In each round it has to apply what was
      * committed when the round began. After a short round, the rest fits into an attempt.
      */
     private boolean hasCaughtUp(PeerId follower, long now) {
       obstacle = "the chosen replica is behind, or does not answer";
-      if (!raft.hasStored(follower, roundIndex)) {
+      if (!raft.hasApplied(follower, roundIndex)) {
         return false;
       }
       boolean wasShort = now - roundNanos < attemptNanos;

@@ -59,7 +59,7 @@ class FollowerSendsTest implements FollowerSends.Raft {
     readers.answered("a:1", PLAIN_ANSWER);
     readers.answered("b:1", PLAIN_ANSWER);
     append(true);
-    readers.answered("b:1", RequestNotes.withNoReaders(PLAIN_ANSWER));
+    readers.answered("b:1", RequestNotes.withFollowerState(PLAIN_ANSWER, 0, false));
     append(true);
 
     assertEquals(List.of("a 2", "b 2", "a 3"), requests);

@@ -182,7 +182,7 @@ class MembershipDriverTest {
         () -> node,
         state,
         roster,
-        new TransferTargets(LEADING, () -> node, roster, () -> 0),
+        new TransferTargets(List::of, () -> node, roster, () -> 0),
         () -> leads,
         proposal -> proposed.add(proposal.command()),
         () -> 50,

@@ -10,6 +10,7 @@ import com.alipay.sofa.jraft.entity.PeerId;
 import io.keelmq.broker.ReplicaControl.Member;
 import io.keelmq.broker.ReplicaControl.Plan;
 import io.keelmq.broker.replica.datadir.ReplicaIdentity;
+import io.keelmq.broker.replica.membership.TransferTargets.Candidate;
 import io.keelmq.broker.state.machine.StateView;
 import io.keelmq.broker.state.testing.MapTables;
 import java.lang.reflect.Proxy;
@@ -26,8 +27,8 @@ class TransferTargetsTest {
           .mapToObj(
               i -> new Member("n" + i, "127.0.0.1:" + i, 1_000_000_000 + i, "127.0.0.1:1" + i))
           .toList();
-  private final List<PeerId> alive =
-      new ArrayList<>(members.stream().map(ReplicaIdentity::peerId).toList());
+  private final List<Candidate> alive =
+      new ArrayList<>(IntStream.rangeClosed(2, 5).mapToObj(this::caughtUp).toList());
   private final List<PeerId> asked = new ArrayList<>();
   private long seconds;
   private final TransferTargets successors = successors(members);
@@ -42,7 +43,6 @@ class TransferTargetsTest {
                 new Class<?>[] {Node.class},
                 (proxy, method, args) ->
                     switch (method.getName()) {
-                      case "listAlivePeers" -> List.copyOf(alive);
                       case "transferLeadershipTo" -> {
                         asked.add((PeerId) args[0]);
                         yield Status.OK();
@@ -50,7 +50,7 @@ class TransferTargetsTest {
                       default -> throw new AssertionError("not expected: " + method);
                     });
     return new TransferTargets(
-        ReplicaIdentity.peerId(of.get(0)),
+        () -> alive,
         () -> node,
         new Roster(identity, new StateView(new MapTables())),
         () -> seconds * 1_000_000_000);
@@ -60,19 +60,25 @@ class TransferTargetsTest {
     return ReplicaIdentity.peerId(members.get(number - 1));
   }
 
+  private Candidate caughtUp(int number) {
+    return new Candidate(peer(number), 100, 100);
+  }
+
   @Test
-  void leavesTheChoiceToRaftWhileAllStand() {
+  void choosesTheReplicaWithTheLeastLeftToStoreAndApply() {
+    alive.set(0, new Candidate(peer(2), 110, 40));
+    alive.set(2, new Candidate(peer(4), 108, 100));
     successors.doesNotStand("stranger", false);
 
     assertTrue(successors.transferLeadership().isOk());
 
-    assertEquals(List.of(PeerId.ANY_PEER), asked);
+    assertEquals(List.of(peer(4)), asked);
   }
 
   @Test
   void passesOverThoseThatDoNotStandAndThoseThatDoNotAnswer() {
     successors.doesNotStand("n2", false);
-    alive.remove(peer(4));
+    alive.remove(caughtUp(4));
 
     for (int i = 0; i < 3; i++) {
       assertTrue(successors.transferLeadership().isOk());
@@ -100,7 +106,7 @@ class TransferTargetsTest {
     assertTrue(successors.transferLeadership().isOk());
     assertEquals(List.of(peer(5)), asked);
 
-    alive.remove(peer(5));
+    alive.remove(caughtUp(5));
     assertTrue(successors.transferLeadership().isOk());
     assertTrue(successors.transferLeadership().isOk());
     assertEquals(List.of(peer(5), peer(3), peer(2)), asked);
@@ -113,6 +119,6 @@ class TransferTargetsTest {
     seconds = 3;
 
     assertTrue(successors.transferLeadership().isOk());
-    assertEquals(List.of(PeerId.ANY_PEER), asked);
+    assertEquals(List.of(peer(2)), asked);
   }
 }

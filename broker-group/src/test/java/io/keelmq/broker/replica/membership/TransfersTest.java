@@ -115,7 +115,7 @@ class TransfersTest {
     }
 
     @Override
-    public boolean hasStored(PeerId follower, long index) {
+    public boolean hasApplied(PeerId follower, long index) {
       return millis - lag >= index;
     }
 
