@@ -69,6 +69,7 @@ final class Broker {
   private static final Duration CLOSE_WITHIN = Duration.ofSeconds(30);
   private static final long READINESS_MILLIS = 200;
   private static final int ROUNDS_FOR_ROUTES = 10;
+  private static final int ROUNDS_FOR_GROUPS = 10;
 
   /** The parts that answer calls. */
   private record Serving(
@@ -396,6 +397,8 @@ final class Broker {
     // connection.
     // A closed port sends them to another broker.
     serving.routes().awaitFirstAnswer(timing.rounds(ROUNDS_FOR_ROUTES));
+    // A broker that opens groups answers slowly, and Remoting clients do not retry after a timeout.
+    groups.awaitOthers(timing.rounds(ROUNDS_FOR_GROUPS));
     int clientPort = serving.servers().start();
     // After the client port: a client may call this broker as soon as the port reports it as ready.
     openOps();

@@ -37,7 +37,9 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ThreadLocalRandom;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BooleanSupplier;
 import org.slf4j.Logger;
@@ -107,6 +109,7 @@ final class HostedReplica {
   private final DamageRepair damage;
   private final DiskRepair repair;
   private final ApiStats stats = new ApiStats();
+  private final CountDownLatch firstAttempt = new CountDownLatch(1);
 
   /** Those that do not depend on an open replica. */
   private final Metrics ownMetrics;
@@ -160,7 +163,10 @@ final class HostedReplica {
         new DamageRepair(
             replicaOptions(Duration.ZERO),
             this::lackWithout,
-            display,
+            reason -> {
+              firstAttempt.countDown();
+              return display.show(reason);
+            },
             messageState,
             process.scheduler());
     this.repair =
@@ -190,6 +196,15 @@ final class HostedReplica {
   void startLater(Port of) {
     port = of;
     repair.start();
+  }
+
+  /**
+   * Waits until the group is served, has failed to open, or waits for its repair.
+   *
+   * @return false if the time is over first
+   */
+  boolean awaitFirstAttempt(long nanos) throws InterruptedException {
+    return firstAttempt.await(nanos, TimeUnit.NANOSECONDS);
   }
 
   /**
@@ -375,6 +390,7 @@ final class HostedReplica {
       starting = false;
       cause = started ? failedMeanwhile : Optional.empty();
     }
+    firstAttempt.countDown();
     cause.ifPresent(repair::failed);
   }
 

@@ -9,6 +9,7 @@ import java.io.IOException;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -84,6 +85,24 @@ final class HostedReplicas implements BrokerGroupHosting {
         others.put(name, group);
         group.startLater(newPort);
       }
+    }
+  }
+
+  /**
+   * Waits until those groups are open, or cannot be opened.
+   *
+   * @param limit keeps a slow group from holding up the others
+   */
+  void awaitOthers(Duration limit) {
+    long endNanos = process.scheduler().nanoTime() + limit.toNanos();
+    try {
+      for (HostedReplica group : others.values()) {
+        if (!group.awaitFirstAttempt(endNanos - process.scheduler().nanoTime())) {
+          LOG.info("group {} is still being opened: its calls go to other brokers", group.name());
+        }
+      }
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
     }
   }
 

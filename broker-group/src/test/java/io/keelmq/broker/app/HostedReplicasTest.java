@@ -35,6 +35,7 @@ import java.net.Socket;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.FutureTask;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -147,23 +148,53 @@ class HostedReplicasTest {
     try (var nameServer = new FakeNameServer(0)) {
       BrokerOptions options = TestBroker.options(folder, "name.servers=" + nameServer.address());
       var start = new FutureTask<>(() -> TestBroker.start(options, new RealDisk()));
-      var starter = new Thread(start);
       synchronized (nameServer) {
-        starter.start();
-        Progress.until(
-            () -> List.of(starter.getStackTrace()).toString(),
-            stack -> start.isDone() || stack.contains("awaitFirstAnswer"));
-
-        assertThrows(
-            ConnectException.class,
-            () ->
-                new Socket(InetAddress.getLoopbackAddress(), options.clientListen().port())
-                    .close());
+        assertPortIsClosedIn("awaitFirstAnswer", start, options);
       }
       try (var broker = start.get()) {
         assertEquals("g0", broker.admin().getReplicaStatus(STATUS).getBrokerGroup());
       }
     }
+  }
+
+  @Test
+  void opensItsClientPortAfterItsOtherGroups() throws Exception {
+    BrokerOptions options = TestBroker.options(folder);
+    prepare(options, "g1");
+    var mayOpen = new CompletableFuture<Void>();
+    var disk = new FailingDisk();
+    disk.beforeLocks(
+        file -> {
+          if (file.startsWith(folder.resolve("groups"))) {
+            mayOpen.join();
+          }
+        });
+    var start = new FutureTask<>(() -> TestBroker.start(options, disk));
+    try {
+      assertPortIsClosedIn("awaitOthers", start, options);
+
+      // A group that hangs does not keep the port closed.
+      assertEquals("g0", start.get().admin().getReplicaStatus(STATUS).getBrokerGroup());
+    } finally {
+      mayOpen.complete(null);
+    }
+    try (var broker = start.get()) {
+      Progress.untilTrue(
+          () -> is(broker, "g1", ReplicaRole.UNINITIALIZED), () -> broker.page("/ready"));
+    }
+  }
+
+  private static void assertPortIsClosedIn(
+      String method, FutureTask<?> start, BrokerOptions options) {
+    var starter = new Thread(start);
+    starter.start();
+    Progress.until(
+        () -> List.of(starter.getStackTrace()).toString(),
+        stack -> start.isDone() || stack.contains(method));
+
+    assertThrows(
+        ConnectException.class,
+        () -> new Socket(InetAddress.getLoopbackAddress(), options.clientListen().port()).close());
   }
 
   /**

@@ -13,6 +13,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Consumer;
 
 /**
  * A disk that works until it is set to fail or stall every force, to fail links or reads, or to run
@@ -22,6 +23,7 @@ public final class FailingDisk implements Disk {
 
   private final Disk real = new RealDisk();
   private volatile boolean failing;
+  private volatile Consumer<Path> beforeLock = file -> {};
   private volatile CountDownLatch stall = new CountDownLatch(0);
   private final AtomicReference<Runnable> beforeForce = new AtomicReference<>(() -> {});
   private final AtomicInteger linksLeft = new AtomicInteger(Integer.MAX_VALUE);
@@ -47,6 +49,10 @@ public final class FailingDisk implements Disk {
   /** Runs an action before the next force of a file, on the thread that forces. */
   public void beforeNextForce(Runnable action) {
     beforeForce.set(action);
+  }
+
+  public void beforeLocks(Consumer<Path> action) {
+    beforeLock = action;
   }
 
   /** Blocks every force until {@link #endStall}. */
@@ -139,6 +145,7 @@ public final class FailingDisk implements Disk {
 
   @Override
   public Closeable lock(Path file) throws IOException {
+    beforeLock.accept(file);
     return real.lock(file);
   }
 
