@@ -56,10 +56,7 @@ class MovePartitionTest {
           var consumer = load.consume()) {
         Progress.untilDespite(
             Exception.class, consumer::stats, stats -> stats.acknowledgedMessages() > 0);
-        client
-            .admin()
-            .alterTopic(
-                TOPIC, OptionalInt.empty(), Optional.empty(), OptionalLong.empty(), List.of("g2"));
+        beginMove(client, "g2");
         Progress.untilDespite(Exception.class, () -> queues(client), queues -> queues > QUEUES);
         first.forEach(broker -> cluster.network().cut(Cut.around(broker)));
         Progress.untilDespite(
@@ -68,19 +65,29 @@ class MovePartitionTest {
             List::isEmpty);
         cluster.network().heal();
 
-        Progress.untilDespite(
-            Exception.class,
-            () -> client.admin().describeTopic(TOPIC).getTopic().getSpread(),
-            spread ->
-                spread.getHeadsList().stream()
-                    .allMatch(
-                        queue ->
-                            queue >= 0 && spread.getGroups(spread.getHomes(queue)).equals("g2")));
+        awaitMove(client, "g2");
         int sent = load.sent();
         assertEquals(IntStream.range(0, sent).boxed().toList(), stored(client));
         load.assertConsumedInOrder(sent);
       }
     }
+  }
+
+  static void beginMove(KeelClient client, String group) {
+    client
+        .admin()
+        .alterTopic(
+            TOPIC, OptionalInt.empty(), Optional.empty(), OptionalLong.empty(), List.of(group));
+  }
+
+  static void awaitMove(KeelClient client, String group) {
+    Progress.untilDespite(
+        Exception.class,
+        () -> client.admin().describeTopic(TOPIC).getTopic().getSpread(),
+        spread ->
+            spread.getHeadsList().stream()
+                .allMatch(
+                    queue -> queue >= 0 && spread.getGroups(spread.getHomes(queue)).equals(group)));
   }
 
   private static boolean isListed(KeelClient client, Node broker) {

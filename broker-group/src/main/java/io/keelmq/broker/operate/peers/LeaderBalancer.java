@@ -30,7 +30,7 @@ import org.slf4j.LoggerFactory;
  * Spreads the leaders of the broker groups evenly over the brokers, so that a broker that was
  * restarted leads again. Only the broker that leads the first group does this, and only while the
  * cluster is quiet: for a minute, no group has changed its leader and no replica has come or gone,
- * and all voters answer.
+ * and all voters answer each other.
  *
  * <p>Owned by its {@link BlockingPoll}.
  */
@@ -148,7 +148,10 @@ public final class LeaderBalancer {
           BrokerGroupLeadership.of(
               name,
               members,
-              member -> replicas.status(member.getClientAddress(), route.getClusterId()));
+              member ->
+                  replicas
+                      .status(member.getClientAddress(), route.getClusterId())
+                      .filter(status -> status.getUnreachablePeersCount() == 0));
       // A broker that shuts down transfers leadership too, and must not get it back.
       return now.problem().isEmpty() && !now.leader().equals(leaders.get(name))
           ? new BrokerGroupLeadership(

@@ -46,14 +46,18 @@ final class LeaderReach {
 
   private final ServerContext context;
   private final Optional<ReplicaControl> control;
+  private final Optional<Handover> handover;
   private final KnownRoutes routes;
   private final Function<String, Reachability> brokers;
   private final ToLongFunction<HostPort> lostMillis;
 
   private Map<String, HostPort> voters = Map.of();
 
-  /** The replicas whose last answer was that they serve, with its time. */
-  private final Map<HostPort, Long> serving = new ConcurrentHashMap<>();
+  /** An answer of a replica that has contact with the leader. */
+  private record Serves(ReplicaStatus status, long nanos) {}
+
+  /** The replicas whose last answer was that they serve. */
+  private final Map<HostPort, Serves> serving = new ConcurrentHashMap<>();
 
   /**
    * @param control empty if the group has no replica on this broker
@@ -68,6 +72,7 @@ final class LeaderReach {
       ToLongFunction<HostPort> lostMillis) {
     this.context = context;
     this.control = control;
+    this.handover = control.map(replica -> new Handover(context.group(), replica, context.now()));
     this.routes = routes;
     this.brokers = brokers;
     this.lostMillis = lostMillis;
@@ -102,6 +107,27 @@ final class LeaderReach {
       } else {
         LOG.info("SDK clients of group {} are served again", context.group());
       }
+    }
+  }
+
+  /** What this broker knows about the ways to the leader; empty if it is not cut off. */
+  Optional<Handover.CutOff> cutOff() {
+    if (!context.watch().isCutOff()) {
+      return Optional.empty();
+    }
+    Optional<String> heard =
+        control
+            .filter(replica -> replica.leaderSilentMillis() < NEWER_BY_MILLIS)
+            .flatMap(replica -> context.replica().leadership().leaderNode());
+    return Optional.of(
+        new Handover.CutOff(
+            context.group(), serving.values().stream().map(Serves::status).toList(), heard));
+  }
+
+  /** Transfers the leadership of this group, if this broker has it, and another one is better. */
+  void handOver(Handover.CutOff other) {
+    if (context.replica().leadership().isLeader()) {
+      handover.ifPresent(own -> own.attempt(other, voters.keySet(), context.now()));
     }
   }
 
@@ -144,7 +170,7 @@ final class LeaderReach {
     boolean leaderLives =
         leader.filter(Reachability::isSilent).isPresent()
             && raftSilentMillis < withoutMillis - NEWER_BY_MILLIS;
-    serving.values().removeIf(nanos -> context.now() - nanos > VALID_NANOS);
+    serving.values().removeIf(answer -> context.now() - answer.nanos() > VALID_NANOS);
     return hasNoWay && (leaderLives || !serving.isEmpty() || isIsolated(lost));
   }
 
@@ -183,7 +209,7 @@ final class LeaderReach {
   private void heard(HostPort voter, ReplicaStatus status, long withoutMillis) {
     // A follower of a dead leader is ready until its election timeout.
     if (status.getReady() && status.getLeaderSilentMillis() < withoutMillis - NEWER_BY_MILLIS) {
-      serving.put(voter, context.now());
+      serving.put(voter, new Serves(status, context.now()));
     } else {
       serving.remove(voter);
     }

@@ -79,6 +79,9 @@ public final class NetworkWatch {
       watched.forEach(Reachability::check);
       if (now - judgeFromNanos >= 0) {
         reaches.values().forEach(LeaderReach::judge);
+        reaches.values().stream()
+            .flatMap(reach -> reach.cutOff().stream())
+            .forEach(cutOff -> reaches.values().forEach(led -> led.handOver(cutOff)));
       }
     } catch (RuntimeException e) {
       // The root of a thread. A group or the port is closing.

@@ -78,7 +78,8 @@ public final class ReachableBrokerGroups implements BrokerGroups {
     this.port = port;
     this.forwarder = forwarder;
     this.stats = stats;
-    this.peers = new Peers(first, forwarder, this::leaderAddress, port);
+    this.peers =
+        new Peers(first, forwarder, group -> context(group).map(ServerContext::watch), port);
     routes.onChange(this::routesChanged);
   }
 
@@ -123,10 +124,6 @@ public final class ReachableBrokerGroups implements BrokerGroups {
   @Override
   public Peers peers() {
     return peers;
-  }
-
-  private Optional<String> leaderAddress(String group) {
-    return context(group).flatMap(found -> found.replica().leadership().leaderAddress());
   }
 
   @Override

@@ -3,6 +3,7 @@ package io.keelmq.broker.serve.rpc;
 import io.keelmq.broker.Leadership;
 import io.keelmq.broker.Replica;
 import java.util.Map;
+import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
@@ -20,7 +21,7 @@ import java.util.concurrent.atomic.AtomicReference;
  * call executor, or later if that is full: not all watchers have a timer that would notice the
  * change.
  */
-public final class LeadershipWatch {
+public final class LeadershipWatch implements Peers.Leader {
 
   private final Replica replica;
   private final Executor calls;
@@ -47,13 +48,20 @@ public final class LeadershipWatch {
     this.timer = timer;
   }
 
+  @Override
+  public Optional<String> address() {
+    return replica.leadership().leaderAddress();
+  }
+
   /**
    * Adds a watcher until {@link #remove}. It runs at least once after each change, on any thread.
    */
+  @Override
   public void add(Runnable watcher) {
     watchers.putIfAbsent(watcher, arrivals.incrementAndGet());
   }
 
+  @Override
   public void remove(Runnable watcher) {
     watchers.remove(watcher);
   }

@@ -43,19 +43,31 @@ public final class Peers {
 
   private static final Logger LOG = LoggerFactory.getLogger(Peers.class);
 
+  /** What this broker knows of the leader of one group. Thread-safe. */
+  public interface Leader {
+
+    /** Its client address; empty while there is none. */
+    Optional<String> address();
+
+    /** Adds a watcher, which runs after each change until it is removed. */
+    void add(Runnable watcher);
+
+    void remove(Runnable watcher);
+  }
+
   private final String firstGroup;
   private final LeaderForwarder connections;
-  private final Function<String, Optional<String>> leaders;
+  private final Function<String, Optional<Leader>> leaders;
   private final LongFunction<Deadline> deadlines;
 
   /**
    * @param connections name no broker group
-   * @param leaders returns the client address of a group's leader
+   * @param leaders by group; empty for an unknown group
    */
   public Peers(
       String firstGroup,
       LeaderForwarder connections,
-      Function<String, Optional<String>> leaders,
+      Function<String, Optional<Leader>> leaders,
       PortContext port) {
     this.firstGroup = firstGroup;
     this.connections = connections;
@@ -83,17 +95,39 @@ public final class Peers {
     return start(group, () -> connections.elsewhere(address), method, request, limitMillis);
   }
 
-  /** Calls the leader of a group, also on this broker. Fails at once if no leader is known. */
+  /**
+   * Calls the leader of a group, also on this broker. Fails at once if no leader is known, and as
+   * soon as another replica leads, because the old leader may never answer.
+   */
   public <Q, R> CompletableFuture<R> callLeader(
       String group, MethodDescriptor<Q, R> method, Q request, long limitMillis) {
-    Optional<String> leader = leaders.apply(group);
-    if (leader.isPresent()) {
-      return start(group, () -> connections.to(leader.get()), method, request, limitMillis);
+    Optional<Leader> leader = leaders.apply(group);
+    Optional<String> address = leader.flatMap(Leader::address);
+    if (address.isPresent()) {
+      CompletableFuture<R> answer =
+          start(group, () -> connections.to(address.get()), method, request, limitMillis);
+      failWhenReplaced(leader.orElseThrow(), address.get(), answer);
+      return answer;
     }
     var refused = new Answer<R>();
     refused.completeExceptionally(
         StatusDetails.toException(Code.NO_LEADER, "broker group " + group + " has no leader"));
     return refused;
+  }
+
+  private static void failWhenReplaced(Leader leader, String called, CompletableFuture<?> answer) {
+    Runnable watcher =
+        () -> {
+          if (!leader.address().orElse(called).equals(called)) {
+            answer.completeExceptionally(
+                Status.UNAVAILABLE
+                    .withDescription("the leader changed during the call")
+                    .asRuntimeException());
+          }
+        };
+    leader.add(watcher);
+    answer.whenComplete((response, failure) -> leader.remove(watcher));
+    watcher.run();
   }
 
   /**

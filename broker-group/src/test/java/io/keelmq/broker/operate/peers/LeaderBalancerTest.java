@@ -29,6 +29,7 @@ import io.keelmq.v1.ReplicaRoute;
 import io.keelmq.v1.ReplicaStatus;
 import io.keelmq.v1.TransferLeadershipRequest;
 import io.keelmq.v1.TransferLeadershipResponse;
+import io.keelmq.v1.UnreachablePeer;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.time.InstantSource;
@@ -55,6 +56,7 @@ class LeaderBalancerTest {
   private final List<String> transfers = new CopyOnWriteArrayList<>();
   private volatile String notReady = "";
   private volatile boolean refuses;
+  private volatile List<UnreachablePeer> unreachable = List.of();
   private long term = 1;
   private long bootOfN3 = 1;
   private boolean leadsFirstGroup = true;
@@ -131,6 +133,7 @@ class LeaderBalancerTest {
               .setRole(node.equals(leader) ? ReplicaRole.LEADER : ReplicaRole.FOLLOWER)
               .setLeaderNode(leader)
               .setReady(!node.equals(notReady))
+              .addAllUnreachablePeers(unreachable)
               .build());
       caller.onCompleted();
     }
@@ -203,6 +206,16 @@ class LeaderBalancerTest {
 
     searchFor(300);
     assertEquals(1, transfers.size());
+  }
+
+  @Test
+  void waitsWhileBrokersCannotReachEachOther() {
+    leaders.putAll(Map.of("g0", "n1", "g1", "n1", "g2", "n2"));
+    unreachable = List.of(UnreachablePeer.newBuilder().setNode("n3").build());
+
+    searchFor(300);
+
+    assertEquals(List.of(), transfers);
   }
 
   @Test

@@ -22,6 +22,7 @@ import io.keelmq.v1.CatalogueGrpc;
 import io.keelmq.v1.FollowRequest;
 import io.keelmq.v1.FollowResponse;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -36,8 +37,9 @@ class PeersTest {
       CatalogueGrpc.getFollowMethod();
   private static final FollowRequest REQUEST = FollowRequest.getDefaultInstance();
   private static final FollowResponse RESPONSE = FollowResponse.getDefaultInstance();
-  private static final Map<String, String> LEADERS = Map.of("g0", "n1", "g1", "n2");
 
+  private final Map<String, Leader> leaders =
+      Map.of("g0", new Leader("n1"), "g1", new Leader("n2"));
   private final World world = new World(1);
   private final Network network = new Network(world, message -> message);
   private final Host self = new Host(world, "n0");
@@ -46,7 +48,7 @@ class PeersTest {
           "g0",
           new LeaderForwarder(
               MemberCalls.PLAIN, address -> network.channel(self, address), () -> {}),
-          group -> Optional.ofNullable(LEADERS.get(group)).map(Network::addressOf),
+          group -> Optional.ofNullable(leaders.get(group)),
           new PortContext(self, Timing.DEFAULT, MemoryBudget.standard()));
   private boolean cancelled;
 
@@ -94,6 +96,19 @@ class PeersTest {
   }
 
   @Test
+  void aCallFailsAsSoonAsAnotherReplicaLeads() {
+    Leader leader = leaders.get("g1");
+    var answer = peers.callLeader("g1", FOLLOW, REQUEST, 60_000);
+
+    leader.change(Optional.empty());
+    assertFalse(answer.isDone());
+    leader.change(Optional.of("n1"));
+
+    assertTrue(answer.isCompletedExceptionally());
+    assertEquals(List.of(), leader.watchers);
+  }
+
+  @Test
   void aCallThatCannotStartFailsLikeAnyOther() {
     var closed = new LeaderForwarder(MemberCalls.PLAIN, Scheduler.SYSTEM);
     closed.close();
@@ -119,5 +134,34 @@ class PeersTest {
 
   private void passASecond() {
     world.pass(Duration.ofSeconds(1), 1_000);
+  }
+
+  private static final class Leader implements Peers.Leader {
+    private final List<Runnable> watchers = new ArrayList<>();
+    private Optional<String> node;
+
+    Leader(String node) {
+      this.node = Optional.of(node);
+    }
+
+    void change(Optional<String> next) {
+      node = next;
+      List.copyOf(watchers).forEach(Runnable::run);
+    }
+
+    @Override
+    public Optional<String> address() {
+      return node.map(Network::addressOf);
+    }
+
+    @Override
+    public void add(Runnable watcher) {
+      watchers.add(watcher);
+    }
+
+    @Override
+    public void remove(Runnable watcher) {
+      watchers.remove(watcher);
+    }
   }
 }
