@@ -98,6 +98,7 @@ final class LeaderReach {
         });
     control.ifPresent(replica -> replica.cannotReach(unreachable));
     context.port().setDeadBrokerSince(context.group(), lastDeath());
+    serving.values().removeIf(answer -> context.now() - answer.nanos() > VALID_NANOS);
     boolean cutOff = isCutOff();
     if (context.watch().setCutOff(cutOff)) {
       if (cutOff) {
@@ -110,9 +111,13 @@ final class LeaderReach {
     }
   }
 
-  /** What this broker knows about the ways to the leader; empty if it is not cut off. */
+  /**
+   * What this broker knows about the ways to the leader; empty while it has one. It does not wait
+   * for the full silence, so that a handover ends before two separated leaders turn their clients
+   * away. Each of them would cost a send an attempt.
+   */
   Optional<Handover.CutOff> cutOff() {
-    if (!context.watch().isCutOff()) {
+    if (!context.watch().isCutOff() && !othersHearLostLeader()) {
       return Optional.empty();
     }
     Optional<String> heard =
@@ -122,6 +127,12 @@ final class LeaderReach {
     return Optional.of(
         new Handover.CutOff(
             context.group(), serving.values().stream().map(Serves::status).toList(), heard));
+  }
+
+  private boolean othersHearLostLeader() {
+    return serving.values().stream()
+        .map(answer -> voters.get(answer.status().getLeaderNode()))
+        .anyMatch(leader -> leader != null && lostMillis.applyAsLong(leader) >= NEWER_BY_MILLIS);
   }
 
   /** Transfers the leadership of this group, if this broker has it, and another one is better. */
@@ -170,7 +181,6 @@ final class LeaderReach {
     boolean leaderLives =
         leader.filter(Reachability::isSilent).isPresent()
             && raftSilentMillis < withoutMillis - NEWER_BY_MILLIS;
-    serving.values().removeIf(answer -> context.now() - answer.nanos() > VALID_NANOS);
     return hasNoWay && (leaderLives || !serving.isEmpty() || isIsolated(lost));
   }
 
