@@ -40,7 +40,7 @@ class SimulationTest {
 
   /** Further seeds that have found a fault. */
   @ParameterizedTest(name = "seed {0}")
-  @ValueSource(longs = {25, 48, 40140191302L, 656043998812L})
+  @ValueSource(longs = {25, 48, 40140191302L, 656043998812L, 652109078609L})
   void keepsPromisesWithSeedsThatOnceFailed(long seed) {
     Runs.pass(Scenario.everything(), seed, "keepsPromisesUnderAllFaults");
   }

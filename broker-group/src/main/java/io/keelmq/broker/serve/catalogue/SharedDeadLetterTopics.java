@@ -26,6 +26,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
+import java.util.function.Function;
 
 /**
  * Makes the settings of a dead letter topic hold in all broker groups. A group whose part was
@@ -47,21 +48,30 @@ public record SharedDeadLetterTopics(ServerContext context) {
    */
   public <R> AtLeader<R> after(
       Origin origin, AtLeader<R> change, String topic, long retentionMillis) {
-    return ifFirstAnswers(shared(origin, change, topic, retentionMillis));
+    AtLeader<R> recorded = recorded(origin, change, topic, retentionMillis);
+    return ifFirstAnswers(
+        copiesSettings ->
+            shared(origin, copiesSettings ? recorded : change, topic, retentionMillis));
   }
 
   /** As {@link #after}. The deletion of a topic without settings does not need the first group. */
   public <R> AtLeader<R> afterDeletion(Origin origin, AtLeader<R> deletion, String topic) {
     AtLeader<R> shared = shared(origin, deletion, topic, 0);
     return done ->
-        (hasSettings(context.replica().state(), topic) ? ifFirstAnswers(shared) : shared).run(done);
+        (hasSettings(context.replica().state(), topic)
+                ? ifFirstAnswers(copiesSettings -> shared)
+                : shared)
+            .run(done);
   }
 
-  private <R> AtLeader<R> ifFirstAnswers(AtLeader<R> change) {
+  /**
+   * @param change gets whether this group copies its settings from the first group
+   */
+  private <R> AtLeader<R> ifFirstAnswers(Function<Boolean, AtLeader<R>> change) {
     return done -> {
       StateView state = context.replica().state();
       if (isFirst() || !state.features().allows(Feature.DEAD_LETTER_SETTINGS)) {
-        change.run(done);
+        change.apply(false).run(done);
         return;
       }
       var probe = GetChangesRequest.newBuilder().setAfterVersion(state.catalogueVersion()).build();
@@ -74,7 +84,7 @@ public record SharedDeadLetterTopics(ServerContext context) {
           .whenComplete(
               (reply, failure) -> {
                 if (failure == null) {
-                  context.call(() -> change.run(done), notDone);
+                  context.call(() -> change.apply(reply.hasDeadLetterTopics()).run(done), notDone);
                 } else {
                   notDone.accept(
                       RpcError.noLeader(
@@ -82,6 +92,27 @@ public record SharedDeadLetterTopics(ServerContext context) {
                 }
               });
     };
+  }
+
+  /**
+   * Stores the new retention in this group's settings too. Otherwise, if the first group returned
+   * to the default before the next copy, neither group would have settings, and the part would keep
+   * its retention.
+   */
+  private <R> AtLeader<R> recorded(
+      Origin origin, AtLeader<R> change, String topic, long retentionMillis) {
+    return done ->
+        followedBy(
+            change,
+            done,
+            answer -> {
+              int firstQueues = context.replica().state().deadLetterSettings(topic).firstQueues();
+              put(
+                  origin,
+                  new DeadLetterSettings(topic, retentionMillis, firstQueues),
+                  () -> done.accept(answer),
+                  why -> done.accept(new Answer.Unclear<>(why)));
+            });
   }
 
   private <R> AtLeader<R> shared(
@@ -92,17 +123,25 @@ public record SharedDeadLetterTopics(ServerContext context) {
             .setTopic(topic)
             .setRetentionMillis(retentionMillis)
             .build();
-    return done ->
-        change.run(
-            answer -> {
-              if (answer instanceof Answer.Final) {
-                context.call(
-                    () -> share(request, answer, done),
-                    full -> done.accept(new Answer.Unclear<>(full.message())));
-              } else {
-                done.accept(answer);
-              }
-            });
+    return done -> followedBy(change, done, answer -> share(request, answer, done));
+  }
+
+  /**
+   * Runs a change. Its success goes to {@code next}, which may read rows, and all else to {@code
+   * done}.
+   */
+  private <R> void followedBy(
+      AtLeader<R> change, Consumer<Answer<R>> done, Consumer<Answer<R>> next) {
+    change.run(
+        answer -> {
+          if (answer instanceof Answer.Final) {
+            context.call(
+                () -> next.accept(answer),
+                full -> done.accept(new Answer.Unclear<>(full.message())));
+          } else {
+            done.accept(answer);
+          }
+        });
   }
 
   private <R> void share(
@@ -165,23 +204,32 @@ public record SharedDeadLetterTopics(ServerContext context) {
       return;
     }
     List<String> groups = FollowingBrokerGroups.all(context);
+    put(
+        request.getOrigin(),
+        wanted(state, request),
+        () ->
+            new FollowingBrokerGroups(context)
+                .follow(0, groups, FOLLOW_MILLIS, pending -> done.accept(Optional.empty())),
+        why -> done.accept(Optional.of(RpcError.noLeader(why))));
+  }
+
+  private void put(
+      Origin ofChange, DeadLetterSettings settings, Runnable stored, Consumer<String> failed) {
     // The change of this group's own part has used the origin itself.
-    var origin = new CommandOrigin(request.getOrigin().getId(), ~request.getOrigin().getSequence());
+    var origin = new CommandOrigin(ofChange.getId(), ~ofChange.getSequence());
     context
         .replica()
         .propose(
             new Proposal(
                 Optional.of(origin),
-                new Command.PutDeadLetterSettings(wanted(state, request)),
+                new Command.PutDeadLetterSettings(settings),
                 List.of(),
                 outcome -> {
                   if (outcome instanceof ProposalOutcome.Applied applied
                       && applied.reply() instanceof Reply.Done) {
-                    new FollowingBrokerGroups(context)
-                        .follow(0, groups, FOLLOW_MILLIS, pending -> done.accept(Optional.empty()));
+                    stored.run();
                   } else {
-                    done.accept(
-                        Optional.of(RpcError.noLeader("the settings were not stored: " + outcome)));
+                    failed.accept("the settings were not stored: " + outcome);
                   }
                 }));
   }
@@ -209,7 +257,13 @@ public record SharedDeadLetterTopics(ServerContext context) {
     var commands = new ArrayList<Command>();
     wanted.forEach(
         (topic, settings) -> {
-          if (!state.deadLetterSettings(topic).equals(settings)) {
+          // A change of this group's part may never have reached the first group.
+          boolean partDiffers =
+              state
+                  .topic(topic)
+                  .filter(part -> part.retentionMillis() != settings.retentionMillis())
+                  .isPresent();
+          if (partDiffers || !state.deadLetterSettings(topic).equals(settings)) {
             commands.add(new Command.PutDeadLetterSettings(settings));
           }
         });

@@ -4,13 +4,18 @@ import static io.keelmq.broker.serve.catalogue.TwoGroups.refused;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.keelmq.broker.simulation.cluster.ScriptedGroup;
+import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.Topic;
 import io.keelmq.common.BrokerGroupHeader;
+import io.keelmq.v1.AdminGrpc;
 import io.keelmq.v1.AlterTopicRequest;
 import io.keelmq.v1.Code;
 import io.keelmq.v1.CreateTopicRequest;
 import io.keelmq.v1.DeleteTopicRequest;
 import java.util.List;
+import java.util.OptionalInt;
+import java.util.OptionalLong;
+import java.util.concurrent.Future;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -71,6 +76,40 @@ class SharedDeadLetterTopicsTest {
     groups.second.elect(2);
 
     groups.cluster.runUntil(() -> part(groups.second).retentionMillis() == HOUR);
+  }
+
+  /** Its leader died after it had changed the part. */
+  @Test
+  void aChangeThatNeverReachedTheFirstGroupIsUndone() throws Exception {
+    groups.deadLetter("g1", "w", "b", "one");
+    setRetention("g1", 2 * HOUR);
+    groups.cluster.runUntil(() -> !groups.second.state().deadLetterSettings().isEmpty());
+
+    groups.second.apply(new Command.AlterTopic(TOPIC, OptionalInt.empty(), OptionalLong.of(HOUR)));
+    assertEquals(HOUR, part(groups.second).retentionMillis());
+
+    groups.cluster.runUntil(() -> part(groups.second).retentionMillis() == 2 * HOUR);
+  }
+
+  @Test
+  void aBrokerGroupThatCopiesNeitherOfTwoChangesGetsTheLastOne() throws Exception {
+    groups.deadLetter("g0", "w", "a", "one");
+    groups.deadLetter("g1", "w", "b", "two");
+    var change = AlterTopicRequest.newBuilder().setTopic(TOPIC).setRetentionMillis(HOUR).build();
+    groups.first.pauseApply(true);
+    Future<?> changed =
+        AdminGrpc.newFutureStub(groups.cluster.channel(1))
+            .withInterceptors(BrokerGroupHeader.naming("g1"))
+            .alterTopic(change);
+    groups.cluster.runUntil(() -> groups.first.queued() > 0);
+    groups.second.overload(true);
+    groups.first.pauseApply(false);
+    groups.cluster.await(changed);
+
+    setRetention("g0", 0);
+    groups.second.overload(false);
+
+    groups.cluster.runUntil(() -> part(groups.second).retentionMillis() == 0);
   }
 
   @Test
