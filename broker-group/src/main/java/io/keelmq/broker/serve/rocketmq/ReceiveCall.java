@@ -50,7 +50,7 @@ final class ReceiveCall implements PollTranslation<ReceiveMessageResponse> {
   private final ReceiveMessageRequest request;
   private final PollRequest wanted;
   private final PollOptions options;
-  private final Optional<ClientConnection> connection = ClientConnection.current();
+  private final Optional<ClientConnection.Call> ofClient = ClientConnection.currentCall();
 
   /** From when a response may reach its client only after the deadline of the call. */
   private final Optional<Deadline> lateFrom;
@@ -192,16 +192,17 @@ final class ReceiveCall implements PollTranslation<ReceiveMessageResponse> {
    */
   @Override
   public void sent(List<String> sent) {
-    if (sent.isEmpty() || connection.isEmpty()) {
-      arrived(sent);
+    if (sent.isEmpty() || ofClient.isEmpty()) {
+      arrived(sent, /* cancelled= */ false);
       return;
     }
-    connection
+    ofClient
         .get()
+        .connection()
         .confirm(
             confirmed -> {
               if (confirmed) {
-                arrived(sent);
+                arrived(sent, ofClient.get().mayBeCancelled());
               } else {
                 served.context().callLater(() -> releaseUnconfirmed(sent), 0);
               }
@@ -209,14 +210,15 @@ final class ReceiveCall implements PollTranslation<ReceiveMessageResponse> {
   }
 
   /**
-   * A client's transport also confirms a response that it drops, because the call has just timed
-   * out. So the leases of a late response are not renewed, unless the client settles a message.
+   * A client's transport also confirms a response that it drops, because the call has timed out.
+   * The call can also time out while the response waits between the transport and the application.
+   * So the leases of a cancelled or late call are not renewed, unless the client settles a message.
    */
-  private void arrived(List<String> sent) {
+  private void arrived(List<String> sent, boolean cancelled) {
     if (!wanted.kept()) {
       return;
     }
-    if (lateFrom.filter(Deadline::isExpired).isPresent()) {
+    if (cancelled || lateFrom.filter(Deadline::isExpired).isPresent()) {
       served.reached().unconfirmed(sent);
     } else {
       served.reached().add(sent);

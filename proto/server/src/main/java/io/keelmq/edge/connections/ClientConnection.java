@@ -22,10 +22,23 @@ import java.util.function.Consumer;
  */
 public final class ClientConnection {
 
-  static final Context.Key<ClientConnection> CURRENT = Context.key("keelmq-connection");
+  /** A call, by its connection and the id of its HTTP/2 stream. */
+  public record Call(ClientConnection connection, int stream) {
 
-  /** The connection whose headers this thread reads. gRPC creates the call's context meanwhile. */
-  static final ThreadLocal<ClientConnection> READING = new ThreadLocal<>();
+    /**
+     * Whether the client may have given the call up, even after its response was written. Ask when
+     * {@link ClientConnection#confirm} has succeeded, on that thread: the cancellation of a client
+     * that dropped the response arrives before its answer to the ping.
+     */
+    public boolean mayBeCancelled() {
+      return connection.cancelled.mayContain(stream);
+    }
+  }
+
+  static final Context.Key<Call> CURRENT = Context.key("keelmq-connection");
+
+  /** The call whose headers this thread reads. gRPC creates the call's context meanwhile. */
+  static final ThreadLocal<Call> READING = new ThreadLocal<>();
 
   /** Differs from the payloads of gRPC's own pings. */
   private static final long PING = 0x4b45454c4d51L;
@@ -40,6 +53,7 @@ public final class ClientConnection {
 
   private final ClientConnections all;
   private final Http2ConnectionHandler handler;
+  private final CancelledStreams cancelled = new CancelledStreams();
   private volatile ChannelHandlerContext context;
 
   private List<Consumer<Boolean>> waiting = new ArrayList<>();
@@ -54,10 +68,16 @@ public final class ClientConnection {
   ClientConnection(ClientConnections all, Http2ConnectionHandler handler) {
     this.all = all;
     this.handler = handler;
+    handler.setCumulator(cancelled);
   }
 
   /** The connection of the current call; empty unless {@link ClientConnections#tracer} chose it. */
   public static Optional<ClientConnection> current() {
+    return currentCall().map(Call::connection);
+  }
+
+  /** Empty in the same cases as {@link #current}. */
+  public static Optional<Call> currentCall() {
     return Optional.ofNullable(CURRENT.get());
   }
 
@@ -162,7 +182,7 @@ public final class ClientConnection {
           boolean endOfStream)
           throws Http2Exception {
         context = of;
-        READING.set(ClientConnection.this);
+        READING.set(new Call(ClientConnection.this, streamId));
         try {
           super.onHeadersRead(
               of, streamId, headers, streamDependency, weight, exclusive, padding, endOfStream);

@@ -63,14 +63,14 @@ public final class ClientConnections {
     return new ServerStreamTracer.Factory() {
       @Override
       public ServerStreamTracer newServerStreamTracer(String method, Metadata headers) {
-        ClientConnection connection = ClientConnection.READING.get();
-        if (connection == null || !chosen.test(method, headers)) {
+        ClientConnection.Call call = ClientConnection.READING.get();
+        if (call == null || !chosen.test(method, headers)) {
           return none;
         }
         return new ServerStreamTracer() {
           @Override
           public Context filterContext(Context context) {
-            return context.withValue(ClientConnection.CURRENT, connection);
+            return context.withValue(ClientConnection.CURRENT, call);
           }
         };
       }
