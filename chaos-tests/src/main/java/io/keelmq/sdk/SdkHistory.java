@@ -189,10 +189,19 @@ public final class SdkHistory {
         && readers.values().stream().allMatch(reader -> reader.owed.isEmpty());
   }
 
-  /** A sentence for each undelivered message, and for each reader that lacks messages. */
-  synchronized List<String> misses() {
+  /**
+   * A sentence for each undelivered message, and for each reader that lacks messages.
+   *
+   * @param stored the messages that were found in the log
+   */
+  synchronized List<String> misses(Set<String> stored) {
     var misses = new ArrayList<String>();
-    consumed.owed.forEach(key -> misses.add("sent and never delivered: " + key));
+    consumed.owed.forEach(
+        key ->
+            misses.add(
+                "sent and never delivered: "
+                    + key
+                    + (stored.contains(key) ? ", which is in the log" : "")));
     readers.forEach(
         (name, reader) -> {
           if (!reader.owed.isEmpty()) {

@@ -76,7 +76,7 @@ public final class SdkVerdict {
         took(message);
       }
     }
-    broken.addAll(history.misses());
+    broken.addAll(history.misses(stored.keySet()));
     history.restarts().forEach(restarts::put);
     notFound = got.stream().filter(key -> !stored.containsKey(key)).sorted().toList();
     recalled.retainAll(got);

@@ -94,6 +94,15 @@ class SdkVerdictTest {
   }
 
   @Test
+  void saysThatAnUndeliveredMessageIsStored() {
+    call("send-normal", "normal-0", "ok");
+
+    assertEquals(
+        List.of("sent and never delivered: normal-0, which is in the log"),
+        broken(Map.of("normal-0", 1)));
+  }
+
+  @Test
   void countsUndeliveredMessagesAsInFlightUnlessTheyAwaitATransactionCheck() {
     call("send-fifo", "fifo-0-0", "ok").call("send-transaction", "transaction-0", "ok");
     assertEquals(1, history.inFlight());
