@@ -163,8 +163,7 @@ public final class LiteSubscriptions {
 
     Optional<Outcome> checkLimits() {
       if (LiteProgress.of(tables, at).storedTotals().isEmpty()
-          && LiteGroups.of(tables, topic).stream().filter(id -> id != group.id()).count()
-              >= Limits.MAX_LITE_GROUPS) {
+          && !LiteGroups.hasRoom(tables, topic, group.id())) {
         return tooMany(
             "%s consumer groups select names of topic %s, which is the limit: delete one first"
                 .formatted(Limits.MAX_LITE_GROUPS, topic.name()));

@@ -5,6 +5,7 @@ import io.keelmq.broker.state.leases.FinishedLetters;
 import io.keelmq.broker.state.leases.Grants;
 import io.keelmq.broker.state.leases.LeaseStep;
 import io.keelmq.broker.state.leases.Leases;
+import io.keelmq.broker.state.leases.LiteGroups;
 import io.keelmq.broker.state.leases.LiteSubscriptions;
 import io.keelmq.broker.state.leases.LiteSweep;
 import io.keelmq.broker.state.leases.Redeliveries;
@@ -397,16 +398,14 @@ public final class BrokerState {
 
     @Override
     public Outcome visit(Command.ConvertConsumerGroup convert) {
-      return conversions.apply(entry, convert);
+      return withLiteStart(entry, conversions.apply(entry, convert), convert.consumerGroup());
     }
 
     @Override
     public Outcome visit(Command.SeekOffsets seek) {
+      Outcome moved = withLiteStart(entry, groups.seek(entry, seek), seek.consumerGroup());
       return retryDrops.afterReset(
-          entry,
-          seek,
-          withLiteSweeps(
-              entry, groups.seek(entry, seek), Topics.find(tables, seek.topic()).stream()));
+          entry, seek, withLiteSweeps(entry, moved, Topics.find(tables, seek.topic()).stream()));
     }
 
     @Override
@@ -550,6 +549,17 @@ public final class BrokerState {
       messageIds.readLimit();
       return outcome;
     }
+  }
+
+  /** Lets the lag of a group that selects names follow a command that sets where it starts. */
+  private Outcome withLiteStart(LogEntryInfo entry, Outcome outcome, String consumerGroup) {
+    if (outcome.reply() instanceof Reply.Rejected) {
+      return outcome;
+    }
+    Optional<Topic> topic =
+        ConsumerGroups.findNamed(tables, consumerGroup)
+            .flatMap(group -> LiteGroups.addIfAhead(tables, group));
+    return withLiteSweeps(entry, outcome, topic.stream());
   }
 
   /** Lets the rows of lite topics follow a change of their messages, expiry or consumer groups. */

@@ -81,7 +81,9 @@ class LiteModelTest {
   private long endOffset;
 
   static LongStream seeds() {
-    return LongStream.of(Seeds.series(1, Seeds.rounds(12, 300)));
+    // The fixed seed resets a group before its first client comes.
+    return LongStream.concat(
+        LongStream.of(Seeds.series(1, Seeds.rounds(12, 300))), LongStream.of(666565869670L));
   }
 
   @ParameterizedTest

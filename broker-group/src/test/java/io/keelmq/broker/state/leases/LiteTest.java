@@ -154,14 +154,45 @@ class LiteTest {
   }
 
   @Test
+  void expiredNamesLeaveTheLagOfAResetGroupWithoutClients() {
+    lite.send("a");
+    lite.reset(1);
+
+    assertLagFollowsExpiry();
+  }
+
+  @Test
+  void expiredNamesLeaveTheLagOfAConvertedGroupWithoutClients() {
+    lite.send("a");
+    convert(ConsumerGroupSettings.of(ConsumptionKind.OFFSET));
+    lite.reset(1);
+    convert(
+        new ConsumerGroupSettings(ConsumptionKind.LEASE, true, 2, false)
+            .boundTo(LiteBinding.to(TOPIC)));
+
+    assertLagFollowsExpiry();
+  }
+
+  private void convert(ConsumerGroupSettings settings) {
+    expect(
+        Reply.Done.class, script.apply(new Command.ConvertConsumerGroup("g", settings, List.of())));
+  }
+
+  private void assertLagFollowsExpiry() {
+    lite.send("b", "c");
+    assertEquals(2, lite.lag().lag());
+    lite.pass(2 * EXPIRY_MILLIS);
+    assertEquals(0, lite.lag().lag());
+    lite.send("b");
+    assertEquals(1, lite.lag().lag());
+  }
+
+  @Test
   void aConversionDoesNotGiveAllNamesToTheClientsOfAGroup() {
     lite.add("c", "a");
     lite.send("b");
     for (ConsumptionKind kind : List.of(ConsumptionKind.OFFSET, ConsumptionKind.LEASE)) {
-      expect(
-          Reply.Done.class,
-          script.apply(
-              new Command.ConvertConsumerGroup("g", ConsumerGroupSettings.of(kind), List.of())));
+      convert(ConsumerGroupSettings.of(kind));
     }
 
     expectRejected(
