@@ -67,8 +67,6 @@ final class RegisteredBrokerGroup {
   private Map<String, HostPort> voters = Map.of();
   // The voters that have ended their streams, as a process does that stops or is killed, and when.
   private final Map<String, Long> stopped = new HashMap<>();
-  // A voter that has not reported by then is silent.
-  private final long reportsDueMillis;
   private final SilentVoters silentVoters;
   private List<String> leftOut = List.of();
   private final DuplicateNodes duplicates = new DuplicateNodes();
@@ -81,8 +79,7 @@ final class RegisteredBrokerGroup {
    * @param topics of all groups
    */
   RegisteredBrokerGroup(String name, long expiryMillis, TopicRoutes topics, long nowMillis) {
-    this.reportsDueMillis = nowMillis + expiryMillis;
-    this.silentVoters = new SilentVoters(expiryMillis);
+    this.silentVoters = new SilentVoters(expiryMillis, nowMillis);
     this.name = name;
     this.expiryMillis = expiryMillis;
     this.topics = topics;
@@ -196,6 +193,7 @@ final class RegisteredBrokerGroup {
 
   void skip(long pauseMillis) {
     lastPresentMillis += pauseMillis;
+    silentVoters.skip(pauseMillis);
     replicas.values().forEach(replica -> replica.skip(pauseMillis));
   }
 
@@ -375,11 +373,13 @@ final class RegisteredBrokerGroup {
       voters = reportedVoters();
     }
     stopped.values().removeIf(since -> nowMillis - since >= RESTART_MILLIS);
-    List<String> silent =
-        absentVoters()
-            .filter(node -> nowMillis >= reportsDueMillis && !stopped.containsKey(node))
-            .toList();
-    leftOut = silentVoters.update(voters.keySet(), silent, nowMillis);
+    List<String> silent = absentVoters().filter(node -> !stopped.containsKey(node)).toList();
+    long late =
+        voters.keySet().stream()
+            .map(replicas::get)
+            .filter(replica -> replica != null && replica.isSilent(nowMillis, expiryMillis / 2))
+            .count();
+    leftOut = silentVoters.update(voters.keySet(), silent, late, nowMillis);
     BrokerGroupRoute now = build(false).build();
     if (isAlive()) {
       stableAddress = RouteTable.stableAddressOf(now).map(HostPort::parse);

@@ -82,6 +82,13 @@ class BrokerGroupRegistryTest {
           for a minute                        | n3 ends; wait 60000 n1 n2                   | [n3]         | [n3]
           a majority is never left out        | wait 9000 n1                                | [n2, n3]     | []
           the addresses outlive all reports   | wait 60000                                  | [n1, n2, n3] | []
+          the first voter lost in an outage stays | wait 1000 n1 n2; wait 3000              | [n3]         | []
+          unless the others report again      | wait 1000 n1 n2; wait 2750; wait 1000 n1 n2  | [n3]         | [n3]
+          a late report brings no voter back  | wait 9000 n1 n2; wait 3000 n1               | [n3]         | [n3]
+          voters have time to reconnect       | wait 60000; wait 4000 n1 n2                 | [n3]         | []
+          also across a pause                 | wait 60000; wait 1000 n1 n2; pause 9000     | [n3]         | []
+          the last one back is not kept out   | wait 60000; wait 1000 n1 n2; wait 1000 n1 n2 n3 | []       | []
+          one that stays away is left out     | wait 60000; wait 5000 n1 n2                 | [n3]         | [n3]
           """)
   void namesAbsentAndSilentVoters(String name, String story, String absent, String silent) {
     var script =
