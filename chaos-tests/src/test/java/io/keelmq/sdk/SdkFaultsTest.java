@@ -27,7 +27,6 @@ import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeUnit;
-import java.util.function.Consumer;
 import java.util.function.LongConsumer;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
@@ -129,7 +128,7 @@ class SdkFaultsTest {
   @Test
   @Tag("long")
   void clusterDies() throws Exception {
-    run("cluster dies", end -> killLeadersAndCluster(end, () -> {}, this::killAndRestart), true);
+    run("cluster dies", end -> killLeadersAndCluster(end, () -> {}), true);
   }
 
   /** As {@link #clusterDies}, while broker groups are added and removed, and queues move. */
@@ -149,7 +148,7 @@ class SdkFaultsTest {
     }
   }
 
-  private void killLeadersAndCluster(long endNanos, Runnable beforeKill, Consumer<Node> kill) {
+  private void killLeadersAndCluster(long endNanos, Runnable beforeKill) {
     long partNanos = (endNanos - System.nanoTime()) / (OUTAGES + 1);
     while (System.nanoTime() - endNanos < 0 || outages.size() < OUTAGES) {
       beforeKill.run();
@@ -158,7 +157,7 @@ class SdkFaultsTest {
           && endNanos - System.nanoTime() < (OUTAGES - outages.size()) * partNanos) {
         killCluster();
       } else {
-        kill.accept(someLeader());
+        killAndRestart(someLeader());
       }
     }
   }
@@ -191,22 +190,11 @@ class SdkFaultsTest {
     cluster.awaitReady(List.of(broker), LocalCluster.START_DEADLINE);
   }
 
-  /**
-   * Keeps the start of a broker apart from the failovers before and after it. With many groups on
-   * two shared cores, a start leaves the event loops of the new leader a tenth of a core.
-   */
-  private void killUntilSendsResume(Node broker) {
-    faults.kill(broker);
-    load.awaitSends();
-    faults.startAndAwait(broker);
-    Waiting.pause(EVERY);
-  }
-
   private void changeGroups(long endNanos) {
     var changes =
         new GroupChanges(client, load.topics(), load.stored(), new Random(seed), DRAIN_WITHIN);
     var operator = CompletableFuture.runAsync(() -> changes.run(groups, endNanos));
-    killLeadersAndCluster(endNanos, changes::awaitLateAddition, this::killUntilSendsResume);
+    killLeadersAndCluster(endNanos, changes::awaitLateAddition);
     try {
       operator.join();
     } catch (CompletionException e) {

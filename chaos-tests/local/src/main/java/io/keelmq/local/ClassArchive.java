@@ -1,44 +1,34 @@
 package io.keelmq.local;
 
-import io.keelmq.client.KeelClient;
-import io.keelmq.client.OutgoingMessage;
 import io.keelmq.client.cli.KeelmqMain;
+import io.keelmq.local.training.TrainingRun;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
-import java.util.LinkedHashSet;
 import java.util.List;
 
 /**
  * Writes the classes that a broker and the command line load into an archive for class data
  * sharing. A broker then starts with a third less CPU time. The archive fits only these jars and
  * this JDK.
+ *
+ * <p>It also shortens a broker's first failover. A follower may have served no client until then,
+ * and all calls wait while its event loops load their classes.
  */
 public final class ClassArchive {
 
   private static final String FILE = "lib/classes.jsa";
+  private static final Duration GRACEFUL_STOP = Duration.ofSeconds(5);
 
   private ClassArchive() {}
 
   public static void main(String[] args) throws IOException, InterruptedException {
     Path archive = Distribution.find().home().resolve(FILE);
-    Path list = Files.createTempFile("keelmq-", ".classes");
-    var classes = new LinkedHashSet<String>();
     Files.deleteIfExists(archive);
-    try (var scratch =
-        ScratchCluster.create(
-            options ->
-                options.withBrokers(1).withBrokerJvm(List.of("-XX:DumpLoadedClassList=" + list)))) {
-      scratch.cluster().start(LocalCluster.START_DEADLINE);
-      sendAndReceive(scratch.cluster());
-      classes.addAll(ofCommandLine(scratch.cluster()));
-    }
-    classes.addAll(Files.readAllLines(list));
-    // Later JDKs number the classes, and the numbers of two lists collide.
-    Files.write(
-        list,
-        classes.stream().map(line -> line.replaceFirst(" id: \\d+$", "")).distinct().toList());
+    List<String> classes = loadedClasses();
+    Path list = Files.write(Files.createTempFile("keelmq-", ".classes"), classes);
     List<String> dump =
         Distribution.find()
             .javaCommand(
@@ -54,6 +44,26 @@ public final class ClassArchive {
     }
   }
 
+  private static List<String> loadedClasses() throws IOException, InterruptedException {
+    var lines = new ArrayList<String>();
+    // Each broker writes a file with its process id in its working directory, that of the logs.
+    var listing = List.of("-XX:DumpLoadedClassList=%p.classes");
+    try (var scratch = ScratchCluster.create(options -> options.withBrokerJvm(listing))) {
+      LocalCluster cluster = scratch.cluster();
+      TrainingRun.on(cluster);
+      lines.addAll(ofCommandLine(cluster));
+      cluster.stop(GRACEFUL_STOP);
+      Path logs = cluster.logFile(cluster.brokers().get(0)).getParent();
+      try (var lists = Files.newDirectoryStream(logs, "*.classes")) {
+        for (Path list : lists) {
+          lines.addAll(Files.readAllLines(list));
+        }
+      }
+    }
+    // Later JDKs number the classes, and the numbers of two lists collide.
+    return lines.stream().map(line -> line.replaceFirst(" id: \\d+$", "")).distinct().toList();
+  }
+
   private static List<String> ofCommandLine(LocalCluster cluster)
       throws IOException, InterruptedException {
     Path list = cluster.dir().resolve("keelmq.classes");
@@ -63,7 +73,7 @@ public final class ClassArchive {
                 .javaCommand(
                     KeelmqMain.class,
                     List.of("-XX:TieredStopAtLevel=1", "-XX:DumpLoadedClassList=" + list)));
-    command.addAll(List.of("group", "show", "g", "--endpoints", cluster.endpoints()));
+    command.addAll(List.of("group", "show", TrainingRun.GROUP, "--endpoints", cluster.endpoints()));
     return runs(command) ? Files.readAllLines(list) : List.of();
   }
 
@@ -74,17 +84,6 @@ public final class ClassArchive {
             .start()
             .waitFor()
         == 0;
-  }
-
-  private static void sendAndReceive(LocalCluster cluster) {
-    try (var client = KeelClient.connect(cluster.endpoints())) {
-      client.admin().createTopic("t", 1);
-      try (var producer = client.producer().open();
-          var consumer = client.consumer().group("g").topic("t").open()) {
-        producer.sendSync(OutgoingMessage.of("t", "m"));
-        consumer.receive(1, LocalCluster.START_DEADLINE).forEach(message -> message.ack().join());
-      }
-    }
   }
 
   /** A JVM with other jars ignores the archive. */

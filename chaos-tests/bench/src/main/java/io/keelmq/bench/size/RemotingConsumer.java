@@ -9,8 +9,8 @@ import io.grpc.netty.shaded.io.netty.channel.ChannelFuture;
 import io.grpc.netty.shaded.io.netty.channel.ChannelHandlerContext;
 import io.grpc.netty.shaded.io.netty.channel.socket.nio.NioSocketChannel;
 import io.grpc.netty.shaded.io.netty.handler.codec.ByteToMessageDecoder;
-import io.keelmq.common.Json;
 import io.keelmq.local.Node;
+import io.keelmq.local.wire.RemotingFrames;
 import io.keelmq.remoting.Frame;
 import io.keelmq.remoting.FrameCodec;
 import io.keelmq.remoting.RequestCode;
@@ -96,23 +96,7 @@ final class RemotingConsumer implements PlainConsumer {
   }
 
   private String heartbeat() {
-    List<Json> subscriptions =
-        topics.stream()
-            .map(topic -> new Json().put("topic", topic).put("subString", "*").put("subVersion", 1))
-            .toList();
-    var consumer =
-        new Json()
-            .put("groupName", setup.group())
-            .put("consumeType", "CONSUME_PASSIVELY")
-            .put("messageModel", "CLUSTERING")
-            .put("consumeFromWhere", "CONSUME_FROM_FIRST_OFFSET")
-            .putObjects("subscriptionDataSet", subscriptions);
-    return new Json()
-        .put("clientID", Node.HOST + "@" + setup.group())
-        .putObjects(
-            "producerDataSet", List.of(new Json().put("groupName", "CLIENT_INNER_PRODUCER")))
-        .putObjects("consumerDataSet", List.of(consumer))
-        .toString();
+    return RemotingFrames.heartbeat(setup.group(), topics);
   }
 
   private void call(

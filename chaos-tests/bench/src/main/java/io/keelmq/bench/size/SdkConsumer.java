@@ -5,7 +5,7 @@ import io.grpc.ManagedChannel;
 import io.grpc.stub.StreamObserver;
 import io.keelmq.bench.load.Connections;
 import io.keelmq.bench.load.PollLoop;
-import io.keelmq.bench.load.SdkCalls;
+import io.keelmq.local.wire.SdkCalls;
 import io.keelmq.rocketmq.v2.ClientType;
 import io.keelmq.rocketmq.v2.Code;
 import io.keelmq.rocketmq.v2.FilterExpression;

@@ -2,9 +2,9 @@ package io.keelmq.bench.size;
 
 import io.grpc.ManagedChannel;
 import io.keelmq.bench.load.Connections;
-import io.keelmq.bench.load.SdkCalls;
 import io.keelmq.client.Admin;
 import io.keelmq.local.Waiting;
+import io.keelmq.local.wire.SdkCalls;
 import io.keelmq.rocketmq.v2.Code;
 import io.keelmq.v1.ConsumerGroupKind;
 import io.keelmq.v1.Topic;

@@ -1,18 +1,15 @@
 package io.keelmq.bench.stress;
 
 import com.google.protobuf.ByteString;
-import com.google.protobuf.UnsafeByteOperations;
 import io.keelmq.local.Node;
+import io.keelmq.local.wire.RemotingFrames;
 import io.keelmq.remoting.Frame;
-import io.keelmq.remoting.FrameCodec;
 import io.keelmq.remoting.RequestCode;
 import io.keelmq.remoting.ResponseCode;
-import java.io.DataInputStream;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.InetSocketAddress;
 import java.net.Socket;
-import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -40,7 +37,7 @@ final class RemotingSender implements Sender {
       }
       socket.getOutputStream().write(ByteString.copyFrom(frames).toByteArray());
       for (int open = frames.size(); open > 0; open--) {
-        Frame response = read();
+        Frame response = RemotingFrames.read(socket);
         if (response.code() == ResponseCode.SUCCESS.number()) {
           tally.acknowledged(body.size());
           failed.remove(messageIds.get(response.number()));
@@ -75,24 +72,7 @@ final class RemotingSender implements Sender {
   }
 
   private static ByteString request(int number, String topic, String messageId, ByteString body) {
-    return FrameCodec.encode(
-        new Frame(
-            Frame.Encoding.JSON,
-            Frame.Kind.REQUEST,
-            RequestCode.SEND.number(),
-            "JAVA",
-            FrameCodec.SERVER_VERSION,
-            number,
-            "",
-            Map.of("topic", topic, "queueId", "0", "properties", "UNIQ_KEY\1" + messageId),
-            body));
-  }
-
-  private Frame read() throws IOException {
-    var in = new DataInputStream(socket.getInputStream());
-    int length = in.readInt();
-    byte[] frame = ByteBuffer.allocate(Integer.BYTES + length).putInt(length).array();
-    in.readFully(frame, Integer.BYTES, length);
-    return FrameCodec.decode(UnsafeByteOperations.unsafeWrap(frame));
+    var fields = Map.of("topic", topic, "queueId", "0", "properties", "UNIQ_KEY\1" + messageId);
+    return RemotingFrames.request(RequestCode.SEND, number, fields, body);
   }
 }

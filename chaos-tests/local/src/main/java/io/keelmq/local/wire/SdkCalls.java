@@ -1,4 +1,4 @@
-package io.keelmq.bench.load;
+package io.keelmq.local.wire;
 
 import io.grpc.ManagedChannel;
 import io.grpc.Metadata;
