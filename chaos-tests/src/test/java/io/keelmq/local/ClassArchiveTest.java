@@ -1,6 +1,7 @@
 package io.keelmq.local;
 
 import static java.util.stream.Collectors.toSet;
+import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -9,6 +10,7 @@ import java.util.Set;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -30,6 +32,13 @@ class ClassArchiveTest {
             distribution.javaCommand(
                 ClassArchive.class, List.of("-Xshare:on", "-XX:+PrintSharedArchiveAndExit")));
     wordsOfListing = Pattern.compile("\\s+").splitAsStream(listing).collect(toSet());
+  }
+
+  @Test
+  void leavesOutOnlyTheLineThatAKilledBrokerDidNotFinish() {
+    assertEquals(List.of("a/B"), ClassArchive.completeLines("a/B\n@lambda-proxy io/keelmq/broke"));
+    assertEquals(List.of("a/B", "a/C"), ClassArchive.completeLines("a/B\na/C\n"));
+    assertEquals(List.of(), ClassArchive.completeLines("a/"));
   }
 
   @ParameterizedTest(name = "{0}")

@@ -56,12 +56,17 @@ public final class ClassArchive {
       Path logs = cluster.logFile(cluster.brokers().get(0)).getParent();
       try (var lists = Files.newDirectoryStream(logs, "*.classes")) {
         for (Path list : lists) {
-          lines.addAll(Files.readAllLines(list));
+          lines.addAll(completeLines(Files.readString(list)));
         }
       }
     }
     // Later JDKs number the classes, and the numbers of two lists collide.
     return lines.stream().map(line -> line.replaceFirst(" id: \\d+$", "")).distinct().toList();
+  }
+
+  /** A killed JVM ends its list within a line, and such a line can make the whole dump fail. */
+  static List<String> completeLines(String list) {
+    return list.substring(0, list.lastIndexOf('\n') + 1).lines().toList();
   }
 
   private static List<String> ofCommandLine(LocalCluster cluster)
