@@ -135,7 +135,9 @@ final class RaftMember {
     this.members = group.changes(commands.proposer::propose, this::committedIndex, this::later);
     RaftOptionsFactory.registerThreadPool(
         options.brokerGroup(), options.name(), options.scheduler());
-    this.election = new EarlyElection(() -> Optional.ofNullable(node), group.roster);
+    this.election =
+        new EarlyElection(
+            () -> Optional.ofNullable(node), group.roster, raft.seniority, this::isFitToLead);
     this.requests =
         new PeerRequests(
             options.brokerGroup(),
@@ -146,6 +148,7 @@ final class RaftMember {
             snapshots.group::published,
             snapshots.storage::sends,
             raft.preVotes,
+            election::standsInsteadOf,
             mark.doubt,
             election::disconnected,
             group.roster::nodeOf,
@@ -288,6 +291,10 @@ final class RaftMember {
       caughtUp = true;
     }
     return caughtUp;
+  }
+
+  private boolean isFitToLead() {
+    return hasCaughtUp() && storage.health().mayStand() && !mark.exists();
   }
 
   /** Why this replica cannot vote like the others; empty if it can. */

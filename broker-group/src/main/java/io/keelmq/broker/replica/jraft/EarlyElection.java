@@ -1,12 +1,15 @@
 package io.keelmq.broker.replica.jraft;
 
 import com.alipay.sofa.jraft.Node;
+import com.alipay.sofa.jraft.core.State;
+import com.alipay.sofa.jraft.rpc.RpcRequests.RequestVoteRequest;
 import com.alipay.sofa.jraft.util.Utils;
 import io.keelmq.broker.replica.datadir.ReplicaIdentity;
 import io.keelmq.broker.replica.membership.Roster;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -18,7 +21,8 @@ import org.slf4j.LoggerFactory;
  *
  * <p>This only ends the follower's timeout early. A false alarm does no harm: JRaft asks for
  * pre-votes first, and replicas that still hear the leader refuse them. Reads do not rely on a
- * leader's lease. The followers stand one after the other, so that they do not split the vote.
+ * leader's lease. The followers stand one after the other, so that they do not split the vote. They
+ * also stand instead of a candidate over which they have {@link Seniority}.
  *
  * <p>JRaft has no call for this, so two private members of its node are used (NodeImpl, seen in
  * 1.4.1). Thread-safe.
@@ -38,16 +42,22 @@ public final class EarlyElection {
 
   private final Supplier<Optional<Node>> node;
   private final Roster roster;
+  private final Seniority seniority;
+  private final BooleanSupplier isFit;
 
   /** Owned by the caller of {@link #silent}. */
   private boolean stoodInThisSilence;
 
   /**
    * @param node empty until it runs
+   * @param isFit whether this replica may stand, and could serve at once
    */
-  public EarlyElection(Supplier<Optional<Node>> node, Roster roster) {
+  public EarlyElection(
+      Supplier<Optional<Node>> node, Roster roster, Seniority seniority, BooleanSupplier isFit) {
     this.node = node;
     this.roster = roster;
+    this.seniority = seniority;
+    this.isFit = isFit;
   }
 
   /**
@@ -78,20 +88,46 @@ public final class EarlyElection {
     stoodInThisSilence = isOver;
   }
 
+  /**
+   * Stands for election if this replica has precedence over a candidate.
+   *
+   * @param preVote JRaft has granted it, so this replica has no leader either
+   * @return whether the candidate must not get the pre-vote
+   */
+  public boolean standsInsteadOf(RequestVoteRequest preVote) {
+    Optional<Node> senior = node.get().filter(running -> precedes(running, preVote));
+    senior.ifPresent(running -> standInTurns(running, preVote.getServerId()));
+    return senior.isPresent();
+  }
+
+  private boolean precedes(Node running, RequestVoteRequest preVote) {
+    // A candidate cannot stand again before its vote has timed out.
+    return running.getNodeState() == State.STATE_FOLLOWER
+        && isFit.getAsBoolean()
+        && seniority.claimsPrecedence(
+            preVote,
+            JRaftInternals.log(running).getLastLogId(false),
+            running.getOptions().getElectionTimeoutMs());
+  }
+
   private void begin(Node follower, String leader) {
-    List<String> candidates =
-        roster.voters().stream()
-            .map(voter -> ReplicaIdentity.peerId(voter).toString())
-            .filter(voter -> !voter.equals(leader))
-            .sorted()
-            .toList();
-    int position = candidates.indexOf(follower.getNodeId().getPeerId().toString());
+    if (voters().contains(idOf(follower))) {
+      LOG.info("the connection of the leader closed, peer={}", leader);
+      JRaftInternals.setLeaderHeardAt(
+          follower, Utils.monotonicMs() - follower.getOptions().getElectionTimeoutMs());
+      standInTurns(follower, leader);
+    }
+  }
+
+  /**
+   * @param skipped the voter that gets no turn
+   */
+  private void standInTurns(Node follower, String skipped) {
+    List<String> candidates = voters().stream().filter(voter -> !voter.equals(skipped)).toList();
+    int position = candidates.indexOf(idOf(follower));
     if (position < 0) {
       return;
     }
-    LOG.info("the connection of the leader closed, peer={}", leader);
-    JRaftInternals.setLeaderHeardAt(
-        follower, Utils.monotonicMs() - follower.getOptions().getElectionTimeoutMs());
     // The groups of a dead broker should not all choose the same successor.
     int firstSlot = Math.floorMod(position + follower.getGroupId().hashCode(), candidates.size());
     for (int round = 0; round < ROUNDS; round++) {
@@ -99,6 +135,18 @@ public final class EarlyElection {
           FIRST_SLOT_MILLIS + SLOT_MILLIS * (firstSlot + (long) round * candidates.size());
       var unused = RaftTimers.after(TimeUnit.MILLISECONDS.toNanos(millis), () -> stand(follower));
     }
+  }
+
+  /** In the same order on all replicas. */
+  private List<String> voters() {
+    return roster.voters().stream()
+        .map(voter -> ReplicaIdentity.peerId(voter).toString())
+        .sorted()
+        .toList();
+  }
+
+  private static String idOf(Node node) {
+    return node.getNodeId().getPeerId().toString();
   }
 
   /** JRaft does nothing if the node has heard a leader or has voted meanwhile, or has stopped. */

@@ -23,6 +23,7 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.LongPredicate;
 import java.util.function.LongSupplier;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 import org.slf4j.Logger;
@@ -61,6 +62,7 @@ public final class PeerRequests {
   private final AppendAnswers appends;
   private final RpcProcessor<GetFileRequest> pieces;
   private final PreVotes preVotes;
+  private final Predicate<RequestVoteRequest> standsInstead;
   private final TailDoubt doubt;
   private final LeaderContact contact;
   private final Consumer<String> onDisconnected;
@@ -78,6 +80,7 @@ public final class PeerRequests {
    * @param logFailed whether entries that were passed to the log may be missing from it
    * @param snapshot the newest snapshot published on this replica
    * @param sends whether JRaft's number of a file reader belongs to a snapshot of this replica
+   * @param standsInstead see {@link EarlyElection#standsInsteadOf}
    * @param onDisconnected takes the sender of the latest entries when their connection has closed
    * @param nodes finds the name of a member by its Raft identity
    * @param hasReaders see {@link WaitingReaders}
@@ -91,6 +94,7 @@ public final class PeerRequests {
       Supplier<Published> snapshot,
       LongPredicate sends,
       PreVotes preVotes,
+      Predicate<RequestVoteRequest> standsInstead,
       TailDoubt doubt,
       Consumer<String> onDisconnected,
       Function<String, Optional<String>> nodes,
@@ -101,6 +105,7 @@ public final class PeerRequests {
     this.nodes = nodes;
     this.hasReaders = hasReaders;
     this.preVotes = preVotes;
+    this.standsInstead = standsInstead;
     this.doubt = doubt;
     this.onDisconnected = onDisconnected;
     this.group = group;
@@ -216,7 +221,7 @@ public final class PeerRequests {
   private Object preVote(RequestVoteRequest request, Object response) {
     return response instanceof RequestVoteResponse answer
             && answer.getGranted()
-            && !preVotes.mayGrant(request)
+            && (standsInstead.test(request) || !preVotes.mayGrant(request))
         ? answer.toBuilder().setGranted(false).build()
         : response;
   }

@@ -59,6 +59,7 @@ public final class RaftTransport extends BoltRaftRpcFactory {
     volatile LongPredicate isIdleAt = index -> false;
 
     public final PreVotes preVotes;
+    public final Seniority seniority;
     private final LongSupplier nanos;
     private final Certificates certificates;
     private final Dialer dialer;
@@ -70,6 +71,7 @@ public final class RaftTransport extends BoltRaftRpcFactory {
       this.nanos = nanos;
       this.connections = new PeerConnections(nanos);
       this.preVotes = new PreVotes(nanos);
+      this.seniority = new Seniority(nanos);
       this.certificates = certificates;
       this.dialer = dialer;
     }
@@ -233,13 +235,14 @@ public final class RaftTransport extends BoltRaftRpcFactory {
      * JRaft holds the replicator's lock for a heartbeat, and the node's lock when it asks for
      * votes.
      */
-    private static Object withNote(Object request, Node from) {
+    private Object withNote(Object request, Node from) {
       if (RequestNotes.isHeartbeat(request)) {
         return RequestNotes.withLastIndex(
             (AppendEntriesRequest) request, JRaftInternals.log(from).getLastLogIndex());
       }
       return request instanceof RequestVoteRequest vote
-          ? RequestNotes.withVoters(vote, JRaftInternals.voters(from))
+          ? RequestNotes.withCandidateState(
+              vote, JRaftInternals.voters(from), node.seniority.uptimeMillis())
           : request;
     }
 

@@ -11,14 +11,16 @@ import java.util.Set;
 import java.util.stream.Collectors;
 
 /**
- * What a replica adds to JRaft's requests for a receiver with a {@link TailDoubt}, and to its
- * answers for {@link FollowersWithReaders} and {@link FollowerSpeeds}. A note is a protobuf field
- * that JRaft does not know, so brokers of earlier versions ignore it. Stateless.
+ * What a replica adds to JRaft's requests for a receiver with a {@link TailDoubt} and for its
+ * {@link Seniority}, and to its answers for {@link FollowersWithReaders} and {@link
+ * FollowerSpeeds}. A note is a protobuf field that JRaft does not know, so brokers of earlier
+ * versions ignore it. Stateless.
  */
 final class RequestNotes {
 
   private static final int FIELD = 1_000;
   private static final int APPLIED_FIELD = 1_001;
+  private static final int UPTIME_FIELD = 1_002;
 
   private RequestNotes() {}
 
@@ -39,19 +41,27 @@ final class RequestNotes {
    * version it is the highest index that the heartbeat names, once that leader has committed.
    */
   static OptionalLong lastIndex(AppendEntriesRequest request) {
-    List<Long> noted = request.getUnknownFields().getField(FIELD).getVarintList();
-    if (!noted.isEmpty()) {
-      return OptionalLong.of(noted.get(0));
+    OptionalLong noted = numberIn(request.getUnknownFields(), FIELD);
+    if (noted.isPresent()) {
+      return noted;
     }
     return isHeartbeat(request) && request.getCommittedIndex() > 0
         ? OptionalLong.of(Math.max(request.getCommittedIndex(), request.getPrevLogIndex()))
         : OptionalLong.empty();
   }
 
-  static RequestVoteRequest withVoters(RequestVoteRequest request, Set<String> voters) {
+  static RequestVoteRequest withCandidateState(
+      RequestVoteRequest request, Set<String> voters, long uptimeMillis) {
     var field = UnknownFieldSet.Field.newBuilder();
     voters.forEach(voter -> field.addLengthDelimited(ByteString.copyFromUtf8(voter)));
-    return request.toBuilder().setUnknownFields(note(field.build())).build();
+    UnknownFieldSet notes =
+        note(field.build()).toBuilder().addField(UPTIME_FIELD, number(uptimeMillis)).build();
+    return request.toBuilder().setUnknownFields(notes).build();
+  }
+
+  /** How long the sender's replica has run; empty if it has an earlier version. */
+  static OptionalLong uptimeMillis(RequestVoteRequest request) {
+    return numberIn(request.getUnknownFields(), UPTIME_FIELD);
   }
 
   /** The voters in the sender's log; empty if it has an earlier version. */
@@ -72,13 +82,17 @@ final class RequestNotes {
 
   /** Empty for a follower of an earlier version. */
   static OptionalLong appliedIndex(AppendEntriesResponse answer) {
-    List<Long> noted = answer.getUnknownFields().getField(APPLIED_FIELD).getVarintList();
-    return noted.isEmpty() ? OptionalLong.empty() : OptionalLong.of(noted.get(0));
+    return numberIn(answer.getUnknownFields(), APPLIED_FIELD);
   }
 
   /** False for a follower of an earlier version, which may have some. */
   static boolean hasNoReaders(AppendEntriesResponse answer) {
     return answer.getUnknownFields().hasField(FIELD);
+  }
+
+  private static OptionalLong numberIn(UnknownFieldSet notes, int field) {
+    List<Long> noted = notes.getField(field).getVarintList();
+    return noted.isEmpty() ? OptionalLong.empty() : OptionalLong.of(noted.get(0));
   }
 
   private static UnknownFieldSet.Field number(long value) {

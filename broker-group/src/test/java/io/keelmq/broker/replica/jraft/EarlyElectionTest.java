@@ -1,10 +1,15 @@
 package io.keelmq.broker.replica.jraft;
 
+import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import com.alipay.sofa.jraft.Node;
+import com.alipay.sofa.jraft.NodeManager;
+import com.alipay.sofa.jraft.util.Utils;
 import io.keelmq.broker.ReplicaControl.Member;
 import io.keelmq.broker.replica.RaftReplica;
 import io.keelmq.broker.replica.ReplicaCluster;
+import io.keelmq.broker.replica.datadir.ReplicaIdentity;
 import io.keelmq.testing.Progress;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -44,7 +49,45 @@ class EarlyElectionTest {
 
   @Test
   void electsALeaderWhenTheConnectionsOfTheLastOneClose() throws Exception {
-    // A real leader that closes names its successor. So a fake one takes over first.
+    List<FakeLeader> connections = replaceLeader();
+
+    connections.get(0).close();
+    RaftReplica alone = cluster.replica(cluster.plan().members().get(1).node());
+    Awaitility.await("the follower drops its leader before its election timeout")
+        .atMost(Duration.ofSeconds(30))
+        .until(() -> alone.leadership().leaderNode().isEmpty());
+    assertTrue(connections.get(1).probeWithin(30_000).getSuccess(), "one follower ends no term");
+    connections.get(1).close();
+
+    assertTrue(cluster.leader().leadership().term() > 1_000);
+  }
+
+  @Test
+  void aReplicaThatHasJustStartedLetsAnOlderOneLead() throws Exception {
+    Member older = cluster.plan().members().get(1);
+    String restarted = cluster.plan().members().get(2).node();
+    Node senior =
+        NodeManager.getInstance().get(cluster.plan().brokerGroup(), ReplicaIdentity.peerId(older));
+    Seniority seniority = ((RaftTransport.OfNode) senior.getOptions()).seniority;
+    Progress.until(seniority::uptimeMillis, millis -> millis > Seniority.TOGETHER.toMillis());
+    List<FakeLeader> connections = replaceLeader();
+    try {
+      cluster.close(restarted);
+      // The leader falls silent. Only the timer of the restarted replica will notice that.
+      JRaftInternals.setLeaderHeardAt(
+          senior, Utils.monotonicMs() - senior.getOptions().getElectionTimeoutMs());
+      cluster.set(restarted, options -> options.withElectionTimeout(Duration.ofSeconds(1)));
+
+      cluster.open(restarted);
+
+      assertEquals(older.node(), cluster.leaderNode());
+    } finally {
+      connections.forEach(FakeLeader::close);
+    }
+  }
+
+  /** A real leader that closes names its successor. So a fake one takes over first. */
+  private List<FakeLeader> replaceLeader() throws Exception {
     var connections = new ArrayList<FakeLeader>();
     for (Member follower : cluster.plan().members().subList(1, 3)) {
       connections.add(connect(follower, 1_000));
@@ -59,16 +102,7 @@ class EarlyElectionTest {
     for (FakeLeader connection : connections) {
       assertTrue(connection.probeWithin(30_000).getSuccess());
     }
-
-    connections.get(0).close();
-    RaftReplica alone = cluster.replica(cluster.plan().members().get(1).node());
-    Awaitility.await("the follower drops its leader before its election timeout")
-        .atMost(Duration.ofSeconds(30))
-        .until(() -> alone.leadership().leaderNode().isEmpty());
-    assertTrue(connections.get(1).probeWithin(30_000).getSuccess(), "one follower ends no term");
-    connections.get(1).close();
-
-    assertTrue(cluster.leader().leadership().term() > 1_000);
+    return connections;
   }
 
   private FakeLeader connect(Member follower, long term) throws Exception {

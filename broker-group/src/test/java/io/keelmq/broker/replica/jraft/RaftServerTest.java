@@ -64,6 +64,7 @@ class RaftServerTest {
         () -> Published.NONE,
         reader -> false,
         new PreVotes(System::nanoTime),
+        preVote -> false,
         TailDoubt.none(),
         peer -> {},
         peer -> Optional.empty(),

@@ -48,6 +48,7 @@ class RaftTlsTest {
           () -> Published.NONE,
           reader -> false,
           new PreVotes(System::nanoTime),
+          preVote -> false,
           TailDoubt.none(),
           peer -> {},
           peer -> Optional.of("n2").filter(node -> peer.equals(N2)),

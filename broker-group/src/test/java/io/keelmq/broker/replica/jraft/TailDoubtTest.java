@@ -58,11 +58,11 @@ class TailDoubtTest {
   @Test
   void waitsForAVoterThatALostEntryHasAdded() throws IOException {
     var changed = Set.of("self", "a", "new");
-    byte[] sent = RequestNotes.withVoters(report("a", 12), changed).toByteArray();
+    byte[] sent = RequestNotes.withCandidateState(report("a", 12), changed, 0).toByteArray();
 
     assertFalse(allows(report("b", 10)));
     assertFalse(allows(RequestVoteRequest.parseFrom(sent)));
-    assertTrue(allows(RequestNotes.withVoters(report("new", 13), changed)));
+    assertTrue(allows(RequestNotes.withCandidateState(report("new", 13), changed, 0)));
   }
 
   @Test
