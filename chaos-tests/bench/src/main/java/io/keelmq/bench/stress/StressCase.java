@@ -16,7 +16,7 @@ enum StressCase {
   REMOTING("3,000 Remoting producers that send 100 kB and wait for the response"),
   SDKS("3,000 producers of gRPC SDKs that do the same"),
   REMOTING_ASYNC("3,000 Remoting producers that send 40 messages of 1 KiB at a time"),
-  SDKS_ASYNC("100 producers of gRPC SDKs that send 100 messages of 3 KiB at a time"),
+  SDKS_ASYNC("1,000 producers of gRPC SDKs that send 30 messages of 3 KiB at a time"),
   READERS("200 readers that stop reading while their topic grows"),
   FOLLOWER("a follower that is stopped during the load and then catches up"),
   POLLERS("1,000 consumers that poll a topic with few messages"),
@@ -64,7 +64,7 @@ enum StressCase {
       case SDKS -> List.of(new UnaryCallers(stage, 3_000, 1, 100_000, Protocol.GRPC_SDK));
       case REMOTING_ASYNC ->
           List.of(new UnaryCallers(stage, 3_000, 40, 1 << 10, Protocol.REMOTING));
-      case SDKS_ASYNC -> List.of(new UnaryCallers(stage, 100, 100, 3 << 10, Protocol.GRPC_SDK));
+      case SDKS_ASYNC -> List.of(new UnaryCallers(stage, 1_000, 30, 3 << 10, Protocol.GRPC_SDK));
       case READERS ->
           List.of(
               new SendLoad(stage, "stalled", 1, 16, 64 << 10),

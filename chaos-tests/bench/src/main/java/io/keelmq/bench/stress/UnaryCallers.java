@@ -8,8 +8,6 @@ import io.keelmq.local.Seed;
 import io.keelmq.local.Waiting;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.Semaphore;
 
 /**
  * Callers at the leader that send one message per call, each with its own connection. A refused
@@ -35,8 +33,6 @@ final class UnaryCallers implements Load {
   private final List<Protocol> protocols;
   private final List<Thread> threads = new ArrayList<>();
   private final List<Sender> senders = new ArrayList<>();
-  private final CompletableFuture<Void> started = new CompletableFuture<>();
-  private final Semaphore connected = new Semaphore(0);
   private volatile boolean ending;
 
   /**
@@ -67,14 +63,11 @@ final class UnaryCallers implements Load {
       senders.add(sender);
       threads.add(Daemons.thread(() -> run(sender, client), client));
     }
-    // Under full load, two cores cannot greet thousands of connections within the broker's limit.
-    threads.forEach(Thread::start);
-    connected.acquireUninterruptibly(callers);
   }
 
   @Override
   public void start() {
-    started.complete(null);
+    threads.forEach(Thread::start);
   }
 
   @Override
@@ -85,12 +78,6 @@ final class UnaryCallers implements Load {
   }
 
   private void run(Sender sender, String client) {
-    try {
-      sender.send(TOPIC, List.of(client), body.substring(0, 1), new Tally());
-    } finally {
-      connected.release();
-    }
-    started.join();
     long number = 0;
     List<String> failed = List.of();
     while (!ending) {
