@@ -90,13 +90,7 @@ public final class MemberChange {
       switch (kind) {
         case ADD, PROMOTE -> addMember(limit);
         case REMOVE -> take(limit);
-        case REPLACE ->
-            new LocalReplacement(cluster, admin)
-                .run(
-                    leaving.orElseThrow(),
-                    limit,
-                    node -> coming = Optional.of(node),
-                    progress -> {});
+        case REPLACE -> replace(limit);
       }
       return Optional.empty();
     } catch (KeelException | ClusterFailure e) {
@@ -154,6 +148,15 @@ public final class MemberChange {
         });
     if (cluster.brokers().contains(node)) {
       cluster.removeNode(node, GRACEFUL);
+    }
+  }
+
+  private void replace(Duration limit) {
+    Node old = leaving.orElseThrow();
+    // A command that has completed the replacement has deleted the old broker.
+    if (cluster.brokers().contains(old)) {
+      new LocalReplacement(cluster, admin)
+          .run(old, limit, node -> coming = Optional.of(node), progress -> {});
     }
   }
 
