@@ -213,6 +213,7 @@ final class Offsets {
           && session.watch.get().makesNeedless(offset)) {
         return CompletableFuture.completedFuture(Answer.OK);
       }
+      session.showsCommit(offset);
       CompletableFuture<Void> checked =
           session.isNew()
               ? arrive(connection, session)

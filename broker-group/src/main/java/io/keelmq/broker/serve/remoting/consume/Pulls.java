@@ -197,6 +197,9 @@ final class Pulls {
     if (!open.allows(1)) {
       throw new RemotingException(ResponseCode.BUSY, open.refusal().message());
     }
+    if (query.reader() == Reader.MEMBER) {
+      session.showsCommit(commitOffset);
+    }
     CompletableFuture<Boolean> isFallback =
         Offsets.inOrder(
             connection,

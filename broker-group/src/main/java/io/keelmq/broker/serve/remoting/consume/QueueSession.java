@@ -70,6 +70,11 @@ final class QueueSession {
   private boolean conflicted;
   private boolean pulls;
   private boolean isOfEarlierTopic;
+  private boolean hasShownCommit;
+
+  /** Whether a position from before the client's first commit above 0 was untouched. */
+  private boolean wasUntouched;
+
   private Map<Integer, Long> notifiedEpochs = Map.of();
   private long notifiedNanos;
 
@@ -89,6 +94,8 @@ final class QueueSession {
   void take(ChainPosition found) {
     origin = Optional.empty();
     isOfEarlierTopic = false;
+    hasShownCommit = false;
+    wasUntouched = false;
     begin(found.epochs());
     goOnIn(found);
   }
@@ -121,6 +128,27 @@ final class QueueSession {
 
   void forgetPosition() {
     position = Optional.empty();
+  }
+
+  /**
+   * A request carries a commit. An untouched position from before the first one above 0 must be
+   * read again, because the client may have consumed on another connection since then.
+   */
+  void showsCommit(long offset) {
+    if (offset <= 0 || hasShownCommit) {
+      return;
+    }
+    hasShownCommit = true;
+    if (source.isBroughtAlong(Optional.empty())
+        && position.filter(ChainPosition::isUntouched).isPresent()) {
+      wasUntouched = true;
+      forgetPosition();
+    }
+  }
+
+  /** Whether the group is untouched in the queue, apart from a commit of 0 during this session. */
+  boolean findsUntouched(ChainPosition found) {
+    return found.isUntouched() || (wasUntouched && found.committed().equals(OptionalLong.of(0)));
   }
 
   /** Whether the leaders must be asked what has happened before this connection. */

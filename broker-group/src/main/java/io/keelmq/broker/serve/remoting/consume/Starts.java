@@ -40,7 +40,7 @@ record Starts(
     if (position.isResetFrom(offset, isPush || commits)
         || (commits && position.isResetFrom(commit, true))) {
       session.missedReset();
-    } else if (commits && position.isUntouched()) {
+    } else if (commits && session.findsUntouched(position)) {
       session.readEarlierTopic();
     } else if (position.committed().isEmpty() && position.awaitsPull()) {
       session.source.choseElsewhere(offset);

@@ -454,6 +454,41 @@ class IdleConsumersTest {
     assertEquals(1, committed());
   }
 
+  @ParameterizedTest
+  @CsvSource({"false,false", "false,true", "true,false", "true,true"})
+  void anOffsetOfAnEarlierTopicSkipsNothing(boolean commitsZero, boolean commitsFirst)
+      throws Exception {
+    connectToNewTopicWithTwoMessages();
+
+    if (commitsZero) {
+      commitAt(0);
+    }
+    if (commitsFirst) {
+      commitAt(1);
+    }
+
+    assertEquals(0, next(pullAt(1)));
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aFirstOffsetFromAnotherConnectionIsNotOfAnEarlierTopic(boolean commitsFirst)
+      throws Exception {
+    connectToNewTopicWithTwoMessages();
+    RemotingSocket first = socket;
+    commitAt(0);
+    connect(false);
+    pullAt(0);
+    commitAt(1);
+    socket = first;
+
+    if (commitsFirst) {
+      commitAt(1);
+    }
+
+    assertEquals(2, next(pullAt(1)));
+  }
+
   @Test
   void aLiteConsumerThatHasFallenBackElsewhereIsLedBack() throws Exception {
     Map<String, String> lite = pullWhileAnotherConnectionFindsNoOffset();
@@ -523,6 +558,14 @@ class IdleConsumersTest {
     assertAll(ResponseCode.SUCCESS, List.of(ask(RequestCode.GET_OFFSET, fields(0))));
     pullAt(0);
     send(0);
+  }
+
+  private void connectToNewTopicWithTwoMessages() throws Exception {
+    cluster.group.apply(new Command.DeleteTopic("t"));
+    cluster.createTopic("t", QUEUES);
+    send(0);
+    send(0);
+    connect(false);
   }
 
   private void skipTwoMessages() throws Exception {
