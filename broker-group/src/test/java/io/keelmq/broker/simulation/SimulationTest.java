@@ -86,7 +86,15 @@ class SimulationTest {
 
   @ParameterizedTest(name = "seed {0}")
   @MethodSource("manySeeds")
-  @ValueSource(longs = {568668159766L, 40140191520L, 40140193213L, 40140193429L, 383019510663L})
+  @ValueSource(
+      longs = {
+        568668159766L,
+        40140191520L,
+        40140193213L,
+        40140193429L,
+        383019510663L,
+        829080160083L
+      })
   void remotingConsumersMissNothing(long seed) {
     Runs.pass(Scenario.remoting(), seed, "remotingConsumersMissNothing");
   }
@@ -100,7 +108,7 @@ class SimulationTest {
   /** Starting at the first message would miss nothing either. */
   @ParameterizedTest(name = "seed {0}")
   @MethodSource("fewSeeds")
-  @ValueSource(longs = 520405695728L)
+  @ValueSource(longs = {520405695728L, 829080159755L})
   void remotingConsumersStartOnce(long seed) {
     Runs.pass(
         Scenario.remoting()

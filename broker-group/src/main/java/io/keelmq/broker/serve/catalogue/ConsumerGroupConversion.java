@@ -107,15 +107,32 @@ public record ConsumerGroupConversion(ServerContext first) {
             .setOrigin(origin)
             .build();
     List<String> others = groups.stream().filter(group -> !group.equals(first.group())).toList();
+    Runnable repeat = () -> repeat(request, done);
+    change(others, request, () -> change(List.of(first.group()), request, repeat, done), done);
+  }
+
+  /**
+   * A broker group that has got a topic meanwhile may have inherited the old kind from another one.
+   * So all change once more, under a second random id. The list is read again, because a broker
+   * group that was added before the first one changed has copied the old kind.
+   */
+  private void repeat(ConvertRequest request, Consumer<Answer<ConsumerGroup>> done) {
+    ConsumerGroup wanted = request.getConsumerGroup();
     ConsumerGroup converted =
         ReplyMapper.group(wanted.getConsumerGroup(), ReplyMapper.settings(wanted));
     Runnable finish = () -> done.accept(new Answer.Final<>(converted));
-    // A group that has got a topic meanwhile may have inherited the old kind from another one. So
-    // all
-    // change once more, under a second random id.
+    Origin origin = request.getOrigin();
     var again = request.toBuilder().setOrigin(origin.toBuilder().setId(~origin.getId())).build();
-    Runnable repeat = others.isEmpty() ? finish : () -> change(groups, again, finish, done);
-    change(others, request, () -> change(List.of(first.group()), request, repeat, done), done);
+    first.atReadPoint(
+        () -> {
+          List<String> groups = FollowingBrokerGroups.all(first);
+          if (groups.equals(List.of(first.group()))) {
+            finish.run();
+          } else {
+            change(groups, again, finish, done);
+          }
+        },
+        why -> done.accept(new Answer.Unclear<>(why.message())));
   }
 
   private void change(
