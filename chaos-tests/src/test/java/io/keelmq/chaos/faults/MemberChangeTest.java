@@ -10,8 +10,11 @@ import io.keelmq.local.ScratchCluster;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+@Tag("chaos")
+@Tag("system")
 class MemberChangeTest {
 
   @Test
