@@ -194,6 +194,10 @@ final class Offsets {
         || commit.language().equals("GO");
   }
 
+  private boolean isPush(Connection connection, QueueSession session) {
+    return members.member(connection, session.at.group()).filter(Member::isPush).isPresent();
+  }
+
   private boolean mayBePush(Connection connection, QueueSession session) {
     return members
         .member(connection, session.at.group())
@@ -271,18 +275,26 @@ final class Offsets {
 
   private CompletableFuture<Answer> setOneway(Request request, QueueSession session, long offset) {
     Connection connection = request.connection();
-    if (session.source.isBroughtAlong(Sessions.of(connection).lookupBefore(session.at, offset))
-        && session
-            .position()
-            .filter(position -> position.isResetFrom(offset, mayBePush(connection, session)))
-            .isPresent()) {
+    boolean isBroughtAlong =
+        session.source.isBroughtAlong(Sessions.of(connection).lookupBefore(session.at, offset));
+    Optional<ChainPosition> onArrival = session.position().filter(found -> isBroughtAlong);
+    if (onArrival
+        .filter(it -> it.isResetFrom(offset, mayBePush(connection, session)))
+        .isPresent()) {
       session.missedReset();
-      if (members.member(connection, session.at.group()).filter(Member::isPush).isEmpty()) {
+      if (!isPush(connection, session)) {
         // The next commit asks again, because a client that only commits is never moved by a pull.
         session.forgetPosition();
       }
       request.ignored(Cause.COMMIT_IGNORED, WAS_RESET);
       return CompletableFuture.completedFuture(Answer.OK);
+    }
+    // Its next pull moves a push consumer. Any other may be a program that only sets offsets.
+    if (onArrival
+            .filter(it -> session.findsUntouched(it) && offset > it.committed().orElse(0))
+            .isPresent()
+        && isPush(connection, session)) {
+      return CompletableFuture.failedFuture(notInQueue(offset));
     }
     return commitInEachLink(
             session,

@@ -300,10 +300,10 @@ final class Pull {
       session.conflicted();
       throw Failures.conflict(at.group());
     }
-    if (found.getExists() && readsAnotherTopic(found)) {
-      long first = firstOffset(found);
-      session.moved(Map.of(), first);
-      answer(ResponseCode.OFFSET_OUT_OF_RANGE, "the topic was created again", found, first);
+    long safe = Math.max(firstOffset(found), session.safeOffset());
+    if (found.getExists() && readsAnotherTopic(found) && query.offset() > safe) {
+      session.moved(Map.of(), safe);
+      answer(ResponseCode.OFFSET_OUT_OF_RANGE, "the topic was created again", found, safe);
     } else if (query.offset() < 0 && found.hasProgress()) {
       resume(found);
     } else if (progress.getPaused()) {
@@ -327,7 +327,7 @@ final class Pull {
     }
   }
 
-  /** Whether the offset stems from an earlier topic of this name, and would skip messages. */
+  /** Whether the offset stems from an earlier topic of this name. */
   private boolean readsAnotherTopic(FetchResponse found) {
     var origin = new QueueSession.Origin(link.queue(), home().group(), found.getTopicId());
     QueueSession.Origin before = session.origin().orElse(origin);
@@ -339,7 +339,7 @@ final class Pull {
                 && before.topicId() < origin.topicId());
     session.read(origin);
     session.reaches(endOffset(found));
-    return isAnother && query.offset() > firstOffset(found);
+    return isAnother;
   }
 
   /**

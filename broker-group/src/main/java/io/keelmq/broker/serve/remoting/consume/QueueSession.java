@@ -146,9 +146,9 @@ final class QueueSession {
     }
   }
 
-  /** Whether the group is untouched in the queue, apart from a commit of 0 during this session. */
+  /** Whether the group is untouched in the queue, or was so when the client came here. */
   boolean findsUntouched(ChainPosition found) {
-    return found.isUntouched() || (wasUntouched && found.committed().equals(OptionalLong.of(0)));
+    return found.isUntouched() || wasUntouched;
   }
 
   /** Whether the leaders must be asked what has happened before this connection. */
@@ -179,6 +179,7 @@ final class QueueSession {
       origin = Optional.of(from);
     }
     isOfEarlierTopic = false;
+    wasUntouched = false;
   }
 
   void reaches(long offset) {
@@ -294,13 +295,18 @@ final class QueueSession {
     source.answered(nextOffset);
   }
 
-  /** The client has an offset of its group, although the group has never been in this topic. */
+  /** The client has an offset of its group, although it {@link #findsUntouched} the queue. */
   void readEarlierTopic() {
     isOfEarlierTopic = true;
   }
 
   boolean isOfEarlierTopic() {
     return isOfEarlierTopic;
+  }
+
+  /** Up to here, an offset of an earlier topic skips only what the group has consumed. */
+  long safeOffset() {
+    return isOfEarlierTopic ? position.map(it -> it.committed().orElse(0)).orElse(0L) : 0;
   }
 
   boolean pulls() {

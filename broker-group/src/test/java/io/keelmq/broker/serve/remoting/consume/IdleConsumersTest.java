@@ -470,23 +470,60 @@ class IdleConsumersTest {
     assertEquals(0, next(pullAt(1)));
   }
 
+  @Test
+  void theNextOwnerDoesNotStartAtTheOffsetOfAnEarlierTopic() throws Exception {
+    connectToNewTopicWithTwoMessages();
+    socket.heartbeat("g");
+
+    commitAt(1);
+
+    connect(false);
+    assertEquals("0", ask(RequestCode.GET_OFFSET, fields(0)).fields().get("offset"));
+  }
+
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
   void aFirstOffsetFromAnotherConnectionIsNotOfAnEarlierTopic(boolean commitsFirst)
       throws Exception {
     connectToNewTopicWithTwoMessages();
-    RemotingSocket first = socket;
-    commitAt(0);
-    connect(false);
-    pullAt(0);
-    commitAt(1);
-    socket = first;
+    commitZeroHereAndOneElsewhere();
 
     if (commitsFirst) {
       commitAt(1);
     }
 
     assertEquals(2, next(pullAt(1)));
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void anOffsetOfAnEarlierTopicSkipsNothingAfterTheCommitOfAnotherMember(boolean commitsFirst)
+      throws Exception {
+    connectToNewTopicWithTwoMessages();
+    send(0);
+    socket.heartbeat("g");
+    commitZeroHereAndOneElsewhere();
+
+    if (commitsFirst) {
+      commitAt(2);
+    }
+    Answer moved = pullAt(2);
+    cluster.advance(Duration.ofSeconds(2));
+
+    assertAll(ResponseCode.OFFSET_OUT_OF_RANGE, List.of(moved));
+    assertEquals(1, next(moved));
+    assertEquals(1, committed());
+  }
+
+  @Test
+  void onlyTheFirstReturnToAConnectionIsTakenForAnEarlierTopic() throws Exception {
+    connectToNewTopicWithTwoMessages();
+    commitZeroHereAndOneElsewhere();
+    pullAt(1);
+    send(0);
+    send(0);
+
+    assertEquals(4, next(pullAt(3)));
   }
 
   @Test
@@ -566,6 +603,15 @@ class IdleConsumersTest {
     send(0);
     send(0);
     connect(false);
+  }
+
+  private void commitZeroHereAndOneElsewhere() {
+    RemotingSocket first = socket;
+    commitAt(0);
+    connect(false);
+    pullAt(0);
+    commitAt(1);
+    socket = first;
   }
 
   private void skipTwoMessages() throws Exception {
