@@ -69,8 +69,6 @@ public final class ClientLimits {
   public final Limit readers;
   public final Limit sends;
 
-  final OpenSends openSends;
-
   private final long heapBytes;
 
   public ClientLimits(MemoryBudget memory) {
@@ -87,7 +85,6 @@ public final class ClientLimits {
     consumers = new Limit("Consume streams", scaled(20_000));
     readers = new Limit("Read streams", scaled(20_000));
     sends = new Limit("open gRPC sends", scaled(10_000));
-    openSends = new OpenSends(sends);
   }
 
   /** The size of a bound that has to grow with these limits. */

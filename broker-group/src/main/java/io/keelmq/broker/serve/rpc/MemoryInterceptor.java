@@ -31,14 +31,15 @@ record MemoryInterceptor(ServerContext context) implements ServerInterceptor {
     if (!OpenSends.isSend(call.getMethodDescriptor())) {
       return startGated(call, headers, next);
     }
-    ClientLimits limits = context.port().clientLimits();
-    if (!limits.openSends.allows(call, headers)) {
-      refuse(call, limits.sends.refusal());
+    OpenSends sends = context.port().openSends();
+    Optional<RpcError> refusal = sends.arrived(call, headers);
+    if (refusal.isPresent()) {
+      refuse(call, refusal.get());
       // The answer is only queued, and a reset by the gate would overtake it.
       GatedCall.current().ifPresent(gated -> gated.onRefusal(() -> {}));
       return new ServerCall.Listener<>() {};
     }
-    return limits.openSends.count(call, startGated(call, headers, next));
+    return sends.count(call, startGated(call, headers, next));
   }
 
   private <Q, R> ServerCall.Listener<Q> startGated(

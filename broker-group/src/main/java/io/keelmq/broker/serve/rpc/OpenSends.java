@@ -5,17 +5,22 @@ import io.grpc.Grpc;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.ServerCall;
+import io.keelmq.edge.connections.ReadTurns;
+import io.keelmq.edge.memory.GatedCall;
 import io.keelmq.edge.memory.RequestGate;
+import io.keelmq.v1.Code;
 import io.keelmq.v1.StreamsGrpc;
 import java.net.SocketAddress;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.LongSupplier;
 
 /**
  * Bounds the single gRPC sends that wait for their response. The {@link RequestGate} lets small
- * requests pass, and asynchronous producers can open thousands each. Thread-safe.
+ * requests pass, and asynchronous producers can open thousands each. Their connections also take
+ * {@linkplain ReadTurns turns}. Thread-safe.
  */
 final class OpenSends {
 
@@ -30,25 +35,38 @@ final class OpenSends {
           StreamsGrpc.getSendMethod().getFullMethodName(),
           "apache.rocketmq.v2.MessagingService/SendMessage");
 
+  private static final RpcError OVERLOADED =
+      new RpcError(
+          Code.TOO_MANY_REQUESTS,
+          "this broker gets more sends than its processors can serve: slow down, or use another broker");
+
   private final ClientLimits.Limit limit;
+  private final ReadTurns turns;
 
   /** Has a connection only while it has open sends. */
   private final Map<Optional<SocketAddress>, Integer> byConnection = new ConcurrentHashMap<>();
 
-  OpenSends(ClientLimits.Limit limit) {
+  OpenSends(ClientLimits.Limit limit, LongSupplier nanos) {
     this.limit = limit;
+    this.turns = new ReadTurns(nanos);
   }
 
   static boolean isSend(MethodDescriptor<?, ?> method) {
     return METHODS.contains(method.getFullMethodName());
   }
 
-  boolean allows(ServerCall<?, ?> call, Metadata headers) {
+  /** Returns why a new send must be refused, if it must. Call this once for each send. */
+  Optional<RpcError> arrived(ServerCall<?, ?> call, Metadata headers) {
     // Another broker's connection carries the sends of quiet clients too.
     boolean isBusy =
         byConnection.getOrDefault(connectionOf(call), 0) >= BUSY_SENDS
             && !LeaderForwarder.isFromBroker(headers);
-    return limit.used() < (isBusy ? limit.most() * BUSY_PERCENT / 100 : limit.most());
+    if (isBusy && !GatedCall.current().map(gated -> turns.count(gated.channel())).orElse(true)) {
+      return Optional.of(OVERLOADED);
+    }
+    return limit.used() < (isBusy ? limit.most() * BUSY_PERCENT / 100 : limit.most())
+        ? Optional.empty()
+        : Optional.of(limit.refusal());
   }
 
   /** Counts a send until its call ends, which gRPC tells the returned listener exactly once. */

@@ -54,6 +54,7 @@ public final class PortContext {
   private final Incidents incidents;
   private final QuietSenders quietSenders;
   private final ClientLimits clientLimits;
+  private final OpenSends openSends;
   private final RecentTraffic recentTraffic;
   private final Map<String, OptionalLong> deadBrokersSince = new ConcurrentHashMap<>();
   private final Set<Runnable> expiries = ConcurrentHashMap.newKeySet();
@@ -77,6 +78,7 @@ public final class PortContext {
     this.hostNames = new HostNames(scheduler);
     this.incidents = new Incidents(nanoClock);
     this.quietSenders = new QuietSenders(nanoClock);
+    this.openSends = new OpenSends(clientLimits.sends, nanoClock);
     this.batches = new InFlightBytes(memory.share(MemoryUse.BATCHES), new LongAdder());
     this.deliveries = new InFlightBytes(memory.share(MemoryUse.DELIVERIES), new LongAdder());
     this.unread =
@@ -185,6 +187,10 @@ public final class PortContext {
 
   public ClientLimits clientLimits() {
     return clientLimits;
+  }
+
+  OpenSends openSends() {
+    return openSends;
   }
 
   /**
