@@ -170,9 +170,16 @@ final class SendCall implements LeaderCall.AtLeader<SendResponse> {
 
   private static LeaderCall.Answer<SendResponse> toRepeat(ErrorDetail error) {
     String why = "another broker group may have a copy: " + error.getMessage();
-    return StatusDetails.isUnknownOutcome(error.getCode())
-        ? new LeaderCall.Answer.Unclear<>(why)
-        : new LeaderCall.Answer.NotDone<>(new RpcError(error.getCode(), why));
+    if (StatusDetails.isUnknownOutcome(error.getCode())) {
+      return new LeaderCall.Answer.Unclear<>(why);
+    }
+    // That group has not copied the topic yet, or this one will soon learn of its deletion.
+    return new LeaderCall.Answer.NotDone<>(
+        error.getCode() == Code.TOPIC_NOT_FOUND
+            ? new RpcError(
+                Code.QUEUE_MOVED,
+                "another broker group of the topic does not know it yet: send the message again")
+            : new RpcError(error.getCode(), why));
   }
 
   /**

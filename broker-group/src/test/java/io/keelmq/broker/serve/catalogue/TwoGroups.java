@@ -116,7 +116,7 @@ public final class TwoGroups implements AutoCloseable {
   }
 
   /** Returns the text of the refusal. */
-  static String refused(Code expected, Executable call) {
+  public static String refused(Code expected, Executable call) {
     ErrorDetail error =
         StatusDetails.fromThrowable(assertThrows(StatusRuntimeException.class, call));
     assertEquals(expected, error.getCode(), error.getMessage());

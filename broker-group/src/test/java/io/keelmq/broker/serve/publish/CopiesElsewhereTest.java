@@ -4,14 +4,20 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 
 import io.keelmq.broker.serve.catalogue.TwoGroups;
+import io.keelmq.broker.state.model.Command;
+import io.keelmq.broker.state.model.Spread;
+import io.keelmq.broker.state.model.TopicType;
+import io.keelmq.route.TopicLayout;
 import io.keelmq.v1.AlterTopicRequest;
 import io.keelmq.v1.BatchSendsGrpc;
+import io.keelmq.v1.Code;
 import io.keelmq.v1.Message;
 import io.keelmq.v1.SendRequest;
 import io.keelmq.v1.SendResponse;
 import io.keelmq.v1.StreamsGrpc;
 import java.io.IOException;
 import java.util.List;
+import java.util.OptionalLong;
 import java.util.function.IntFunction;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterAll;
@@ -87,6 +93,29 @@ class CopiesElsewhereTest {
     assertEquals(
         List.of("0@0", "1@0", "0@1"),
         List.of(place(response), place(response.getLater(0)), place(response.getLater(1))));
+  }
+
+  @Test
+  void aSendCanBeRepeatedUntilTheGroupThatItAsksKnowsTheTopic() {
+    // Without read points, the second group cannot copy the catalogue.
+    groups.first.pauseReadPoints(true);
+    var inBoth = new Spread(0, List.of("g0", "g1"), List.of(0, 1), List.of(0, 1), 0);
+    groups.first.apply(
+        new Command.PlaceTopic("new", TopicType.NORMAL, 0, 0, inBoth, OptionalLong.of(0)));
+    int id =
+        IntStream.range(0, MESSAGES)
+            .filter(each -> TopicLayout.headFor("m" + each, 2) == 1)
+            .findFirst()
+            .orElseThrow();
+    SendRequest send = byContent("new", id, 0).build();
+
+    try {
+      TwoGroups.refused(Code.QUEUE_MOVED, () -> groups.cluster.streams(2).send(send));
+    } finally {
+      groups.first.pauseReadPoints(false);
+    }
+
+    assertEquals("0@0", place(groups.cluster.streams(2).send(send)));
   }
 
   private static void grow(String topic, int queues) {
