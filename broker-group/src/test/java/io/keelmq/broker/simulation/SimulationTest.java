@@ -47,6 +47,7 @@ class SimulationTest {
 
   @ParameterizedTest(name = "seed {0}")
   @MethodSource("fewSeeds")
+  @ValueSource(longs = 780717221183L)
   void keepsLeasesWhileLeadersChange(long seed) {
     Runs.pass(Scenario.leaderChanges(), seed, "keepsLeasesWhileLeadersChange");
   }
@@ -64,7 +65,7 @@ class SimulationTest {
 
   @ParameterizedTest(name = "seed {0}")
   @MethodSource("growthSeeds")
-  @ValueSource(longs = {568668159786L, 1026318795792L, 1026318795954L})
+  @ValueSource(longs = {568668159786L, 1026318795792L, 1026318795954L, 780717221212L})
   void storesASendOnceWhileItsTopicGrows(long seed) {
     Runs.pass(
         Scenario.everything().with(Scenario.Habit.ANY_QUEUE_WHILE_GROWING),

@@ -1,5 +1,6 @@
 package io.keelmq.broker.serve.consume;
 
+import io.keelmq.broker.state.model.OffsetSet;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -19,7 +20,11 @@ final class ConsumerChanges {
    * @param over nothing of the lease is left
    */
   record LeaseChange(
-      LeaseKey lease, int decided, List<LeaseKey> divided, long extendedMillis, boolean over) {}
+      LeaseKey lease,
+      OffsetSet decided,
+      List<LeaseKey> divided,
+      long extendedMillis,
+      boolean over) {}
 
   /**
    * @param credit messages

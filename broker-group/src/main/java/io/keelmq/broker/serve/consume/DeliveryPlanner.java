@@ -9,6 +9,7 @@ import io.keelmq.broker.serve.rpc.ServerContext;
 import io.keelmq.broker.serve.rpc.Traffic;
 import io.keelmq.broker.state.model.ConsumerGroupSettings;
 import io.keelmq.broker.state.model.ConsumptionKind;
+import io.keelmq.broker.state.model.OffsetSet;
 import io.keelmq.broker.state.model.StateRecords;
 import io.keelmq.broker.state.model.Topic;
 import io.keelmq.v1.Code;
@@ -213,9 +214,9 @@ final class DeliveryPlanner {
   }
 
   /** Messages that were polled are settled. */
-  void settled(LeaseKey lease, int messages) {
+  void settled(LeaseKey lease, OffsetSet offsets) {
     // Clients settle one message at a time, and this matters only for the next check of the lease.
-    mail.add(() -> polled.settled(lease, messages));
+    mail.add(() -> polled.settled(lease, offsets));
   }
 
   /** A client that polls is gone. */

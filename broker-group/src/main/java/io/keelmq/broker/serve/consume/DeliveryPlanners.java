@@ -7,6 +7,7 @@ import io.keelmq.broker.serve.rpc.ServerContext;
 import io.keelmq.broker.state.machine.StateView;
 import io.keelmq.broker.state.model.ConsumptionKind;
 import io.keelmq.broker.state.model.Effect;
+import io.keelmq.broker.state.model.OffsetSet;
 import io.keelmq.broker.state.model.StateRecords;
 import io.keelmq.broker.state.model.Topic;
 import java.util.ArrayList;
@@ -167,10 +168,10 @@ public final class DeliveryPlanners {
   /**
    * Records that a client has settled messages of a polled lease.
    *
-   * @param messages {@link Integer#MAX_VALUE}: all of them
+   * @param offsets empty: all of them
    */
-  public void settled(long groupId, long topicId, LeaseKey lease, int messages) {
-    find(groupId, topicId).ifPresent(planner -> planner.settled(lease, messages));
+  public void settled(long groupId, long topicId, LeaseKey lease, OffsetSet offsets) {
+    find(groupId, topicId).ifPresent(planner -> planner.settled(lease, offsets));
   }
 
   /**

@@ -239,7 +239,7 @@ final class LeaseDeliveries {
     }
     to.unsentBytes += bytes;
     unsent.add(bytes);
-    clients.delivered(to, leased.lease(), messages);
+    clients.delivered(to, leased.lease(), found.offsets());
     to.finishing = to.isPoll();
     context.stats().deliveredMessages.add(messages);
     context.stats().deliveredBytes.add(bytes);

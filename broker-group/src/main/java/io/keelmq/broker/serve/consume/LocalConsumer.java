@@ -388,7 +388,7 @@ final class LocalConsumer implements ConsumeTarget, PlannedConsumer {
     var change =
         new ConsumerChanges.LeaseChange(
             lease,
-            extended && divided.isEmpty() ? 0 : part.messages(),
+            extended && divided.isEmpty() ? OffsetSet.EMPTY : offsets(settlement),
             extended ? divided : List.of(),
             extended ? settlement.getMillis() : 0,
             isOver);

@@ -1,5 +1,6 @@
 package io.keelmq.broker.serve.consume;
 
+import io.keelmq.broker.state.model.OffsetSet;
 import java.util.Collection;
 import java.util.Collections;
 import java.util.Comparator;
@@ -44,14 +45,14 @@ final class OwnedLeases {
 
     // Leases that are checked at the same time are distinguished by their number.
     private final long number;
-    private int messages;
+    private OffsetSet open;
     private long checkNanos;
 
     private Owned(
-        LeaseKey lease, Owner owner, int messages, long number, long nowNanos, long checkNanos) {
+        LeaseKey lease, Owner owner, OffsetSet open, long number, long nowNanos, long checkNanos) {
       this.lease = lease;
       this.owner = owner;
-      this.messages = messages;
+      this.open = open;
       this.number = number;
       this.sinceNanos = nowNanos;
       this.checkNanos = checkNanos;
@@ -82,9 +83,9 @@ final class OwnedLeases {
   }
 
   /** Adds a lease, or replaces what is known about it. */
-  Owned add(LeaseKey lease, Owner owner, int messages, long nowNanos, long checkNanos) {
+  Owned add(LeaseKey lease, Owner owner, OffsetSet open, long nowNanos, long checkNanos) {
     remove(lease);
-    var owned = new Owned(lease, owner, messages, ++added, nowNanos, checkNanos);
+    var owned = new Owned(lease, owner, open, ++added, nowNanos, checkNanos);
     leases.put(lease, owned);
     byOwner.computeIfAbsent(owner, same -> new LinkedHashSet<>()).add(lease);
     byCheck.add(owned);
@@ -121,10 +122,13 @@ final class OwnedLeases {
     }
   }
 
-  /** Subtracts messages that were settled. Removes the lease if none is left. */
-  void settled(Owned owned, int messages) {
-    owned.messages -= messages;
-    if (owned.messages <= 0) {
+  /**
+   * Subtracts messages that were settled, and removes the lease if none is left. They may be
+   * missing already: the state has a settlement before the planner hears of it.
+   */
+  void settled(Owned owned, OffsetSet offsets) {
+    owned.open = owned.open.minus(offsets);
+    if (owned.open.isEmpty()) {
       remove(owned.lease);
     }
   }

@@ -96,16 +96,16 @@ final class PlannerClients {
     long leftMillis = batch.deadlineMillis() - logMillis;
     // A batch without a client was returned and only waits for its next delivery.
     if (!batch.clientId().isEmpty() && batch.attemptId().isEmpty()) {
-      add(batch.clientId(), lease, batch.offsets().size(), leftMillis + EXPIRED_MILLIS);
+      add(batch.clientId(), lease, batch.offsets(), leftMillis + EXPIRED_MILLIS);
     } else if (!batch.clientId().isEmpty()) {
       polled.found(lease, batch, leftMillis);
     }
   }
 
-  private void add(String clientId, LeaseKey lease, int messages, long checkMillis) {
+  private void add(String clientId, LeaseKey lease, OffsetSet open, long checkMillis) {
     long now = context.now();
     leases.add(
-        lease, ofStream(clientId), messages, now, now + TimeUnit.MILLISECONDS.toNanos(checkMillis));
+        lease, ofStream(clientId), open, now, now + TimeUnit.MILLISECONDS.toNanos(checkMillis));
   }
 
   private static Owner ofStream(String clientId) {
@@ -168,8 +168,7 @@ final class PlannerClients {
     for (LeaseKey lease : held) {
       leased(lease, clientId)
           .ifPresentOrElse(
-              batch -> add(clientId, lease, batch.offsets().size(), nextMillis),
-              () -> lost.add(lease));
+              batch -> add(clientId, lease, batch.offsets(), nextMillis), () -> lost.add(lease));
     }
     for (LeaseKey lease : known) {
       if (!held.contains(lease) && leased(lease, clientId).isPresent()) {
@@ -190,11 +189,11 @@ final class PlannerClients {
     return stream.isPoll() || streams.get(stream.clientId()) == stream;
   }
 
-  void delivered(Attachment stream, LeaseKey lease, int messages) {
+  void delivered(Attachment stream, LeaseKey lease, OffsetSet offsets) {
     if (stream.isPoll()) {
-      polled.delivered(stream, lease, messages);
+      polled.delivered(stream, lease, offsets);
     } else {
-      add(stream.clientId(), lease, messages, checkMillis(stream));
+      add(stream.clientId(), lease, offsets, checkMillis(stream));
     }
   }
 
@@ -230,10 +229,7 @@ final class PlannerClients {
       long extendedNanos = context.now() + TimeUnit.MILLISECONDS.toNanos(extendedMillis);
       leases.checkAt(known.get(), Math.max(extendedNanos, known.get().checkNanos()));
     }
-    // The state may already have included the settlements of an earlier stream when the leases were
-    // counted for this one. A count that is too high costs a renewal; one that is too low loses the
-    // lease.
-    leases.settled(known.get(), isAttached(stream) ? change.decided() : 0);
+    leases.settled(known.get(), change.decided());
   }
 
   /**
@@ -246,7 +242,10 @@ final class PlannerClients {
     }
     streams.remove(clientId);
     // Leases that were still to be delivered again stay with the client until it is gone.
-    takeAgain(stream).forEach(lease -> add(clientId, lease, 1, checkMillis(stream)));
+    for (LeaseKey lease : takeAgain(stream)) {
+      leased(lease, clientId)
+          .ifPresent(batch -> add(clientId, lease, batch.offsets(), checkMillis(stream)));
+    }
     if (!leases.of(ofStream(clientId)).isEmpty()) {
       cuts.put(clientId, context.now() + TimeUnit.MILLISECONDS.toNanos(PollingClients.GONE_MILLIS));
     }

@@ -125,19 +125,14 @@ public final class PolledLeases {
     var owner = new Owner(batch.clientId(), batch.attemptId());
     boolean wasExtended = leftMillis <= EXTENDED_AT_MOST_MILLIS;
     long checkMillis = wasExtended ? 0 : HEARD_OF_MILLIS;
-    add(
-        lease,
-        owner,
-        batch.offsets().size(),
-        isKept(owner) ? checkMillis : leftMillis,
-        wasExtended);
+    add(lease, owner, batch.offsets(), isKept(owner) ? checkMillis : leftMillis, wasExtended);
   }
 
   /** Adds a lease that is delivered to a poll. */
-  void delivered(Attachment poll, LeaseKey lease, int messages) {
+  void delivered(Attachment poll, LeaseKey lease, OffsetSet offsets) {
     Owner owner = owner(poll);
     long checkMillis = isKept(owner) ? FIRST_CHECK_MILLIS : poll.invisibleMillis();
-    add(lease, owner, messages, checkMillis, !poll.isReportedLater()).deliveredBy = poll.copy;
+    add(lease, owner, offsets, checkMillis, !poll.isReportedLater()).deliveredBy = poll.copy;
   }
 
   /**
@@ -162,10 +157,11 @@ public final class PolledLeases {
     return new Owner(poll.clientId(), poll.attemptId());
   }
 
-  private Owned add(LeaseKey lease, Owner owner, int messages, long checkMillis, boolean reached) {
+  private Owned add(
+      LeaseKey lease, Owner owner, OffsetSet open, long checkMillis, boolean reached) {
     long now = context.now();
     Owned owned =
-        leases.add(lease, owner, messages, now, now + TimeUnit.MILLISECONDS.toNanos(checkMillis));
+        leases.add(lease, owner, open, now, now + TimeUnit.MILLISECONDS.toNanos(checkMillis));
     owned.reached = reached;
     return owned;
   }
@@ -193,14 +189,22 @@ public final class PolledLeases {
     leases.find(lease).ifPresent(owned -> owned.reached = false);
   }
 
-  /** The client has settled messages of a lease, or decides itself about their time. */
-  void settled(LeaseKey lease, int messages) {
+  /**
+   * The client has settled messages of a lease, or decides itself about their time.
+   *
+   * @param offsets empty: all of them
+   */
+  void settled(LeaseKey lease, OffsetSet offsets) {
+    if (offsets.isEmpty()) {
+      leases.remove(lease);
+      return;
+    }
     leases
         .find(lease)
         .ifPresent(
             owned -> {
               owned.reached = true;
-              leases.settled(owned, messages);
+              leases.settled(owned, offsets);
             });
   }
 

@@ -296,10 +296,10 @@ public record Settling<R>(
     return lost;
   }
 
-  /** How many messages of a lease the leader need not renew any more. */
-  private static int taken(ReceiptHandle handle, Reply.SettledPart settled) {
+  /** The messages of a lease that the leader need not renew any more; empty for all of them. */
+  private static OffsetSet taken(ReceiptHandle handle, Reply.SettledPart settled) {
     boolean whole = settled.lease().filter(handle.lease().id()::equals).isPresent();
-    return whole ? Integer.MAX_VALUE : settled.messages();
+    return whole ? OffsetSet.EMPTY : OffsetSet.of(handle.offset());
   }
 
   /** Collects the outcomes of the commands of one call. Guarded by its lock. */

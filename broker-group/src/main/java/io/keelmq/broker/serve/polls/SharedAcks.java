@@ -95,10 +95,10 @@ public final class SharedAcks {
                 lease.key().queue(),
                 lease.key().generation(),
                 List.of(settlement)),
-            outcome -> ended(lease, acks, offsets.size(), outcome));
+            outcome -> ended(lease, acks, offsets, outcome));
   }
 
-  private void ended(Lease lease, List<Ack> acks, int messages, ProposalOutcome outcome) {
+  private void ended(Lease lease, List<Ack> acks, OffsetSet offsets, ProposalOutcome outcome) {
     List<Ack> next;
     synchronized (this) {
       open -= acks.size();
@@ -111,13 +111,13 @@ public final class SharedAcks {
       propose(lease, next);
     }
     LeaderCall.Answer<Found> answer =
-        LeaderCall.answer(outcome, reply -> applied(lease, messages, reply));
+        LeaderCall.answer(outcome, reply -> applied(lease, offsets, reply));
     for (Ack ack : acks) {
       ack.done().accept(answer);
     }
   }
 
-  private LeaderCall.Answer<Found> applied(Lease lease, int messages, Reply reply) {
+  private LeaderCall.Answer<Found> applied(Lease lease, OffsetSet offsets, Reply reply) {
     if (!(reply instanceof Reply.Settled settled) || settled.parts().size() != 1) {
       return new LeaderCall.Answer.Refused<>(ReplyMapper.unexpected(reply));
     }
@@ -125,7 +125,7 @@ public final class SharedAcks {
     if (found == 0) {
       return new LeaderCall.Answer.Final<>(Found.NONE);
     }
-    planners.settled(lease.groupId(), lease.topicId(), lease.key(), found);
-    return new LeaderCall.Answer.Final<>(found == messages ? Found.ALL : Found.SOME);
+    planners.settled(lease.groupId(), lease.topicId(), lease.key(), offsets);
+    return new LeaderCall.Answer.Final<>(found == offsets.size() ? Found.ALL : Found.SOME);
   }
 }

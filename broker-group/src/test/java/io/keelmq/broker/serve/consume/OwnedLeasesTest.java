@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.keelmq.broker.serve.consume.OwnedLeases.Owned;
 import io.keelmq.broker.serve.consume.OwnedLeases.Owner;
 import io.keelmq.broker.state.model.LeaseId;
+import io.keelmq.broker.state.model.OffsetSet;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.OptionalLong;
@@ -22,17 +23,17 @@ class OwnedLeasesTest {
   }
 
   private Owned add(int number, int messages, long checkNanos) {
-    return leases.add(lease(number), OWNER, messages, 0, checkNanos);
+    return leases.add(lease(number), OWNER, OffsetSet.range(0, messages), 0, checkNanos);
   }
 
   @Test
   void hasALeaseUntilAllIsSettled() {
     Owned owned = add(1, 2, 0);
 
-    leases.settled(owned, 1);
+    leases.settled(owned, OffsetSet.of(0));
     assertEquals(List.of(lease(1)), leases.of(OWNER));
 
-    leases.settled(owned, 1);
+    leases.settled(owned, OffsetSet.of(1));
     assertEquals(List.of(), leases.of(OWNER));
     assertTrue(leases.find(lease(1)).isEmpty());
   }

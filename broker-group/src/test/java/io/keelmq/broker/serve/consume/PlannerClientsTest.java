@@ -18,9 +18,13 @@ import java.util.OptionalLong;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Goal: a client owns a lease as long as any of its messages may be unsettled. */
 class PlannerClientsTest {
+
+  private static final OffsetSet BOTH = OffsetSet.of(0, 1);
 
   private ApiCluster cluster;
   private PlannerClients clients;
@@ -40,7 +44,7 @@ class PlannerClientsTest {
     long group = cluster.group.state().consumerGroup("g").orElseThrow().id();
     long topic = cluster.group.state().topic("t").orElseThrow().id();
     int generation = cluster.group.state().cursor(group, topic, 0).orElseThrow().generation();
-    var both = new Command.Candidates(0, OffsetSet.of(0, 1));
+    var both = new Command.Candidates(0, BOTH);
     var leased =
         (Reply.Leased)
             cluster.group.apply(
@@ -76,8 +80,8 @@ class PlannerClientsTest {
     return Attachment.stream(null, new ConsumerChanges(), open);
   }
 
-  private static ConsumerChanges.LeaseChange decided(LeaseKey lease) {
-    return new ConsumerChanges.LeaseChange(lease, 1, List.of(), 0, false);
+  private ConsumerChanges.LeaseChange decided(long offset) {
+    return new ConsumerChanges.LeaseChange(lease, OffsetSet.of(offset), List.of(), 0, false);
   }
 
   /** Whether the client would lose a lease if it did not open another stream. */
@@ -96,9 +100,9 @@ class PlannerClientsTest {
   @Test
   void aPollThatIsCancelledLateLeavesTheLeaseToItsRepeat() {
     Attachment first = poll();
-    clients.delivered(first, lease, 2);
+    clients.delivered(first, lease, BOTH);
     Attachment repeat = poll();
-    clients.delivered(repeat, repeat.again.remove(), 2);
+    clients.delivered(repeat, repeat.again.remove(), BOTH);
 
     clients.undelivered(first, lease);
     assertTrue(clients.isIdle(), "nothing is released");
@@ -110,7 +114,7 @@ class PlannerClientsTest {
   @Test
   void aRepeatDoesNotDeliverALeaseThatItsFirstCopyIsReleasing() {
     Attachment first = poll();
-    clients.delivered(first, lease, 2);
+    clients.delivered(first, lease, BOTH);
     Attachment repeat = poll();
     assertTrue(clients.owed(repeat, lease).isPresent());
 
@@ -124,15 +128,38 @@ class PlannerClientsTest {
     Attachment stream = stream();
     assertEquals(Optional.of(List.of()), clients.attach(stream));
 
-    clients.changed(stream, decided(lease));
-    clients.changed(stream, decided(lease));
+    clients.changed(stream, decided(0));
+    clients.changed(stream, decided(1));
 
     assertFalse(ownsOneAfter(stream));
   }
 
-  /** One message was acknowledged on the previous stream, so the state reports one remaining. */
+  /** A stream's first settlement can be applied before the planner has attached the stream. */
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void doesNotCountTwiceWhatWasDecidedBeforeAStreamIsAttached(boolean onThisStream) {
+    acknowledgeFirstMessage();
+    Attachment stream = stream();
+    clients.attach(stream);
+
+    clients.changed(onThisStream ? stream : stream(), decided(0));
+
+    assertTrue(ownsOneAfter(stream));
+  }
+
   @Test
-  void doesNotCountTwiceWhatTheStreamBeforeHasDecided() {
+  void doesNotCountTwiceWhatWasDecidedBeforeAPollIsRepeated() {
+    acknowledgeFirstMessage();
+    clients.delivered(poll(), lease, OffsetSet.of(1));
+
+    polled.settled(lease, OffsetSet.of(0));
+    assertTrue(polled.has(lease));
+
+    polled.settled(lease, OffsetSet.of(1));
+    assertFalse(polled.has(lease));
+  }
+
+  private void acknowledgeFirstMessage() {
     cluster.group.apply(
         new Command.SettleLeases(
             "g",
@@ -140,11 +167,5 @@ class PlannerClientsTest {
             0,
             lease.generation(),
             List.of(new Command.Settlement(SettlementKind.ACK, lease.id(), OffsetSet.of(0), 0))));
-    Attachment stream = stream();
-    clients.attach(stream);
-
-    clients.changed(stream(), decided(lease));
-
-    assertTrue(ownsOneAfter(stream));
   }
 }
