@@ -71,10 +71,11 @@ public final class Processes {
     return builder;
   }
 
-  /** Kills the process and its descendants. */
+  /** Kills the process and its descendants. What they have written can still be read. */
   public static void kill(Process process) {
     process.descendants().forEach(ProcessHandle::destroyForcibly);
-    process.destroyForcibly();
+    // Process.destroyForcibly would also close the pipes.
+    process.toHandle().destroyForcibly();
   }
 
   /** The last lines of a file. */

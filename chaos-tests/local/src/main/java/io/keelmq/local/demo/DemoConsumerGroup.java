@@ -74,8 +74,9 @@ final class DemoConsumerGroup implements AutoCloseable {
    */
   void killFirst() {
     Member first = members.get(0);
+    // Process.destroyForcibly would also close the pipe, with the reports that are still in it.
+    first.process().toHandle().destroyForcibly();
     tally.killed(first.number());
-    first.process().destroyForcibly();
     awaitEnd(first);
   }
 
@@ -108,6 +109,12 @@ final class DemoConsumerGroup implements AutoCloseable {
                     member.number() + 1, member.process().exitValue(), logFile(member.number())));
       }
     }
+  }
+
+  /** Stops the consumers, and returns the tally with all their reports. */
+  DemoTally finish() {
+    close();
+    return tally;
   }
 
   /** Stops the consumers that are still running in an orderly way. */
@@ -162,7 +169,7 @@ final class DemoConsumerGroup implements AutoCloseable {
   private static void awaitEnd(Member member) {
     try {
       if (!member.process().waitFor(END_SECONDS, TimeUnit.SECONDS)) {
-        member.process().destroyForcibly();
+        member.process().toHandle().destroyForcibly();
       }
       member.listener().join(TimeUnit.SECONDS.toMillis(END_SECONDS));
     } catch (InterruptedException e) {

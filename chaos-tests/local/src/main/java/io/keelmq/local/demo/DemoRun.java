@@ -235,7 +235,7 @@ final class DemoRun {
         acks.longestPauseMillis(),
         restartSeconds,
         startSeconds,
-        DemoReport.Group.of(group.tally(), text.lines(), consumed));
+        DemoReport.Group.of(group.finish(), text.lines(), consumed));
   }
 
   private static void await(CompletableFuture<Void> work) {
