@@ -12,6 +12,7 @@ import org.apache.rocketmq.client.producer.SendResult;
 import org.apache.rocketmq.client.producer.SendStatus;
 import org.apache.rocketmq.client.producer.TransactionListener;
 import org.apache.rocketmq.client.producer.TransactionMQProducer;
+import org.apache.rocketmq.common.MQVersion;
 import org.apache.rocketmq.common.message.Message;
 import org.apache.rocketmq.common.message.MessageExt;
 import org.apache.rocketmq.common.message.MessageQueue;
@@ -41,6 +42,13 @@ final class Sending {
           Sending::errors,
           "mixed",
           Sending::withAnotherProtocol);
+
+  /**
+   * If two threads of client 4.5 open a connection at once, one can close it under the other's
+   * send. That happens with RocketMQ too.
+   */
+  private static final boolean MUST_CONNECT_ALONE =
+      MQVersion.CURRENT_VERSION <= MQVersion.Version.V4_5_2.ordinal();
 
   private Sending() {}
 
@@ -87,10 +95,17 @@ final class Sending {
               result.completeExceptionally(failure);
             }
           };
-      if (i == 19) {
+      if (i < 2) {
         // The end of the list has the second broker name, which few other sends reach.
+        boolean toEnd = i == 1;
         producer.send(
-            message, (queues, same, none) -> queues.get(queues.size() - 1), null, callback);
+            message,
+            (queues, same, none) -> queues.get(toEnd ? queues.size() - 1 : 0),
+            null,
+            callback);
+        if (MUST_CONNECT_ALONE) {
+          result.get(Scenario.WITHIN.toSeconds(), TimeUnit.SECONDS);
+        }
       } else {
         producer.send(message, callback);
       }
