@@ -26,6 +26,7 @@ import org.apache.rocketmq.client.exception.MQClientException;
 import org.apache.rocketmq.client.impl.MQClientManager;
 import org.apache.rocketmq.client.impl.factory.MQClientInstance;
 import org.apache.rocketmq.client.producer.DefaultMQProducer;
+import org.apache.rocketmq.client.producer.MessageQueueSelector;
 import org.apache.rocketmq.client.producer.SendResult;
 import org.apache.rocketmq.common.consumer.ConsumeFromWhere;
 import org.apache.rocketmq.common.message.Message;
@@ -255,14 +256,13 @@ record Scenario(String nameServers, String title, String name, Collection<Client
   }
 
   /** A negative key counts from the end of the producer's list of queues. */
+  static MessageQueueSelector byKey(int key) {
+    return (queues, same, none) -> queues.get(Math.floorMod(key, queues.size()));
+  }
+
   static SendResult sendByKey(DefaultMQProducer producer, Message message, int key)
       throws Exception {
-    return ordered(
-        () ->
-            producer.send(
-                message,
-                (queues, same, none) -> queues.get(Math.floorMod(key, queues.size())),
-                null));
+    return ordered(() -> producer.send(message, byKey(key), null));
   }
 
   /** The client does not repeat an ordered send during an election, so the application does. */

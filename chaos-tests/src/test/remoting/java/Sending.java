@@ -97,12 +97,7 @@ final class Sending {
           };
       if (i < 2) {
         // The end of the list has the second broker name, which few other sends reach.
-        boolean toEnd = i == 1;
-        producer.send(
-            message,
-            (queues, same, none) -> queues.get(toEnd ? queues.size() - 1 : 0),
-            null,
-            callback);
+        producer.send(message, Scenario.byKey(i == 0 ? 0 : -1), null, callback);
         if (MUST_CONNECT_ALONE) {
           result.get(Scenario.WITHIN.toSeconds(), TimeUnit.SECONDS);
         }
