@@ -58,6 +58,10 @@ class RocketmqImportTest {
   @Test
   void copiesEverythingOrReportsIt() throws Exception {
     nextStage();
+    // These brokers have no store for users, which is RocketMQ's default.
+    String plan = importWithExitCode(0, "--plan");
+    assertFalse(plan.contains("NOT_EXAMINED"), plan);
+
     assertEquals(
         List.of(
             "group audit has a lag of 270 in topic orders: it gets these messages here",

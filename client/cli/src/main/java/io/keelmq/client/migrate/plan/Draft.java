@@ -40,9 +40,7 @@ final class Draft {
     try {
       return Optional.of(question.ask());
     } catch (Rocketmq.Refusal e) {
-      // A broker of version 5 without a store for users has no code for that.
-      if (e.code() != ResponseCode.NOT_SUPPORTED.number()
-          && !e.getMessage().contains("MetadataProvider is not configured")) {
+      if (e.code() != ResponseCode.NOT_SUPPORTED.number()) {
         report(Difference.NOT_EXAMINED, subject, e.getMessage());
       }
       return Optional.empty();

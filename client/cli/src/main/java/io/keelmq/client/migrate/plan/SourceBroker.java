@@ -28,6 +28,11 @@ record SourceBroker(
     return Boolean.parseBoolean(setting(key));
   }
 
+  /** False if the broker hides its settings. */
+  boolean isKnownToLack(String key) {
+    return !settings.isEmpty() && setting(key).isEmpty();
+  }
+
   /** For each topic or group, the brokers that have it. */
   static Map<String, List<SourceBroker>> having(
       List<SourceBroker> brokers, Function<SourceBroker, Map<String, ?>> things) {

@@ -6,6 +6,7 @@ import io.keelmq.client.migrate.rocketmq.Rocketmq;
 import io.keelmq.common.Credentials;
 import io.keelmq.common.Json;
 import io.keelmq.remoting.RemotingJson;
+import io.keelmq.remoting.ResponseCode;
 import io.keelmq.v1.AccessRule;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -20,8 +21,15 @@ import java.util.stream.Collectors;
 
 /** Defines RocketMQ's users with their secrets and rules. */
 record UserLines(Rocketmq source, Draft draft) {
-  private static final int LIST_USERS = 3005;
-  private static final int LIST_POLICIES = 3010;
+  /**
+   * Where a broker of version 5 keeps users or their rights.
+   *
+   * @param setting the one that gives a broker this store; by default it has none
+   */
+  private record Store(String subject, int listRequest, String setting) {}
+
+  private static final Store USERS = new Store("users", 3005, "authenticationMetadataProvider");
+  private static final Store RIGHTS = new Store("rights", 3010, "authorizationMetadataProvider");
 
   /**
    * No file is read by default, because an installation comes with sample accounts whose secrets
@@ -65,7 +73,7 @@ record UserLines(Rocketmq source, Draft draft) {
   private List<Account> ofAllBrokers(List<SourceBroker> brokers) throws IOException {
     var counts = new HashMap<Account, Integer>();
     for (SourceBroker broker : brokers) {
-      ofBroker(broker.name()).forEach(account -> counts.merge(account, 1, Integer::sum));
+      ofBroker(broker).forEach(account -> counts.merge(account, 1, Integer::sum));
     }
     var agreed = new ArrayList<Account>();
     counts.forEach(
@@ -80,12 +88,11 @@ record UserLines(Rocketmq source, Draft draft) {
     return agreed;
   }
 
-  private List<Account> ofBroker(String broker) throws IOException {
+  private List<Account> ofBroker(SourceBroker broker) throws IOException {
     var rules = new HashMap<String, List<AccessRule>>();
     list(
             broker,
-            LIST_POLICIES,
-            "rights",
+            RIGHTS,
             acl -> {
               String user = acl.text("subject").replaceFirst("^User:", "");
               return Map.entry(
@@ -95,8 +102,7 @@ record UserLines(Rocketmq source, Draft draft) {
         .forEach(ofUser -> rules.put(ofUser.getKey(), ofUser.getValue()));
     return list(
         broker,
-        LIST_USERS,
-        "users",
+        USERS,
         user ->
             new Account(
                 user.text("username"),
@@ -106,12 +112,22 @@ record UserLines(Rocketmq source, Draft draft) {
                 rules.getOrDefault(user.text("username"), List.of())));
   }
 
-  private <T> List<T> list(
-      String broker, int request, String subject, Function<RemotingJson, T> reader)
+  private <T> List<T> list(SourceBroker broker, Store store, Function<RemotingJson, T> reader)
       throws IOException {
-    return draft
-        .examine(subject, () -> source.ask(broker, request, Map.of()).jsonList(reader))
-        .orElse(List.of());
+    return draft.examine(store.subject(), () -> read(broker, store, reader)).orElse(List.of());
+  }
+
+  private <T> List<T> read(SourceBroker broker, Store store, Function<RemotingJson, T> reader)
+      throws IOException {
+    try {
+      return source.ask(broker.name(), store.listRequest(), Map.of()).jsonList(reader);
+    } catch (Rocketmq.Refusal e) {
+      // A broker without the store answers as if the store had failed. Only its settings differ.
+      if (e.code() == ResponseCode.SYSTEM_ERROR.number() && broker.isKnownToLack(store.setting())) {
+        return List.of();
+      }
+      throw e;
+    }
   }
 
   private void define(Account account) {

@@ -86,7 +86,6 @@ class MigrationPlanTest {
   void reportsWhatItMayNotSeeAndThenSetsNoRetention() throws IOException {
     sdk.answer("a", 21, "{'topicConfigTable':{'shut':{" + OPEN + ",'perm':2}}}");
     sdk.refuse("a", 26, 16, "no right");
-    sdk.refuse("a", 3005, 1, "The authenticationMetadataProvider is not configured.");
     conflicts.add(new Plan.Row("conflict", "topic", "shut", "it has 8 queues"));
 
     assertFindings(
@@ -95,6 +94,24 @@ class MigrationPlanTest {
         "PERMISSION topic shut .*",
         "UNREADABLE topic shut .*",
         "NO_RETENTION topic shut .*");
+  }
+
+  @Test
+  void usersAndRightsAreNotExaminedUnlessTheBrokerIsKnownToHaveNone() throws IOException {
+    sdk.refuse("a", 3005, 1, "An system error occurred, please try again later.");
+    sdk.refuse("a", 3010, 1, "The authorizationMetadataProvider is not configured.");
+    sdk.answer("a", 26, "brokerName=a");
+    assertFindings();
+
+    sdk.answer("a", 26, "authenticationMetadataProvider=Local");
+    assertFindings("NOT_EXAMINED users .*system error.*");
+
+    sdk.refuse("a", 26, 16, "no right");
+    assertFindings("NOT_EXAMINED rights .*", "NOT_EXAMINED settings .*", "NOT_EXAMINED users .*");
+
+    sdk.answer("a", 26, "brokerName=a");
+    sdk.refuse("a", 3005, 16, "no right");
+    assertFindings("NOT_EXAMINED users .*no right");
   }
 
   @Test
