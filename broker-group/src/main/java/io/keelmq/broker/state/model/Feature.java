@@ -131,7 +131,22 @@ public enum Feature {
   DEDUPLICATED_TOPICS(6),
 
   /** A voter can become a learner that stays one. */
-  DEMOTED_VOTERS(6);
+  DEMOTED_VOTERS(6),
+
+  /** Time that the group has skipped counts for deletion by age only when it is confirmed. */
+  TIME_JUMPS(7),
+
+  /** Only a delivery that the application has failed uses up an attempt. */
+  FAILED_ATTEMPTS(7),
+
+  /** A FIFO group keeps the order of the queue for messages without a message group. */
+  QUEUE_ORDER(7),
+
+  /** A FIFO group keeps the messages that no filter wants yet. */
+  KEPT_FIFO_MESSAGES(7),
+
+  /** The messages that a consumer group misses are counted by cause. */
+  MISSED_MESSAGES(7);
 
   private final int level;
 

@@ -12,7 +12,7 @@ public record LevelRange(int least, int most) {
   public static final int FIRST = 1;
 
   /** The highest level that this version supports. */
-  public static final int NEWEST = 6;
+  public static final int NEWEST = 7;
 
   /** The levels that this version supports. */
   public static final LevelRange OF_THIS_VERSION = new LevelRange(FIRST, NEWEST);
