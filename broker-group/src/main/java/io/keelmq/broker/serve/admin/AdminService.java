@@ -28,6 +28,7 @@ import io.keelmq.v1.AddReplicaResponse;
 import io.keelmq.v1.AdminGrpc;
 import io.keelmq.v1.AlterConsumerGroupRequest;
 import io.keelmq.v1.AlterTopicRequest;
+import io.keelmq.v1.Baseline;
 import io.keelmq.v1.BrokerGroup;
 import io.keelmq.v1.ChangeAccessRequest;
 import io.keelmq.v1.ChangeAccessResponse;
@@ -51,6 +52,7 @@ import io.keelmq.v1.DescribeTopicRequest;
 import io.keelmq.v1.DrainBrokerGroupRequest;
 import io.keelmq.v1.FinishDeadLettersRequest;
 import io.keelmq.v1.FinishDeadLettersResponse;
+import io.keelmq.v1.GetBaselineRequest;
 import io.keelmq.v1.GetOffsetsRequest;
 import io.keelmq.v1.GetOffsetsResponse;
 import io.keelmq.v1.GetReplicaStatusRequest;
@@ -284,6 +286,14 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
   @Override
   public void listTopics(ListTopicsRequest request, StreamObserver<ListTopicsResponse> caller) {
     query(caller, Optional.empty(), AdminQueries::topics);
+  }
+
+  @Override
+  public void getBaseline(GetBaselineRequest request, StreamObserver<Baseline> caller) {
+    query(
+        caller,
+        Optional.empty(),
+        state -> Baseline.newBuilder().putNextIds(context.group(), state.nextId()).build());
   }
 
   @Override

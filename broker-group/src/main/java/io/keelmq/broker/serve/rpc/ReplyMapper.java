@@ -57,6 +57,7 @@ public final class ReplyMapper {
       case TOO_MANY_LITE_NAMES -> Code.TOO_MANY_LITE_NAMES;
       case TOO_MANY_LITE_SUBSCRIPTIONS -> Code.TOO_MANY_LITE_SUBSCRIPTIONS;
       case TOPIC_CHANGED,
+          NEWER_THAN_PREVIEW,
           ACCESS_CHANGED,
           NOT_CONVERTIBLE,
           NOT_IMPORTING,

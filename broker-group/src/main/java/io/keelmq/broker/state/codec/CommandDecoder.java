@@ -10,6 +10,7 @@ import io.keelmq.broker.state.model.ConsumerGroupSettings;
 import io.keelmq.broker.state.model.ConsumptionKind;
 import io.keelmq.broker.state.model.Deduplication;
 import io.keelmq.broker.state.model.FilterText;
+import io.keelmq.broker.state.model.Guard;
 import io.keelmq.broker.state.model.HeldId;
 import io.keelmq.broker.state.model.LevelRange;
 import io.keelmq.broker.state.model.RunChecksum;
@@ -19,6 +20,7 @@ import io.keelmq.v1.log.CommitOffsets;
 import io.keelmq.v1.log.ConvertConsumerGroup;
 import io.keelmq.v1.log.DeleteConsumerGroup;
 import io.keelmq.v1.log.DeleteTopic;
+import io.keelmq.v1.log.Guarded;
 import io.keelmq.v1.log.HeardChecks;
 import io.keelmq.v1.log.HeldForwarded;
 import io.keelmq.v1.log.ImportOffsets;
@@ -89,6 +91,7 @@ final class CommandDecoder {
       case SEND_MESSAGES -> send(known(log.getSendMessages()));
       case PUT_TOPIC -> put(known(log.getPutTopic()));
       case DELETE_TOPIC -> delete(known(log.getDeleteTopic()));
+      case GUARDED -> guarded(known(log.getGuarded()));
       case PUT_CONSUMER_GROUP -> put(known(log.getPutConsumerGroup()));
       case DELETE_CONSUMER_GROUP -> delete(known(log.getDeleteConsumerGroup()));
       case COMMIT_OFFSETS -> commit(known(log.getCommitOffsets()));
@@ -154,6 +157,23 @@ final class CommandDecoder {
           MembershipCodec.decode(index, log);
       case RAISE_FEATURE_LEVEL -> raise(log.getRaiseFeatureLevel());
       case COMMAND_NOT_SET -> throw unreadable("a command without content");
+    };
+  }
+
+  private Command guarded(Guarded log) {
+    return switch (log.getChange().getCommandCase()) {
+      case PUT_TOPIC,
+          PLACE_TOPIC,
+          DELETE_TOPIC,
+          DELETE_CONSUMER_GROUP,
+          END_SUBSCRIPTION,
+          SEEK_OFFSETS,
+          FINISH_DEAD_LETTERS,
+          TRIM_QUEUES ->
+          new Command.Guarded(
+              new Guard(log.getNextId(), log.getTopic(), log.getConsumerGroup()),
+              command(log.getChange()));
+      default -> throw unreadable("a guard around " + log.getChange().getCommandCase());
     };
   }
 

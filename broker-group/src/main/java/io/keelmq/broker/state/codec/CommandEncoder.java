@@ -18,6 +18,7 @@ import io.keelmq.v1.log.ConvertConsumerGroup;
 import io.keelmq.v1.log.DeleteConsumerGroup;
 import io.keelmq.v1.log.DeleteTopic;
 import io.keelmq.v1.log.GroupKind;
+import io.keelmq.v1.log.Guarded;
 import io.keelmq.v1.log.HeardChecks;
 import io.keelmq.v1.log.HeldForwarded;
 import io.keelmq.v1.log.ImportOffsets;
@@ -76,6 +77,16 @@ public final class CommandEncoder {
     @Override
     public LogCommand.Builder visit(Command.DeleteTopic delete) {
       return log.setDeleteTopic(delete(delete));
+    }
+
+    @Override
+    public LogCommand.Builder visit(Command.Guarded guarded) {
+      return log.setGuarded(
+          Guarded.newBuilder()
+              .setNextId(guarded.guard().nextId())
+              .setTopic(guarded.guard().topic())
+              .setConsumerGroup(guarded.guard().consumerGroup())
+              .setChange(encode(Optional.empty(), guarded.change())));
     }
 
     @Override

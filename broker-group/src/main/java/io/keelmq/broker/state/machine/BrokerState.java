@@ -295,6 +295,13 @@ public final class BrokerState {
     }
 
     @Override
+    public Outcome visit(Command.Guarded guarded) {
+      return Guards.check(tables, guarded.guard())
+          .map(rejected -> Outcome.of(rejected))
+          .orElseGet(() -> guarded.change().accept(this));
+    }
+
+    @Override
     public Outcome visit(Command.PlaceTopic place) {
       return placements.apply(entry, place);
     }

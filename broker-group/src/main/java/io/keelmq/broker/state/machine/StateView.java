@@ -13,6 +13,7 @@ import io.keelmq.broker.state.model.ConsumptionKind;
 import io.keelmq.broker.state.model.DeadLetterSettings;
 import io.keelmq.broker.state.model.Feature;
 import io.keelmq.broker.state.model.Features;
+import io.keelmq.broker.state.model.Guard;
 import io.keelmq.broker.state.model.HeldId;
 import io.keelmq.broker.state.model.LeaseId;
 import io.keelmq.broker.state.model.Limits;
@@ -151,6 +152,16 @@ public final class StateView {
 
   public Optional<Topic> topic(long topicId) {
     return Topics.find(tables, topicId);
+  }
+
+  /** The id that the next new topic or consumer group gets. */
+  public long nextId() {
+    return Counters.nextId(tables);
+  }
+
+  /** Why the state machine would reject a change with this guard; empty if it would not. */
+  public Optional<Reply.Rejected> check(Guard guard) {
+    return Guards.check(tables, guard);
   }
 
   /** All topics by name. */

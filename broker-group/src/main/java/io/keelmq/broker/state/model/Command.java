@@ -30,6 +30,8 @@ public sealed interface Command {
 
     R visit(DeleteTopic delete);
 
+    R visit(Guarded guarded);
+
     R visit(PlaceTopic place);
 
     R visit(PutBrokerGroups put);
@@ -572,6 +574,24 @@ public sealed interface Command {
     @Override
     public int neededLevel() {
       return catalogueVersion.isPresent() ? Feature.SPREAD_TOPICS.level() : LevelRange.FIRST;
+    }
+
+    @Override
+    public <R> R accept(Visitor<R> visitor) {
+      return visitor.visit(this);
+    }
+  }
+
+  /**
+   * Makes a change that an operator has confirmed, unless its topic or consumer group is newer than
+   * the preview. Reply: that of the change.
+   *
+   * @param change a command without message bodies
+   */
+  record Guarded(Guard guard, Command change) implements Command {
+    @Override
+    public int neededLevel() {
+      return Math.max(Feature.GUARDED_CHANGES.level(), change.neededLevel());
     }
 
     @Override

@@ -133,6 +133,9 @@ public enum Feature {
   /** A voter can become a learner that stays one. */
   DEMOTED_VOTERS(6),
 
+  /** A change can be limited to the topic and consumer group that its preview has shown. */
+  GUARDED_CHANGES(7),
+
   /** Time that the group has skipped counts for deletion by age only when it is confirmed. */
   TIME_JUMPS(7),
 

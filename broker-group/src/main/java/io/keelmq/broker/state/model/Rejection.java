@@ -44,6 +44,8 @@ public enum Rejection {
   ILLEGAL_LITE_NAME(33),
   TOO_MANY_LITE_NAMES(34),
   TOO_MANY_LITE_SUBSCRIPTIONS(35),
+  /** The topic or consumer group was created after the preview of a guarded change. */
+  NEWER_THAN_PREVIEW(39),
   /** The state of the group's members does not allow the change. */
   MEMBERSHIP(40),
   /** The group has not reached the feature level that the command needs. */

@@ -48,9 +48,14 @@ public final class Counters {
 
   /** An id that was never returned before, from 1. */
   public long nextId() {
-    long id = Rows.int64(tables.get(Table.META, Keys.nextId()), 1);
+    long id = nextId(tables);
     tables.put(Table.META, Keys.nextId(), Rows.int64(id + 1));
     return id;
+  }
+
+  /** What {@link #nextId()} would return. */
+  public static long nextId(TableReads tables) {
+    return Rows.int64(tables.get(Table.META, Keys.nextId()), 1);
   }
 
   public long get(String name) {

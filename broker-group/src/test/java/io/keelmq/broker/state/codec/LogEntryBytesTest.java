@@ -20,6 +20,7 @@ import io.keelmq.broker.state.model.DeadLetterSettings;
 import io.keelmq.broker.state.model.Deduplication;
 import io.keelmq.broker.state.model.FilterText;
 import io.keelmq.broker.state.model.Growth;
+import io.keelmq.broker.state.model.Guard;
 import io.keelmq.broker.state.model.HeldId;
 import io.keelmq.broker.state.model.LeaseId;
 import io.keelmq.broker.state.model.LiteBinding;
@@ -74,6 +75,7 @@ class LogEntryBytesTest {
           new Command.AlterTopic("t", OptionalInt.empty(), OptionalLong.of(0)),
           new Command.DeleteTopic("t"),
           new Command.DeleteTopic("t", OptionalLong.of(0)),
+          new Command.Guarded(new Guard(7, "t", "g"), new Command.DeleteTopic("t")),
           new Command.PlaceTopic("t", TopicType.DELAY, 9, 7, SPREAD, OptionalLong.of(0)),
           new Command.PlaceTopic("t", TopicType.NORMAL, 0, 0, SPREAD, OptionalLong.empty()),
           new Command.PutBrokerGroups(List.of("g0", "g1"), 1),

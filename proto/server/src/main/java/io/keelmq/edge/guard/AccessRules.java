@@ -200,6 +200,7 @@ public final class AccessRules {
         ANY_USER,
         AdminGrpc.getListTopicsMethod(),
         AdminGrpc.getListConsumerGroupsMethod(),
+        AdminGrpc.getGetBaselineMethod(),
         AdminGrpc.getListBrokerGroupsMethod());
     change(
         AdminGrpc.getCreateTopicMethod(),
