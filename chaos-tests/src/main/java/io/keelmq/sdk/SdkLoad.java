@@ -160,7 +160,6 @@ public final class SdkLoad implements AutoCloseable {
   private final List<String> liteParents = new ArrayList<>();
   private final StoredCopies stored = new StoredCopies();
   private final Map<String, SdkProgram> programs = new LinkedHashMap<>();
-  private boolean hasLiteTopics = true;
 
   SdkLoad(LocalCluster cluster, KeelClient client, Duration requestTimeout) {
     this(cluster, client, requestTimeout, 1, Toolchain.BUILD);
@@ -192,15 +191,10 @@ public final class SdkLoad implements AutoCloseable {
     return program.endsWith(OWN) ? RETRIED_BY_OWN : RETRIED;
   }
 
-  /** For servers of a release that has no lite topics. Call it before topics are created. */
-  void leaveOutLiteTopics() {
-    hasLiteTopics = false;
-  }
-
   /** Creates the topics of a program with the client's name, and starts it. */
   public void start(Client kind) throws IOException {
     createTopics(kind.name(), kind);
-    start(kind.name(), kind, hasLiteTopics);
+    start(kind.name(), kind, /* usesLiteTopics= */ true);
   }
 
   /** Creates the topics and the FIFO group of a program. Its name ends with that of the client. */
@@ -210,7 +204,7 @@ public final class SdkLoad implements AutoCloseable {
       return;
     }
     TOPICS.forEach((topic, type) -> createTopic(name + "-" + topic, type));
-    if (hasLiteTopics && kind.sdk().equals(Optional.of(Toolchain.JAVA))) {
+    if (kind.sdk().equals(Optional.of(Toolchain.JAVA))) {
       new LiteSetup(name + "-lite", false, LITE_ATTEMPTS, LITE_QUOTA).create(client.admin());
       liteParents.add(name + "-lite");
     }

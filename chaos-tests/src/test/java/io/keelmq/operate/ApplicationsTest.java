@@ -128,7 +128,7 @@ class ApplicationsTest {
   /** The released client stands for the programs that are compiled with its message classes. */
   @Test
   void releasedProgramsLinkWithTheMessageClasses() throws Exception {
-    Path released = jar(CachedTool.folder("older-release"), "client");
+    Path released = jar(CachedTool.folder("release-8a1ede6e"), "client");
 
     try (var linkage = new Linkage(classPath("rocketmq-sdk"))) {
       assertEquals(Set.of(), linkage.missing(released, name -> name.startsWith("io/keelmq/v1/")));
@@ -137,7 +137,7 @@ class ApplicationsTest {
 
   @Test
   void linkageFindsThatReleasedMessageClassesNeedProtobuf4() throws Exception {
-    Path released = jar(CachedTool.folder("older-release"), "proto");
+    Path released = jar(CachedTool.folder("release-8a1ede6e"), "proto");
 
     try (var linkage = new Linkage(classPath("grpc"))) {
       assertHas(

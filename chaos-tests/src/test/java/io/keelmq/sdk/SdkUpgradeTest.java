@@ -61,7 +61,6 @@ class SdkUpgradeTest {
       try (var client = KeelClient.connect(cluster.endpoints());
           var load =
               new SdkLoad(cluster, client, SdkLoad.DEFAULT_TIMEOUT, SLOWDOWN, Toolchain.BUILD)) {
-        load.leaveOutLiteTopics();
         load.start(SdkLoad.Client.of(Toolchain.JAVA));
         load.start(SdkLoad.Client.of(RemotingJava.V4_9));
 

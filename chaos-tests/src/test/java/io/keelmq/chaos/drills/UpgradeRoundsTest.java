@@ -14,6 +14,8 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Goal: an upgrade under load loses nothing, whichever release has the leader. Method: one round of
@@ -50,16 +52,18 @@ class UpgradeRoundsTest {
     upgrade(Optional.empty(), RATE, true);
   }
 
-  @Test
+  @ParameterizedTest
+  @ValueSource(strings = {"release-72078869", "release-8a1ede6e"})
   @Tag("system")
-  void keepsItsPromisesDuringAnUpgradeFromAnOlderRelease() throws Exception {
-    upgrade(Optional.of(CachedTool.folder("older-release")), LIGHT_RATE, false);
+  void keepsItsPromisesDuringAnUpgradeFromAnOlderRelease(String release) throws Exception {
+    upgrade(Optional.of(CachedTool.folder(release)), LIGHT_RATE, false);
   }
 
-  @Test
+  @ParameterizedTest
+  @ValueSource(strings = {"release-72078869", "release-8a1ede6e"})
   @Tag("long")
-  void keepsItsPromisesDuringAnUpgradeFromAnOlderReleaseAndGrowth() throws Exception {
-    upgrade(Optional.of(CachedTool.folder("older-release")), RATE, true);
+  void keepsItsPromisesDuringAnUpgradeFromAnOlderReleaseAndGrowth(String release) throws Exception {
+    upgrade(Optional.of(CachedTool.folder(release)), RATE, true);
   }
 
   private static void upgrade(Optional<Path> from, int rate, boolean grow) {
