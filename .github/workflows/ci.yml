@@ -1,17 +1,19 @@
-# Runs the phases of .ci/run on each supported JDK.
+# Runs the phases of .ci/run on each supported JDK, and every night the parts of `.ci/run release`.
 name: CI
 
 on:
   push:
     branches: [main]
   pull_request:
+  schedule:
+    - cron: '17 2 * * *'
   workflow_dispatch:
 
 permissions:
   contents: read
 
 concurrency:
-  group: ${{ github.workflow }}-${{ github.ref }}
+  group: ${{ github.workflow }}-${{ github.event_name }}-${{ github.ref }}
   cancel-in-progress: ${{ github.event_name == 'pull_request' }}
 
 jobs:
@@ -23,7 +25,12 @@ jobs:
       fail-fast: false
       matrix:
         jdk: [17, 21, 25]
-        phase: [test, cluster, system, demo]
+        # A change runs the first list. The schedule, and a run that is started by hand, run the second one.
+        phase: >-
+          ${{ fromJSON((github.event_name == 'push' || github.event_name == 'pull_request')
+          && '["test", "cluster", "smoke", "demo"]'
+          || '["system_clients", "system_servers", "seeds_broker", "seeds_others", "seeds_clusters",
+          "long_clients", "long_servers", "stress_sends", "stress_others", "fuzz"]') }}
         # The check treats warnings as errors, and each JDK has other warnings.
         include: [{ jdk: 17, phase: check }]
     steps:

@@ -89,6 +89,7 @@ class ConsoleTest {
   }
 
   @Test
+  @Tag("smoke")
   void anOperatorPurgesSearchesAndRepairs() throws Exception {
     try (var scratch = ScratchCluster.create(options -> options)) {
       scratch.cluster().start(DEADLINE);

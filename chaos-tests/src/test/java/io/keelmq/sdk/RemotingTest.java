@@ -60,6 +60,7 @@ class RemotingTest {
   }
 
   @TestFactory
+  @Tag("smoke")
   Stream<DynamicTest> theNewestClient() throws Exception {
     return asTeam(
         "newest", ScenarioClient.JAVA_5_5, "-Dtls.enable=true -Drocketmq.serialize.type=ROCKETMQ");

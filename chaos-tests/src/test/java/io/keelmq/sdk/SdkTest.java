@@ -10,7 +10,7 @@ import io.keelmq.local.ScratchCluster;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.time.Duration;
-import java.util.LinkedHashMap;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -24,8 +24,11 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.DynamicContainer;
 import org.junit.jupiter.api.DynamicTest;
+import org.junit.jupiter.api.MethodOrderer;
+import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.TestFactory;
+import org.junit.jupiter.api.TestMethodOrder;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -37,6 +40,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  */
 @Tag("chaos")
 @Tag("system")
+@TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 class SdkTest {
 
   /** Several at once, because SDKs wait most of the time. */
@@ -51,56 +55,29 @@ class SdkTest {
   private static final Duration RECOVERED_WITHIN = Duration.ofMinutes(5);
   private static final int SLOWDOWN = 2;
 
-  /** Begins with the SDKs that take long to build. */
-  private static final List<SdkRun> RUNS =
-      List.of(
-          new SdkRun("go", Toolchain.GO, "", ""),
-          new SdkRun("python", Toolchain.PYTHON, "", ""),
-          new SdkRun("node", Toolchain.NODE, "", ""),
-          // These SDKs do not use TLS by default. If they do, they verify certificates.
-          new SdkRun("python-tls", Toolchain.PYTHON, "", "tls"),
-          new SdkRun("node-tls", Toolchain.NODE, "", "tls"),
-          // This SDK uses TLS by default. JavaSdkTest runs it so.
-          new SdkRun("java-520-plaintext", Toolchain.JAVA, "5.2.0", "plaintext"),
-          new SdkRun("java-508", Toolchain.JAVA, "5.0.8", ""));
-
   private static ScratchCluster scratch;
+  private static LocalCluster cluster;
+  private static KeelClient keel;
   private static ExecutorService threads;
-  private static final Map<SdkRun, Future<SdkRun.Outcome>> OUTCOMES = new LinkedHashMap<>();
-  private static final Map<ClientsDoc.Program, Future<List<String>>> PROGRAMS =
-      new LinkedHashMap<>();
-
-  private static Map<String, Future<?>> remoting;
 
   @BeforeAll
   static void start() throws Exception {
     scratch = ScratchCluster.create(options -> options);
-    LocalCluster cluster = scratch.cluster();
+    cluster = scratch.cluster();
     cluster.start(LocalCluster.START_DEADLINE);
     cluster.addGroups(BROKER_GROUPS, LocalCluster.START_DEADLINE);
     Toolchain.trust(certificates(cluster));
-    try (var client = KeelClient.connect(cluster.endpoints())) {
-      for (SdkRun run : RUNS) {
-        run.createTopics(client.admin());
-      }
-      client.admin().createTopic(ClientsDoc.TOPIC, 4);
-      threads = Executors.newFixedThreadPool(AT_ONCE);
-      remoting = RemotingApplications.start(cluster, client.admin(), threads);
-    }
-    for (SdkRun run : RUNS) {
-      OUTCOMES.put(run, threads.submit(() -> run.run(accessPoint(run, cluster))));
-    }
-    for (ClientsDoc.Program program : ClientsDoc.programs()) {
-      PROGRAMS.put(
-          program,
-          threads.submit(() -> program.run(cluster.nameServers().get(0).client().toString())));
-    }
+    keel = KeelClient.connect(cluster.endpoints());
+    threads = Executors.newFixedThreadPool(AT_ONCE);
   }
 
   @AfterAll
   static void stop() throws IOException {
     if (threads != null) {
       threads.shutdownNow();
+    }
+    if (keel != null) {
+      keel.close();
     }
     if (scratch != null) {
       NodeLogs.keep(scratch.cluster(), "SdkTest");
@@ -131,23 +108,43 @@ class SdkTest {
         .accessPoint(run.name().equals("java-508") ? cluster.brokers() : cluster.nameServers());
   }
 
+  /** {@link JavaSdkTest} runs Java's SDK. */
   @TestFactory
-  Stream<DynamicContainer> scenarios() {
-    return RUNS.stream()
-        .map(
-            run ->
-                DynamicContainer.dynamicContainer(
-                    run.name(),
-                    run.scenarios().stream()
-                        .map(
-                            scenario ->
-                                DynamicTest.dynamicTest(
-                                    run.name() + " " + scenario,
-                                    () ->
-                                        result(OUTCOMES.get(run))
-                                            .check(
-                                                scenario,
-                                                () -> NodeLogs.warnings(scratch.cluster()))))));
+  @Tag("smoke")
+  List<DynamicContainer> eachSdk() {
+    return scenarios(
+        new SdkRun("go", Toolchain.GO, "", ""),
+        new SdkRun("python", Toolchain.PYTHON, "", ""),
+        new SdkRun("node", Toolchain.NODE, "", ""));
+  }
+
+  @TestFactory
+  List<DynamicContainer> otherVersionsAndTlsSettings() {
+    return scenarios(
+        // These SDKs do not use TLS by default. If they do, they verify certificates.
+        new SdkRun("python-tls", Toolchain.PYTHON, "", "tls"),
+        new SdkRun("node-tls", Toolchain.NODE, "", "tls"),
+        // This SDK uses TLS by default. JavaSdkTest runs it so.
+        new SdkRun("java-520-plaintext", Toolchain.JAVA, "5.2.0", "plaintext"),
+        new SdkRun("java-508", Toolchain.JAVA, "5.0.8", ""));
+  }
+
+  /** Starts all runs, and returns a test for each of their scenarios. */
+  private static List<DynamicContainer> scenarios(SdkRun... runs) {
+    Stream.of(runs).forEach(run -> run.createTopics(keel.admin()));
+    return Stream.of(runs).map(SdkTest::submit).toList();
+  }
+
+  private static DynamicContainer submit(SdkRun run) {
+    Future<SdkRun.Outcome> outcome = threads.submit(() -> run.run(accessPoint(run, cluster)));
+    return DynamicContainer.dynamicContainer(
+        run.name(),
+        run.scenarios().stream()
+            .map(
+                scenario ->
+                    DynamicTest.dynamicTest(
+                        run.name() + " " + scenario,
+                        () -> result(outcome).check(scenario, () -> NodeLogs.warnings(cluster)))));
   }
 
   /** Throws the task's own exception, so that a missing tool skips the test. */
@@ -161,25 +158,32 @@ class SdkTest {
 
   @TestFactory
   Stream<DynamicTest> remotingApplications() {
+    Map<String, Future<?>> remoting = RemotingApplications.start(cluster, keel.admin(), threads);
     return remoting.keySet().stream()
         .map(name -> DynamicTest.dynamicTest(name, () -> result(remoting.get(name))));
   }
 
   @TestFactory
-  Stream<DynamicTest> programsOfTheDocument() {
-    return PROGRAMS.keySet().stream()
-        .map(
-            program ->
-                DynamicTest.dynamicTest(
-                    program.title(),
-                    () -> {
-                      List<String> output = result(PROGRAMS.get(program));
-                      assertTrue(output.contains(program.expectedLine()), output::toString);
-                    }));
+  List<DynamicTest> programsOfTheDocument() throws Exception {
+    keel.admin().createTopic(ClientsDoc.TOPIC, 4);
+    String nameServer = cluster.nameServers().get(0).client().toString();
+    var tests = new ArrayList<DynamicTest>();
+    for (ClientsDoc.Program program : ClientsDoc.programs()) {
+      Future<List<String>> run = threads.submit(() -> program.run(nameServer));
+      tests.add(
+          DynamicTest.dynamicTest(
+              program.title(),
+              () -> {
+                List<String> output = result(run);
+                assertTrue(output.contains(program.expectedLine()), output::toString);
+              }));
+    }
+    return tests;
   }
 
   /** Calls may fail here. {@code scripts/chaos} checks which ones do, on a machine with time. */
   @ParameterizedTest
+  @Order(Integer.MAX_VALUE)
   @ValueSource(strings = {"leader", "follower"})
   @Timeout(value = 50, unit = TimeUnit.MINUTES)
   void aRemotingClientLosesNothingWhenItsBrokerIsKilled(String role) throws Exception {
@@ -189,7 +193,6 @@ class SdkTest {
     // The other programs must not see the kill.
     threads.shutdown();
     assertTrue(threads.awaitTermination(2 * PATIENCE_MINUTES, TimeUnit.MINUTES));
-    LocalCluster cluster = scratch.cluster();
     try (var client = KeelClient.connect(cluster.endpoints());
         var load =
             new SdkLoad(cluster, client, SdkLoad.BUSY_MACHINE_TIMEOUT, SLOWDOWN, Toolchain.BUILD)) {

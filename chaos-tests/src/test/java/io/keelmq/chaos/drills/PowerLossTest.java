@@ -55,6 +55,7 @@ class PowerLossTest {
   }
 
   @Test
+  @Tag("smoke")
   void losesNothingWhenAllReplicasLosePower() {
     // Moments that need a follower far behind take minutes, so only {@code PowerLoss} runs them.
     var moments = List.of(Moment.ANY, Moment.ROLL, Moment.SNAPSHOT);

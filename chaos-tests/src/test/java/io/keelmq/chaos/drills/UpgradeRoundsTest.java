@@ -36,6 +36,7 @@ class UpgradeRoundsTest {
 
   @Test
   @Tag("system")
+  @Tag("smoke")
   void keepsItsPromisesDuringAnUpgradeFromTheNewestRelease() throws Exception {
     upgrade(Optional.of(CachedTool.folder("release")), LIGHT_RATE, false);
   }

@@ -39,6 +39,7 @@ class ChaosProgramTest {
   private static final int HOSTS = 7;
 
   @Test
+  @Tag("smoke")
   void cutsOffALeaderAndLeavesNoNamespace(@TempDir Path folder) throws Exception {
     Optional<String> obstacle = Sandbox.obstacle();
     Tools.require(obstacle.isEmpty(), "root with iproute2 and nftables: " + obstacle.orElse(""));
