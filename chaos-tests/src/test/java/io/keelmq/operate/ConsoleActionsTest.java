@@ -146,13 +146,16 @@ class ConsoleActionsTest {
   }
 
   @Test
-  void resendsNothingThatIsNewerThanTheRowsOfThePage() throws Exception {
+  void resendsNoLetterOfATopicThatIsNewerThanThePage() throws Exception {
+    JsonElement baseline = anna.ask("baseline", "{'topic':'%DLQ%stale'}");
     deadLetters("stale", 1);
 
     JsonObject result =
-        anna.resend("stale", "'newestMillis':1,'ranges':[{'queue':1,'fromOffset':0,'toOffset':1}]");
+        anna.resend(
+            "stale",
+            "'baseline':%s,'ranges':[{'queue':1,'fromOffset':0,'toOffset':1}]".formatted(baseline));
 
-    assertEquals(List.of(0L, 1L), numbers(result, "done", "gone"));
+    assertHas(result.get("error").getAsString(), "is not the one of the preview");
     assertEquals(1, stored("stale"));
   }
 

@@ -17,6 +17,7 @@ import io.keelmq.v1.AddReplicaRequest;
 import io.keelmq.v1.AdminGrpc;
 import io.keelmq.v1.AlterConsumerGroupRequest;
 import io.keelmq.v1.AlterTopicRequest;
+import io.keelmq.v1.Baseline;
 import io.keelmq.v1.BrokerGroup;
 import io.keelmq.v1.ChangeAccessRequest;
 import io.keelmq.v1.Code;
@@ -92,15 +93,41 @@ public final class Admin {
 
   private final ClientCore core;
   private final Duration timeout;
+  private final Baseline baseline;
 
   Admin(ClientCore core, Duration timeout) {
+    this(core, timeout, Baseline.getDefaultInstance());
+  }
+
+  private Admin(ClientCore core, Duration timeout, Baseline baseline) {
     this.core = core;
     this.timeout = timeout;
+    this.baseline = baseline;
   }
 
   /** Returns a copy with another timeout for each call. */
   public Admin withTimeout(Duration timeout) {
-    return new Admin(core, Options.positive("timeout", timeout));
+    return new Admin(core, Options.positive("timeout", timeout), baseline);
+  }
+
+  /**
+   * Notes which topics and consumer groups exist at this moment, for {@link #withBaseline}. A tool
+   * calls it before it shows the effect of a change to an operator.
+   *
+   * @param topic only its broker groups and the first one are asked; empty: all
+   */
+  public Baseline baseline(String topic) {
+    return spread().baseline(topic);
+  }
+
+  /**
+   * Returns a copy that refuses, with PRECONDITION_FAILED, to touch a topic or consumer group that
+   * was created after the baseline. This holds for {@code alterTopic}, {@code deleteTopic}, {@code
+   * purgeQueue}, {@code finishDeadLetters}, {@code deleteConsumerGroup}, {@code unsubscribe} and
+   * {@code seek}.
+   */
+  public Admin withBaseline(Baseline baseline) {
+    return new Admin(core, timeout, baseline);
   }
 
   /**
@@ -188,7 +215,13 @@ public final class Admin {
    * become {@code MIXED}.
    */
   public Topic alterTopic(AlterTopicRequest change) {
-    Topic altered = spread().alter(change.toBuilder().setOrigin(core.calls().newOrigin()).build());
+    Topic altered =
+        spread()
+            .alter(
+                change.toBuilder()
+                    .setOrigin(core.calls().newOrigin())
+                    .mergeBaseline(baseline)
+                    .build());
     if (change.hasType() && altered.getType() != change.getType()) {
       throw new RequestRejected(
           Code.PRECONDITION_FAILED,
@@ -207,6 +240,7 @@ public final class Admin {
       List<String> groups) {
     var request =
         AlterTopicRequest.newBuilder()
+            .setBaseline(baseline)
             .setOrigin(core.calls().newOrigin())
             .setTopic(topic)
             .addAllGroups(groups);
@@ -220,6 +254,7 @@ public final class Admin {
     spread()
         .delete(
             DeleteTopicRequest.newBuilder()
+                .setBaseline(baseline)
                 .setOrigin(core.calls().newOrigin())
                 .setTopic(topic)
                 .build());
@@ -243,6 +278,7 @@ public final class Admin {
   public long purgeQueue(String topic, int queue, long toOffset) {
     var request =
         PurgeQueueRequest.newBuilder()
+            .setBaseline(baseline)
             .setTopic(topic)
             .setQueue(queue)
             .setToOffset(toOffset)
@@ -262,7 +298,7 @@ public final class Admin {
             ResourceNames.DEAD_LETTERS + request.getConsumerGroup(),
             request.getQueue(),
             AdminGrpc.getFinishDeadLettersMethod(),
-            request);
+            request.toBuilder().mergeBaseline(baseline).build());
   }
 
   /**
@@ -338,6 +374,7 @@ public final class Admin {
     change(
         AdminGrpc.getDeleteConsumerGroupMethod(),
         DeleteConsumerGroupRequest.newBuilder()
+            .setBaseline(baseline)
             .setOrigin(core.calls().newOrigin())
             .setConsumerGroup(consumerGroup)
             .setOnlyWithoutMembers(!force)
@@ -354,6 +391,7 @@ public final class Admin {
     change(
         AdminGrpc.getUnsubscribeMethod(),
         UnsubscribeRequest.newBuilder()
+            .setBaseline(baseline)
             .setConsumerGroup(consumerGroup)
             .setTopic(topic)
             .setForce(force)
@@ -861,6 +899,7 @@ public final class Admin {
 
   private SeekOffsetsRequest.Builder newSeek(String consumerGroup, String topic) {
     return SeekOffsetsRequest.newBuilder()
+        .setBaseline(baseline)
         .setOrigin(core.calls().newOrigin())
         .setConsumerGroup(consumerGroup)
         .setTopic(topic);

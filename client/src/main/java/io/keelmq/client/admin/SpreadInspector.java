@@ -153,7 +153,10 @@ public record SpreadInspector(ClientCore core, Duration timeout) implements Insp
                         .build(),
                 SpreadInspector::isMissing);
     Collection<SeekEffect> parts = reached.answers().values();
+    var offsets = new TreeMap<Integer, Long>();
+    parts.forEach(part -> offsets.putAll(part.getOffsetsMap()));
     return SeekEffect.newBuilder()
+        .putAllOffsets(offsets)
         .setRepeatedMessages(parts.stream().mapToLong(SeekEffect::getRepeatedMessages).sum())
         .setSkippedMessages(parts.stream().mapToLong(SeekEffect::getSkippedMessages).sum())
         .addAllUnreachableGroups(reached.unreachable())

@@ -12,12 +12,14 @@ import io.keelmq.route.RouteTable;
 import io.keelmq.route.TopicLayout;
 import io.keelmq.v1.AdminGrpc;
 import io.keelmq.v1.AlterTopicRequest;
+import io.keelmq.v1.Baseline;
 import io.keelmq.v1.BrokerGroupRoute;
 import io.keelmq.v1.Code;
 import io.keelmq.v1.ConsumerGroupDescription;
 import io.keelmq.v1.DeleteTopicRequest;
 import io.keelmq.v1.DescribeConsumerGroupRequest;
 import io.keelmq.v1.DescribeTopicRequest;
+import io.keelmq.v1.GetBaselineRequest;
 import io.keelmq.v1.GetOffsetsRequest;
 import io.keelmq.v1.GetOffsetsResponse;
 import io.keelmq.v1.GroupFilter;
@@ -165,6 +167,30 @@ public record SpreadQueries(ClientCore core, Duration timeout) {
               }
             });
     return new Reached<>(answers, unreachable);
+  }
+
+  /** Leaves out the groups that do not answer, and fails only if none does. */
+  public Baseline baseline(String topic) {
+    var groups = new LinkedHashSet<>(FIRST);
+    groups.addAll(
+        routes().topic(topic).<Collection<String>>map(TopicLayout::groups).orElseGet(this::groups));
+    var whole = Baseline.newBuilder();
+    try {
+      reach(
+              groups,
+              AdminGrpc.getGetBaselineMethod(),
+              group -> GetBaselineRequest.getDefaultInstance(),
+              Unavailable.class::isInstance)
+          .answers()
+          .values()
+          .forEach(whole::mergeFrom);
+    } catch (RequestRejected e) {
+      // A broker of version 1.0.0 does not know the call, and would ignore the baseline.
+      if (e.code() != Code.INVALID_ARGUMENT) {
+        throw e;
+      }
+    }
+    return whole.build();
   }
 
   public Topic alter(AlterTopicRequest request) {

@@ -10,6 +10,7 @@ import com.google.protobuf.Message;
 import com.google.protobuf.util.JsonFormat;
 import io.keelmq.broker.state.model.Limits;
 import io.keelmq.common.Quantities;
+import io.keelmq.v1.Baseline;
 import java.time.ZoneId;
 import java.util.List;
 import java.util.Locale;
@@ -71,6 +72,13 @@ record Arguments(JsonObject fields) {
   /** The form's field "Queue". Empty: all queues. */
   Optional<Integer> queue() {
     return typed("queue", "Queue", text -> (int) Quantities.count(text, 0, Limits.MAX_QUEUES - 1));
+  }
+
+  /** What the page has got from the call {@code baseline}, before its preview. */
+  Baseline baseline() {
+    return fields.has("baseline")
+        ? read("baseline", Baseline.newBuilder()).build()
+        : Baseline.getDefaultInstance();
   }
 
   /** The browser's time zone. */

@@ -3,6 +3,7 @@ package io.keelmq.broker.operate.console;
 import io.keelmq.client.Admin;
 import io.keelmq.client.HeldMessages;
 import io.keelmq.client.KeelClient;
+import io.keelmq.v1.Baseline;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.Map;
@@ -18,6 +19,11 @@ record ConsoleChanges(
   /** With the longer timeout of changes. */
   static Admin admin(Supplier<KeelClient> client) {
     return client.get().admin().withTimeout(TIMEOUT);
+  }
+
+  /** For a change that the operator has confirmed after a preview. */
+  static Admin confirmed(Supplier<KeelClient> client, Baseline baseline) {
+    return admin(client).withBaseline(baseline);
   }
 
   Map<String, Function<Arguments, Object>> byName() {

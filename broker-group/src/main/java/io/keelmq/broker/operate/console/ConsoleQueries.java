@@ -46,6 +46,7 @@ record ConsoleQueries(
                             .setConsumerGroup(given.text("group"))
                             .setOnlyNamed(true)
                             .build())),
+        Map.entry("baseline", given -> client.get().admin().baseline(given.text("topic"))),
         Map.entry("topic", topics::describe),
         Map.entry("lite-names", topics::liteNames),
         Map.entry("topic-rights", given -> caller.rightsOnTopic(given.text("topic"))),

@@ -50,11 +50,12 @@ record ConsumerGroupCalls(Supplier<KeelClient> client, InstantSource wall) {
   }
 
   void delete(Arguments given) {
-    ConsoleChanges.admin(client).deleteConsumerGroup(given.text("group"), given.flag("force"));
+    ConsoleChanges.confirmed(client, given.baseline())
+        .deleteConsumerGroup(given.text("group"), given.flag("force"));
   }
 
   void removeTopic(Arguments given) {
-    ConsoleChanges.admin(client)
+    ConsoleChanges.confirmed(client, given.baseline())
         .unsubscribe(given.text("group"), given.text("topic"), given.flag("force"));
   }
 
@@ -99,7 +100,8 @@ record ConsumerGroupCalls(Supplier<KeelClient> client, InstantSource wall) {
         .read("position", SearchPosition.newBuilder())
         .getOffsetsMap()
         .forEach((queue, offset) -> targets.put(queue, StartAt.offset(offset)));
-    ConsoleChanges.admin(client).seek(given.text("group"), given.text("topic"), targets);
+    ConsoleChanges.confirmed(client, given.baseline())
+        .seek(given.text("group"), given.text("topic"), targets);
   }
 
   /** A search of no time at all ends at the offsets of that moment. */

@@ -2,20 +2,14 @@ package io.keelmq.broker.operate.console;
 
 import io.keelmq.broker.state.model.Names;
 import io.keelmq.client.KeelClient;
-import io.keelmq.client.ReadMessage;
 import io.keelmq.client.bulk.BulkRun;
 import io.keelmq.client.bulk.Cleaning;
 import io.keelmq.client.bulk.Resending;
 import io.keelmq.client.bulk.Selection;
-import io.keelmq.common.Quantities;
-import io.keelmq.v1.FindMessagesRequest;
-import io.keelmq.v1.FindMessagesResponse;
-import io.keelmq.v1.FoundMessage;
-import io.keelmq.v1.SearchPosition;
+import io.keelmq.v1.Baseline;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.function.Predicate;
 import java.util.function.Supplier;
 
 /**
@@ -26,7 +20,6 @@ import java.util.function.Supplier;
  */
 record DeadLetterCalls(Supplier<KeelClient> client) {
   private static final int MAX_RANGES = 5_000;
-  private static final int PAGE = 256;
 
   /** The selection of all dead letters that are stored now, with its size. */
   Map<String, Object> all(Arguments given) {
@@ -43,23 +36,23 @@ record DeadLetterCalls(Supplier<KeelClient> client) {
         "console/resend",
         "Resend dead letters of " + group + to.map(topic -> " to " + topic).orElse(""),
         "count=%d to=%s %s".formatted(selection.count(), to.orElse("(original)"), selection),
-        new BulkRun(selection, source(given), resending));
+        new BulkRun(
+            selection,
+            Resending.letters(() -> client.get().inspector(), given.baseline()),
+            resending));
   }
 
   BulkJobs.Work finish(Arguments given) {
     Selection selection = selection(given);
     boolean redeliver = given.flag("redeliver");
+    Baseline baseline = given.baseline();
     return new BulkJobs.Work(
         redeliver ? "console/redeliver" : "console/discard",
         (redeliver ? "Redeliver" : "Discard")
             + " dead letters of "
             + selection.topic().substring(Names.DEAD_LETTERS.length()),
         "count=%d %s".formatted(selection.count(), selection),
-        Cleaning.finish(
-            () -> ConsoleChanges.admin(client),
-            selection,
-            redeliver,
-            given.typed("newestMillis", "newestMillis", Quantities::count).orElse(0L)));
+        Cleaning.finish(() -> ConsoleChanges.confirmed(client, baseline), selection, redeliver));
   }
 
   private static String topic(Arguments given) {
@@ -89,39 +82,5 @@ record DeadLetterCalls(Supplier<KeelClient> client) {
       throw new HttpRefusal(400, "ranges: expected 1 to " + MAX_RANGES);
     }
     return new Selection(topic, ranges);
-  }
-
-  /**
-   * A page may be older than its topic, if that was deleted and created again. The time of its
-   * newest row then excludes the other messages that have the same offsets.
-   */
-  private BulkRun.Source source(Arguments given) {
-    long newestMillis =
-        given.typed("newestMillis", "newestMillis", Quantities::count).orElse(Long.MAX_VALUE);
-    return (topic, range, each) ->
-        read(
-            topic,
-            range,
-            found -> found.getStoredMillis() <= newestMillis && each.test(ReadMessage.of(found)));
-  }
-
-  private void read(String topic, Selection.Range range, Predicate<FoundMessage> each) {
-    for (long offset = range.fromOffset(); offset < range.toOffset(); ) {
-      FindMessagesResponse page =
-          client
-              .get()
-              .inspector()
-              .find(
-                  FindMessagesRequest.newBuilder()
-                      .setTopic(topic)
-                      .setQueue(range.queue())
-                      .setMax((int) Math.min(PAGE, range.toOffset() - offset))
-                      .setPosition(SearchPosition.newBuilder().putOffsets(range.queue(), offset))
-                      .build());
-      if (!page.getMessagesList().stream().allMatch(each) || page.getComplete()) {
-        return;
-      }
-      offset = page.getPosition().getOffsetsOrThrow(range.queue());
-    }
   }
 }

@@ -8,6 +8,7 @@ import io.keelmq.common.LiteWords;
 import io.keelmq.common.Quantities;
 import io.keelmq.route.TopicLayout;
 import io.keelmq.v1.AlterTopicRequest;
+import io.keelmq.v1.Baseline;
 import io.keelmq.v1.ListLiteNamesRequest;
 import io.keelmq.v1.ListLiteNamesResponse;
 import io.keelmq.v1.PreviewTopicChangeRequest;
@@ -61,7 +62,7 @@ record TopicCalls(Supplier<KeelClient> client, InstantSource wall) {
   }
 
   void setLiteExpiry(Arguments given) {
-    ConsoleChanges.admin(client)
+    ConsoleChanges.confirmed(client, given.baseline())
         .alterTopic(
             AlterTopicRequest.newBuilder()
                 .setTopic(given.text("topic"))
@@ -103,7 +104,7 @@ record TopicCalls(Supplier<KeelClient> client, InstantSource wall) {
     if (given.flag("mixed")) {
       change.setType(TopicType.MIXED);
     }
-    ConsoleChanges.admin(client).alterTopic(change.build());
+    ConsoleChanges.confirmed(client, given.baseline()).alterTopic(change.build());
   }
 
   Map<String, Object> previewDelete(Arguments given) {
@@ -112,7 +113,7 @@ record TopicCalls(Supplier<KeelClient> client, InstantSource wall) {
   }
 
   void delete(Arguments given) {
-    ConsoleChanges.admin(client).deleteTopic(given.text("topic"));
+    ConsoleChanges.confirmed(client, given.baseline()).deleteTopic(given.text("topic"));
   }
 
   /** Turns the form's target into offsets, and counts the messages before them. */
@@ -129,11 +130,12 @@ record TopicCalls(Supplier<KeelClient> client, InstantSource wall) {
   /** Takes the offsets that the preview has shown. */
   BulkJobs.Work purge(Arguments given) {
     Selection selection = DeadLetterCalls.selection(given.text("topic"), given);
+    Baseline baseline = given.baseline();
     return new BulkJobs.Work(
         "console/purge",
         "Purge " + selection.topic(),
         "count=%d %s".formatted(selection.count(), selection),
-        Cleaning.purge(() -> ConsoleChanges.admin(client), selection));
+        Cleaning.purge(() -> ConsoleChanges.confirmed(client, baseline), selection));
   }
 
   private Map<String, Object> preview(PreviewTopicChangeRequest.Builder change) {

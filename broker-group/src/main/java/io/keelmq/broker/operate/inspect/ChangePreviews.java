@@ -162,6 +162,7 @@ final class ChangePreviews {
     return SeekEffect.newBuilder()
         .setRepeatedMessages(repeated)
         .setSkippedMessages(skipped)
+        .putAllOffsets(targets)
         .build();
   }
 

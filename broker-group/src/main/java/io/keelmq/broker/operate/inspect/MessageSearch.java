@@ -7,6 +7,7 @@ import io.keelmq.broker.serve.read.RecordHead;
 import io.keelmq.broker.serve.read.RecordSource;
 import io.keelmq.broker.serve.read.RunRecords;
 import io.keelmq.broker.serve.read.TagFilter;
+import io.keelmq.broker.serve.rpc.BaselineCheck;
 import io.keelmq.broker.serve.rpc.HeldName;
 import io.keelmq.broker.serve.rpc.ReplyMapper;
 import io.keelmq.broker.serve.rpc.RequestChecks;
@@ -87,6 +88,7 @@ final class MessageSearch {
     this.request = request;
     this.isLate = isLate;
     this.topic = ReadStarts.topic(state, request.getTopic());
+    ReadStarts.require(new BaselineCheck(context, request.getBaseline(), topic.name(), ""));
     this.terms = new SearchTerms(request);
     this.max = request.getMax() == 0 ? DEFAULT_MAX : request.getMax();
     this.index = terms.name().hasRemaining() && !request.getBackward() ? index : Optional.empty();

@@ -3,6 +3,7 @@ package io.keelmq.broker.serve.admin;
 import io.keelmq.broker.Proposal;
 import io.keelmq.broker.serve.catalogue.ConsumerGroupKinds;
 import io.keelmq.broker.serve.read.ReadStarts;
+import io.keelmq.broker.serve.rpc.BaselineCheck;
 import io.keelmq.broker.serve.rpc.LeaderCall;
 import io.keelmq.broker.serve.rpc.ReplyMapper;
 import io.keelmq.broker.serve.rpc.RpcError;
@@ -294,14 +295,19 @@ public final class AdminChanges {
     }
     var offsets = new ArrayList<Command.QueueOffset>();
     starts.forEach(start -> offsets.add(new Command.QueueOffset(start.queue(), start.start())));
-    propose(
-        Optional.of(request.getOrigin()),
-        new Command.SeekOffsets(request.getConsumerGroup(), request.getTopic(), offsets),
-        reply ->
-            reply instanceof Reply.Epoch epoch
-                ? Optional.of(moved(state, request, topic, epoch.epoch(), offsets))
-                : Optional.empty(),
-        done);
+    new BaselineCheck(
+            context, request.getBaseline(), request.getTopic(), request.getConsumerGroup())
+        .propose(
+            new Command.SeekOffsets(request.getConsumerGroup(), request.getTopic(), offsets),
+            seek ->
+                propose(
+                    request.getOrigin(),
+                    seek,
+                    reply ->
+                        reply instanceof Reply.Epoch epoch
+                            ? Optional.of(moved(state, request, topic, epoch.epoch(), offsets))
+                            : Optional.empty()))
+        .run(done);
   }
 
   /** Converts seek targets to the start positions of a read. */

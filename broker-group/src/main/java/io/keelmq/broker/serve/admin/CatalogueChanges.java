@@ -4,6 +4,7 @@ import io.keelmq.broker.serve.catalogue.BrokerGroupList;
 import io.keelmq.broker.serve.catalogue.ConsumerRemovals;
 import io.keelmq.broker.serve.catalogue.SharedDeadLetterTopics;
 import io.keelmq.broker.serve.catalogue.TopicPlacer;
+import io.keelmq.broker.serve.rpc.BaselineCheck;
 import io.keelmq.broker.serve.rpc.LeaderCall;
 import io.keelmq.broker.serve.rpc.ReplyMapper;
 import io.keelmq.broker.serve.rpc.RpcError;
@@ -219,30 +220,30 @@ final class CatalogueChanges {
 
   LeaderCall.AtLeader<Topic> alter(Origin origin, AlterTopicRequest request) {
     LeaderCall.AtLeader<Topic> here =
-        changes.propose(
-            origin,
-            new Command.AlterTopic(
-                request.getTopic(),
-                request.hasQueues() ? OptionalInt.of(request.getQueues()) : OptionalInt.empty(),
-                request.hasRetentionMillis()
-                    ? OptionalLong.of(request.getRetentionMillis())
-                    : OptionalLong.empty(),
-                request.hasRetentionBytes()
-                    ? OptionalLong.of(request.getRetentionBytes())
-                    : OptionalLong.empty(),
-                request.hasBrokerChoosesQueue()
-                    ? Optional.of(request.getBrokerChoosesQueue())
-                    : Optional.empty(),
-                request.hasDeduplication()
-                    ? Optional.of(Deduplication.ofCode(request.getDeduplicationValue()))
-                    : Optional.empty(),
-                request.hasType()
-                    ? Optional.of(ReplyMapper.type(request.getType()))
-                    : Optional.empty(),
-                request.hasLiteExpiryMillis()
-                    ? OptionalLong.of(request.getLiteExpiryMillis())
-                    : OptionalLong.empty()),
-            CatalogueChanges::topic);
+        new BaselineCheck(context, request.getBaseline(), request.getTopic(), "")
+            .propose(
+                new Command.AlterTopic(
+                    request.getTopic(),
+                    request.hasQueues() ? OptionalInt.of(request.getQueues()) : OptionalInt.empty(),
+                    request.hasRetentionMillis()
+                        ? OptionalLong.of(request.getRetentionMillis())
+                        : OptionalLong.empty(),
+                    request.hasRetentionBytes()
+                        ? OptionalLong.of(request.getRetentionBytes())
+                        : OptionalLong.empty(),
+                    request.hasBrokerChoosesQueue()
+                        ? Optional.of(request.getBrokerChoosesQueue())
+                        : Optional.empty(),
+                    request.hasDeduplication()
+                        ? Optional.of(Deduplication.ofCode(request.getDeduplicationValue()))
+                        : Optional.empty(),
+                    request.hasType()
+                        ? Optional.of(ReplyMapper.type(request.getType()))
+                        : Optional.empty(),
+                    request.hasLiteExpiryMillis()
+                        ? OptionalLong.of(request.getLiteExpiryMillis())
+                        : OptionalLong.empty()),
+                alter -> changes.propose(origin, alter, CatalogueChanges::topic));
     return done -> {
       if (isInCatalogue(request.getTopic())) {
         placer.alter(request).run(done);
@@ -340,10 +341,12 @@ final class CatalogueChanges {
 
   LeaderCall.AtLeader<DeleteTopicResponse> delete(Origin origin, DeleteTopicRequest request) {
     LeaderCall.AtLeader<DeleteTopicResponse> here =
-        changes.propose(
-            origin,
-            new Command.DeleteTopic(request.getTopic()),
-            done(DeleteTopicResponse.getDefaultInstance()));
+        new BaselineCheck(context, request.getBaseline(), request.getTopic(), "")
+            .propose(
+                new Command.DeleteTopic(request.getTopic()),
+                command ->
+                    changes.propose(
+                        origin, command, done(DeleteTopicResponse.getDefaultInstance())));
     return holdsDeadLetters(request.getTopic())
         ? deadLetters.afterDeletion(origin, here, request.getTopic())
         : placer.everywhere(here);
@@ -365,10 +368,14 @@ final class CatalogueChanges {
       Origin origin, DeleteConsumerGroupRequest request) {
     LeaderCall.AtLeader<DeleteConsumerGroupResponse> delete =
         placer.everywhere(
-            changes.propose(
-                origin,
-                new Command.DeleteConsumerGroup(request.getConsumerGroup()),
-                done(DeleteConsumerGroupResponse.getDefaultInstance())));
+            new BaselineCheck(context, request.getBaseline(), "", request.getConsumerGroup())
+                .propose(
+                    new Command.DeleteConsumerGroup(request.getConsumerGroup()),
+                    command ->
+                        changes.propose(
+                            origin,
+                            command,
+                            done(DeleteConsumerGroupResponse.getDefaultInstance()))));
     return request.getOnlyWithoutMembers()
         ? removals.withoutMembers(request.getConsumerGroup(), delete)
         : delete;

@@ -2,6 +2,7 @@ package io.keelmq.broker.serve.admin;
 
 import io.keelmq.broker.serve.read.ReadStarts;
 import io.keelmq.broker.serve.read.RunRecords;
+import io.keelmq.broker.serve.rpc.BaselineCheck;
 import io.keelmq.broker.serve.rpc.LeaderCall.AtLeader;
 import io.keelmq.broker.serve.rpc.RequestChecks;
 import io.keelmq.broker.serve.rpc.RpcError;
@@ -44,6 +45,8 @@ record QueueCleaning(ServerContext context) {
         context,
         state -> {
           Topic topic = PlannedChange.topicWith(state, request.getTopic(), queue);
+          var baseline = new BaselineCheck(context, request.getBaseline(), topic.name(), "");
+          ReadStarts.require(baseline);
           long end = state.bounds(topic.id(), queue).endOffset();
           if (request.getToOffset() < 0 || request.getToOffset() > end) {
             throw new ReadStarts.InvalidRequest(
@@ -54,7 +57,7 @@ record QueueCleaning(ServerContext context) {
           var trim =
               new Command.Trim(topic.id(), queue, request.getToOffset(), new Command.ByPurge());
           return propose(
-              new Command.TrimQueues(List.of(trim)),
+              baseline.guarded(new Command.TrimQueues(List.of(trim))),
               () ->
                   PurgeQueueResponse.newBuilder()
                       .setFirstOffset(state.bounds(topic.id(), queue).firstOffset())
@@ -70,6 +73,13 @@ record QueueCleaning(ServerContext context) {
           Topic topic =
               PlannedChange.topicWith(
                   state, Names.DEAD_LETTERS + request.getConsumerGroup(), queue);
+          var baseline =
+              new BaselineCheck(
+                  context,
+                  request.getBaseline(),
+                  topic.name(),
+                  request.getRedeliver() ? request.getConsumerGroup() : "");
+          ReadStarts.require(baseline);
           StateRecords.QueueBounds bounds = state.bounds(topic.id(), queue);
           long end = Math.min(request.getToOffset(), bounds.endOffset());
           if (request.getNewestMillis() > 0 && request.getNewestMillis() < Long.MAX_VALUE) {
@@ -89,7 +99,7 @@ record QueueCleaning(ServerContext context) {
                   byMessageGroup(state, topic, request, letters),
                   request.getRedeliver());
           return propose(
-              command,
+              baseline.guarded(command),
               () -> {
                 OffsetSet left = open(state, topic, queue, letters);
                 return FinishDeadLettersResponse.newBuilder()

@@ -1,5 +1,6 @@
 package io.keelmq.broker.serve.catalogue;
 
+import io.keelmq.broker.serve.rpc.BaselineCheck;
 import io.keelmq.broker.serve.rpc.LeaderCall.Answer;
 import io.keelmq.broker.serve.rpc.LeaderCall.AtLeader;
 import io.keelmq.broker.serve.rpc.RpcError;
@@ -143,7 +144,7 @@ public record ConsumerRemovals(ServerContext first) {
           new RpcError(Code.TOPIC_NOT_FOUND, "topic " + request.getTopic() + " does not exist"));
     }
     return state.consumerGroup(request.getConsumerGroup()).isPresent()
-        ? Optional.empty()
+        ? baseline(first, request).refusal()
         : Optional.of(
             new RpcError(
                 Code.CONSUMER_GROUP_NOT_FOUND,
@@ -171,8 +172,16 @@ public record ConsumerRemovals(ServerContext first) {
       ServerContext context, UnsubscribeRequest request, Consumer<Optional<RpcError>> done) {
     Proposals.propose(
         context.replica(),
-        List.of(new Command.EndSubscription(request.getConsumerGroup(), request.getTopic())),
+        List.of(
+            baseline(context, request)
+                .guarded(
+                    new Command.EndSubscription(request.getConsumerGroup(), request.getTopic()))),
         done);
+  }
+
+  private static BaselineCheck baseline(ServerContext context, UnsubscribeRequest request) {
+    return new BaselineCheck(
+        context, request.getBaseline(), request.getTopic(), request.getConsumerGroup());
   }
 
   private List<String> groups() {

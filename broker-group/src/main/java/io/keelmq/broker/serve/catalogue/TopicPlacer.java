@@ -1,5 +1,6 @@
 package io.keelmq.broker.serve.catalogue;
 
+import io.keelmq.broker.serve.rpc.BaselineCheck;
 import io.keelmq.broker.serve.rpc.LeaderCall;
 import io.keelmq.broker.serve.rpc.LeaderCall.Answer;
 import io.keelmq.broker.serve.rpc.ReplyMapper;
@@ -49,7 +50,7 @@ public final class TopicPlacer {
 
   /** What to propose, or the answer if there is nothing to do. */
   private sealed interface Step {
-    record Propose(Command.PlaceTopic command) implements Step {}
+    record Propose(Command command) implements Step {}
 
     record Done(Topic topic) implements Step {}
 
@@ -160,6 +161,11 @@ public final class TopicPlacer {
           new RpcError(
               Code.TOPIC_NOT_FOUND, "topic %s does not exist".formatted(request.getTopic())));
     }
+    var baseline = new BaselineCheck(first, request.getBaseline(), request.getTopic(), "");
+    Optional<RpcError> newer = baseline.refusal();
+    if (newer.isPresent()) {
+      return new Step.Refuse(newer.get());
+    }
     Topic topic = present.get();
     if (request.getLiteExpiryMillis() != 0 && !topic.isLite()) {
       return new Step.Refuse(RpcError.invalid(topic.whyNotLite()));
@@ -208,7 +214,7 @@ public final class TopicPlacer {
     if (obstacle.isPresent()) {
       return new Step.Refuse(obstacle.get());
     }
-    return new Step.Propose(
+    var place =
         new Command.PlaceTopic(
             topic.name(),
             request.hasType() ? ReplyMapper.type(request.getType()) : topic.type(),
@@ -222,7 +228,8 @@ public final class TopicPlacer {
             request.hasDeduplication()
                 ? Deduplication.ofCode(request.getDeduplicationValue())
                 : topic.deduplication(),
-            List.of()));
+            List.of());
+    return new Step.Propose(baseline.guarded(place));
   }
 
   private static Optional<RpcError> checkGroups(List<String> wanted, List<String> known) {

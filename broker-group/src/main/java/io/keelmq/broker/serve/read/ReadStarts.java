@@ -1,5 +1,6 @@
 package io.keelmq.broker.serve.read;
 
+import io.keelmq.broker.serve.rpc.BaselineCheck;
 import io.keelmq.broker.serve.rpc.RpcError;
 import io.keelmq.broker.state.machine.StateView;
 import io.keelmq.broker.state.model.StateRecords.QueueBounds;
@@ -9,6 +10,7 @@ import io.keelmq.v1.ReadFrom;
 import io.keelmq.v1.ReadRequest;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 
 /**
  * Determines the offsets at which a request starts to read the queues of a topic. Stateless; reads
@@ -39,6 +41,14 @@ public final class ReadStarts {
   }
 
   private ReadStarts() {}
+
+  /** Refuses a request whose topic or consumer group is newer than its baseline. */
+  public static void require(BaselineCheck baseline) throws InvalidRequest {
+    Optional<RpcError> refusal = baseline.refusal();
+    if (refusal.isPresent()) {
+      throw new InvalidRequest(refusal.get().code(), refusal.get().message());
+    }
+  }
 
   public static Topic topic(StateView state, String name) throws InvalidRequest {
     return state

@@ -51,15 +51,12 @@ public final class Cleaning implements BulkWork {
   /**
    * @param selection of a dead letter topic
    * @param redeliver false: discards the letters
-   * @param newestMillis letters that were stored later stay; 0: no limit
    */
-  public static Cleaning finish(
-      Supplier<Admin> admin, Selection selection, boolean redeliver, long newestMillis) {
+  public static Cleaning finish(Supplier<Admin> admin, Selection selection, boolean redeliver) {
     var request =
         FinishDeadLettersRequest.newBuilder()
             .setConsumerGroup(selection.topic().substring(ResourceNames.DEAD_LETTERS.length()))
-            .setRedeliver(redeliver)
-            .setNewestMillis(newestMillis);
+            .setRedeliver(redeliver);
     return new Cleaning(
         selection,
         rest -> {

@@ -2,14 +2,19 @@ package io.keelmq.client.bulk;
 
 import io.keelmq.client.Admin;
 import io.keelmq.client.DeadLetterCopies;
+import io.keelmq.client.Inspector;
 import io.keelmq.client.MessagePlace;
 import io.keelmq.client.ReadMessage;
 import io.keelmq.client.Receipt;
 import io.keelmq.client.RequestRejected;
+import io.keelmq.v1.Baseline;
 import io.keelmq.v1.Code;
 import io.keelmq.v1.ConsumerGroupDescription;
+import io.keelmq.v1.FindMessagesRequest;
+import io.keelmq.v1.FindMessagesResponse;
 import io.keelmq.v1.Message;
 import io.keelmq.v1.QueueProgress;
+import io.keelmq.v1.SearchPosition;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
@@ -28,6 +33,8 @@ public record Resending(
     String group, Optional<String> to, Sender sender, Supplier<List<String>> groupTopics)
     implements BulkRun.Action {
 
+  private static final int PAGE = 256;
+
   /** The copies of clients need {@code to}. */
   public Resending(String group, Optional<String> to, Sender sender) {
     this(group, to, sender, List::of);
@@ -43,6 +50,28 @@ public record Resending(
         (topic, queue, message) ->
             admin.get().sendOnce(DeadLetterCopies.CLIENT_ID, topic, queue, message),
         () -> topics.updateAndGet(known -> known == null ? ask.get() : known));
+  }
+
+  /** Reads dead letters, and fails if their topic is newer than the baseline. */
+  public static BulkRun.Source letters(Supplier<Inspector> inspector, Baseline baseline) {
+    return (topic, range, each) -> {
+      var search =
+          FindMessagesRequest.newBuilder()
+              .setTopic(topic)
+              .setQueue(range.queue())
+              .setBaseline(baseline);
+      for (long offset = range.fromOffset(); offset < range.toOffset(); ) {
+        search
+            .setMax((int) Math.min(PAGE, range.toOffset() - offset))
+            .setPosition(SearchPosition.newBuilder().putOffsets(range.queue(), offset));
+        FindMessagesResponse page = inspector.get().find(search.build());
+        if (!page.getMessagesList().stream().map(ReadMessage::of).allMatch(each)
+            || page.getComplete()) {
+          return;
+        }
+        offset = page.getPosition().getOffsetsOrThrow(range.queue());
+      }
+    };
   }
 
   private static List<String> topicsOf(ConsumerGroupDescription group) {

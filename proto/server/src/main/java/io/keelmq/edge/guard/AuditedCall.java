@@ -25,7 +25,7 @@ import java.util.stream.Collectors;
 final class AuditedCall {
 
   private static final Set<String> LEFT_OUT =
-      Set.of("origin", "secret", "message", "body", "user_properties");
+      Set.of("origin", "baseline", "secret", "message", "body", "user_properties");
   private static final int MAX_REQUEST_BYTES = 128 << 10;
 
   private final AuditLog log;

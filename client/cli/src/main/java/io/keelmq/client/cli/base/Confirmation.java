@@ -1,5 +1,6 @@
 package io.keelmq.client.cli.base;
 
+import io.keelmq.v1.Baseline;
 import java.io.IOException;
 import java.io.InputStream;
 import java.util.Locale;
@@ -25,6 +26,16 @@ public final class Confirmation {
   /** Whether {@code --yes} was given, so that a command need not count. */
   public boolean isGiven() {
     return yes;
+  }
+
+  /**
+   * Keeps the confirmed change away from a topic or consumer group that is created while the user
+   * thinks. A command takes it before it counts anything.
+   *
+   * @param topic empty if the change concerns all broker groups
+   */
+  public Baseline baseline(Session cluster, String topic) {
+    return yes ? Baseline.getDefaultInstance() : cluster.admin().baseline(topic);
   }
 
   /**

@@ -6,6 +6,7 @@ import io.keelmq.v1.Code;
 import io.keelmq.v1.ConsumerGroupDescription;
 import io.keelmq.v1.PreviewTopicChangeRequest;
 import io.keelmq.v1.QueueProgress;
+import io.keelmq.v1.ReadFrom;
 import io.keelmq.v1.SeekEffect;
 import io.keelmq.v1.SeekOffsetsRequest;
 import io.keelmq.v1.Topic;
@@ -17,6 +18,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -52,13 +54,27 @@ public record Previews(Session cluster) {
 
   /**
    * @param queues empty: all
+   * @param targets gets the counted offsets by queue, if {@code to} may mean later ones by the time
+   *     that the user has answered
    */
-  public Optional<String> ofReset(String group, String topic, List<Integer> queues, StartAt to) {
+  public Optional<String> ofReset(
+      String group,
+      String topic,
+      List<Integer> queues,
+      StartAt to,
+      Consumer<Map<Integer, StartAt>> targets) {
     return counted(
         "can skip or repeat messages of topic %s for consumer group %s".formatted(topic, group),
         () -> {
           SeekEffect effect = seek(group, topic, queues, to);
-          if (effect.equals(SeekEffect.getDefaultInstance())) {
+          boolean isWhole = effect.getUnreachableGroupsCount() == 0;
+          ReadFrom from = ((StartAt.Fixed) to).from();
+          if (isWhole && (from.hasLatest() || from.hasTimeMillis())) {
+            var offsets = new TreeMap<Integer, StartAt>();
+            effect.getOffsetsMap().forEach((queue, at) -> offsets.put(queue, StartAt.offset(at)));
+            targets.accept(offsets);
+          }
+          if (isWhole && effect.getRepeatedMessages() + effect.getSkippedMessages() == 0) {
             return Optional.empty();
           }
           return Optional.of(

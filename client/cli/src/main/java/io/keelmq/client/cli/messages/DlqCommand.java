@@ -24,6 +24,7 @@ import io.keelmq.client.cli.base.Output;
 import io.keelmq.client.cli.base.ParentCommand;
 import io.keelmq.client.cli.base.Session;
 import io.keelmq.common.Json;
+import io.keelmq.v1.Baseline;
 import io.keelmq.v1.Code;
 import io.keelmq.v1.QueueState;
 import io.keelmq.v1.TopicDescription;
@@ -138,7 +139,7 @@ public final class DlqCommand extends ParentCommand {
     /** Completes "this ...". */
     abstract String effect(String letters);
 
-    abstract BulkWork work(Session cluster, Selection selection);
+    abstract BulkWork work(Session cluster, Selection selection, Baseline baseline);
 
     abstract void print(BulkRun.Progress result);
 
@@ -159,6 +160,8 @@ public final class DlqCommand extends ParentCommand {
               : Converters.Offsets.parse("--offset", offsets);
       return withCluster(
           cluster -> {
+            // Also with --yes, because the selected offsets mean nothing in another topic.
+            Baseline baseline = cluster.admin().baseline(PREFIX + group);
             Selection selection =
                 ifTopicExists(cluster, group, () -> cluster.admin().describeTopic(PREFIX + group))
                     .map(topic -> select(topic, wanted))
@@ -172,7 +175,7 @@ public final class DlqCommand extends ParentCommand {
                               selection.count() == 1 ? "dead letter" : "dead letters",
                               group)));
             }
-            BulkWork work = work(cluster, selection);
+            BulkWork work = work(cluster, selection, baseline);
             try {
               new BulkProgress(console()).run(work);
             } finally {
@@ -314,8 +317,8 @@ public final class DlqCommand extends ParentCommand {
     }
 
     @Override
-    BulkWork work(Session cluster, Selection selection) {
-      return Cleaning.finish(cluster.client()::admin, selection, true, 0);
+    BulkWork work(Session cluster, Selection selection, Baseline baseline) {
+      return Cleaning.finish(() -> cluster.admin().withBaseline(baseline), selection, true);
     }
 
     @Override
@@ -332,8 +335,8 @@ public final class DlqCommand extends ParentCommand {
     }
 
     @Override
-    BulkWork work(Session cluster, Selection selection) {
-      return Cleaning.finish(cluster.client()::admin, selection, false, 0);
+    BulkWork work(Session cluster, Selection selection, Baseline baseline) {
+      return Cleaning.finish(() -> cluster.admin().withBaseline(baseline), selection, false);
     }
 
     @Override
@@ -365,20 +368,10 @@ public final class DlqCommand extends ParentCommand {
     }
 
     @Override
-    BulkWork work(Session cluster, Selection selection) {
+    BulkWork work(Session cluster, Selection selection, Baseline baseline) {
       return new BulkRun(
           selection,
-          (topic, range, each) ->
-              read(
-                  this,
-                  cluster
-                      .client()
-                      .reader(topic)
-                      .queues(range.queue())
-                      .from(StartAt.offset(range.fromOffset()))
-                      .maxPoll(MAX_POLL)
-                      .open(),
-                  each),
+          Resending.letters(cluster::inspector, baseline),
           Resending.with(cluster::admin, group, Optional.ofNullable(to)));
     }
 
@@ -438,7 +431,7 @@ public final class DlqCommand extends ParentCommand {
         try {
           messages = source.poll(POLL);
         } catch (MessagesTrimmed e) {
-          // They are not dead letters any more. A resend counts them by the gap in the offsets.
+          // They are not dead letters any more.
           continue;
         }
         if ((messages.isEmpty() && source.atEnd()) || !messages.stream().allMatch(each)) {

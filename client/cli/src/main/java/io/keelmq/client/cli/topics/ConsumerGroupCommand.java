@@ -1,5 +1,6 @@
 package io.keelmq.client.cli.topics;
 
+import io.keelmq.client.Admin;
 import io.keelmq.client.CommittedOffsets;
 import io.keelmq.client.StartAt;
 import io.keelmq.client.cli.base.CliCommand;
@@ -405,17 +406,18 @@ public final class ConsumerGroupCommand extends ParentCommand {
       StartAt place = Converters.startAt("--to", to, console().clock());
       return withCluster(
           cluster -> {
-            if (!confirmation.isGiven()) {
-              new Previews(cluster)
-                  .ofReset(name, topic.name, queues, place)
-                  .ifPresent(confirmation::ask);
-            }
+            Admin admin = cluster.admin().withBaseline(confirmation.baseline(cluster, topic.name));
             var targets = new TreeMap<Integer, StartAt>();
             queues.forEach(queue -> targets.put(queue, place));
+            if (!confirmation.isGiven()) {
+              new Previews(cluster)
+                  .ofReset(name, topic.name, queues, place, targets::putAll)
+                  .ifPresent(confirmation::ask);
+            }
             CommittedOffsets now =
-                queues.isEmpty()
-                    ? cluster.admin().seek(name, topic.name, place)
-                    : cluster.admin().seek(name, topic.name, targets);
+                targets.isEmpty()
+                    ? admin.seek(name, topic.name, place)
+                    : admin.seek(name, topic.name, targets);
             if (json()) {
               var states = new ArrayList<Json>();
               now.offsets()

@@ -1,5 +1,6 @@
 package io.keelmq.client.cli.topics;
 
+import io.keelmq.client.Admin;
 import io.keelmq.client.KeelException;
 import io.keelmq.client.cli.base.CliCommand;
 import io.keelmq.client.cli.base.CliError;
@@ -56,8 +57,8 @@ abstract class ConsumerGroupRemoval extends CliCommand {
       boolean refusesMembers = ifUnused || (root().isInteractive() && !force);
       return withCluster(
           cluster -> {
-            check(cluster, Optional.empty(), refusesMembers);
-            cluster.admin().deleteConsumerGroup(name, !refusesMembers);
+            check(cluster, Optional.empty(), refusesMembers)
+                .deleteConsumerGroup(name, !refusesMembers);
             return printResult(
                 new Json().put("consumer_group", name).put("deleted", true), "deleted " + name);
           });
@@ -75,8 +76,7 @@ abstract class ConsumerGroupRemoval extends CliCommand {
     public Integer call() {
       return withCluster(
           cluster -> {
-            check(cluster, Optional.of(topic.name), !force);
-            cluster.admin().unsubscribe(name, topic.name, force);
+            check(cluster, Optional.of(topic.name), !force).unsubscribe(name, topic.name, force);
             return printResult(
                 new Json()
                     .put("consumer_group", name)
@@ -87,8 +87,12 @@ abstract class ConsumerGroupRemoval extends CliCommand {
     }
   }
 
-  /** Returns if the command may go on. The broker looks for members again. */
-  final void check(Session cluster, Optional<String> onlyTopic, boolean refusesMembers) {
+  /**
+   * Returns the client for the change, if the command may go on. The broker looks for members
+   * again.
+   */
+  final Admin check(Session cluster, Optional<String> onlyTopic, boolean refusesMembers) {
+    Admin admin = cluster.admin().withBaseline(confirmation.baseline(cluster, ""));
     ConsumerGroupDescription group;
     try {
       group = cluster.inspector().consumerGroup(name);
@@ -96,7 +100,7 @@ abstract class ConsumerGroupRemoval extends CliCommand {
       if (e.code() != Code.CONSUMER_GROUP_NOT_FOUND) {
         confirmation.ask(Previews.uncounted("deletes offsets of consumer group " + name, e));
       }
-      return;
+      return admin;
     }
     List<String> members =
         group.getMembersList().stream()
@@ -121,6 +125,7 @@ abstract class ConsumerGroupRemoval extends CliCommand {
     if (!confirmation.isGiven()) {
       new Previews(cluster).ofForgetting(group, onlyTopic).ifPresent(confirmation::ask);
     }
+    return admin;
   }
 
   private String hasMembers(List<String> members) {

@@ -12,6 +12,7 @@ import io.keelmq.common.DeduplicationWord;
 import io.keelmq.common.Json;
 import io.keelmq.route.TopicLayout;
 import io.keelmq.v1.AlterTopicRequest;
+import io.keelmq.v1.Baseline;
 import io.keelmq.v1.Code;
 import io.keelmq.v1.Deduplication;
 import io.keelmq.v1.PreviewTopicChangeRequest;
@@ -356,6 +357,7 @@ public final class TopicCommand extends ParentCommand {
       }
       return withCluster(
           cluster -> {
+            Baseline baseline = confirmation.baseline(cluster, name);
             if (!confirmation.isGiven()) {
               new Previews(cluster).ofRetention(preview.build()).ifPresent(confirmation::ask);
             }
@@ -364,7 +366,7 @@ public final class TopicCommand extends ParentCommand {
                   "deletes each lite topic of %s that has had no send for %s, consumed or not"
                       .formatted(name, retention(change.getLiteExpiryMillis())));
             }
-            Topic altered = cluster.admin().alterTopic(change.build());
+            Topic altered = cluster.admin().withBaseline(baseline).alterTopic(change.build());
             requireApplied(queueChoice, deduplicate, altered);
             return print(this, List.of(altered));
           });
@@ -382,10 +384,11 @@ public final class TopicCommand extends ParentCommand {
     public Integer call() {
       return withCluster(
           cluster -> {
+            Baseline baseline = confirmation.baseline(cluster, name);
             if (!confirmation.isGiven()) {
               new Previews(cluster).ofDeletion(name).ifPresent(confirmation::ask);
             }
-            cluster.admin().deleteTopic(name);
+            cluster.admin().withBaseline(baseline).deleteTopic(name);
             return printResult(
                 new Json().put("topic", name).put("deleted", true), "deleted " + name);
           });

@@ -1,5 +1,6 @@
 package io.keelmq.client.cli.topics;
 
+import io.keelmq.client.Admin;
 import io.keelmq.client.StartAt;
 import io.keelmq.client.bulk.BulkRun;
 import io.keelmq.client.bulk.Cleaning;
@@ -176,6 +177,8 @@ final class TopicSpace {
     }
 
     private int purge(Session cluster, PreviewTopicChangeRequest change) {
+      // Also with --yes, because the offsets of the preview mean nothing in another topic.
+      Admin admin = cluster.admin().withBaseline(cluster.admin().baseline(name));
       TopicLoss loss = cluster.inspector().preview(change);
       TopicCommand.end(loss.getUnreachableGroupsList());
       var result = new Json().put("topic", name).put("selected", loss.getMessages());
@@ -184,7 +187,7 @@ final class TopicSpace {
         return printResult(result.put("purged", 0), "this " + effect);
       }
       confirmation.ask(effect);
-      Cleaning purge = Cleaning.purge(cluster.client()::admin, Selection.purged(name, loss));
+      Cleaning purge = Cleaning.purge(() -> admin, Selection.purged(name, loss));
       try {
         new BulkProgress(console()).run(purge);
       } finally {

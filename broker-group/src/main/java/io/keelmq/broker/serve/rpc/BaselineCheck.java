@@ -1,0 +1,66 @@
+package io.keelmq.broker.serve.rpc;
+
+import io.keelmq.broker.serve.rpc.LeaderCall.Answer;
+import io.keelmq.broker.serve.rpc.LeaderCall.AtLeader;
+import io.keelmq.broker.state.model.Command;
+import io.keelmq.broker.state.model.Feature;
+import io.keelmq.broker.state.model.Guard;
+import io.keelmq.v1.Baseline;
+import java.util.Optional;
+import java.util.function.Function;
+
+/**
+ * Keeps a request with a {@link Baseline} away from a newer topic or consumer group of the same
+ * name. Immutable.
+ */
+public final class BaselineCheck {
+  private final ServerContext context;
+  private final Optional<Guard> guard;
+
+  /**
+   * @param topic empty if the request concerns none, and likewise {@code consumerGroup}
+   */
+  public BaselineCheck(
+      ServerContext context, Baseline baseline, String topic, String consumerGroup) {
+    this.context = context;
+    this.guard =
+        baseline.getNextIdsCount() == 0
+            ? Optional.empty()
+            : Optional.of(
+                new Guard(baseline.getNextIdsOrDefault(context.group(), 0), topic, consumerGroup));
+  }
+
+  /** By the rows that this replica has applied. A caller reads its own rows before this check. */
+  public Optional<RpcError> refusal() {
+    return guard.flatMap(its -> context.replica().state().check(its)).map(ReplyMapper::refusal);
+  }
+
+  /** Lets the state machine repeat the check when it applies the command, if its level allows. */
+  public Command guarded(Command change) {
+    return isCheckedInLog() ? new Command.Guarded(guard.orElseThrow(), change) : change;
+  }
+
+  /**
+   * Proposes a command with the check. Where the state machine cannot make it, the leader does.
+   *
+   * @param proposal gets the command for the log
+   */
+  public <R> AtLeader<R> propose(Command change, Function<Command, AtLeader<R>> proposal) {
+    if (guard.isEmpty() || isCheckedInLog()) {
+      return proposal.apply(guarded(change));
+    }
+    return done ->
+        context.atReadPoint(
+            () ->
+                refusal()
+                    .ifPresentOrElse(
+                        why -> done.accept(new Answer.Refused<>(why)),
+                        () -> proposal.apply(change).run(done)),
+            why -> done.accept(new Answer.NotDone<>(why)));
+  }
+
+  private boolean isCheckedInLog() {
+    return guard.isPresent()
+        && context.replica().state().features().allows(Feature.GUARDED_CHANGES);
+  }
+}
