@@ -45,8 +45,9 @@ public interface Membership {
    *
    * @param plan the current group, which includes the reporting replica with {@code incarnation}
    * @param appliedIndex of the leader; 0 if it does not tell
+   * @param level the feature level of the group; 0 if the leader does not tell
    */
-  record Place(Plan plan, int incarnation, long appliedIndex) {}
+  record Place(Plan plan, int incarnation, long appliedIndex, int level) {}
 
   /** The membership phase of a node. */
   enum Phase {

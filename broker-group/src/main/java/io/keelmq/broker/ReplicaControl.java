@@ -215,6 +215,11 @@ public interface ReplicaControl {
     // An implementation without replication has no peers.
   }
 
+  /** Whether the broker has users, but this replica accepts Raft peers that prove nothing. */
+  default boolean isRaftPortOpen() {
+    return false;
+  }
+
   /** How long ago this replica last heard from a leader, or started; 0 if it leads. */
   default long leaderSilentMillis() {
     return 0;

@@ -80,7 +80,7 @@ class ArchitectureTest {
           broker.memory
           broker.sizes                  broker broker.state.machine broker.state.model
 
-          broker.replica                broker broker.memory broker.replica.datadir
+          broker.replica                access broker broker.memory broker.replica.datadir
           broker.replica                broker.replica.jraft broker.replica.membership
           broker.replica                broker.replica.replication broker.replica.retention
           broker.replica                broker.replica.snapshot broker.state.machine
@@ -88,12 +88,12 @@ class ArchitectureTest {
           broker.replica                broker.state.codec raftlog raftlog.disk server server.tls
           broker.replica.datadir        broker broker.state.model broker.state.store common
           broker.replica.datadir        failpoint raftlog raftlog.disk server
-          broker.replica.jraft          broker broker.memory broker.replica.datadir
+          broker.replica.jraft          access broker broker.memory broker.replica.datadir
           broker.replica.jraft          broker.replica.membership broker.replica.replication
           broker.replica.jraft          broker.replica.retention broker.replica.snapshot
           broker.replica.jraft          broker.state.codec common raftlog server server.tls
           broker.replica.membership     broker broker.replica.datadir broker.state.machine
-          broker.replica.membership     broker.state.model common server
+          broker.replica.membership     access broker.state.model common raftlog.disk server
           broker.replica.replication    broker broker.memory broker.replica.datadir
           broker.replica.replication    broker.state.codec broker.state.machine broker.state.model
           broker.replica.replication    broker.state.store broker.state.table common raftlog v1.log

@@ -1,5 +1,6 @@
 package io.keelmq.broker.app;
 
+import com.google.common.base.Suppliers;
 import io.grpc.ServerServiceDefinition;
 import io.keelmq.broker.memory.MemoryBudget;
 import io.keelmq.broker.operate.peers.BlockingPoll;
@@ -139,7 +140,8 @@ final class Broker {
                 version,
                 disk,
                 dialer,
-                certificates),
+                certificates,
+                Suppliers.memoize(options.security()::clusterSecret)::get),
             this::show);
     this.drain = new RemotingDrain(options.remoting(), scheduler);
     this.ops = new OpsServer(options.opsListen(), metrics, this::health, this::readiness);

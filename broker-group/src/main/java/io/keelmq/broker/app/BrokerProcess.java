@@ -1,5 +1,6 @@
 package io.keelmq.broker.app;
 
+import io.keelmq.access.ClusterSecret;
 import io.keelmq.broker.memory.MemoryBudget;
 import io.keelmq.broker.replica.Pulse;
 import io.keelmq.raftlog.disk.Disk;
@@ -9,6 +10,7 @@ import io.keelmq.server.Scheduler;
 import io.keelmq.server.Shutdown;
 import io.keelmq.server.Timing;
 import io.keelmq.server.tls.Certificates;
+import java.util.function.Supplier;
 
 /**
  * What all broker groups use of their process. Immutable.
@@ -19,6 +21,7 @@ import io.keelmq.server.tls.Certificates;
  * @param disk for the logs
  * @param dialer for the connections to other brokers and to name servers
  * @param certificates loaded before the first group opens
+ * @param secret reads the users file once, when the first group opens
  */
 record BrokerProcess(
     BrokerOptions options,
@@ -31,4 +34,5 @@ record BrokerProcess(
     String version,
     Disk disk,
     Dialer dialer,
-    Certificates certificates) {}
+    Certificates certificates,
+    Supplier<ClusterSecret> secret) {}

@@ -572,6 +572,7 @@ final class HostedReplica {
         new ReplicaVersion(process.version(), options.levels()),
         options.retention(),
         process.certificates(),
+        process.secret().get(),
         process.dialer(),
         process.scheduler(),
         process.pulse(),

@@ -116,6 +116,7 @@ final class RaftMember {
             options.timing().electionTimeout(),
             options.memory(),
             options.certificates(),
+            parts.peers(),
             options.dialer(),
             options.scheduler());
     this.memory = (RaftMemory) raft.getRaftOptions();
@@ -153,7 +154,9 @@ final class RaftMember {
             election::disconnected,
             group.roster::nodeOf,
             readers::exist,
+            parts.peers(),
             options.scheduler());
+    parts.peers().groupHasLevel(parts.view().features().level());
     this.server = RaftServer.join(options.raftListen(), options.certificates(), requests);
     boolean started = false;
     try {
@@ -164,6 +167,8 @@ final class RaftMember {
         endUninterrupted();
       }
     }
+    // JRaft may have loaded the rows from a snapshot.
+    checkPeers();
     commands.proposer.start();
   }
 
@@ -216,8 +221,21 @@ final class RaftMember {
         break;
       }
     }
+    for (Effect effect : effects) {
+      if (effect instanceof Effect.LevelRaised) {
+        later(this::checkPeers);
+      }
+    }
     commands.ticker.observe(effects);
     listeners.accept(effects);
+  }
+
+  /** Ends the connections without a proof, once the group's level allows that. Blocks on disk. */
+  private void checkPeers() {
+    parts.peers().groupHasLevel(parts.view().features().level());
+    if (!parts.peers().acceptsUnproved()) {
+      server.closeUnproved();
+    }
   }
 
   private Node node() {
@@ -402,6 +420,7 @@ final class RaftMember {
         group.roster.voters().stream()
             .filter(voter -> !voter.node().equals(identity.node()))
             .toList();
+    checkPeers();
     connections.keep(others);
     speeds.setVoters(others.stream().map(ReplicaIdentity::peerId).toList());
     List<Peer> peers = peers();

@@ -16,6 +16,7 @@ import io.keelmq.broker.replica.datadir.ReplicaIdentity.Stage;
 import io.keelmq.broker.replica.datadir.ReserveFile;
 import io.keelmq.broker.replica.datadir.UnusableFolderException;
 import io.keelmq.broker.replica.jraft.RaftProperties;
+import io.keelmq.broker.replica.membership.PeerPolicy;
 import io.keelmq.broker.replica.replication.AppliedTerms;
 import io.keelmq.broker.replica.replication.ApplyLoop;
 import io.keelmq.broker.replica.replication.CommittedLog;
@@ -27,6 +28,7 @@ import io.keelmq.broker.state.model.LevelRange;
 import io.keelmq.broker.state.store.RocksTables;
 import io.keelmq.failpoint.Failpoint;
 import io.keelmq.server.Metrics;
+import io.keelmq.server.tls.TlsOptions;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
@@ -131,6 +133,7 @@ public final class RaftReplica implements Replica, ReplicaControl {
             new CommittedLog(folder.log().reader(), terms),
             timer,
             restorer,
+            new PeerPolicy(options.secret(), options.dataFolder(), options.disk()),
             departure);
     var replica = new RaftReplica(options, folder, parts, departure);
     boolean started = false;
@@ -371,6 +374,14 @@ public final class RaftReplica implements Replica, ReplicaControl {
   @Override
   public Optional<Duration> lag() {
     return membership.lag();
+  }
+
+  @Override
+  public boolean isRaftPortOpen() {
+    return member != null
+        && options.secret().exists()
+        && parts.peers().acceptsUnproved()
+        && options.certificates().options().members() != TlsOptions.Members.REQUIRE;
   }
 
   @Override

@@ -1,5 +1,6 @@
 package io.keelmq.broker.replica;
 
+import io.keelmq.access.ClusterSecret;
 import io.keelmq.broker.ReplicaVersion;
 import io.keelmq.broker.memory.MemoryBudget;
 import io.keelmq.broker.replica.datadir.BrokerFolder;
@@ -40,6 +41,7 @@ import java.util.function.LongSupplier;
  * @param version the running software, and the feature levels that it supports
  * @param retention how disk space is freed
  * @param certificates for the connections to and from other members
+ * @param secret what members prove to each other
  * @param dialer for the connections to other members
  * @param pulse shared by the replicas of a broker
  * @param readerWaits whether a consumer waits for messages at this replica; must not block
@@ -63,6 +65,7 @@ public record RaftReplicaOptions(
     ReplicaVersion version,
     RetentionPolicy retention,
     Certificates certificates,
+    ClusterSecret secret,
     Dialer dialer,
     Scheduler scheduler,
     Pulse pulse,
@@ -102,6 +105,7 @@ public record RaftReplicaOptions(
         new ReplicaVersion("unknown", LevelRange.OF_THIS_VERSION),
         RetentionPolicy.DEFAULT,
         Certificates.NONE,
+        ClusterSecret.NONE,
         Dialer.DIRECT,
         scheduler,
         new Pulse(scheduler),
@@ -178,6 +182,10 @@ public record RaftReplicaOptions(
     return changed(draft -> draft.retention = policy);
   }
 
+  public RaftReplicaOptions withSecret(ClusterSecret newSecret) {
+    return changed(draft -> draft.secret = newSecret);
+  }
+
   private RaftReplicaOptions changed(Consumer<Draft> change) {
     var draft = new Draft(this);
     change.accept(draft);
@@ -198,6 +206,7 @@ public record RaftReplicaOptions(
         draft.version,
         draft.retention,
         draft.certificates,
+        draft.secret,
         dialer,
         scheduler,
         pulse,
@@ -220,6 +229,7 @@ public record RaftReplicaOptions(
     private ReplicaVersion version;
     private RetentionPolicy retention;
     private Certificates certificates;
+    private ClusterSecret secret;
 
     Draft(RaftReplicaOptions options) {
       this.raftAdvertised = options.raftAdvertised();
@@ -235,6 +245,7 @@ public record RaftReplicaOptions(
       this.version = options.version();
       this.retention = options.retention();
       this.certificates = options.certificates();
+      this.secret = options.secret();
     }
   }
 }

@@ -155,6 +155,8 @@ final class ReplicaMembership implements Membership {
   @Override
   public void take(Place place) throws Refused {
     note = Optional.empty();
+    // A replica without data must know this before it opens its Raft port.
+    parts.peers().groupHasLevel(place.level());
     Optional<ReplicaIdentity> identity = folder.identity();
     if (identity.isEmpty() || identity.get().stage() == Stage.EMPTIED) {
       Failpoint.INCARNATION_GIVEN.hit();
@@ -197,13 +199,15 @@ final class ReplicaMembership implements Membership {
     ReplicaIdentity own = folder.identity().orElseThrow();
     String node = arrival.self().node();
     long applied = parts.view().applied().index();
+    int level = parts.view().features().level();
     Optional<MemberRecord> found = parts.view().member(node);
     if (found.isEmpty()) {
       // No member has joined or left since the group was created.
       return new Place(
           own.plan(),
           own.member(node).map(Member::incarnation).orElse(arrival.incarnation()),
-          applied);
+          applied,
+          level);
     }
     MemberRecord memberRecord = found.get();
     boolean overtaken =
@@ -226,7 +230,10 @@ final class ReplicaMembership implements Membership {
       }
     }
     return new Place(
-        new Plan(own.plan().clusterId(), own.plan().brokerGroup(), members), incarnation, applied);
+        new Plan(own.plan().clusterId(), own.plan().brokerGroup(), members),
+        incarnation,
+        applied,
+        level);
   }
 
   @Override

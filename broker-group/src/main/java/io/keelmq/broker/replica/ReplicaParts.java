@@ -1,5 +1,6 @@
 package io.keelmq.broker.replica;
 
+import io.keelmq.broker.replica.membership.PeerPolicy;
 import io.keelmq.broker.replica.replication.AppliedTerms;
 import io.keelmq.broker.replica.replication.ApplyLoop;
 import io.keelmq.broker.replica.replication.CommittedLog;
@@ -18,4 +19,5 @@ record ReplicaParts(
     CommittedLog messages,
     ScheduledExecutorService timer,
     ApplyLoop.Restorer restorer,
+    PeerPolicy peers,
     Consumer<Throwable> onFatal) {}

@@ -118,6 +118,6 @@ final class ReplicaScript {
   }
 
   static void join(OneReplica one, int port) throws Refused {
-    one.replica().membership().take(new Place(OneReplica.plan(port, GIVEN), GIVEN, 0));
+    one.replica().membership().take(new Place(OneReplica.plan(port, GIVEN), GIVEN, 0, 0));
   }
 }

@@ -61,7 +61,11 @@ public final class ReplicaJoiner implements Joiner {
                 .toList());
     try {
       membership.take(
-          new Membership.Place(plan, response.getIncarnation(), response.getAppliedIndex()));
+          new Membership.Place(
+              plan,
+              response.getIncarnation(),
+              response.getAppliedIndex(),
+              response.getFeatureLevel()));
     } catch (Refused refused) {
       membership.notTaken(refused.getMessage());
     }

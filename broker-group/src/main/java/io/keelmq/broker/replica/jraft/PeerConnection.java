@@ -8,11 +8,14 @@ import com.alipay.remoting.rpc.RpcClient;
 import com.alipay.remoting.rpc.exception.InvokeTimeoutException;
 import com.alipay.sofa.jraft.rpc.InvokeCallback;
 import com.alipay.sofa.jraft.rpc.RpcRequests.PingRequest;
+import io.keelmq.broker.replica.membership.PeerPolicy;
 import io.netty.channel.ChannelOption;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.LongSupplier;
 import org.slf4j.Logger;
@@ -25,6 +28,9 @@ import org.slf4j.LoggerFactory;
  * <p>Requests wait for the first attempt to connect. After a failure they fail at once, until an
  * attempt in the background succeeds. A connection that does not answer is closed, because TCP's
  * pauses between retransmissions double, and would outlast the fault.
+ *
+ * <p>With users, a connection is used only after the peer has proved the cluster's secret. If the
+ * peer cannot, and the {@link PeerPolicy} allows it, a second connection is opened without a proof.
  *
  * <p>Thread-safe. The lock guards the attempts and the end.
  */
@@ -42,8 +48,12 @@ final class PeerConnection {
 
   private static final long RETRY_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
+  /** The attribute of a connection whose peer has proved the secret. */
+  private static final String PROVED = "keelmq.proved";
+
   private final RpcClient bolt;
   private final String address;
+  private final PeerPolicy policy;
   private final LongSupplier nanos;
   private final AtomicBoolean pinging = new AtomicBoolean();
 
@@ -53,6 +63,7 @@ final class PeerConnection {
   private volatile long answeredNanos;
   private volatile long usedNanos;
   private volatile boolean unreachable;
+  private volatile boolean refusalLogged;
   private boolean connecting;
   private long retryNanos;
   private boolean closed;
@@ -60,7 +71,8 @@ final class PeerConnection {
   /**
    * @param address host:port; the name is resolved for each attempt
    */
-  PeerConnection(RpcClient bolt, String address, LongSupplier nanos) {
+  PeerConnection(RpcClient bolt, String address, PeerPolicy policy, LongSupplier nanos) {
+    this.policy = policy;
     this.bolt = bolt;
     this.address = address;
     this.nanos = nanos;
@@ -74,7 +86,10 @@ final class PeerConnection {
     usedNanos = nanos.getAsLong();
     CompletableFuture<Connection> now = current;
     if (now.isDone() && !now.isCompletedExceptionally() && now.join().isFine()) {
-      return now.join().getChannel().isWritable();
+      if (policy.acceptsUnproved() || now.join().getAttribute(PROVED) != null) {
+        return now.join().getChannel().isWritable();
+      }
+      reset(now.join());
     }
     connectLater();
     return !now.isDone();
@@ -100,9 +115,13 @@ final class PeerConnection {
     Connection opened = null;
     try {
       opened = bolt.createStandaloneConnection(address, CONNECT_MILLIS);
+      if (policy.secret().exists() && !prove(opened)) {
+        opened = bolt.createStandaloneConnection(address, CONNECT_MILLIS);
+        RaftGate.Proving.skip(opened.getChannel());
+      }
       bolt.invokeSync(opened, ping(), GREETING_MILLIS);
       connected(opened);
-    } catch (RemotingException | InterruptedException | RuntimeException e) {
+    } catch (RemotingException | InterruptedException | TimeoutException | RuntimeException e) {
       // The root of a thread that nothing interrupts. Bolt throws if it was shut down meanwhile.
       LOG.debug("no Raft connection to {}", address, e);
       if (opened != null) {
@@ -115,7 +134,36 @@ final class PeerConnection {
     }
   }
 
+  /**
+   * @return false if the peer has closed the connection, and may be used without a proof
+   */
+  private boolean prove(Connection opened)
+      throws RemotingException, InterruptedException, TimeoutException {
+    try {
+      if (RaftGate.Proving.prove(opened.getChannel()).get(GREETING_MILLIS, TimeUnit.MILLISECONDS)) {
+        opened.setAttribute(PROVED, true);
+        return true;
+      }
+    } catch (ExecutionException e) {
+      throw refusal(e.getCause().getMessage());
+    }
+    if (!policy.acceptsUnproved()) {
+      throw refusal("it closes the connection without a proof: check its users.file and TLS");
+    }
+    return false;
+  }
+
+  /** Logs only the first one in a row, because attempts follow each other quickly. */
+  private RemotingException refusal(String reason) {
+    if (!refusalLogged) {
+      LOG.warn("no Raft connection to {}: {}", address, reason);
+    }
+    refusalLogged = true;
+    return new RemotingException(reason);
+  }
+
   private synchronized void connected(Connection opened) {
+    refusalLogged = false;
     unreachable = false;
     if (closed) {
       opened.close();

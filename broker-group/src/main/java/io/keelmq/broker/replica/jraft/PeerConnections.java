@@ -5,6 +5,7 @@ import com.alipay.sofa.jraft.util.Endpoint;
 import io.keelmq.broker.ReplicaControl.Member;
 import io.keelmq.broker.Unreachable;
 import io.keelmq.broker.replica.datadir.ReplicaIdentity;
+import io.keelmq.broker.replica.membership.PeerPolicy;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
@@ -22,19 +23,22 @@ public final class PeerConnections {
   final RpcClient bolt = new RpcClient();
 
   private final Map<Endpoint, PeerConnection> peers = new ConcurrentHashMap<>();
+  private final PeerPolicy policy;
   private final LongSupplier nanos;
   private volatile List<Voter> voters = List.of();
   private volatile boolean closed;
 
   private record Voter(Member member, PeerConnection connection) {}
 
-  PeerConnections(LongSupplier nanos) {
+  PeerConnections(PeerPolicy policy, LongSupplier nanos) {
+    this.policy = policy;
     this.nanos = nanos;
   }
 
   PeerConnection to(Endpoint peer) {
     PeerConnection connection =
-        peers.computeIfAbsent(peer, same -> new PeerConnection(bolt, peer.toString(), nanos));
+        peers.computeIfAbsent(
+            peer, same -> new PeerConnection(bolt, peer.toString(), policy, nanos));
     if (closed) {
       connection.close();
     }

@@ -13,6 +13,8 @@ import com.alipay.sofa.jraft.rpc.RpcRequests.RequestVoteRequest;
 import com.alipay.sofa.jraft.rpc.RpcRequests.RequestVoteResponse;
 import com.alipay.sofa.jraft.rpc.impl.core.AppendEntriesRequestProcessor;
 import com.alipay.sofa.jraft.rpc.impl.core.GetFileRequestProcessor;
+import io.keelmq.access.ClusterSecret;
+import io.keelmq.broker.replica.membership.PeerPolicy;
 import io.keelmq.broker.replica.snapshot.Snapshots.Published;
 import io.keelmq.server.Scheduler;
 import java.util.Optional;
@@ -53,6 +55,7 @@ public final class PeerRequests {
   private static final int QUEUED_REQUESTS = 4_096;
 
   private final String group;
+  private final PeerPolicy policy;
   private final LongPredicate sends;
   private final Scheduler scheduler;
   private final ExecutorService threads;
@@ -99,7 +102,9 @@ public final class PeerRequests {
       Consumer<String> onDisconnected,
       Function<String, Optional<String>> nodes,
       BooleanSupplier hasReaders,
+      PeerPolicy policy,
       Scheduler scheduler) {
+    this.policy = policy;
     this.scheduler = scheduler;
     this.contact = new LeaderContact(scheduler::nanoTime);
     this.nodes = nodes;
@@ -135,6 +140,14 @@ public final class PeerRequests {
 
   Scheduler scheduler() {
     return scheduler;
+  }
+
+  ClusterSecret secret() {
+    return policy.secret();
+  }
+
+  boolean acceptsUnproved() {
+    return policy.acceptsUnproved();
   }
 
   /** The name of the group. */

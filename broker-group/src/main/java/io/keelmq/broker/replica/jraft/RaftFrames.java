@@ -25,6 +25,7 @@ import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInitializer;
 import java.util.List;
 import java.util.concurrent.ExecutorService;
+import java.util.function.Supplier;
 
 /**
  * Refuses frames that no member sends, before Bolt allocates memory for the announced lengths.
@@ -81,15 +82,18 @@ final class RaftFrames {
 
     private static final int MOST_BYTES = 512 << 10;
 
-    private final RaftTls tls;
+    private final Supplier<List<ChannelHandler>> first;
 
-    LargeReads(RaftTls tls) {
-      this.tls = tls;
+    /**
+     * @param first creates the handlers that see a connection's bytes before Bolt
+     */
+    LargeReads(Supplier<List<ChannelHandler>> first) {
+      this.first = first;
     }
 
     @Override
     public List<ChannelHandler> frontChannelHandlers() {
-      return tls.accepting();
+      return first.get();
     }
 
     @Override

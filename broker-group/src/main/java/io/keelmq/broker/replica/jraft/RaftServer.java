@@ -20,9 +20,11 @@ import com.alipay.sofa.jraft.rpc.impl.core.ReadIndexRequestProcessor;
 import com.alipay.sofa.jraft.rpc.impl.core.RequestVoteRequestProcessor;
 import com.alipay.sofa.jraft.rpc.impl.core.TimeoutNowRequestProcessor;
 import com.alipay.sofa.jraft.util.RpcFactoryHelper;
+import io.keelmq.access.ClusterSecret;
 import io.keelmq.common.HostPort;
 import io.keelmq.server.Scheduler;
 import io.keelmq.server.tls.Certificates;
+import io.netty.channel.Channel;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.Socket;
@@ -35,6 +37,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
+import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -44,7 +47,8 @@ import org.slf4j.LoggerFactory;
  * it names. Thread-safe.
  *
  * <p>Only JRaft's requests between members are accepted, not those with which its tools change
- * members.
+ * members. With users, a connection passes the {@link RaftGate} first. One without a proof gets
+ * through while any group accepts such peers, and is closed at its first request to another group.
  */
 public final class RaftServer {
 
@@ -59,6 +63,9 @@ public final class RaftServer {
   /** The attribute of a connection that has the sender that was checked last. */
   private static final String SENDER = "keelmq.sender";
 
+  /** The attribute of an admitted connection that says whether its peer has proved the secret. */
+  private static final String PROVED = "keelmq.proved";
+
   private static final long CLOSE_NANOS = TimeUnit.SECONDS.toNanos(5);
 
   /** An executor for work that never blocks: it runs on the thread of the connection. */
@@ -70,7 +77,8 @@ public final class RaftServer {
   private final Connections connections = new Connections();
   private final Map<String, PeerRequests> groups = new ConcurrentHashMap<>();
 
-  private RaftServer(HostPort address, Certificates certificates, Scheduler scheduler) {
+  private RaftServer(
+      HostPort address, Certificates certificates, ClusterSecret secret, Scheduler scheduler) {
     this.tls = new RaftTls(certificates, scheduler::nanoTime);
     this.address = address;
     // JRaft's own factory accepts only a port, and listens on every address of the machine.
@@ -79,7 +87,11 @@ public final class RaftServer {
         ConnectionEventType.CONNECT, (remote, connection) -> connections.opened(connection));
     bolt.addConnectionEventProcessor(
         ConnectionEventType.CLOSE, (remote, connection) -> ended(connection));
-    bolt.option(BoltGenericOption.EXTENDED_NETTY_CHANNEL_HANDLER, new RaftFrames.LargeReads(tls));
+    var gate = new RaftGate(secret, new BehindGate());
+    bolt.option(
+        BoltGenericOption.EXTENDED_NETTY_CHANNEL_HANDLER,
+        new RaftFrames.LargeReads(
+            () -> Stream.concat(tls.accepting().stream(), Stream.of(gate.accepting())).toList()));
     this.server = new BoltRpcServer(bolt);
     server.registerProcessor(new PingRequestProcessor(AT_ONCE));
     server.registerProcessor(
@@ -130,6 +142,47 @@ public final class RaftServer {
 
   private Optional<PeerRequests> group(String name) {
     return Optional.ofNullable(groups.get(name));
+  }
+
+  private final class BehindGate implements RaftGate.Server {
+    @Override
+    public boolean acceptsUnproved() {
+      return anyAcceptsUnproved();
+    }
+
+    @Override
+    public void admitted(Channel connection, boolean proved) {
+      connection.attr(Connection.CONNECTION).get().setAttribute(PROVED, proved);
+    }
+
+    @Override
+    public void refused(Channel connection, String reason) {
+      tls.warn(String.valueOf(connection.remoteAddress()), reason);
+    }
+  }
+
+  private boolean anyAcceptsUnproved() {
+    return groups.values().stream().anyMatch(PeerRequests::acceptsUnproved);
+  }
+
+  /** JRaft answers a request for an unknown group, so all groups must accept its sender. */
+  private boolean mayAsk(RpcContext caller, Optional<PeerRequests> group) {
+    return group
+            .map(PeerRequests::acceptsUnproved)
+            .orElseGet(() -> groups.values().stream().allMatch(PeerRequests::acceptsUnproved))
+        || Boolean.TRUE.equals(caller.getConnection().getAttribute(PROVED));
+  }
+
+  /** Closes the connections without a proof that their group has stopped accepting. */
+  public void closeUnproved() {
+    for (Connection connection : connections.open) {
+      if (Boolean.FALSE.equals(connection.getAttribute(PROVED))
+          && !(connection.getAttribute(GROUP) instanceof Use use
+              ? group(use.group()).filter(PeerRequests::acceptsUnproved).isPresent()
+              : anyAcceptsUnproved())) {
+        connection.close();
+      }
+    }
   }
 
   /**
@@ -189,7 +242,10 @@ public final class RaftServer {
     @Override
     public void handleRequest(RpcContext caller, T request) {
       Optional<PeerRequests> group = find.apply(request);
-      if (group.isPresent()) {
+      if (!mayAsk(caller, group)) {
+        tls.warn(caller.getRemoteAddress(), "it has not proved the cluster's secret");
+        caller.getConnection().close();
+      } else if (group.isPresent()) {
         if (!maySendAs(caller.getConnection(), group.get(), sender.apply(request))) {
           return;
         }
@@ -264,11 +320,12 @@ public final class RaftServer {
     synchronized (OPEN) {
       RaftServer server = OPEN.get(address);
       if (server == null) {
-        server = new RaftServer(address, certificates, group.scheduler());
+        server = new RaftServer(address, certificates, group.secret(), group.scheduler());
+        // The gate asks the groups as soon as the first connection arrives.
+        server.groups.put(group.group(), group);
         server.listen();
         OPEN.put(address, server);
-      }
-      if (server.groups.putIfAbsent(group.group(), group) != null) {
+      } else if (server.groups.putIfAbsent(group.group(), group) != null) {
         throw new IOException(
             "raft.listen %s: another replica of group %s in this process uses it"
                 .formatted(address, group.group()));

@@ -20,7 +20,9 @@ import com.alipay.sofa.jraft.rpc.impl.BoltRaftRpcFactory;
 import com.alipay.sofa.jraft.rpc.impl.BoltRpcClient;
 import com.alipay.sofa.jraft.util.Endpoint;
 import com.alipay.sofa.jraft.util.SPI;
+import io.keelmq.access.ClusterSecret;
 import io.keelmq.broker.memory.MemoryShare;
+import io.keelmq.broker.replica.membership.PeerPolicy;
 import io.keelmq.server.Dialer;
 import io.keelmq.server.tls.Certificates;
 import io.netty.channel.ChannelHandler;
@@ -29,6 +31,7 @@ import io.netty.channel.ChannelOutboundHandlerAdapter;
 import io.netty.channel.ChannelPromise;
 import java.net.InetSocketAddress;
 import java.net.SocketAddress;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.Executor;
@@ -37,7 +40,6 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.LongPredicate;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
-import java.util.stream.Stream;
 
 /**
  * JRaft's transport, with {@link PeerConnections} in place of Bolt's. It counts the bytes in flight
@@ -62,17 +64,19 @@ public final class RaftTransport extends BoltRaftRpcFactory {
     public final Seniority seniority;
     private final LongSupplier nanos;
     private final Certificates certificates;
+    private final ClusterSecret secret;
     private final Dialer dialer;
 
     private volatile Optional<Node> sender = Optional.empty();
     private volatile TailDoubt doubt = TailDoubt.none();
 
-    OfNode(Certificates certificates, Dialer dialer, LongSupplier nanos) {
+    OfNode(Certificates certificates, PeerPolicy peers, Dialer dialer, LongSupplier nanos) {
       this.nanos = nanos;
-      this.connections = new PeerConnections(nanos);
+      this.connections = new PeerConnections(peers, nanos);
       this.preVotes = new PreVotes(nanos);
       this.seniority = new Seniority(nanos);
       this.certificates = certificates;
+      this.secret = peers.secret();
       this.dialer = dialer;
     }
 
@@ -117,7 +121,7 @@ public final class RaftTransport extends BoltRaftRpcFactory {
     public void config(RpcClient client) {
       node.connections.bolt.option(
           BoltGenericOption.EXTENDED_NETTY_CHANNEL_HANDLER,
-          new Connecting(node.dialer, RaftTls.connecting(node.certificates)));
+          new Connecting(node.dialer, RaftTls.connecting(node.certificates), node.secret));
     }
   }
 
@@ -143,13 +147,18 @@ public final class RaftTransport extends BoltRaftRpcFactory {
   }
 
   /** The first handlers of each connection that a node opens. */
-  private record Connecting(Dialer dialer, Optional<Supplier<ChannelHandler>> tls)
+  private record Connecting(
+      Dialer dialer, Optional<Supplier<ChannelHandler>> tls, ClusterSecret secret)
       implements ExtendedNettyChannelHandler {
     @Override
     public List<ChannelHandler> frontChannelHandlers() {
       // The dialer comes last on the way out, so that TLS checks the name of the peer.
-      return Stream.concat(Stream.of(new Dialing(dialer)), tls.map(Supplier::get).stream())
-          .toList();
+      var handlers = new ArrayList<ChannelHandler>(List.of(new Dialing(dialer)));
+      tls.map(Supplier::get).ifPresent(handlers::add);
+      if (secret.exists()) {
+        handlers.add(new RaftGate.Proving(secret));
+      }
+      return handlers;
     }
 
     @Override

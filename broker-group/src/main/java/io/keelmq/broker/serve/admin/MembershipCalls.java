@@ -77,6 +77,7 @@ final class MembershipCalls {
               .setPlan(ReplicaCalls.plan(place.plan()))
               .setIncarnation(place.incarnation())
               .setAppliedIndex(place.appliedIndex())
+              .setFeatureLevel(place.level())
               .build());
     } catch (Refused refused) {
       return new LeaderCall.Answer.Refused<>(ReplicaCalls.refusal(refused));

@@ -56,6 +56,7 @@ public final class OwnStatus implements Supplier<ReplicaStatus> {
             .setLogLastIndex(status.logLastIndex())
             .setLogDurableIndex(status.logDurableIndex());
     answer.setLeaderSilentMillis(control.leaderSilentMillis());
+    answer.setRaftPortOpen(control.isRaftPortOpen());
     control.lag().ifPresent(lag -> answer.setLagMillis(lag.toMillis()));
     for (Unreachable peer : control.unreachable()) {
       answer.addUnreachablePeers(

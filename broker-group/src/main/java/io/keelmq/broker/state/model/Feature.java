@@ -133,6 +133,9 @@ public enum Feature {
   /** A voter can become a learner that stays one. */
   DEMOTED_VOTERS(6),
 
+  /** With users, replicas refuse Raft peers that do not prove the cluster's secret. */
+  PROVED_PEERS(7),
+
   /** A change can be limited to the topic and consumer group that its preview has shown. */
   GUARDED_CHANGES(7),
 

@@ -49,7 +49,9 @@ class PeerConnectionTest {
         });
     assertTrue(peer.init(null));
     bolt.startup();
-    connection = new PeerConnection(bolt, "127.0.0.1:" + port, System::nanoTime);
+    connection =
+        new PeerConnection(
+            bolt, "127.0.0.1:" + port, RaftServerTest.WITHOUT_USERS, System::nanoTime);
   }
 
   @AfterEach

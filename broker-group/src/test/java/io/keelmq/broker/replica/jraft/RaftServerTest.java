@@ -2,15 +2,19 @@ package io.keelmq.broker.replica.jraft;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import io.keelmq.access.ClusterSecret;
 import io.keelmq.broker.memory.MemoryBudget;
+import io.keelmq.broker.replica.membership.PeerPolicy;
 import io.keelmq.broker.replica.snapshot.Snapshots.Published;
 import io.keelmq.common.HostPort;
+import io.keelmq.raftlog.disk.RealDisk;
 import io.keelmq.server.Scheduler;
 import io.keelmq.server.tls.Certificates;
 import io.keelmq.testing.FreePorts;
 import java.io.IOException;
 import java.net.Socket;
 import java.net.SocketTimeoutException;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Optional;
 import java.util.concurrent.CountDownLatch;
@@ -21,6 +25,10 @@ import org.junit.jupiter.api.Test;
 
 /** The port for the other members of the group. */
 class RaftServerTest {
+
+  /** Without a secret, a policy writes no file. */
+  static final PeerPolicy WITHOUT_USERS =
+      new PeerPolicy(ClusterSecret.NONE, Path.of("unused"), new RealDisk());
 
   private static final int ROUNDS = 10;
   private static final int PEERS = 20;
@@ -55,6 +63,10 @@ class RaftServerTest {
   }
 
   static PeerRequests requests(String group) {
+    return requests(group, WITHOUT_USERS);
+  }
+
+  static PeerRequests requests(String group, PeerPolicy policy) {
     return new PeerRequests(
         group,
         "n1",
@@ -69,6 +81,7 @@ class RaftServerTest {
         peer -> {},
         peer -> Optional.empty(),
         () -> false,
+        policy,
         Scheduler.SYSTEM);
   }
 

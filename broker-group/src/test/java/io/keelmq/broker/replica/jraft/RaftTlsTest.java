@@ -53,6 +53,7 @@ class RaftTlsTest {
           peer -> {},
           peer -> Optional.of("n2").filter(node -> peer.equals(N2)),
           () -> false,
+          RaftServerTest.WITHOUT_USERS,
           Scheduler.SYSTEM);
 
   @TempDir Path folder;
@@ -140,7 +141,9 @@ class RaftTlsTest {
   }
 
   private boolean isAnswered(Certificates certificates) throws Exception {
-    var options = new RaftTransport.OfNode(certificates, Dialer.DIRECT, System::nanoTime);
+    var options =
+        new RaftTransport.OfNode(
+            certificates, RaftServerTest.WITHOUT_USERS, Dialer.DIRECT, System::nanoTime);
     options.setRaftOptions(new RaftMemory(MemoryBudget.standard()));
     var transport = new RaftTransport();
     RpcClient client = transport.createRpcClient(transport.defaultJRaftClientConfigHelper(options));

@@ -53,6 +53,10 @@ final class MemberKey {
     return accessKey;
   }
 
+  byte[] bytes() {
+    return key.clone();
+  }
+
   boolean hasSigned(String fullMethodName, String signature) {
     return MessageDigest.isEqual(
         sign(fullMethodName).getBytes(StandardCharsets.US_ASCII),

@@ -1,5 +1,6 @@
 package io.keelmq.edge.guard;
 
+import io.keelmq.access.ClusterSecret;
 import io.keelmq.rocketmq.Namespaces;
 import io.keelmq.server.Settings;
 import io.keelmq.server.tls.Certificates;
@@ -96,6 +97,11 @@ public record SecurityOptions(
   /** Reads the file. Throws ConfigurationException. */
   Users users() {
     return usersFile.map(Users::read).orElseGet(Users::none);
+  }
+
+  /** Reads the file. Throws ConfigurationException. */
+  public ClusterSecret clusterSecret() {
+    return new ClusterSecret(users().peerKeys(), !rocketmqOnly);
   }
 
   /** For callers without an open port. Throws ConfigurationException. */

@@ -149,6 +149,11 @@ public final class Users {
         .findFirst();
   }
 
+  /** The keys that a broker proves on Raft connections. */
+  List<byte[]> peerKeys() {
+    return memberKeys.stream().map(MemberKey::bytes).toList();
+  }
+
   /** Signs calls to other brokers and name servers. Without users it adds nothing. */
   ClientInterceptor memberCalls() {
     return memberKeys.isEmpty() ? CallSignature.NONE : memberKeys.get(0).signer();
