@@ -255,7 +255,7 @@ public record Settling<R>(
     return switch (kind) {
       case ACK, EXTEND -> true;
       case NACK -> !lenient;
-      case RELEASE, DISOWN, SUSPEND, DEAD_LETTER -> false;
+      case RELEASE, DISOWN, SUSPEND, DEAD_LETTER, ABANDON, CRASH -> false;
     };
   }
 

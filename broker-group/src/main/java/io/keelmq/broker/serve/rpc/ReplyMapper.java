@@ -214,6 +214,7 @@ public final class ReplyMapper {
         .setReconsumeTimes(source.reconsumeTimes())
         .setAttempts(source.failure().attempts())
         .setLastError(source.failure().error())
+        .setReasonValue(source.failure().reason().code())
         .build();
   }
 }

@@ -41,7 +41,8 @@ final class LeaseCommands {
             .setClientId(grant.clientId())
             .setAttemptId(grant.attemptId())
             .setInvisibleMillis(grant.invisibleMillis())
-            .setJudgedUpTo(grant.judgedUpTo());
+            .setJudgedUpTo(grant.judgedUpTo())
+            .setPrefetched(grant.prefetched());
     grant.grants().forEach(one -> log.addGrants(encode(one)));
     return log.build();
   }
@@ -115,6 +116,8 @@ final class LeaseCommands {
       case DEAD_LETTER -> SettleLeases.Kind.DEAD_LETTER;
       case DISOWN -> SettleLeases.Kind.DISOWN;
       case SUSPEND -> SettleLeases.Kind.SUSPEND;
+      case ABANDON -> SettleLeases.Kind.ABANDON;
+      case CRASH -> SettleLeases.Kind.CRASH;
     };
   }
 
@@ -141,7 +144,8 @@ final class LeaseCommands {
         log.getAttemptId(),
         log.getInvisibleMillis(),
         grants,
-        log.getJudgedUpTo());
+        log.getJudgedUpTo(),
+        log.getPrefetched());
   }
 
   private Grant grant(GrantLeases.Grant log) {
@@ -201,6 +205,8 @@ final class LeaseCommands {
       case DEAD_LETTER -> SettlementKind.DEAD_LETTER;
       case DISOWN -> SettlementKind.DISOWN;
       case SUSPEND -> SettlementKind.SUSPEND;
+      case ABANDON -> SettlementKind.ABANDON;
+      case CRASH -> SettlementKind.CRASH;
       case KIND_UNSPECIFIED, UNRECOGNIZED ->
           throw CommandDecoder.unreadable(index, "a settlement of kind " + value);
     };

@@ -18,6 +18,7 @@ import io.keelmq.broker.state.model.Rejection;
 import io.keelmq.broker.state.model.Reply;
 import io.keelmq.broker.state.model.StateRecords.ConsumerGroup;
 import io.keelmq.broker.state.model.Topic;
+import io.keelmq.broker.state.model.Unanswered;
 import io.keelmq.broker.state.model.WantedBy;
 import io.keelmq.broker.state.rows.FeatureLevels;
 import io.keelmq.broker.state.rows.LeaseBatch;
@@ -184,7 +185,7 @@ public final class Grants {
         if (hash != 0 && queue.messageGroups().isHeld(hash)) {
           queue.messageGroups().block(hash, taken, 0);
         } else {
-          lease(granting, number, taken, 1, hash);
+          lease(granting, number, taken, hash, Optional.empty());
         }
       }
     }
@@ -268,7 +269,7 @@ public final class Grants {
       fromReady(
           granting, number, new FromReady(holder.get().id(), List.of(candidates), OffsetSet.EMPTY));
     } else if (lite.take(name.get(), candidates.offsets())) {
-      lease(granting, number, candidates.offsets(), 1, name.get().id());
+      lease(granting, number, candidates.offsets(), name.get().id(), Optional.empty());
     }
   }
 
@@ -292,7 +293,7 @@ public final class Grants {
         OffsetSet taken = candidates.offsets().and(left);
         if (!taken.isEmpty() && (!queue.isFifo() || candidates.messageGroupHash() == 0)) {
           left = left.minus(taken);
-          lease(granting, number, taken, batch.attempt() + 1, 0);
+          lease(granting, number, taken, 0, Optional.of(batch));
         }
       }
       for (Waits waits : grant.waits()) {
@@ -322,7 +323,7 @@ public final class Grants {
         if (unclaimed) {
           queue.waitingMessages().addUnclaimed(wanted, taken, batch.deadlineMillis());
         } else {
-          queue.waitingMessages().add(wanted, taken, batch.attempt(), Optional.of(batch.id()));
+          queue.waitingMessages().add(wanted, taken, batch.usedAttempts(), Optional.of(batch.id()));
         }
       }
       keep(queue, batch, left);
@@ -355,8 +356,8 @@ public final class Grants {
       return;
     }
     queue.remove(batch);
-    lease(granting, number, taken, batch.attempt() + 1, batch.hash());
-    queue.messageGroups().block(batch.hash(), left.minus(taken), batch.attempt());
+    lease(granting, number, taken, batch.hash(), Optional.of(batch));
+    queue.messageGroups().block(batch.hash(), left.minus(taken), batch.usedAttempts());
   }
 
   private static void keep(QueueLeases queue, LeaseBatch batch, OffsetSet left) {
@@ -367,8 +368,13 @@ public final class Grants {
     }
   }
 
+  /**
+   * @param from the batch in which the messages have waited, if any
+   */
   private static void lease(
-      Granting granting, int number, OffsetSet offsets, int attempt, long hash) {
+      Granting granting, int number, OffsetSet offsets, long hash, Optional<LeaseBatch> from) {
+    int attempt = from.map(LeaseBatch::usedAttempts).orElse(0) + 1;
+    Unanswered before = from.map(LeaseBatch::unanswered).orElse(Unanswered.NONE);
     LeaseId id = granting.queue().nextId();
     granting
         .queue()
@@ -381,7 +387,8 @@ public final class Grants {
                 hash,
                 granting.command().clientId(),
                 granting.command().attemptId(),
-                granting.deadlineMillis()));
+                granting.deadlineMillis(),
+                before.asAttempt(!granting.command().prefetched())));
     if (hash != 0) {
       granting.queue().messageGroups().hold(hash, id);
     }

@@ -96,7 +96,7 @@ public final class LeaseStep {
   }
 
   private static void expire(QueueLeases queue, LeaseBatch batch) {
-    boolean last = batch.attempt() >= queue.maxAttempts();
+
     if (batch.state() == LeaseBatch.State.LEASED && !batch.clientId().isEmpty()) {
       queue.report(Effect.Step.EXPIRED, batch.offsets(), batch.attempt(), batch.clientId());
     }
@@ -106,15 +106,8 @@ public final class LeaseStep {
       queue.deadLetterMore(batch);
     } else if (batch.state() == LeaseBatch.State.SUSPENDED) {
       Settlements.release(queue, batch, batch.offsets());
-    } else if (batch.hash() != 0) {
-      // Messages of a message group are processed in order, so the attempt counts for the first one
-      // only.
-      Settlements.nackInOrder(queue, batch, batch.offsets().first(), 0, last, "");
-    } else if (last) {
-      queue.take(batch, batch.offsets());
-      queue.deadLetter(batch.offsets(), new Failure(batch.attempt(), ""));
     } else {
-      queue.replace(batch, batch.madeReady());
+      Settlements.expire(queue, batch);
     }
   }
 

@@ -1,6 +1,7 @@
 package io.keelmq.broker.state.leases;
 
 import io.keelmq.broker.state.model.Effect;
+import io.keelmq.broker.state.model.Feature;
 import io.keelmq.broker.state.model.LeaseId;
 import io.keelmq.broker.state.model.Limits;
 import io.keelmq.broker.state.model.OffsetSet;
@@ -10,6 +11,7 @@ import io.keelmq.broker.state.model.StateRecords.Failure;
 import io.keelmq.broker.state.model.Subscription;
 import io.keelmq.broker.state.model.Topic;
 import io.keelmq.broker.state.rows.Deadlines.Deadline;
+import io.keelmq.broker.state.rows.FeatureLevels;
 import io.keelmq.broker.state.rows.LeaseBatch;
 import io.keelmq.broker.state.rows.LeaseKeys;
 import io.keelmq.broker.state.rows.LeaseRows;
@@ -187,25 +189,28 @@ final class QueueLeases {
   void deadLetter(OffsetSet offsets, Failure failure) {
     OffsetSet left = offsets.minus(step.deadLetter(this, offsets, failure));
     if (!left.isEmpty()) {
+      boolean keeps = FeatureLevels.read(tables).allows(Feature.FAILED_ATTEMPTS);
       add(
           LeaseBatch.exhausted(
-              nextId(), left, failure.attempts(), step.deadLetterAgainMillis(this)));
+              nextId(),
+              left,
+              failure.attempts(),
+              keeps ? failure : Failure.UNKNOWN,
+              step.deadLetterAgainMillis(this)));
     }
   }
 
   /** Continues with a batch of pending dead letters whose deadline is due. */
   void deadLetterMore(LeaseBatch exhausted) {
-    OffsetSet left =
-        exhausted
-            .offsets()
-            .minus(
-                step.deadLetter(this, exhausted.offsets(), new Failure(exhausted.attempt(), "")));
+    Failure kept = exhausted.failure();
+    var failure = new Failure(kept.reason(), exhausted.attempt(), kept.error());
+    OffsetSet left = exhausted.offsets().minus(step.deadLetter(this, exhausted.offsets(), failure));
     // Not replaced: its old deadline row is already deleted, and the new deadline may be the same.
     remove(exhausted);
     if (!left.isEmpty()) {
       add(
           LeaseBatch.exhausted(
-              exhausted.id(), left, exhausted.attempt(), step.deadLetterAgainMillis(this)));
+              exhausted.id(), left, exhausted.attempt(), kept, step.deadLetterAgainMillis(this)));
     }
   }
 

@@ -3,6 +3,7 @@ package io.keelmq.broker.state.leases;
 import io.keelmq.broker.state.model.Command.SettleLeases;
 import io.keelmq.broker.state.model.Command.Settlement;
 import io.keelmq.broker.state.model.Command.SettlementKind;
+import io.keelmq.broker.state.model.DeadLetterReason;
 import io.keelmq.broker.state.model.Effect;
 import io.keelmq.broker.state.model.Limits;
 import io.keelmq.broker.state.model.LogEntryInfo;
@@ -14,6 +15,7 @@ import io.keelmq.broker.state.model.Reply.SettledPart;
 import io.keelmq.broker.state.model.StateRecords.ConsumerGroup;
 import io.keelmq.broker.state.model.StateRecords.Failure;
 import io.keelmq.broker.state.model.Topic;
+import io.keelmq.broker.state.model.Unanswered;
 import io.keelmq.broker.state.rows.LeaseBatch;
 import io.keelmq.broker.state.table.Tables;
 import io.keelmq.broker.state.topics.ConsumerGroups;
@@ -44,7 +46,35 @@ public final class Settlements {
           SettlementKind.RELEASE,
           Effect.Step.RELEASED,
           SettlementKind.SUSPEND,
-          Effect.Step.RELEASED);
+          Effect.Step.RELEASED,
+          SettlementKind.ABANDON,
+          Effect.Step.RELEASED,
+          SettlementKind.CRASH,
+          Effect.Step.EXPIRED);
+
+  /**
+   * How a delivery has ended without success.
+   *
+   * @param unanswered what the messages have afterwards
+   * @param delayMillis until the next delivery
+   * @param reason for dead letters, if this was the last attempt
+   */
+  private record Ending(
+      Unanswered unanswered, long delayMillis, DeadLetterReason reason, String error) {
+    boolean isLast(QueueLeases queue, LeaseBatch batch) {
+      return unanswered.isAttempt() && batch.attempt() >= queue.maxAttempts();
+    }
+
+    Failure failure(LeaseBatch batch) {
+      return new Failure(reason, batch.attempt(), error);
+    }
+
+    /** The batch as it waits for its next delivery. */
+    LeaseBatch returned(QueueLeases queue, LeaseBatch batch) {
+      LeaseBatch ended = batch.after(unanswered);
+      return delayMillis == 0 ? ended.madeReady() : ended.waiting(queue.nowMillis() + delayMillis);
+    }
+  }
 
   private final Tables tables;
   private final Leases leases;
@@ -92,19 +122,43 @@ public final class Settlements {
     if (chosen.isEmpty() || (exhausted && settlement.kind() != SettlementKind.ACK)) {
       return NOTHING;
     }
+    if (settlement.kind().isForGoneConsumer() && !isOwned(batch)) {
+      return NOTHING;
+    }
     if (REPORTED.containsKey(settlement.kind())) {
       queue.report(REPORTED.get(settlement.kind()), chosen, batch.attempt(), batch.clientId());
     }
     switch (settlement.kind()) {
       case ACK -> queue.take(batch, chosen);
-      case NACK -> nack(queue, batch, chosen, settlement);
+      case NACK ->
+          giveBack(
+              queue,
+              batch,
+              chosen,
+              new Ending(
+                  Unanswered.NONE,
+                  settlement.millis(),
+                  DeadLetterReason.FAILED,
+                  settlement.error()));
+      case ABANDON, CRASH ->
+          giveBack(
+              queue,
+              batch,
+              chosen,
+              unanswered(
+                  batch,
+                  settlement.kind() == SettlementKind.CRASH,
+                  DeadLetterReason.CONSUMER_DIED));
       case RELEASE -> release(queue, batch, chosen);
       case SUSPEND -> {
         return suspend(queue, batch, chosen, settlement.millis());
       }
       case DEAD_LETTER -> {
         queue.take(batch, chosen);
-        queue.deadLetter(chosen, new Failure(batch.attempt(), settlement.error()));
+        // RocketMQ's SDKs, which poll, do this when their own retries have failed.
+        var reason =
+            batch.attemptId().isEmpty() ? DeadLetterReason.REJECTED : DeadLetterReason.FAILED;
+        queue.deadLetter(chosen, new Failure(reason, batch.attempt(), settlement.error()));
       }
       case DISOWN -> {
         return disown(queue, batch, settlement.millis());
@@ -120,23 +174,41 @@ public final class Settlements {
     return new SettledPart(chosen.size(), Optional.empty(), 0);
   }
 
-  private static void nack(
-      QueueLeases queue, LeaseBatch batch, OffsetSet chosen, Settlement settlement) {
-    long millis = settlement.millis();
-    boolean last = batch.attempt() >= queue.maxAttempts();
+  /** Ends a lease whose deadline has passed, or the pause after a failed attempt. */
+  static void expire(QueueLeases queue, LeaseBatch batch) {
+    // A pause ends with a dead letter only if the group's attempts were lowered meanwhile.
+    var reason =
+        batch.clientId().isEmpty() ? DeadLetterReason.FAILED : DeadLetterReason.NOT_ACKNOWLEDGED;
+    Ending ending = unanswered(batch, batch.unanswered().isAttempt(), reason);
     if (batch.hash() != 0) {
-      nackInOrder(
-          queue,
-          unheld(queue, batch, chosen.first()),
-          chosen.first(),
-          millis,
-          last,
-          settlement.error());
-    } else if (last) {
-      queue.take(batch, chosen);
-      queue.deadLetter(chosen, new Failure(batch.attempt(), settlement.error()));
+      // Messages of a message group are processed in order, so only the first one was attempted.
+      giveBackInOrder(queue, batch, batch.offsets().first(), ending);
+    } else if (ending.isLast(queue, batch)) {
+      queue.take(batch, batch.offsets());
+      queue.deadLetter(batch.offsets(), ending.failure(batch));
     } else {
-      apart(queue, batch, chosen, released(queue, batch.unowned(), millis));
+      queue.replace(batch, ending.returned(queue, batch));
+    }
+  }
+
+  private static Ending unanswered(LeaseBatch batch, boolean isAttempt, DeadLetterReason reason) {
+    Unanswered before = batch.unanswered();
+    return new Ending(isAttempt ? before.asAttempt(true) : before.again(), 0, reason, "");
+  }
+
+  private static boolean isOwned(LeaseBatch batch) {
+    return !batch.clientId().isEmpty() && !batch.isOffered();
+  }
+
+  private static void giveBack(
+      QueueLeases queue, LeaseBatch batch, OffsetSet chosen, Ending ending) {
+    if (batch.hash() != 0) {
+      giveBackInOrder(queue, unheld(queue, batch, chosen.first()), chosen.first(), ending);
+    } else if (ending.isLast(queue, batch)) {
+      queue.take(batch, chosen);
+      queue.deadLetter(chosen, ending.failure(batch));
+    } else {
+      apart(queue, batch, chosen, ending.returned(queue, batch.unowned()));
     }
   }
 
@@ -156,26 +228,22 @@ public final class Settlements {
   }
 
   /** Returns one message of a message group. Later messages of the batch count as not processed. */
-  static void nackInOrder(
-      QueueLeases queue, LeaseBatch batch, long offset, long millis, boolean last, String error) {
+  private static void giveBackInOrder(
+      QueueLeases queue, LeaseBatch batch, long offset, Ending ending) {
     MessageGroups groups = queue.messageGroups();
     OffsetSet one = OffsetSet.of(offset);
     OffsetSet below = batch.offsets().between(0, offset);
     OffsetSet above = batch.offsets().between(offset + 1, Long.MAX_VALUE);
     groups.block(batch.hash(), above, batch.attempt() - 1);
-    if (last) {
+    if (ending.isLast(queue, batch)) {
       queue.take(batch, one.plus(above));
-      queue.deadLetter(one, new Failure(batch.attempt(), error));
+      queue.deadLetter(one, ending.failure(batch));
     } else if (below.isEmpty()) {
-      queue.replace(batch, released(queue, batch.with(one), millis));
+      queue.replace(batch, ending.returned(queue, batch.with(one)));
     } else {
-      groups.block(batch.hash(), one, batch.attempt());
+      groups.block(batch.hash(), one, ending.returned(queue, batch).usedAttempts());
       queue.replace(batch, batch.with(below));
     }
-  }
-
-  private static LeaseBatch released(QueueLeases queue, LeaseBatch batch, long millis) {
-    return millis == 0 ? batch.madeReady() : batch.waiting(queue.nowMillis() + millis);
   }
 
   /** Released messages get a new lease id, so that their consumer cannot settle them. */
@@ -215,11 +283,14 @@ public final class Settlements {
   }
 
   private static SettledPart disown(QueueLeases queue, LeaseBatch batch, long millis) {
-    if (batch.clientId().isEmpty() || batch.isOffered()) {
+    if (!isOwned(batch)) {
       return NOTHING;
     }
     long deadline = Math.min(batch.deadlineMillis(), queue.nowMillis() + millis);
-    queue.replace(batch, batch.waiting(deadline));
+    // The client may never have received a message that was handed out singly.
+    Unanswered before = batch.unanswered();
+    Unanswered after = before.times() > 0 ? before.asAttempt(false) : before;
+    queue.replace(batch, batch.after(after).waiting(deadline));
     return new SettledPart(batch.offsets().size(), Optional.of(batch.id()), deadline);
   }
 

@@ -1530,6 +1530,8 @@ public sealed interface Command {
    * @param attemptId identifies repeats of a receive; may be empty
    * @param judgedUpTo number of the newest filter of the group that the messages were compared
    *     with; 0 if the group has no filter
+   * @param prefetched whether the messages may wait in the client before the application sees them.
+   *     If such a lease expires, that does not count as an attempt
    */
   record GrantLeases(
       String consumerGroup,
@@ -1540,11 +1542,36 @@ public sealed interface Command {
       String attemptId,
       long invisibleMillis,
       List<Grant> grants,
-      int judgedUpTo)
+      int judgedUpTo,
+      boolean prefetched)
       implements Command {
 
     public GrantLeases {
       grants = List.copyOf(grants);
+    }
+
+    /** For a consumer that does not prefetch. */
+    public GrantLeases(
+        String consumerGroup,
+        String topic,
+        int queue,
+        int generation,
+        String clientId,
+        String attemptId,
+        long invisibleMillis,
+        List<Grant> grants,
+        int judgedUpTo) {
+      this(
+          consumerGroup,
+          topic,
+          queue,
+          generation,
+          clientId,
+          attemptId,
+          invisibleMillis,
+          grants,
+          judgedUpTo,
+          false);
     }
 
     /** For a group without filters. */
@@ -1563,6 +1590,9 @@ public sealed interface Command {
 
     @Override
     public int neededLevel() {
+      if (prefetched) {
+        return Feature.FAILED_ATTEMPTS.level();
+      }
       for (Grant grant : grants) {
         if (grant instanceof FromNames) {
           return Feature.LITE_TOPICS.level();
@@ -1645,7 +1675,20 @@ public sealed interface Command {
      * Like {@link #RELEASE}, but only after {@code millis}. Until then the message can be settled,
      * but not extended. In a message group, this applies to the whole lease.
      */
-    SUSPEND
+    SUSPEND,
+
+    /**
+     * The consumer has gone away without an answer. Like {@link #NACK} without a pause, but the
+     * delivery counts as {@link Unanswered}, and not as an attempt.
+     */
+    ABANDON,
+
+    /** Like {@link #ABANDON}, but the message is held responsible, so it uses up an attempt. */
+    CRASH;
+
+    public boolean isForGoneConsumer() {
+      return this == ABANDON || this == CRASH;
+    }
   }
 
   /**
@@ -1678,11 +1721,13 @@ public sealed interface Command {
     public int neededLevel() {
       int level = LevelRange.FIRST;
       for (Settlement settlement : settlements) {
-        if (settlement.kind() == SettlementKind.SUSPEND) {
-          return Feature.LITE_TOPICS.level();
+        if (settlement.kind().isForGoneConsumer()) {
+          return Feature.FAILED_ATTEMPTS.level();
         }
-        if (!settlement.error().isEmpty()) {
-          level = Feature.FINISHED_DEAD_LETTERS.level();
+        if (settlement.kind() == SettlementKind.SUSPEND) {
+          level = Feature.LITE_TOPICS.level();
+        } else if (!settlement.error().isEmpty()) {
+          level = Math.max(level, Feature.FINISHED_DEAD_LETTERS.level());
         }
       }
       return level;

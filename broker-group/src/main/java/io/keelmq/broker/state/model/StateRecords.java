@@ -174,6 +174,10 @@ public final class StateRecords {
       return new Source(topicId, queue, offset, times);
     }
 
+    public Source withFailure(Failure how) {
+      return new Source(topicId, queue, offset, reconsumeTimes, how);
+    }
+
     /** The source of a later message of the same run. */
     public Source plus(long messages) {
       return new Source(topicId, queue, offset + messages, reconsumeTimes, failure);
@@ -181,12 +185,23 @@ public final class StateRecords {
   }
 
   /**
-   * How a dead letter of a lease group has failed.
+   * How a message became a dead letter.
    *
+   * @param attempts those that a lease group has made; otherwise 0
    * @param error what the consumer reported about the last attempt; may be empty
    */
-  public record Failure(int attempts, String error) {
-    public static final Failure UNKNOWN = new Failure(0, "");
+  public record Failure(DeadLetterReason reason, int attempts, String error) {
+    public static final Failure UNKNOWN = new Failure(DeadLetterReason.UNKNOWN, 0, "");
+
+    /** The part that a dead letter keeps at a feature level. */
+    public Failure keptAt(Features level) {
+      if (level.allows(Feature.FAILED_ATTEMPTS)) {
+        return this;
+      }
+      return level.allows(Feature.FINISHED_DEAD_LETTERS)
+          ? new Failure(DeadLetterReason.UNKNOWN, attempts, error)
+          : UNKNOWN;
+    }
   }
 
   /**
@@ -262,7 +277,7 @@ public final class StateRecords {
   /**
    * Messages of one queue that were granted together and are not settled yet.
    *
-   * @param attempt deliveries so far, including the current one; 0 if there was none
+   * @param attempt the number of the latest delivery; 0 if there was none
    * @param messageGroupHash 0 if unknown or without a message group
    * @param clientId the last client; empty if there was none, or if the batch was returned or
    *     abandoned
@@ -275,7 +290,8 @@ public final class StateRecords {
       long messageGroupHash,
       String clientId,
       String attemptId,
-      long deadlineMillis) {}
+      long deadlineMillis,
+      Unanswered unanswered) {}
 
   /**
    * A pending run, which has no offset yet.

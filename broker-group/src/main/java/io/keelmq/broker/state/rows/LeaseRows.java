@@ -4,7 +4,9 @@ import io.keelmq.broker.state.model.FilterText;
 import io.keelmq.broker.state.model.LeaseId;
 import io.keelmq.broker.state.model.OffsetSet;
 import io.keelmq.broker.state.model.StateRecords.Cursor;
+import io.keelmq.broker.state.model.StateRecords.Failure;
 import io.keelmq.broker.state.model.StateRecords.GroupFilter;
+import io.keelmq.broker.state.model.Unanswered;
 import io.keelmq.broker.state.model.WantedBy;
 import io.keelmq.broker.state.table.RowReader;
 import io.keelmq.broker.state.table.RowWriter;
@@ -105,6 +107,14 @@ public final class LeaseRows {
       out.int32(batch.wanted().judgedUpTo()).int8(batch.wanted().filters().size());
       batch.wanted().filters().forEach(out::int32);
     }
+    // Below the level of FAILED_ATTEMPTS, a batch has neither of these.
+    boolean hasFailure = !batch.failure().equals(Failure.UNKNOWN);
+    if (hasFailure || !batch.unanswered().equals(Unanswered.NONE)) {
+      out.varint(batch.unanswered().times()).int8(batch.unanswered().isAttempt() ? 1 : 0);
+    }
+    if (hasFailure) {
+      Rows.failure(out, batch.failure());
+    }
     return out.done();
   }
 
@@ -126,7 +136,9 @@ public final class LeaseRows {
         clientId,
         attemptId,
         deadlineMillis,
-        state == LeaseBatch.State.WAITING ? wanted(in) : WantedBy.UNKNOWN);
+        state == LeaseBatch.State.WAITING ? wanted(in) : WantedBy.UNKNOWN,
+        in.hasMore() ? new Unanswered((int) in.varint(), in.int8() == 1) : Unanswered.NONE,
+        Rows.failure(in));
   }
 
   private static WantedBy wanted(RowReader in) {

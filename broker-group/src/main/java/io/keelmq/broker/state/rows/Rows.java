@@ -6,6 +6,7 @@ import io.keelmq.broker.state.model.CheckSchedule;
 import io.keelmq.broker.state.model.Checks;
 import io.keelmq.broker.state.model.ConsumerGroupSettings;
 import io.keelmq.broker.state.model.ConsumptionKind;
+import io.keelmq.broker.state.model.DeadLetterReason;
 import io.keelmq.broker.state.model.Deduplication;
 import io.keelmq.broker.state.model.Growth;
 import io.keelmq.broker.state.model.HeldId;
@@ -366,20 +367,34 @@ public final class Rows {
         out.int32(from.reconsumeTimes());
       }
       if (hasFailure) {
-        out.int32(from.failure().attempts()).text(from.failure().error());
+        failure(out, from.failure());
       }
     }
+  }
+
+  /** Must be the last part of a row. */
+  static void failure(RowWriter out, Failure failure) {
+    out.int32(failure.attempts()).text(failure.error());
+    if (failure.reason() != DeadLetterReason.UNKNOWN) {
+      out.int8(failure.reason().code());
+    }
+  }
+
+  /** Reads the last part of a row, which may be absent. */
+  static Failure failure(RowReader in) {
+    if (!in.hasMore()) {
+      return Failure.UNKNOWN;
+    }
+    int attempts = in.int32();
+    String error = in.text();
+    return new Failure(DeadLetterReason.ofCode(in.hasMore() ? in.int8() : 0), attempts, error);
   }
 
   private static Optional<Source> source(RowReader in) {
     return in.hasMore()
         ? Optional.of(
             new Source(
-                in.int64(),
-                in.int32(),
-                in.int64(),
-                in.hasMore() ? in.int32() : 0,
-                in.hasMore() ? new Failure(in.int32(), in.text()) : Failure.UNKNOWN))
+                in.int64(), in.int32(), in.int64(), in.hasMore() ? in.int32() : 0, failure(in)))
         : Optional.empty();
   }
 

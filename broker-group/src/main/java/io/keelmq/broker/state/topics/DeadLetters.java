@@ -1,7 +1,7 @@
 package io.keelmq.broker.state.topics;
 
+import io.keelmq.broker.state.model.DeadLetterReason;
 import io.keelmq.broker.state.model.Effect;
-import io.keelmq.broker.state.model.Feature;
 import io.keelmq.broker.state.model.LogEntryInfo;
 import io.keelmq.broker.state.model.Names;
 import io.keelmq.broker.state.model.OffsetSet;
@@ -76,10 +76,7 @@ public final class DeadLetters {
     if (!hasPlace(group)) {
       return new DeadLettered(OffsetSet.EMPTY, 0);
     }
-    Failure kept =
-        FeatureLevels.read(tables).allows(Feature.FINISHED_DEAD_LETTERS)
-            ? failure
-            : Failure.UNKNOWN;
+    Failure kept = failure.keptAt(FeatureLevels.read(tables));
     var letters = new ArrayList<StoredRun>();
     var done = new OffsetSet.Builder();
     long gone = 0;
@@ -117,12 +114,19 @@ public final class DeadLetters {
    */
   public void deadLetter(
       LogEntryInfo entry, ConsumerGroup group, StoredRun letter, List<Effect> effects) {
-    if (Topics.find(tables, letter.source().orElseThrow().topicId())
+    Source source = letter.source().orElseThrow();
+    if (Topics.find(tables, source.topicId())
         .filter(from -> from.name().startsWith(TOPIC_PREFIX))
         .isPresent()) {
       counters.add(Counters.DEAD_LETTERS_DROPPED, letter.count());
     } else {
-      append(entry, group, List.of(letter), effects);
+      var failure = new Failure(DeadLetterReason.RETRIES_USED_UP, 0, "");
+      Source failed = source.withFailure(failure.keptAt(FeatureLevels.read(tables)));
+      append(
+          entry,
+          group,
+          List.of(letter.part(letter.firstOffset(), letter.count(), failed)),
+          effects);
     }
   }
 

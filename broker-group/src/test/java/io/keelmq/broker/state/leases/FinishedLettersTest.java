@@ -10,6 +10,7 @@ import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.Command.Candidates;
 import io.keelmq.broker.state.model.Command.Settlement;
 import io.keelmq.broker.state.model.Command.SettlementKind;
+import io.keelmq.broker.state.model.DeadLetterReason;
 import io.keelmq.broker.state.model.Limits;
 import io.keelmq.broker.state.model.OffsetSet;
 import io.keelmq.broker.state.model.Rejection;
@@ -37,7 +38,7 @@ class FinishedLettersTest {
     story.apply(new Command.SettleLeases(GROUP, TOPIC, 0, 0, List.of(last)));
 
     assertEquals(
-        new Failure(2, "no card"),
+        new Failure(DeadLetterReason.FAILED, 2, "no card"),
         story.script.view.runs(letters().id(), 0, 0, 1).get(0).source().orElseThrow().failure());
   }
 

@@ -297,6 +297,7 @@ final class NaiveLeases {
       case DEAD_LETTER -> doom(chosen, batch, hash);
       case DISOWN -> throw new AssertionError("judged above");
       case SUSPEND -> throw new AssertionError("LiteModelTest has this kind");
+      case ABANDON, CRASH -> throw new AssertionError("UnansweredTest has this kind");
       case EXTEND -> {
         var extended = hash == 0 ? chosen : batch;
         long asked = nowMillis + settlement.millis();

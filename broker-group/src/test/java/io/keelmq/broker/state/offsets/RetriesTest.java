@@ -13,10 +13,12 @@ import io.keelmq.broker.state.machine.RetryView.Stage;
 import io.keelmq.broker.state.model.BodyAddress;
 import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.Command.Commit;
+import io.keelmq.broker.state.model.DeadLetterReason;
 import io.keelmq.broker.state.model.OffsetSet;
 import io.keelmq.broker.state.model.Rejection;
 import io.keelmq.broker.state.model.Reply;
 import io.keelmq.broker.state.model.StateRecords;
+import io.keelmq.broker.state.model.StateRecords.Failure;
 import io.keelmq.broker.state.model.StateRecords.Source;
 import io.keelmq.broker.state.model.StateRecords.StoredRun;
 import io.keelmq.broker.state.table.Keys;
@@ -93,9 +95,13 @@ class RetriesTest {
   }
 
   private void assertPointsTo(int offset, int times, StoredRun run) {
+    assertPointsTo(new Source(id("t"), 0, offset, times), run);
+  }
+
+  private void assertPointsTo(Source source, StoredRun run) {
     assertEquals(original.address(), run.address());
-    assertEquals(List.of(offset, 1), List.of(run.skip(), run.count()));
-    assertEquals(Optional.of(new Source(id("t"), 0, offset, times)), run.source());
+    assertEquals(List.of((int) source.offset(), 1), List.of(run.skip(), run.count()));
+    assertEquals(Optional.of(source), run.source());
   }
 
   @Test
@@ -111,7 +117,8 @@ class RetriesTest {
 
     assertPointsTo(3, 1, runs(RETRIES).get(0));
     assertPointsTo(3, 2, runs(RETRIES).get(1));
-    assertPointsTo(3, 3, runs("%DLQ%g").get(0));
+    var failure = new Failure(DeadLetterReason.RETRIES_USED_UP, 0, "");
+    assertPointsTo(new Source(id("t"), 0, 3, 3, failure), runs("%DLQ%g").get(0));
     assertEquals(0, lag(RETRIES));
   }
 

@@ -8,6 +8,7 @@ import io.keelmq.broker.state.model.CheckSchedule;
 import io.keelmq.broker.state.model.Checks;
 import io.keelmq.broker.state.model.ConsumerGroupSettings;
 import io.keelmq.broker.state.model.ConsumptionKind;
+import io.keelmq.broker.state.model.DeadLetterReason;
 import io.keelmq.broker.state.model.LeaseId;
 import io.keelmq.broker.state.model.OffsetSet;
 import io.keelmq.broker.state.model.RemovalStage;
@@ -20,6 +21,7 @@ import io.keelmq.broker.state.model.StateRecords.StoredRun;
 import io.keelmq.broker.state.model.Subscription;
 import io.keelmq.broker.state.model.Topic;
 import io.keelmq.broker.state.model.TopicType;
+import io.keelmq.broker.state.model.Unanswered;
 import io.keelmq.broker.state.rows.Deadlines.Deadline;
 import io.keelmq.broker.state.rows.Deadlines.Kind;
 import io.keelmq.broker.state.table.Keys;
@@ -267,10 +269,22 @@ class RowsTest {
             -1,
             "c",
             "",
-            1_000_000);
+            1_000_000,
+            Unanswered.NONE);
     byte[] row = hex("01 00000002 ffffffffffffffff 00000000000f4240 000163 0000 02 ac02 02 03 01");
     assertArrayEquals(row, LeaseRows.batch(batch));
     assertEquals(batch, LeaseRows.batch(batch.id(), row));
+    LeaseBatch prefetched = batch.after(new Unanswered(3, false));
+    row = hex("01 00000002 ffffffffffffffff 00000000000f4240 000163 0000 02 ac02 02 03 01 03 00");
+    assertArrayEquals(row, LeaseRows.batch(prefetched));
+    assertEquals(prefetched, LeaseRows.batch(batch.id(), row));
+    var failure = new StateRecords.Failure(DeadLetterReason.CONSUMER_DIED, 2, "e");
+    LeaseBatch pending = LeaseBatch.exhausted(batch.id(), OffsetSet.of(1), 2, failure, 5);
+    row =
+        hex(
+            "03 00000002 0000000000000000 0000000000000005 0000 0000 01 01 01 00 01 00000002 000165 04");
+    assertArrayEquals(row, LeaseRows.batch(pending));
+    assertEquals(pending, LeaseRows.batch(batch.id(), row));
     var cursor = new StateRecords.Cursor(1, 306, 1, 3, 0, 0);
     assertEquals(cursor, LeaseRows.cursor(LeaseRows.cursor(cursor)));
   }

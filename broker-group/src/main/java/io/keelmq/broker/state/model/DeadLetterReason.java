@@ -1,0 +1,47 @@
+package io.keelmq.broker.state.model;
+
+/**
+ * Why a message became a dead letter. The codes are stored and never change. Each constant has a
+ * namesake in {@code streams.proto}, whose number is its code.
+ */
+public enum DeadLetterReason {
+  /** The letter is from below the level of {@link Feature#FAILED_ATTEMPTS}. */
+  UNKNOWN(0),
+
+  /** The application failed the last attempt. */
+  FAILED(1),
+
+  /** The application asked for a dead letter, whatever attempts were left. */
+  REJECTED(2),
+
+  /** The application had the message, and the lease of its last attempt expired. */
+  NOT_ACKNOWLEDGED(3),
+
+  /** The consumer of the last attempt died while it held only this message. */
+  CONSUMER_DIED(4),
+
+  /** A Remoting consumer sent the message back, and wanted no further retry. */
+  RETRIES_USED_UP(5),
+
+  /** No filter of the group wanted the message, and the order did not let it wait. */
+  UNWANTED(6);
+
+  private final int code;
+
+  DeadLetterReason(int code) {
+    this.code = code;
+  }
+
+  public int code() {
+    return code;
+  }
+
+  public static DeadLetterReason ofCode(int code) {
+    for (DeadLetterReason reason : values()) {
+      if (reason.code == code) {
+        return reason;
+      }
+    }
+    throw new IllegalStateException("a stored dead letter has the unknown reason " + code);
+  }
+}
