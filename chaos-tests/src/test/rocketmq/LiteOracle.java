@@ -1,8 +1,5 @@
-import io.grpc.Server;
-import io.grpc.netty.shaded.io.grpc.netty.NettyServerBuilder;
 import java.io.BufferedReader;
 import java.io.InputStreamReader;
-import java.net.InetSocketAddress;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -10,13 +7,6 @@ import java.util.Map;
 import org.apache.rocketmq.broker.BrokerController;
 import org.apache.rocketmq.common.BrokerConfig;
 import org.apache.rocketmq.common.TopicConfig;
-import org.apache.rocketmq.proxy.config.Configuration;
-import org.apache.rocketmq.proxy.config.ConfigurationManager;
-import org.apache.rocketmq.proxy.grpc.interceptor.ContextInterceptor;
-import org.apache.rocketmq.proxy.grpc.interceptor.GlobalExceptionInterceptor;
-import org.apache.rocketmq.proxy.grpc.interceptor.HeaderInterceptor;
-import org.apache.rocketmq.proxy.grpc.v2.GrpcMessagingApplication;
-import org.apache.rocketmq.proxy.processor.DefaultMessagingProcessor;
 import org.apache.rocketmq.remoting.protocol.subscription.SubscriptionGroupConfig;
 
 /**
@@ -26,7 +16,6 @@ import org.apache.rocketmq.remoting.protocol.subscription.SubscriptionGroupConfi
  */
 public class LiteOracle {
 
-  private static final String LOOPBACK = "127.0.0.1";
   private static final int QUEUES = 4;
 
   public static void main(String[] args) {
@@ -34,7 +23,7 @@ public class LiteOracle {
       Path folder = Files.createDirectories(Path.of(args[0]));
       String nameServer = Servers.startNameServer();
       BrokerController broker = startBroker(nameServer, folder);
-      System.out.println("= " + LOOPBACK + ":" + startProxy(nameServer, folder).getPort());
+      System.out.println("= " + SeparateProxy.start(nameServer, folder));
       var input = new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8));
       for (String line = input.readLine(); line != null; line = input.readLine()) {
         String[] words = line.split(" ");
@@ -53,30 +42,6 @@ public class LiteOracle {
     config.setNamesrvAddr(nameServer);
     return Servers.startBroker(
         config, 0, folder, Map.of("enableLmq", "true", "enableMultiDispatch", "true"));
-  }
-
-  /** The proxy's own main program would listen on all addresses. */
-  private static Server startProxy(String nameServer, Path folder) throws Exception {
-    String settings =
-        """
-        {"namesrvAddr": "%s", "localServeAddr": "%s", "useEndpointPortFromRequest": true}
-        """
-            .formatted(nameServer, LOOPBACK);
-    Path file = Files.writeString(folder.resolve("proxy.json"), settings);
-    System.setProperty(Configuration.CONFIG_PATH_PROPERTY, file.toString());
-    ConfigurationManager.initEnv();
-    ConfigurationManager.initConfig();
-    var processor = DefaultMessagingProcessor.createForClusterMode();
-    var service = GrpcMessagingApplication.create(processor);
-    processor.start();
-    service.start();
-    return NettyServerBuilder.forAddress(new InetSocketAddress(LOOPBACK, 0))
-        .addService(service)
-        .intercept(new GlobalExceptionInterceptor())
-        .intercept(new ContextInterceptor())
-        .intercept(new HeaderInterceptor())
-        .build()
-        .start();
   }
 
   private static void create(

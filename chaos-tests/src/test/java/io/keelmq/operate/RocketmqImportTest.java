@@ -22,13 +22,12 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Runs {@code keelmq import} against the real RocketMQ of src/test/rocketmq/Source.java. */
+/** Runs {@code keelmq import} against the real RocketMQ of the programs in src/test/rocketmq. */
 @Tag("chaos")
 @Tag("system")
 class RocketmqImportTest {
@@ -40,13 +39,6 @@ class RocketmqImportTest {
   private int stages;
   private String nameServer;
 
-  @BeforeEach
-  void startRocketmq() throws Exception {
-    Tools.require("mvn");
-    home = CachedTool.folder("rocketmq");
-    rocketmq = RocketmqProgram.start(home, "Source", folder);
-  }
-
   @AfterEach
   void stopRocketmq() {
     if (rocketmq != null) {
@@ -57,6 +49,7 @@ class RocketmqImportTest {
   // One test for all stages, because RocketMQ is slow to start.
   @Test
   void copiesEverythingOrReportsIt() throws Exception {
+    startRocketmq("rocketmq", "Source");
     nextStage();
     // These brokers have no store for users, which is RocketMQ's default.
     String plan = importWithExitCode(0, "--plan");
@@ -120,6 +113,31 @@ class RocketmqImportTest {
         "orders: copied 0,");
     Progress.untilEquals(
         102, () -> keel.client().admin().describeTopic("orders").getQueues(1).getEndOffset());
+  }
+
+  @Test
+  void findsAllBrokersAndTheConsumersBehindAProxy() throws Exception {
+    startRocketmq("rocketmq-proxy", "ProxiedSource");
+    nextStage();
+    String plan = importWithExitCode(0, "--plan");
+    assertHas(
+        plan, "action NAME_SERVERS", "does not know broker b", "RocketMQ's brokers are a, b.");
+    assertFalse(plan.contains("NOT_CONNECTED"), plan);
+
+    assertHas(
+        importWithExitCode(1, "--finish"),
+        "group CID_ONSALE still has consumers on a proxy",
+        "does not know broker b");
+    assertEquals(Map.of(0, 0L, 1, 0L), offsets("CID_ONSALE"));
+
+    nextStage();
+    assertHas(importWithExitCode(0, "--finish", "--skip", "brokers"), "RocketMQ's brokers a, b:");
+  }
+
+  private void startRocketmq(String tool, String program) throws Exception {
+    Tools.require("mvn");
+    home = CachedTool.folder(tool);
+    rocketmq = RocketmqProgram.start(home, program, folder);
   }
 
   private void nextStage() throws IOException {

@@ -78,6 +78,11 @@ final class PlanOptions {
             ? plan.findings().stream().map(PlanOptions::json).toList()
             : text(plan.findings()))
         .forEach(out::line);
+    if (!command.json()) {
+      out.line(
+          "RocketMQ's brokers are %s. Check that there is no other: name servers do not list one that is down."
+              .formatted(String.join(", ", plan.brokers())));
+    }
     out.flush();
     write(plan.definitions());
     long actions =
@@ -93,6 +98,7 @@ final class PlanOptions {
                 .put("notes", notes)
                 .put("file", file.toString())
                 .put("definitions", lines)
+                .putTexts("brokers", plan.brokers())
                 .toString()
             : "actions %d, notes %d; %s has %d definitions".formatted(actions, notes, file, lines));
     return ExitCodes.OK;

@@ -2,9 +2,9 @@ package io.keelmq.client.migrate;
 
 import io.keelmq.client.KeelClient;
 import io.keelmq.client.Producer;
-import io.keelmq.client.migrate.copy.Checkpoint;
 import io.keelmq.client.migrate.copy.Journal;
 import io.keelmq.client.migrate.copy.QueueCopy;
+import io.keelmq.client.migrate.copy.SeenBrokers;
 import io.keelmq.client.migrate.copy.Sides;
 import io.keelmq.client.migrate.copy.Subscribers;
 import io.keelmq.client.migrate.copy.Workers;
@@ -96,7 +96,7 @@ public final class Migration implements AutoCloseable {
       }
       lock.take();
       sides.journal().read();
-      brokers.addAll(Checkpoint.brokers(sides.journal(), only));
+      brokers.addAll(new SeenBrokers(sides.journal()).read(only));
     }
   }
 
@@ -137,9 +137,10 @@ public final class Migration implements AutoCloseable {
     return delayed.computeIfAbsent(broker, name -> new DelayedMessages(sides, name));
   }
 
-  /** Asks RocketMQ's name servers. */
+  /** Asks RocketMQ's name servers, and adds their brokers to the journal. */
   void findBrokers() throws IOException {
     brokers.addAll(sides.source().brokers());
+    new SeenBrokers(sides.journal()).remember(brokers);
   }
 
   Survey survey() {

@@ -4,6 +4,7 @@ import io.keelmq.client.KeelClient;
 import io.keelmq.client.RequestRejected;
 import io.keelmq.client.migrate.copy.Checkpoint;
 import io.keelmq.client.migrate.copy.Journal;
+import io.keelmq.client.migrate.copy.SeenBrokers;
 import io.keelmq.client.migrate.copy.Subscribers;
 import io.keelmq.client.migrate.rocketmq.Rocketmq;
 import io.keelmq.client.migrate.rocketmq.Rocketmq.Range;
@@ -207,24 +208,17 @@ public final class MigrationStatus {
   private boolean mayMove(Rocketmq source, List<String> only, String group, List<String> consumes)
       throws IOException {
     readJournal();
-    // The consumers come first: once they are gone, the survey has their last offsets.
-    for (String broker : source.brokers()) {
-      try {
-        source
-            .consumers(broker, group)
-            .ifPresent(
-                connected ->
-                    waitsFor.add(
-                        "RocketMQ's broker %s lists %d consumers of group %s: stop them"
-                            .formatted(broker, connected.clients().size(), group)));
-      } catch (IOException e) {
-        waitsFor.add(e.getMessage());
-      }
-    }
+    // The consumers come first: once they are gone, the second survey has their last offsets.
+    Survey first = survey(source, only);
+    checkNoConsumers(first, group);
     if (!waitsFor.isEmpty()) {
       return false;
     }
     Survey survey = survey(source, only);
+    if (topicsOf(survey, group).stream()
+        .anyMatch(topic -> survey.hasConsumedSince(first, group, topic))) {
+      waitsFor.add("the offsets of group " + group + " still move in RocketMQ: stop its consumers");
+    }
     if (!survey.groups().containsKey(group) && survey.unreachable().isEmpty()) {
       throw new NotInSource(Code.CONSUMER_GROUP_NOT_FOUND, "consumer group " + group);
     }
@@ -251,6 +245,21 @@ public final class MigrationStatus {
     return waitsFor.isEmpty();
   }
 
+  private void checkNoConsumers(Survey survey, String group) {
+    try {
+      survey
+          .consumers(group)
+          .forEach(
+              (place, connected) ->
+                  waitsFor.add(
+                      "RocketMQ lists %d consumers of group %s at %s: stop them"
+                          .formatted(connected.clients().size(), group, place)));
+    } catch (IOException e) {
+      waitsFor.add(e.getMessage());
+    }
+    checkBrokers(survey);
+  }
+
   /** Begins a check. */
   private void readJournal() throws IOException {
     waitsFor.clear();
@@ -264,7 +273,7 @@ public final class MigrationStatus {
   }
 
   private Survey survey(Rocketmq source, List<String> only) throws IOException {
-    Set<String> brokers = Checkpoint.brokers(journal, only);
+    Set<String> brokers = new SeenBrokers(journal).read(only);
     brokers.addAll(source.brokers());
     Survey survey = Survey.take(source, brokers, only);
     survey.require(only);

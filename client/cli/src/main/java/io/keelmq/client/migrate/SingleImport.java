@@ -15,6 +15,7 @@ import io.keelmq.client.migrate.source.Omission.Kind;
 import io.keelmq.client.migrate.source.Pace;
 import io.keelmq.client.migrate.source.SourceQueue;
 import io.keelmq.client.migrate.source.Survey;
+import io.keelmq.common.ResourceNames;
 import io.keelmq.v1.TopicType;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -22,6 +23,9 @@ import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.stream.Collectors;
 
 /**
@@ -49,7 +53,9 @@ public final class SingleImport {
   public void run() throws IOException {
     migration.start(pace);
     migration.findBrokers();
-    Survey survey = migration.survey();
+    sides.journal().flush();
+    Survey first = migration.survey();
+    Survey survey = first;
     requireAllBrokers(survey);
     survey.require(migration.only());
     // This needs further rights in RocketMQ, without which the rest can still be copied.
@@ -65,12 +71,9 @@ public final class SingleImport {
       outside.addAll(outsideQueues(survey, broker));
     }
     if (finishing) {
+      count(Kind.RETRIES, kind -> requireNoConsumers(first));
       // An expired delivery may have created its retry topic since the first survey.
-      Survey first = survey;
       survey = migration.survey();
-      if (!first.topics().equals(survey.topics()) || !first.brokers().equals(survey.brokers())) {
-        report.failed("RocketMQ's topics or brokers have changed during the import: repeat it");
-      }
     }
     List<String> complete = copyTopics(survey);
     if (sides.journal().isStored()) {
@@ -97,6 +100,77 @@ public final class SingleImport {
     }
     outside.forEach(report::omitted);
     survey.unreachable().forEach((broker, why) -> uncounted(Kind.UNREADABLE, why));
+    if (finishing) {
+      checkAtEnd(first, survey);
+    }
+  }
+
+  /** A consumer can still fail a message, and its retry would stay behind. */
+  private static void requireNoConsumers(Survey survey) throws IOException {
+    var groups = new TreeSet<String>();
+    survey.topics().keySet().forEach(topic -> groups.addAll(survey.groupsOf(topic)));
+    for (String group : groups) {
+      Set<String> places = survey.consumers(group).keySet();
+      if (!places.isEmpty()) {
+        throw new IOException(
+            "group %s still has consumers on %s".formatted(group, String.join(" and ", places)));
+      }
+    }
+  }
+
+  /**
+   * Checks that the import has seen all brokers, and that RocketMQ has stood still since.
+   *
+   * @param first the survey before the count of what stays in RocketMQ
+   * @param copied the survey whose topics and offsets were copied
+   */
+  private void checkAtEnd(Survey first, Survey copied) {
+    count(Kind.BROKERS, kind -> requireOneListOfBrokers(copied));
+    Survey last = migration.survey();
+    for (Survey later : List.of(copied, last)) {
+      if (!first.topics().equals(later.topics()) || !first.brokers().equals(later.brokers())) {
+        report.failed("RocketMQ's topics or brokers have changed during the import: repeat it");
+        break;
+      }
+    }
+    count(Kind.RETRIES, kind -> requireSameOffsets(first, last));
+    report.note(
+        "the import has read RocketMQ's brokers %s: check that there is no other, since name servers do not list one that is down"
+            .formatted(String.join(", ", copied.brokers())));
+  }
+
+  private void requireOneListOfBrokers(Survey survey) throws IOException {
+    migration.findBrokers();
+    sides.journal().flush();
+    var settings = new TreeMap<String, Map<String, String>>();
+    for (String broker : survey.brokers()) {
+      if (!survey.unreachable().containsKey(broker)) {
+        settings.put(broker, sides.source().settings(broker));
+      }
+    }
+    List<String> doubts = sides.source().doubtsAboutBrokers(settings);
+    if (!doubts.isEmpty()) {
+      throw new IOException(
+          "RocketMQ may have further brokers, because " + String.join(", and ", doubts));
+    }
+  }
+
+  /** A message that was popped after the count of the open deliveries would count as consumed. */
+  private static void requireSameOffsets(Survey first, Survey last) throws IOException {
+    var topics = new TreeSet<>(last.topics().keySet());
+    FailureTopic.of(last, last.topics().keySet()).stream()
+        .map(FailureTopic::name)
+        .filter(name -> name.startsWith(ResourceNames.RETRIES))
+        .forEach(topics::add);
+    for (String topic : topics) {
+      for (String group : last.groupsOf(topic)) {
+        if (last.hasConsumedSince(first, group, topic)) {
+          throw new IOException(
+              "group %s has consumed topic %s in RocketMQ during the import: stop its consumers, and repeat"
+                  .formatted(group, topic));
+        }
+      }
+    }
   }
 
   /** Without a journal, the queues here are assigned by their place among those of all brokers. */
@@ -134,14 +208,14 @@ public final class SingleImport {
                     : backlog.waiting(Handover.NONE)));
     count(Kind.RETRIES, kind -> backlog.countFailures(kind, finishing));
     count(Kind.DEAD_LETTERS, kind -> backlog.countFailures(kind, finishing));
-    if (finishing) {
-      count(Kind.RETRIES, kind -> backlog.requireNoConsumers());
-    }
     if (finishing && migration.only().isEmpty()) {
       count(Kind.RETRIES, backlog::countOtherFailures);
       count(Kind.DEAD_LETTERS, backlog::countOtherFailures);
     }
     count(Kind.UNREADABLE, kind -> backlog.countClosedQueues());
+    if (migration.only().isEmpty()) {
+      count(Kind.RESERVED, kind -> backlog.countReservedTopics());
+    }
     return backlog.found();
   }
 

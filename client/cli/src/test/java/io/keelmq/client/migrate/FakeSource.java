@@ -44,6 +44,13 @@ final class FakeSource implements Sdk {
 
   final Set<String> down = ConcurrentHashMap.newKeySet();
   final Set<String> connected = ConcurrentHashMap.newKeySet();
+
+  /** By name server: the brokers that it does not know. */
+  final Map<String, Set<String>> nameServers = new TreeMap<>(Map.of("names", Set.of()));
+
+  /** The name servers in the settings of each broker. */
+  volatile String namesrvAddr = "names";
+
   volatile Hook hook = (code, fields) -> {};
 
   private final Map<SourceQueue, Queue> queues = new LinkedHashMap<>();
@@ -59,6 +66,28 @@ final class FakeSource implements Sdk {
 
   synchronized long now() {
     return nowMillis;
+  }
+
+  synchronized void pass(Duration time) {
+    nowMillis += time.toMillis();
+  }
+
+  /**
+   * Adds what a separate proxy sends for a consumer of the topic "orders".
+   *
+   * @param type REGISTER or UNREGISTER
+   */
+  void heartbeat(String broker, String type, String group, String clientId) {
+    var json =
+        new RemotingJson()
+            .put("heartbeatType", type)
+            .put("group", group)
+            .put("clientId", clientId)
+            .put("version", 1);
+    if (type.equals("REGISTER")) {
+      json.put("subscriptionDataSet", List.of(Map.of("topic", "orders")));
+    }
+    add(new SourceQueue(Rocketmq.HEARTBEATS, broker, 0), json.toString());
   }
 
   /** The text is its id and its body. The properties are names and values in turn. */
@@ -156,7 +185,7 @@ final class FakeSource implements Sdk {
   }
 
   Rocketmq connect() {
-    return new Rocketmq(this, List.of("names"));
+    return new Rocketmq(this, List.copyOf(nameServers.keySet()));
   }
 
   @Override
@@ -198,7 +227,10 @@ final class FakeSource implements Sdk {
               Integer.parseInt(fields.get("maxMsgNums")));
       case 14 -> offset(offsets.getOrDefault(group, Map.of()).getOrDefault(named, 0L));
       case 21 -> table("topicConfigTable", topics(broker));
-      case 26 -> body(ByteString.copyFromUtf8("messageDelayLevel=3h\ntimerWheelEnable=true"));
+      case 26 ->
+          body(
+              ByteString.copyFromUtf8(
+                  "messageDelayLevel=3h\ntimerWheelEnable=true\nnamesrvAddr=" + namesrvAddr));
       case 28 ->
           table(
               "table",
@@ -208,7 +240,18 @@ final class FakeSource implements Sdk {
                   "dispatchBehindBytes",
                   "0",
                   "timerOffsetBehind",
-                  "0"));
+                  "0",
+                  "bootTimestamp",
+                  "" + (nowMillis - 1_000 * 24 * HOUR - 3_723_000),
+                  "runtime",
+                  "[ 1,000 days, 1 hours, 2 minutes, 3 seconds ]"));
+      case 29 ->
+          offset(
+              queue.messages.values().stream()
+                  .filter(each -> each.storeMillis() >= Long.parseLong(fields.get("timestamp")))
+                  .map(StoredMessage::offset)
+                  .findFirst()
+                  .orElse(queue.end));
       case 30 -> offset(queue.end);
       case 31 -> offset(queue.first);
       case 43 -> table("offsetTable", offsets(broker));
@@ -223,7 +266,7 @@ final class FakeSource implements Sdk {
               queues.keySet().stream()
                   .map(SourceQueue::broker)
                   .distinct()
-                  .filter(name -> !down.contains(name))
+                  .filter(name -> !down.contains(name) && !nameServers.get(broker).contains(name))
                   .collect(
                       Collectors.toMap(
                           name -> name,

@@ -81,7 +81,7 @@ public record Checkpoint(
    *
    * @param only empty: all topics
    */
-  public static Set<String> brokers(Journal journal, Collection<String> only) {
+  static Set<String> brokers(Journal journal, Collection<String> only) {
     var brokers = new TreeSet<String>();
     Collection<String> topics =
         only.isEmpty()

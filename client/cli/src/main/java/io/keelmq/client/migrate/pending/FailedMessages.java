@@ -155,7 +155,8 @@ public final class FailedMessages {
   }
 
   private boolean hasMoved(FailureTopic failures, String broker) throws IOException {
-    return sides.source().consumers(broker, failures.group()).isEmpty()
+    return survey.consumers(failures.group()).isEmpty()
+        && !survey.unreachable().containsKey(broker)
         && sides.client().admin().describeConsumerGroup(failures.group()).getQueuesList().stream()
             .anyMatch(queue -> queue.getTopic().equals(failures.topic()));
   }

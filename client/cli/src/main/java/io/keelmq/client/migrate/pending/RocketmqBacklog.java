@@ -133,17 +133,6 @@ public final class RocketmqBacklog {
     }
   }
 
-  /** A consumer can still fail a message, and its retry would stay behind. */
-  public void requireNoConsumers() throws IOException {
-    var groups = new TreeSet<String>();
-    survey.topics().keySet().forEach(topic -> groups.addAll(survey.groupsOf(topic)));
-    for (String group : groups) {
-      if (source.consumers(broker, group).isPresent()) {
-        throw new IOException("group %s still has consumers on broker %s".formatted(group, broker));
-      }
-    }
-  }
-
   /**
    * Those of groups that consume none of the topics.
    *
@@ -159,13 +148,9 @@ public final class RocketmqBacklog {
       String group = topic.substring(prefix.length());
       // RocketMQ delivers no retry to a deleted group either.
       if (kind == Kind.DEAD_LETTERS || survey.groups().containsKey(group)) {
-        long messages =
-            survey.measure(broker, topic).entrySet().stream()
-                .mapToLong(queue -> lag(group, queue.getKey(), queue.getValue()))
-                .sum();
         add(
             kind,
-            messages,
+            lag(group, topic),
             "topic " + topic,
             "their group consumes no topic: export them in RocketMQ, then skip them");
       }
@@ -188,6 +173,30 @@ public final class RocketmqBacklog {
           survey.isLite(broker, topic)
               ? "a lite topic cannot be copied: consume them in RocketMQ"
               : CLOSED);
+    }
+  }
+
+  /** Counts what applications have left in the topics that RocketMQ has created for itself. */
+  public void countReservedTopics() throws IOException {
+    for (String topic : survey.topicsOf(broker).keySet()) {
+      if (source.isBuiltIn(topic)) {
+        add(
+            Kind.RESERVED,
+            survey.measure(broker, topic).values().stream()
+                .mapToLong(range -> range.endOffset() - range.firstOffset())
+                .sum(),
+            "topic " + topic,
+            "the topic has a name of RocketMQ's own: name it in --topics to copy it");
+      } else if (source.isSystemTopic(topic) && !topic.startsWith(ResourceNames.RETRIES)) {
+        for (String group : survey.groupsOf(topic)) {
+          add(
+              Kind.RESERVED,
+              lag(group, topic),
+              "topic " + topic,
+              "group %s reads this topic of RocketMQ, and gets no offsets in it here: let it catch up there"
+                  .formatted(group));
+        }
+      }
     }
   }
 
@@ -218,6 +227,12 @@ public final class RocketmqBacklog {
       due += inPage;
     }
     return due;
+  }
+
+  private long lag(String group, String topic) throws IOException {
+    return survey.measure(broker, topic).entrySet().stream()
+        .mapToLong(queue -> lag(group, queue.getKey(), queue.getValue()))
+        .sum();
   }
 
   private long lag(String group, SourceQueue queue, Range range) {

@@ -27,10 +27,19 @@ record ClientChecks(Rocketmq source, List<Map<String, String>> here, Draft draft
   private static final Set<String> TESTED_LANGUAGES = Set.of("JAVA", "GO", "CPP", "PYTHON");
 
   void run(List<SourceBroker> brokers) throws IOException {
+    List<String> withHeartbeats =
+        brokers.stream().filter(SourceBroker::hasProxyHeartbeats).map(SourceBroker::name).toList();
+    Map<String, Consumers> behindProxies =
+        draft
+            .examine("consumers behind proxies", () -> source.proxyConsumers(withHeartbeats))
+            .orElse(Map.of());
+    // The other checks are about Remoting clients, and most of these use gRPC.
+    behindProxies.forEach((group, consumers) -> checkBroadcast("group " + group, consumers));
     for (var group : SourceBroker.having(brokers, SourceBroker::groups).entrySet()) {
       if (!draft
-          .examine("consumers", () -> checkGroup(group.getKey(), group.getValue()))
-          .orElse(true)) {
+              .examine("consumers", () -> checkGroup(group.getKey(), group.getValue()))
+              .orElse(true)
+          && !behindProxies.containsKey(group.getKey())) {
         draft.report(Difference.NOT_CONNECTED, "group " + group.getKey(), "");
       }
     }
@@ -100,12 +109,8 @@ record ClientChecks(Rocketmq source, List<Map<String, String>> here, Draft draft
   }
 
   private void checkConsumers(String subject, Consumers consumers) {
-    if (consumers.broadcasting()) {
-      draft.report(
-          Difference.OWN_OFFSETS,
-          subject,
-          "it broadcasts; without offsets, consumeFromWhere decides where it starts");
-    } else if (consumers.consumeType().equals("CONSUME_ACTIVELY")) {
+    checkBroadcast(subject, consumers);
+    if (!consumers.broadcasting() && consumers.consumeType().equals("CONSUME_ACTIVELY")) {
       draft.report(
           Difference.OWN_OFFSETS,
           subject,
@@ -118,6 +123,15 @@ record ClientChecks(Rocketmq source, List<Map<String, String>> here, Draft draft
                 draft.report(
                     Difference.UNSUPPORTED, subject, "a filter class on topic " + each.topic()));
     consumers.clients().forEach(client -> checkClient(subject, client));
+  }
+
+  private void checkBroadcast(String subject, Consumers consumers) {
+    if (consumers.broadcasting()) {
+      draft.report(
+          Difference.OWN_OFFSETS,
+          subject,
+          "it broadcasts; without offsets, consumeFromWhere decides where it starts");
+    }
   }
 
   private void checkClient(String subject, Consumers.Client client) {

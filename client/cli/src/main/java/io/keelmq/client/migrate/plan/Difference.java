@@ -9,6 +9,10 @@ public enum Difference {
       Level.ACTION,
       "RocketMQ has refused to show this, so the plan is incomplete",
       "repeat the plan as a super user of RocketMQ, or compare it yourself"),
+  NAME_SERVERS(
+      Level.ACTION,
+      "RocketMQ may have brokers that the import does not know",
+      "name all name servers in --from, and let every broker register at all of them"),
   CONFLICT(
       Level.ACTION,
       "this cluster would refuse a line of the definitions file",

@@ -9,14 +9,17 @@ import java.util.List;
 import java.util.Map;
 import java.util.NoSuchElementException;
 import java.util.Set;
+import java.util.TreeMap;
 
 /**
  * The result of {@code keelmq import rocketmq --plan}.
  *
+ * @param brokers the names of RocketMQ's brokers, sorted
  * @param findings in the order of {@link Difference}
  * @param definitions the lines of a definitions file, which may have secrets
  */
-public record MigrationPlan(List<Finding> findings, List<String> definitions) {
+public record MigrationPlan(
+    List<String> brokers, List<Finding> findings, List<String> definitions) {
   /**
    * @param only the topics to move; empty for all
    * @param aclFiles in the format of {@code plain_acl.yml}
@@ -49,21 +52,26 @@ public record MigrationPlan(List<Finding> findings, List<String> definitions) {
               row ->
                   draft.report(Difference.CONFLICT, row.kind() + " " + row.name(), row.details()));
     }
-    return new MigrationPlan(draft.findings(), draft.lines());
+    return new MigrationPlan(
+        brokers.stream().map(SourceBroker::name).toList(), draft.findings(), draft.lines());
   }
 
   private static List<SourceBroker> survey(Rocketmq source, Set<String> only, Draft draft)
       throws IOException {
     var brokers = new ArrayList<SourceBroker>();
+    var allSettings = new TreeMap<String, Map<String, String>>();
     for (String name : source.brokers()) {
       Map<String, TopicConfig> topics = source.topics(name);
-      topics
-          .keySet()
-          .removeIf(topic -> source.isOwnTopic(topic) || !(only.isEmpty() || only.contains(topic)));
+      boolean hasProxies = topics.containsKey(Rocketmq.HEARTBEATS);
+      topics.keySet().removeIf(topic -> !source.isWanted(topic, only));
       Map<String, String> settings =
           draft.examine("settings", () -> source.settings(name)).orElse(Map.of());
-      brokers.add(new SourceBroker(name, settings, topics, source.groups(name)));
+      allSettings.put(name, settings);
+      brokers.add(new SourceBroker(name, settings, topics, source.groups(name), hasProxies));
     }
+    source
+        .doubtsAboutBrokers(allSettings)
+        .forEach(doubt -> draft.report(Difference.NAME_SERVERS, doubt, ""));
     return brokers;
   }
 }

@@ -18,7 +18,8 @@ record SourceBroker(
     String name,
     Map<String, String> settings,
     Map<String, TopicConfig> topics,
-    Map<String, GroupConfig> groups) {
+    Map<String, GroupConfig> groups,
+    boolean hasProxyHeartbeats) {
   /** Empty if the broker does not have it. */
   String setting(String key) {
     return settings.getOrDefault(key, "");

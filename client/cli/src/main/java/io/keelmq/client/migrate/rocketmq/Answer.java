@@ -49,7 +49,7 @@ public record Answer(int code, String remark, Map<String, String> fields, ByteSt
         json -> json.objects("list").stream().map(reader).toList());
   }
 
-  private static <T> T read(ByteString text, Function<RemotingJson, T> reader) throws IOException {
+  static <T> T read(ByteString text, Function<RemotingJson, T> reader) throws IOException {
     try {
       return reader.apply(RemotingJson.parse(text, MAX_VALUES));
     } catch (RemotingException | NumberFormatException e) {

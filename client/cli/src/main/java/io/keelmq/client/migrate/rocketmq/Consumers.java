@@ -2,9 +2,10 @@ package io.keelmq.client.migrate.rocketmq;
 
 import io.keelmq.remoting.RemotingJson;
 import java.util.List;
+import java.util.stream.Stream;
 
 /**
- * The consumers of a group that are connected to one broker of RocketMQ.
+ * The consumers of a group that are connected to one broker of RocketMQ, or to its proxies.
  *
  * @param consumeType {@code CONSUME_PASSIVELY} (push), {@code CONSUME_ACTIVELY} (pull) or {@code
  *     CONSUME_POP}
@@ -36,10 +37,35 @@ public record Consumers(
   }
 
   static Consumers of(RemotingJson json) {
+    return of(
+        json,
+        json.objects("connectionSet"),
+        List.copyOf(Tables.objects(json, "subscriptionTable", Subscription::of).values()));
+  }
+
+  /** The one consumer whose heartbeat a proxy has forwarded. */
+  static Consumers ofHeartbeat(RemotingJson json) {
+    return of(
+        json,
+        List.of(json),
+        json.objects("subscriptionDataSet").stream().map(Subscription::of).toList());
+  }
+
+  /** These consumers and further ones of the same group. */
+  Consumers and(Consumers others) {
     return new Consumers(
-        json.objects("connectionSet").stream().map(Client::of).toList(),
+        Stream.concat(clients.stream(), others.clients.stream()).toList(),
+        broadcasting && others.broadcasting,
+        consumeType,
+        Stream.concat(subscriptions.stream(), others.subscriptions.stream()).distinct().toList());
+  }
+
+  private static Consumers of(
+      RemotingJson json, List<RemotingJson> clients, List<Subscription> subscriptions) {
+    return new Consumers(
+        clients.stream().map(Client::of).toList(),
         json.findText("messageModel").orElse("").equals("BROADCASTING"),
         json.findText("consumeType").orElse(""),
-        List.copyOf(Tables.objects(json, "subscriptionTable", Subscription::of).values()));
+        subscriptions);
   }
 }

@@ -10,6 +10,7 @@ import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -27,21 +28,36 @@ import java.util.stream.Stream;
  * #brokers}. Thread-safe.
  */
 public final class Rocketmq implements AutoCloseable {
-  static final Duration TIMEOUT = Duration.ofSeconds(30);
+  /** The topic through which separate proxies share the heartbeats of their consumers. */
+  public static final String HEARTBEATS = "DefaultHeartBeatSyncerTopic";
 
+  private static final Duration TIMEOUT = Duration.ofSeconds(30);
   private static final int GET_ALL_OFFSETS = 43;
   private static final int GET_DELAY_OFFSETS = 45;
   private static final int PULL_WAITS = 2;
   private static final int PULL_HAS_FILTER = 4;
 
-  private static final Pattern OWN_GROUP =
+  /** An application may use any other name, also one with the same beginning. */
+  private static final Set<String> OWN_GROUPS =
+      Set.of(
+          "CID_ONS-HTTP-PROXY",
+          "CID_ONSAPI_OWNER",
+          "CID_ONSAPI_PERMISSION",
+          "CID_ONSAPI_PULL",
+          "CID_RMQ_SYS_REVIVE_GROUP",
+          "CID_RMQ_SYS_TRANS",
+          "CID_" + HEARTBEATS,
+          "FILTERSRV_CONSUMER",
+          "SCHEDULE_CONSUMER",
+          "SELF_TEST_C_GROUP",
+          "TOOLS_CONSUMER");
+
+  /** The topics that RocketMQ writes itself. It reserves the prefixes. */
+  private static final Pattern SYSTEM_TOPIC =
       Pattern.compile(
-          "CID_(ONS|RMQ_SYS_|DefaultHeartBeat).*|(TOOLS|FILTERSRV|SCHEDULE)_CONSUMER|SELF_TEST_C_GROUP");
-  private static final Pattern OWN_TOPIC =
-      Pattern.compile(
-          "(%RETRY%|%DLQ%|rmq_sys_).*|RMQ_SYS_(TRACE|(ROCKSDB_)?TRANS_(OP_)?HALF)_TOPIC|TBW102"
-              + "|SCHEDULE_TOPIC_XXXX|BenchmarkTest|OFFSET_MOVED_EVENT|DefaultHeartBeatSyncerTopic"
-              + "|(TRANS_CHECK_MAX_TIME|SELF_TEST|CHECKPOINT)_TOPIC");
+          "(%RETRY%|%DLQ%|rmq_sys_).*|RMQ_SYS_(TRACE|(ROCKSDB_)?TRANS_(OP_)?HALF)_TOPIC"
+              + "|SCHEDULE_TOPIC_XXXX|OFFSET_MOVED_EVENT|(TRANS_CHECK_MAX_TIME|SELF_TEST)_TOPIC|"
+              + HEARTBEATS);
 
   /** A server has answered with an error. */
   public static final class Refusal extends IOException {
@@ -80,13 +96,16 @@ public final class Rocketmq implements AutoCloseable {
 
   private final Sdk sdk;
   private final Masters masters;
+  private final ProxyHeartbeats heartbeats = new ProxyHeartbeats(this);
 
   public Rocketmq(Sdk sdk, List<String> nameServers) {
     this.sdk = sdk;
     masters = new Masters(sdk, nameServers);
   }
 
-  /** Asks a name server. The names are sorted, and include those that an earlier call has seen. */
+  /**
+   * Asks all name servers. The names are sorted, and include those that an earlier call has seen.
+   */
   public List<String> brokers() throws IOException {
     masters.refresh();
     return masters.clusters().keySet().stream().sorted().toList();
@@ -97,15 +116,47 @@ public final class Rocketmq implements AutoCloseable {
     return new TreeSet<>(masters.clusters().values());
   }
 
-  /** Whether RocketMQ creates the topic itself, as those of retries and dead letters. */
-  public boolean isOwnTopic(String topic) {
-    return OWN_TOPIC.matcher(topic).matches()
-        || masters.clusters().containsKey(topic)
-        || masters.clusters().containsValue(topic.replaceFirst("_REPLY_TOPIC$", ""));
+  /**
+   * The reasons to doubt that the last call of {@link #brokers} has found all brokers.
+   *
+   * @param settings of each broker, which name the name servers at which it registers
+   */
+  public List<String> doubtsAboutBrokers(Map<String, Map<String, String>> settings) {
+    var doubts = new ArrayList<>(masters.doubts());
+    settings.forEach(
+        (broker, its) -> {
+          // Only the numbers are compared, because an address can differ from machine to machine.
+          String nameServers = its.getOrDefault("namesrvAddr", "");
+          if (nameServers.split(";").length > masters.nameServers()) {
+            doubts.add(
+                "broker %s has the name servers %s, but --from names only %d"
+                    .formatted(broker, nameServers, masters.nameServers()));
+          }
+        });
+    return doubts;
   }
 
-  public static boolean isOwnGroup(String group) {
-    return OWN_GROUP.matcher(group).matches();
+  /**
+   * Whether the import copies the topic. It copies one that RocketMQ has created only on request.
+   *
+   * @param only the topics to import; empty: all of the applications
+   */
+  public boolean isWanted(String topic, Collection<String> only) {
+    return !isSystemTopic(topic) && (only.isEmpty() ? !isBuiltIn(topic) : only.contains(topic));
+  }
+
+  /** Whether RocketMQ writes the topic itself, as those of retries and dead letters. */
+  public boolean isSystemTopic(String topic) {
+    return SYSTEM_TOPIC.matcher(topic).matches()
+        || clusters().stream().map(BrokerNames::replyTopic).anyMatch(topic::equals);
+  }
+
+  /** Whether RocketMQ creates the topic but leaves it empty. Applications can send to it. */
+  public boolean isBuiltIn(String topic) {
+    return topic.equals(BrokerNames.DEFAULT_TOPIC)
+        || topic.equals("BenchmarkTest")
+        || masters.clusters().containsKey(topic)
+        || masters.clusters().containsValue(topic);
   }
 
   /** The values of {@code broker.conf} that are in effect, defaults too. */
@@ -138,7 +189,7 @@ public final class Rocketmq implements AutoCloseable {
     Map<String, GroupConfig> groups =
         ask(broker, RequestCode.GET_GROUP_CONFIGS, Map.of())
             .json(json -> Tables.objects(json, "subscriptionGroupTable", GroupConfig::of));
-    groups.keySet().removeIf(Rocketmq::isOwnGroup);
+    groups.keySet().removeAll(OWN_GROUPS);
     return groups;
   }
 
@@ -200,7 +251,7 @@ public final class Rocketmq implements AutoCloseable {
         .json(json -> Tables.offsets(json.object("offsetTable")));
   }
 
-  /** Empty if none is connected. */
+  /** Empty if none is connected to the broker itself; see {@link #proxyConsumers}. */
   public Optional<Consumers> consumers(String broker, String group) throws IOException {
     Answer answer =
         ask(
@@ -211,6 +262,15 @@ public final class Rocketmq implements AutoCloseable {
     return answer.is(ResponseCode.SUCCESS)
         ? Optional.of(answer.json(Consumers::of)).filter(found -> !found.clients().isEmpty())
         : Optional.empty();
+  }
+
+  /**
+   * The consumers that are connected to separate proxies, by group.
+   *
+   * @param brokers those that have the topic {@link #HEARTBEATS}
+   */
+  public Map<String, Consumers> proxyConsumers(Collection<String> brokers) throws IOException {
+    return heartbeats.consumers(brokers);
   }
 
   /**

@@ -25,7 +25,11 @@ public record Omission(Kind kind, long messages, String where, String reason) {
     TIMERS,
     /** The messages wait for another attempt of a consumer group. */
     RETRIES,
-    DEAD_LETTERS;
+    DEAD_LETTERS,
+    /** The messages are in a topic that the source has created for itself. */
+    RESERVED,
+    /** The messages may be on a broker that the import does not know. */
+    BROKERS;
 
     /** True if no later import can copy the messages. */
     public boolean isLoss() {

@@ -1,5 +1,6 @@
 package io.keelmq.client.migrate.source;
 
+import io.keelmq.client.migrate.rocketmq.Consumers;
 import io.keelmq.client.migrate.rocketmq.GroupConfig;
 import io.keelmq.client.migrate.rocketmq.Rocketmq;
 import io.keelmq.client.migrate.rocketmq.Rocketmq.Range;
@@ -10,6 +11,7 @@ import java.io.IOException;
 import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.SortedSet;
@@ -38,6 +40,11 @@ public final class Survey {
   /** These brokers are not asked again before the next survey, so each costs one timeout. */
   private final Map<String, IOException> unreachable = new ConcurrentHashMap<>();
 
+  /** By group; null until it is needed. The monitor guards it and its failure. */
+  private Map<String, Consumers> proxyConsumers;
+
+  private IOException proxyFailure;
+
   private Survey(Rocketmq source) {
     this.source = source;
   }
@@ -50,13 +57,10 @@ public final class Survey {
     var survey = new Survey(source);
     for (String broker : new TreeSet<>(brokers)) {
       try {
-        survey.ask(broker);
+        survey.ask(broker, only);
       } catch (IOException e) {
         survey.unreachable.put(broker, e);
       }
-    }
-    if (!only.isEmpty()) {
-      survey.topics.keySet().retainAll(Set.copyOf(only));
     }
     return survey;
   }
@@ -102,15 +106,44 @@ public final class Survey {
   /** Asks for the topics of the group's connected consumers, unless they broadcast. */
   public Set<String> subscriptions(String group) throws IOException {
     var found = new TreeSet<String>();
+    for (Consumers connected : consumers(group).values()) {
+      if (!connected.broadcasting()) {
+        connected.subscriptions().forEach(each -> found.add(each.topic()));
+      }
+    }
+    return found;
+  }
+
+  /**
+   * Asks for the group's connected consumers. A broker that does not answer becomes {@link
+   * #unreachable}.
+   *
+   * @return them by their place, such as "broker a"
+   */
+  public Map<String, Consumers> consumers(String group) throws IOException {
+    var found = new TreeMap<String, Consumers>();
     askReachable(
         broker ->
-            source
-                .consumers(broker, group)
-                .filter(connected -> !connected.broadcasting())
-                .ifPresent(
-                    connected ->
-                        connected.subscriptions().forEach(each -> found.add(each.topic()))));
+            source.consumers(broker, group).ifPresent(its -> found.put("broker " + broker, its)));
+    Optional.ofNullable(proxyConsumers().get(group)).ifPresent(its -> found.put("a proxy", its));
     return found;
+  }
+
+  /**
+   * Whether the group's offsets in the topic differ from those of an earlier survey. That shows a
+   * consumer even if nothing lists it.
+   */
+  public boolean hasConsumedSince(Survey earlier, String group, String topic) {
+    for (String broker : brokers()) {
+      for (int number : offsets(broker, topic, group).keySet()) {
+        var queue = new SourceQueue(topic, broker, number);
+        if (earlier.brokers().contains(broker)
+            && committed(group, queue) != earlier.committed(group, queue)) {
+          return true;
+        }
+      }
+    }
+    return false;
   }
 
   /** A broker knows only the groups that have consumed from it, so all brokers count. */
@@ -183,6 +216,30 @@ public final class Survey {
     return ranges;
   }
 
+  /** Asks only once for all groups, also if that fails. */
+  private synchronized Map<String, Consumers> proxyConsumers() throws IOException {
+    if (proxyConsumers == null && proxyFailure == null) {
+      try {
+        proxyConsumers =
+            source.proxyConsumers(
+                brokers().stream()
+                    .filter(broker -> !unreachable.containsKey(broker))
+                    .filter(broker -> topicsOf(broker).containsKey(Rocketmq.HEARTBEATS))
+                    .toList());
+      } catch (IOException e) {
+        proxyFailure =
+            new IOException(
+                "topic %s, which shows the consumers behind proxies, cannot be read: %s"
+                    .formatted(Rocketmq.HEARTBEATS, e.getMessage()),
+                e);
+      }
+    }
+    if (proxyFailure != null) {
+      throw proxyFailure;
+    }
+    return proxyConsumers;
+  }
+
   private void askReachable(Question question) throws IOException {
     for (String broker : brokers()) {
       try {
@@ -197,7 +254,7 @@ public final class Survey {
     }
   }
 
-  private void ask(String broker) throws IOException {
+  private void ask(String broker, Collection<String> only) throws IOException {
     // The offsets come first, so that their groups and topics are in the later answers.
     var offsets = source.offsets(broker);
     groups.putAll(source.groups(broker));
@@ -205,7 +262,7 @@ public final class Survey {
     brokers.put(broker, new Broker(configs, offsets));
     configs.forEach(
         (name, config) -> {
-          if (!source.isOwnTopic(name)) {
+          if (source.isWanted(name, only)) {
             topics.put(name, config.type());
           }
         });
