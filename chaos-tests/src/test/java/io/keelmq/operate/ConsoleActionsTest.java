@@ -15,6 +15,7 @@ import io.keelmq.client.Admin;
 import io.keelmq.client.Consumer;
 import io.keelmq.client.OutgoingMessage;
 import io.keelmq.client.Producer;
+import io.keelmq.client.QueueChoice;
 import io.keelmq.client.StartAt;
 import io.keelmq.client.Verdict;
 import io.keelmq.client.cli.CommandRun;
@@ -22,8 +23,10 @@ import io.keelmq.embedded.KeelExtension;
 import io.keelmq.v1.ConsumerGroup;
 import io.keelmq.v1.ConsumerGroupKind;
 import io.keelmq.v1.FindMessagesRequest;
+import io.keelmq.v1.FoundMessage;
 import io.keelmq.v1.Topic;
 import io.keelmq.v1.TopicActivity;
+import io.keelmq.v1.TopicType;
 import java.net.http.HttpResponse;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -114,6 +117,29 @@ class ConsoleActionsTest {
     assertEquals(MANY, all.get("count").getAsInt());
     assertResent(rest, MANY, 2);
     assertEquals(2L * MANY, stored("pay"));
+  }
+
+  @Test
+  void sendsToTheQueueThatTheProducerChooses() throws Exception {
+    admin().createTopic("steps", TopicType.MIXED, 4, Duration.ofDays(1));
+    for (int i = 0; i < 8; i++) {
+      anna.ask(
+          "send",
+          "{'id':'g%d','topic':'steps','messageGroup':'order-%1$d','body':'order-%1$d'}"
+              .formatted(i));
+      anna.ask(
+          "send",
+          "{'id':'k%d','topic':'steps','key':'order-%1$d','body':'order-%1$d'}".formatted(i));
+    }
+
+    var all = FindMessagesRequest.newBuilder().setTopic("steps").setMax(100).build();
+    List<FoundMessage> found =
+        KEEL.client().inspector().findAll(all, soFar -> true).getMessagesList();
+    assertEquals(16, found.size());
+    for (FoundMessage one : found) {
+      String key = one.getMessage().getBody().toStringUtf8();
+      assertEquals(QueueChoice.queueOf(key, 4), one.getQueue(), one.getMessage().getMessageId());
+    }
   }
 
   @Test

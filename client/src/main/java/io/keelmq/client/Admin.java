@@ -494,7 +494,7 @@ public final class Admin {
    * {@link Producer} otherwise. Does not block, unless the topic's route is unknown.
    *
    * @param clientId the scope of the message ids, 1 to 255 bytes
-   * @param queue empty: the server chooses
+   * @param queue empty: the queue that a {@link Producer} would choose
    * @param message with its id; stored unchanged
    * @return the receipt, or a failure that the class comment lists
    */
@@ -510,7 +510,7 @@ public final class Admin {
     return core.calls()
         .call(
             StreamsGrpc.getSendMethod(),
-            request,
+            request.toBuilder().setQueueAsProducer(!request.hasQueue()).build(),
             Calls.Repeat.NAMED_CHANGE,
             // Without a name, brokers find the group that has the queue.
             "",

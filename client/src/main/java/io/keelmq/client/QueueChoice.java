@@ -1,7 +1,6 @@
 package io.keelmq.client;
 
-import java.nio.charset.StandardCharsets;
-import java.util.zip.CRC32;
+import io.keelmq.route.TopicLayout;
 
 /**
  * Maps a key to a queue: CRC-32 (IEEE, as in zip) of its UTF-8 bytes, unsigned, modulo the number
@@ -17,8 +16,6 @@ public final class QueueChoice {
    * @return 0 to {@code queues - 1}
    */
   public static int queueOf(String key, int queues) {
-    var crc = new CRC32();
-    crc.update(key.getBytes(StandardCharsets.UTF_8));
-    return (int) (crc.getValue() % queues);
+    return TopicLayout.headFor(key, queues);
   }
 }

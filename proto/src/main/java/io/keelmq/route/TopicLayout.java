@@ -399,6 +399,11 @@ public final class TopicLayout {
     return head(headFor(key, heads.size()));
   }
 
+  /** What chooses the queue of a message: its message group, else its first key, else nothing. */
+  public static String keyOf(String messageGroup, List<String> keys) {
+    return messageGroup.isEmpty() && !keys.isEmpty() ? keys.get(0) : messageGroup;
+  }
+
   /** The position of a new message's queue among a number of heads; see {@link #queueFor}. */
   public static int headFor(String key, int heads) {
     var crc = new CRC32();

@@ -100,7 +100,7 @@ public final class Sender implements ClientCore.Resource {
             core.loop().nanoTime() + deliveryNanos,
             placing);
     counters.acceptedMessages.increment();
-    String key = TopicSender.key(message.messageGroup(), message.keys());
+    String key = TopicLayout.keyOf(message.messageGroup(), message.keys());
     topic.add(buffered, key, message.priority());
     if (closed) {
       // The message may have been added after the session closed, so nothing would settle it.

@@ -143,15 +143,10 @@ final class TopicSender {
             .formatted(queue, topic));
   }
 
-  /** What chooses the queue of a message: its message group, else its first key, else nothing. */
-  static String key(String messageGroup, List<String> keys) {
-    return messageGroup.isEmpty() && !keys.isEmpty() ? keys.get(0) : messageGroup;
-  }
-
   /**
    * Passes a message to the session of its queue, or lets it wait.
    *
-   * @param key see {@link #key}
+   * @param key see {@link TopicLayout#keyOf}
    */
   void add(BufferedMessage message, String key, int priority) {
     boolean added;
@@ -353,7 +348,9 @@ final class TopicSender {
       in.enableAliasing(true);
       Message sent = in.readMessage(Message.parser(), ExtensionRegistryLite.getEmptyRegistry());
       return new Waiting(
-          message, key(sent.getMessageGroup(), sent.getKeysList()), sent.getPriority());
+          message,
+          TopicLayout.keyOf(sent.getMessageGroup(), sent.getKeysList()),
+          sent.getPriority());
     } catch (IOException e) {
       throw new IllegalStateException("the producer wrote an invalid record", e);
     }

@@ -82,7 +82,8 @@ record MessageCalls(Supplier<KeelClient> client, InstantSource wall) {
             .orElseThrow(() -> new HttpRefusal(404, "The message is not retained."))
             .getMessage();
     send(
-        SendRequest.newBuilder().setTopic(shown.getTopic()),
+        // In the original's queue, the copy stays with its key whichever client has sent that.
+        SendRequest.newBuilder().setTopic(shown.getTopic()).setQueue(shown.getQueue()),
         message.toBuilder()
             .setMessageId(given.text("id"))
             .clearDueMillis()

@@ -75,7 +75,7 @@ record CopiesElsewhere(ServerContext here, Topic topic, int queue) {
     return run.request().hasQueue()
         ? List.of()
         : earlier
-            .map(heads -> head(HeadChoice.position(message, topic, heads)))
+            .map(heads -> head(HeadChoice.position(run.request(), topic, heads)))
             .filter(head -> !topic.has(head))
             .distinct()
             .toList();

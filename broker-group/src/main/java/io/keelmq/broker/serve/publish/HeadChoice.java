@@ -5,6 +5,7 @@ import static io.keelmq.broker.state.model.TopicType.PRIORITY;
 import io.keelmq.broker.state.model.Topic;
 import io.keelmq.route.TopicLayout;
 import io.keelmq.v1.Message;
+import io.keelmq.v1.SendRequest;
 import io.keelmq.v1.TopicType;
 
 /**
@@ -17,18 +18,18 @@ public final class HeadChoice {
   private HeadChoice() {}
 
   /** The position among the heads of a layout. */
-  public static int position(Message message, TopicLayout layout) {
+  public static int position(SendRequest send, TopicLayout layout) {
     return position(
-        message,
+        send,
         layout.type() == TopicType.PRIORITY,
         Math.max(1, layout.heads()),
         layout.wasWhole() || (layout.version() == 0 && !layout.isSpread()));
   }
 
   /** The position when a topic has, or had, a number of heads. */
-  static int position(Message message, Topic topic, int heads) {
+  static int position(SendRequest send, Topic topic, int heads) {
     return position(
-        message,
+        send,
         topic.type() == PRIORITY,
         heads,
         topic.spread().map(spread -> spread.moves().wasWhole()).orElse(true));
@@ -38,14 +39,15 @@ public final class HeadChoice {
    * Returns a position among the queues that take new messages.
    *
    * @param heads their number
-   * @param whole whether the topic is in one broker group, or was when it was created. Its message
-   *     groups keep their queues when it is spread
+   * @param whole whether the topic is in one broker group, or was when it was created. The message
+   *     groups of RocketMQ's clients keep their queues when it is spread
    */
-  private static int position(Message message, boolean byPriority, int heads, boolean whole) {
+  private static int position(SendRequest send, boolean byPriority, int heads, boolean whole) {
+    Message message = send.getMessage();
     if (byPriority) {
       return Math.min(message.getPriority(), heads - 1);
     }
-    return whole
+    return whole && !send.getQueueAsProducer()
         ? inOneGroup(message, heads)
         // Every program that knows the heads finds the same one, and so the broker group.
         : TopicLayout.headFor(key(message), heads);
@@ -59,9 +61,7 @@ public final class HeadChoice {
   }
 
   private static String key(Message message) {
-    if (!message.getMessageGroup().isEmpty()) {
-      return message.getMessageGroup();
-    }
-    return message.getKeysCount() > 0 ? message.getKeys(0) : message.getMessageId();
+    String key = TopicLayout.keyOf(message.getMessageGroup(), message.getKeysList());
+    return key.isEmpty() ? message.getMessageId() : key;
   }
 }

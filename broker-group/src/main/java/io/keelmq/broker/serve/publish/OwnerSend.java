@@ -226,7 +226,7 @@ public final class OwnerSend implements StreamObserver<SendResponse> {
     OptionalInt queue =
         request.hasQueue()
             ? OptionalInt.of(request.getQueue())
-            : layout.head(HeadChoice.position(request.getMessage(), layout));
+            : layout.head(HeadChoice.position(request, layout));
     return queue.isPresent() ? layout.groupOf(queue.getAsInt()) : Optional.empty();
   }
 

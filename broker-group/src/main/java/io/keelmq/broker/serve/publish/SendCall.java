@@ -123,10 +123,10 @@ final class SendCall implements LeaderCall.AtLeader<SendResponse> {
       return request.getQueue();
     }
     if (topic.spread().isEmpty()) {
-      return HeadChoice.position(request.getMessage(), topic, topic.queues());
+      return HeadChoice.position(request, topic, topic.queues());
     }
     List<Integer> heads = topic.spread().get().heads();
-    return heads.get(HeadChoice.position(request.getMessage(), topic, heads.size()));
+    return heads.get(HeadChoice.position(request, topic, heads.size()));
   }
 
   /** For sends whose earlier attempts may have selected another queue. */

@@ -84,13 +84,13 @@ record SendTopics(RemotingContext context, Origins origins) {
   /** The position of a send among the queues that take new messages. */
   int position(Send send, TopicLayout layout) {
     if (send.position() < 0 || layout.type() == TopicType.PRIORITY) {
-      return HeadChoice.position(send.message(), layout);
+      return HeadChoice.position(send.first(), layout);
     }
     if (layout.brokerChoosesQueue()) {
       // A message group keeps its queue, as with other clients.
       return send.message().getMessageGroup().isEmpty()
           ? TopicLayout.headFor(send.message().getMessageId(), layout.heads())
-          : HeadChoice.position(send.message(), layout);
+          : HeadChoice.position(send.first(), layout);
     }
     if (send.position() < layout.heads()) {
       return send.position();

@@ -7,10 +7,13 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import com.google.protobuf.ByteString;
 import io.keelmq.client.DeadLetterCopies;
 import io.keelmq.client.Imports;
+import io.keelmq.client.QueueChoice;
 import io.keelmq.client.ReadMessage;
 import io.keelmq.client.cli.CommandLineRun;
 import io.keelmq.v1.ConsumerGroupKind;
 import io.keelmq.v1.Message;
+import io.keelmq.v1.TopicType;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
@@ -44,6 +47,22 @@ class DlqCommandTest {
         .map(ReadMessage::message)
         .filter(message -> message.containsProperties(DeadLetterCopies.ORIGINAL_ID))
         .toList();
+  }
+
+  @Test
+  void resendsToAnotherTopicInTheQueueThatTheProducerChooses() {
+    keelmq.broker.admin().createTopic("repairs", TopicType.MIXED, 8, Duration.ofDays(1));
+    for (String key : List.of("a", "b", "c")) {
+      keelmq.broker.deadLetter("billing", "orders", Message.newBuilder().addKeys(key).build());
+    }
+
+    assertEquals(0, keelmq.run("dlq resend billing --all --to repairs".split(" ")));
+
+    List<ReadMessage> copies = keelmq.broker.stored("repairs");
+    assertEquals(3, copies.size());
+    for (ReadMessage copy : copies) {
+      assertEquals(QueueChoice.queueOf(copy.message().getKeys(0), 8), copy.queue());
+    }
   }
 
   @Test
