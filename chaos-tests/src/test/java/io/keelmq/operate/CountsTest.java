@@ -220,6 +220,7 @@ class CountsTest {
   @Test
   void warnsOfAGroupThatIgnoresTheOrderOfAFifoTopic() {
     keelmq("topic create in-order --type fifo --queues 1");
+    keelmq("group create careless --from earliest");
 
     consumer("careless", "in-order").close();
 

@@ -262,6 +262,7 @@ final class Broker {
       servers.port().quietSenders().ignore();
     }
     servers.port().setChecks(options.checks());
+    servers.createsConsumerGroupsWith(options.rocketmq());
     var rocketmq = new RocketmqProtocols(options.rocketmq(), wall);
     var access =
         new AccessUpdates(

@@ -16,6 +16,7 @@ import io.keelmq.broker.serve.catalogue.CatalogueService;
 import io.keelmq.broker.serve.catalogue.OutboxForwarder;
 import io.keelmq.broker.serve.catalogue.SharedConsumerGroups;
 import io.keelmq.broker.serve.catalogue.TopicMoves;
+import io.keelmq.broker.serve.consume.ConsumerGroupCreator;
 import io.keelmq.broker.serve.consume.DeliveryPlanners;
 import io.keelmq.broker.serve.offsets.OffsetsService;
 import io.keelmq.broker.serve.publish.BatchSendsService;
@@ -26,6 +27,7 @@ import io.keelmq.broker.serve.publish.TransactionChecks;
 import io.keelmq.broker.serve.read.ParkedReads;
 import io.keelmq.broker.serve.rpc.ForwardsService;
 import io.keelmq.broker.serve.rpc.ReportedIdentity;
+import io.keelmq.broker.serve.rpc.RocketmqOptions;
 import io.keelmq.broker.serve.rpc.ServerContext;
 import io.keelmq.broker.serve.rpc.WireErrors;
 import io.keelmq.broker.state.model.Effect;
@@ -65,6 +67,7 @@ final class BrokerGroupServices {
   private volatile boolean initialized;
 
   /**
+   * @param options for the consumer groups that consumers create
    * @param readers may read from disk; accepts any number of tasks
    * @param originId see {@link AdminChanges}
    */
@@ -74,6 +77,7 @@ final class BrokerGroupServices {
       ReplicaControl control,
       BrokerGroupHosting hosting,
       Accounts accounts,
+      RocketmqOptions options,
       Executor readers,
       Collection<Function<GrpcServers.Shared, GrpcServers.Protocol>> protocols,
       long originId) {
@@ -98,9 +102,9 @@ final class BrokerGroupServices {
             ? Optional.of(new TopicMoves(context))
             : Optional.empty();
     var consumerGroups = new SharedConsumerGroups(context, follower);
+    var creator = new ConsumerGroupCreator(context, options, Optional.of(consumerGroups));
     this.streams =
-        new StreamsService(
-            context, parked, planners, consumerGroups, readers, changes, checks, originId);
+        new StreamsService(context, parked, planners, creator, readers, changes, checks, originId);
     var shared =
         new GrpcServers.Shared(
             context, identity, control, planners, checks, changes, consumerGroups);

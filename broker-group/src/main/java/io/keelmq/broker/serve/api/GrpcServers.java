@@ -29,6 +29,7 @@ import io.keelmq.broker.serve.rpc.InFlightBytes;
 import io.keelmq.broker.serve.rpc.LeaderForwarder;
 import io.keelmq.broker.serve.rpc.PortContext;
 import io.keelmq.broker.serve.rpc.ReportedIdentity;
+import io.keelmq.broker.serve.rpc.RocketmqOptions;
 import io.keelmq.broker.serve.rpc.ServerContext;
 import io.keelmq.broker.serve.rpc.StreamReset;
 import io.keelmq.broker.state.model.Effect;
@@ -241,6 +242,14 @@ public final class GrpcServers {
   /** Sets what HostGroup does. Must be called before the first {@link #serve}. */
   public void hostsWith(BrokerGroupHosting newHosting) {
     services.hostsWith(newHosting);
+  }
+
+  /**
+   * Sets the defaults of the consumer groups that KeelMQ's consumers create. Must be called before
+   * the first {@link #serve}.
+   */
+  public void createsConsumerGroupsWith(RocketmqOptions options) {
+    services.createsConsumerGroupsWith(options);
   }
 
   /**

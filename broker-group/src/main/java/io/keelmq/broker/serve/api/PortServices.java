@@ -13,6 +13,7 @@ import io.keelmq.broker.serve.rpc.LeaderForwarder;
 import io.keelmq.broker.serve.rpc.LeadershipWatch;
 import io.keelmq.broker.serve.rpc.PortContext;
 import io.keelmq.broker.serve.rpc.ReportedIdentity;
+import io.keelmq.broker.serve.rpc.RocketmqOptions;
 import io.keelmq.broker.serve.rpc.ServerContext;
 import io.keelmq.edge.guard.Accounts;
 import java.time.Duration;
@@ -44,6 +45,7 @@ public final class PortServices {
   private final List<Function<GrpcServers.Shared, GrpcServers.Protocol>> protocols =
       new ArrayList<>();
   private BrokerGroupHosting hosting = BrokerGroupHosting.NONE;
+  private RocketmqOptions options = RocketmqOptions.DEFAULTS;
   private volatile boolean stopped;
 
   /**
@@ -79,6 +81,10 @@ public final class PortServices {
     hosting = newHosting;
   }
 
+  void createsConsumerGroupsWith(RocketmqOptions newOptions) {
+    options = newOptions;
+  }
+
   /**
    * Serves a broker group.
    *
@@ -100,7 +106,7 @@ public final class PortServices {
     long originId = random.nextLong(1, Long.MAX_VALUE);
     var services =
         new BrokerGroupServices(
-            context, identity, control, hosting, accounts, readers, protocols, originId);
+            context, identity, control, hosting, accounts, options, readers, protocols, originId);
     groups.add(context, control);
     services.start();
     dispatch.add(services);

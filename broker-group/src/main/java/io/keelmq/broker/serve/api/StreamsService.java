@@ -4,8 +4,8 @@ import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import io.keelmq.broker.serve.admin.AdminChanges;
 import io.keelmq.broker.serve.admin.HeldChanges;
-import io.keelmq.broker.serve.catalogue.SharedConsumerGroups;
 import io.keelmq.broker.serve.consume.ConsumeSession;
+import io.keelmq.broker.serve.consume.ConsumerGroupCreator;
 import io.keelmq.broker.serve.consume.ConsumerListing;
 import io.keelmq.broker.serve.consume.DeliveryPlanners;
 import io.keelmq.broker.serve.publish.BusyProducers;
@@ -55,7 +55,7 @@ final class StreamsService extends StreamsGrpc.StreamsImplBase {
   private final ClientLimits limits;
   private final ParkedReads parked;
   private final DeliveryPlanners planners;
-  private final SharedConsumerGroups consumerGroups;
+  private final ConsumerGroupCreator consumerGroups;
   private final Executor readers;
   private final InFlightBytes inFlight;
   private final AdminChanges changes;
@@ -76,7 +76,7 @@ final class StreamsService extends StreamsGrpc.StreamsImplBase {
       ServerContext context,
       ParkedReads parked,
       DeliveryPlanners planners,
-      SharedConsumerGroups consumerGroups,
+      ConsumerGroupCreator consumerGroups,
       Executor readers,
       AdminChanges changes,
       TransactionChecks checks,

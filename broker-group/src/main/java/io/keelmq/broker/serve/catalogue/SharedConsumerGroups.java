@@ -30,8 +30,7 @@ public record SharedConsumerGroups(ServerContext context, CatalogueFollower foll
    * @param settings of a new group
    */
   public void find(String name, ConsumerGroupSettings settings, Runnable then) {
-    boolean isFirst = context.group().equals(context.groups().first());
-    if (isFirst || context.replica().state().consumerGroup(name).isPresent()) {
+    if (isFirst() || context.replica().state().consumerGroup(name).isPresent()) {
       then.run();
       return;
     }
@@ -51,20 +50,20 @@ public record SharedConsumerGroups(ServerContext context, CatalogueFollower foll
    * groups. It does not fail for a group that cannot be reached, which gets the subscription later.
    * Reads rows.
    *
+   * @param fifo whether a group that has no kind yet becomes a FIFO group
    * @param youngMillis see {@link Command.StartSubscription}
    * @param done called once, on any thread, with the outcome in this broker group
    */
   public void subscribe(
-      String name, String topic, OptionalLong youngMillis, Consumer<ProposalOutcome> done) {
+      String name,
+      String topic,
+      boolean fifo,
+      OptionalLong youngMillis,
+      Consumer<ProposalOutcome> done) {
     StateView state = context.replica().state();
     long index = state.applied().index();
-    // The catalogue must learn the kind, or it would refuse to change the group's attempts.
     boolean takesKind =
-        !context.group().equals(context.groups().first())
-            && state
-                .consumerGroup(name)
-                .filter(group -> group.kind() != ConsumptionKind.LEASE)
-                .isPresent()
+        state.consumerGroup(name).filter(group -> group.kind() != ConsumptionKind.LEASE).isPresent()
             && state.progress(name).isEmpty();
     Runnable subscribe =
         () ->
@@ -82,12 +81,38 @@ public record SharedConsumerGroups(ServerContext context, CatalogueFollower foll
             conflict -> {
               if (conflict.isPresent()) {
                 done.accept(new ProposalOutcome.Applied(index, conflict.get()));
-              } else if (takesKind) {
+              } else if (takesKind && fifo) {
+                makeFifo(name, subscribe);
+              } else if (takesKind && !isFirst()) {
+                // The catalogue must learn the kind, or it would refuse to change the group's
+                // attempts.
                 create(context, name, ConsumerGroupSettings.of(ConsumptionKind.LEASE), subscribe);
               } else {
                 subscribe.run();
               }
             });
+  }
+
+  /**
+   * Makes a group without a kind FIFO, first in the catalogue. The command for this broker group
+   * has an effect only if the catalogue could not be reached.
+   */
+  private void makeFifo(String name, Runnable then) {
+    ConsumerGroupSettings settings = ConsumerGroupSettings.ofFifo();
+    Runnable here =
+        () ->
+            context
+                .replica()
+                .propose(new Command.CreateConsumerGroup(name, settings), outcome -> then.run());
+    create(
+        context,
+        name,
+        settings,
+        isFirst() ? here : () -> follower.followTo(0, followed -> here.run()));
+  }
+
+  private boolean isFirst() {
+    return context.group().equals(context.groups().first());
   }
 
   /**

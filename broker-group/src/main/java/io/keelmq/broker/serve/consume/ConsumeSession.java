@@ -3,7 +3,6 @@ package io.keelmq.broker.serve.consume;
 import io.grpc.SynchronizationContext;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
-import io.keelmq.broker.serve.catalogue.SharedConsumerGroups;
 import io.keelmq.broker.serve.rpc.LeaderRoute;
 import io.keelmq.broker.serve.rpc.RpcError;
 import io.keelmq.broker.serve.rpc.ServerContext;
@@ -45,7 +44,7 @@ public final class ConsumeSession implements StreamObserver<ConsumeRequest>, Con
 
   private final ServerContext context;
   private final DeliveryPlanners planners;
-  private final SharedConsumerGroups consumerGroups;
+  private final ConsumerGroupCreator consumerGroups;
   private final ServerCallStreamObserver<ConsumeResponse> consumerSide;
   private final long id;
   private final Runnable onEnd;
@@ -76,7 +75,7 @@ public final class ConsumeSession implements StreamObserver<ConsumeRequest>, Con
   public ConsumeSession(
       ServerContext context,
       DeliveryPlanners planners,
-      SharedConsumerGroups consumerGroups,
+      ConsumerGroupCreator consumerGroups,
       StreamObserver<ConsumeResponse> consumerSide,
       long id,
       Runnable onEnd) {

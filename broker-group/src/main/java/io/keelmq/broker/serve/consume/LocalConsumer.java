@@ -1,20 +1,15 @@
 package io.keelmq.broker.serve.consume;
 
 import io.keelmq.broker.Leadership;
-import io.keelmq.broker.ProposalOutcome;
-import io.keelmq.broker.serve.catalogue.SharedConsumerGroups;
-import io.keelmq.broker.serve.rpc.ReplyMapper;
+import io.keelmq.broker.serve.rpc.LeaderCall;
 import io.keelmq.broker.serve.rpc.RpcError;
 import io.keelmq.broker.serve.rpc.ServerContext;
 import io.keelmq.broker.state.machine.StateView;
 import io.keelmq.broker.state.model.Command;
-import io.keelmq.broker.state.model.ConsumerGroupSettings;
-import io.keelmq.broker.state.model.ConsumptionKind;
 import io.keelmq.broker.state.model.Feature;
 import io.keelmq.broker.state.model.Limits;
 import io.keelmq.broker.state.model.OffsetSet;
 import io.keelmq.broker.state.model.Reply;
-import io.keelmq.broker.state.model.StateRecords;
 import io.keelmq.broker.state.model.Topic;
 import io.keelmq.v1.Code;
 import io.keelmq.v1.ConsumeResponse;
@@ -42,7 +37,7 @@ final class LocalConsumer implements ConsumeTarget, PlannedConsumer {
 
   private final ServerContext context;
   private final DeliveryPlanners planners;
-  private final SharedConsumerGroups consumerGroups;
+  private final ConsumerGroupCreator consumerGroups;
   private final OpenConsumer open;
   private final Events events;
   private final ConsumerChanges changes = new ConsumerChanges();
@@ -61,7 +56,7 @@ final class LocalConsumer implements ConsumeTarget, PlannedConsumer {
   LocalConsumer(
       ServerContext context,
       DeliveryPlanners planners,
-      SharedConsumerGroups consumerGroups,
+      ConsumerGroupCreator consumerGroups,
       OpenConsumer open,
       Events events,
       Executor serial) {
@@ -91,51 +86,21 @@ final class LocalConsumer implements ConsumeTarget, PlannedConsumer {
       refused(
           new RpcError(
               Code.TOPIC_NOT_FOUND, "topic " + open.getTopic() + " does not exist: create it"));
-    } else if (isSubscribed(state, topic.get())) {
-      attach();
     } else {
-      consumerGroups.find(
-          open.getConsumerGroup(),
-          ConsumerGroupSettings.of(ConsumptionKind.LEASE),
-          this::proposeSubscription);
+      consumerGroups.subscribe(
+          open.getConsumerGroup(), topic.get(), OptionalLong.empty(), this::subscribed);
     }
   }
 
-  private void proposeSubscription() {
-    planners.execute(
-        () ->
-            consumerGroups.subscribe(
-                open.getConsumerGroup(), open.getTopic(), OptionalLong.empty(), this::subscribed),
-        this::broken);
-  }
-
-  /** Whether the group has a start offset in every queue, so that nothing has to be written. */
-  private boolean isSubscribed(StateView state, Topic topic) {
-    Optional<StateRecords.ConsumerGroup> group = state.consumerGroup(open.getConsumerGroup());
-    if (group.isEmpty() || group.get().kind() != ConsumptionKind.LEASE) {
-      return false;
-    }
-    return state.isSubscribed(group.get().id(), topic.id());
-  }
-
-  private void subscribed(ProposalOutcome outcome) {
-    if (outcome instanceof ProposalOutcome.Applied applied) {
-      if (applied.reply() instanceof Reply.Done) {
-        planners.execute(this::attach, this::broken);
-      } else {
-        refused(
-            applied.reply() instanceof Reply.Rejected rejected
-                ? ReplyMapper.refusal(rejected)
-                : ReplyMapper.unexpected(applied.reply()));
-      }
-    } else if (outcome instanceof ProposalOutcome.NotProposed notProposed) {
-      RpcError why = ReplyMapper.refusal(notProposed);
-      switch (notProposed.reason()) {
-        case NOT_LEADER, SHUTTING_DOWN, OVERLOADED -> broken(why);
-        case DISK_FULL, TOO_LARGE, FEATURE_LEVEL -> refused(why);
-      }
+  private void subscribed(LeaderCall.Answer<Boolean> answer) {
+    if (answer instanceof LeaderCall.Answer.Final) {
+      planners.execute(this::attach, this::broken);
+    } else if (answer instanceof LeaderCall.Answer.Refused<Boolean> refused) {
+      refused(refused.why());
+    } else if (answer instanceof LeaderCall.Answer.NotDone<Boolean> notDone) {
+      broken(notDone.why());
     } else {
-      broken(RpcError.noLeader(((ProposalOutcome.Unknown) outcome).message()));
+      broken(RpcError.noLeader(((LeaderCall.Answer.Unclear<Boolean>) answer).why()));
     }
   }
 

@@ -1,5 +1,6 @@
 package io.keelmq.broker.serve.polls;
 
+import io.keelmq.broker.serve.consume.ConsumerGroupCreator;
 import io.keelmq.broker.serve.consume.DeliveryPlanners;
 import io.keelmq.broker.serve.rpc.ServerContext;
 

@@ -103,7 +103,11 @@ final class MessagingService extends MessagingServiceGrpc.MessagingServiceImplBa
     this.held = new HeldHandler(served, groups, shared.changes());
     this.routes =
         new RouteHandler(
-            shared.context(), shared.identity(), served.topics(), options.resolveNames());
+            shared.context(),
+            shared.identity(),
+            served.topics(),
+            served.groups(),
+            options.resolveNames());
     this.settles = new SettleHandler(served, groups);
     this.answers = new SettingsAnswers(shared.context(), served.topics(), served.groups());
     this.messageState = new Heartbeats(served, groups);

@@ -3,7 +3,7 @@ package io.keelmq.broker.serve.rocketmq;
 import io.grpc.ServerInterceptors;
 import io.grpc.ServerServiceDefinition;
 import io.keelmq.broker.serve.api.GrpcServers;
-import io.keelmq.broker.serve.polls.ConsumerGroupCreator;
+import io.keelmq.broker.serve.consume.ConsumerGroupCreator;
 import io.keelmq.broker.serve.polls.SharedAcks;
 import io.keelmq.broker.serve.rpc.ForwardedMethod;
 import io.keelmq.broker.serve.rpc.RocketmqOptions;

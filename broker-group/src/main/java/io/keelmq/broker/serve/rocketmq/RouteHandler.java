@@ -1,13 +1,13 @@
 package io.keelmq.broker.serve.rocketmq;
 
 import io.grpc.stub.StreamObserver;
+import io.keelmq.broker.serve.consume.ConsumerGroupCreator;
 import io.keelmq.broker.serve.rocketmq.wire.CallerChecks;
 import io.keelmq.broker.serve.rocketmq.wire.ResourceChecks;
 import io.keelmq.broker.serve.rocketmq.wire.Statuses;
 import io.keelmq.broker.serve.rpc.BrokerGroups;
 import io.keelmq.broker.serve.rpc.ReportedIdentity;
 import io.keelmq.broker.serve.rpc.ServerContext;
-import io.keelmq.broker.state.model.StateRecords;
 import io.keelmq.common.HostPort;
 import io.keelmq.rocketmq.Caller;
 import io.keelmq.rocketmq.RepeatedRoutes;
@@ -22,6 +22,7 @@ import io.keelmq.rocketmq.v2.QueryRouteResponse;
 import io.keelmq.rocketmq.v2.Resource;
 import io.keelmq.rocketmq.v2.Status;
 import io.keelmq.route.TopicLayout;
+import io.keelmq.v1.TopicType;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Optional;
@@ -39,6 +40,7 @@ final class RouteHandler {
   private final ServerContext context;
   private final ReportedIdentity identity;
   private final TopicLookup topics;
+  private final ConsumerGroupCreator consumerGroups;
   private final ResolveNames resolveNames;
   private final RepeatedRoutes repeated;
 
@@ -46,11 +48,13 @@ final class RouteHandler {
       ServerContext context,
       ReportedIdentity identity,
       TopicLookup topics,
+      ConsumerGroupCreator consumerGroups,
       ResolveNames resolveNames) {
     this.context = context;
     this.resolveNames = resolveNames;
     this.identity = identity;
     this.topics = topics;
+    this.consumerGroups = consumerGroups;
     this.repeated = new RepeatedRoutes(() -> TimeUnit.NANOSECONDS.toMillis(context.now()));
   }
 
@@ -109,14 +113,7 @@ final class RouteHandler {
 
   private QueryAssignmentResponse assignment(
       Resource resource, RouteShaper.Place place, String group, Sdk sdk) {
-    boolean fifo =
-        context
-            .replica()
-            .state()
-            .consumerGroup(group)
-            .map(StateRecords.ConsumerGroup::settings)
-            .filter(settings -> settings.fifo())
-            .isPresent();
+    boolean fifo = consumerGroups.isFifo(group, place.layout().type() == TopicType.FIFO);
     return RouteShaper.assignment(resource, place, fifo, sdk).setStatus(Statuses.OK).build();
   }
 

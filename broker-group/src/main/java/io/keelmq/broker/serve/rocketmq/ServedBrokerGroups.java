@@ -1,7 +1,7 @@
 package io.keelmq.broker.serve.rocketmq;
 
+import io.keelmq.broker.serve.consume.ConsumerGroupCreator;
 import io.keelmq.broker.serve.consume.DeliveryPlanners;
-import io.keelmq.broker.serve.polls.ConsumerGroupCreator;
 import io.keelmq.broker.serve.polls.PolledGroups;
 import io.keelmq.broker.serve.polls.SharedAcks;
 import io.keelmq.broker.serve.rpc.RocketmqOptions;

@@ -1,8 +1,8 @@
 package io.keelmq.broker.serve.rocketmq;
 
+import io.keelmq.broker.serve.consume.ConsumerGroupCreator;
 import io.keelmq.broker.serve.consume.DeliveryPlanners;
 import io.keelmq.broker.serve.consume.PollingClients;
-import io.keelmq.broker.serve.polls.ConsumerGroupCreator;
 import io.keelmq.broker.serve.polls.PolledGroup;
 import io.keelmq.broker.serve.polls.SharedAcks;
 import io.keelmq.broker.serve.publish.TransactionChecks;

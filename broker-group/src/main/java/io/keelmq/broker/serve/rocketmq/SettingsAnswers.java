@@ -1,8 +1,8 @@
 package io.keelmq.broker.serve.rocketmq;
 
 import io.keelmq.broker.ReadPoint;
+import io.keelmq.broker.serve.consume.ConsumerGroupCreator;
 import io.keelmq.broker.serve.consume.PollOptions;
-import io.keelmq.broker.serve.polls.ConsumerGroupCreator;
 import io.keelmq.broker.serve.rocketmq.wire.ResourceChecks;
 import io.keelmq.broker.serve.rocketmq.wire.Statuses;
 import io.keelmq.broker.serve.rocketmq.wire.Times;
@@ -74,7 +74,7 @@ record SettingsAnswers(ServerContext context, TopicLookup topics, ConsumerGroupC
     if (isCertain(subscription, caller)
         && known.stream().allMatch(this::canBeShared)
         && checkBinding(announced, known, caller).isEmpty()) {
-      done.accept(answer(announced, known.stream().findFirst(), caller));
+      answerConsumer(announced, caller, done);
       return;
     }
     context
@@ -119,7 +119,28 @@ record SettingsAnswers(ServerContext context, TopicLookup topics, ConsumerGroupC
                   + " is of kind offset, and RocketMQ clients need one of kind lease: use another"
                   + " name, or delete the group and let its first consumer create it"));
     } else {
-      done.accept(answer(announced, groups.stream().findFirst(), caller));
+      answerConsumer(announced, caller, done);
+    }
+  }
+
+  /**
+   * A client keeps its first settings, and its first poll creates the group only after them. With
+   * several topics, the group must not depend on which one is polled first.
+   */
+  private void answerConsumer(Settings announced, Caller caller, Consumer<Settings> done) {
+    Subscription subscription = announced.getSubscription();
+    Runnable answer =
+        () ->
+            done.accept(
+                answer(announced, groups(subscription, caller).stream().findFirst(), caller));
+    Optional<TopicLookup.Found> fifoTopic = fifoTopic(subscription, caller);
+    if (fifoTopic.isPresent() && subscription.getSubscriptionsCount() > 1) {
+      creator.prepareFifo(
+          fifoTopic.get().group(subscription.getGroup()),
+          fifoTopic.get().name(),
+          () -> context.call(answer, full -> answer.run()));
+    } else {
+      answer.run();
     }
   }
 
@@ -219,8 +240,7 @@ record SettingsAnswers(ServerContext context, TopicLookup topics, ConsumerGroupC
               .map(StateRecords.ConsumerGroup::settings)
               .filter(its -> its.kind() == ConsumptionKind.LEASE)
               .orElse(ConsumerGroupSettings.of(ConsumptionKind.LEASE));
-      boolean fifo =
-          known.isPresent() ? group.fifo() : willBeFifo(announced.getSubscription(), caller);
+      boolean fifo = group.fifo() || willBeFifo(announced.getSubscription(), caller);
       settings.setBackoffPolicy(redelivery(group, caller));
       settings
           .getSubscriptionBuilder()
@@ -252,10 +272,16 @@ record SettingsAnswers(ServerContext context, TopicLookup topics, ConsumerGroupC
         : PollOptions.USUAL_MESSAGES;
   }
 
-  /** A client keeps its first settings, and its first poll creates the group only after them. */
   private boolean willBeFifo(Subscription subscription, Caller caller) {
+    return fifoTopic(subscription, caller)
+        .filter(topic -> creator.isFifo(topic.group(subscription.getGroup()), true))
+        .isPresent();
+  }
+
+  private Optional<TopicLookup.Found> fifoTopic(Subscription subscription, Caller caller) {
     return knownTopics(subscription, caller)
-        .anyMatch(found -> creator.createsFifo(found.layout().type() == TopicType.FIFO));
+        .filter(found -> found.layout().type() == TopicType.FIFO)
+        .findFirst();
   }
 
   /** Producers throw an exception for any other kind of policy. */

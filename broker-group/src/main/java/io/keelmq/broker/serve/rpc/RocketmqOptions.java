@@ -8,7 +8,8 @@ import java.time.Duration;
 import java.util.List;
 
 /**
- * The operator's settings for RocketMQ's clients of both protocols. Immutable.
+ * The operator's settings for RocketMQ's clients of both protocols. Those for new consumer groups
+ * apply to KeelMQ's client too. Immutable.
  *
  * @param maxDelay maximum delay of a message from a gRPC SDK
  * @param maxRemotingDelay the same for Remoting clients, whose delay levels it does not limit
@@ -26,13 +27,16 @@ public record RocketmqOptions(
     Namespaces namespaces,
     ResolveNames resolveNames) {
 
-  /** The defaults of RocketMQ, except that a new group misses no message. */
+  /**
+   * The defaults of RocketMQ, except that a new group misses no message and keeps the order of a
+   * FIFO topic.
+   */
   public static final RocketmqOptions DEFAULTS =
       new RocketmqOptions(
           Duration.ofHours(24),
           Duration.ofDays(3),
           false,
-          false,
+          true,
           Namespaces.FALLBACK,
           ResolveNames.AUTO);
 
@@ -56,8 +60,8 @@ public record RocketmqOptions(
                   + " latest."),
           Settings.key(
               FIFO,
-              "off",
-              "If on, a consumer group that a RocketMQ client creates on a FIFO topic is a"
+              "on",
+              "If on, a consumer group that its first consumer creates on a FIFO topic is a"
                   + " FIFO group."),
           Namespaces.KEY,
           ResolveNames.KEY);
@@ -73,6 +77,12 @@ public record RocketmqOptions(
         settings.oneOf(FIFO, "on", "off").equals("on"),
         Namespaces.of(settings),
         ResolveNames.of(settings));
+  }
+
+  /** These options, except that no new group is FIFO. */
+  public RocketmqOptions withoutFifoGroups() {
+    return new RocketmqOptions(
+        maxDelay, maxRemotingDelay, newGroupsFromLatest, false, namespaces, resolveNames);
   }
 
   private static Duration maxDelay(Settings settings, Duration unset) {

@@ -65,6 +65,11 @@ public record ConsumerGroupSettings(
     return new ConsumerGroupSettings(kind, false, DEFAULT_MAX_ATTEMPTS, false);
   }
 
+  /** The default settings of kind lease, but FIFO. */
+  public static ConsumerGroupSettings ofFifo() {
+    return new ConsumerGroupSettings(ConsumptionKind.LEASE, true, DEFAULT_MAX_ATTEMPTS, false);
+  }
+
   public ConsumerGroupSettings with(Command.AlterConsumerGroup change) {
     return new ConsumerGroupSettings(
         kind,

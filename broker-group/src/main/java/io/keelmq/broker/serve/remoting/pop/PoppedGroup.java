@@ -2,8 +2,8 @@ package io.keelmq.broker.serve.remoting.pop;
 
 import io.grpc.Context;
 import io.grpc.stub.StreamObserver;
+import io.keelmq.broker.serve.consume.ConsumerGroupCreator;
 import io.keelmq.broker.serve.consume.DeliveryPlanners;
-import io.keelmq.broker.serve.polls.ConsumerGroupCreator;
 import io.keelmq.broker.serve.polls.PolledGroup;
 import io.keelmq.broker.serve.polls.ReceiptHandle;
 import io.keelmq.broker.serve.polls.Settling;

@@ -2,8 +2,8 @@ package io.keelmq.broker.serve.remoting.pop;
 
 import io.keelmq.broker.serve.api.GrpcServers;
 import io.keelmq.broker.serve.catalogue.SharedConsumerGroups;
+import io.keelmq.broker.serve.consume.ConsumerGroupCreator;
 import io.keelmq.broker.serve.consume.DeliveryPlanners;
-import io.keelmq.broker.serve.polls.ConsumerGroupCreator;
 import io.keelmq.broker.serve.polls.OpenPolls;
 import io.keelmq.broker.serve.polls.PolledGroups;
 import io.keelmq.broker.serve.polls.SharedAcks;
@@ -93,7 +93,8 @@ public final class RemotingPops implements Function<GrpcServers.Shared, GrpcServ
     return new PoppedGroup(
         group,
         planners,
-        new ConsumerGroupCreator(group, context.rocketmq(), shared),
+        // A FIFO group refuses POP consumers.
+        new ConsumerGroupCreator(group, context.rocketmq().withoutFifoGroups(), shared),
         new SharedAcks(group, planners));
   }
 

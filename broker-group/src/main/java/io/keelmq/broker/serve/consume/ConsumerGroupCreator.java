@@ -1,6 +1,7 @@
-package io.keelmq.broker.serve.polls;
+package io.keelmq.broker.serve.consume;
 
 import io.keelmq.broker.Proposal;
+import io.keelmq.broker.serve.catalogue.ConsumerGroupKinds;
 import io.keelmq.broker.serve.catalogue.SharedConsumerGroups;
 import io.keelmq.broker.serve.rpc.LeaderCall;
 import io.keelmq.broker.serve.rpc.RocketmqOptions;
@@ -19,7 +20,8 @@ import java.util.OptionalLong;
 import java.util.function.Consumer;
 
 /**
- * Creates consumer groups on first use, and fixes their start offsets in a topic. Thread-safe.
+ * Creates consumer groups of kind lease on first use, for all protocols, and fixes their start
+ * offsets in a topic. Thread-safe.
  *
  * @param shared makes new consumer groups known in all broker groups; absent if this broker has no
  *     replica of the group
@@ -53,7 +55,7 @@ public record ConsumerGroupCreator(
   }
 
   /** Whether rows in memory show that {@link #subscribe} has nothing to do. Does not block. */
-  boolean isKnownSubscriber(String groupName, Topic topic) {
+  public boolean isKnownSubscriber(String groupName, Topic topic) {
     return context
         .replica()
         .state()
@@ -68,15 +70,68 @@ public record ConsumerGroupCreator(
         && state.isSubscribed(group.get().id(), topic.id());
   }
 
-  /** Whether a group that is first used on such a topic is FIFO. */
-  public boolean createsFifo(boolean fifoTopic) {
+  /**
+   * Whether a group is FIFO, or will be when a consumer has subscribed it to a topic. A group
+   * without a kind takes its settings from its first consumer, as a new group does. Reads rows.
+   */
+  public boolean isFifo(String groupName, boolean fifoTopic) {
+    return leaseSettings(groupName).map(ConsumerGroupSettings::fifo).orElse(createsFifo(fifoTopic));
+  }
+
+  /**
+   * Makes a new group FIFO before its first subscription. A consumer of several topics needs this,
+   * because its first poll may be for a topic that is not FIFO. Reads rows.
+   *
+   * @param topic a FIFO topic of the consumer
+   * @param then runs on any thread, also if the group has other settings or cannot be created
+   */
+  public void prepareFifo(String groupName, String topic, Runnable then) {
+    StateView state = context.replica().state();
+    if (!createsFifo(true)
+        || leaseSettings(groupName).isPresent()
+        || state.refusesNewGroup(groupName).isPresent()) {
+      then.run();
+      return;
+    }
+    ConsumerGroupSettings settings =
+        state.consumerGroup(groupName).isPresent()
+            ? ConsumerGroupSettings.ofFifo()
+            : settings(true);
+    new ConsumerGroupKinds(context)
+        .check(
+            groupName,
+            topic,
+            ConsumptionKind.LEASE,
+            conflict -> {
+              if (conflict.isPresent()) {
+                then.run();
+              } else {
+                SharedConsumerGroups.create(context, groupName, settings, then);
+              }
+            });
+  }
+
+  private Optional<ConsumerGroupSettings> leaseSettings(String groupName) {
+    return context
+        .replica()
+        .state()
+        .consumerGroup(groupName)
+        .map(StateRecords.ConsumerGroup::settings)
+        .filter(settings -> settings.kind() == ConsumptionKind.LEASE);
+  }
+
+  private boolean createsFifo(boolean fifoTopic) {
     return options.newGroupsFollowFifo() && fifoTopic;
   }
 
   private ConsumerGroupSettings settings(Topic topic) {
+    return settings(topic.type() == TopicType.FIFO);
+  }
+
+  private ConsumerGroupSettings settings(boolean fifoTopic) {
     return new ConsumerGroupSettings(
         ConsumptionKind.LEASE,
-        createsFifo(topic.type() == TopicType.FIFO),
+        createsFifo(fifoTopic),
         ConsumerGroupSettings.DEFAULT_MAX_ATTEMPTS,
         options.newGroupsFromLatest());
   }
@@ -131,6 +186,7 @@ public record ConsumerGroupCreator(
                 .subscribe(
                     groupName,
                     topic.name(),
+                    settings(topic).fifo(),
                     youngMillis,
                     outcome -> done.accept(LeaderCall.answer(outcome, ConsumerGroupCreator::done))),
         full -> done.accept(new LeaderCall.Answer.NotDone<>(full)));
