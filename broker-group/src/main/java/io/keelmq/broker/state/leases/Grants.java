@@ -70,13 +70,13 @@ public final class Grants {
       if (keeps && !offsets.isEmpty()) {
         queue.waitingMessages().addUnclaimed(command.judgedUpTo(), offsets);
       } else {
-        skip(offsets.size());
+        skip(offsets);
       }
     }
 
-    void skip(long messages) {
+    void skip(OffsetSet offsets) {
       if (counts) {
-        queue.addSkipped(messages);
+        queue.addSkipped(offsets);
       }
     }
   }
@@ -176,7 +176,7 @@ public final class Grants {
     if (first >= grant.toOffset()) {
       return gap;
     }
-    OffsetSet left = OffsetSet.range(first, (int) (grant.toOffset() - first));
+    OffsetSet left = queue.withoutDeleted(OffsetSet.range(first, (int) (grant.toOffset() - first)));
     for (Candidates candidates : grant.candidates()) {
       long hash = queue.isFifo() ? candidates.messageGroupHash() : 0;
       OffsetSet taken = candidates.offsets().and(left).between(0, firstThatWaits(grant, hash));
@@ -280,9 +280,9 @@ public final class Grants {
       return;
     }
     LeaseBatch batch = found.get();
-    OffsetSet retained = batch.offsets().between(queue.firstOffset(), Long.MAX_VALUE);
+    OffsetSet retained = queue.withoutDeleted(batch);
     OffsetSet left = granting.maySkip() ? retained.minus(grant.done()) : retained;
-    granting.skip(retained.size() - left.size());
+    granting.skip(retained.minus(left));
     queue.report(Effect.Step.FILTERED, retained.minus(left), 0, "");
     if (left.isEmpty()) {
       queue.take(batch, batch.offsets());

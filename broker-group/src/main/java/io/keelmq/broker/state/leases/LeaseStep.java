@@ -144,19 +144,21 @@ public final class LeaseStep {
    * @return the messages that need no further step
    */
   OffsetSet deadLetter(QueueLeases from, OffsetSet offsets, Failure failure) {
+    OffsetSet expired = from.dropExpired(offsets);
     var deadLettered =
         deadLetters.deadLetter(
             entry,
             from.topic(),
             from.at().queue(),
             from.group(),
-            offsets,
+            offsets.minus(expired),
             failure,
             deadLetterRows,
             effects);
     deadLetterRows -= deadLettered.rows();
     report(Effect.Step.DEAD_LETTERED, from.at(), deadLettered.offsets(), 0, "");
-    return deadLettered.offsets();
+    from.addDeleted(deadLettered.offsets());
+    return deadLettered.offsets().plus(expired);
   }
 
   /** The log time at which to continue with the messages that {@link #deadLetter} left. */

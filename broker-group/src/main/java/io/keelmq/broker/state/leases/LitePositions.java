@@ -3,6 +3,7 @@ package io.keelmq.broker.state.leases;
 import io.keelmq.broker.state.model.Effect;
 import io.keelmq.broker.state.model.Limits;
 import io.keelmq.broker.state.model.LiteStart;
+import io.keelmq.broker.state.model.Missed.Cause;
 import io.keelmq.broker.state.model.OffsetSet;
 import io.keelmq.broker.state.model.StateRecords.Cursor;
 import io.keelmq.broker.state.model.Subscription;
@@ -111,10 +112,14 @@ final class LitePositions {
     if (start.kind() == LiteStart.Kind.CONTINUE || isThere) {
       return;
     }
+    long targetOffset = target < name.end() ? index.offset(name, target) : Long.MAX_VALUE;
+    queue.addMissed(
+        Cause.RESET,
+        Math.max(0, target - position) + progress.unsettled(name).between(0, targetOffset).size());
     queue.messageGroups().drop(name.id());
     move(name, position, target);
     if (target < name.end()) {
-      reopened(index.offset(name, target));
+      reopened(targetOffset);
       offer(name.id());
     }
   }
@@ -135,10 +140,10 @@ final class LitePositions {
   }
 
   /** Called before the first message of a name, which has this offset, loses its rows. */
-  void trimmed(NameRow name, long offset) {
+  void trimmed(NameRow name, long offset, Cause cause) {
     if (progress.position(name) == name.first()) {
       passed++;
-      lost++;
+      lose(cause, 1);
       return;
     }
     // Without a subscriber, no grant would take the message out of its batch.
@@ -146,17 +151,22 @@ final class LitePositions {
         progress.holder(name).filter(batch -> batch.isReady() && batch.offsets().contains(offset));
     if (ready.isPresent()) {
       queue.take(ready.get(), OffsetSet.of(offset));
-      lost++;
+      lose(cause, 1);
     }
   }
 
   /** Called before a name expires or loses its last message. The group keeps no row for it. */
-  void emptied(NameRow name) {
+  void emptied(NameRow name, Cause cause) {
     long unread = name.end() - progress.position(name);
     passed += unread;
-    lost += unread + progress.unsettled(name).size();
+    lose(cause, unread + progress.unsettled(name).size());
     queue.messageGroups().drop(name.id());
     tables.delete(Table.LEASES, positionKey(name));
+  }
+
+  private void lose(Cause cause, long messages) {
+    lost += messages;
+    queue.addMissed(cause, messages);
   }
 
   /**

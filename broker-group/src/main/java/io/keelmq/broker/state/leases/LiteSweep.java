@@ -1,6 +1,7 @@
 package io.keelmq.broker.state.leases;
 
 import io.keelmq.broker.state.model.Limits;
+import io.keelmq.broker.state.model.Missed.Cause;
 import io.keelmq.broker.state.model.Subscription;
 import io.keelmq.broker.state.model.Topic;
 import io.keelmq.broker.state.rows.Counters;
@@ -13,6 +14,7 @@ import io.keelmq.broker.state.rows.LiteRows.NameRow;
 import io.keelmq.broker.state.rows.Rows;
 import io.keelmq.broker.state.table.Table;
 import io.keelmq.broker.state.table.Tables;
+import io.keelmq.broker.state.topics.Deletions;
 import io.keelmq.broker.state.topics.Queues;
 import java.util.ArrayList;
 import java.util.List;
@@ -110,10 +112,11 @@ public final class LiteSweep {
 
   /** A name outlives its messages, because clients store its numbers and continue at them. */
   private void trimFirst(NameRow name, long offset) {
+    Cause cause = Deletions.causeOf(tables, topic.id(), Topic.LITE_QUEUE, offset);
     if (name.first() + 1 == name.end()) {
-      groups.forEach(group -> group.emptied(name));
+      groups.forEach(group -> group.emptied(name, cause));
     } else {
-      groups.forEach(group -> group.trimmed(name, offset));
+      groups.forEach(group -> group.trimmed(name, offset, cause));
     }
     tables.put(
         Table.LEASES,
@@ -124,7 +127,7 @@ public final class LiteSweep {
 
   /** The rows of its messages stay until retention passes them. Its subscriptions stay too. */
   private void delete(NameRow name) {
-    groups.forEach(group -> group.emptied(name));
+    groups.forEach(group -> group.emptied(name, Cause.EXPIRY));
     if (name.isEmpty()) {
       LiteIndex.forgetLastMessage(tables, topic.id(), name);
     }

@@ -85,6 +85,7 @@ final class MessageGroups {
         break;
       }
       queue.addBlocked(-first.offsets().size());
+      queue.addDeleted(first.offsets());
       row = withoutFirst(hash, row, OffsetSet.EMPTY, first.attempt());
     }
     if (!row.hasBlocked()) {

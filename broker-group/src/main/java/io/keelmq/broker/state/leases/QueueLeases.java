@@ -4,20 +4,25 @@ import io.keelmq.broker.state.model.Effect;
 import io.keelmq.broker.state.model.Feature;
 import io.keelmq.broker.state.model.LeaseId;
 import io.keelmq.broker.state.model.Limits;
+import io.keelmq.broker.state.model.Missed.Cause;
 import io.keelmq.broker.state.model.OffsetSet;
 import io.keelmq.broker.state.model.StateRecords.ConsumerGroup;
 import io.keelmq.broker.state.model.StateRecords.Cursor;
 import io.keelmq.broker.state.model.StateRecords.Failure;
 import io.keelmq.broker.state.model.Subscription;
 import io.keelmq.broker.state.model.Topic;
+import io.keelmq.broker.state.rows.Deadlines;
 import io.keelmq.broker.state.rows.Deadlines.Deadline;
 import io.keelmq.broker.state.rows.FeatureLevels;
 import io.keelmq.broker.state.rows.LeaseBatch;
 import io.keelmq.broker.state.rows.LeaseKeys;
 import io.keelmq.broker.state.rows.LeaseRows;
+import io.keelmq.broker.state.rows.LiteIndex;
 import io.keelmq.broker.state.rows.Rows.QueueRow;
 import io.keelmq.broker.state.table.Table;
 import io.keelmq.broker.state.table.Tables;
+import io.keelmq.broker.state.topics.Deletions;
+import io.keelmq.broker.state.topics.MissedMessages;
 import io.keelmq.broker.state.topics.Queues;
 import java.util.Optional;
 
@@ -37,6 +42,7 @@ final class QueueLeases {
   private final Subscription at;
   private final MessageGroups messageGroups;
   private final WaitingMessages waitingMessages;
+  private final MissedMessages missed;
   private final Optional<LitePositions> lite;
   private final Cursor before;
 
@@ -66,6 +72,7 @@ final class QueueLeases {
     this.at = at;
     this.messageGroups = new MessageGroups(tables, this);
     this.waitingMessages = new WaitingMessages(tables, this);
+    this.missed = new MissedMessages(tables);
     this.before = cursor;
     this.nextOffset = cursor.nextOffset();
     this.batches = cursor.batches();
@@ -111,6 +118,9 @@ final class QueueLeases {
   }
 
   void moveTo(long offset) {
+    if (nextOffset < firstOffset()) {
+      missed.countUnread(at, nextOffset);
+    }
     nextOffset = Math.max(nextOffset, offset);
   }
 
@@ -219,8 +229,49 @@ final class QueueLeases {
   }
 
   /** Counts messages that no filter of the group matched. */
-  void addSkipped(long messages) {
-    skipped += messages;
+  void addSkipped(OffsetSet offsets) {
+    skipped += offsets.size();
+    missed.skipped(at, Cause.FILTER, offsets, nowMillis());
+  }
+
+  /** Counts the deleted ones among messages that the group gives up. */
+  void addDeleted(OffsetSet offsets) {
+    missed.deleted(at, offsets, nowMillis());
+  }
+
+  /** Counts messages of a lite topic that the group misses. */
+  void addMissed(Cause cause, long messages) {
+    missed.add(at, cause, messages, nowMillis());
+  }
+
+  /** The messages that still exist. The others are counted as missed, so the caller drops them. */
+  OffsetSet withoutDeleted(OffsetSet offsets) {
+    OffsetSet retained = offsets;
+    if (!offsets.isEmpty() && offsets.first() < firstOffset()) {
+      addDeleted(offsets);
+      retained = offsets.between(firstOffset(), Long.MAX_VALUE);
+    }
+    return topic.isLite() ? retained.minus(dropExpired(retained)) : retained;
+  }
+
+  /** The messages whose lite topics have expired. They are counted likewise. */
+  OffsetSet dropExpired(OffsetSet offsets) {
+    if (!topic.isLite()) {
+      return OffsetSet.EMPTY;
+    }
+    OffsetSet expired =
+        new LiteIndex(tables, topic.id()).expired(offsets.between(firstOffset(), Long.MAX_VALUE));
+    missed.skipped(at, Cause.EXPIRY, expired, nowMillis());
+    return expired;
+  }
+
+  /** The same for a batch. An unclaimed message is no loss, because no filter has wanted it. */
+  OffsetSet withoutDeleted(LeaseBatch batch) {
+    if (!batch.isUnclaimed()) {
+      return withoutDeleted(batch.offsets());
+    }
+    missed.skipped(at, Cause.FILTER, batch.offsets().between(0, firstOffset()), nowMillis());
+    return withoutDeleted(batch.offsets().between(firstOffset(), Long.MAX_VALUE));
   }
 
   /** Whether there is more to deliver than before the command. */
@@ -251,6 +302,13 @@ final class QueueLeases {
       tables.put(Table.LEASES, LeaseKeys.cursor(at), LeaseRows.cursor(after));
     }
     waitingMessages.end();
+    if (madeReadyFrom != Long.MAX_VALUE
+        && madeReadyFrom < firstOffset()
+        && FeatureLevels.allows(tables, Feature.MISSED_MESSAGES)) {
+      // Without a consumer, no grant would take the deleted messages out of their batch.
+      long dueMillis = nowMillis() + Deletions.GRACE_MILLIS;
+      step.add(Deadline.of(dueMillis, Deadlines.Kind.DROP_DELETED, at));
+    }
     if (lite.isPresent()) {
       long unsettled = leased + ready + blocked;
       long settled = before.leased() + before.ready() + before.blocked() - unsettled;

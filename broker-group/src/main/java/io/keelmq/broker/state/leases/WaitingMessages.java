@@ -153,7 +153,7 @@ final class WaitingMessages {
       queue.add(batch.unclaimedUntil(batch.wanted(), againMillis));
     } else {
       queue.remove(batch);
-      queue.addSkipped(batch.offsets().size());
+      queue.addSkipped(batch.offsets());
     }
   }
 

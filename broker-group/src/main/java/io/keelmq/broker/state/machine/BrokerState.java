@@ -8,7 +8,9 @@ import io.keelmq.broker.state.leases.Leases;
 import io.keelmq.broker.state.leases.LiteGroups;
 import io.keelmq.broker.state.leases.LiteSubscriptions;
 import io.keelmq.broker.state.leases.LiteSweep;
+import io.keelmq.broker.state.leases.MissedSweep;
 import io.keelmq.broker.state.leases.Redeliveries;
+import io.keelmq.broker.state.leases.ResetSkips;
 import io.keelmq.broker.state.leases.Settlements;
 import io.keelmq.broker.state.model.Applied;
 import io.keelmq.broker.state.model.Capacity;
@@ -173,7 +175,7 @@ public final class BrokerState {
     this.members = new Members(this.tables);
     this.levels = new FeatureLevels(this.tables);
     this.relocations = new Relocations(this.tables);
-    this.trims = new Trims(this.tables);
+    this.trims = new Trims(this.tables, deadlines);
     var redeliveries = new Redeliveries(this.tables, leases, queues, retryTopics);
     this.finishedLetters = new FinishedLetters(this.tables, trims, redeliveries);
     this.importedRetries =
@@ -410,7 +412,9 @@ public final class BrokerState {
 
     @Override
     public Outcome visit(Command.SeekOffsets seek) {
-      Outcome moved = withLiteStart(entry, groups.seek(entry, seek), seek.consumerGroup());
+      var skips = new ResetSkips(tables, entry.timeMillis(), seek.offsets());
+      Outcome moved =
+          withLiteStart(entry, groups.seek(entry, seek, skips::count), seek.consumerGroup());
       return retryDrops.afterReset(
           entry, seek, withLiteSweeps(entry, moved, Topics.find(tables, seek.topic()).stream()));
     }
@@ -592,6 +596,7 @@ public final class BrokerState {
         deadlines.dueRetention(entry.timeMillis(), Limits.DEADLINES_PER_STEP);
     var share = Timers.Share.of(due, entry.timeMillis());
     var unlocked = new LinkedHashSet<Effect>();
+    var missed = new MissedSweep(tables, step);
     for (List<Deadline> line : List.of(due, retention)) {
       long changesBefore = tables.changes();
       BooleanSupplier mayChange = () -> tables.changes() - changesBefore <= Limits.STEP_ROWS;
@@ -602,7 +607,7 @@ public final class BrokerState {
         }
         if (deadline.kind() != Deadlines.Kind.IMPORTED_RETRIES) {
           deadlines.remove(deadline);
-          serve(entry, step, timer, unlocked, deadline).ifPresent(deadlines::add);
+          serve(entry, step, missed, timer, unlocked, deadline).ifPresent(deadlines::add);
         }
       }
     }
@@ -634,6 +639,7 @@ public final class BrokerState {
   private Optional<Deadline> serve(
       LogEntryInfo entry,
       LeaseStep step,
+      MissedSweep missed,
       Consumer<Deadline> timer,
       Set<Effect> unlocked,
       Deadline deadline) {
@@ -662,10 +668,15 @@ public final class BrokerState {
                 .ifPresent(deadlines::add);
             yield true;
           }
+          case COUNT_MISSED -> {
+            missed.count(deadline).ifPresent(deadlines::add);
+            yield true;
+          }
+          case DROP_DELETED -> missed.drop(deadline);
           case LITE_CLIENTS -> liteSubscriptions.expire(deadline);
           case SWEEP_TOPIC -> topics.sweep(deadline.id(), Limits.SWEEP_ROWS);
           case SWEEP_CONSUMER_GROUP -> groups.sweep(deadline.id(), Limits.SWEEP_ROWS);
-          case DROP_RETRIES -> retryDrops.step(deadline.id());
+          case DROP_RETRIES -> retryDrops.step(entry, deadline.id());
           case IMPORTED_RETRIES -> throw new IllegalStateException("served after the others");
           case HELD, TURN -> {
             timer.accept(deadline);

@@ -17,6 +17,7 @@ import io.keelmq.broker.state.model.Guard;
 import io.keelmq.broker.state.model.HeldId;
 import io.keelmq.broker.state.model.LeaseId;
 import io.keelmq.broker.state.model.Limits;
+import io.keelmq.broker.state.model.Missed;
 import io.keelmq.broker.state.model.OffsetSet;
 import io.keelmq.broker.state.model.Reply;
 import io.keelmq.broker.state.model.StateRecords;
@@ -67,6 +68,7 @@ import io.keelmq.broker.state.topics.ConsumerGroupFilters;
 import io.keelmq.broker.state.topics.ConsumerGroups;
 import io.keelmq.broker.state.topics.DeadLetterTopics;
 import io.keelmq.broker.state.topics.HeldMessages;
+import io.keelmq.broker.state.topics.MissedMessages;
 import io.keelmq.broker.state.topics.Outbox;
 import io.keelmq.broker.state.topics.QueueStarts;
 import io.keelmq.broker.state.topics.Queues;
@@ -355,6 +357,11 @@ public final class StateView {
     return isImported(group.id(), topicId)
         ? committedProgress(group, topicId, Subscriptions.epoch(tables, group.id(), topicId))
         : List.of();
+  }
+
+  /** What a consumer group has missed in this broker group's queues of a topic. */
+  public Missed missed(long groupId, long topicId) {
+    return MissedMessages.find(tables, topicId, groupId);
   }
 
   /** See {@link Subscriptions#isImported}. */

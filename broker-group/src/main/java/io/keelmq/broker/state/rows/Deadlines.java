@@ -47,6 +47,10 @@ public final class Deadlines {
     LITE_CLIENTS(16),
     /** Gives the imported retries of a queue to their consumer group. */
     IMPORTED_RETRIES(12),
+    /** Counts the deleted messages of a queue that consumer groups had not read. */
+    COUNT_MISSED(20),
+    /** Takes deleted messages out of the batches of a consumer group in a queue. */
+    DROP_DELETED(21),
     /** The next turn of a topic's {@link Timers}. */
     TURN(9);
 
@@ -153,8 +157,8 @@ public final class Deadlines {
   private final OldestRows oldest;
   private final OldestRows oldestRetention;
 
-  /** Empty between two commands. */
-  private final List<Deadline> dueAtOnce = new ArrayList<>();
+  /** Their times count from that of the command. Empty between two commands. */
+  private final List<Deadline> deferred = new ArrayList<>();
 
   public Deadlines(Tables tables) {
     this.tables = tables;
@@ -175,17 +179,23 @@ public final class Deadlines {
    * it its time and its effect.
    */
   public void addDue(Kind kind, Subscription at) {
-    dueAtOnce.add(Deadline.of(0, kind, at));
+    addLater(0, kind, at);
+  }
+
+  /** The same for a deadline that is due some time after the command. */
+  public void addLater(long delayMillis, Kind kind, Subscription at) {
+    deferred.add(Deadline.of(delayMillis, kind, at));
   }
 
   /** Ends a command. */
   public Outcome finish(LogEntryInfo entry, Outcome outcome) {
-    if (dueAtOnce.isEmpty()) {
+    if (deferred.isEmpty()) {
       return outcome;
     }
     var effects = new ArrayList<>(outcome.effects());
-    dueAtOnce.forEach(deadline -> effects.add(add(deadline.at(entry.timeMillis()))));
-    dueAtOnce.clear();
+    deferred.forEach(
+        deadline -> effects.add(add(deadline.at(entry.timeMillis() + deadline.timeMillis()))));
+    deferred.clear();
     return new Outcome(outcome.reply(), effects);
   }
 
@@ -229,7 +239,10 @@ public final class Deadlines {
   }
 
   private boolean isApart(Deadline deadline) {
-    return (deadline.kind() == Kind.QUEUE_RETENTION || deadline.kind() == Kind.LITE_SWEEP)
+    return (deadline.kind() == Kind.QUEUE_RETENTION
+            || deadline.kind() == Kind.LITE_SWEEP
+            || deadline.kind() == Kind.COUNT_MISSED
+            || deadline.kind() == Kind.DROP_DELETED)
         && FeatureLevels.read(tables).allows(Feature.TOPIC_TIMERS);
   }
 
@@ -281,6 +294,7 @@ public final class Deadlines {
         || kind == Kind.SWEEP_LEASES
         || kind == Kind.LOCK
         || kind == Kind.LITE_CLIENTS
+        || kind == Kind.DROP_DELETED
         || kind == Kind.IMPORTED_RETRIES;
   }
 }

@@ -60,6 +60,9 @@ public final class LeaseKeys {
   /** The pulls of a group of kind offset until its next commit. */
   public static final char QUEUE_START = 'P';
 
+  /** The counts of missed messages at {@link #NO_QUEUE}, and their marks in each queue. */
+  public static final char MISSED = 'M';
+
   /** Sorts after all queues. */
   static final int NO_QUEUE = -1;
 
@@ -86,7 +89,7 @@ public final class LeaseKeys {
     return new RowWriter(8).int64(topicId).done();
   }
 
-  static byte[] ofGroup(long topicId, long groupId) {
+  public static byte[] ofGroup(long topicId, long groupId) {
     return new RowWriter(16).int64(topicId).int64(groupId).done();
   }
 
@@ -116,6 +119,14 @@ public final class LeaseKeys {
 
   public static byte[] queueStart(Subscription at) {
     return of(at, QUEUE_START, 0).done();
+  }
+
+  public static byte[] missed(long topicId, long groupId) {
+    return of(new Subscription(topicId, groupId, NO_QUEUE), MISSED, 0).done();
+  }
+
+  public static byte[] missedMarks(Subscription at) {
+    return of(at, MISSED, 0).done();
   }
 
   public static byte[] startQueues(long topicId, long groupId) {

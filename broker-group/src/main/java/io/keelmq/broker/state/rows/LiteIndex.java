@@ -34,17 +34,32 @@ public record LiteIndex(TableReads tables, long topicId) {
     return get(LiteKeys.entry(topicId, offset)).map(EntryRow::decode);
   }
 
-  /** The first offset in a range that has an {@link #entry}. The range must have one. */
+  /** The first offset in a range that has an {@link #entry}; the end of the range if none has. */
   public long nextEntry(long fromOffset, long toOffset) {
-    byte[] from = LiteKeys.entry(topicId, fromOffset);
-    byte[] key =
-        tables.range(Table.LEASES, from, LiteKeys.entry(topicId, toOffset), 1).get(0).key();
-    return new RowReader(key).skip(key.length - Long.BYTES).int64();
+    long[] first = entries(fromOffset, toOffset, 1);
+    return first.length == 0 ? toOffset : first[0];
   }
 
   /** Empty if the message has no rows, or its name has expired. */
   public Optional<NameRow> nameAt(long offset) {
     return entry(offset).flatMap(entry -> name(entry.nameId()));
+  }
+
+  /**
+   * The messages that were deleted because their names have expired. It reads a row for each other
+   * one that is older than the time of expiry.
+   *
+   * @param offsets not before the queue's first one
+   */
+  public OffsetSet expired(OffsetSet offsets) {
+    OffsetSet old = offsets.between(0, totals().agedOffset());
+    var kept = new OffsetSet.Builder();
+    for (int range = 0; range < old.ranges(); range++) {
+      for (long offset : entries(old.rangeFirst(range), old.rangeEnd(range), old.size())) {
+        kept.add(offset, offset + 1);
+      }
+    }
+    return old.minus(kept.build());
   }
 
   /** The offset of a message; -1 if it has no rows. */
@@ -86,6 +101,18 @@ public record LiteIndex(TableReads tables, long topicId) {
     long offset = new LiteIndex(tables, topicId).offset(empty, empty.end() - 1);
     tables.delete(Table.LEASES, LiteKeys.offset(topicId, empty.id(), empty.end() - 1));
     tables.delete(Table.LEASES, LiteKeys.entry(topicId, offset));
+  }
+
+  private long[] entries(long fromOffset, long toOffset, int limit) {
+    return tables
+        .range(
+            Table.LEASES,
+            LiteKeys.entry(topicId, fromOffset),
+            LiteKeys.entry(topicId, toOffset),
+            limit)
+        .stream()
+        .mapToLong(row -> new RowReader(row.key()).skip(row.key().length - Long.BYTES).int64())
+        .toArray();
   }
 
   private Optional<byte[]> get(byte[] key) {

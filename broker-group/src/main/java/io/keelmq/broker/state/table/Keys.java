@@ -20,6 +20,7 @@ import java.util.Arrays;
  *            t topic id                       topic name
  *            Q topic id, queue                first offset, end offset, last run
  *            Q topic id, queue, F             the finished dead letters
+ *            Q topic id, queue, D             why messages were deleted, and how far they are counted
  *            Q topic id, queue, I, group id   it has imported retries: generation, end of the leased ones
  *            Q topic id, -1, followed by, in a topic of retries or dead letters:
  *              S source, held id or offset    one of them by its original message: log index
@@ -73,6 +74,7 @@ import java.util.Arrays;
  *            P                                kind offset: lowest pull, and whether one is awaited
  *            I offset                         an imported retry that the group has not got yet
  *            J                                number of those
+ *            M                                offsets before which no message counts as missed
  *            H generation                     message groups that wait for the earlier queues
  *            L generation, index, ordinal     batch that is leased or ready
  *            R generation, first offset, L    ready batches by offset
@@ -85,6 +87,7 @@ import java.util.Arrays;
  *            S 1, number                      at queue -1: a filter of the group
  *            B                                at queue -1: the topic's queues when the group started
  *            T                                at queue -1: the log time at which the group started
+ *            M                                at queue -1: the missed messages by cause
  *            X                                at queue -1: first generation after an ended subscription
  *            p generation                     lite topic: the group's totals over all names
  *            c generation, name id            lite topic: the group's position in a name
@@ -181,6 +184,10 @@ public final class Keys {
 
   public static byte[] queue(long topicId, int queue) {
     return new RowWriter(13).int8('Q').int64(topicId).int32(queue).done();
+  }
+
+  public static byte[] deletions(long topicId, int queue) {
+    return new RowWriter(14).int8('Q').int64(topicId).int32(queue).int8('D').done();
   }
 
   public static byte[] finishedLetters(long topicId, int queue) {

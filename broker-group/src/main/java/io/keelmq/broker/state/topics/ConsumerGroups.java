@@ -54,6 +54,7 @@ public final class ConsumerGroups {
   private final Deadlines deadlines;
   private final Subscriptions subscriptions;
   private final QueueStarts starts;
+  private final MissedMessages missed;
   private final LeaseSweeps leases;
   private final Catalogue catalogue;
   private final RetryTopics retryTopics;
@@ -72,6 +73,7 @@ public final class ConsumerGroups {
     this.deadlines = deadlines;
     this.subscriptions = new Subscriptions(tables, deadlines);
     this.starts = new QueueStarts(tables);
+    this.missed = new MissedMessages(tables);
     this.leases = leases;
   }
 
@@ -406,7 +408,12 @@ public final class ConsumerGroups {
     subscriptions.subscribe(topic.get(), findNamed(tables, command.consumerGroup()).orElseThrow());
     for (var target : command.offsets()) {
       byte[] key = Keys.committed(topic.get().id(), groupId, target.queue());
-      if (target.offset() > Rows.int64(tables.get(Table.CATALOG, key), -1)) {
+      long before = Rows.int64(tables.get(Table.CATALOG, key), -1);
+      if (target.offset() > before) {
+        if (before >= 0) {
+          // A reader names no group when it reads, so only its commits show what it has got.
+          missed.countUnread(new Subscription(topic.get().id(), groupId, target.queue()), before);
+        }
         putOffset(topic.get(), groupId, target.queue(), target.offset());
       }
     }
@@ -451,7 +458,13 @@ public final class ConsumerGroups {
     for (Command.Commit commit : valid) {
       // Retries are trimmed when they are consumed, so a late commit must not count them as lost.
       long least = isOfRetries ? Queues.find(tables, topic.id(), commit.queue()).firstOffset() : 0;
-      putOffset(topic, group.id(), commit.queue(), Math.max(least, commit.offset()));
+      long offset = Math.max(least, commit.offset());
+      var at = new Subscription(topic.id(), group.id(), commit.queue());
+      long before = MissedMessages.position(tables, at, group);
+      if (offset < before) {
+        missed.replays(at, before);
+      }
+      putOffset(topic, group.id(), commit.queue(), offset);
     }
     return new Outcome(new Reply.Done(), retryTopics.committed(entry, topic, group.id()));
   }
@@ -528,9 +541,12 @@ public final class ConsumerGroups {
           long end = Queues.find(tables, topic.id(), command.queue()).endOffset();
           if (command.epoch() == Subscriptions.epoch(tables, group.id(), topic.id())
               && command.offset() >= 0) {
-            starts.pulled(
-                new Subscription(topic.id(), group.id(), command.queue()),
-                Math.min(command.offset(), end));
+            var at = new Subscription(topic.id(), group.id(), command.queue());
+            if (starts.hasCommit(at)) {
+              missed.fetched(
+                  at, Math.max(command.offset(), MissedMessages.position(tables, at, group)));
+            }
+            starts.pulled(at, Math.min(command.offset(), end));
           }
         });
   }
@@ -752,7 +768,13 @@ public final class ConsumerGroups {
         .orElseGet(() -> notFound(name));
   }
 
-  public Outcome seek(LogEntryInfo entry, Command.SeekOffsets command) {
+  /**
+   * @param beforeMove is called if the command is valid
+   */
+  public Outcome seek(
+      LogEntryInfo entry,
+      Command.SeekOffsets command,
+      BiConsumer<Topic, ConsumerGroup> beforeMove) {
     Optional<Topic> topic = Topics.find(tables, command.topic());
     if (topic.isEmpty()) {
       return Topics.notFound(command.topic());
@@ -765,6 +787,7 @@ public final class ConsumerGroups {
     if (wrong.isPresent()) {
       return wrong.get();
     }
+    beforeMove.accept(topic.get(), group.get());
     List<Effect> effects =
         group.get().kind() == ConsumptionKind.LEASE
             ? subscriptions.seek(entry, topic.get(), group.get(), command.offsets())

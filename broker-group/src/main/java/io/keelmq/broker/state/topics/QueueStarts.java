@@ -55,7 +55,7 @@ public record QueueStarts(Tables tables) {
     }
   }
 
-  private boolean hasCommit(Subscription at) {
+  boolean hasCommit(Subscription at) {
     return tables
         .get(Table.CATALOG, Keys.committed(at.topicId(), at.groupId(), at.queue()))
         .isPresent();

@@ -4,6 +4,7 @@ import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.Effect;
 import io.keelmq.broker.state.model.Limits;
 import io.keelmq.broker.state.model.LogEntryInfo;
+import io.keelmq.broker.state.model.Missed;
 import io.keelmq.broker.state.model.StateRecords.StoredRun;
 import io.keelmq.broker.state.model.Topic;
 import io.keelmq.broker.state.rows.Deadlines;
@@ -222,6 +223,10 @@ public final class Queues {
       firstOffset = run.firstOffset() + run.count();
     }
     tables.put(Table.CATALOG, Keys.queue(topic.id(), queue), Rows.queue(row.from(firstOffset)));
+    if (!isOfRetries) {
+      var deleted = new Deletions.Stretch(firstOffset, Missed.Cause.RETENTION);
+      Deletions.add(tables, deadlines, entry, topic.id(), queue, row.firstOffset(), deleted);
+    }
     if (next.isEmpty() && firstOffset < toOffset) {
       // The limit for one step is reached: continue with the next command.
       return Optional.of(new Deadline(entry.timeMillis(), Kind.QUEUE_RETENTION, topic.id(), queue));

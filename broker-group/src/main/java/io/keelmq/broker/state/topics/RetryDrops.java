@@ -3,8 +3,10 @@ package io.keelmq.broker.state.topics;
 import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.Limits;
 import io.keelmq.broker.state.model.LogEntryInfo;
+import io.keelmq.broker.state.model.Missed;
 import io.keelmq.broker.state.model.Outcome;
 import io.keelmq.broker.state.model.Reply;
+import io.keelmq.broker.state.model.Subscription;
 import io.keelmq.broker.state.model.Topic;
 import io.keelmq.broker.state.rows.Deadlines;
 import io.keelmq.broker.state.rows.Deadlines.Deadline;
@@ -121,7 +123,7 @@ public final class RetryDrops {
   }
 
   /** Returns true when a part has nothing more to drop. */
-  public boolean step(long partId) {
+  public boolean step(LogEntryInfo entry, long partId) {
     Optional<Topic> part = Topics.find(tables, partId);
     if (part.isEmpty()) {
       return true;
@@ -131,9 +133,8 @@ public final class RetryDrops {
       var rows = tables.range(Table.CATALOG, drop.rest().fromKey(), drop.rest().toKey(), left + 1);
       rows.stream()
           .limit(left)
-          .map(RetryIndex.Entry::of)
-          .filter(retry -> retry.logIndex() < drop.logIndex())
-          .forEach(retry -> drop(part.get(), retry));
+          .filter(row -> RetryIndex.Entry.of(row).logIndex() < drop.logIndex())
+          .forEach(row -> drop(entry, part.get(), row));
       if (rows.size() > left) {
         tables.put(Table.CATALOG, key(partId, drop), rows.get(left).key());
         return false;
@@ -174,7 +175,17 @@ public final class RetryDrops {
     return new Outcome(outcome.reply(), effects);
   }
 
-  private void drop(Topic part, RetryIndex.Entry retry) {
+  private void drop(LogEntryInfo entry, Topic part, TableReads.Row row) {
+    var retry = RetryIndex.Entry.of(row);
+    Subscription source = RetryIndex.source(row, RetryTopics.groupId(tables, part));
+    // After the end of a subscription or a topic, the group does not want its messages.
+    if (Topics.find(tables, source.topicId()).isPresent()
+        && Subscriptions.exists(tables, source.groupId(), source.topicId())
+        && (retry.held().isPresent()
+            || (retry.offset() >= RetryTopics.consumed(tables, part)
+                && RetryMarks.isOpen(tables, part.id(), retry.offset())))) {
+      new MissedMessages(tables).add(source, Missed.Cause.RESET, 1, entry.timeMillis());
+    }
     retry
         .held()
         .ifPresentOrElse(

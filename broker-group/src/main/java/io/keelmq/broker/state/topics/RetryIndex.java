@@ -5,6 +5,7 @@ import io.keelmq.broker.state.model.HeldId;
 import io.keelmq.broker.state.model.LogEntryInfo;
 import io.keelmq.broker.state.model.StateRecords.Source;
 import io.keelmq.broker.state.model.StateRecords.StoredRun;
+import io.keelmq.broker.state.model.Subscription;
 import io.keelmq.broker.state.model.Topic;
 import io.keelmq.broker.state.rows.FeatureLevels;
 import io.keelmq.broker.state.rows.Rows;
@@ -74,6 +75,12 @@ public final class RetryIndex {
     return tables.range(Table.CATALOG, range.fromKey(), range.toKey(), limit).stream()
         .map(Entry::of)
         .toList();
+  }
+
+  /** The consumer group in the queue of the original message of a row. */
+  static Subscription source(TableReads.Row row, long groupId) {
+    var key = new RowReader(row.key()).skip(Keys.ofRetries(0, 'S').done().length);
+    return new Subscription(key.int64(), groupId, key.int32());
   }
 
   /** The retries of one queue's messages that wait for their time. */

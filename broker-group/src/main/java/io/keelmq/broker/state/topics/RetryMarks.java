@@ -149,7 +149,7 @@ public final class RetryMarks {
   }
 
   /** A client's own copy has no source, may share its run with others, and gets no mark. */
-  private static boolean isOpen(TableReads tables, long partId, long offset) {
+  static boolean isOpen(TableReads tables, long partId, long offset) {
     return offset >= 0
         && Queues.runAt(tables, partId, RetryTopics.ownQueue(tables), offset)
             .flatMap(StoredRun::source)

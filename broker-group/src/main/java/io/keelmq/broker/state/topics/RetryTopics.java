@@ -57,7 +57,7 @@ public final class RetryTopics {
   }
 
   /** The consumer group whose retries a topic has; 0 for other topics. */
-  private static long groupId(TableReads tables, Topic topic) {
+  static long groupId(TableReads tables, Topic topic) {
     return topic.name().startsWith(Names.RETRIES)
         ? Rows.int64(tables.get(Table.CATALOG, Keys.retryTopic(topic.id())), 0)
         : 0;

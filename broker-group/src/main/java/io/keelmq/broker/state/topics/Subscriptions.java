@@ -60,10 +60,12 @@ public final class Subscriptions {
 
   private final Tables tables;
   private final Deadlines deadlines;
+  private final MissedMessages missed;
 
   public Subscriptions(Tables tables, Deadlines deadlines) {
     this.tables = tables;
     this.deadlines = deadlines;
+    this.missed = new MissedMessages(tables);
   }
 
   public static boolean exists(TableReads tables, long groupId, long topicId) {
@@ -192,6 +194,7 @@ public final class Subscriptions {
     if (!isImported(tables, group.id(), topic.id())) {
       putStartQueues(topic, group, 0);
       putStartTime(topic, group, BEFORE_ALL_MILLIS);
+      missed.begins(topic, group.id());
       // The sweep of a deleted group finds its topics by this row.
       putEpoch(topic, group, ~epoch(tables, group.id(), topic.id()));
     }
@@ -205,6 +208,7 @@ public final class Subscriptions {
       long offset =
           Rows.int64(
               tables.get(Table.CATALOG, key), Queues.find(tables, topic.id(), queue).firstOffset());
+      missed.countUnread(at, Rows.int64(tables.get(Table.CATALOG, key), 0));
       if (group.kind() == ConsumptionKind.LEASE) {
         put(at, startAt(tables, at, offset));
         deleteIfPresent(Table.CATALOG, key);
@@ -225,6 +229,7 @@ public final class Subscriptions {
     if (epoch(tables, group.id(), topic.id()) == 0) {
       // The group has never consumed the topic, and this row would count as a use.
       tables.delete(Table.CATALOG, Keys.epoch(group.id(), topic.id()));
+      missed.forget(topic, group.id());
     }
   }
 
@@ -398,6 +403,7 @@ public final class Subscriptions {
    */
   private void begin(Topic topic, ConsumerGroup group, int firstWhole, long startMillis) {
     putEpoch(topic, group, epoch(tables, group.id(), topic.id()));
+    missed.begins(topic, group.id());
     boolean leases = group.kind() == ConsumptionKind.LEASE;
     if (startMillis > 0 && (leases || FeatureLevels.read(tables).allows(Feature.OFFSET_START))) {
       putStartTime(topic, group, startMillis);
@@ -465,6 +471,9 @@ public final class Subscriptions {
       generation = Math.max(generation, before.generation() + 1);
       if (topic.has(queue)) {
         voidLeases(entry, at, before, effects);
+        if (!group.settings().selectsNames(topic)) {
+          missed.countUnread(at, MissedMessages.position(tables, at, group));
+        }
       }
       deleteIfPresent(Table.LEASES, LeaseKeys.cursor(at));
       deleteIfPresent(Table.LEASES, LeaseKeys.undecidedStart(at));

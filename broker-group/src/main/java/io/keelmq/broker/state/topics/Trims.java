@@ -3,10 +3,12 @@ package io.keelmq.broker.state.topics;
 import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.Limits;
 import io.keelmq.broker.state.model.LogEntryInfo;
+import io.keelmq.broker.state.model.Missed.Cause;
 import io.keelmq.broker.state.model.Outcome;
 import io.keelmq.broker.state.model.Rejection;
 import io.keelmq.broker.state.model.Reply;
 import io.keelmq.broker.state.model.StateRecords.StoredRun;
+import io.keelmq.broker.state.rows.Deadlines;
 import io.keelmq.broker.state.rows.Rows;
 import io.keelmq.broker.state.rows.Rows.QueueRow;
 import io.keelmq.broker.state.table.Keys;
@@ -24,9 +26,11 @@ import java.util.function.ToLongFunction;
 public final class Trims {
 
   private final Tables tables;
+  private final Deadlines deadlines;
 
-  public Trims(Tables tables) {
+  public Trims(Tables tables, Deadlines deadlines) {
     this.tables = tables;
+    this.deadlines = deadlines;
   }
 
   /**
@@ -102,6 +106,11 @@ public final class Trims {
           Table.CATALOG,
           Keys.queue(trim.topicId(), trim.queue()),
           Rows.queue(row.from(firstOffset)));
+      // A purge is an operator's decision to skip messages, like a reset of all groups.
+      Cause cause = trim.reason() instanceof Command.ByPurge ? Cause.RESET : Cause.SIZE;
+      var deleted = new Deletions.Stretch(firstOffset, cause);
+      Deletions.add(
+          tables, deadlines, entry, trim.topicId(), trim.queue(), row.firstOffset(), deleted);
     }
     return gone + 1;
   }

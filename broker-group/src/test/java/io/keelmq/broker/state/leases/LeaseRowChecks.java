@@ -92,6 +92,7 @@ public final class LeaseRowChecks {
         || letter == LeaseKeys.START_TIME
         || letter == LeaseKeys.IMPORTED_RETRY
         || letter == LeaseKeys.IMPORTED_COUNT
+        || letter == LeaseKeys.MISSED
         || letter == LeaseKeys.FIRST_GENERATION) {
       return;
     }

@@ -1,0 +1,321 @@
+package io.keelmq.broker.state.topics;
+
+import static io.keelmq.broker.state.model.Missed.Cause.FILTER;
+import static io.keelmq.broker.state.model.Missed.Cause.RESET;
+import static io.keelmq.broker.state.model.Missed.Cause.RETENTION;
+import static io.keelmq.broker.state.model.Missed.Cause.SIZE;
+import static io.keelmq.broker.state.testing.LeaseScript.GROUP;
+import static io.keelmq.broker.state.testing.LeaseScript.TOPIC;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.keelmq.broker.state.model.Command;
+import io.keelmq.broker.state.model.Command.QueueOffset;
+import io.keelmq.broker.state.model.ConsumptionKind;
+import io.keelmq.broker.state.model.Missed;
+import io.keelmq.broker.state.model.Missed.Cause;
+import io.keelmq.broker.state.model.Reply;
+import io.keelmq.broker.state.testing.LeaseScript;
+import io.keelmq.broker.state.testing.StateScript;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalInt;
+import java.util.OptionalLong;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+
+class MissedMessagesTest {
+
+  private static final String PULLER = "puller";
+  private static final long RETENTION_MILLIS = 20_000;
+
+  /** Lets retention delete all messages, and the groups be counted. */
+  private static final long LONG_MILLIS = 120_000;
+
+  private final StateScript script = new StateScript().raised();
+  private LeaseScript leases;
+
+  @Test
+  void countsWhatRetentionTakesFromAStoppedGroupOfEachKind() {
+    begin(false, 30);
+    leases.ack(leases.grantTo(10).get(0).id());
+    pullerCommits(5);
+    script.apply(new Command.CommitOffsets("reader", TOPIC, 0, at(7)));
+    script.apply(new Command.CreateConsumerGroup("imported", ConsumptionKind.OFFSET));
+    script.apply(new Command.ImportOffsets("imported", TOPIC, at(12)));
+    script.apply(new Command.CommitOffsets("finished", TOPIC, 0, at(30)));
+
+    pass(LONG_MILLIS);
+
+    assertEquals(Map.of(RETENTION, 20L), missed(GROUP));
+    assertEquals(Map.of(RETENTION, 25L), missed(PULLER));
+    assertEquals(Map.of(RETENTION, 23L), missed("reader"));
+    assertEquals(Map.of(RETENTION, 18L), missed("imported"));
+    assertEquals(Map.of(), missed("finished"));
+  }
+
+  @Test
+  void theCountStaysWhenTheGroupReturns() {
+    begin(false, 30);
+    pullerCommits(5);
+    pass(LONG_MILLIS);
+    script.restart();
+
+    leases.sendPlain(2);
+    leases.ack(leases.grantFrom(30, 32).get(0).id());
+    pullerPulls(5);
+    pullerCommits(32);
+    pass(LONG_MILLIS);
+
+    assertEquals(Map.of(RETENTION, 30L), missed(GROUP));
+    assertEquals(Map.of(RETENTION, 25L), missed(PULLER));
+  }
+
+  @Test
+  void countsForRunningGroupsThatPassTheGapBeforeTheSweep() {
+    begin(false, 30);
+    pullerCommits(5);
+    script.apply(new Command.CommitOffsets("reader", TOPIC, 0, at(7)));
+    trim(20, new Command.ByDisk(0));
+
+    leases.ack(leases.grantFrom(20, 30).get(0).id());
+    pullerPulls(5);
+    pullerCommits(30);
+    script.apply(new Command.CommitOffsets("reader", TOPIC, 0, at(30)));
+    pass(LONG_MILLIS);
+
+    assertEquals(Map.of(SIZE, 20L), missed(GROUP));
+    assertEquals(Map.of(SIZE, 15L), missed(PULLER));
+    assertEquals(Map.of(SIZE, 13L), missed("reader"));
+  }
+
+  @Test
+  void whatARemotingConsumerHasFetchedIsNotMissedAlthoughItsCommitIsLate() {
+    begin(false, 30);
+    pullerCommits(0);
+
+    trim(10, new Command.ByDisk(0));
+    pullerPulls(4);
+    trim(20, new Command.ByDisk(0));
+    pullerPulls(30);
+    pass(15_000);
+    pullerCommits(30);
+    pass(LONG_MILLIS);
+
+    assertEquals(Map.of(SIZE, 6L), missed(PULLER));
+  }
+
+  @Test
+  void aLeasedMessageIsMissedOnlyIfItsConsumerDoesNotFinishIt() {
+    begin(false, 10);
+    Reply.Lease lease = leases.grantTo(10).get(0);
+    pass(RETENTION_MILLIS + 2_000);
+
+    leases.ack(lease.id(), 0, 1, 2);
+    leases.deadLetter(lease.id(), 3);
+    pass(LONG_MILLIS);
+
+    assertEquals(Map.of(RETENTION, 7L), missed(GROUP));
+    assertEquals(List.of(), leases.ready());
+  }
+
+  @Test
+  void countsTheMessagesBehindALockedMessageGroup() {
+    begin(true, 0);
+    leases.send(7);
+    Reply.Lease first = leases.grantTo(1).get(0);
+    leases.send(7, 7, 7);
+    leases.grantTo(4);
+    pass(RETENTION_MILLIS + 2_000);
+
+    leases.ack(first.id());
+    pass(LONG_MILLIS);
+
+    assertEquals(Map.of(RETENTION, 3L), missed(GROUP));
+  }
+
+  @Test
+  void aGrantCountsTheDeletedMessagesOfAReadyBatchOnce() {
+    begin(false, 20);
+    leases.release(leases.grantTo(20).get(0).id());
+    trim(10, new Command.ByDisk(0));
+
+    leases.ack(leases.grantReady().get(0).id());
+    pass(LONG_MILLIS);
+
+    assertEquals(Map.of(SIZE, 10L), missed(GROUP));
+  }
+
+  @Test
+  void eachDeletionKeepsItsCause() {
+    begin(false, 40);
+
+    trim(10, new Command.ByDisk(0));
+    trim(15, new Command.ByPurge());
+    pass(LONG_MILLIS);
+
+    assertEquals(Map.of(SIZE, 10L, RESET, 5L, RETENTION, 25L), missed(GROUP));
+  }
+
+  @Test
+  void aMessageThatNoFilterWantsIsNoLoss() {
+    begin(false, 10);
+
+    leases.grant(new Command.FromCursor(0, 10, List.of()));
+    pass(LONG_MILLIS);
+
+    assertEquals(Map.of(FILTER, 10L), missed(GROUP));
+    assertEquals(0, counts(GROUP).recentLosses(script.nowMillis()));
+  }
+
+  @Test
+  void aResetCountsWhatItSkipsButNotWhatWasConsumed() {
+    begin(false, 30);
+    leases.ack(leases.grantTo(10).get(0).id(), 0, 1, 5, 6);
+    pullerCommits(5);
+
+    leases.seek(20);
+    script.apply(new Command.SeekOffsets(PULLER, TOPIC, at(20)));
+
+    assertEquals(Map.of(RESET, 16L), missed(GROUP));
+    assertEquals(Map.of(RESET, 15L), missed(PULLER));
+  }
+
+  @Test
+  void aReplayCountsNoMessageAgain() {
+    begin(false, 30);
+    leases.ack(leases.grantTo(10).get(0).id());
+    leases.seek(20);
+    pullerCommits(20);
+
+    leases.seek(0);
+    pullerCommits(3);
+    pass(LONG_MILLIS);
+
+    assertEquals(Map.of(RESET, 10L, RETENTION, 10L), missed(GROUP));
+    assertEquals(Map.of(RETENTION, 10L), missed(PULLER));
+  }
+
+  @Test
+  void aResetCountsTheRetriesThatItDrops() {
+    begin(false, 10);
+    pullerCommits(0);
+    script.apply(new Command.SendBack(PULLER, TOPIC, 0, 2, 1, OptionalLong.of(600_000)));
+    pullerCommits(10);
+
+    script.apply(new Command.SeekOffsets(PULLER, TOPIC, at(10)));
+    pass(1);
+
+    assertEquals(Map.of(RESET, 1L), missed(PULLER));
+  }
+
+  @Test
+  void aNewGroupHasNotMissedWhatWasDeletedBeforeItBegan() {
+    begin(false, 30);
+    trim(20, new Command.ByDisk(0));
+
+    script.apply(new Command.StartOffsets(PULLER, TOPIC, 0));
+    pass(LONG_MILLIS);
+
+    assertEquals(Map.of(RETENTION, 10L), missed(PULLER));
+  }
+
+  @Test
+  void aLossIsRecentForAnHour() {
+    begin(false, 30);
+    pass(LONG_MILLIS);
+
+    assertEquals(30, counts(GROUP).recentLosses(script.nowMillis()));
+    pass(Missed.RECENT_MILLIS);
+    assertEquals(0, counts(GROUP).recentLosses(script.nowMillis()));
+    leases.sendPlain(2);
+    pass(LONG_MILLIS);
+    assertEquals(2, counts(GROUP).recentLosses(script.nowMillis()));
+  }
+
+  @Test
+  void manyGroupsAreCountedInSeveralCommands() {
+    begin(false, 10);
+    List<String> groups = IntStream.range(0, 900).mapToObj(number -> "g" + number).toList();
+    groups.forEach(group -> script.apply(new Command.CommitOffsets(group, TOPIC, 0, at(1))));
+    trim(10, new Command.ByDisk(0));
+
+    script.at(Deletions.GRACE_MILLIS).apply(new Command.AdvanceTime());
+    long atOnce = groups.stream().filter(group -> !missed(group).isEmpty()).count();
+    pass(1);
+
+    assertTrue(atOnce > 0 && atOnce <= 200, atOnce + " groups in one command");
+    groups.forEach(group -> assertEquals(Map.of(SIZE, 9L), missed(group)));
+  }
+
+  @Test
+  void writesNothingBelowItsLevel() {
+    var old = new LeaseScript(new StateScript().raisedTo(6), false, 3);
+    old.sendPlain(20);
+
+    old.apply(
+        new Command.TrimQueues(
+            List.of(new Command.Trim(old.topicId(), 0, 5, new Command.ByPurge()))));
+    old.seek(10);
+
+    assertEquals(Missed.NONE, old.script.view.missed(old.groupId(), old.topicId()));
+    assertEquals(Optional.empty(), Deletions.find(old.script.tables, old.topicId(), 0));
+  }
+
+  /** Sends the messages in runs of ten. */
+  private void begin(boolean fifo, int messages) {
+    leases = new LeaseScript(script, fifo, 3);
+    script.apply(
+        new Command.AlterTopic(
+            TOPIC,
+            OptionalInt.empty(),
+            OptionalLong.of(RETENTION_MILLIS),
+            OptionalLong.empty(),
+            Optional.empty(),
+            Optional.empty(),
+            Optional.empty(),
+            OptionalLong.empty()));
+    for (int sent = 0; sent < messages; sent += 10) {
+      leases.sendPlain(10);
+    }
+  }
+
+  private void pullerCommits(long offset) {
+    var commit = new Command.Commit(0, offset, Command.Commit.ANY_EPOCH);
+    script.apply(new Command.SetOffsets(PULLER, TOPIC, List.of(commit)));
+  }
+
+  private void pullerPulls(long offset) {
+    script.apply(new Command.NotePull(PULLER, TOPIC, 0, offset, 0));
+  }
+
+  private void trim(long toOffset, Command.TrimReason reason) {
+    script.apply(
+        new Command.TrimQueues(List.of(new Command.Trim(leases.topicId(), 0, toOffset, reason))));
+  }
+
+  /** Serves each deadline at its time. */
+  private void pass(long millis) {
+    long endMillis = script.nowMillis() + millis;
+    for (int steps = 0; script.view.nextDueMillis().orElse(Long.MAX_VALUE) <= endMillis; steps++) {
+      assertTrue(steps < 1_000, "the deadlines do not end");
+      long dueMillis = Math.max(script.nowMillis(), script.view.nextDueMillis().orElseThrow());
+      script.at(dueMillis - StateScript.time(0)).apply(new Command.AdvanceTime());
+    }
+    script.at(endMillis - StateScript.time(0));
+  }
+
+  private Missed counts(String group) {
+    return script.view.missed(
+        script.view.consumerGroup(group).orElseThrow().id(), leases.topicId());
+  }
+
+  private Map<Cause, Long> missed(String group) {
+    return counts(group).counts();
+  }
+
+  private static List<QueueOffset> at(long offset) {
+    return List.of(new QueueOffset(0, offset));
+  }
+}
