@@ -325,7 +325,7 @@ final class NameServer implements AutoCloseable {
   private void tickSafely() {
     try {
       directory.tick();
-      hostNames.refresh(directory.voters());
+      hostNames.refresh(directory.addressesInRoutes());
       queries.answerHeld();
       if (!security.accounts().file().isEmpty()) {
         users.follow(directory.brokers());

@@ -315,6 +315,10 @@ final class RegisteredBrokerGroup {
     return voters.values();
   }
 
+  Optional<HostPort> stableAddress() {
+    return stableAddress;
+  }
+
   String name() {
     return name;
   }

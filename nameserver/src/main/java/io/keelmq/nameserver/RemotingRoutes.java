@@ -312,14 +312,16 @@ final class RemotingRoutes {
     InetAddress caller = OfferedBrokers.callerOf(request.connection());
     List<OfferedBrokers.Broker> own = offered.of(caller);
     // A client with TLS may compare the name with the certificate.
-    ResolveNames resolve =
-        request.connection().tls().isPresent() ? ResolveNames.NEVER : resolveNames;
+    boolean tls = request.connection().tls().isPresent();
+    ResolveNames resolve = tls ? ResolveNames.NEVER : resolveNames;
+    // An outer address takes the place of the stable one, and its name may mean another host here.
+    ResolveNames resolveStable = request.connection().isOuter() ? ResolveNames.NEVER : resolveNames;
     List<String> addresses =
         own.stream()
             .map(
                 broker ->
                     broker.hasStableAddress()
-                        ? broker.target()
+                        ? resolveStable.applyToStable(broker.target(), hostNames, tls)
                         : resolve.apply(broker.target(), hostNames, caller))
             .map(Object::toString)
             .toList();

@@ -199,9 +199,16 @@ final class RouteDirectory {
         .toList();
   }
 
-  /** The client addresses of the voters of all groups, present or not. */
-  synchronized List<HostPort> voters() {
-    return registry.groups().stream().flatMap(group -> group.voters().stream()).toList();
+  /**
+   * The addresses that routes can have: those of all voters, present or not, and the stable ones.
+   */
+  synchronized List<HostPort> addressesInRoutes() {
+    var addresses = new ArrayList<>(offered().stableAddresses());
+    for (RegisteredBrokerGroup group : registry.groups()) {
+      addresses.addAll(group.voters());
+      group.stableAddress().ifPresent(addresses::add);
+    }
+    return addresses;
   }
 
   synchronized long version() {

@@ -197,6 +197,17 @@ class RemotingRoutesTest {
     Progress.until(() -> addresses(route("orders")), List.of("127.0.0.1:8081")::equals);
   }
 
+  /** The old C++ client would send failed messages back on a second connection. */
+  @Test
+  void resolvesTheStableAddressIfTheSettingSaysSo() throws IOException {
+    start("warm.up=0s", "sdk.resolve.names=always");
+    offer.setStableAddress("localhost:80");
+    reportTwo(Reports.topic("orders"));
+
+    Progress.until(() -> addresses(route("orders")), List.of("127.0.0.1:80")::equals);
+    assertEquals(List.of("127.0.0.1:80"), addresses(route("%RETRY%billing")));
+  }
+
   @Test
   void saysWhyIfNoBrokerServesTheProtocol() throws IOException {
     start("warm.up=0s");

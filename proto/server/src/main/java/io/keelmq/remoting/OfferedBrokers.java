@@ -148,6 +148,15 @@ public final class OfferedBrokers {
     return brokers;
   }
 
+  public List<HostPort> stableAddresses() {
+    return offers.values().stream()
+        .map(RemotingOffer::getStableAddress)
+        .filter(address -> !address.isEmpty())
+        .distinct()
+        .map(HostPort::parse)
+        .toList();
+  }
+
   /** The name of the cluster in RocketMQ's tools; empty if there is no broker. */
   public String cluster() {
     return offers.values().stream().map(RemotingOffer::getCluster).sorted().findFirst().orElse("");

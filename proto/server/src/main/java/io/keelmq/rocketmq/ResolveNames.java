@@ -63,16 +63,39 @@ public enum ResolveNames {
         address -> this == ALWAYS || isNear(address, caller, accessPoint);
     return new RouteShaper.Place(
         place.layout(),
-        place.groups().stream().map(group -> resolve(group, names, usable)).toList());
+        place.groups().stream()
+            .map(
+                group ->
+                    group.isStable()
+                        ? RouteShaper.Group.at(
+                            group.name(),
+                            applyToStable(group.replicas().get(0), names, caller.tls()))
+                        : resolve(group, names, usable))
+            .toList());
+  }
+
+  /**
+   * The stable address as a client gets it. {@link #AUTO} keeps its name, because behind a load
+   * balancer every client seems to be in the brokers' network.
+   *
+   * @param tls true keeps the name, by which a client or a load balancer may choose a certificate
+   */
+  public HostPort applyToStable(HostPort stable, HostNames names, boolean tls) {
+    return this == ALWAYS && !tls ? resolve(stable, names, address -> true) : stable;
   }
 
   /** The address of one broker as a Remoting client gets it. */
   public HostPort apply(HostPort broker, HostNames names, InetAddress client) {
+    return resolve(
+        broker, names, address -> this == ALWAYS || (this == AUTO && isNear(address, client)));
+  }
+
+  private static HostPort resolve(HostPort server, HostNames names, Predicate<InetAddress> usable) {
     return names
-        .address(broker.host())
-        .filter(address -> this == ALWAYS || (this == AUTO && isNear(address, client)))
-        .map(address -> new HostPort(address.getHostAddress(), broker.port()))
-        .orElse(broker);
+        .address(server.host())
+        .filter(usable)
+        .map(address -> new HostPort(address.getHostAddress(), server.port()))
+        .orElse(server);
   }
 
   private static boolean isNear(InetAddress broker, Caller caller, Endpoints accessPoint) {

@@ -56,17 +56,31 @@ public final class RouteShaper {
    *     when the order changes. Empty while none is known
    * @param leader absent while unknown
    * @param serving a replica that is known to serve; absent if there is none
+   * @param isStable whether the one address is the stable address, and not that of a replica
    */
   public record Group(
-      String name, List<HostPort> replicas, Optional<HostPort> leader, Optional<HostPort> serving) {
+      String name,
+      List<HostPort> replicas,
+      Optional<HostPort> leader,
+      Optional<HostPort> serving,
+      boolean isStable) {
 
     public Group {
       replicas = List.copyOf(replicas);
     }
 
+    /** A group whose replicas clients reach at their own addresses. */
+    public Group(
+        String name,
+        List<HostPort> replicas,
+        Optional<HostPort> leader,
+        Optional<HostPort> serving) {
+      this(name, replicas, leader, serving, false);
+    }
+
     /** A group behind a load balancer. With one address, it has no lanes. */
     public static Group at(String name, HostPort stableAddress) {
-      return new Group(name, List.of(stableAddress), Optional.empty(), Optional.empty());
+      return new Group(name, List.of(stableAddress), Optional.empty(), Optional.empty(), true);
     }
 
     /**

@@ -30,9 +30,11 @@ class ResolveNamesTest {
       new HostNames(
           name -> Optional.ofNullable(dns.get(name)).flatMap(HostNames::literal), Runnable::run);
 
+  private RouteShaper.Group group =
+      new RouteShaper.Group("g0", BROKERS, Optional.empty(), Optional.empty());
+
   private String hosts(ResolveNames setting, Caller caller, String accessPoint) {
-    names.refresh(BROKERS);
-    var group = new RouteShaper.Group("g0", BROKERS, Optional.empty(), Optional.empty());
+    names.refresh(group.replicas());
     var place =
         new RouteShaper.Place(TopicLayout.whole("t", TopicType.FIFO, 1, "g0"), List.of(group));
     var endpoints =
@@ -70,6 +72,16 @@ class ResolveNamesTest {
   void clientsThatCheckCertificatesKeepTheNames() {
     assertEquals(
         NAMES, hosts(ResolveNames.ALWAYS, caller(Sdk.PYTHON_TLS, "10.0.9.9", true), "ns1"));
+  }
+
+  @Test
+  void theStableAddressIsResolvedOnlyOnRequestAndWithoutTls() {
+    group = RouteShaper.Group.at("g0", BROKERS.get(0));
+    Caller plain = caller(Sdk.JAVA, "10.0.9.9", false);
+
+    assertEquals("10.0.0.1", hosts(ResolveNames.ALWAYS, plain, "ns1"));
+    assertEquals("n1", hosts(ResolveNames.AUTO, plain, "ns1"));
+    assertEquals("n1", hosts(ResolveNames.ALWAYS, caller(Sdk.JAVA, "10.0.9.9", true), "ns1"));
   }
 
   @Test

@@ -56,6 +56,7 @@ final class RouteHandler {
     this.topics = topics;
     this.consumerGroups = consumerGroups;
     this.repeated = new RepeatedRoutes(() -> TimeUnit.NANOSECONDS.toMillis(context.now()));
+    identity.stableAddress().ifPresent(context.port().hostNames()::keep);
   }
 
   void route(QueryRouteRequest request, StreamObserver<QueryRouteResponse> observer) {
