@@ -63,8 +63,8 @@ public final class ConsumedMessage extends ReadMessage {
   /**
    * Returns the message to the group: it is redelivered after the delay, to any consumer, or
    * dead-lettered if this was its last attempt. In a FIFO group, this also returns the later
-   * messages of its message group in the same lease: they are redelivered after it, and their own
-   * settlements fail with {@link LeaseLost}.
+   * messages of the same lease, which are those of its message group: they are redelivered after
+   * it, and their own settlements fail with {@link LeaseLost}.
    *
    * @param delay 0 to 12 hours
    */

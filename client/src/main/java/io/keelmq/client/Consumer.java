@@ -24,7 +24,7 @@ import java.util.concurrent.CompletableFuture;
  * same client id and its leases, and repeats unanswered decisions. It delivers nothing during that
  * time. A message can be delivered again if its lease ended before the ack, or the ack was lost
  * with its stream. A FIFO group never delivers a message before the earlier ones of its message
- * group are settled.
+ * group are settled. It treats the messages of a queue that have no message group as one group.
  */
 public final class Consumer implements AutoCloseable {
 
@@ -125,7 +125,8 @@ public final class Consumer implements AutoCloseable {
     }
 
     /**
-     * The consumer group; created with the defaults (not FIFO, 17 attempts) if it does not exist.
+     * The consumer group; created with the brokers' defaults if it does not exist: 17 attempts, and
+     * FIFO if the topic is.
      */
     public Builder group(String consumerGroup) {
       group = Objects.requireNonNull(consumerGroup, "group");

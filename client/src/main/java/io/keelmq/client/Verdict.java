@@ -11,7 +11,7 @@ public sealed interface Verdict {
   /**
    * Returns the message to the group: it is redelivered after the delay, to any consumer, or
    * dead-lettered if this was its last attempt. In a FIFO group the later messages of its message
-   * group wait for it.
+   * group wait for it. If it has none, the later such messages of its queue wait.
    *
    * @param delay 0 to 12 hours
    */

@@ -12,13 +12,16 @@ import io.keelmq.v1.SettlementKind;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 
 class ConsumerListenerTest extends ConsumerFixture {
@@ -116,6 +119,39 @@ class ConsumerListenerTest extends ConsumerFixture {
         }
       }
       assertEquals(List.of("b2", "c1", "d1"), again);
+    }
+  }
+
+  @Test
+  void processesTheMessagesOfAQueueWithoutAMessageGroupInOrder() {
+    group.consumers.leases.fifo = true;
+    fill(200);
+    var done = new ConcurrentHashMap<Integer, List<Long>>();
+
+    try (Consumer consumer =
+        consumer()
+            .concurrency(8)
+            .backoff(Duration.ZERO, Duration.ZERO)
+            .listener(
+                message -> {
+                  if (message.offset() % 7 == 3 && message.attempt() == 1) {
+                    return Verdict.nack(Duration.ZERO);
+                  }
+                  done.computeIfAbsent(message.queue(), queue -> new CopyOnWriteArrayList<>())
+                      .add(message.offset());
+                  return Verdict.ACK;
+                })
+            .open()) {
+      Progress.untilEquals(
+          200L,
+          () -> {
+            group.consumers.deliver();
+            return group.consumers.leases.acknowledged();
+          });
+
+      List<Long> inOrder = LongStream.range(0, 100).boxed().toList();
+      assertEquals(Map.of(0, inOrder, 1, inOrder), done);
+      assertEquals(0, consumer.stats().lostMessages());
     }
   }
 

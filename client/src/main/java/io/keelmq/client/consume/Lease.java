@@ -32,12 +32,23 @@ final class Lease {
   /** The lowest offset that the application has returned to the group. */
   private final AtomicLong lowestReturned = new AtomicLong(Long.MAX_VALUE);
 
+  /** Whether the broker settles the messages in order, although they have no message group. */
+  private volatile boolean inQueueOrder;
+
   Lease(LeaseRef ref) {
     this.ref = ref;
   }
 
   LeaseRef ref() {
     return ref;
+  }
+
+  void keepQueueOrder() {
+    inQueueOrder = true;
+  }
+
+  boolean isInQueueOrder() {
+    return inQueueOrder;
   }
 
   /** Called by the thread that decides, before the loop processes the decision. */

@@ -149,7 +149,7 @@ public final class LeasedMessage {
     return content.recordSize();
   }
 
-  /** Empty if there is none, or the bytes are not a valid message: those have no order. */
+  /** Empty if there is none, or the bytes are not a valid message. */
   String messageGroup() {
     try {
       return content.messageGroup();
@@ -158,11 +158,14 @@ public final class LeasedMessage {
     }
   }
 
-  /**
-   * In a FIFO group: an earlier message of its message group was returned, and this one with it.
-   */
+  /** In a FIFO group: whether the broker takes the later messages of its lease back with it. */
+  boolean isSettledInOrder() {
+    return lease.isInQueueOrder() || !messageGroup().isEmpty();
+  }
+
+  /** In a FIFO group: an earlier message of its lease was returned, and this one with it. */
   boolean isAfterReturned() {
-    return lease.isAfterReturned(offset()) && !messageGroup().isEmpty();
+    return lease.isAfterReturned(offset()) && isSettledInOrder();
   }
 
   /** True if the application has returned the message to its group. */

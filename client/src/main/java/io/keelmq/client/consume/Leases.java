@@ -105,6 +105,9 @@ final class Leases implements SettleLine.Outcome {
     Lease known = leases.get(delivery.getLease());
     Lease lease = known == null ? new Lease(delivery.getLease()) : known;
     List<LeasedMessage> all = parse(delivery, lease, arrivedNanos);
+    if (delivery.getInQueueOrder()) {
+      lease.keepQueueOrder();
+    }
     var fresh = new ArrayList<LeasedMessage>(all.size());
     for (LeasedMessage message : all) {
       if (!lease.wasDelivered(message.offset())) {
@@ -155,7 +158,7 @@ final class Leases implements SettleLine.Outcome {
     }
     boolean returned =
         settling.kind() == SettlementKind.NACK || settling.kind() == SettlementKind.RELEASE;
-    if (fifo && returned && !message.messageGroup().isEmpty()) {
+    if (fifo && returned && message.isSettledInOrder()) {
       var why =
           new LeaseLost(
               message + " was returned to the group: later messages are redelivered after it");

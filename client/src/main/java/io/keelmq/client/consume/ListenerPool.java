@@ -19,8 +19,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Passes messages to a listener on its own threads. In a FIFO group, those of one message group are
- * processed in order, in a lane. Thread-safe: the monitor guards lanes and the gate; no outside
- * calls are made under it.
+ * processed in order, in a lane, and so are those of one queue that have no message group.
+ * Thread-safe: the monitor guards lanes and the gate; no outside calls are made under it.
  */
 final class ListenerPool implements Inbox {
 
@@ -33,7 +33,7 @@ final class ListenerPool implements Inbox {
   private final LeaseClock clock;
   private final ConsumerCounters counters;
   private final ThreadPoolExecutor workers;
-  private final Map<String, ArrayDeque<LeasedMessage>> lanes = new HashMap<>();
+  private final Map<Lane, ArrayDeque<LeasedMessage>> lanes = new HashMap<>();
   private final AtomicLong loggedNanos;
 
   /** Work that waits for the stream of its session. A session without an entry has a stream. */
@@ -41,6 +41,17 @@ final class ListenerPool implements Inbox {
 
   private boolean stopped;
   private volatile boolean fifo;
+
+  /** A message group in any queue, or the messages of one queue that have no message group. */
+  private record Lane(String messageGroup, int queue) {
+    private static final int ANY_QUEUE = -1;
+
+    static Lane of(LeasedMessage message) {
+      String messageGroup = message.messageGroup();
+      return new Lane(
+          messageGroup, messageGroup.isEmpty() ? message.lease().ref().getQueue() : ANY_QUEUE);
+    }
+  }
 
   /** A thread that can be recognized as belonging to a pool. */
   private static final class ListenerThread extends Thread {
@@ -84,11 +95,10 @@ final class ListenerPool implements Inbox {
   public void put(List<LeasedMessage> messages) {
     boolean inLanes = fifo;
     for (LeasedMessage message : messages) {
-      String messageGroup = inLanes ? message.messageGroup() : "";
-      if (messageGroup.isEmpty()) {
+      if (inLanes) {
+        putInLane(Lane.of(message), message);
+      } else {
         workers.execute(() -> workAlone(message));
-      } else if (isFirstOfLane(messageGroup, message)) {
-        workers.execute(() -> workInLane(messageGroup));
       }
     }
   }
@@ -148,24 +158,30 @@ final class ListenerPool implements Inbox {
     return Thread.currentThread() instanceof ListenerThread listening && listening.pool == this;
   }
 
-  private synchronized boolean isFirstOfLane(String messageGroup, LeasedMessage message) {
-    ArrayDeque<LeasedMessage> lane = lanes.get(messageGroup);
+  private void putInLane(Lane key, LeasedMessage message) {
+    if (isFirstOfLane(key, message)) {
+      workers.execute(() -> workInLane(key));
+    }
+  }
+
+  private synchronized boolean isFirstOfLane(Lane key, LeasedMessage message) {
+    ArrayDeque<LeasedMessage> lane = lanes.get(key);
     boolean first = lane == null;
     if (first) {
       lane = new ArrayDeque<>();
-      lanes.put(messageGroup, lane);
+      lanes.put(key, lane);
     }
     lane.addLast(message);
     return first;
   }
 
   /** Processes one message of the lane. The next one is queued after the other lanes. */
-  private void workInLane(String messageGroup) {
+  private void workInLane(Lane key) {
     LeasedMessage message;
     synchronized (this) {
-      message = lanes.get(messageGroup).peekFirst();
+      message = lanes.get(key).peekFirst();
     }
-    if (waits(message, () -> workInLane(messageGroup))) {
+    if (waits(message, () -> workInLane(key))) {
       return;
     }
     try {
@@ -174,7 +190,7 @@ final class ListenerPool implements Inbox {
       var later = new ArrayList<LeasedMessage>();
       boolean more;
       synchronized (this) {
-        ArrayDeque<LeasedMessage> lane = lanes.get(messageGroup);
+        ArrayDeque<LeasedMessage> lane = lanes.get(key);
         lane.pollFirst();
         if (message.isReturned()) {
           later.addAll(lane);
@@ -182,14 +198,14 @@ final class ListenerPool implements Inbox {
         }
         more = !lane.isEmpty();
         if (!more) {
-          lanes.remove(messageGroup);
+          lanes.remove(key);
         }
       }
       // They are redelivered after the returned message. Most are already lost with it; the loop,
       // which knows them, rejects their release.
       later.forEach(each -> each.settle(SettlementKind.RELEASE, 0));
       if (more) {
-        workers.execute(() -> workInLane(messageGroup));
+        workers.execute(() -> workInLane(key));
       }
     }
   }

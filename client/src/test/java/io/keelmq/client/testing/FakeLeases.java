@@ -63,7 +63,7 @@ public final class FakeLeases {
   private final List<Long> nackMillis = new ArrayList<>();
   private int nextOrdinal;
 
-  /** Leases one message group at a time. */
+  /** Leases one message group at a time. The messages of a queue that have none count as one. */
   public volatile boolean fifo;
 
   FakeLeases(FakeLog log, String topic) {
@@ -226,7 +226,7 @@ public final class FakeLeases {
           named.forEach(offset -> nackMillis.add(settlement.getMillis()));
         }
         named.forEach(offset -> again(lease, offset, release ? 1 : 0));
-        if (fifo && !groupOf(lease.queue, named.first()).isEmpty()) {
+        if (fifo) {
           // Later messages are redelivered after it, which counts as no attempt.
           var behind = new TreeSet<>(lease.live.tailSet(named.first(), false));
           behind.removeAll(named);
@@ -281,6 +281,7 @@ public final class FakeLeases {
   private Delivery delivery(LeaseRef ref, Lease lease) {
     var delivery =
         Delivery.newBuilder().setLease(ref).setAttempt(lease.attempt).setDeadlineMillis(2_000_000);
+    delivery.setInQueueOrder(fifo && groupOf(lease.queue, lease.live.first()).isEmpty());
     var bytes = ByteString.newOutput();
     try {
       CodedOutputStream out = CodedOutputStream.newInstance(bytes);
@@ -304,7 +305,7 @@ public final class FakeLeases {
         locked.add(groupOf(queue, lease.live.first()));
       }
     }
-    locked.remove("");
+
     return locked;
   }
 
