@@ -38,6 +38,7 @@ public final class LocalProgram {
     provideVersion(program);
     return program
         .setCaseInsensitiveEnumValuesAllowed(true)
+        .setAllowSubcommandsAsOptionParameters(true)
         .registerConverter(Path.class, HomePath::of)
         .setExecutionExceptionHandler(
             (failure, line, parsed) -> {

@@ -105,6 +105,7 @@ final class KeelmqCommand extends SharedOptions implements Runnable {
         withCommands(new CommandLine(root), args)
             .setCaseInsensitiveEnumValuesAllowed(true)
             .setAbbreviatedOptionsAllowed(false)
+            .setAllowSubcommandsAsOptionParameters(true)
             .setExecutionExceptionHandler((failure, command, parsed) -> root.failed(failure))
             .setParameterExceptionHandler((failure, words) -> root.misused(failure, words));
     Converters.registerNumbers(line);

@@ -390,6 +390,22 @@ class KeelmqCommandTest {
     assertEquals(Duration.ofSeconds(10), keelmq.topology.patience);
   }
 
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "--access-key cluster topic list",
+        "--access-key=user topic list",
+        "topic --access-key list list"
+      })
+  void takesTheNameOfACommandAsTheValueOfAnOption(String words) {
+    keelmq.variables.put("KEELMQ_SECRET", "geheim");
+    try {
+      assertEquals(0, keelmq.run(words.split(" ")), keelmq.errLines()::toString);
+    } finally {
+      System.clearProperty("keelmq.access.key");
+    }
+  }
+
   @Test
   void saysWhichPartOfTheCredentialsIsMissing() {
     try {
