@@ -5,6 +5,7 @@ import io.keelmq.broker.replica.datadir.IdentityFile;
 import io.keelmq.broker.replica.datadir.ReplicaIdentity;
 import io.keelmq.broker.replica.datadir.UnsupportedLevelException;
 import io.keelmq.broker.replica.datadir.UnusableFolderException;
+import io.keelmq.broker.replica.jraft.RaftProperties;
 import io.keelmq.broker.state.codec.UnreadableEntryException;
 import io.keelmq.broker.state.store.StoreException;
 import io.keelmq.common.BackupRestorer.Layout;
@@ -47,6 +48,7 @@ public final class RecoveredFolders implements ClusterRecovery {
       Layout layout,
       Consumer<List<Survived>> consent)
       throws IOException {
+    RaftProperties.ensure();
     requireOutside(target, dataFolders);
     RestoredFolders.requireEmpty(target);
     Path work = Files.createDirectories(target.resolve(WORK));

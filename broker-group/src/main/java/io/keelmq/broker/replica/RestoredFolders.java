@@ -15,6 +15,7 @@ import io.keelmq.broker.replica.datadir.SnapshotFile;
 import io.keelmq.broker.replica.datadir.SnapshotFiles;
 import io.keelmq.broker.replica.datadir.UnsupportedLevelException;
 import io.keelmq.broker.replica.datadir.VoteFile;
+import io.keelmq.broker.replica.jraft.RaftProperties;
 import io.keelmq.broker.replica.snapshot.SnapshotInfo;
 import io.keelmq.broker.state.machine.Members;
 import io.keelmq.broker.state.machine.StateView;
@@ -65,6 +66,7 @@ public final class RestoredFolders implements BackupRestorer {
   @Override
   public void restore(List<Path> backups, Path target, String clusterId, Layout layout)
       throws IOException {
+    RaftProperties.ensure();
     requireEmpty(target);
     restoreInto(backups, target, clusterId, layout);
   }
