@@ -67,6 +67,7 @@ public record Finding(Severity severity, Kind kind, String subject, String found
     DEAD_LETTERS_GROW,
     LEADER_OVERLOADED,
     NOT_FOR_PRODUCTION,
+    RAFT_PORT_OPEN,
     NAME_SERVER_CUT_OFF,
     LEADER_UNREACHABLE,
     WAITS_FOR_EARLIER_QUEUE,

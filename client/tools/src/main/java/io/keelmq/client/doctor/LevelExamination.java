@@ -10,8 +10,8 @@ import java.util.List;
 import java.util.function.Predicate;
 
 /**
- * Checks that a group has the highest feature level that the versions of its replicas support.
- * Stateless.
+ * Checks that a group has the highest feature level that the versions of its replicas support, and
+ * that no Raft port is left open for brokers of an earlier version. Stateless.
  */
 final class LevelExamination {
 
@@ -33,6 +33,16 @@ final class LevelExamination {
             .filter(status -> !status.getPeerId().isEmpty())
             .toList();
     String name = group.route().getBrokerGroup();
+    List<String> open = nodes(reported, ReplicaStatus::getRaftPortOpen);
+    if (!open.isEmpty()) {
+      findings.add(
+          Finding.warning(
+              Kind.RAFT_PORT_OPEN,
+              name,
+              "the cluster has users, but the Raft ports of %s serve peers without its secret"
+                  .formatted(open),
+              "let the group rise to feature level 7 or higher, and set users.protect=all"));
+    }
     GroupLevels levels = GroupLevels.of(group);
     int highest = reported.stream().mapToInt(GroupLevels::newest).max().orElse(0);
     if (levels.possible() < highest) {

@@ -604,6 +604,15 @@ class ExaminationTest {
   }
 
   @Test
+  void aRaftPortThatIsStillOpen() {
+    cluster.statuses.get("n2").setRaftPortOpen(true);
+
+    Finding found = only(cluster, Severity.WARNING, Kind.RAFT_PORT_OPEN, "g0");
+
+    assertTrue(found.found().contains("the Raft ports of [n2]"), found::found);
+  }
+
+  @Test
   void aLevelThatDoesNotRise() {
     cluster.statuses.values().forEach(status -> status.setFeatureLevel(1));
 
