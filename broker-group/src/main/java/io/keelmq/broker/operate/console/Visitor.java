@@ -38,18 +38,24 @@ record Visitor(InetAddress address, Headers headers) {
   }
 
   /**
-   * Whether the browser runs on the broker's machine. A proxy there does not count, if it shows
-   * itself.
+   * Whether the browser runs on the broker's machine, and not behind a proxy there. A proxy may add
+   * no header and replace the host, but the browser's origin still has the proxy's address.
    */
   boolean isLocal() {
     return address.isLoopbackAddress()
         && LOOPBACK.matcher(host()).matches()
+        && (!headers.containsKey("Origin")
+            || LOOPBACK.matcher(hostIn(header("Origin").replaceFirst("^https?://", ""))).matches())
         && Stream.of("Forwarded", "X-Forwarded-For", "X-Real-IP", "Via")
             .noneMatch(headers::containsKey);
   }
 
   private String host() {
-    return header("Host").replaceFirst(":\\d+$", "").toLowerCase(Locale.ROOT);
+    return hostIn(header("Host"));
+  }
+
+  private static String hostIn(String hostAndPort) {
+    return hostAndPort.replaceFirst(":\\d+$", "").toLowerCase(Locale.ROOT);
   }
 
   private String header(String name) {

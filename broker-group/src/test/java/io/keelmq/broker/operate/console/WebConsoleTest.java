@@ -137,7 +137,11 @@ class WebConsoleTest {
 
     for (String headers :
         List.of(
-            OWN.replace("127.0.0.1", "broker.example"), OWN + "\r\nX-Forwarded-For: 192.0.2.1")) {
+            OWN.replace("127.0.0.1", "broker.example"),
+            OWN + "\r\nX-Forwarded-For: 192.0.2.1",
+            // A proxy that adds no header, and names its target as the host.
+            OWN + "\r\nOrigin: https://mq.example",
+            OWN + "\r\nOrigin: null")) {
       assertEquals(503, call("activity", headers));
       for (String change : changes.byName().keySet()) {
         assertEquals(403, call(change, headers), change);
@@ -145,6 +149,8 @@ class WebConsoleTest {
     }
     var claimsLoopback = new Headers();
     claimsLoopback.set("Host", "localhost");
+    claimsLoopback.set("Origin", "http://localhost:18091");
+    assertTrue(new Visitor(InetAddress.getLoopbackAddress(), claimsLoopback).isLocal());
     assertFalse(new Visitor(InetAddress.getByName("192.0.2.1"), claimsLoopback).isLocal());
     assertEquals(403, status(logIn("", "nobody")));
   }
