@@ -136,7 +136,8 @@ public record Credentials(String accessKey, String secret) {
   }
 
   /**
-   * Signs each call when it starts.
+   * Signs each call when it starts. The signed text names the call's method after the time, so a
+   * signature that is read from the network is useless for other methods.
    *
    * @param clock gives the time to sign; servers do not compare it with their clocks
    */
@@ -149,8 +150,8 @@ public record Credentials(String accessKey, String secret) {
         return new SimpleForwardingClientCall<>(next.newCall(method, options)) {
           @Override
           public void start(Listener<R> responses, Metadata headers) {
-            String time = TIME.format(clock.instant());
-            headers.put(CallSignature.DATE_TIME, time);
+            String text = TIME.format(clock.instant()) + " " + method.getFullMethodName();
+            headers.put(CallSignature.DATE_TIME, text);
             headers.put(
                 CallSignature.AUTHORIZATION,
                 "%s Credential=%s, SignedHeaders=%s, Signature=%s"
@@ -158,7 +159,7 @@ public record Credentials(String accessKey, String secret) {
                         CallSignature.SCHEME,
                         accessKey,
                         CallSignature.SIGNED_HEADER,
-                        HexFormat.of().formatHex(CallSignature.of(key, time))));
+                        HexFormat.of().formatHex(CallSignature.of(key, text))));
             super.start(responses, headers);
           }
         };

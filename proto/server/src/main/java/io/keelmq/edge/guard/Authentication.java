@@ -28,9 +28,9 @@ import org.slf4j.LoggerFactory;
 /**
  * Finds the caller of a gRPC call or a Remoting request. Thread-safe.
  *
- * <p>With gRPC, a user signs the time of the call as text, and nothing else. The time cannot be
- * checked, because some SDKs send local time as UTC. An attacker who reads a header on the network
- * can therefore replay it; TLS protects against that.
+ * <p>RocketMQ's gRPC SDKs sign the time of a call, and nothing else. The time is not checked:
+ * several SDKs send local time as UTC, some in the calendar of their locale, and RocketMQ serves
+ * clients whose clocks are wrong. So only TLS keeps such a signature from being replayed.
  */
 final class Authentication {
 
@@ -229,6 +229,11 @@ final class Authentication {
     if (!claim.authorization().isEmpty() && !claim.dateTime().isEmpty()) {
       try {
         Authorization signed = Authorization.parse(claim.authorization());
+        // A server without users forwards a signature to other methods, see CallGuard.onward.
+        if (!signed.isMeantFor(claim.method().getFullMethodName(), claim.dateTime())
+            && !(rocketmqOnly && !AccessRules.isOfSdk(claim.method()))) {
+          throw unknown("the signature was made for another request: sign the time of this call");
+        }
         return Optional.of(
             signer(signed.accessKey(), secret -> signed.isSignedWith(secret, claim.dateTime())));
       } catch (IllegalArgumentException e) {

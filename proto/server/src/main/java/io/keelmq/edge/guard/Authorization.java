@@ -28,6 +28,13 @@ record Authorization(String accessKey, ByteString signature) {
               + " +Credential=([^/,\\s]+)(?:/[^,\\s]*)?, *SignedHeaders=([^,\\s]*),"
               + " *Signature=([0-9a-fA-F]{%d})".formatted(2 * SIGNATURE_BYTES));
 
+  /** What KeelMQ's clients sign: a time, a space and the full name of a method. */
+  private static final Pattern FOR_METHOD = Pattern.compile("\\d{8}T\\d{6}Z ([\\w.]+/\\w+)");
+
+  /** What RocketMQ's SDKs sign: {@code 20261126T040000Z}, or RFC 3339 in Rust. */
+  private static final Pattern TIME =
+      Pattern.compile("[\\d-]{5,10}T[\\d:.]{6,18}(Z|[+-][\\d:]{5})");
+
   /**
    * The access key in a header, whose signature is not checked. Empty if the header is malformed.
    */
@@ -54,6 +61,19 @@ record Authorization(String accessKey, ByteString signature) {
               + ", which is what is signed");
     }
     return new Authorization(parts.group(1), ByteString.fromHex(parts.group(3)));
+  }
+
+  /**
+   * Whether the user has signed this text for a call of the method, and not for something else.
+   *
+   * <p>A Remoting request has the same kind of signature over the values of its fields, so those
+   * values would pass as the text of any call. They always contain the access key.
+   */
+  boolean isMeantFor(String fullMethodName, String signedText) {
+    Matcher named = FOR_METHOD.matcher(signedText);
+    return named.matches()
+        ? named.group(1).equals(fullMethodName)
+        : !signedText.contains(accessKey) || TIME.matcher(signedText).matches();
   }
 
   boolean isSignedWith(String secret, String dateTime) {

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.grpc.CallOptions;
+import io.grpc.ClientCall;
 import io.grpc.ClientInterceptor;
 import io.grpc.ManagedChannel;
 import io.grpc.Metadata;
@@ -24,6 +25,7 @@ import io.keelmq.rocketmq.v2.ReceiveMessageResponse;
 import io.keelmq.rocketmq.v2.Status;
 import io.keelmq.v1.AdminGrpc;
 import io.keelmq.v1.CreateTopicRequest;
+import io.keelmq.v1.DeleteTopicRequest;
 import io.keelmq.v1.ForwardedCall;
 import io.keelmq.v1.ForwardsGrpc;
 import io.keelmq.v1.ReportLowDiskRequest;
@@ -127,6 +129,52 @@ class SignedCallsTest {
     assertRefused("--access-key and --secret-file", () -> topics(CallSignature.NONE));
   }
 
+  /** In turn: most SDKs, Java with a Thai and a Japanese calendar, Rust, and a program's own. */
+  @Test
+  void theTimeOfEachSdkIsAcceptedWhateverItsClockSays() throws Exception {
+    start(usersFile("6=secret-1"));
+
+    for (String time :
+        List.of(
+            "19760101T000000Z",
+            "25691126T040000Z",
+            "61126T040000Z",
+            "2026-11-26T12:00:00.123456789+08:00",
+            "1795 000")) {
+      assertEquals("6", topics(signed("6", "secret-1", time)));
+    }
+  }
+
+  @Test
+  void aSignatureOfTheJavaClientIsUselessForAnotherMethod() throws Exception {
+    start(usersFile("alice=secret-1"));
+    ClientInterceptor alice = new Credentials("alice", "secret-1").signer(InstantSource.system());
+    var sent = new Metadata();
+    alice
+        .interceptCall(AdminGrpc.getCreateTopicMethod(), CallOptions.DEFAULT, channel)
+        .start(new ClientCall.Listener<>() {}, sent);
+    ClientInterceptor replay =
+        header(sent.get(CallSignature.AUTHORIZATION), sent.get(CallSignature.DATE_TIME));
+
+    assertEquals("alice", topics(replay));
+    assertRefused(
+        "made for another request",
+        () ->
+            AdminGrpc.newBlockingStub(channel)
+                .withInterceptors(replay)
+                .deleteTopic(DeleteTopicRequest.getDefaultInstance()));
+  }
+
+  @Test
+  void theSignatureOfARemotingRequestIsUselessForACall() throws Exception {
+    start(usersFile("alice=secret-1"));
+
+    // The values of the fields AccessKey and topic in a request for a route.
+    ClientInterceptor replay = signed("alice", "secret-1", "alice" + "orders");
+
+    assertRefused("made for another request", () -> topics(replay));
+  }
+
   @Test
   void onlyMembersMayMakeInternalCalls() throws Exception {
     start(usersFile("alice=secret-1"));
@@ -213,20 +261,30 @@ class SignedCallsTest {
   }
 
   private static ClientInterceptor signed(String user, String secret) throws Exception {
+    return signed(user, secret, TIME);
+  }
+
+  private static ClientInterceptor signed(String user, String secret, String text)
+      throws Exception {
     Mac mac = Mac.getInstance("HmacSHA1");
     mac.init(new SecretKeySpec(secret.getBytes(StandardCharsets.UTF_8), "HmacSHA1"));
-    String signature = HexFormat.of().formatHex(mac.doFinal(TIME.getBytes(StandardCharsets.UTF_8)));
+    String signature = HexFormat.of().formatHex(mac.doFinal(text.getBytes(StandardCharsets.UTF_8)));
     return header(
         "MQv2-HMAC-SHA1 Credential="
             + user
             + ", SignedHeaders=x-mq-date-time, Signature="
-            + signature);
+            + signature,
+        text);
   }
 
   private static ClientInterceptor header(String authorization) {
+    return header(authorization, TIME);
+  }
+
+  private static ClientInterceptor header(String authorization, String text) {
     var headers = new Metadata();
     headers.put(CallSignature.AUTHORIZATION, authorization);
-    headers.put(CallSignature.DATE_TIME, TIME);
+    headers.put(CallSignature.DATE_TIME, text);
     return MetadataUtils.newAttachHeadersInterceptor(headers);
   }
 
