@@ -41,6 +41,7 @@ import io.keelmq.v1.log.RelocateBodies;
 import io.keelmq.v1.log.RunHeader;
 import io.keelmq.v1.log.SeekOffsets;
 import io.keelmq.v1.log.SendMessages;
+import io.keelmq.v1.log.SetMemberFilters;
 import io.keelmq.v1.log.UpdateFilters;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -122,6 +123,8 @@ final class CommandDecoder {
       case END_TRANSACTION -> end(known(log.getEndTransaction()));
       case HEARD_CHECKS -> heard(known(log.getHeardChecks()));
       case MARK_RETRIES -> OffsetCodec.decode(known(log.getMarkRetries()));
+      case SET_MEMBER_FILTERS -> memberFilters(known(log.getSetMemberFilters()));
+      case HAND_OVER -> OffsetCodec.decode(known(log.getHandOver()));
       case HELD_FORWARDED -> forwarded(known(log.getHeldForwarded()));
       case RELOCATE_BODIES -> relocate(known(log.getRelocateBodies()));
       case TRIM_QUEUES -> RetentionCodec.decode(index, log.getTrimQueues());
@@ -329,7 +332,8 @@ final class CommandDecoder {
   }
 
   private static Command pause(PauseConsumerGroup log) {
-    return new Command.PauseConsumerGroup(log.getConsumerGroup(), log.getPaused());
+    return new Command.PauseConsumerGroup(
+        log.getConsumerGroup(), log.getPaused(), log.getOfUpdate());
   }
 
   private Command alterGroup(AlterConsumerGroup log) {
@@ -372,18 +376,25 @@ final class CommandDecoder {
   }
 
   private Command update(UpdateFilters log) {
-    var joined = new ArrayList<FilterText>(log.getJoinedCount());
-    for (UpdateFilters.Filter filter : log.getJoinedList()) {
-      try {
-        joined.add(
-            new FilterText(
-                FilterText.Kind.ofCode(known(filter).getKindValue()), filter.getExpression()));
-      } catch (IllegalArgumentException e) {
-        throw unreadable(e.getMessage());
-      }
-    }
     return new Command.UpdateFilters(
-        log.getConsumerGroup(), log.getTopic(), joined, log.getLeftList(), log.getExpiredList());
+        log.getConsumerGroup(),
+        log.getTopic(),
+        filters(log.getJoinedList()),
+        log.getLeftList(),
+        log.getExpiredList());
+  }
+
+  private Command memberFilters(SetMemberFilters log) {
+    return new Command.SetMemberFilters(
+        log.getConsumerGroup(), log.getTopic(), filters(log.getFiltersList()));
+  }
+
+  private List<FilterText> filters(List<UpdateFilters.Filter> log) {
+    try {
+      return log.stream().map(filter -> OffsetCodec.decode(known(filter))).toList();
+    } catch (IllegalArgumentException e) {
+      throw unreadable(e.getMessage());
+    }
   }
 
   private Command commit(CommitOffsets log) {

@@ -7,7 +7,6 @@ import io.keelmq.broker.state.model.Command.ProducerSequence;
 import io.keelmq.broker.state.model.CommandOrigin;
 import io.keelmq.broker.state.model.ConsumerGroupSettings;
 import io.keelmq.broker.state.model.Deduplication;
-import io.keelmq.broker.state.model.FilterText;
 import io.keelmq.broker.state.model.HeldId;
 import io.keelmq.v1.Origin;
 import io.keelmq.v1.TopicType;
@@ -218,7 +217,8 @@ public final class CommandEncoder {
     public LogCommand.Builder visit(Command.PauseConsumerGroup pause) {
       log.getPauseConsumerGroupBuilder()
           .setConsumerGroup(pause.consumerGroup())
-          .setPaused(pause.paused());
+          .setPaused(pause.paused())
+          .setOfUpdate(pause.ofUpdate());
       return log;
     }
 
@@ -307,6 +307,16 @@ public final class CommandEncoder {
     @Override
     public LogCommand.Builder visit(Command.MarkRetries mark) {
       return log.setMarkRetries(OffsetCodec.encode(mark));
+    }
+
+    @Override
+    public LogCommand.Builder visit(Command.SetMemberFilters set) {
+      return log.setSetMemberFilters(OffsetCodec.encode(set));
+    }
+
+    @Override
+    public LogCommand.Builder visit(Command.HandOver handOver) {
+      return log.setHandOver(OffsetCodec.encode(handOver));
     }
 
     @Override
@@ -443,12 +453,7 @@ public final class CommandEncoder {
             .setTopic(update.topic())
             .addAllLeft(update.left())
             .addAllExpired(update.expired());
-    for (FilterText text : update.joined()) {
-      log.addJoined(
-          UpdateFilters.Filter.newBuilder()
-              .setKind(UpdateFilters.Kind.forNumber(text.kind().code()))
-              .setExpression(text.expression()));
-    }
+    update.joined().forEach(text -> log.addJoined(OffsetCodec.encode(text)));
     return log.build();
   }
 

@@ -3,15 +3,19 @@ package io.keelmq.broker.state.codec;
 import static io.keelmq.broker.state.codec.CommandDecoder.refuseUnknownFields;
 
 import io.keelmq.broker.state.model.Command;
+import io.keelmq.broker.state.model.FilterText;
 import io.keelmq.broker.state.model.LockOwner;
+import io.keelmq.v1.log.HandOver;
 import io.keelmq.v1.log.ImportRetries;
 import io.keelmq.v1.log.MarkRetries;
 import io.keelmq.v1.log.NotePull;
 import io.keelmq.v1.log.OpenGroupTopic;
 import io.keelmq.v1.log.QueueLocks;
 import io.keelmq.v1.log.SendBack;
+import io.keelmq.v1.log.SetMemberFilters;
 import io.keelmq.v1.log.SetOffsets;
 import io.keelmq.v1.log.StartOffsets;
+import io.keelmq.v1.log.UpdateFilters;
 import java.util.List;
 import java.util.OptionalLong;
 
@@ -165,5 +169,53 @@ public final class OffsetCodec {
 
   public static Command.MarkRetries decode(MarkRetries log) {
     return new Command.MarkRetries(log.getConsumerGroup(), log.getOffsetsList(), log.getConsumed());
+  }
+
+  public static SetMemberFilters encode(Command.SetMemberFilters command) {
+    return SetMemberFilters.newBuilder()
+        .setConsumerGroup(command.consumerGroup())
+        .setTopic(command.topic())
+        .addAllFilters(command.filters().stream().map(OffsetCodec::encode).toList())
+        .build();
+  }
+
+  public static Command.SetMemberFilters decode(SetMemberFilters log) {
+    return new Command.SetMemberFilters(
+        log.getConsumerGroup(),
+        log.getTopic(),
+        log.getFiltersList().stream().map(OffsetCodec::decode).toList());
+  }
+
+  static UpdateFilters.Filter encode(FilterText text) {
+    return UpdateFilters.Filter.newBuilder()
+        .setKind(UpdateFilters.Kind.forNumber(text.kind().code()))
+        .setExpression(text.expression())
+        .build();
+  }
+
+  /**
+   * @throws IllegalArgumentException if its kind is unknown
+   */
+  static FilterText decode(UpdateFilters.Filter log) {
+    return new FilterText(FilterText.Kind.ofCode(log.getKindValue()), log.getExpression());
+  }
+
+  public static HandOver encode(Command.HandOver command) {
+    return HandOver.newBuilder()
+        .setConsumerGroup(command.consumerGroup())
+        .setTopicId(command.topicId())
+        .setQueue(command.queue())
+        .addAllOffsets(command.offsets())
+        .setObstacle(command.obstacle())
+        .build();
+  }
+
+  public static Command.HandOver decode(HandOver log) {
+    return new Command.HandOver(
+        log.getConsumerGroup(),
+        log.getTopicId(),
+        log.getQueue(),
+        log.getOffsetsList(),
+        log.getObstacle());
   }
 }

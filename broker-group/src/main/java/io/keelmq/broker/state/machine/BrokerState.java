@@ -27,6 +27,7 @@ import io.keelmq.broker.state.model.Topic;
 import io.keelmq.broker.state.offsets.Conversions;
 import io.keelmq.broker.state.offsets.ImportedRetries;
 import io.keelmq.broker.state.offsets.KeptMessages;
+import io.keelmq.broker.state.offsets.MemberFilters;
 import io.keelmq.broker.state.offsets.QueueLocks;
 import io.keelmq.broker.state.offsets.Retries;
 import io.keelmq.broker.state.rows.Capacities;
@@ -167,7 +168,14 @@ public final class BrokerState {
     this.locks = new QueueLocks(this.tables, counters, deadlines, groups);
     this.retries =
         new Retries(
-            this.tables, groups, retryTopics, deadLetterTopics, deadLetters, held, messageIds);
+            this.tables,
+            groups,
+            queues,
+            retryTopics,
+            deadLetterTopics,
+            deadLetters,
+            held,
+            messageIds);
     this.retryMarks = new RetryMarks(this.tables, queues, groups);
     this.retryDrops = new RetryDrops(this.tables, deadlines, held);
     this.conversions = new Conversions(this.tables, deadlines, groups, retryTopics);
@@ -383,6 +391,20 @@ public final class BrokerState {
     @Override
     public Outcome visit(Command.MarkRetries mark) {
       return retryMarks.mark(entry, mark);
+    }
+
+    @Override
+    public Outcome visit(Command.SetMemberFilters set) {
+      return MemberFilters.set(tables, entry, set);
+    }
+
+    @Override
+    public Outcome visit(Command.HandOver handOver) {
+      var known = new RetryView(tables, handOver.consumerGroup());
+      return retries.handOver(
+          entry,
+          handOver,
+          offset -> known.of(handOver.topicId(), handOver.queue(), offset).isPresent());
     }
 
     @Override

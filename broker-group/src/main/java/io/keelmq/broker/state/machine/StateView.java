@@ -13,6 +13,7 @@ import io.keelmq.broker.state.model.ConsumptionKind;
 import io.keelmq.broker.state.model.DeadLetterSettings;
 import io.keelmq.broker.state.model.Feature;
 import io.keelmq.broker.state.model.Features;
+import io.keelmq.broker.state.model.FilterText;
 import io.keelmq.broker.state.model.Guard;
 import io.keelmq.broker.state.model.HeldId;
 import io.keelmq.broker.state.model.LeaseId;
@@ -47,6 +48,7 @@ import io.keelmq.broker.state.model.WantedBy;
 import io.keelmq.broker.state.offsets.Conversions;
 import io.keelmq.broker.state.offsets.ImportedRetries;
 import io.keelmq.broker.state.offsets.KeptMessages;
+import io.keelmq.broker.state.offsets.MemberFilters;
 import io.keelmq.broker.state.offsets.QueueLocks;
 import io.keelmq.broker.state.rows.Capacities;
 import io.keelmq.broker.state.rows.CatalogueRows;
@@ -298,6 +300,18 @@ public final class StateView {
     return ConsumerGroups.find(tables, consumerGroup)
         .map(group -> Subscriptions.epoch(tables, group.id(), topicId))
         .orElse(0L);
+  }
+
+  /** See {@link MemberFilters}. Empty if the members of the group agree. */
+  public List<FilterText> memberFilters(long topicId, long groupId) {
+    return MemberFilters.of(tables, topicId, groupId).stream()
+        .map(StateRecords.MemberFilter::text)
+        .toList();
+  }
+
+  /** Whether a command would change the member filters at this log time, or be rejected. */
+  public boolean isChangedBy(Command.SetMemberFilters command, long nowMillis) {
+    return MemberFilters.isChange(tables, command, nowMillis);
   }
 
   /**

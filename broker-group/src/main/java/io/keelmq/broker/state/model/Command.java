@@ -118,6 +118,10 @@ public sealed interface Command {
 
     R visit(MarkRetries mark);
 
+    R visit(SetMemberFilters set);
+
+    R visit(HandOver handOver);
+
     R visit(AdvanceTime advance);
 
     R visit(RelocateBodies relocate);
@@ -1781,11 +1785,21 @@ public sealed interface Command {
     }
   }
 
-  /** A paused group gets no leases. Reply: {@link Reply.Done}, also for a repeat. */
-  record PauseConsumerGroup(String consumerGroup, boolean paused) implements Command {
+  /**
+   * A paused group gets no leases. Reply: {@link Reply.Done}, also for a repeat.
+   *
+   * @param ofUpdate whether it is part of an update of all settings, whose sender may have filled
+   *     in a default. Such a command ends only a pause that one like it has begun
+   */
+  record PauseConsumerGroup(String consumerGroup, boolean paused, boolean ofUpdate)
+      implements Command {
+    public PauseConsumerGroup(String consumerGroup, boolean paused) {
+      this(consumerGroup, paused, false);
+    }
+
     @Override
     public int neededLevel() {
-      return Feature.PAUSED_GROUPS.level();
+      return (ofUpdate ? Feature.PAUSES_OF_UPDATES : Feature.PAUSED_GROUPS).level();
     }
 
     @Override
@@ -1832,6 +1846,61 @@ public sealed interface Command {
     @Override
     public int neededLevel() {
       return Feature.OPEN_RETRIES.level();
+    }
+
+    @Override
+    public <R> R accept(Visitor<R> visitor) {
+      return visitor.visit(this);
+    }
+  }
+
+  /**
+   * States the filters with which the members of a consumer group of kind offset read a topic. It
+   * does nothing unless the group has started in the topic. Reply: {@link Reply.Done}.
+   *
+   * @param filters one for each set of members that reads the topic by itself, so a filter can
+   *     occur several times
+   */
+  record SetMemberFilters(String consumerGroup, String topic, List<FilterText> filters)
+      implements Command {
+
+    public SetMemberFilters {
+      filters = List.copyOf(filters);
+    }
+
+    @Override
+    public int neededLevel() {
+      return Feature.HAND_OVERS.level();
+    }
+
+    @Override
+    public <R> R accept(Visitor<R> visitor) {
+      return visitor.visit(this);
+    }
+  }
+
+  /**
+   * Keeps messages that one member of a consumer group of kind offset is about to pass, and that
+   * another member wants. They become retries that are due at once and have used no attempt. A
+   * message that is deleted, or has an open retry or dead letter, is skipped. Reply: {@link
+   * Reply.Done}.
+   *
+   * @param obstacle unless it is empty, they become dead letters with this explanation
+   */
+  record HandOver(
+      String consumerGroup, long topicId, int queue, List<Long> offsets, String obstacle)
+      implements Command {
+
+    public static final int MAX_OFFSETS = 256;
+    public static final int MAX_OBSTACLE_CHARS = 200;
+
+    public HandOver {
+      offsets = List.copyOf(offsets);
+    }
+
+    @Override
+    public int neededLevel() {
+      return Feature.HAND_OVERS.level();
     }
 
     @Override

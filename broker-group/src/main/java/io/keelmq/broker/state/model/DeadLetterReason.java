@@ -24,7 +24,10 @@ public enum DeadLetterReason {
   RETRIES_USED_UP(5),
 
   /** No filter of the group wanted the message, and the order did not let it wait. */
-  UNWANTED(6);
+  UNWANTED(6),
+
+  /** Another member of a Remoting group wanted the message, and could not get it. */
+  NOT_HANDED_OVER(7);
 
   private final int code;
 

@@ -151,6 +151,12 @@ public enum Feature {
   /** A FIFO group keeps the messages that no filter wants yet. */
   KEPT_FIFO_MESSAGES(7),
 
+  /** A group of kind offset hands a message over to the member whose filter wants it. */
+  HAND_OVERS(7),
+
+  /** An update of a consumer group's settings ends only a pause that such an update has begun. */
+  PAUSES_OF_UPDATES(7),
+
   /** The messages that a consumer group misses are counted by cause. */
   MISSED_MESSAGES(7);
 

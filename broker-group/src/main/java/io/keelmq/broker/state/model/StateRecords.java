@@ -266,6 +266,13 @@ public final class StateRecords {
   }
 
   /**
+   * A filter with which members of a consumer group of kind offset read a topic.
+   *
+   * @param leftMillis log time from which it has had no member; 0 while it has one
+   */
+  public record MemberFilter(FilterText text, long leftMillis) {}
+
+  /**
    * @param deadLetters whether it is on its way to the dead letter topic
    * @param waitsFor present if it waits for consumers with certain filters
    */

@@ -1,6 +1,7 @@
 package io.keelmq.broker.state.offsets;
 
 import io.keelmq.broker.state.model.Command;
+import io.keelmq.broker.state.model.DeadLetterReason;
 import io.keelmq.broker.state.model.Effect;
 import io.keelmq.broker.state.model.Limits;
 import io.keelmq.broker.state.model.LogEntryInfo;
@@ -9,6 +10,7 @@ import io.keelmq.broker.state.model.Outcome;
 import io.keelmq.broker.state.model.Rejection;
 import io.keelmq.broker.state.model.Reply;
 import io.keelmq.broker.state.model.StateRecords.ConsumerGroup;
+import io.keelmq.broker.state.model.StateRecords.Failure;
 import io.keelmq.broker.state.model.StateRecords.Source;
 import io.keelmq.broker.state.model.StateRecords.StoredRun;
 import io.keelmq.broker.state.model.Topic;
@@ -27,10 +29,13 @@ import io.keelmq.broker.state.topics.Topics;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.TreeSet;
+import java.util.function.LongPredicate;
 
 /**
- * Messages that a consumer group of kind offset sends back. Each becomes a pending message of the
- * group's retry topic, or a dead letter. Its row points to the original bytes; nothing is copied.
+ * Messages that a consumer group of kind offset sends back, or hands over to another member. Each
+ * becomes a message of the group's retry topic, or a dead letter. Its row points to the original
+ * bytes; nothing is copied.
  *
  * <p>Owned by the apply thread.
  */
@@ -43,6 +48,7 @@ public final class Retries {
 
   private final Tables tables;
   private final ConsumerGroups groups;
+  private final Queues queues;
   private final RetryTopics retryTopics;
   private final DeadLetterTopics deadLetterTopics;
   private final DeadLetters deadLetters;
@@ -52,6 +58,7 @@ public final class Retries {
   public Retries(
       Tables tables,
       ConsumerGroups groups,
+      Queues queues,
       RetryTopics retryTopics,
       DeadLetterTopics deadLetterTopics,
       DeadLetters deadLetters,
@@ -59,6 +66,7 @@ public final class Retries {
       MessageIds messageIds) {
     this.tables = tables;
     this.groups = groups;
+    this.queues = queues;
     this.retryTopics = retryTopics;
     this.deadLetterTopics = deadLetterTopics;
     this.deadLetters = deadLetters;
@@ -94,10 +102,13 @@ public final class Retries {
       return refusal.get();
     }
     ConsumerGroup group = ConsumerGroups.findNamed(tables, name).orElseThrow();
-    StoredRun message = message(topic, run.orElseThrow(), command);
+    StoredRun message =
+        message(
+            topic, command.queue(), command.offset(), run.orElseThrow(), command.reconsumeTimes());
     var effects = new ArrayList<Effect>();
     if (isDead) {
-      deadLetters.deadLetter(entry, group, message, effects);
+      deadLetters.deadLetter(
+          entry, group, message, new Failure(DeadLetterReason.RETRIES_USED_UP, 0, ""), effects);
     } else {
       long dueMillis = entry.timeMillis() + command.delayMillis().getAsLong();
       held.holdRetry(
@@ -116,6 +127,48 @@ public final class Retries {
     return new Outcome(new Reply.Done(), effects);
   }
 
+  /**
+   * @param isKept whether the message at an offset has an open retry or dead letter
+   */
+  public Outcome handOver(LogEntryInfo entry, Command.HandOver command, LongPredicate isKept) {
+    Optional<Topic> found = Topics.find(tables, command.topicId());
+    if (found.isEmpty()) {
+      return Topics.notFound("with id " + command.topicId());
+    }
+    Topic topic = found.get();
+    String name = command.consumerGroup();
+    boolean isDead = !command.obstacle().isEmpty();
+    Optional<Outcome> refusal =
+        check(command)
+            .or(() -> checkOpen(name, isDead))
+            .or(() -> groups.takeForOffsets(entry, name));
+    if (refusal.isPresent()) {
+      return refusal.get();
+    }
+    ConsumerGroup group = ConsumerGroups.findNamed(tables, name).orElseThrow();
+    boolean isOfRetries = RetryTopics.part(tables, name).equals(found);
+    var messages = new ArrayList<StoredRun>();
+    for (long offset : new TreeSet<>(command.offsets()).tailSet(0L)) {
+      if (isOfRetries ? RetryMarks.isClosed(tables, topic.id(), offset) : isKept.test(offset)) {
+        continue;
+      }
+      Queues.runAt(tables, topic.id(), command.queue(), offset)
+          .ifPresent(run -> messages.add(message(topic, command.queue(), offset, run, 0)));
+      if (isOfRetries) {
+        RetryMarks.close(tables, topic.id(), offset);
+      }
+    }
+    var effects = new ArrayList<Effect>();
+    if (isDead) {
+      var failure = new Failure(DeadLetterReason.NOT_HANDED_OVER, 0, command.obstacle());
+      messages.forEach(letter -> deadLetters.deadLetter(entry, group, letter, failure, effects));
+    } else if (!messages.isEmpty()) {
+      Topic part = retryTopics.open(entry, group, effects);
+      queues.appendStored(entry, part, RetryTopics.ownQueue(tables), messages, effects);
+    }
+    return new Outcome(new Reply.Done(), effects);
+  }
+
   /** After a reset, which raises the epoch, the same message can fail again. */
   private String id(ConsumerGroup group, Topic topic, Command.SendBack command) {
     long epoch = Subscriptions.epoch(tables, group.id(), topic.id());
@@ -123,12 +176,13 @@ public final class Retries {
   }
 
   /** A retry of a retry keeps the source of the first one. */
-  private StoredRun message(Topic topic, StoredRun run, Command.SendBack command) {
+  private StoredRun message(
+      Topic topic, int queue, long offset, StoredRun run, int reconsumeTimes) {
     Source source =
         run.source()
             .filter(any -> RetryTopics.isPart(tables, topic))
-            .orElseGet(() -> new Source(topic.id(), command.queue(), command.offset()));
-    return run.part(command.offset(), 1, source.withReconsumeTimes(command.reconsumeTimes()));
+            .orElseGet(() -> new Source(topic.id(), queue, offset));
+    return run.part(offset, 1, source.withReconsumeTimes(reconsumeTimes));
   }
 
   public Outcome open(LogEntryInfo entry, Command.OpenGroupTopic command) {
@@ -175,6 +229,22 @@ public final class Retries {
                 + command.topic()
                 + " has no message at offset "
                 + command.offset());
+  }
+
+  private static Optional<Outcome> check(Command.HandOver command) {
+    if (command.offsets().size() > Command.HandOver.MAX_OFFSETS) {
+      return reject(
+          Rejection.INVALID,
+          command.offsets().size() + " messages: expected at most " + Command.HandOver.MAX_OFFSETS);
+    }
+    return command.obstacle().length() > Command.HandOver.MAX_OBSTACLE_CHARS
+        ? reject(
+            Rejection.INVALID,
+            "an explanation of "
+                + command.obstacle().length()
+                + " characters: expected at most "
+                + Command.HandOver.MAX_OBSTACLE_CHARS)
+        : Optional.empty();
   }
 
   private static Optional<Outcome> reject(Rejection reason, String message) {

@@ -57,6 +57,9 @@ public final class LeaseKeys {
   /** The generation of the cursors after a subscription has ended. Stored at {@link #NO_QUEUE}. */
   public static final char FIRST_GENERATION = 'X';
 
+  /** The different filters of a group of kind offset. Stored at {@link #NO_QUEUE}. */
+  private static final char MEMBER_FILTERS = 'D';
+
   /** The pulls of a group of kind offset until its next commit. */
   public static final char QUEUE_START = 'P';
 
@@ -135,6 +138,10 @@ public final class LeaseKeys {
 
   public static byte[] startTime(long topicId, long groupId) {
     return of(new Subscription(topicId, groupId, NO_QUEUE), START_TIME, 0).done();
+  }
+
+  public static byte[] memberFilters(long topicId, long groupId) {
+    return of(new Subscription(topicId, groupId, NO_QUEUE), MEMBER_FILTERS, 0).done();
   }
 
   public static byte[] firstGeneration(long topicId, long groupId) {

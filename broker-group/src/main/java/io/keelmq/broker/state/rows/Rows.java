@@ -47,14 +47,28 @@ public final class Rows {
     }
   }
 
+  /**
+   * What has paused a consumer group; see {@link
+   * io.keelmq.broker.state.model.Command.PauseConsumerGroup}.
+   */
+  public enum Pause {
+    NONE,
+    BY_OPERATOR,
+    BY_UPDATE
+  }
+
   public record GroupRow(
-      long id, ConsumerGroupSettings settings, boolean paused, boolean assignsPops) {
+      long id, ConsumerGroupSettings settings, Pause pause, boolean assignsPops) {
     public GroupRow(long id, ConsumerGroupSettings settings) {
-      this(id, settings, false, false);
+      this(id, settings, Pause.NONE, false);
+    }
+
+    public boolean paused() {
+      return pause != Pause.NONE;
     }
 
     public StateRecords.ConsumerGroup named(String name) {
-      return new StateRecords.ConsumerGroup(name, id, settings, paused);
+      return new StateRecords.ConsumerGroup(name, id, settings, paused());
     }
 
     public ConsumptionKind kind() {
@@ -424,6 +438,9 @@ public final class Rows {
   /** Added to the code of a group's kind, because the end of its row is taken by the delays. */
   private static final int PAUSED = 0x40;
 
+  /** Added likewise if an update of the settings has paused the group. Feature level 7. */
+  private static final int BY_UPDATE = 0x08;
+
   /** Added likewise if the binding to a lite topic follows the kind. Feature level 6. */
   private static final int IS_BOUND = 0x10;
 
@@ -438,6 +455,7 @@ public final class Rows {
             .int8(
                 settings.kind().code()
                     | (group.paused() ? PAUSED : 0)
+                    | (group.pause() == Pause.BY_UPDATE ? BY_UPDATE : 0)
                     | (group.assignsPops() ? ASSIGNS_POPS : 0)
                     | (settings.lite().isPresent() ? IS_BOUND : 0));
     settings.lite().ifPresent(binding -> binding(out, binding));
@@ -458,12 +476,14 @@ public final class Rows {
     var in = new RowReader(row);
     long id = in.int64();
     int code = in.int8();
-    ConsumptionKind kind = ConsumptionKind.ofCode(code & ~(PAUSED | IS_BOUND | ASSIGNS_POPS));
-    boolean paused = (code & PAUSED) != 0;
+    ConsumptionKind kind =
+        ConsumptionKind.ofCode(code & ~(PAUSED | BY_UPDATE | IS_BOUND | ASSIGNS_POPS));
+    Pause by = (code & BY_UPDATE) == 0 ? Pause.BY_OPERATOR : Pause.BY_UPDATE;
+    Pause pause = (code & PAUSED) == 0 ? Pause.NONE : by;
     Optional<LiteBinding> lite =
         (code & IS_BOUND) == 0 ? Optional.empty() : Optional.of(binding(in));
     if (!in.hasMore()) {
-      return new GroupRow(id, ConsumerGroupSettings.of(kind), paused, false);
+      return new GroupRow(id, ConsumerGroupSettings.of(kind), pause, false);
     }
     return new GroupRow(
         id,
@@ -475,7 +495,7 @@ public final class Rows {
             in.hasMore() ? in.int64() : ConsumerGroupSettings.DEFAULT_FILTER_KEEP_MILLIS,
             remainingNumbers(in),
             lite),
-        paused,
+        pause,
         (code & ASSIGNS_POPS) != 0);
   }
 

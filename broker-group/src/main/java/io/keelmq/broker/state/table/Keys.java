@@ -88,6 +88,7 @@ import java.util.Arrays;
  *            B                                at queue -1: the topic's queues when the group started
  *            T                                at queue -1: the log time at which the group started
  *            M                                at queue -1: the missed messages by cause
+ *            D                                at queue -1, kind offset: the members' filters, if they differ
  *            X                                at queue -1: first generation after an ended subscription
  *            p generation                     lite topic: the group's totals over all names
  *            c generation, name id            lite topic: the group's position in a name
@@ -141,10 +142,12 @@ public final class Keys {
             : table == Table.META && key[0] == 'L');
   }
 
-  /** Whether a pull without messages may read the row. Of the leases, that is only row B. */
+  /**
+   * Whether a pull without messages may read the row. Of the leases, those are only rows B and D.
+   */
   public static boolean isCacheable(Table table, byte[] key) {
     return table == Table.CATALOG
-        || (table == Table.LEASES && key.length == 21 && key[20] == 'B')
+        || (table == Table.LEASES && key.length == 21 && (key[20] == 'B' || key[20] == 'D'))
         || isOfSettings(table, key);
   }
 

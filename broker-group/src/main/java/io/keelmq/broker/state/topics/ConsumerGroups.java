@@ -26,6 +26,7 @@ import io.keelmq.broker.state.rows.FeatureLevels;
 import io.keelmq.broker.state.rows.LeaseSweeps;
 import io.keelmq.broker.state.rows.Rows;
 import io.keelmq.broker.state.rows.Rows.GroupRow;
+import io.keelmq.broker.state.rows.Rows.Pause;
 import io.keelmq.broker.state.table.Keys;
 import io.keelmq.broker.state.table.RowReader;
 import io.keelmq.broker.state.table.RowWriter;
@@ -264,12 +265,12 @@ public final class ConsumerGroups {
 
   public void put(LogEntryInfo entry, String name, long id, ConsumerGroupSettings settings) {
     Optional<GroupRow> before = find(tables, name);
-    boolean paused = before.filter(GroupRow::paused).isPresent();
+    Pause pause = before.map(GroupRow::pause).orElse(Pause.NONE);
     boolean assignsPops =
         settings.kind() == ConsumptionKind.LEASE
             && before.filter(GroupRow::assignsPops).isPresent();
     noteBinding(name, before.flatMap(row -> row.settings().lite()), settings.lite());
-    put(entry, name, new GroupRow(id, settings, paused, assignsPops));
+    put(entry, name, new GroupRow(id, settings, pause, assignsPops));
   }
 
   private void put(LogEntryInfo entry, String name, GroupRow row) {
@@ -314,7 +315,7 @@ public final class ConsumerGroups {
       return refusal.get();
     }
     GroupRow group = find(tables, name).orElseThrow();
-    put(entry, name, new GroupRow(group.id(), group.settings(), group.paused(), true));
+    put(entry, name, new GroupRow(group.id(), group.settings(), group.pause(), true));
     return Outcome.of(new Reply.Done());
   }
 
@@ -324,13 +325,15 @@ public final class ConsumerGroups {
       return notFound(command.consumerGroup());
     }
     GroupRow group = found.get();
-    if (group.paused() == command.paused()) {
+    Pause by = command.ofUpdate() ? Pause.BY_UPDATE : Pause.BY_OPERATOR;
+    Pause pause = command.paused() ? by : Pause.NONE;
+    if (group.pause() == pause || (command.ofUpdate() && group.pause() == Pause.BY_OPERATOR)) {
       return Outcome.of(new Reply.Done());
     }
     put(
         entry,
         command.consumerGroup(),
-        new GroupRow(group.id(), group.settings(), command.paused(), group.assignsPops()));
+        new GroupRow(group.id(), group.settings(), pause, group.assignsPops()));
     return new Outcome(
         new Reply.Done(),
         command.paused() ? List.of() : List.of(new Effect.GroupResumed(group.id())));

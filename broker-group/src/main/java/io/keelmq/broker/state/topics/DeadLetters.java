@@ -1,6 +1,5 @@
 package io.keelmq.broker.state.topics;
 
-import io.keelmq.broker.state.model.DeadLetterReason;
 import io.keelmq.broker.state.model.Effect;
 import io.keelmq.broker.state.model.LogEntryInfo;
 import io.keelmq.broker.state.model.Names;
@@ -108,19 +107,22 @@ public final class DeadLetters {
   }
 
   /**
-   * Moves a message that a group of kind offset has sent back. The group has a place for it.
+   * Moves a message of a group of kind offset. The group has a place for it.
    *
    * @param letter with its source
    */
   public void deadLetter(
-      LogEntryInfo entry, ConsumerGroup group, StoredRun letter, List<Effect> effects) {
+      LogEntryInfo entry,
+      ConsumerGroup group,
+      StoredRun letter,
+      Failure failure,
+      List<Effect> effects) {
     Source source = letter.source().orElseThrow();
     if (Topics.find(tables, source.topicId())
         .filter(from -> from.name().startsWith(TOPIC_PREFIX))
         .isPresent()) {
       counters.add(Counters.DEAD_LETTERS_DROPPED, letter.count());
     } else {
-      var failure = new Failure(DeadLetterReason.RETRIES_USED_UP, 0, "");
       Source failed = source.withFailure(failure.keptAt(FeatureLevels.read(tables)));
       append(
           entry,

@@ -1,5 +1,6 @@
 package io.keelmq.broker.state.topics;
 
+import io.keelmq.broker.state.model.DeadLetterReason;
 import io.keelmq.broker.state.model.Feature;
 import io.keelmq.broker.state.model.HeldId;
 import io.keelmq.broker.state.model.LogEntryInfo;
@@ -128,7 +129,9 @@ public final class RetryIndex {
     }
     Source source = run.source().get();
     boolean isRetry = RetryTopics.isPart(tables, topic);
-    if (isRetry || source.reconsumeTimes() > 0) {
+    if (isRetry
+        || source.reconsumeTimes() > 0
+        || source.failure().reason() == DeadLetterReason.NOT_HANDED_OVER) {
       tables.put(Table.CATALOG, key(topic.id(), source, offset, ~queue), Rows.int64(entry.index()));
     }
     if (isRetry) {

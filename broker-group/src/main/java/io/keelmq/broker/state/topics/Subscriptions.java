@@ -501,6 +501,7 @@ public final class Subscriptions {
   private void deleteStart(Topic topic, ConsumerGroup group) {
     deleteIfPresent(Table.LEASES, LeaseKeys.startQueues(topic.id(), group.id()));
     deleteIfPresent(Table.LEASES, LeaseKeys.startTime(topic.id(), group.id()));
+    deleteIfPresent(Table.LEASES, LeaseKeys.memberFilters(topic.id(), group.id()));
   }
 
   private void deleteIfPresent(Table table, byte[] key) {

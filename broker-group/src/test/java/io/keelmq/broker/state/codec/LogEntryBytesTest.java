@@ -100,6 +100,10 @@ class LogEntryBytesTest {
               SPREAD.withMoves(SPREAD.moves().withStarts(List.of(-1L, 1L << 40, -2L))),
               OptionalLong.empty()),
           new Command.MarkRetries("billing", List.of(3L, 1L << 40), true),
+          new Command.SetMemberFilters(
+              "billing", "orders", List.of(new FilterText(FilterText.Kind.SQL, "a = 1"))),
+          new Command.HandOver("billing", 3, 2, List.of(3L, 1L << 40), "it has left"),
+          new Command.PauseConsumerGroup("billing", true, true),
           new Command.HeldForwarded(3, List.of(new HeldId(4, 5))),
           new Command.CatalogueFollowed(Long.MAX_VALUE),
           new Command.DrainBrokerGroup("g1", true),
