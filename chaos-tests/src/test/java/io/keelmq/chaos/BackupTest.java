@@ -227,7 +227,11 @@ class BackupTest {
       }
     }
     try (Consumer dying = workers(client, TAKEN)) {
-      receive(dying, TAKEN).forEach(message -> taken.add(message.offset()));
+      for (ConsumedMessage message : receive(dying, TAKEN)) {
+        taken.add(message.offset());
+        // A death alone would cost them no attempt.
+        message.nack(Duration.ZERO).join();
+      }
       dying.abandon();
     }
   }

@@ -86,8 +86,8 @@ public final class Consumer implements AutoCloseable {
 
   /**
    * Ends at once, as a crash would, without notifying the broker. The broker redelivers unsettled
-   * messages about a second later and counts an attempt. Unanswered decisions fail with {@link
-   * OutcomeUnknown}.
+   * messages about a second later, without counting an attempt. Unanswered decisions fail with
+   * {@link OutcomeUnknown}.
    */
   public void abandon() {
     subscription.abort("the consumer was abandoned");

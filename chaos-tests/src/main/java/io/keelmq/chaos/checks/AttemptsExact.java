@@ -14,8 +14,8 @@ import java.util.concurrent.TimeUnit;
  *
  * <p>An attempt number may be missing if the consumer or the leader died between the grant and the
  * delivery, or if the lease expired while the message waited at its consumer; these are counted. If
- * it is unknown whether the message was processed (its consumer closed gracefully, or brokers were
- * being killed), both numbers are correct. An attempt of a killed consumer counts.
+ * it is unknown whether the message was processed (its consumer closed or was killed, or brokers
+ * were being killed), both numbers are correct.
  */
 public final class AttemptsExact implements LeaseCheck {
 
@@ -123,6 +123,7 @@ public final class AttemptsExact implements LeaseCheck {
     return messageState.releaseNanos != 0
         || messageState.cutNanos != 0
         || messageState.returned
+        || (messageState.leftNanos != 0 && messageState.nackOutcome != Outcome.OK)
         || messageState.behindOther
         || messageState.isLostExtension(took)
         || took.lease().equals(messageState.lease)

@@ -283,6 +283,16 @@ class LeaseVerdictTest extends LeaseVerdictFixture {
   }
 
   @Test
+  void acceptsTheSameAttemptAfterTheConsumerDied() {
+    script.at(0).joins(1, PLAIN).joins(2, PLAIN).sends(PLAIN, 1);
+    script.at(10).took(1, PLAIN, 0, 1);
+    script.at(20).dies(1);
+    script.at(1_100).acks(script.took(2, PLAIN, 0, 1));
+
+    holds();
+  }
+
+  @Test
   void reportsAReleaseThatCountsAsAnAttempt() {
     script.at(0).joins(1, PLAIN).sends(PLAIN, 1);
     script.at(10).settles(script.took(1, PLAIN, 0, 1), Settling.RELEASE, 0, Outcome.OK);

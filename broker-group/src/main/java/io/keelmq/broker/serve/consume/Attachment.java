@@ -60,6 +60,9 @@ final class Attachment {
 
   boolean gone;
 
+  /** It waits until its client may take {@link Suspects}. */
+  boolean heldBack;
+
   /** For a poll: distinguishes it from its repeats, which have the same attempt id. */
   long copy;
 
@@ -96,7 +99,9 @@ final class Attachment {
             open.getMaxBatchMessages() == 0
                 ? ConsumeChecks.DEFAULT_BATCH_MESSAGES
                 : open.getMaxBatchMessages(),
-            false);
+            false,
+            true,
+            0);
     return new Attachment(
         consumer,
         changes,
@@ -164,6 +169,22 @@ final class Attachment {
     return renews;
   }
 
+  boolean prefetches() {
+    return options.prefetches();
+  }
+
+  /**
+   * Whether a lease that expires was in the application's hands. A stream whose leases are not
+   * renewed releases in time what it has only prefetched.
+   */
+  boolean answersInTime() {
+    return poll ? !options.prefetches() : !renews;
+  }
+
+  long processId() {
+    return options.processId();
+  }
+
   /** Whether another replica reports when a poll's messages have reached the client. */
   boolean isReportedLater() {
     return options.reportedLater();
@@ -206,6 +227,7 @@ final class Attachment {
     return !gone
         && !closing
         && !planned
+        && !heldBack
         && (!finishing || !again.isEmpty())
         && credit > 0
         && unsentBytes < DeliveryPlanner.MAX_UNSENT_BYTES;

@@ -64,6 +64,7 @@ final class DeliveryPlanner {
   private final SettleBatches settles;
   private final PolledLeases polled;
   private final PlannerClients clients;
+  private final Suspects suspects;
   private final PlannerQueues queues;
 
   /**
@@ -79,6 +80,9 @@ final class DeliveryPlanner {
 
   /** Whether the planner must be woken when a queue grows. */
   private volatile boolean hungry;
+
+  /** Whether it must be woken when a client settles messages. */
+  private volatile boolean holdsBack;
 
   /** Whether it must be woken when a client is gone. */
   private volatile boolean mayHavePolledLeases = true;
@@ -120,9 +124,21 @@ final class DeliveryPlanner {
             mail,
             this::refuse,
             this::end);
+    this.settles =
+        new SettleBatches(
+            context,
+            consumerGroup,
+            this.topic,
+            // Settlements are valid in this leadership only: in the next one, the new planner may
+            // already have delivered what this one releases.
+            OptionalLong.of(leadership.term()),
+            mail::post);
+    this.polled = new PolledLeases(context, settles, polling, key, leadership.term());
+    this.clients = new PlannerClients(context, settles, polled, key.groupId(), key.topicId());
+    this.suspects = new Suspects(context, clients);
     this.names =
         group.settings().selectsNames(topic)
-            ? Optional.of(new PlannerNames(context, key, mail))
+            ? Optional.of(new PlannerNames(context, key, suspects, mail))
             : Optional.empty();
     this.streams = new PlannerStreams(context, unsent, filters, members, names);
     var records = new RecordSource(context.replica().log());
@@ -137,17 +153,6 @@ final class DeliveryPlanner {
             LiveFilters.NONE,
             this::waitingFor,
             false);
-    this.settles =
-        new SettleBatches(
-            context,
-            consumerGroup,
-            this.topic,
-            // Settlements are valid in this leadership only: in the next one, the new planner may
-            // already have delivered what this one releases.
-            OptionalLong.of(leadership.term()),
-            mail::post);
-    this.polled = new PolledLeases(context, settles, polling, key, leadership.term());
-    this.clients = new PlannerClients(context, settles, polled, key.groupId(), key.topicId());
     var deliveries =
         new LeaseDeliveries(
             context,
@@ -166,6 +171,7 @@ final class DeliveryPlanner {
             new EarlierQueues(context, consumerGroup, planning, mail),
             filters,
             streams,
+            suspects,
             mail);
     this.source = names.isPresent() ? names.get() : queues;
     this.grants =
@@ -177,6 +183,7 @@ final class DeliveryPlanner {
             unsent,
             source,
             clients,
+            suspects,
             deliveries,
             streams,
             mail,
@@ -215,8 +222,12 @@ final class DeliveryPlanner {
 
   /** Messages that were polled are settled. */
   void settled(LeaseKey lease, OffsetSet offsets) {
-    // Clients settle one message at a time, and this matters only for the next check of the lease.
+    // Clients settle one message at a time, and mostly this matters only for the next check of the
+    // lease.
     mail.add(() -> polled.settled(lease, offsets));
+    if (holdsBack) {
+      mail.call();
+    }
   }
 
   /** A client that polls is gone. */
@@ -323,6 +334,7 @@ final class DeliveryPlanner {
     if (queues.isOutgrown()) {
       refresh();
     }
+    suspects.freed().forEach(streams::await);
     if (streams.anybodyWaits() && queues.hasActive()) {
       checkSubscription();
     }
@@ -360,6 +372,11 @@ final class DeliveryPlanner {
           earlier(
               earlier(filters.nextDueNanos(), streams.nextDueNanos()),
               earlier(clients.nextDueNanos(), queues.nextDueNanos()));
+      holdsBack = suspects.holdsAnyBack();
+      if (holdsBack) {
+        // A wait also ends when leases grow old, which nothing reports.
+        dueNanos = context.now();
+      }
       mayHavePolledLeases = !polled.isEmpty() || !grants.isIdle();
       mayHaveUnsent = !unsent.isFull() || streams.haveUnsent();
       hungry = streams.anybodyWaits();
@@ -529,7 +546,7 @@ final class DeliveryPlanner {
       return false;
     }
     Attachment stream = next.get();
-    if (!stream.canTake()) {
+    if (!stream.canTake() || (owed.isEmpty() && suspects.holdsBack(stream))) {
       streams.skip(stream);
       return true;
     }

@@ -14,6 +14,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.IntUnaryOperator;
 import java.util.function.LongPredicate;
 
 /**
@@ -27,10 +28,11 @@ final class GrantDraft {
    */
   private record Waiting(long hash, List<Integer> filters, OffsetSet.Builder offsets) {}
 
-  private final int wantedMessages;
+  private int wantedMessages;
   private final long wantedBytes;
   // Whether a lease outside this draft locks a message group.
   private final LongPredicate held;
+  private final IntUnaryOperator room;
 
   private final List<Command.Grant> grants = new ArrayList<>();
   private final List<List<StoredRun>> runs = new ArrayList<>();
@@ -45,6 +47,11 @@ final class GrantDraft {
   /** Messages that are left to consumers with other filters. */
   private int left;
 
+  /** The most unanswered deliveries of a batch that the draft has taken, or had no room for. */
+  private int suspected;
+
+  private boolean single;
+
   // These belong to the current grant.
   private final Map<Long, Waiting> waitingGroups = new LinkedHashMap<>();
   private final Map<List<Integer>, Waiting> waiting = new LinkedHashMap<>();
@@ -53,11 +60,13 @@ final class GrantDraft {
 
   /**
    * @param wantedBytes size at which a draft is full; the first message always fits
+   * @param room {@link Suspects#room} of the consumer
    */
-  GrantDraft(int wantedMessages, long wantedBytes, LongPredicate held) {
+  GrantDraft(int wantedMessages, long wantedBytes, LongPredicate held, IntUnaryOperator room) {
     this.wantedMessages = wantedMessages;
     this.wantedBytes = wantedBytes;
     this.held = held;
+    this.room = room;
   }
 
   boolean isEmpty() {
@@ -71,6 +80,37 @@ final class GrantDraft {
         && parts + openParts() + 2 <= Limits.MAX_GRANT_PARTS
         && left < Limits.MAX_GRANT_WAITING
         && (bytes < wantedBytes || messages == 0);
+  }
+
+  /** Whether the consumer leaves a batch with that many unanswered deliveries aside. */
+  boolean passesOver(int times) {
+    return room.applyAsInt(times) == Suspects.PASS_OVER;
+  }
+
+  /**
+   * Makes the draft small enough for a batch. Returns false if the batch does not fit then.
+   *
+   * @param times the unanswered deliveries of the batch
+   */
+  boolean admits(int times) {
+    wantedMessages = Math.min(wantedMessages, room.applyAsInt(times));
+    boolean fits = hasCapacity();
+    suspected = fits ? suspected : Math.max(suspected, times);
+    return fits;
+  }
+
+  int suspected() {
+    return suspected;
+  }
+
+  /** Whether the draft has only one message, which has to be handed out singly. */
+  boolean isSingle() {
+    return single && messages == 1;
+  }
+
+  private void took(int times) {
+    suspected = Math.max(suspected, times);
+    single |= times >= Suspects.SINGLY;
   }
 
   private int openParts() {
@@ -114,7 +154,8 @@ final class GrantDraft {
   }
 
   /** Adds a grant of the next messages of a name in a lite topic. */
-  void addOfName(Command.Candidates next, long moreBytes, List<StoredRun> its) {
+  void addOfName(Command.Candidates next, int times, long moreBytes, List<StoredRun> its) {
+    took(times);
     messages += next.offsets().size();
     bytes += moreBytes;
     parts++;
@@ -214,6 +255,7 @@ final class GrantDraft {
             : List.of(new Command.Candidates(batch.messageGroupHash(), take));
     if (!take.isEmpty()) {
       hashes.add(batch.messageGroupHash());
+      took(batch.unanswered().times());
     }
     messages += take.size();
     bytes += moreBytes;
@@ -224,6 +266,9 @@ final class GrantDraft {
 
   /** Ends the current grant. */
   void endFromReady(Batch batch, OffsetSet done, List<StoredRun> itsRuns) {
+    if (hasCandidates()) {
+      took(batch.unanswered().times());
+    }
     end(new Command.FromReady(batch.id(), takeCandidates(), done, takeWaiting()), itsRuns);
     ready.add(batch.id());
   }
@@ -276,6 +321,7 @@ final class GrantDraft {
         Set.copyOf(hashes),
         List.copyOf(grants),
         List.copyOf(runs),
-        judgedUpTo);
+        judgedUpTo,
+        isSingle());
   }
 }

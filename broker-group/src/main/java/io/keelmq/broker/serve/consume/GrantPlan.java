@@ -17,6 +17,7 @@ import java.util.Set;
  * @param hashes message groups that this plan expects to lock
  * @param runs for each grant, the runs that contain its offsets
  * @param judgedUpTo number of the group's newest filter that messages were compared with
+ * @param single whether it hands out one of the {@link Suspects} singly
  */
 record GrantPlan(
     int queue,
@@ -29,4 +30,5 @@ record GrantPlan(
     Set<Long> hashes,
     List<Command.Grant> grants,
     List<List<StoredRun>> runs,
-    int judgedUpTo) {}
+    int judgedUpTo,
+    boolean single) {}

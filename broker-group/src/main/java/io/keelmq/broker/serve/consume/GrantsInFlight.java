@@ -38,6 +38,7 @@ final class GrantsInFlight {
   private final InFlightBytes unsent;
   private final PlanSource source;
   private final PlannerClients clients;
+  private final Suspects suspects;
   private final LeaseDeliveries deliveries;
   private final PlannerStreams streams;
   private final PlannerInbox mail;
@@ -64,6 +65,7 @@ final class GrantsInFlight {
       InFlightBytes unsent,
       PlanSource source,
       PlannerClients clients,
+      Suspects suspects,
       LeaseDeliveries deliveries,
       PlannerStreams streams,
       PlannerInbox mail,
@@ -75,6 +77,7 @@ final class GrantsInFlight {
     this.unsent = unsent;
     this.source = source;
     this.clients = clients;
+    this.suspects = suspects;
     this.deliveries = deliveries;
     this.streams = streams;
     this.mail = mail;
@@ -114,7 +117,8 @@ final class GrantsInFlight {
                 stream.attemptId(),
                 stream.invisibleMillis(),
                 plan.grants(),
-                plan.judgedUpTo()),
+                plan.judgedUpTo(),
+                suspects.proposed(plan)),
             List.of(),
             outcome -> mail.post(() -> ended(plan, outcome)),
             OptionalLong.of(term)));
@@ -131,6 +135,7 @@ final class GrantsInFlight {
   private void ended(GrantPlan plan, ProposalOutcome outcome) {
     Attachment stream = plan.consumer();
     inFlight--;
+    suspects.ended(plan);
     stream.grantsInFlight--;
     stream.planned &= stream.grantsInFlight > 0;
     stream.credit += plan.messages();

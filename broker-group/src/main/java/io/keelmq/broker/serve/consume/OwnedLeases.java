@@ -43,6 +43,9 @@ final class OwnedLeases {
     /** The {@link Attachment#copy} of the last poll that delivered the lease; 0 if none did. */
     long deliveredBy;
 
+    /** The {@link PollOptions#processId} of that poll; 0 if it is not known. */
+    long processId;
+
     // Leases that are checked at the same time are distinguished by their number.
     private final long number;
     private OffsetSet open;
@@ -61,6 +64,10 @@ final class OwnedLeases {
     long checkNanos() {
       return checkNanos;
     }
+
+    int messages() {
+      return open.size();
+    }
   }
 
   private final int maxLeases;
@@ -69,6 +76,7 @@ final class OwnedLeases {
   private final Map<LeaseKey, Owned> leases = new LinkedHashMap<>();
 
   private final Map<Owner, Set<LeaseKey>> byOwner = new HashMap<>();
+  private final Map<String, Set<Owned>> byClient = new HashMap<>();
   private final TreeSet<Owned> byCheck =
       new TreeSet<>(
           Comparator.comparingLong(Owned::checkNanos).thenComparingLong(owned -> owned.number));
@@ -88,6 +96,7 @@ final class OwnedLeases {
     var owned = new Owned(lease, owner, open, ++added, nowNanos, checkNanos);
     leases.put(lease, owned);
     byOwner.computeIfAbsent(owner, same -> new LinkedHashSet<>()).add(lease);
+    byClient.computeIfAbsent(owner.clientId(), same -> new LinkedHashSet<>()).add(owned);
     byCheck.add(owned);
     if (leases.size() > maxLeases) {
       remove(leases.keySet().iterator().next());
@@ -109,17 +118,36 @@ final class OwnedLeases {
     return List.copyOf(byOwner.getOrDefault(owner, Set.of()));
   }
 
+  /** Returns the leases of one client, the oldest first. */
+  List<Owned> ofClient(String clientId) {
+    return List.copyOf(byClient.getOrDefault(clientId, Set.of()));
+  }
+
+  /** The number of a client's messages in leases that are younger than {@code ageNanos}. */
+  int held(String clientId, long nowNanos, long ageNanos) {
+    int messages = 0;
+    for (Owned owned : byClient.getOrDefault(clientId, Set.of())) {
+      messages += nowNanos - owned.sinceNanos < ageNanos ? owned.messages() : 0;
+    }
+    return messages;
+  }
+
   void remove(LeaseKey lease) {
     Owned removed = leases.remove(lease);
     if (removed != null) {
       byCheck.remove(removed);
-      byOwner.computeIfPresent(
-          removed.owner,
-          (same, all) -> {
-            all.remove(lease);
-            return all.isEmpty() ? null : all;
-          });
+      unlist(byOwner, removed.owner, lease);
+      unlist(byClient, removed.owner.clientId(), removed);
     }
+  }
+
+  private static <K, V> void unlist(Map<K, Set<V>> index, K key, V value) {
+    index.computeIfPresent(
+        key,
+        (same, all) -> {
+          all.remove(value);
+          return all.isEmpty() ? null : all;
+        });
   }
 
   /**

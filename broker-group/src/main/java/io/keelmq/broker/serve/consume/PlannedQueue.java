@@ -4,6 +4,7 @@ import io.keelmq.broker.serve.read.MessageFilter;
 import io.keelmq.broker.serve.read.MessageGroupHash;
 import io.keelmq.broker.serve.read.RecordCut;
 import io.keelmq.broker.serve.read.RecordSource;
+import io.keelmq.broker.state.model.LeaseId;
 import io.keelmq.broker.state.model.Limits;
 import io.keelmq.broker.state.model.OffsetSet;
 import io.keelmq.broker.state.model.StateRecords;
@@ -21,6 +22,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.IntUnaryOperator;
 
 /**
  * One queue as the planner of a consumer group sees it: what this leadership has planned beyond the
@@ -97,6 +99,7 @@ final class PlannedQueue {
   private Optional<Long> missingEntry = Optional.empty();
   private Optional<String> paused = Optional.empty();
   private Optional<FilterUse> better = Optional.empty();
+  private final List<LeaseId> passedOver = new ArrayList<>();
 
   PlannedQueue(int queue) {
     this.queue = queue;
@@ -155,8 +158,25 @@ final class PlannedQueue {
     return in.state().bounds(in.topicId(), queue).endOffset() - planned;
   }
 
+  /** Returns the batches that the last plan has left aside, until {@link #offerAgain}. */
+  List<LeaseId> passedOver() {
+    return List.copyOf(passedOver);
+  }
+
+  /** Ends the reservation of batches. */
+  void offerAgain(List<LeaseId> reserved) {
+    ready.release(reserved);
+    waiting.values().forEach(batches -> batches.release(reserved));
+  }
+
+  /** An empty draft of about that size, for {@link #plan}. */
+  GrantDraft draft(Planning in, int messages, long bytes, IntUnaryOperator room) {
+    return new GrantDraft(messages, bytes, hash -> isHeld(in, hash), room);
+  }
+
   /** Plans the next messages for one consumer. */
-  Optional<GrantPlan> plan(Planning in, Attachment consumer, int messages, long bytes) {
+  Optional<GrantPlan> plan(Planning in, Attachment consumer, GrantDraft draft) {
+    passedOver.clear();
     hasMore = false;
     missingEntry = Optional.empty();
     paused = Optional.empty();
@@ -166,7 +186,7 @@ final class PlannedQueue {
     follow(cursor);
     followFilters(in);
     QueueBounds bounds = in.state().bounds(in.topicId(), queue);
-    var draft = new GrantDraft(messages, bytes, hash -> isHeld(in, hash));
+
     boolean inspects = in.fifo() || !consumer.filter().takesAll();
     planReady(in, consumer.use(), draft, bounds);
     planWaiting(in, consumer.use(), draft, cursor, bounds);
@@ -192,7 +212,7 @@ final class PlannedQueue {
     if (inDoubt || next == from) {
       return Optional.empty();
     }
-    var draft = new GrantDraft(0, 0, hash -> false);
+    var draft = draft(in, 0, 0, times -> 0);
     draft.endFromCursor(from, next, List.of());
     from = next;
     return Optional.of(reserve(in, draft, consumer));
@@ -320,6 +340,15 @@ final class PlannedQueue {
         && !stale
         && batches.find(lookup)) {
       Batch batch = batches.take();
+      if (draft.passesOver(batch.unanswered().times())) {
+        batches.reserve(batch);
+        passedOver.add(batch.id());
+        continue;
+      }
+      if (!draft.admits(batch.unanswered().times())) {
+        batches.putBack(batch);
+        return;
+      }
       OffsetSet gone = batch.offsets().between(0, bounds.firstOffset());
       OffsetSet live = batch.offsets().minus(gone);
       // A lost grant left these out, so they were never compared with any filter.
@@ -635,8 +664,7 @@ final class PlannedQueue {
       cursorGrantsInFlight--;
       inDoubt |= !applied || leased != plan.messages();
     }
-    ready.release(plan.ready());
-    waiting.values().forEach(batches -> batches.release(plan.ready()));
+    offerAgain(plan.ready());
     for (Long hash : plan.hashes()) {
       hashesInFlight.computeIfPresent(hash, (same, count) -> count == 1 ? null : count - 1);
     }

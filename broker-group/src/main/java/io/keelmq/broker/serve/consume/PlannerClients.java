@@ -184,6 +184,16 @@ final class PlannerClients {
     return again;
   }
 
+  /** The number of a client's messages in leases that are younger than {@code ageNanos}. */
+  int held(String clientId, long ageNanos) {
+    return leases.held(clientId, context.now(), ageNanos) + polled.held(clientId, ageNanos);
+  }
+
+  /** See {@link PolledLeases#isSilent}. The leases of a stream are renewed without a limit. */
+  boolean isSilent(Attachment stream) {
+    return stream.isPoll() && polled.isSilent(stream);
+  }
+
   /** Whether this is a poll, or the client's current stream. */
   boolean isAttached(Attachment stream) {
     return stream.isPoll() || streams.get(stream.clientId()) == stream;
@@ -308,10 +318,10 @@ final class PlannerClients {
       String clientId = firstCut().getKey();
       cuts.remove(clientId);
       context.stats().cutConsumers.increment();
-      for (LeaseKey lease : leases.of(ofStream(clientId))) {
-        leases.remove(lease);
-        settles.add(lease, Command.SettlementKind.NACK, OffsetSet.EMPTY, 0, messages -> {});
-      }
+      List<Owned> its = leases.ofClient(clientId);
+      its.forEach(owned -> leases.remove(owned.lease));
+      GoneClient.giveBack(
+          context.replica().state(), new DeliveryPlanners.Key(groupId, topicId), its, settles);
     }
     leases.check(now, owned -> check(owned, now));
     polled.tick();

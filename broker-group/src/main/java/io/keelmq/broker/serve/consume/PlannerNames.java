@@ -64,6 +64,7 @@ final class PlannerNames implements PlanSource {
 
   private final ServerContext context;
   private final DeliveryPlanners.Key key;
+  private final Suspects suspects;
   private final PlannerInbox mail;
   private final StateView state;
   private final LiteView lite;
@@ -81,9 +82,11 @@ final class PlannerNames implements PlanSource {
   private int generation;
   private long forgottenNanos;
 
-  PlannerNames(ServerContext context, DeliveryPlanners.Key key, PlannerInbox mail) {
+  PlannerNames(
+      ServerContext context, DeliveryPlanners.Key key, Suspects suspects, PlannerInbox mail) {
     this.context = context;
     this.key = key;
+    this.suspects = suspects;
     this.mail = mail;
     this.state = context.replica().state().caching();
     this.lite = state.lite(key.topicId());
@@ -163,20 +166,35 @@ final class PlannerNames implements PlanSource {
       client.isRead = true;
       client.active.addAll(lite.namesOf(key.groupId(), stream.clientId()));
     }
+    // The name for which the client has waited is still its first one.
+    var unused = suspects.takeTurn(stream);
     var draft =
         new GrantDraft(
-            (int) Math.min(stream.credit, stream.maxBatchMessages()), bytes, hash -> false);
+            (int) Math.min(stream.credit, stream.maxBatchMessages()),
+            bytes,
+            hash -> false,
+            times -> suspects.room(stream, times));
     var names = client.active.iterator();
     for (int i = 0; i < NAMES_PER_PLAN && names.hasNext() && draft.hasCapacity(); i++) {
       String name = names.next();
+      int times = lite.unanswered(key.groupId(), name);
+      if (draft.passesOver(times)) {
+        names.remove();
+        mail.later(Suspects.PASSED_OVER_MILLIS, () -> activate(name));
+        continue;
+      }
+      if (!draft.admits(times)) {
+        break;
+      }
       names.remove();
       lite.next(key.groupId(), name, draft.messagesLeft())
           .filter(
               next ->
                   !planned.containsKey(next.messageGroupHash())
                       && lite.isSubscribed(key.groupId(), stream.clientId(), name))
-          .ifPresent(next -> add(draft, name, next));
+          .ifPresent(next -> add(draft, name, next, times));
     }
+    suspects.drafted(stream, Topic.LITE_QUEUE, draft);
     due.remove(client);
     due.add(client);
     return draft.isEmpty()
@@ -185,12 +203,13 @@ final class PlannerNames implements PlanSource {
   }
 
   /** Adds what fits. A message that retention has deleted has no run: its delivery drops it. */
-  private void add(GrantDraft draft, String name, Command.Candidates next) {
+  private void add(GrantDraft draft, String name, Command.Candidates next, int times) {
     List<StoredRun> runs =
         RecordSource.runs(state, key.topicId(), Topic.LITE_QUEUE, next.offsets());
     GrantDraft.Fit fit = draft.fit(next.offsets(), runs);
     OffsetSet taken = fit.messages() == 0 ? next.offsets() : next.offsets().lowest(fit.messages());
-    draft.addOfName(new Command.Candidates(next.messageGroupHash(), taken), fit.bytes(), runs);
+    draft.addOfName(
+        new Command.Candidates(next.messageGroupHash(), taken), times, fit.bytes(), runs);
     planned.put(next.messageGroupHash(), name);
   }
 

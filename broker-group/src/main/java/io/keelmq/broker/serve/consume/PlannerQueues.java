@@ -1,6 +1,7 @@
 package io.keelmq.broker.serve.consume;
 
 import io.keelmq.broker.serve.rpc.ServerContext;
+import io.keelmq.broker.state.model.LeaseId;
 import io.keelmq.broker.state.model.Spread;
 import io.keelmq.broker.state.model.Subscription;
 import io.keelmq.broker.state.model.Topic;
@@ -43,6 +44,7 @@ final class PlannerQueues implements PlanSource {
   private final boolean byPriority;
   private final Planning planning;
   private final PlannerStreams streams;
+  private final Suspects suspects;
   private final PlannerInbox mail;
 
   /** By number, including queues of other broker groups. */
@@ -88,6 +90,7 @@ final class PlannerQueues implements PlanSource {
       EarlierQueues earlier,
       PlannerFilters filters,
       PlannerStreams streams,
+      Suspects suspects,
       PlannerInbox mail) {
     this.context = context;
     this.name = name;
@@ -96,6 +99,7 @@ final class PlannerQueues implements PlanSource {
     this.earlier = earlier;
     this.filters = filters;
     this.streams = streams;
+    this.suspects = suspects;
     this.mail = mail;
     this.filteredDueNanos = never();
   }
@@ -174,6 +178,7 @@ final class PlannerQueues implements PlanSource {
   @Override
   public Optional<GrantPlan> plan(Attachment stream, long bytes) {
     BitSet active = stream.use().active;
+    suspects.takeTurn(stream).ifPresent(turn -> stream.use().nextQueue = turn);
     PlannedQueue queue = queues.get(pick(stream.use()));
     if (isStartUndecided(queue.queue())
         || !earlier.allow(queue.queue(), () -> activate(queue.queue()))) {
@@ -181,7 +186,11 @@ final class PlannerQueues implements PlanSource {
       return Optional.empty();
     }
     int messages = (int) Math.min(stream.credit, batchMessages(stream, queue));
-    Optional<GrantPlan> plan = queue.plan(planning.with(filters), stream, messages, bytes);
+    GrantDraft draft =
+        queue.draft(planning, messages, bytes, times -> suspects.room(stream, times));
+    Optional<GrantPlan> plan = queue.plan(planning.with(filters), stream, draft);
+    suspects.drafted(stream, queue.queue(), draft);
+    offerLater(queue, queue.passedOver());
     queue
         .better()
         .ifPresent(
@@ -204,6 +213,17 @@ final class PlannerQueues implements PlanSource {
       filteredDueNanos = context.now() + FILTERED_NANOS;
     }
     return plan;
+  }
+
+  private void offerLater(PlannedQueue queue, List<LeaseId> passedOver) {
+    if (!passedOver.isEmpty()) {
+      mail.later(
+          Suspects.PASSED_OVER_MILLIS,
+          () -> {
+            queue.offerAgain(passedOver);
+            activate(queue.queue());
+          });
+    }
   }
 
   /** Whether the group must wait for its start offset in a queue, which is then checked again. */

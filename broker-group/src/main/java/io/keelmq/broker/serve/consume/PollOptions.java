@@ -9,6 +9,8 @@ import io.keelmq.broker.serve.read.MessageFilter;
  * @param messages maximum number of messages, from 1
  * @param reportedLater whether another replica forwarded the poll, and reports when the messages
  *     have reached the client
+ * @param prefetches whether messages wait in the client before the application sees them
+ * @param processId differs between two processes that have the same client id; 0 if unknown
  */
 public record PollOptions(
     String clientId,
@@ -16,7 +18,9 @@ public record PollOptions(
     MessageFilter filter,
     long invisibleMillis,
     int messages,
-    boolean reportedLater) {
+    boolean reportedLater,
+    boolean prefetches,
+    long processId) {
 
   /** A poll that asks for more gets them in turns with others, or from a long queue. */
   public static final int USUAL_MESSAGES = 32;

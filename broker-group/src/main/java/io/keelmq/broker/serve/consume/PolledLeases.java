@@ -6,7 +6,9 @@ import io.keelmq.broker.serve.rpc.ServerContext;
 import io.keelmq.broker.state.model.Command.SettlementKind;
 import io.keelmq.broker.state.model.OffsetSet;
 import io.keelmq.broker.state.model.StateRecords.Batch;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.OptionalLong;
 import java.util.concurrent.TimeUnit;
 
@@ -71,6 +73,9 @@ public final class PolledLeases {
   /** Above this number, the oldest leases are forgotten and expire at their deadlines. */
   private static final int MAX_LEASES = 200_000;
 
+  /** Above this number, the oldest silent clients are forgotten. */
+  private static final int MAX_SILENT = 10_000;
+
   // First letters of attempt ids as stored in the state.
   private static final char KEPT = 'k';
   private static final char PLAIN = 'p';
@@ -82,6 +87,12 @@ public final class PolledLeases {
   private final long term;
   private final OwnedLeases leases;
   private long polls;
+
+  /**
+   * The clients that have let a lease expire and have answered nothing since, each with the {@link
+   * PollOptions#processId} of that lease.
+   */
+  private final Map<String, Long> silent = new LinkedHashMap<>();
 
   PolledLeases(
       ServerContext context,
@@ -132,7 +143,9 @@ public final class PolledLeases {
   void delivered(Attachment poll, LeaseKey lease, OffsetSet offsets) {
     Owner owner = owner(poll);
     long checkMillis = isKept(owner) ? FIRST_CHECK_MILLIS : poll.invisibleMillis();
-    add(lease, owner, offsets, checkMillis, !poll.isReportedLater()).deliveredBy = poll.copy;
+    Owned owned = add(lease, owner, offsets, checkMillis, !poll.isReportedLater());
+    owned.deliveredBy = poll.copy;
+    owned.processId = poll.processId();
   }
 
   /**
@@ -195,6 +208,9 @@ public final class PolledLeases {
    * @param offsets empty: all of them
    */
   void settled(LeaseKey lease, OffsetSet offsets) {
+    if (!silent.isEmpty()) {
+      leases.find(lease).ifPresent(owned -> silent.remove(owned.owner.clientId()));
+    }
     if (offsets.isEmpty()) {
       leases.remove(lease);
       return;
@@ -210,16 +226,23 @@ public final class PolledLeases {
 
   /** Returns the leases that were renewed for a client that is gone. */
   void gone(String clientId) {
-    for (Owned owned : List.copyOf(leases.all())) {
-      if (isKept(owned.owner) && owned.owner.clientId().equals(clientId)) {
-        leases.remove(owned.lease);
-        nack(owned);
-      }
-    }
+    List<Owned> kept =
+        leases.ofClient(clientId).stream().filter(owned -> isKept(owned.owner)).toList();
+    kept.forEach(owned -> leases.remove(owned.lease));
+    GoneClient.giveBack(context.replica().state(), key, kept, settles);
   }
 
-  private void nack(Owned owned) {
-    settles.add(owned.lease, SettlementKind.NACK, OffsetSet.EMPTY, 0, messages -> {});
+  /** As {@link OwnedLeases#held}. */
+  int held(String clientId, long ageNanos) {
+    return leases.held(clientId, context.now(), ageNanos);
+  }
+
+  /**
+   * Whether all threads of the poll's client may be busy with messages whose leases have expired.
+   */
+  boolean isSilent(Attachment poll) {
+    Long processId = silent.get(poll.clientId());
+    return processId != null && (processId == 0 || processId == poll.processId());
   }
 
   /** Checks the leases that are due. */
@@ -237,10 +260,11 @@ public final class PolledLeases {
    */
   private OptionalLong check(Owned owned, long now) {
     if (!isKept(owned.owner) || now - owned.sinceNanos > MOST_NANOS) {
+      expired(owned);
       return OptionalLong.empty();
     }
     if (!clients.isAlive(owned.owner.clientId())) {
-      nack(owned);
+      gone(owned.owner.clientId());
       return OptionalLong.empty();
     }
     long reportedNanos = clients.leadingSinceNanos() + HEARD_OF_NANOS;
@@ -252,6 +276,13 @@ public final class PolledLeases {
       disown(owned);
     }
     return OptionalLong.of(now + TimeUnit.MILLISECONDS.toNanos(CHECK_EVERY_MILLIS));
+  }
+
+  private void expired(Owned owned) {
+    silent.put(owned.owner.clientId(), owned.processId);
+    if (silent.size() > MAX_SILENT) {
+      silent.remove(silent.keySet().iterator().next());
+    }
   }
 
   /**

@@ -170,6 +170,9 @@ record PollRequest(
         filter,
         invisibleMillis,
         messages,
-        reportedLater);
+        reportedLater,
+        // Push consumers ask for renewed leases, and simple consumers do not.
+        kept,
+        0);
   }
 }

@@ -101,6 +101,16 @@ public final class LiteView {
         .filter(next -> !next.offsets().isEmpty());
   }
 
+  /** How many deliveries of these next messages went unanswered. */
+  public int unanswered(long groupId, String name) {
+    return index
+        .name(name)
+        .flatMap(progress(groupId)::holder)
+        .filter(LeaseBatch::isReady)
+        .map(batch -> batch.unanswered().times())
+        .orElse(0);
+  }
+
   /** Empty if the name does not exist. */
   public Optional<Standing> standing(long groupId, String name) {
     LiteProgress progress = progress(groupId);

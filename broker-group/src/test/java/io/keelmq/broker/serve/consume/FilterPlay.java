@@ -232,6 +232,10 @@ final class FilterPlay {
     count("leader");
   }
 
+  private GrantDraft draft(int messages) {
+    return queue.draft(planning(), messages, 1 << 20, times -> messages);
+  }
+
   private Planning planning() {
     return new Planning(
         script.view,
@@ -257,7 +261,7 @@ final class FilterPlay {
     }
     String filter = served.get(random.nextInt(served.size()));
     queue
-        .plan(planning(), consumers.get(filter), 1 + random.nextInt(8), 1 << 20)
+        .plan(planning(), consumers.get(filter), draft(1 + random.nextInt(8)))
         .ifPresent(plan -> flying.add(new Flying(plan, filter)));
   }
 
@@ -413,7 +417,7 @@ final class FilterPlay {
       for (String filter : consumers.keySet()) {
         queue.searchReady(0);
         queue
-            .plan(planning(), consumers.get(filter), 64, 1 << 20)
+            .plan(planning(), consumers.get(filter), draft(64))
             .ifPresent(plan -> flying.add(new Flying(plan, filter)));
         while (!flying.isEmpty()) {
           land();

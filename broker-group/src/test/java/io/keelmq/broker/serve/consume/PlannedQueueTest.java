@@ -93,7 +93,8 @@ class PlannedQueueTest {
 
   private Optional<GrantPlan> plan(Planning in, String tags) {
     return assertTimeoutPreemptively(
-        Duration.ofSeconds(30), () -> queue.plan(in, consumer(tags), 64, 1 << 20));
+        Duration.ofSeconds(30),
+        () -> queue.plan(in, consumer(tags), queue.draft(in, 64, 1 << 20, times -> 64)));
   }
 
   private Reply.Leased grant(GrantPlan plan) {

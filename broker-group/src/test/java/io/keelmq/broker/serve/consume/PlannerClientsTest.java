@@ -91,7 +91,7 @@ class PlannerClientsTest {
   }
 
   private Attachment poll() {
-    var wish = new PollOptions("c", "p1", stream().filter(), 30_000, 2, false);
+    var wish = new PollOptions("c", "p1", stream().filter(), 30_000, 2, false, false, 0);
     Attachment poll = Attachment.poll(null, new ConsumerChanges(), wish);
     poll.again.addAll(polled.attach(poll));
     return poll;

@@ -48,6 +48,7 @@ final class Pop implements PollClient<PopResponse> {
 
   private final CompletableFuture<Answer> result = new CompletableFuture<>();
 
+  private long startedMillis;
   private List<PopPoll> parts = List.of();
   private Runnable cancelled = () -> {};
   private Runnable sent = () -> {};
@@ -76,7 +77,11 @@ final class Pop implements PollClient<PopResponse> {
   CompletableFuture<Answer> start(CompletableFuture<List<PoppedGroup>> groups) {
     session.add(this);
     then(
-        session.limit(request, wanted, arrivedNanos, LIMIT_AGE), valid -> then(groups, this::poll));
+        session.limit(request, wanted, arrivedNanos, LIMIT_AGE),
+        valid -> {
+          startedMillis = valid.startedMillis();
+          then(groups, this::poll);
+        });
     return result;
   }
 
@@ -108,7 +113,8 @@ final class Pop implements PollClient<PopResponse> {
     if (full.isPresent()) {
       throw new RemotingException(ResponseCode.BUSY, full.get().message());
     }
-    PopRequest limited = wanted.toBuilder().setMaxMessages(allowed).build();
+    PopRequest limited =
+        wanted.toBuilder().setMaxMessages(allowed).setStartedMillis(startedMillis).build();
     parts = groups.stream().map(group -> new PopPoll(group, limited, filter)).toList();
     polls.start(parts, Math.max(0, leftMillis), this);
   }

@@ -55,7 +55,9 @@ record PopPoll(PoppedGroup group, PopRequest request, MessageFilter filter)
         filter,
         request.getInvisibleMillis(),
         request.getMaxMessages(),
-        false);
+        false,
+        true,
+        request.getStartedMillis());
   }
 
   @Override

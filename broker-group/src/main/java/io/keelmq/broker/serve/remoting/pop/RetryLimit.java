@@ -1,6 +1,7 @@
 package io.keelmq.broker.serve.remoting.pop;
 
 import com.google.common.primitives.Ints;
+import com.google.common.primitives.Longs;
 import com.google.protobuf.ByteString;
 import io.keelmq.remoting.Answer;
 import io.keelmq.remoting.RemotingException;
@@ -19,13 +20,16 @@ import java.util.concurrent.CompletableFuture;
  * without showing it to the listener, and one with that many if it fails and is four hours old.
  * Neither would become a dead letter, so the count that the client sees stays below its limit. No
  * request has the limit, so the broker asks for it. Immutable.
+ *
+ * @param startedMillis when the consumer started, which it reports with its limit; 0 if unknown
  */
-record RetryLimit(int retries) {
+record RetryLimit(int retries, long startedMillis) {
 
   /** It shows no retries: for first attempts, and for a caller that reports no limit. */
-  static final RetryLimit UNKNOWN = new RetryLimit(1);
+  static final RetryLimit UNKNOWN = new RetryLimit(1, 0);
 
   private static final String SETTING = "maxReconsumeTimes";
+  private static final String STARTED = "PROP_CONSUMER_START_TIMESTAMP";
   private static final int NOT_SET = -1;
   private static final int DEFAULT_RETRIES = 16;
 
@@ -59,15 +63,15 @@ record RetryLimit(int retries) {
   }
 
   private static Optional<RetryLimit> read(Answer answer) {
-    return answer.is(ResponseCode.SUCCESS)
-        ? RemotingJson.parse(answer.body())
-            .object("properties")
-            .findScalar(SETTING)
-            .map(RetryLimit::parse)
-        : Optional.empty();
+    if (!answer.is(ResponseCode.SUCCESS)) {
+      return Optional.empty();
+    }
+    var properties = RemotingJson.parse(answer.body()).object("properties");
+    long startedMillis = properties.findScalar(STARTED).map(Longs::tryParse).orElse(0L);
+    return properties.findScalar(SETTING).map(text -> new RetryLimit(parse(text), startedMillis));
   }
 
-  private static RetryLimit parse(String text) {
+  private static int parse(String text) {
     int retries = Objects.requireNonNullElse(Ints.tryParse(text), 0);
     if (retries < 1 && retries != NOT_SET) {
       throw new RemotingException(
@@ -76,6 +80,6 @@ record RetryLimit(int retries) {
                   + " group's attempts with keelmq group alter")
               .formatted(SETTING, text));
     }
-    return new RetryLimit(retries == NOT_SET ? DEFAULT_RETRIES : retries);
+    return retries == NOT_SET ? DEFAULT_RETRIES : retries;
   }
 }

@@ -172,7 +172,7 @@ class RemotingPopsTest {
 
     pass(5_000);
 
-    assertEquals(List.of("b 1"), shown(new Popper(2).pop()));
+    assertEquals(List.of("b 0"), shown(new Popper(2).pop()));
     assertEquals(208, stuck.acknowledge(first.get(1)));
     assertEquals(0, brokers.context(node).memory().share(MemoryUse.DELIVERIES).usedBytes());
   }

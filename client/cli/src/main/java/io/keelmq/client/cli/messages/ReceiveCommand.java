@@ -2,6 +2,7 @@ package io.keelmq.client.cli.messages;
 
 import io.keelmq.client.ConsumedMessage;
 import io.keelmq.client.Consumer;
+import io.keelmq.client.LeaseLost;
 import io.keelmq.client.MessagesTrimmed;
 import io.keelmq.client.cli.base.CliCommand;
 import io.keelmq.client.cli.base.CliError;
@@ -63,8 +64,7 @@ public final class ReceiveCommand extends CliCommand {
   @Option(
       names = "--no-ack",
       description =
-          "do not acknowledge: the messages are redelivered about a second after the command ends,"
-              + " and this counts as an attempt")
+          "do not acknowledge: the messages are redelivered after the command ends, and this counts as a failed attempt")
   boolean noAck;
 
   @Option(
@@ -107,10 +107,6 @@ public final class ReceiveCommand extends CliCommand {
               // A reader such as `head -1` has closed the pipe. Messages that were not printed are
               // released.
               return ExitCodes.OK;
-            } finally {
-              if (noAck) {
-                receiver.abandon();
-              }
             }
           }
           return ExitCodes.OK;
@@ -124,6 +120,7 @@ public final class ReceiveCommand extends CliCommand {
   private void receive(Consumer receiver, MessageWriter writer) {
     long deadline = console().nanos().getAsLong() + wait.toNanos();
     var acks = new ArrayList<CompletableFuture<Void>>();
+    var failed = new ArrayList<ConsumedMessage>();
     int left = max;
     boolean timeLeft = true;
     while (left > 0 && timeLeft && !console().stop().requested()) {
@@ -135,12 +132,27 @@ public final class ReceiveCommand extends CliCommand {
       }
       // Flush before the acks: a message may be printed twice, but none is missing.
       out().flush();
-      if (!noAck) {
+      if (noAck) {
+        failed.addAll(batch);
+      } else {
         batch.forEach(each -> acks.add(each.ack()));
       }
       left -= batch.size();
     }
+    // Only at the end, or this command would get them again.
+    failed.forEach(each -> acks.add(fail(each)));
     await(acks);
+  }
+
+  /** In a FIFO group, the later messages of a message group go back with its first one. */
+  private static CompletableFuture<Void> fail(ConsumedMessage message) {
+    return message
+        .nack(Duration.ZERO, "keelmq receive --no-ack")
+        .exceptionallyCompose(
+            failure ->
+                failure instanceof LeaseLost || failure.getCause() instanceof LeaseLost
+                    ? CompletableFuture.completedFuture(null)
+                    : CompletableFuture.failedFuture(failure));
   }
 
   private void write(MessageWriter writer, ConsumedMessage leased) {

@@ -1,0 +1,37 @@
+package io.keelmq.broker.serve.consume;
+
+import io.keelmq.broker.serve.consume.OwnedLeases.Owned;
+import io.keelmq.broker.state.machine.StateView;
+import io.keelmq.broker.state.model.Command.SettlementKind;
+import io.keelmq.broker.state.model.Feature;
+import io.keelmq.broker.state.model.OffsetSet;
+import java.util.List;
+
+/** Returns the leases of a client that has gone away without an answer. Stateless. */
+final class GoneClient {
+  private GoneClient() {}
+
+  /**
+   * Only one of the {@link Suspects} can lose an attempt: one that was the client's only message,
+   * or that has outlasted the longest wait for that.
+   *
+   * @param leases all that the client has in the topic
+   */
+  static void giveBack(
+      StateView state, DeliveryPlanners.Key key, List<Owned> leases, SettleBatches settles) {
+    boolean countsApart = state.features().allows(Feature.FAILED_ATTEMPTS);
+    boolean heldOne = leases.size() == 1 && leases.get(0).messages() == 1;
+    int blamedFrom = heldOne ? Suspects.SINGLY : Suspects.MOST_PATIENT;
+    for (Owned owned : leases) {
+      LeaseKey lease = owned.lease;
+      boolean isBlamed =
+          state
+              .batch(key.groupId(), key.topicId(), lease.queue(), lease.id())
+              .filter(batch -> batch.unanswered().times() >= blamedFrom)
+              .isPresent();
+      SettlementKind kind = isBlamed ? SettlementKind.CRASH : SettlementKind.ABANDON;
+      settles.add(
+          lease, countsApart ? kind : SettlementKind.NACK, OffsetSet.EMPTY, 0, messages -> {});
+    }
+  }
+}

@@ -1,0 +1,190 @@
+package io.keelmq.broker.serve.consume;
+
+import io.keelmq.broker.serve.rpc.ServerContext;
+import io.keelmq.broker.state.model.Feature;
+import io.keelmq.broker.state.model.Unanswered;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.OptionalInt;
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * Decides how a consumer that prefetches gets suspects, which are messages with several {@link
+ * Unanswered} deliveries. A suspect may kill its consumers, or may only have waited beside such a
+ * message, or behind slow ones. The more often its delivery went unanswered, the fewer messages its
+ * next consumer may hold: 32, then 4, then only this one. Most suspects are acknowledged on that
+ * way. Only a message that is handed out singly can lose an attempt without an answer.
+ *
+ * <p>A busy client would never hold so few. So when a suspect is next in a queue, the client waits
+ * for its <em>turn</em> there, and gets nothing else until it has answered enough. It does not wait
+ * for old leases, because its listener may hang.
+ *
+ * <p>Owned by the planner's pass. A new planner starts without turns.
+ */
+final class Suspects {
+
+  /** The {@link #room} for suspects that the client leaves aside, to take other messages. */
+  static final int PASS_OVER = -1;
+
+  /** After this time, the suspects that a client has left aside are offered again. */
+  static final long PASSED_OVER_MILLIS = 1_000;
+
+  /** From this number of unanswered deliveries on, a message is handed out singly. */
+  static final int SINGLY = 4;
+
+  /** From this number on, a client is given {@link #patienceNanos} of about ten minutes. */
+  static final int MOST_PATIENT = SINGLY + 7;
+
+  /** The messages that a client may hold, by the unanswered deliveries of one of them. */
+  private static final int[] MOST_HELD = {Integer.MAX_VALUE, Integer.MAX_VALUE, 32, 4, 1};
+
+  private static final long FIRST_PATIENCE_NANOS = TimeUnit.SECONDS.toNanos(5);
+
+  /** Above this number, the oldest turns and rests are forgotten. */
+  private static final int MAX_CLIENTS = 10_000;
+
+  /**
+   * @param times the unanswered deliveries of the suspects in the queue
+   * @param hasSingle whether the client has just got one of them singly
+   */
+  private record Turn(int queue, int times, boolean hasSingle, long sinceNanos) {}
+
+  private final ServerContext context;
+  private final PlannerClients clients;
+  private final Map<String, Integer> grantsInFlight = new HashMap<>();
+  private final Map<String, Turn> turns = new LinkedHashMap<>();
+
+  /** Until when each client gets no message singly. */
+  private final Map<String, Long> rests = new LinkedHashMap<>();
+
+  private final Set<Attachment> heldBack = new LinkedHashSet<>();
+
+  Suspects(ServerContext context, PlannerClients clients) {
+    this.context = context;
+    this.clients = clients;
+  }
+
+  static boolean isSuspect(int times) {
+    return mostHeld(times) != Integer.MAX_VALUE;
+  }
+
+  /** Whether the consumer must wait for its client's turn. It then waits until {@link #freed}. */
+  boolean holdsBack(Attachment stream) {
+    stream.heldBack = mustWait(stream);
+    if (stream.heldBack) {
+      heldBack.add(stream);
+    }
+    return stream.heldBack;
+  }
+
+  boolean holdsAnyBack() {
+    return !heldBack.isEmpty();
+  }
+
+  /** Returns the consumers that were held back and need not wait any longer. */
+  List<Attachment> freed() {
+    var freed = new ArrayList<Attachment>();
+    for (Attachment stream : heldBack) {
+      stream.heldBack = !stream.gone && mustWait(stream);
+      if (!stream.heldBack) {
+        freed.add(stream);
+      }
+    }
+    freed.forEach(heldBack::remove);
+    return freed;
+  }
+
+  /** Ends the client's wait, and returns the queue for which it has waited. */
+  OptionalInt takeTurn(Attachment stream) {
+    String clientId = stream.clientId();
+    Turn turn = turns.remove(clientId);
+    if (turn == null) {
+      return OptionalInt.empty();
+    }
+    if (turn.hasSingle() && !isFree(stream)) {
+      // Messages on which a listener hangs would otherwise take all of its client's time.
+      long now = context.now();
+      remember(rests, clientId, now + (now - turn.sinceNanos()));
+    }
+    return OptionalInt.of(turn.queue());
+  }
+
+  /**
+   * How many messages a grant may have if one of them has that many unanswered deliveries; or
+   * {@link #PASS_OVER}.
+   */
+  int room(Attachment stream, int times) {
+    if (!isSuspect(times) || !stream.prefetches()) {
+      return Integer.MAX_VALUE;
+    }
+    String clientId = stream.clientId();
+    long now = context.now();
+    if (times >= SINGLY && rests.getOrDefault(clientId, now) - now > 0) {
+      return PASS_OVER;
+    }
+    return grantsInFlight.containsKey(clientId)
+        ? 0
+        : Math.max(0, mostHeld(times) - clients.held(clientId, patienceNanos(times)));
+  }
+
+  /** Gives the client a turn in the queue if the draft has met suspects there. */
+  void drafted(Attachment stream, int queue, GrantDraft draft) {
+    if (stream.prefetches() && isSuspect(draft.suspected())) {
+      var turn = new Turn(queue, draft.suspected(), draft.isSingle(), context.now());
+      remember(turns, stream.clientId(), turn);
+    }
+  }
+
+  /**
+   * Called for each grant that is proposed.
+   *
+   * @return whether an expiry of its leases must not count as an attempt
+   */
+  boolean proposed(GrantPlan plan) {
+    Attachment stream = plan.consumer();
+    grantsInFlight.merge(stream.clientId(), 1, Integer::sum);
+    return !stream.answersInTime()
+        && !(plan.single() && isFree(stream))
+        && context.replica().state().caching().features().allows(Feature.FAILED_ATTEMPTS);
+  }
+
+  void ended(GrantPlan plan) {
+    grantsInFlight.computeIfPresent(
+        plan.consumer().clientId(), (same, count) -> count == 1 ? null : count - 1);
+  }
+
+  private boolean mustWait(Attachment stream) {
+    Turn turn = turns.get(stream.clientId());
+    return turn != null && room(stream, turn.times()) == 0;
+  }
+
+  /** Whether the next message reaches the client's listener at once. */
+  private boolean isFree(Attachment stream) {
+    return clients.held(stream.clientId(), Long.MAX_VALUE) == 0 && !clients.isSilent(stream);
+  }
+
+  private static int mostHeld(int times) {
+    return MOST_HELD[Math.min(times, SINGLY)];
+  }
+
+  /**
+   * The age from which a lease does not make its client wait. It doubles with each delivery, so
+   * that a message is at last alone with its consumer even if it takes long to kill it.
+   */
+  private static long patienceNanos(int times) {
+    return FIRST_PATIENCE_NANOS << Math.max(0, Math.min(times, MOST_PATIENT) - SINGLY);
+  }
+
+  private static <V> void remember(Map<String, V> byClient, String clientId, V value) {
+    byClient.remove(clientId);
+    byClient.put(clientId, value);
+    if (byClient.size() > MAX_CLIENTS) {
+      byClient.remove(byClient.keySet().iterator().next());
+    }
+  }
+}
