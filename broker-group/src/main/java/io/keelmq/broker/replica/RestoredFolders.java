@@ -17,7 +17,7 @@ import io.keelmq.broker.replica.datadir.UnsupportedLevelException;
 import io.keelmq.broker.replica.datadir.VoteFile;
 import io.keelmq.broker.replica.jraft.RaftProperties;
 import io.keelmq.broker.replica.snapshot.SnapshotInfo;
-import io.keelmq.broker.state.machine.Members;
+import io.keelmq.broker.state.machine.BrokerState;
 import io.keelmq.broker.state.machine.StateView;
 import io.keelmq.broker.state.model.LevelRange;
 import io.keelmq.broker.state.model.Names;
@@ -245,7 +245,7 @@ public final class RestoredFolders implements BackupRestorer {
     copyFiles(source.folder().resolve(SnapshotFile.ROWS), copy);
     try (RocksTables tables = RocksTables.open(work.resolve("store"))) {
       tables.restore(copy);
-      Members.forgetAll(tables);
+      BrokerState.beginNewCluster(tables);
       tables.commit();
       tables.checkpoint(work.resolve(ROWS));
       return SavedCatalogue.of(source.plan().brokerGroup(), new StateView(tables.committed()));

@@ -7,6 +7,7 @@ import io.keelmq.broker.state.machine.ChangedRows.Subject;
 import io.keelmq.broker.state.machine.StateView;
 import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.Limits;
+import io.keelmq.broker.state.model.Timeline;
 import io.keelmq.broker.state.model.Topic;
 import io.keelmq.broker.state.table.Table;
 import io.keelmq.broker.state.table.TableReads;
@@ -19,6 +20,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.LongPredicate;
 
 /**
  * Finds the messages by which queues exceed their limits, in steps of bounded work. Each step
@@ -148,7 +150,10 @@ final class QueueTrims {
    * @param keepMillis younger messages stay
    */
   List<Command.Trim> byDisk(long lastIndex, long keepMillis) {
-    long oldEnough = state.applied().timeMillis() - keepMillis;
+    long nowMillis = state.applied().timeMillis();
+    Timeline timeline = state.timeline();
+    LongPredicate oldEnough =
+        storedMillis -> timeline.isExpired(storedMillis, keepMillis, nowMillis);
     Map<Queue, Long> ends = new LinkedHashMap<>();
     old.searchUpTo(lastIndex);
     rowsLeft = ROWS_PER_STEP;
@@ -167,9 +172,10 @@ final class QueueTrims {
   }
 
   /** Returns false if the run is too young. Then the later runs of its queue are too. */
-  private static boolean addIfOld(TableReads.Row row, long oldEnough, Map<Queue, Long> ends) {
+  private static boolean addIfOld(
+      TableReads.Row row, LongPredicate oldEnough, Map<Queue, Long> ends) {
     var found = BodyAddresses.run(row.key(), row.value());
-    if (found.run().timeMillis() > oldEnough) {
+    if (!oldEnough.test(found.run().timeMillis())) {
       return false;
     }
     ends.merge(

@@ -104,6 +104,8 @@ public final class QueueWaits {
 
   /** Returns whether the change has already happened. */
   private boolean parkAtQueue(StateView state, AwaitChangeRequest request, Wait wait) {
+    // Caches the row, so that the message which ends the wait needs no read thread.
+    state.timeline();
     Optional<Topic> topic = state.topic(request.getTopic());
     if (topic.isEmpty()) {
       return false;

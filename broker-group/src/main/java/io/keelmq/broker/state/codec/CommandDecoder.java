@@ -103,6 +103,19 @@ final class CommandDecoder {
       case SEND_BACK -> OffsetCodec.decode(known(log.getSendBack()));
       case OPEN_GROUP_TOPIC -> OffsetCodec.decode(known(log.getOpenGroupTopic()));
       case CONVERT_CONSUMER_GROUP -> convert(known(log.getConvertConsumerGroup()));
+      case FOLLOW_CLOCKS -> {
+        var follow = known(log.getFollowClocks());
+        yield new Command.FollowClocks(
+            follow.getVersion(),
+            follow.getMillis(),
+            follow.hasDownSinceMillis()
+                ? OptionalLong.of(follow.getDownSinceMillis())
+                : OptionalLong.empty());
+      }
+      case CONFIRM_TIME -> {
+        known(log.getConfirmTime());
+        yield new Command.ConfirmTime();
+      }
       case ADVANCE_TIME -> {
         known(log.getAdvanceTime());
         yield new Command.AdvanceTime();

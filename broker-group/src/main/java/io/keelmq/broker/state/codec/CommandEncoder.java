@@ -13,9 +13,11 @@ import io.keelmq.v1.TopicType;
 import io.keelmq.v1.log.AdvanceTime;
 import io.keelmq.v1.log.AlterConsumerGroup;
 import io.keelmq.v1.log.CommitOffsets;
+import io.keelmq.v1.log.ConfirmTime;
 import io.keelmq.v1.log.ConvertConsumerGroup;
 import io.keelmq.v1.log.DeleteConsumerGroup;
 import io.keelmq.v1.log.DeleteTopic;
+import io.keelmq.v1.log.FollowClocks;
 import io.keelmq.v1.log.GroupKind;
 import io.keelmq.v1.log.Guarded;
 import io.keelmq.v1.log.HeardChecks;
@@ -106,6 +108,19 @@ public final class CommandEncoder {
     @Override
     public LogCommand.Builder visit(Command.DrainBrokerGroup drain) {
       return log.setDrainBrokerGroup(CatalogueCodec.encode(drain));
+    }
+
+    @Override
+    public LogCommand.Builder visit(Command.FollowClocks follow) {
+      var clocks =
+          FollowClocks.newBuilder().setVersion(follow.version()).setMillis(follow.millis());
+      follow.downSinceMillis().ifPresent(clocks::setDownSinceMillis);
+      return log.setFollowClocks(clocks);
+    }
+
+    @Override
+    public LogCommand.Builder visit(Command.ConfirmTime confirm) {
+      return log.setConfirmTime(ConfirmTime.getDefaultInstance());
     }
 
     @Override

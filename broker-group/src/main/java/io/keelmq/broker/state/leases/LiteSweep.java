@@ -3,6 +3,7 @@ package io.keelmq.broker.state.leases;
 import io.keelmq.broker.state.model.Limits;
 import io.keelmq.broker.state.model.Missed.Cause;
 import io.keelmq.broker.state.model.Subscription;
+import io.keelmq.broker.state.model.Timeline;
 import io.keelmq.broker.state.model.Topic;
 import io.keelmq.broker.state.rows.Counters;
 import io.keelmq.broker.state.rows.Deadlines.Deadline;
@@ -12,6 +13,7 @@ import io.keelmq.broker.state.rows.LiteRows.EntryRow;
 import io.keelmq.broker.state.rows.LiteRows.IndexRow;
 import io.keelmq.broker.state.rows.LiteRows.NameRow;
 import io.keelmq.broker.state.rows.Rows;
+import io.keelmq.broker.state.rows.TimelineRow;
 import io.keelmq.broker.state.table.Table;
 import io.keelmq.broker.state.table.Tables;
 import io.keelmq.broker.state.topics.Deletions;
@@ -33,6 +35,7 @@ public final class LiteSweep {
   private final Tables tables;
   private final Topic topic;
   private final long nowMillis;
+  private final Timeline timeline;
   private final LiteIndex index;
   private final List<LitePositions> groups = new ArrayList<>();
   private IndexRow totals;
@@ -41,6 +44,7 @@ public final class LiteSweep {
     this.tables = tables;
     this.topic = topic;
     this.nowMillis = step.nowMillis();
+    this.timeline = TimelineRow.read(tables);
     this.index = new LiteIndex(tables, topic.id());
     this.totals = index.totals();
     for (long groupId : LiteGroups.of(tables, topic)) {
@@ -82,7 +86,8 @@ public final class LiteSweep {
                 totals.sweptOffset(), index.nextEntry(totals.agedOffset(), queue.endOffset()));
       }
       EntryRow oldest = index.entry(totals.agedOffset()).orElseThrow();
-      long expiresMillis = oldest.timeMillis() + topic.liteExpiryMillis();
+      long expiresMillis =
+          timeline.expiryMillis(oldest.timeMillis(), topic.liteExpiryMillis(), nowMillis);
       if (expiresMillis > nowMillis) {
         // Rounded up, so that a busy topic does not take a step for each message.
         long interval = Limits.LITE_EXPIRY_INTERVAL_MILLIS;

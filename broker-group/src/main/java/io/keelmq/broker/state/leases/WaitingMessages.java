@@ -8,6 +8,7 @@ import io.keelmq.broker.state.rows.LeaseBatch;
 import io.keelmq.broker.state.rows.LeaseKeys;
 import io.keelmq.broker.state.rows.LeaseRows;
 import io.keelmq.broker.state.rows.LeaseRows.WaitingCount;
+import io.keelmq.broker.state.rows.TimelineRow;
 import io.keelmq.broker.state.table.Table;
 import io.keelmq.broker.state.table.Tables;
 import io.keelmq.broker.state.topics.ConsumerGroupFilters;
@@ -143,11 +144,16 @@ final class WaitingMessages {
    * Skips an unclaimed batch whose time is over, unless it was not compared with the newest filter.
    */
   void expire(LeaseBatch batch) {
+    long keepMillis = queue.group().settings().filterKeepMillis();
+    long againMillis =
+        TimelineRow.read(tables)
+            .expiryMillis(batch.deadlineMillis() - keepMillis, keepMillis, queue.nowMillis());
     if (ConsumerGroupFilters.hasNewer(
         tables, queue.at().topicId(), queue.at().groupId(), batch.wanted().judgedUpTo())) {
       // The consumers of that filter will examine the batch soon, or the filter will expire.
-      long keepMillis = queue.group().settings().filterKeepMillis();
-      long againMillis = queue.nowMillis() + Math.max(Limits.MIN_INVISIBLE_MILLIS, keepMillis);
+      againMillis = queue.nowMillis() + Math.max(Limits.MIN_INVISIBLE_MILLIS, keepMillis);
+    }
+    if (againMillis > queue.nowMillis()) {
       // Not replaced: its old deadline row is already deleted.
       queue.remove(batch);
       queue.add(batch.unclaimedUntil(batch.wanted(), againMillis));

@@ -37,6 +37,7 @@ import io.keelmq.broker.state.rows.Deadlines.Deadline;
 import io.keelmq.broker.state.rows.FeatureLevels;
 import io.keelmq.broker.state.rows.LeaseSweeps;
 import io.keelmq.broker.state.rows.Rows;
+import io.keelmq.broker.state.rows.TimelineRow;
 import io.keelmq.broker.state.rows.Timers;
 import io.keelmq.broker.state.sends.LiteSends;
 import io.keelmq.broker.state.sends.MessageIds;
@@ -118,6 +119,9 @@ public final class BrokerState {
 
   private Applied applied;
 
+  /** No command gets a lower log time: that of the last entry, or the end of a jump. */
+  private long leastMillis;
+
   /** Numbers the message ids of the entry that is being applied. */
   private int ordinal;
 
@@ -133,6 +137,7 @@ public final class BrokerState {
     this.raw = tables;
     this.applied =
         tables.get(Table.META, Keys.applied()).map(Rows::applied).orElse(Applied.NOTHING);
+    this.leastMillis = applied.timeMillis();
     this.tables = new Digest(changes.observe(tables), applied.digest());
     var counters = new Counters(this.tables);
     this.deadlines = new Deadlines(this.tables);
@@ -190,6 +195,12 @@ public final class BrokerState {
         new ImportedRetries(this.tables, deadlines, retryTopics, held, redeliveries, messageIds);
   }
 
+  /** Turns the rows of a backup into those of a new cluster, before any entry is applied. */
+  public static void beginNewCluster(Tables tables) {
+    Members.forgetAll(tables);
+    TimelineRow.markRestored(tables);
+  }
+
   /**
    * Applies one command.
    *
@@ -235,6 +246,7 @@ public final class BrokerState {
     messageIds.finish(stamped);
     keepDigest(stamped);
     applied = new Applied(stamped.index(), stamped.term(), stamped.timeMillis(), tables.value());
+    leastMillis = stamped.timeMillis();
     // Not part of the digest, because the row contains the digest itself.
     raw.put(Table.META, Keys.applied(), Rows.applied(applied));
     ordinal = 0;
@@ -555,6 +567,18 @@ public final class BrokerState {
     }
 
     @Override
+    public Outcome visit(Command.FollowClocks follow) {
+      Outcome outcome = TimelineRow.follow(tables, entry, follow);
+      leastMillis = Math.max(leastMillis, TimelineRow.read(tables).reachedMillis());
+      return outcome;
+    }
+
+    @Override
+    public Outcome visit(Command.ConfirmTime confirm) {
+      return TimelineRow.confirm(tables, entry);
+    }
+
+    @Override
     public Outcome visit(Command.RelocateBodies relocate) {
       return relocations.apply(entry, relocate);
     }
@@ -722,9 +746,9 @@ public final class BrokerState {
 
   /** Leaders stamp entries with their own clocks. Log time in the state never goes back. */
   private LogEntryInfo neverBack(LogEntryInfo entry) {
-    return entry.timeMillis() >= applied.timeMillis()
+    return entry.timeMillis() >= leastMillis
         ? entry
-        : new LogEntryInfo(entry.index(), entry.term(), applied.timeMillis());
+        : new LogEntryInfo(entry.index(), entry.term(), leastMillis);
   }
 
   /**

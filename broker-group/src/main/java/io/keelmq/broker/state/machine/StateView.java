@@ -43,6 +43,7 @@ import io.keelmq.broker.state.model.StateRecords.StoredRun;
 import io.keelmq.broker.state.model.StateRecords.Unannounced;
 import io.keelmq.broker.state.model.StateRecords.Waiting;
 import io.keelmq.broker.state.model.Subscription;
+import io.keelmq.broker.state.model.Timeline;
 import io.keelmq.broker.state.model.Topic;
 import io.keelmq.broker.state.model.WantedBy;
 import io.keelmq.broker.state.offsets.Conversions;
@@ -56,6 +57,7 @@ import io.keelmq.broker.state.rows.Counters;
 import io.keelmq.broker.state.rows.Deadlines;
 import io.keelmq.broker.state.rows.FeatureLevels;
 import io.keelmq.broker.state.rows.Rows;
+import io.keelmq.broker.state.rows.TimelineRow;
 import io.keelmq.broker.state.sends.MessageIds;
 import io.keelmq.broker.state.sends.Producers;
 import io.keelmq.broker.state.table.CachedReads;
@@ -91,7 +93,7 @@ import java.util.function.Function;
 import java.util.function.Predicate;
 
 /**
- * Queries for the applied state.
+ * Queries for the applied state. The runs that they return have times of day, not log times.
  *
  * <p>Thread-safe if its rows are. Answers are independent of each other: between two of them, more
  * entries may have been applied, never fewer.
@@ -223,13 +225,14 @@ public final class StateView {
   public List<StoredRun> runs(long topicId, int queue, long fromOffset, long toOffset, int limit) {
     long from = Queues.runStart(tables, topicId, queue, fromOffset);
     var runs = new ArrayList<StoredRun>();
+    ClockTimes times = clockTimes();
     for (var row :
         tables.range(
             Table.RUNS,
             Keys.run(topicId, queue, from),
             Keys.run(topicId, queue, toOffset),
             limit)) {
-      runs.add(Queues.read(row));
+      runs.add(times.of(Queues.read(row)));
     }
     return runs;
   }
@@ -238,7 +241,7 @@ public final class StateView {
   public Optional<StoredRun> runFrom(long topicId, int queue, long firstOffset) {
     return tables
         .get(Table.RUNS, Keys.run(topicId, queue, firstOffset))
-        .map(row -> Rows.run(firstOffset, row));
+        .map(row -> clockTimes().of(Rows.run(firstOffset, row)));
   }
 
   /** The retained offsets of a dead letter topic's queue that are finished. */
@@ -260,9 +263,18 @@ public final class StateView {
     return new RetryView(tables, consumerGroup);
   }
 
-  /** The first offset whose log time is {@code timeMillis} or later; the end if there is none. */
+  /** Translates between the log times of the rows and the time of day. */
+  public Timeline timeline() {
+    return TimelineRow.read(tables);
+  }
+
+  private ClockTimes clockTimes() {
+    return new ClockTimes(timeline());
+  }
+
+  /** The first offset that was stored at this time of day or later; the end if there is none. */
   public long offsetAt(long topicId, int queue, long timeMillis) {
-    return Queues.offsetAt(tables, topicId, queue, timeMillis);
+    return Queues.offsetAt(tables, topicId, queue, timeline().logMillis(timeMillis));
   }
 
   public Optional<ConsumerGroup> consumerGroup(String name) {
@@ -707,7 +719,7 @@ public final class StateView {
    * stored.
    */
   public List<HeldRun> held(long topicId, Optional<HeldId> after, int limit) {
-    return HeldMessages.runs(tables, topicId, after, limit);
+    return HeldMessages.runs(tables, topicId, after, limit).stream().map(clockTimes()::of).toList();
   }
 
   /** See {@link HeldMessages#topics}. */
@@ -726,7 +738,7 @@ public final class StateView {
   }
 
   public Optional<HeldRun> held(long topicId, HeldId id) {
-    return HeldMessages.run(tables, topicId, id);
+    return HeldMessages.run(tables, topicId, id).map(clockTimes()::of);
   }
 
   /** See {@link HeldMessages#isCommitted}. */

@@ -124,6 +124,10 @@ public sealed interface Command {
 
     R visit(AdvanceTime advance);
 
+    R visit(FollowClocks follow);
+
+    R visit(ConfirmTime confirm);
+
     R visit(RelocateBodies relocate);
 
     R visit(TrimQueues trim);
@@ -1958,6 +1962,43 @@ public sealed interface Command {
    * Advances log time and processes a bounded number of due deadlines. Reply: {@link Reply.Done}.
    */
   record AdvanceTime() implements Command {
+    @Override
+    public <R> R accept(Visitor<R> visitor) {
+      return visitor.visit(this);
+    }
+  }
+
+  /**
+   * Makes the group's time of day that of the majority's clocks: see {@link Timeline#moved}. Reply:
+   * {@link Reply.Done}.
+   *
+   * @param version of the timeline that the leader compared with the clocks. With another one, the
+   *     command does nothing
+   * @param millis how far the clocks are ahead; negative if they are behind
+   * @param downSinceMillis the last log time before the group was down; empty if it has kept
+   *     running
+   */
+  record FollowClocks(long version, long millis, OptionalLong downSinceMillis) implements Command {
+
+    @Override
+    public int neededLevel() {
+      return Feature.TIME_JUMPS.level();
+    }
+
+    @Override
+    public <R> R accept(Visitor<R> visitor) {
+      return visitor.visit(this);
+    }
+  }
+
+  /** Lets the time that the group has skipped count as age. Reply: {@link Reply.Done}. */
+  record ConfirmTime() implements Command {
+
+    @Override
+    public int neededLevel() {
+      return Feature.TIME_JUMPS.level();
+    }
+
     @Override
     public <R> R accept(Visitor<R> visitor) {
       return visitor.visit(this);

@@ -22,6 +22,7 @@ import io.keelmq.broker.state.rows.Deadlines;
 import io.keelmq.broker.state.rows.Deadlines.Deadline;
 import io.keelmq.broker.state.rows.LeaseKeys;
 import io.keelmq.broker.state.rows.Rows;
+import io.keelmq.broker.state.rows.TimelineRow;
 import io.keelmq.broker.state.sends.MessageIds;
 import io.keelmq.broker.state.table.RowReader;
 import io.keelmq.broker.state.table.RowWriter;
@@ -302,7 +303,10 @@ public record ImportedRetries(
   }
 
   private void put(LogEntryInfo entry, Subscription at, ImportedRetry retry) {
-    long dueMillis = Math.min(retry.dueMillis(), entry.timeMillis() + Limits.MAX_INVISIBLE_MILLIS);
+    long dueMillis =
+        Math.min(
+            TimelineRow.read(tables).logMillisOfDue(retry.dueMillis()),
+            entry.timeMillis() + Limits.MAX_INVISIBLE_MILLIS);
     tables.put(
         Table.LEASES,
         LeaseKeys.importedRetry(at, retry.offset()),

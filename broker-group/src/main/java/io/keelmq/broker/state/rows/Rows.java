@@ -128,6 +128,23 @@ public final class Rows {
           checksum);
     }
 
+    /** A delayed run whose timer is set again at {@code nowMillis}. */
+    public HeldRow postponed(long nowMillis, long nextMillis) {
+      return new HeldRow(
+          queue,
+          count,
+          bytes,
+          storedBytes,
+          nowMillis,
+          nextMillis,
+          half,
+          checks,
+          moved,
+          skip,
+          source,
+          checksum);
+    }
+
     /** A half run after its commit, as long as it has no offset. */
     public HeldRow committedAt(long timeMillis) {
       return new HeldRow(

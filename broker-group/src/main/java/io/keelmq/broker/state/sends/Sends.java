@@ -157,7 +157,7 @@ public final class Sends {
       Map<String, Topic> topics) {
     var waiting = new ArrayList<String>();
     for (var run : send.runs()) {
-      if (HeldMessages.waits(entry, run.placing())) {
+      if (held.waits(entry, run.placing())) {
         waiting.add(run.topic());
       }
     }
@@ -183,7 +183,7 @@ public final class Sends {
       LogEntryInfo entry, Topic topic, Command.Run sent, List<Effect> effects) {
     Command.Run run =
         FeatureLevels.allows(tables, Feature.RUN_CHECKSUMS) ? sent : sent.withoutChecksum();
-    if (HeldMessages.waits(entry, run.placing())) {
+    if (held.waits(entry, run.placing())) {
       return new MessageIds.Place(
           run.queue(), Reply.Stored.HELD, Optional.of(held.hold(entry, topic, run, effects)));
     }
@@ -275,7 +275,7 @@ public final class Sends {
     var waiting = new ArrayList<String>();
     for (int i = 0; i < send.runs().size(); i++) {
       var run = send.runs().get(i);
-      if (HeldMessages.waits(entry, run.placing())
+      if (held.waits(entry, run.placing())
           && firstCopy(entry, topics.get(run.topic()), ids.clientOf(i), run).isEmpty()) {
         waiting.add(run.topic());
       }

@@ -14,6 +14,7 @@ import java.util.Arrays;
  *            N                                the next id of a topic or consumer group
  *            V                                log index of the last change of topics
  *            L                                feature level, version that raised it, log index
+ * T                                timeline: how log time relates to the clocks
  *            C name                           a counter
  *            M name                           a limit that an operator has set
  * CATALOG    T topic name                     topic
@@ -124,6 +125,10 @@ public final class Keys {
     return new byte[] {'L'};
   }
 
+  public static byte[] timeline() {
+    return new byte[] {'T'};
+  }
+
   private Keys() {}
 
   public static byte[] digest(long index) {
@@ -148,6 +153,7 @@ public final class Keys {
   public static boolean isCacheable(Table table, byte[] key) {
     return table == Table.CATALOG
         || (table == Table.LEASES && key.length == 21 && (key[20] == 'B' || key[20] == 'D'))
+        || (table == Table.META && Arrays.equals(key, timeline()))
         || isOfSettings(table, key);
   }
 

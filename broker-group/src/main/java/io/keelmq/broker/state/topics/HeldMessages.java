@@ -24,6 +24,7 @@ import io.keelmq.broker.state.rows.FeatureLevels;
 import io.keelmq.broker.state.rows.Rows;
 import io.keelmq.broker.state.rows.Rows.DecisionRow;
 import io.keelmq.broker.state.rows.Rows.HeldRow;
+import io.keelmq.broker.state.rows.TimelineRow;
 import io.keelmq.broker.state.rows.Timers;
 import io.keelmq.broker.state.table.Keys;
 import io.keelmq.broker.state.table.OldestRows;
@@ -67,8 +68,15 @@ public final class HeldMessages {
   }
 
   /** Whether a run is pending after it is stored, instead of getting its offsets at once. */
-  public static boolean waits(LogEntryInfo entry, Command.Placing placing) {
-    return placing.half() || placing.deliverAtMillis() > entry.timeMillis();
+  public boolean waits(LogEntryInfo entry, Command.Placing placing) {
+    return placing.half() || dueMillis(tables, placing) > entry.timeMillis();
+  }
+
+  /** The log time of a delayed run's delivery, which the producer gave as a time of day; else 0. */
+  private static long dueMillis(TableReads tables, Command.Placing placing) {
+    return placing.deliverAtMillis() == 0
+        ? 0
+        : TimelineRow.read(tables).logMillisOfDue(placing.deliverAtMillis());
   }
 
   /** Why a topic does not accept a run with this placing; empty if it does. */
@@ -105,13 +113,11 @@ public final class HeldMessages {
       return conflict(tables, topic, "half messages", TopicType.TRANSACTION);
     }
     // A difference, because the sum of two times may overflow.
-    if (placing.deliverAtMillis() - entry.timeMillis() > Limits.MAX_DELAY_MILLIS) {
+    long delayMillis = dueMillis(tables, placing) - entry.timeMillis();
+    if (delayMillis > Limits.MAX_DELAY_MILLIS) {
       return reject(
           Rejection.ILLEGAL_DELIVERY_TIME,
-          "delivery in "
-              + (placing.deliverAtMillis() - entry.timeMillis())
-              + " ms: expected at most "
-              + Limits.MAX_DELAY_MILLIS);
+          "delivery in " + delayMillis + " ms: expected at most " + Limits.MAX_DELAY_MILLIS);
     }
     return Optional.empty();
   }
@@ -170,7 +176,7 @@ public final class HeldMessages {
                 + (placing.firstCheckMillis() == 0
                     ? Limits.FIRST_CHECK_MILLIS
                     : placing.firstCheckMillis())
-            : placing.deliverAtMillis();
+            : dueMillis(tables, placing);
     put(
         topic.id(),
         id,

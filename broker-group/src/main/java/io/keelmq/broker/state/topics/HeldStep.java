@@ -5,11 +5,13 @@ import io.keelmq.broker.state.model.Effect;
 import io.keelmq.broker.state.model.HeldId;
 import io.keelmq.broker.state.model.LogEntryInfo;
 import io.keelmq.broker.state.model.StateRecords.StoredRun;
+import io.keelmq.broker.state.model.Timeline;
 import io.keelmq.broker.state.model.Topic;
 import io.keelmq.broker.state.rows.Counters;
 import io.keelmq.broker.state.rows.Deadlines;
 import io.keelmq.broker.state.rows.Deadlines.Deadline;
 import io.keelmq.broker.state.rows.Rows.HeldRow;
+import io.keelmq.broker.state.rows.TimelineRow;
 import io.keelmq.broker.state.table.Keys;
 import io.keelmq.broker.state.table.Table;
 import io.keelmq.broker.state.table.Tables;
@@ -33,6 +35,7 @@ public final class HeldStep {
 
   private final Tables tables;
   private final LogEntryInfo entry;
+  private final Timeline timeline;
   private final Counters counters;
   private final Queues queues;
   private final HeldMessages held;
@@ -55,6 +58,7 @@ public final class HeldStep {
       boolean onlyHeardCount) {
     this.tables = tables;
     this.entry = entry;
+    this.timeline = TimelineRow.read(tables);
     this.counters = counters;
     this.queues = queues;
     this.held = held;
@@ -77,7 +81,16 @@ public final class HeldStep {
       return;
     }
     HeldRow row = found.get();
-    if (!row.half() && topic.get().isSealed(row.queue())) {
+    long dueMillis = dueMillis(row);
+    if (dueMillis > entry.timeMillis()) {
+      held.put(
+          topicId,
+          id,
+          row.half()
+              ? row.dueAt(dueMillis, row.checks())
+              : row.postponed(entry.timeMillis(), dueMillis),
+          effects);
+    } else if (!row.half() && topic.get().isSealed(row.queue())) {
       effects.add(Outbox.add(tables, topicId, id, row));
     } else if (!row.half()) {
       delete(topicId, id);
@@ -94,6 +107,18 @@ public final class HeldStep {
       unanswered++;
       held.remember(entry, topicId, id, HeldMessages.rolledBack(row));
     }
+  }
+
+  /** The time of a row whose timer has fired. A jump of log time can make it a later one. */
+  private long dueMillis(HeldRow row) {
+    if (!row.half()) {
+      return timeline.dueMillis(row.storedMillis(), row.dueMillis());
+    }
+    // An early check does no harm, but the producer gets all its time to answer the last one.
+    long pause = row.checks().pauseMillis();
+    return row.checks().isOver()
+        ? timeline.expiryMillis(row.dueMillis() - pause, pause, entry.timeMillis())
+        : row.dueMillis();
   }
 
   private void ask(long topicId, HeldId id, HeldRow row) {

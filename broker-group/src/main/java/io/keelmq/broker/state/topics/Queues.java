@@ -6,12 +6,14 @@ import io.keelmq.broker.state.model.Limits;
 import io.keelmq.broker.state.model.LogEntryInfo;
 import io.keelmq.broker.state.model.Missed;
 import io.keelmq.broker.state.model.StateRecords.StoredRun;
+import io.keelmq.broker.state.model.Timeline;
 import io.keelmq.broker.state.model.Topic;
 import io.keelmq.broker.state.rows.Deadlines;
 import io.keelmq.broker.state.rows.Deadlines.Deadline;
 import io.keelmq.broker.state.rows.Deadlines.Kind;
 import io.keelmq.broker.state.rows.Rows;
 import io.keelmq.broker.state.rows.Rows.QueueRow;
+import io.keelmq.broker.state.rows.TimelineRow;
 import io.keelmq.broker.state.table.Keys;
 import io.keelmq.broker.state.table.RowReader;
 import io.keelmq.broker.state.table.Table;
@@ -208,14 +210,17 @@ public final class Queues {
     Optional<Deadline> next = Optional.empty();
     long toOffset =
         isOfRetries ? RetryTopics.consumed(tables, topic) : Math.min(keptFrom, row.endOffset());
-    for (var candidate : oldestRuns(entry, topic, queue, firstOffset, toOffset)) {
+    Timeline timeline = TimelineRow.read(tables);
+    for (var candidate : oldestRuns(entry, timeline, topic, queue, firstOffset, toOffset)) {
       StoredRun run = read(candidate);
       if (run.firstOffset() + run.count() > toOffset) {
         toOffset = firstOffset;
         break;
       }
-      if (run.timeMillis() + topic.retentionMillis() > entry.timeMillis()) {
-        next = Optional.of(trimDeadline(topic, queue, run.timeMillis()));
+      long expiry =
+          timeline.expiryMillis(run.timeMillis(), topic.retentionMillis(), entry.timeMillis());
+      if (expiry > entry.timeMillis()) {
+        next = Optional.of(expiryDeadline(topic, queue, expiry));
         break;
       }
       tables.delete(Table.RUNS, candidate.key());
@@ -239,7 +244,12 @@ public final class Queues {
 
   /** The runs for one step of {@link #trim}. Reading ends soon after the first run that stays. */
   private List<TableReads.Row> oldestRuns(
-      LogEntryInfo entry, Topic topic, int queue, long fromOffset, long toOffset) {
+      LogEntryInfo entry,
+      Timeline timeline,
+      Topic topic,
+      int queue,
+      long fromOffset,
+      long toOffset) {
     var rows = new ArrayList<TableReads.Row>();
     byte[] end = Keys.after(Keys.runs(topic.id(), queue));
     // Not from the prefix: the store skips over deleted rows until a compaction has removed them.
@@ -251,7 +261,7 @@ public final class Queues {
         break;
       }
       StoredRun last = read(rows.get(wanted - 1));
-      if (last.timeMillis() + topic.retentionMillis() > entry.timeMillis()) {
+      if (!timeline.isExpired(last.timeMillis(), topic.retentionMillis(), entry.timeMillis())) {
         break;
       }
       next = last.firstOffset() + last.count();
@@ -271,11 +281,15 @@ public final class Queues {
   }
 
   private static Deadline trimDeadline(Topic topic, int queue, long storedMillis) {
+    return expiryDeadline(topic, queue, storedMillis + topic.retentionMillis());
+  }
+
+  private static Deadline expiryDeadline(Topic topic, int queue, long expires) {
     long interval =
         Math.max(
             MIN_TRIM_INTERVAL_MILLIS,
             Math.min(MAX_TRIM_INTERVAL_MILLIS, topic.retentionMillis() / 20));
-    return trimDeadline(topic, queue, storedMillis + topic.retentionMillis(), interval);
+    return trimDeadline(topic, queue, expires, interval);
   }
 
   private static Deadline trimDeadline(Topic topic, int queue, long expires, long interval) {

@@ -11,6 +11,7 @@ import io.keelmq.broker.state.model.StateRecords.StoredRun;
 import io.keelmq.broker.state.rows.Deadlines;
 import io.keelmq.broker.state.rows.Rows;
 import io.keelmq.broker.state.rows.Rows.QueueRow;
+import io.keelmq.broker.state.rows.TimelineRow;
 import io.keelmq.broker.state.table.Keys;
 import io.keelmq.broker.state.table.Table;
 import io.keelmq.broker.state.table.Tables;
@@ -115,9 +116,9 @@ public final class Trims {
     return gone + 1;
   }
 
-  private static boolean isTooYoung(LogEntryInfo entry, StoredRun run, Command.TrimReason reason) {
-    // A difference, because the sum of two times may overflow.
+  private boolean isTooYoung(LogEntryInfo entry, StoredRun run, Command.TrimReason reason) {
     return reason instanceof Command.ByDisk disk
-        && entry.timeMillis() - run.timeMillis() < Math.max(0, disk.keepMillis());
+        && !TimelineRow.read(tables)
+            .isExpired(run.timeMillis(), Math.max(0, disk.keepMillis()), entry.timeMillis());
   }
 }
