@@ -1,14 +1,17 @@
 package io.keelmq.broker.serve.offsets;
 
+import com.google.common.collect.Lists;
 import io.grpc.Context;
 import io.grpc.MethodDescriptor;
 import io.keelmq.broker.serve.catalogue.EarliestStart;
 import io.keelmq.broker.serve.rpc.BrokerGroups;
+import io.keelmq.broker.serve.rpc.FilterLists;
 import io.keelmq.broker.serve.rpc.LeaderCall;
 import io.keelmq.broker.serve.rpc.ServerContext;
 import io.keelmq.broker.state.codec.OffsetCodec;
 import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.Feature;
+import io.keelmq.broker.state.model.FilterText;
 import io.keelmq.broker.state.model.Limits;
 import io.keelmq.broker.state.model.LockOwner;
 import io.keelmq.broker.state.model.Names;
@@ -293,6 +296,32 @@ public record OffsetCalls(BrokerGroups groups) {
                     OffsetCodec.encode(new Command.MarkRetries(consumerGroup, some, consumed)),
                     OffsetsAtLeader::mark))
         .thenAccept(all -> {});
+  }
+
+  /** See {@link Command.SetMemberFilters}. Returns the filters that the broker group then has. */
+  public CompletableFuture<List<FilterText>> setFilters(
+      String brokerGroup, Command.SetMemberFilters command) {
+    return call(
+            brokerGroup,
+            OffsetsGrpc.getSetFiltersMethod(),
+            OffsetCodec.encode(command),
+            OffsetsAtLeader::setFilters)
+        .thenApply(FilterLists::decode);
+  }
+
+  /** See {@link Command.HandOver}. Without offsets it makes no call. */
+  public CompletableFuture<Void> handOver(String topic, Command.HandOver command) {
+    var parts = new ArrayList<CompletableFuture<?>>();
+    for (List<Long> some : Lists.partition(command.offsets(), Command.HandOver.MAX_OFFSETS)) {
+      parts.add(
+          callAtQueue(
+              topic,
+              command.queue(),
+              OffsetsGrpc.getHandOverMessagesMethod(),
+              OffsetCodec.encode(command).toBuilder().clearOffsets().addAllOffsets(some).build(),
+              OffsetsAtLeader::handOver));
+    }
+    return CompletableFuture.allOf(parts.toArray(CompletableFuture<?>[]::new));
   }
 
   /**

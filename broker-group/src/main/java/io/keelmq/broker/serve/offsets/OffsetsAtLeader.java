@@ -2,6 +2,7 @@ package io.keelmq.broker.serve.offsets;
 
 import io.keelmq.broker.serve.catalogue.ConsumerGroupKinds;
 import io.keelmq.broker.serve.catalogue.SharedConsumerGroups;
+import io.keelmq.broker.serve.rpc.FilterLists;
 import io.keelmq.broker.serve.rpc.LeaderCall;
 import io.keelmq.broker.serve.rpc.LeaderCall.Answer;
 import io.keelmq.broker.serve.rpc.LeaderCall.AtLeader;
@@ -24,12 +25,15 @@ import io.keelmq.v1.GetPositionRequest;
 import io.keelmq.v1.GetPositionResponse;
 import io.keelmq.v1.LockedQueues;
 import io.keelmq.v1.OffsetsChanged;
+import io.keelmq.v1.StoredFilters;
 import io.keelmq.v1.TopicType;
+import io.keelmq.v1.log.HandOver;
 import io.keelmq.v1.log.MarkRetries;
 import io.keelmq.v1.log.NotePull;
 import io.keelmq.v1.log.OpenGroupTopic;
 import io.keelmq.v1.log.QueueLocks;
 import io.keelmq.v1.log.SendBack;
+import io.keelmq.v1.log.SetMemberFilters;
 import io.keelmq.v1.log.SetOffsets;
 import java.util.Optional;
 import java.util.function.Function;
@@ -238,6 +242,45 @@ record OffsetsAtLeader(ServerContext context) {
             .ifPresentOrElse(
                 why -> done.accept(new Answer.Refused<>(why)),
                 () -> change(OffsetCodec.decode(request)).run(done));
+  }
+
+  AtLeader<StoredFilters> setFilters(SetMemberFilters request) {
+    Command.SetMemberFilters command = OffsetCodec.decode(request);
+    AtLeader<StoredFilters> stored =
+        done -> {
+          long groupId =
+              state()
+                  .consumerGroup(command.consumerGroup())
+                  .map(StateRecords.ConsumerGroup::id)
+                  .orElse(0L);
+          long topicId = state().topic(command.topic()).map(Topic::id).orElse(0L);
+          done.accept(
+              new Answer.Final<>(FilterLists.encode(state().memberFilters(topicId, groupId))));
+        };
+    return atReadPoint(
+        done -> {
+          if (!state().features().allows(Feature.HAND_OVERS)
+              || !state().isChangedBy(command, context.replica().logTimeMillis())) {
+            stored.run(done);
+            return;
+          }
+          propose(command, reply -> new Answer.Final<>(StoredFilters.getDefaultInstance()))
+              .run(
+                  answer -> {
+                    if (answer instanceof Answer.Final) {
+                      atReadPoint(stored).run(done);
+                    } else {
+                      done.accept(answer);
+                    }
+                  });
+        });
+  }
+
+  AtLeader<OffsetsChanged> handOver(HandOver request) {
+    AtLeader<OffsetsChanged> change = change(OffsetCodec.decode(request));
+    return request.getObstacle().isEmpty()
+        ? ifNameIsFree(request.getConsumerGroup(), change)
+        : change;
   }
 
   AtLeader<OffsetsChanged> open(OpenGroupTopic request) {

@@ -10,11 +10,14 @@ import io.keelmq.v1.GetPositionResponse;
 import io.keelmq.v1.LockedQueues;
 import io.keelmq.v1.OffsetsChanged;
 import io.keelmq.v1.OffsetsGrpc;
+import io.keelmq.v1.StoredFilters;
+import io.keelmq.v1.log.HandOver;
 import io.keelmq.v1.log.MarkRetries;
 import io.keelmq.v1.log.NotePull;
 import io.keelmq.v1.log.OpenGroupTopic;
 import io.keelmq.v1.log.QueueLocks;
 import io.keelmq.v1.log.SendBack;
+import io.keelmq.v1.log.SetMemberFilters;
 import io.keelmq.v1.log.SetOffsets;
 
 /**
@@ -67,6 +70,16 @@ public final class OffsetsService extends OffsetsGrpc.OffsetsImplBase {
   @Override
   public void mark(MarkRetries request, StreamObserver<OffsetsChanged> caller) {
     serve(OffsetsGrpc.getMarkMethod(), request, leader.mark(request), caller);
+  }
+
+  @Override
+  public void setFilters(SetMemberFilters request, StreamObserver<StoredFilters> caller) {
+    serve(OffsetsGrpc.getSetFiltersMethod(), request, leader.setFilters(request), caller);
+  }
+
+  @Override
+  public void handOverMessages(HandOver request, StreamObserver<OffsetsChanged> caller) {
+    serve(OffsetsGrpc.getHandOverMessagesMethod(), request, leader.handOver(request), caller);
   }
 
   private <Q, R> void serve(

@@ -49,6 +49,15 @@ public interface MessageFilter {
     return TagFilter.of(text.expression());
   }
 
+  /** Compiles a filter. Empty if it is not valid, so that its consumer cannot read. */
+  static Optional<MessageFilter> ifValid(FilterText text) {
+    try {
+      return Optional.of(of(text));
+    } catch (ReadStarts.InvalidRequest invalid) {
+      return Optional.empty();
+    }
+  }
+
   boolean takesAll();
 
   boolean takes(RecordHead record);

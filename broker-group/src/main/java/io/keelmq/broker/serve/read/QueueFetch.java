@@ -1,6 +1,7 @@
 package io.keelmq.broker.serve.read;
 
 import io.keelmq.broker.ReadPoint;
+import io.keelmq.broker.serve.rpc.FilterLists;
 import io.keelmq.broker.serve.rpc.LeaderCall.Answer;
 import io.keelmq.broker.serve.rpc.LeaderCall.AtLeader;
 import io.keelmq.broker.serve.rpc.RpcError;
@@ -17,6 +18,7 @@ import io.keelmq.v1.FetchProgress;
 import io.keelmq.v1.FetchRequest;
 import io.keelmq.v1.FetchResponse;
 import io.keelmq.v1.ReadBatch;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
@@ -204,19 +206,27 @@ final class QueueFetch {
             .setFirstOffset(bounds.firstOffset())
             .setEndOffset(bounds.endOffset())
             .setNextOffset(bounds.firstOffset());
-    boolean isPaused =
-        !request.getConsumerGroup().isEmpty()
-            && state
-                .consumerGroup(request.getConsumerGroup())
-                .filter(StateRecords.ConsumerGroup::paused)
-                .isPresent();
+    Optional<StateRecords.ConsumerGroup> group =
+        request.getConsumerGroup().isEmpty()
+            ? Optional.empty()
+            : state.consumerGroup(request.getConsumerGroup());
+    boolean isPaused = group.filter(StateRecords.ConsumerGroup::paused).isPresent();
+    // Read after the bounds, so that no message is newer than the filters with which it is
+    // compared.
+    List<FilterText> memberFilters =
+        group.isPresent() ? state.memberFilters(topic.get().id(), group.get().id()) : List.of();
+    if (onlyFromMemory && !memberFilters.isEmpty()) {
+      return Optional.empty();
+    }
     Optional<RetryView> retries =
         request.getTopic().startsWith(Names.RETRIES)
             ? Optional.of(state.retries(request.getConsumerGroup()))
                 .filter(its -> its.hasMarksIn(topic.get()))
             : Optional.empty();
     if (offset >= bounds.firstOffset() && offset <= bounds.endOffset() && !isPaused) {
-      var scan = new QueueScan(state, context.replica().log(), topic.get().id(), request, filter);
+      var scan =
+          new QueueScan(
+              state, context.replica().log(), topic.get().id(), request, filter, memberFilters);
       if (onlyFromMemory) {
         if (!scan.readFromMemoryTo(bounds.endOffset())) {
           return Optional.empty();
@@ -229,15 +239,32 @@ final class QueueFetch {
           response.addBatches(batch);
         }
       }
-      response.setNextOffset(scan.nextOffset());
+      response.setNextOffset(scan.nextOffset()).addAllWantedByOthers(scan.wantedByOthers());
     }
     if (!request.getConsumerGroup().isEmpty()) {
-      response.setProgress(
+      FetchProgress.Builder progress =
           progress(state, topic.get()).toBuilder()
               .setPaused(isPaused)
-              .setMarksRetries(retries.isPresent()));
+              .setMarksRetries(retries.isPresent());
+      if (retries.isPresent()) {
+        long groupId = group.orElseThrow().id();
+        response.getBatchesList().stream()
+            .map(retry -> retry.getSource().getTopic())
+            .distinct()
+            .flatMap(name -> state.topic(name).stream())
+            .forEach(source -> add(progress, source, state.memberFilters(source.id(), groupId)));
+      } else {
+        add(progress, topic.get(), memberFilters);
+      }
+      response.setProgress(progress);
     }
     return Optional.of(new Answer.Final<>(response.build()));
+  }
+
+  private static void add(FetchProgress.Builder progress, Topic topic, List<FilterText> filters) {
+    if (!filters.isEmpty()) {
+      progress.putMemberFilters(topic.name(), FilterLists.encode(filters));
+    }
   }
 
   private void confirmed(ReadPoint point) {

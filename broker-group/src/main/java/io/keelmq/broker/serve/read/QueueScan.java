@@ -2,6 +2,8 @@ package io.keelmq.broker.serve.read;
 
 import io.keelmq.broker.MessageLog;
 import io.keelmq.broker.state.machine.StateView;
+import io.keelmq.broker.state.model.Command;
+import io.keelmq.broker.state.model.FilterText;
 import io.keelmq.broker.state.model.StateRecords.StoredRun;
 import io.keelmq.broker.state.model.Topic;
 import io.keelmq.v1.FetchRequest;
@@ -31,9 +33,11 @@ final class QueueScan {
   private final MessageLog log;
   private final ParkedReads.Key queue;
   private final MessageFilter filter;
+  private final List<MessageFilter> otherFilters;
   private final int maxMessages;
   private final int maxBytes;
   private final List<ReadBatch> batches = new ArrayList<>();
+  private final List<Long> wantedByOthers = new ArrayList<>();
   private final RecordHead head = new RecordHead();
 
   private final LongFunction<String> topicNames;
@@ -43,8 +47,16 @@ final class QueueScan {
   private int bytes;
   private boolean full;
 
+  /**
+   * @param memberFilters those of the reader's consumer group, if its members differ
+   */
   QueueScan(
-      StateView state, MessageLog log, long topicId, FetchRequest request, MessageFilter filter) {
+      StateView state,
+      MessageLog log,
+      long topicId,
+      FetchRequest request,
+      MessageFilter filter,
+      List<FilterText> memberFilters) {
     this.state = state;
     this.log = log;
     this.topicNames = id -> state.topic(id).map(Topic::name).orElse("");
@@ -55,6 +67,13 @@ final class QueueScan {
         request.getMaxBytes() > 0 ? Math.min(request.getMaxBytes(), MAX_BYTES) : MAX_BYTES;
     this.nextOffset = request.getOffset();
     this.full = maxMessages == 0;
+    this.otherFilters =
+        memberFilters.isEmpty() || full || filter.takesAll()
+            ? List.of()
+            : memberFilters.stream()
+                .filter(text -> !filter.text().equals(Optional.of(text)))
+                .flatMap(text -> MessageFilter.ifValid(text).stream())
+                .toList();
   }
 
   /**
@@ -123,6 +142,11 @@ final class QueueScan {
     return batches;
   }
 
+  /** The offsets of the messages that did not match, and that another member's filter wants. */
+  List<Long> wantedByOthers() {
+    return wantedByOthers;
+  }
+
   /** After the last message that was collected or did not match. */
   long nextOffset() {
     return nextOffset;
@@ -160,6 +184,10 @@ final class QueueScan {
         collect(batch, new RecordCut(from, to, count));
         from = next;
         count = 0;
+        if (!otherFilters.isEmpty() && otherFilters.stream().anyMatch(head::isTakenBy)) {
+          wantedByOthers.add(nextOffset);
+          full = wantedByOthers.size() == Command.HandOver.MAX_OFFSETS;
+        }
       } else if (messages > 0 && bytes + next - to > maxBytes) {
         full = true;
         break;

@@ -6,6 +6,7 @@ import io.keelmq.broker.serve.cluster.KnownRoutes;
 import io.keelmq.broker.serve.remoting.RemotingContext;
 import io.keelmq.broker.serve.remoting.consume.RemotingConsumers;
 import io.keelmq.broker.serve.remoting.members.ClientDirectory;
+import io.keelmq.broker.serve.remoting.members.Cohorts;
 import io.keelmq.broker.serve.remoting.pop.RemotingPops;
 import io.keelmq.broker.serve.rocketmq.RocketmqProtocols;
 import io.keelmq.broker.serve.rpc.ApiStats;
@@ -27,6 +28,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.SplittableRandom;
+import java.util.concurrent.CompletableFuture;
 
 /** The real services of a client port over simulated replicas. Only these survive a crash. */
 final class Broker {
@@ -120,6 +122,7 @@ final class Broker {
                 switch (method.getName()) {
                   case "member" -> Optional.empty();
                   case "watch" -> arguments[1];
+                  case "cohorts" -> CompletableFuture.completedFuture(Cohorts.UNKNOWN);
                   default -> null;
                 });
   }

@@ -44,7 +44,7 @@ final class Pull {
 
   private static final long HELD_BACK_PAUSE_MILLIS = 20;
 
-  /** A pull of a paused group checks this often whether the pause has ended. */
+  /** A pull that may get no messages, as in a paused group, checks this often whether it may. */
   private static final long PAUSED_MILLIS = 1_000;
 
   /** Keeps a client from pulling in a loop until it has handled a reset. */
@@ -59,6 +59,8 @@ final class Pull {
   private final QueueLookup queues;
   private final Resets resets;
   private final Starts starts;
+  private final HandOvers handOvers;
+  private final HandOvers.Puller puller;
   private final Connection connection;
   private final NameScope scope;
   private final Permit permit;
@@ -88,20 +90,23 @@ final class Pull {
       QueueLookup queues,
       Resets resets,
       Starts starts,
+      HandOvers handOvers,
       Request request,
       Pulls.Query query,
-      QueueSession session) {
+      HandOvers.Puller puller) {
     this.context = context;
     this.queues = queues;
     this.resets = resets;
     this.starts = starts;
+    this.handOvers = handOvers;
+    this.puller = puller;
     this.connection = request.connection();
     this.scope = request.scope();
     this.permit = request.permit();
     this.alarms = Sessions.of(connection).alarms(connection, context.port().nanoClock());
     this.query = query;
     this.at = query.at();
-    this.session = session;
+    this.session = puller.session();
     this.loop = request.connection().loop();
     this.dueNanos = context.port().now() + TimeUnit.MILLISECONDS.toNanos(query.waitMillis());
   }
@@ -307,9 +312,15 @@ final class Pull {
     } else if (query.offset() < 0 && found.hasProgress()) {
       resume(found);
     } else if (progress.getPaused()) {
-      after(PAUSED_MILLIS, () -> afterPause(found));
+      pause(found);
     } else if (!found.hasProgress() || !session.differsFrom(link.queue(), progress.getEpoch())) {
-      deliver(pulled);
+      if (HandOvers.concerns(session, watch.target(), found)) {
+        then(
+            handOvers.judge(puller, watch.target(), found, pulled.nextOffset()),
+            verdict -> obey(verdict, pulled));
+      } else {
+        deliver(pulled);
+      }
     } else {
       // The messages are dropped, so that none are kept while the leader is asked.
       FetchResponse bounds = found.toBuilder().clearBatches().build();
@@ -317,6 +328,34 @@ final class Pull {
           resets.find(connection, session),
           reset -> reset.ifPresentOrElse(it -> move(it, bounds), this::heldBack));
     }
+  }
+
+  private void obey(HandOvers.Verdict verdict, Pulled pulled) {
+    FetchResponse found = pulled.found();
+    switch (verdict) {
+      case READ_AGAIN -> heldBack();
+      case WAIT -> pause(found);
+      case FOLLOW -> follow(found);
+      case DELIVER -> {
+        session.judgedQueue = link.queue();
+        deliver(pulled);
+      }
+    }
+  }
+
+  private void follow(FetchResponse found) {
+    long committed = link.start() + found.getProgress().getCommittedOffset();
+    session.followedOffset = committed;
+    if (committed > query.offset()) {
+      answer(ResponseCode.NOTHING_MATCHED, "", found, committed);
+    } else {
+      pause(found);
+    }
+  }
+
+  private void pause(FetchResponse found) {
+    FetchResponse bounds = found.toBuilder().clearBatches().build();
+    after(PAUSED_MILLIS, () -> afterPause(bounds));
   }
 
   private void afterPause(FetchResponse found) {

@@ -70,6 +70,7 @@ final class Pulls {
   private final Offsets offsets;
   private final Resets resets;
   private final Starts starts;
+  private final HandOvers handOvers;
   private final Broadcasts broadcasts;
   private final ClientDirectory members;
   private final ClientLimits.Limit open;
@@ -80,12 +81,14 @@ final class Pulls {
       Offsets offsets,
       Resets resets,
       Starts starts,
+      HandOvers handOvers,
       ClientDirectory members) {
     this.context = context;
     this.queues = queues;
     this.offsets = offsets;
     this.resets = resets;
     this.starts = starts;
+    this.handOvers = handOvers;
     this.broadcasts = new Broadcasts(starts.bounds());
     this.members = members;
     this.open = context.port().clientLimits().pulls;
@@ -208,7 +211,10 @@ final class Pulls {
                 ? offsets.arrive(connection, session)
                 : CompletableFuture.completedFuture(null),
             () -> begin(connection, session, query, commitOffset));
-    return new Pull(context, queues, resets, starts, request, query, session)
+    var puller =
+        new HandOvers.Puller(
+            connection, session, request.number("subVersion", 0), (flags & HAS_FILTER) != 0);
+    return new Pull(context, queues, resets, starts, handOvers, request, query, puller)
         .start(known, filter, isFallback);
   }
 

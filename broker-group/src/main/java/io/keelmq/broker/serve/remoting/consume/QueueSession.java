@@ -53,6 +53,15 @@ final class QueueSession {
   /** The lowest offset that this session has noted; see {@link Starts#note}. */
   long noted = QueueStart.NO_PULL;
 
+  /** The queue of the chain whose first messages {@link HandOvers} has judged; -1 if none. */
+  int judgedQueue = -1;
+
+  /**
+   * The group's offset when a pull last found that another cohort owns the queue. Commits up to it
+   * only repeat what the owner has committed, and would lower the group's offset.
+   */
+  long followedOffset = NONE;
+
   private Optional<Origin> origin = Optional.empty();
 
   /** The queue is known to reach this offset. */
@@ -201,6 +210,7 @@ final class QueueSession {
     lastCommits.clear();
     conflicted = false;
     movedFrom = NONE;
+    followedOffset = NONE;
   }
 
   /** The group is of kind lease. If it is converted, the client must get the group's offset. */
@@ -321,6 +331,7 @@ final class QueueSession {
     long inLink = link.nearest(offset);
     if (inLink == lastCommits.getOrDefault(link.queue(), NONE)
         || !isSinceMove(offset)
+        || offset <= followedOffset
         || conflicted) {
       return Optional.empty();
     }

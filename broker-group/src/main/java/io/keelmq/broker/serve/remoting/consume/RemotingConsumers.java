@@ -50,6 +50,8 @@ public final class RemotingConsumers implements Function<GrpcServers.Shared, Grp
     var resets = new Resets(context, queues, members);
     this.commits = new Commits(owed, context.port()::callLater);
     this.offsets = new Offsets(context, calls, queues, commits, resets, members, random);
+    var handOvers = new HandOvers(context, calls, members);
+    members.onDifference(handOvers::storeFilters);
     this.pulls =
         new Pulls(
             context,
@@ -57,6 +59,7 @@ public final class RemotingConsumers implements Function<GrpcServers.Shared, Grp
             offsets,
             resets,
             new Starts(context, calls, queues, bounds, offsets),
+            handOvers,
             members);
     this.locks = new Locks(calls, queues, offsets, members, context.options().hidesClients());
     this.assignments = new Assignments(queues, members, new ConsumeModes(context));

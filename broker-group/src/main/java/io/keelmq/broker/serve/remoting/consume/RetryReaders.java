@@ -1,11 +1,17 @@
 package io.keelmq.broker.serve.remoting.consume;
 
 import io.keelmq.broker.serve.offsets.OffsetCalls;
+import io.keelmq.broker.serve.read.MessageFilter;
+import io.keelmq.broker.serve.read.RecordHead;
 import io.keelmq.broker.serve.remoting.members.ClientDirectory;
+import io.keelmq.broker.serve.remoting.members.Cohorts;
 import io.keelmq.broker.serve.remoting.members.Member;
+import io.keelmq.broker.state.model.Command;
+import io.keelmq.broker.state.model.FilterText;
 import io.keelmq.remoting.Connection;
 import io.keelmq.v1.FetchResponse;
 import io.keelmq.v1.ReadBatch;
+import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -13,14 +19,24 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
 
 /**
- * Gives a retry only to members that subscribe to its topic. Members with different topics all read
- * the group's retry queue, which has one committed offset. So a pull reserves the retries that it
+ * Gives a retry only to members that want it. Members with different subscriptions all read the
+ * group's retry queue, which has one committed offset. So a pull reserves the retries that it
  * leaves out, and a commit closes those that its connection has got. If a connection is lost in
  * between, a reserved retry comes again. Thread-safe.
  */
 record RetryReaders(OffsetCalls calls, ClientDirectory members, OwedSendBacks owed) {
+
+  private static final String MEMBER_LEFT = "the member has left";
+
+  /** What a pull does with a retry. */
+  private enum Fate {
+    DELIVERED,
+    RESERVED,
+    DEAD_LETTER
+  }
 
   /** The retries that one connection has got and not committed. Its lock guards the fields. */
   private static final class Delivered {
@@ -33,6 +49,10 @@ record RetryReaders(OffsetCalls calls, ClientDirectory members, OwedSendBacks ow
       if (size < MAX_OFFSETS && byQueue.computeIfAbsent(at, first -> new TreeSet<>()).add(offset)) {
         size++;
       }
+    }
+
+    synchronized boolean hasSpaceFor(int retries) {
+      return size + retries <= MAX_OFFSETS;
     }
 
     synchronized List<Long> take(ConsumedQueue at, long fromOffset, long toOffset) {
@@ -57,24 +77,58 @@ record RetryReaders(OffsetCalls calls, ClientDirectory members, OwedSendBacks ow
       return CompletableFuture.completedFuture(found);
     }
     Delivered delivered = connection.attachment(Delivered.class, Delivered::new);
-    // Until its heartbeat arrives, a connection gets all retries.
-    Optional<Member> member = members.member(connection, at.group()).filter(Member::isPush);
+    Optional<Member> announced = members.member(connection, at.group());
+    Optional<Member> member = announced.filter(Member::isPush);
+    if (announced.filter(its -> !its.isPush()).isPresent()
+        || found.getBatchesList().stream().noneMatch(retry -> needsFilters(found, retry))) {
+      return select(at, found, delivered, Cohorts.UNKNOWN, retry -> byTopic(member, retry));
+    }
+    // A retry that is delivered but never closed would come again.
+    if (member.isEmpty() || !delivered.hasSpaceFor(found.getBatchesCount())) {
+      FetchResponse.Builder none = found.toBuilder().clearBatches();
+      none.getProgressBuilder().setPaused(true);
+      return CompletableFuture.completedFuture(none.build());
+    }
+    return members
+        .cohorts(at.group())
+        .thenCompose(
+            cohorts -> {
+              var choice = new ChoiceByFilter(member.get(), cohorts, found);
+              return select(at, found, delivered, cohorts, choice::fate);
+            });
+  }
+
+  private CompletableFuture<FetchResponse> select(
+      ConsumedQueue at,
+      FetchResponse found,
+      Delivered delivered,
+      Cohorts cohorts,
+      Function<ReadBatch, Fate> choice) {
     FetchResponse.Builder own = found.toBuilder().clearBatches();
     var others = new ArrayList<Long>();
+    var dead = new ArrayList<Long>();
     for (ReadBatch retry : found.getBatchesList()) {
       long offset = retry.getFirstOffset();
-      if (member.map(known -> wants(known, retry.getSource().getTopic())).orElse(true)) {
+      Fate fate = choice.apply(retry);
+      if (fate == Fate.DELIVERED) {
         own.addBatches(retry);
         delivered.add(at, offset);
       } else {
-        others.add(offset);
+        (fate == Fate.RESERVED ? others : dead).add(offset);
         // An earlier response may have been too small for it.
         delivered.take(at, offset, offset + 1);
       }
     }
+    var letters =
+        new Command.HandOver(
+            at.group(),
+            found.getTopicId(),
+            at.queue(),
+            dead,
+            cohorts.obstacle().orElse(MEMBER_LEFT));
     return calls
         .markRetries(at.group(), at.queue(), others, false)
-        .thenApply(reserved -> own.build());
+        .thenCombine(calls.handOver(at.topic(), letters), (reserved, stored) -> own.build());
   }
 
   /** A client commits an offset of any queue. The result never fails. */
@@ -93,10 +147,70 @@ record RetryReaders(OffsetCalls calls, ClientDirectory members, OwedSendBacks ow
             });
   }
 
-  /** Any member gets a client's own copy, whose topic the application may have changed. */
-  private static boolean wants(Member member, String source) {
-    return source.isEmpty()
-        || QueueLookup.isRetries(source)
-        || member.subscriptions().containsKey(source);
+  private static boolean needsFilters(FetchResponse found, ReadBatch retry) {
+    return isHandedOver(retry)
+        || found.getProgress().containsMemberFilters(retry.getSource().getTopic());
+  }
+
+  /** A retry that a consumer has sent back has used an attempt. */
+  private static boolean isHandedOver(ReadBatch retry) {
+    return hasTopic(retry) && retry.getSource().getReconsumeTimes() == 0;
+  }
+
+  /** False for a client's own copy, whose topic the application may have changed. */
+  private static boolean hasTopic(ReadBatch retry) {
+    String source = retry.getSource().getTopic();
+    return !source.isEmpty() && !QueueLookup.isRetries(source);
+  }
+
+  /** Until its heartbeat arrives, a connection gets the retries of all topics. */
+  private static Fate byTopic(Optional<Member> member, ReadBatch retry) {
+    String topic = retry.getSource().getTopic();
+    return hasTopic(retry) && member.filter(its -> its.filter(topic).isEmpty()).isPresent()
+        ? Fate.RESERVED
+        : Fate.DELIVERED;
+  }
+
+  /** Compares the retries of one read with the members' filters. Owned by one thread. */
+  private static final class ChoiceByFilter {
+    private final Member member;
+    private final Cohorts cohorts;
+    private final FetchResponse found;
+    private final Map<FilterText, Optional<MessageFilter>> compiled = new HashMap<>();
+    private final RecordHead head = new RecordHead();
+
+    ChoiceByFilter(Member member, Cohorts cohorts, FetchResponse found) {
+      this.member = member;
+      this.cohorts = cohorts;
+      this.found = found;
+    }
+
+    Fate fate(ReadBatch retry) {
+      String topic = retry.getSource().getTopic();
+      Optional<FilterText> own = member.filter(topic);
+      if (own.isEmpty() || !needsFilters(found, retry)) {
+        return byTopic(Optional.of(member), retry);
+      }
+      ByteBuffer record = retry.getRecords().asReadOnlyByteBuffer().slice();
+      head.read(record, 0, record.limit());
+      Optional<Cohorts.Cohort> receiver = cohorts.receiver(topic, this::matches);
+      Optional<Cohorts.Cohort> cohort = cohorts.of(member.client().id());
+      if (receiver.isPresent() && cohort.isPresent()) {
+        return receiver.equals(cohort) ? Fate.DELIVERED : Fate.RESERVED;
+      }
+      // As in RocketMQ, a failed message is retried even if no filter wants it any more.
+      if (matches(own.get()) || !isHandedOver(retry)) {
+        return Fate.DELIVERED;
+      }
+      boolean isAwaited = HandOvers.storedFilters(found, topic).stream().anyMatch(this::matches);
+      return isAwaited && cohorts.obstacle().isEmpty() ? Fate.RESERVED : Fate.DEAD_LETTER;
+    }
+
+    private boolean matches(FilterText filter) {
+      return compiled
+          .computeIfAbsent(filter, MessageFilter::ifValid)
+          .filter(head::isTakenBy)
+          .isPresent();
+    }
   }
 }

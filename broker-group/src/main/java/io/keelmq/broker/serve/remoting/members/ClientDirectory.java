@@ -31,6 +31,13 @@ public interface ClientDirectory {
     void left(Connection connection, String group, Member member);
   }
 
+  /** Gets the members of a group whose subscriptions differ. */
+  @FunctionalInterface
+  interface DifferenceListener {
+    /** The member that has caused the call waits for the result, for a limited time. */
+    CompletableFuture<Void> differ(String group, Cohorts members);
+  }
+
   /** The consumer behind a connection; empty until a heartbeat on it has named the group. */
   Optional<Member> member(Connection connection, String group);
 
@@ -72,6 +79,18 @@ public interface ClientDirectory {
   void popped(Connection connection, String group);
 
   void onUnregister(LeaveListener listener);
+
+  /**
+   * Sets the one listener. While the members of a group differ, it is called for each heartbeat
+   * with new filters, and for each request for a list of members.
+   */
+  void onDifference(DifferenceListener listener);
+
+  /**
+   * The members of a group, as they were up to a second ago. Never fails: the result is {@link
+   * Cohorts#UNKNOWN} if the leader does not answer soon.
+   */
+  CompletableFuture<Cohorts> cohorts(String group);
 
   /** The open connections of a producer group at this broker. */
   List<Connection> localProducers(String producerGroup);

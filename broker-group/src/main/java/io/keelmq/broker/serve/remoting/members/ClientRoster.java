@@ -164,7 +164,7 @@ final class ClientRoster {
       var presences = new ArrayList<Presence>();
       byGroup.get(group).forEach((entry, consumer) -> presences.add(entry.presence(consumer)));
       var now = new GroupMembers(presences);
-      if (!now.hasClientsAndTopicsOf(of(group))) {
+      if (!now.hasListsOf(of(group))) {
         mustRebalance.add(group);
       }
       published.put(group, now);
@@ -267,8 +267,8 @@ final class ClientRoster {
   }
 
   /**
-   * The groups whose members or topics have changed since the last call, by the brokers at which
-   * they have members. A new filter or version is no such change: clients raise the version at each
+   * The groups whose members, topics or cohorts have changed since the last call, by the brokers at
+   * which they have members. A new version is no such change: clients raise the version at each
    * rebalance.
    */
   synchronized Map<String, Set<String>> takeRebalances() {
@@ -283,8 +283,12 @@ final class ClientRoster {
   }
 
   /** See {@link GroupMembers#ids}. */
-  MemberIds memberIds(ListMemberIdsRequest request) {
-    return of(request.getGroup()).ids(request);
+  MemberIds memberIds(ListMemberIdsRequest request, boolean handsOver) {
+    return of(request.getGroup()).ids(request, handsOver);
+  }
+
+  Cohorts cohorts(String group) {
+    return of(group).cohorts;
   }
 
   /** The best presence of each member, by client id. */

@@ -2,6 +2,7 @@ package io.keelmq.broker.serve.remoting.members;
 
 import io.keelmq.broker.state.model.FilterText;
 import java.util.Map;
+import java.util.Optional;
 
 /**
  * A consumer, as its heartbeat describes it. Immutable. Topics have the cluster's names.
@@ -28,5 +29,16 @@ public record Member(
 
   public boolean isPush() {
     return consumeType.equals("CONSUME_PASSIVELY");
+  }
+
+  public Optional<FilterText> filter(String topic) {
+    return Optional.ofNullable(subscriptions.get(topic)).map(Subscribed::filter);
+  }
+
+  /** Whether both have the same topics and filters, whatever their versions. */
+  boolean hasFiltersOf(Member other) {
+    return subscriptions.size() == other.subscriptions.size()
+        && subscriptions.entrySet().stream()
+            .allMatch(each -> other.filter(each.getKey()).equals(filter(each.getKey())));
   }
 }

@@ -16,7 +16,9 @@ import io.keelmq.remoting.ResponseCode;
 import io.keelmq.v1.ClientRefusal.Cause;
 import io.keelmq.v1.ListMemberIdsRequest;
 import io.keelmq.v1.MemberIds;
+import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
@@ -30,6 +32,7 @@ import java.util.function.UnaryOperator;
  * Immutable.
  *
  * @param leader asks the leader of the first broker group
+ * @param storeFilters see {@link ClientDirectory#onDifference}; it gets the name of a group
  * @param inTime completes an answer with success before the client gives up, which it does after 3
  *     s
  */
@@ -40,11 +43,16 @@ record MemberHandlers(
     HeartbeatChecks checks,
     Function<ListMemberIdsRequest, CompletableFuture<MemberIds>> leader,
     ClientDirectory.LeaveListener leaving,
+    Function<String, CompletableFuture<Void>> storeFilters,
     UnaryOperator<CompletableFuture<Answer>> inTime) {
 
   private static final int MAX_LANGUAGE_CHARS = 16;
 
-  /** The answer follows the report, so that the client finds itself in the next list. */
+  /**
+   * The answer follows the report, so that the client finds itself in the next list. It also
+   * follows the storing of new filters, so that no member passes a later message that this one
+   * wants.
+   */
   CompletionStage<Answer> heartbeat(Request request) {
     Session session = local.session(request.connection());
     Announced announced = announced(request, session.host);
@@ -56,7 +64,29 @@ record MemberHandlers(
             (group, member) ->
                 member.subscriptions().keySet().forEach(topic -> missing.subscribed(group, topic)));
     CompletableFuture<Void> reported = reporter.flush();
-    return after(CompletableFuture.allOf(reported, checks.check(before, announced, reported)));
+    var steps = new ArrayList<>(List.of(reported, checks.check(before, announced, reported)));
+    announced
+        .consumers()
+        .forEach(
+            (group, member) -> {
+              Optional<Member> known = before.map(earlier -> earlier.consumers().get(group));
+              if (!member.broadcast() && known.filter(member::hasFiltersOf).isEmpty()) {
+                steps.add(reported.thenCompose(done -> storeIfMembersDiffer(session, group)));
+              }
+            });
+    return after(CompletableFuture.allOf(steps.toArray(CompletableFuture<?>[]::new)));
+  }
+
+  /** If this fails, the member's next request for its list repeats it. */
+  private CompletableFuture<Void> storeIfMembersDiffer(Session session, String group) {
+    return leader
+        .apply(question(session, group))
+        .thenCompose(
+            ids ->
+                ids.getDiffer()
+                    ? storeFilters.apply(group)
+                    : CompletableFuture.completedFuture(null))
+        .exceptionally(failure -> null);
   }
 
   private static Announced announced(Request request, String host) {
@@ -153,21 +183,30 @@ record MemberHandlers(
     }
     Session session = local.session(connection);
     Optional<Member> asker = session.member(group);
-    var question = ListMemberIdsRequest.newBuilder().setGroup(group).setHost(session.host);
     if (asker.isPresent()) {
       session.rebalancingGroups.add(group);
-      for (String topic : asker.get().subscriptions().keySet()) {
-        if (!Presence.isRetryTopic(topic)) {
-          question.addTopics(topic);
-        }
-      }
     }
     return local.watch(
         connection,
         leader
-            .apply(question.build())
+            .apply(question(session, group))
             .handle(
                 (ids, failure) -> failure == null ? list(ids, asker) : noList(request, failure)));
+  }
+
+  private static ListMemberIdsRequest question(Session session, String group) {
+    var question = ListMemberIdsRequest.newBuilder().setGroup(group).setHost(session.host);
+    session
+        .member(group)
+        .ifPresent(
+            asker ->
+                question
+                    .setClientId(asker.client().id())
+                    .addAllTopics(
+                        asker.subscriptions().keySet().stream()
+                            .filter(topic -> !Presence.isRetryTopic(topic))
+                            .toList()));
+    return question.build();
   }
 
   private static Answer noList(Request request, Throwable failure) {

@@ -8,6 +8,8 @@ import io.keelmq.v1.ReportedConsumerOrBuilder;
 import io.keelmq.v1.ReportedSubscription;
 import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.stream.Collectors;
 
 /**
  * A consumer on one of its connections, as a broker has reported it. Immutable.
@@ -34,6 +36,17 @@ record Presence(
     return subscriptions().stream().map(ReportedSubscription::getTopic).toList();
   }
 
+  /** By topic, without the retry topic. */
+  Map<String, FilterText> filters() {
+    return subscriptions().stream()
+        .collect(
+            Collectors.toMap(ReportedSubscription::getTopic, Presence::filter, (one, same) -> one));
+  }
+
+  private static FilterText filter(ReportedSubscription of) {
+    return new FilterText(of.getSql() ? FilterText.Kind.SQL : FilterText.Kind.TAG, of.getFilter());
+  }
+
   /** Whether it broadcasts, or is not known to take its share of its group's queues. */
   static boolean hasOwnOffsets(ReportedConsumerOrBuilder consumer) {
     return consumer.getBroadcast() || !consumer.getRebalances();
@@ -50,10 +63,7 @@ record Presence(
   static Member member(ReportedConnection connection, ReportedConsumer consumer) {
     var subscriptions = new HashMap<String, Member.Subscribed>();
     for (ReportedSubscription each : consumer.getSubscriptionsList()) {
-      var kind = each.getSql() ? FilterText.Kind.SQL : FilterText.Kind.TAG;
-      subscriptions.put(
-          each.getTopic(),
-          new Member.Subscribed(new FilterText(kind, each.getFilter()), each.getVersion()));
+      subscriptions.put(each.getTopic(), new Member.Subscribed(filter(each), each.getVersion()));
     }
     return new Member(
         client(connection),

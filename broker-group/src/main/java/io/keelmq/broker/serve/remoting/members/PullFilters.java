@@ -1,11 +1,8 @@
 package io.keelmq.broker.serve.remoting.members;
 
+import io.keelmq.broker.serve.remoting.RecentCalls;
 import io.keelmq.broker.state.model.FilterText;
-import java.time.Duration;
-import java.util.Iterator;
-import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
@@ -20,21 +17,11 @@ final class PullFilters {
   static final FilterText ALL = new FilterText(FilterText.Kind.TAG, "*");
 
   /** A connection lacks a heartbeat for up to 30 s. Its pulls share the leader's answers. */
-  static final Duration REUSE = Duration.ofSeconds(1);
-
-  private static final int MAX_LOOKUPS = 256;
-
-  private record Lookup(CompletableFuture<List<Member>> members, long beganNanos) {}
-
-  private final Function<String, CompletableFuture<List<Member>>> cluster;
-  private final LongSupplier nanos;
-
-  // By group, the oldest first. Guarded by itself.
-  private final Map<String, Lookup> lookups = new LinkedHashMap<>();
+  private final RecentCalls<String, List<Member>> lookups;
 
   PullFilters(Function<String, CompletableFuture<List<Member>>> cluster, LongSupplier nanos) {
-    this.cluster = cluster;
-    this.nanos = nanos;
+    this.lookups =
+        new RecentCalls<>(group -> cluster.apply(group).exceptionally(failure -> List.of()), nanos);
   }
 
   /**
@@ -98,33 +85,10 @@ final class PullFilters {
 
   /** Empty if the leader does not answer soon. */
   private CompletableFuture<List<Member>> members(String group) {
-    var lookup = new Lookup(new CompletableFuture<>(), nanos.getAsLong());
-    synchronized (lookups) {
-      expire();
-      if (lookups.containsKey(group)) {
-        return lookups.get(group).members();
-      }
-      if (lookups.size() >= MAX_LOOKUPS) {
-        return CompletableFuture.completedFuture(List.of());
-      }
-      lookups.put(group, lookup);
-    }
-    var unused =
-        cluster
-            .apply(group)
-            .whenComplete(
-                (members, failure) ->
-                    lookup.members().complete(failure == null ? members : List.of()));
-    return lookup.members();
+    return lookups.call(group).orElseGet(() -> CompletableFuture.completedFuture(List.of()));
   }
 
   void expire() {
-    synchronized (lookups) {
-      long now = nanos.getAsLong();
-      Iterator<Lookup> oldest = lookups.values().iterator();
-      while (oldest.hasNext() && now - oldest.next().beganNanos() >= REUSE.toNanos()) {
-        oldest.remove();
-      }
-    }
+    lookups.expire();
   }
 }

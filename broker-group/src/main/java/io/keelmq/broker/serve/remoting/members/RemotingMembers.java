@@ -5,6 +5,7 @@ import io.grpc.Context;
 import io.grpc.MethodDescriptor;
 import io.grpc.ServerServiceDefinition;
 import io.keelmq.broker.serve.api.GrpcServers;
+import io.keelmq.broker.serve.remoting.RecentCalls;
 import io.keelmq.broker.serve.remoting.RemotingContext;
 import io.keelmq.broker.serve.remoting.RemotingErrors;
 import io.keelmq.broker.serve.rpc.LeaderCall;
@@ -66,10 +67,13 @@ public final class RemotingMembers implements ClientDirectory {
   private final RosterLeader leader;
   private final ClientRequests requests;
   private final PullFilters filters;
+  private final RecentCalls<String, Cohorts> recentCohorts;
   private final MissingTopics missing;
   private final List<LeaveListener> leaveListeners = new CopyOnWriteArrayList<>();
   private final List<Consumer<String>> producerListeners = new CopyOnWriteArrayList<>();
   private final AtomicBoolean ticking = new AtomicBoolean();
+  private volatile DifferenceListener differences =
+      (group, members) -> CompletableFuture.completedFuture(null);
 
   /**
    * @param problemAge how long a mistake must last before it is reported
@@ -92,6 +96,7 @@ public final class RemotingMembers implements ClientDirectory {
         new PullFilters(
             group -> context.port().completeAfter(consumers(group), List.of(), FILTERS_MILLIS),
             context.port().nanoClock());
+    this.recentCohorts = new RecentCalls<>(this::currentCohorts, context.port().nanoClock());
     this.missing = new MissingTopics(this::exists);
   }
 
@@ -102,9 +107,17 @@ public final class RemotingMembers implements ClientDirectory {
             reporter,
             missing,
             new HeartbeatChecks(this::exists, this::unusedSettings, this::find),
-            this::memberIds,
+            question ->
+                memberIds(question)
+                    .thenCompose(
+                        ids ->
+                            ids.getDiffer()
+                                ? differ(question.getGroup(), cohorts(question.getGroup()))
+                                    .thenApply(stored -> ids)
+                                : CompletableFuture.completedFuture(ids)),
             (connection, group, member) ->
                 leaveListeners.forEach(listener -> listener.left(connection, group, member)),
+            group -> differ(group, currentCohorts(group)),
             answer ->
                 context
                     .port()
@@ -173,8 +186,8 @@ public final class RemotingMembers implements ClientDirectory {
   @Override
   public void locked(Connection connection, String group) {
     Session session = local.session(connection);
-    if (session.member(group).isPresent()) {
-      session.orderlyGroups.add(group);
+    if (session.member(group).isPresent() && session.orderlyGroups.add(group)) {
+      local.reportNews(session);
     }
   }
 
@@ -189,6 +202,42 @@ public final class RemotingMembers implements ClientDirectory {
   @Override
   public void onUnregister(LeaveListener listener) {
     leaveListeners.add(listener);
+  }
+
+  @Override
+  public void onDifference(DifferenceListener listener) {
+    differences = listener;
+  }
+
+  /** Never fails. A broker group that is down must not keep members from the others. */
+  private CompletableFuture<Void> differ(String group, CompletableFuture<Cohorts> members) {
+    return context
+        .port()
+        .completeAfter(
+            members
+                .thenCompose(found -> differences.differ(group, found))
+                .exceptionally(failure -> null),
+            null,
+            FILTERS_MILLIS);
+  }
+
+  @Override
+  public CompletableFuture<Cohorts> cohorts(String group) {
+    return leader.completeRoster().isPresent()
+        ? currentCohorts(group)
+        : recentCohorts.callAnyway(group);
+  }
+
+  private CompletableFuture<Cohorts> currentCohorts(String group) {
+    Optional<ClientRoster> here = leader.completeRoster();
+    if (here.isPresent()) {
+      return CompletableFuture.completedFuture(here.get().cohorts(group));
+    }
+    CompletableFuture<Cohorts> found =
+        find(FindClientsRequest.newBuilder().setConsumerGroup(group).build())
+            .thenApply(all -> GroupMembers.of(all).cohorts)
+            .exceptionally(failure -> Cohorts.UNKNOWN);
+    return context.port().completeAfter(found, Cohorts.UNKNOWN, FILTERS_MILLIS);
   }
 
   @Override
@@ -383,6 +432,7 @@ public final class RemotingMembers implements ClientDirectory {
         leader.sweep();
       }
       filters.expire();
+      recentCohorts.expire();
       requests.rebalance(missing.check());
       reporter.report();
     } finally {

@@ -7,6 +7,7 @@ import io.keelmq.broker.serve.rpc.LeaderCall.Answer;
 import io.keelmq.broker.serve.rpc.LeaderCall.AtLeader;
 import io.keelmq.broker.serve.rpc.PullingMembers;
 import io.keelmq.broker.serve.rpc.RpcError;
+import io.keelmq.broker.state.model.Feature;
 import io.keelmq.v1.Backlog;
 import io.keelmq.v1.ClientReport;
 import io.keelmq.v1.ClientReportResponse;
@@ -164,8 +165,15 @@ final class RosterLeader implements PullingMembers {
   Optional<MemberIds> memberIdsAtOnce(ListMemberIdsRequest request) {
     Optional<ClientRoster> roster = completeRoster();
     return roster.isPresent() && limit.isKnownToFit(request.getGroup())
-        ? Optional.of(roster.get().memberIds(request))
+        ? Optional.of(memberIds(roster.get(), request))
         : Optional.empty();
+  }
+
+  private MemberIds memberIds(ClientRoster roster, ListMemberIdsRequest request) {
+    boolean handsOver =
+        roster.cohorts(request.getGroup()).differ()
+            && context.first().replica().state().caching().features().allows(Feature.HAND_OVERS);
+    return roster.memberIds(request, handsOver);
   }
 
   /** Empty unless this broker leads, and its wait for the first reports is over. */
@@ -187,7 +195,7 @@ final class RosterLeader implements PullingMembers {
     }
     return full.isPresent()
         ? new Answer.Refused<>(full.get())
-        : new Answer.Final<>(roster.get().memberIds(request));
+        : new Answer.Final<>(memberIds(roster.get(), request));
   }
 
   AtLeader<FoundClients> find(FindClientsRequest request) {

@@ -42,18 +42,19 @@ class ClientRosterTest {
   }
 
   @Test
-  void listsOnlyMembersThatShareATopicWithTheAsker() {
+  void listsOnlyMembersWithTheSubscriptionsOfTheAsker() {
     Peer a = cluster.one.join("a", "orders");
+    cluster.two.join("a2", "orders");
     cluster.one.join("b", "orders", "refunds");
     var c = new Peer(cluster.two, "c", "127.0.0.2");
     c.filters.put("mails", "*");
     c.beat();
 
-    assertEquals(List.of("a", "b"), a.members());
+    assertEquals(List.of("a", "a2"), a.members());
     assertEquals(List.of("c"), c.members());
     // Without a heartbeat, the host stands for the client.
     assertEquals(List.of("c"), new Peer(cluster.one, "c", "127.0.0.2").members());
-    assertEquals(List.of("a", "b", "c"), new Peer(cluster.one, "d", "127.0.0.3").members());
+    assertEquals(List.of("a", "a2", "b", "c"), new Peer(cluster.one, "d", "127.0.0.3").members());
   }
 
   @Test

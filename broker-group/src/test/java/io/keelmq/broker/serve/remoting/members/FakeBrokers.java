@@ -75,8 +75,9 @@ final class FakeBrokers {
                   topic -> !topic.equals("missing"),
                   group -> completedFuture(Optional.empty()),
                   request -> lead(() -> roster.find(request))),
-              request -> lead(() -> roster.memberIds(request)),
+              request -> lead(() -> roster.memberIds(request, true)),
               (connection, group, member) -> events.add(member.client().id() + " left " + group),
+              group -> completedFuture(null),
               answer -> answer);
       requests =
           new ClientRequests(

@@ -4,6 +4,7 @@ import static io.keelmq.broker.state.model.FilterText.Kind.SQL;
 import static io.keelmq.broker.state.model.FilterText.Kind.TAG;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import io.keelmq.broker.serve.remoting.RecentCalls;
 import io.keelmq.broker.state.model.FilterText;
 import java.util.List;
 import java.util.Map;
@@ -67,7 +68,7 @@ class PullFiltersTest {
   void withoutALeaderOnlyPullsByTagsContinue() {
     assertEquals(Optional.of(LARGE), find(SQL, 30, NO_HEARTBEAT));
     cluster = CompletableFuture.failedFuture(new IllegalStateException("no leader"));
-    nanos += PullFilters.REUSE.toNanos();
+    nanos += RecentCalls.REUSE.toNanos();
 
     assertEquals(ALL, find(TAG, 10, NO_HEARTBEAT));
     assertEquals(Optional.empty(), find(SQL, 30, NO_HEARTBEAT));
