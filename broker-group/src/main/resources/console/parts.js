@@ -21,6 +21,7 @@ const OF_GROUPS = [
   "MODES_DIFFER",
   "FALLING_BEHIND",
   "GROUP_PAUSED",
+  "MESSAGES_LOST",
 ];
 
 /** The pages that show what a command prints. @type {[RegExp, (name: string) => [string, string]][]} */

@@ -48,7 +48,7 @@ interface Backlog {
   lagMillis: number;
   consumedPerSecond: number;
   members: number;
-  expired: number;
+  missed?: Record<string, number>;
   trend: string;
   minuteStoredPerSecond: number;
   minuteConsumedPerSecond: number;

@@ -66,13 +66,13 @@ groups:
         for: 5m
         labels: { severity: warning }
         annotations: { summary: "{{ $labels.consumer_group }} is {{ $value | humanizeDuration }} behind in {{ $labels.topic }}." }
-      - alert: KeelMQMessagesExpired
-        expr: sum by (cluster, consumer_group, topic) (keelmq_consumer_expired_messages) > 0
-        for: 1m
+      # Only leaders report keelmq_consumer_missed_messages_total, so its increase() would overlook a loss around an election.
+      - alert: KeelMQMessagesLost
+        expr: sum by (cluster, consumer_group, topic) (keelmq_problem{cause="MESSAGES_LOST"}) > 0
         labels: { severity: warning }
-        annotations: { summary: "Retention deleted messages of {{ $labels.topic }} before {{ $labels.consumer_group }} consumed them." }
+        annotations: { summary: "{{ $labels.consumer_group }} has lost {{ $value }} messages of {{ $labels.topic }}. Run keelmq group lag." }
       - alert: KeelMQProblem
-        expr: sum by (cluster, cause, consumer_group, topic) (keelmq_problem{cause!~"GROUP_NOT_FIFO|GROUP_PAUSED|MORE_MEMBERS_THAN_QUEUES"}) > 0
+        expr: sum by (cluster, cause, consumer_group, topic) (keelmq_problem{cause!~"GROUP_NOT_FIFO|GROUP_PAUSED|MESSAGES_LOST|MORE_MEMBERS_THAN_QUEUES"}) > 0
         for: 2m
         labels: { severity: warning }
         annotations: { summary: "{{ $labels.cause }} {{ $labels.consumer_group }} {{ $labels.topic }}. Run keelmq doctor." }

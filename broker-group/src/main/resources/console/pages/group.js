@@ -108,6 +108,16 @@ export function group(params) {
   };
 }
 
+/** The causes for which the group has missed messages. @param {Backlog} row */
+const missed = (row) =>
+  Object.entries(row.missed ?? {}).filter(([cause, messages]) => cause !== "lastLossMillis" && messages > 0);
+
+/** @param {Backlog} row */
+const showMissed = (row) =>
+  missed(row)
+    .map(([cause, messages]) => `${count(messages)} by ${cause}`)
+    .join(", ") || "0";
+
 /** @param {Backlog[]} backlogs @param {boolean} mayRemove */
 const topicTable = (backlogs, mayRemove) =>
   table("topics", backlogs, "", [
@@ -116,7 +126,7 @@ const topicTable = (backlogs, mayRemove) =>
     { head: "Lag", value: (row) => row.lag },
     { head: "Stored/s", value: (row) => row.minuteStoredPerSecond },
     { head: "Consumed/s", value: (row) => row.minuteConsumedPerSecond },
-    { head: "Expired unconsumed", value: (row) => row.expired },
+    { head: "Missed", value: (row) => missed(row).reduce((all, [, messages]) => all + messages, 0), show: showMissed },
     { head: "Members", value: (row) => row.members },
     {
       head: "Change",

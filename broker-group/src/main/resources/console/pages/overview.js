@@ -30,7 +30,9 @@ export function overview() {
 /** @param {Finding[]} all the worst first */
 function verdict(all) {
   if (all[0]?.severity === "CRITICAL") return badge("bad", "Cluster at risk");
-  return all[0]?.severity === "WARNING"
+  const warnings = all.filter((finding) => finding.severity === "WARNING");
+  if (warnings.length && warnings.every(({ kind }) => kind === "MESSAGES_LOST")) return badge("warn", "Messages lost");
+  return warnings.length
     ? badge("warn", "Cluster degraded")
     : [badge("good", "Brokers healthy"), all.length ? badge("warn", `${all.length} to look at`) : ""];
 }

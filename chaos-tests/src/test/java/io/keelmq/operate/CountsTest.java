@@ -65,7 +65,18 @@ class CountsTest {
 
     assertLag("away", "expiring", 0, 50);
     assertLag("reader", "expiring", 0, 50);
-    assertHas(keelmq("group lag away"), "expired 50: retention deleted them from expiring");
+    for (String group : List.of("away", "reader")) {
+      eventually(
+          () -> {
+            assertHas(
+                keelmq("group lag " + group + " -o json"),
+                "\"missed\":[{\"topic\":\"expiring\",\"retention\":50,\"size\":0,");
+            assertEquals(50, backlog(group).getMissed().getRetention());
+            assertEquals(50, metric("keelmq_consumer_missed_messages_total", group));
+          });
+    }
+    assertHas(keelmq("group lag away"), "RETENTION", "LAST_LOSS");
+    assertHas(run("doctor").toString(), "has recently lost 50 messages of expiring");
   }
 
   /** The cursor has passed these messages, so its row counts them. */

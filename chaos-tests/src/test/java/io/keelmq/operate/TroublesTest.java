@@ -9,17 +9,22 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import com.google.gson.JsonElement;
 import com.google.gson.JsonParser;
 import io.keelmq.client.Inspector;
+import io.keelmq.client.KeelClient;
+import io.keelmq.client.OutgoingMessage;
+import io.keelmq.client.Producer;
 import io.keelmq.embedded.KeelExtension;
 import io.keelmq.local.PortPlan;
 import io.keelmq.sdk.Processes;
 import io.keelmq.testing.Tools;
 import io.keelmq.v1.FindMessagesRequest;
+import io.keelmq.v1.TopicType;
 import java.net.URI;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.SecureRandom;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -42,6 +47,19 @@ class TroublesTest {
   @BeforeAll
   static void plant() {
     Troubles.plant(KEEL.client());
+    plantLoss(KEEL.client());
+  }
+
+  /** The consumer runs, and has passed the gap before Prometheus looks. */
+  private static void plantLoss(KeelClient client) {
+    client.admin().createTopic("short", TopicType.MIXED, 1, Duration.ofSeconds(1));
+    client.admin().commitOffsets("slow", "short", 0, Map.of(0, 0L));
+    try (Producer producer = client.producer().open()) {
+      producer.sendSync(OutgoingMessage.builder("short").body("lost").build());
+    }
+    eventually(
+        () -> assertEquals(1, client.admin().describeTopic("short").getQueues(0).getFirstOffset()));
+    client.admin().commitOffsets("slow", "short", 0, Map.of(0, 1L));
   }
 
   @ParameterizedTest
@@ -147,6 +165,8 @@ class TroublesTest {
         .results()
         .forEach(rule -> expressions.add(rule.group(1).replaceFirst(" (==|<|>) ", "$0bool ")));
     expressions.add("ALERTS{cause='CONSUMER_STUCK'}");
+    expressions.add(
+        "ALERTS{alertname='KeelMQMessagesLost',alertstate='firing',consumer_group='slow'}");
     Process prometheus =
         Processes.builder(
                 folder,

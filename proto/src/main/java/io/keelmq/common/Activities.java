@@ -140,6 +140,7 @@ public final class Activities {
             .setBlocked(one.getBlocked() + other.getBlocked())
             .setWaiting(one.getWaiting() + other.getWaiting())
             .setExpired(one.getExpired() + other.getExpired())
+            .setMissed(Misses.plus(one.getMissed(), other.getMissed()))
             .setConsumedPerSecond(one.getConsumedPerSecond() + other.getConsumedPerSecond())
             .setLagMillis(Math.max(one.getLagMillis(), other.getLagMillis()))
             .setMembers(Math.max(one.getMembers(), other.getMembers()))

@@ -8,6 +8,7 @@ import io.keelmq.client.Unavailable;
 import io.keelmq.client.read.OffsetCommits;
 import io.keelmq.client.route.Calls;
 import io.keelmq.client.route.ClientCore;
+import io.keelmq.common.Misses;
 import io.keelmq.route.RouteTable;
 import io.keelmq.route.TopicLayout;
 import io.keelmq.v1.AdminGrpc;
@@ -28,6 +29,7 @@ import io.keelmq.v1.ImportOffsetsRequest;
 import io.keelmq.v1.ImportOffsetsResponse;
 import io.keelmq.v1.ListConsumersRequest;
 import io.keelmq.v1.ListTopicsRequest;
+import io.keelmq.v1.MissedMessages;
 import io.keelmq.v1.QueueProgress;
 import io.keelmq.v1.QueueState;
 import io.keelmq.v1.SeekOffsetsRequest;
@@ -339,6 +341,11 @@ public record SpreadQueries(ClientCore core, Duration timeout) {
         .flatMap(part -> part.getImportedList().stream())
         .sorted(BY_QUEUE)
         .forEach(whole::addImported);
+    var missed = new TreeMap<String, MissedMessages>();
+    parts.forEach(
+        part ->
+            part.getMissedMap().forEach((topic, its) -> missed.merge(topic, its, Misses::plus)));
+    whole.putAllMissed(missed);
     var filters = new LinkedHashMap<GroupFilter, GroupFilter>();
     parts.stream()
         .flatMap(part -> part.getFiltersList().stream())

@@ -6,6 +6,7 @@ import io.keelmq.broker.state.machine.ChangedRows;
 import io.keelmq.broker.state.machine.ChangedRows.Subject;
 import io.keelmq.broker.state.machine.QueueLag;
 import io.keelmq.broker.state.machine.StateView;
+import io.keelmq.broker.state.model.Missed;
 import io.keelmq.broker.state.model.Names;
 import io.keelmq.broker.state.model.StateRecords.ConsumerGroup;
 import io.keelmq.broker.state.model.Topic;
@@ -55,6 +56,7 @@ final class Census {
   record OfPair(
       Backlog backlog,
       ConsumerGroup group,
+      Missed missed,
       long oldestMillis,
       long owned,
       long consumed,
@@ -129,6 +131,10 @@ final class Census {
       set(groups, groupId, state.consumerGroup(groupId));
       stale.addAll(pairsOfGroup(groupId));
       state.topicsOf(groupId).forEach(topic -> stale.add(new Pair(groupId, topic.id())));
+      Optional.ofNullable(groups.get(groupId))
+          .map(state::imported)
+          .orElse(List.of())
+          .forEach(imported -> stale.add(new Pair(groupId, imported.topicId())));
       Optional.ofNullable(groups.get(groupId))
           .flatMap(state::liteParent)
           .ifPresent(parent -> stale.add(new Pair(groupId, parent.id())));
@@ -259,7 +265,7 @@ final class Census {
                 group ->
                     state
                         .topic(pair.topicId())
-                        .map(topic -> QueueLag.of(state, group, topic))
+                        .map(topic -> lags(state, group, topic))
                         .filter(lags -> !lags.isEmpty())
                         .map(lags -> Counting.pair(state, group, lags)));
     Optional<OfPair> before = set(pairs, pair, now);
@@ -275,6 +281,13 @@ final class Census {
       pairsByTopic.remove(pair);
     }
     onCounted.accept(pair, now);
+  }
+
+  /** Imported offsets wait for their first consumer, so they are shown only after a miss. */
+  private static List<QueueLag> lags(StateView state, ConsumerGroup group, Topic topic) {
+    return state.missed(group.id(), topic.id()).equals(Missed.NONE)
+        ? QueueLag.of(state, group, topic)
+        : QueueLag.ofConsumedOrImported(state, group, topic);
   }
 
   static long lagOf(Optional<OfPair> counted) {

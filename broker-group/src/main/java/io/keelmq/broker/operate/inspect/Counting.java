@@ -4,9 +4,11 @@ import io.keelmq.broker.Replica;
 import io.keelmq.broker.operate.inspect.Census.Moved;
 import io.keelmq.broker.operate.inspect.Census.OfPair;
 import io.keelmq.broker.operate.inspect.Census.OfTopic;
+import io.keelmq.broker.serve.rpc.ReplyMapper;
 import io.keelmq.broker.sizes.RetainedBytes;
 import io.keelmq.broker.state.machine.QueueLag;
 import io.keelmq.broker.state.machine.StateView;
+import io.keelmq.broker.state.model.Missed;
 import io.keelmq.broker.state.model.StateRecords;
 import io.keelmq.broker.state.model.StateRecords.ConsumerGroup;
 import io.keelmq.broker.state.model.StateRecords.Progress;
@@ -123,9 +125,11 @@ final class Counting {
         }
       }
     }
+    Missed missed = state.missed(group.id(), lags.get(0).topic().id());
     return new OfPair(
-        backlog.build(),
+        backlog.setMissed(ReplyMapper.missed(missed)).build(),
         group,
+        missed,
         oldestMillis,
         owned,
         consumed,

@@ -276,6 +276,7 @@ final class ReplicaInspection {
     Census census = census();
     CensusPart now = select.apply(census);
     long nowMillis = wall.millis();
+    long logTimeMillis = context.replica().logTimeMillis();
     long ageMillis = options.problemAge().toMillis();
     boolean isSettled =
         nowMillis - activityHistory.electedMillis() > Math.min(ageMillis, RECONNECT_MILLIS);
@@ -317,6 +318,15 @@ final class ReplicaInspection {
               Backlog backlog = Activities.withTrend(figures, counted.group().paused());
               activity.addBacklogs(backlog);
               ConsumerHealth.ofTrend(backlog, ageMillis).ifPresent(activity::addProblems);
+              long lost = counted.missed().recentLosses(logTimeMillis);
+              if (lost > 0) {
+                activity
+                    .addProblemsBuilder()
+                    .setCause(Problem.Cause.MESSAGES_LOST)
+                    .setTopic(backlog.getTopic())
+                    .setConsumerGroup(backlog.getConsumerGroup())
+                    .setCount(lost);
+              }
               if (counted.group().kind() == ConsumptionKind.LEASE
                   && isSettled
                   && !counted.group().paused()) {

@@ -2,6 +2,7 @@ package io.keelmq.broker.operate.inspect;
 
 import io.keelmq.broker.serve.rpc.Traffic;
 import io.keelmq.common.Activities;
+import io.keelmq.common.Misses;
 import io.keelmq.v1.Activity;
 import io.keelmq.v1.Backlog;
 import io.keelmq.v1.Problem;
@@ -21,6 +22,7 @@ import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.BiFunction;
@@ -50,7 +52,8 @@ final class TopicMetrics {
     PENDING,
     BACKLOGS,
     TOPICS,
-    QUEUES
+    QUEUES,
+    MISSED
   }
 
   private record Gauge<T>(String name, String help, ToDoubleFunction<T> value) {}
@@ -199,6 +202,20 @@ final class TopicMetrics {
   }
 
   private void add(Activity activity) {
+    // The groups that have missed messages must not lose their series to the gauges.
+    long missing =
+        activity.getBacklogsList().stream()
+            .filter(each -> Misses.total(each.getMissed()) > 0)
+            .count();
+    int reserved =
+        Misses.CAUSES.size() * (2 + (int) Math.min(missing, seriesLeft / 8 / Misses.CAUSES.size()));
+    seriesLeft -= reserved;
+    addGauges(activity);
+    seriesLeft += reserved;
+    addMissed(activity);
+  }
+
+  private void addGauges(Activity activity) {
     List<Problem> problems =
         activity.getProblemsList().stream()
             .sorted(Comparator.comparingLong(Problem::getCount).reversed())
@@ -242,8 +259,7 @@ final class TopicMetrics {
         OF_BACKLOG,
         backlogs,
         seriesLeft - seriesLeft / 4,
-        (each, name) ->
-            List.of(TOPIC, name.apply(each.getTopic()), GROUP, name.apply(each.getConsumerGroup())),
+        TopicMetrics::labels,
         Activities::plus);
     addSizes(activity);
   }
@@ -282,6 +298,40 @@ final class TopicMetrics {
                 "queue",
                 name.apply(Integer.toString(each.queue()))),
         (one, other) -> new QueueSize(one.topic(), one.queue(), one.bytes() + other.bytes()));
+  }
+
+  private void addMissed(Activity activity) {
+    List<Backlog> backlogs =
+        activity.getBacklogsList().stream()
+            .sorted(Comparator.comparingLong(each -> -Misses.total(each.getMissed())))
+            .toList();
+    var counter =
+        CounterSnapshot.builder()
+            .name("keelmq_consumer_missed_messages")
+            .help("messages that the group will never get, by cause");
+    shown(
+            Kind.MISSED,
+            Misses.CAUSES.size(),
+            backlogs,
+            seriesLeft,
+            TopicMetrics::labels,
+            Activities::plus)
+        .forEach(
+            (its, backlog) -> {
+              for (Misses.Cause cause : Misses.CAUSES) {
+                counter.dataPoint(
+                    CounterDataPointSnapshot.builder()
+                        .labels(its.add("cause", cause.name()))
+                        .value((double) cause.of(backlog.getMissed()))
+                        .build());
+              }
+            });
+    metrics.add(counter.build());
+  }
+
+  private static List<String> labels(Backlog backlog, UnaryOperator<String> name) {
+    return List.of(
+        TOPIC, name.apply(backlog.getTopic()), GROUP, name.apply(backlog.getConsumerGroup()));
   }
 
   private void counter(
@@ -323,11 +373,6 @@ final class TopicMetrics {
     return common.merge(Labels.of(TOPIC, key.topic(), detail, key.detail()));
   }
 
-  /**
-   * @param rows those that matter most first; the ones beyond {@code maxSeries} are summed
-   * @param labels gets a row, and a function for each name in it; returns label names and values in
-   *     turn
-   */
   private <T> void gauges(
       Kind kind,
       List<Gauge<T>> gauges,
@@ -335,22 +380,7 @@ final class TopicMetrics {
       int maxSeries,
       BiFunction<T, UnaryOperator<String>, List<String>> labels,
       BinaryOperator<T> plus) {
-    var merged = new HashMap<List<String>, T>();
-    int summed = 0;
-    for (T row : rows) {
-      boolean fits = (merged.size() + 2) * gauges.size() <= maxSeries;
-      merged.merge(labels.apply(row, name -> fits ? name : OTHER), row, plus);
-      summed += fits ? 0 : 1;
-    }
-    cut.dataPoint(
-        GaugeDataPointSnapshot.builder()
-            .labels(common.add("kind", kind.name().toLowerCase(Locale.ROOT)))
-            .value(summed)
-            .build());
-    var shown = new HashMap<Labels, T>();
-    merged.forEach(
-        (its, row) -> shown.put(common.merge(Labels.of(its.toArray(String[]::new))), row));
-    seriesLeft -= shown.size() * gauges.size();
+    Map<Labels, T> shown = shown(kind, gauges.size(), rows, maxSeries, labels, plus);
     for (Gauge<T> each : gauges) {
       var gauge = GaugeSnapshot.builder().name(each.name()).help(each.help());
       shown.forEach(
@@ -362,5 +392,36 @@ final class TopicMetrics {
                       .build()));
       metrics.add(gauge.build());
     }
+  }
+
+  /**
+   * @param rows those that matter most first; the ones beyond {@code maxSeries} are summed
+   * @param labels gets a row, and a function for each name in it; returns label names and values in
+   *     turn
+   */
+  private <T> Map<Labels, T> shown(
+      Kind kind,
+      int seriesPerRow,
+      List<T> rows,
+      int maxSeries,
+      BiFunction<T, UnaryOperator<String>, List<String>> labels,
+      BinaryOperator<T> plus) {
+    var merged = new HashMap<List<String>, T>();
+    int summed = 0;
+    for (T row : rows) {
+      boolean fits = (merged.size() + 2) * seriesPerRow <= maxSeries;
+      merged.merge(labels.apply(row, name -> fits ? name : OTHER), row, plus);
+      summed += fits ? 0 : 1;
+    }
+    cut.dataPoint(
+        GaugeDataPointSnapshot.builder()
+            .labels(common.add("kind", kind.name().toLowerCase(Locale.ROOT)))
+            .value(summed)
+            .build());
+    var shown = new HashMap<Labels, T>();
+    merged.forEach(
+        (its, row) -> shown.put(common.merge(Labels.of(its.toArray(String[]::new))), row));
+    seriesLeft -= shown.size() * seriesPerRow;
+    return shown;
   }
 }

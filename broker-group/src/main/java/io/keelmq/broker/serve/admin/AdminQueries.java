@@ -6,6 +6,7 @@ import io.keelmq.broker.state.machine.QueueLag;
 import io.keelmq.broker.state.machine.StateView;
 import io.keelmq.broker.state.model.ConsumptionKind;
 import io.keelmq.broker.state.model.FilterText;
+import io.keelmq.broker.state.model.Missed;
 import io.keelmq.broker.state.model.OffsetSet;
 import io.keelmq.broker.state.model.StateRecords;
 import io.keelmq.broker.state.model.Subscription;
@@ -93,6 +94,18 @@ final class AdminQueries {
               .setExpired(lag.expired() + deleted));
     }
     QueueLag.of(state, group).forEach(lag -> description.addQueues(progress(group, lag)));
+    Stream.concat(description.getImportedList().stream(), description.getQueuesList().stream())
+        .map(QueueProgress::getTopic)
+        .distinct()
+        .flatMap(topic -> state.topic(topic).stream())
+        .toList()
+        .forEach(
+            topic -> {
+              Missed missed = state.missed(group.id(), topic.id());
+              if (!missed.equals(Missed.NONE)) {
+                description.putMissed(topic.name(), ReplyMapper.missed(missed));
+              }
+            });
     description.getQueuesList().stream()
         .map(QueueProgress::getTopic)
         .distinct()

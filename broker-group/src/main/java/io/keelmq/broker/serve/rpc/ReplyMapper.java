@@ -6,6 +6,7 @@ import io.keelmq.broker.state.codec.DeduplicationCodec;
 import io.keelmq.broker.state.codec.LiteCodec;
 import io.keelmq.broker.state.model.ConsumerGroupSettings;
 import io.keelmq.broker.state.model.ConsumptionKind;
+import io.keelmq.broker.state.model.Missed;
 import io.keelmq.broker.state.model.Rejection;
 import io.keelmq.broker.state.model.Reply;
 import io.keelmq.broker.state.model.StateRecords;
@@ -14,6 +15,7 @@ import io.keelmq.v1.ConsumerGroup;
 import io.keelmq.v1.ConsumerGroupKind;
 import io.keelmq.v1.EndTransactionResponse;
 import io.keelmq.v1.MessageSource;
+import io.keelmq.v1.MissedMessages;
 import io.keelmq.v1.Topic;
 import io.keelmq.v1.TopicRoute;
 import io.keelmq.v1.TopicType;
@@ -156,6 +158,17 @@ public final class ReplyMapper {
       case LITE -> io.keelmq.broker.state.model.TopicType.LITE;
       case UNRECOGNIZED -> throw new IllegalArgumentException("topic type was not checked");
     };
+  }
+
+  public static MissedMessages missed(Missed missed) {
+    return MissedMessages.newBuilder()
+        .setRetention(missed.of(Missed.Cause.RETENTION))
+        .setSize(missed.of(Missed.Cause.SIZE))
+        .setFilter(missed.of(Missed.Cause.FILTER))
+        .setReset(missed.of(Missed.Cause.RESET))
+        .setExpiry(missed.of(Missed.Cause.EXPIRY))
+        .setLastLossMillis(missed.lastLossMillis())
+        .build();
   }
 
   public static ConsumerGroup group(StateRecords.ConsumerGroup group) {

@@ -7,6 +7,7 @@ import io.keelmq.v1.ConsumerGroupKind;
 import io.keelmq.v1.GroupFilter;
 import io.keelmq.v1.GroupMember;
 import io.keelmq.v1.ListConsumersResponse;
+import io.keelmq.v1.MissedMessages;
 import io.keelmq.v1.QueueProgress;
 import io.keelmq.v1.StreamsGrpc;
 
@@ -55,6 +56,13 @@ public final class BusyConsumerGroups {
           GroupMember.newBuilder().setTopic("orders").setClientId("c2").setFilter("sent"));
     } else {
       description.setConsumerGroup(offsetGroup(consumerGroup));
+      description.putMissed(
+          "orders",
+          MissedMessages.newBuilder()
+              .setRetention(3)
+              .setReset(2)
+              .setLastLossMillis(1_790_000_000_123L)
+              .build());
     }
     return description
         .addQueues(progress.setLag(isLease ? 9 : 7))

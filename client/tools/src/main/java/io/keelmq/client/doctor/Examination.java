@@ -74,7 +74,9 @@ public record Examination(Observation observation, List<Finding> findings, int p
   /** The findings that can affect the messages of a topic. */
   public List<Finding> about(String topic) {
     return Stream.concat(
-            findings.stream().filter(finding -> finding.severity().needsAction()),
+            findings.stream()
+                .filter(finding -> finding.severity().needsAction())
+                .filter(finding -> finding.kind() != Finding.Kind.MESSAGES_LOST),
             FlowExamination.of(observation, its -> its.isEmpty() || its.equals(topic)).stream())
         .toList();
   }

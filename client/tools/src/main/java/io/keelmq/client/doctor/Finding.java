@@ -81,6 +81,7 @@ public record Finding(Severity severity, Kind kind, String subject, String found
     MODES_DIFFER,
     FALLING_BEHIND,
     GROUP_PAUSED,
+    MESSAGES_LOST,
     TOPIC_MISSING,
     ACCESS_DENIED,
     SUBSCRIPTION_REFUSED,

@@ -14,7 +14,8 @@ import java.util.stream.Collectors;
 
 /**
  * Reports why messages do not flow, as the brokers have judged it. These are notes, because scripts
- * that wait for a healthy cluster must not wait for its applications. Stateless.
+ * that wait for a healthy cluster must not wait for its applications. Only a loss of messages is a
+ * warning. Stateless.
  */
 final class FlowExamination {
   /** The causes whose findings name clients, queues or offsets. */
@@ -65,7 +66,10 @@ final class FlowExamination {
                 .ifPresent(
                     text ->
                         findings.add(
-                            Finding.note(
+                            new Finding(
+                                problem.getCause() == Problem.Cause.MESSAGES_LOST
+                                    ? Finding.Severity.WARNING
+                                    : Finding.Severity.NOTE,
                                 Kind.valueOf(problem.getCause().name()),
                                 problem.getConsumerGroup().isEmpty()
                                     ? problem.getTopic()
@@ -192,6 +196,12 @@ final class FlowExamination {
           Advice.of(
               "is paused, and " + messages + " wait",
               "`keelmq group resume " + group + "` continues the deliveries");
+      case MESSAGES_LOST ->
+          Advice.of(
+              "has recently lost " + messages + ", deleted before the group consumed them",
+              "`keelmq group lag "
+                  + group
+                  + "` has the cause; make the consumers faster, keep messages longer, or unsubscribe the group if it does not need the topic");
       case LEADER_OVERLOADED, CAUSE_UNSPECIFIED, UNRECOGNIZED -> Optional.empty();
     };
   }

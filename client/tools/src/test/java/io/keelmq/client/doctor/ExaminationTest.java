@@ -481,7 +481,7 @@ class ExaminationTest {
     Finding found =
         only(
             cluster,
-            Severity.NOTE,
+            cause == Problem.Cause.MESSAGES_LOST ? Severity.WARNING : Severity.NOTE,
             Kind.valueOf(cause.name()),
             cause == Problem.Cause.LEADER_OVERLOADED ? "n1" : "billing");
 

@@ -30,6 +30,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -308,7 +309,8 @@ public final class ConsumerGroupCommand extends ParentCommand {
                       description,
                       ConsumerGroupProgress.all(description));
               ConsumerGroupFilters.filters(object, description, description.getFiltersList());
-              out().line(ConsumerGroupFilters.members(object, description).toString());
+              ConsumerGroupFilters.members(object, description);
+              out().line(ConsumerGroupMisses.missed(object, description, any -> true).toString());
               return TopicCommand.end(description.getUnreachableGroupsList());
             }
             print(this, List.of(description.getConsumerGroup()));
@@ -342,13 +344,14 @@ public final class ConsumerGroupCommand extends ParentCommand {
       return withCluster(
           cluster -> {
             ConsumerGroupDescription description = cluster.inspector().consumerGroup(name);
+            Predicate<String> isWanted = its -> topic == null || its.equals(topic);
             List<QueueProgress> queues =
                 ConsumerGroupProgress.all(description).stream()
-                    .filter(queue -> topic == null || queue.getTopic().equals(topic))
+                    .filter(queue -> isWanted.test(queue.getTopic()))
                     .toList();
             List<GroupFilter> filters =
                 description.getFiltersList().stream()
-                    .filter(filter -> topic == null || filter.getTopic().equals(topic))
+                    .filter(filter -> isWanted.test(filter.getTopic()))
                     .toList();
             long lag = queues.stream().mapToLong(QueueProgress::getLag).sum();
             if (json()) {
@@ -357,13 +360,13 @@ public final class ConsumerGroupCommand extends ParentCommand {
                       .put("lag", lag)
                       .put("expired", queues.stream().mapToLong(QueueProgress::getExpired).sum());
               ConsumerGroupProgress.queues(object, description, queues);
-              out().line(ConsumerGroupFilters.filters(object, description, filters).toString());
+              ConsumerGroupFilters.filters(object, description, filters);
+              out().line(ConsumerGroupMisses.missed(object, description, isWanted).toString());
               return TopicCommand.end(description.getUnreachableGroupsList());
             }
             ConsumerGroupProgress.table(description, queues).print(out());
             ConsumerGroupFilters.print(out(), description, filters);
-            ConsumerGroupProgress.printNotes(
-                out(), description, its -> topic == null || its.equals(topic));
+            ConsumerGroupProgress.printNotes(out(), description, isWanted);
             out()
                 .line(
                     (description.getUnreachableGroupsCount() > 0 ? "lag at least " : "lag ")

@@ -24,12 +24,14 @@ final class ConsumerGroupProgress {
   }
 
   /**
-   * Prints what the table does not show: expired messages, imported offsets, and queues that wait
+   * Prints what the table does not show: missed messages, imported offsets, and queues that wait
    * for others.
    */
   static void printNotes(Output out, ConsumerGroupDescription group, Predicate<String> topics) {
     all(group).stream()
         .filter(queue -> topics.test(queue.getTopic()) && queue.getExpired() > 0)
+        // The count by cause follows within seconds, and says more.
+        .filter(queue -> !group.containsMissed(queue.getTopic()))
         .collect(
             Collectors.groupingBy(
                 QueueProgress::getTopic,
@@ -38,7 +40,7 @@ final class ConsumerGroupProgress {
         .forEach(
             (topic, expired) ->
                 out.line(
-                    "expired %,d: retention deleted them from %s before the group consumed them"
+                    "expired %,d: they were deleted from %s before the group consumed them"
                         .formatted(expired, topic)));
     group.getImportedList().stream()
         .map(QueueProgress::getTopic)
@@ -48,6 +50,7 @@ final class ConsumerGroupProgress {
             topic ->
                 out.line("imported: the offsets in " + topic + " wait for the first consumer"));
     EarlierQueueWaits.of(group, topics).forEach(out::line);
+    ConsumerGroupMisses.print(out, group, topics);
   }
 
   static Table table(ConsumerGroupDescription group, List<QueueProgress> queues) {
