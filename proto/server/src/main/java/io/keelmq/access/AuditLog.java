@@ -3,6 +3,7 @@ package io.keelmq.access;
 import io.keelmq.common.Json;
 import io.keelmq.server.Metrics;
 import io.keelmq.server.Scheduler;
+import io.keelmq.v1.ReadAuditResponse;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.InetAddress;
@@ -41,6 +42,7 @@ public final class AuditLog implements AutoCloseable {
   private static final int MAX_QUEUED = 1_024;
   private static final int MAX_TEXT = 2_000;
   private static final int MAX_TAIL_BYTES = 1 << 20;
+  private static final int TAIL_FILES = 2;
   private static final long CLOSE_SECONDS = 2;
 
   private final Optional<Path> file;
@@ -101,27 +103,47 @@ public final class AuditLog implements AutoCloseable {
   }
 
   /**
-   * The last lines of the file and of the one before it, at most 1 MiB of each. Blocks on the disk.
-   *
-   * @return the oldest first
+   * The last lines of the file and of the one before it, at most 1 MiB of each, and what they lack.
+   * Blocks on the disk.
    */
-  public List<String> tail(int maxLines) throws IOException {
+  public ReadAuditResponse tail(int maxLines) throws IOException {
+    var tail = ReadAuditResponse.newBuilder();
+    if (lost.sum() > 0) {
+      tail.addGaps("could not write %d lines since its start".formatted(lost.sum()));
+    }
+    if (file.isEmpty() || (Files.exists(file.get()) && !isReadable(file.get()))) {
+      return tail.addGaps("has no audit.file that it can read back").build();
+    }
     var lines = new ArrayList<String>();
-    if (file.isPresent()) {
-      lines.addAll(tail(file.get()));
-      if (lines.size() < maxLines
-          && (lines.isEmpty() || Files.size(file.get()) <= MAX_TAIL_BYTES)) {
-        lines.addAll(0, tail(Path.of(file.get() + ".1")));
+    boolean hasOlder = false;
+    for (int age = 0; age <= OLD_FILES && !hasOlder; age++) {
+      Path path = numbered(file.get(), age);
+      if (isReadable(path) && age < TAIL_FILES) {
+        lines.addAll(0, tail(path));
+        hasOlder = lines.size() > maxLines || Files.size(path) > MAX_TAIL_BYTES;
+      } else {
+        hasOlder = isReadable(path);
       }
     }
-    return lines.subList(Math.max(0, lines.size() - maxLines), lines.size());
+    tail.addAllLines(lines.subList(Math.max(0, lines.size() - maxLines), lines.size()));
+    if (hasOlder) {
+      tail.addGaps(
+          "has older lines than its last %d in %s".formatted(tail.getLinesCount(), file.get()));
+    }
+    return tail.build();
   }
 
   /** A log that goes to a device or a pipe cannot be read. */
+  private static boolean isReadable(Path path) {
+    return Files.isRegularFile(path, LinkOption.NOFOLLOW_LINKS);
+  }
+
+  /** The file of the given age: 0 is the one that is being written. */
+  private static Path numbered(Path path, int age) {
+    return age == 0 ? path : Path.of(path + "." + age);
+  }
+
   private static List<String> tail(Path path) throws IOException {
-    if (!Files.isRegularFile(path, LinkOption.NOFOLLOW_LINKS)) {
-      return List.of();
-    }
     try (InputStream in = Files.newInputStream(path)) {
       long skipped = in.skip(Math.max(0, Files.size(path) - MAX_TAIL_BYTES));
       String text = new String(in.readNBytes(MAX_TAIL_BYTES), StandardCharsets.UTF_8);
@@ -187,9 +209,9 @@ public final class AuditLog implements AutoCloseable {
 
   private static void rotate(Path path) throws IOException {
     for (int number = OLD_FILES; number > 0; number--) {
-      Path newer = number == 1 ? path : Path.of(path + "." + (number - 1));
+      Path newer = numbered(path, number - 1);
       if (Files.exists(newer)) {
-        Files.move(newer, Path.of(path + "." + number), StandardCopyOption.REPLACE_EXISTING);
+        Files.move(newer, numbered(path, number), StandardCopyOption.REPLACE_EXISTING);
       }
     }
   }

@@ -2,6 +2,7 @@ package io.keelmq.access;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertLinesMatch;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.keelmq.server.SystemScheduler;
@@ -61,6 +62,38 @@ class AuditLogTest {
     assertTrue(lines().get(0).contains("number 7"));
     assertTrue(Files.readString(folder.resolve("audit.log.4")).contains("number 3"));
     assertFalse(Files.exists(folder.resolve("audit.log.5")));
+  }
+
+  @Test
+  void saysWhetherItsTailLeavesOutOlderLines() throws IOException {
+    AuditLog log = written(1 << 20, 3);
+
+    assertEquals(List.of(), log.tail(3).getGapsList());
+    assertEquals(lines().subList(1, 3), log.tail(2).getLinesList());
+    assertLinesMatch(List.of("has older lines than its last 2 in .*"), log.tail(2).getGapsList());
+  }
+
+  @Test
+  void saysThatItsTailLeavesOutOlderFiles() throws IOException {
+    assertLinesMatch(
+        List.of("has older lines than its last 2 in .*"), written(1, 3).tail(100).getGapsList());
+  }
+
+  @Test
+  void saysThatLinesWereLostAndThatItCannotBeRead() throws IOException {
+    Files.createDirectory(folder.resolve("audit.log"));
+
+    assertEquals(
+        List.of(
+            "could not write 3 lines since its start", "has no audit.file that it can read back"),
+        written(1 << 20, 3).tail(100).getGapsList());
+  }
+
+  private AuditLog written(long fileBytes, int lines) {
+    try (AuditLog log = open(fileBytes)) {
+      IntStream.range(0, lines).forEach(i -> log.change("anna", FROM, "call", "number " + i, "OK"));
+      return log;
+    }
   }
 
   private AuditLog open(long fileBytes) {

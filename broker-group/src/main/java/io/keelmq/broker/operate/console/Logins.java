@@ -1,5 +1,6 @@
 package io.keelmq.broker.operate.console;
 
+import com.google.protobuf.ByteString;
 import io.keelmq.access.AuditLog;
 import io.keelmq.edge.guard.Account;
 import io.keelmq.edge.guard.Accounts;
@@ -24,9 +25,10 @@ final class Logins {
   private static final int TOKEN_BYTES = 32;
 
   /**
-   * @param secret the session ends when the user does not have it any more
+   * @param storedSecret the session ends for good when the secret has another {@link
+   *     Accounts#storedForm}
    */
-  private record Session(String user, String secret, long sinceNanos) {}
+  private record Session(String user, String secret, ByteString storedSecret, long sinceNanos) {}
 
   private record Failures(int count, long sinceNanos) {}
 
@@ -63,7 +65,7 @@ final class Logins {
     var bytes = new byte[TOKEN_BYTES];
     random.nextBytes(bytes);
     String token = HexFormat.of().formatHex(bytes);
-    put(sessions, token, new Session(user, secret, now));
+    put(sessions, token, new Session(user, secret, accounts.storedForm(user, secret), now));
     audit.login(user, from);
     return token;
   }
@@ -71,7 +73,15 @@ final class Logins {
   synchronized Optional<Account> userOf(String token) {
     return Optional.ofNullable(sessions.get(token))
         .filter(session -> nanos.getAsLong() - session.sinceNanos() < SESSION.toNanos())
-        .flatMap(session -> accounts.logIn(session.user(), session.secret()));
+        .flatMap(
+            session ->
+                accounts
+                    .logIn(session.user(), session.secret())
+                    .filter(
+                        user ->
+                            session
+                                .storedSecret()
+                                .equals(accounts.storedForm(session.user(), session.secret()))));
   }
 
   synchronized void close(String token) {

@@ -17,7 +17,6 @@ import io.keelmq.v1.ChangeAccessRequest.Rules;
 import io.keelmq.v1.Code;
 import io.keelmq.v1.Quota;
 import io.keelmq.v1.User;
-import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -99,11 +98,28 @@ final class AccessPlan {
     return Optional.empty();
   }
 
-  private static User.Builder altered(User.Builder user, AlterUser change) {
+  private User.Builder altered(User.Builder user, AlterUser change) {
     if (change.hasSuperUser()) {
       user.setSuperUser(change.getSuperUser());
     }
-    return change.hasDisabled() ? user.setDisabled(change.getDisabled()) : user;
+    if (change.hasDisabled() && change.getDisabled() != user.getDisabled()) {
+      // A session of the console lasts only while its secret keeps its stored form. So it also ends
+      // on a broker that never sees the user disabled.
+      encryptAgain(user.setDisabled(change.getDisabled()));
+    }
+    return user;
+  }
+
+  /** A secret that no key of this broker decrypts stays as it is. */
+  private User.Builder encryptAgain(User.Builder user) {
+    for (int i = 0; i < user.getEncryptedSecretsCount(); i++) {
+      Optional<String> secret =
+          accounts.keys().decrypt(user.getName(), user.getEncryptedSecrets(i));
+      if (secret.isPresent()) {
+        user.setEncryptedSecrets(i, accounts.keys().encrypt(user.getName(), secret.get()));
+      }
+    }
+    return user;
   }
 
   private Optional<Command> delete(String name) throws InvalidRequest {
@@ -137,15 +153,11 @@ final class AccessPlan {
   }
 
   private Optional<Command> rekey(User.Builder user) throws InvalidRequest {
-    List<String> secrets = accounts.secrets(user.build());
-    if (secrets.size() < user.getEncryptedSecretsCount()) {
+    if (accounts.secrets(user.build()).size() < user.getEncryptedSecretsCount()) {
       throw conflict(
           "no key in the leader's users.key.file decrypts a secret of " + user.getName());
     }
-    user.clearEncryptedSecrets();
-    secrets.forEach(
-        secret -> user.addEncryptedSecrets(accounts.keys().encrypt(user.getName(), secret)));
-    return put(user);
+    return put(encryptAgain(user));
   }
 
   private Optional<Command> putRules(Rules change) throws InvalidRequest {

@@ -1,5 +1,6 @@
 package io.keelmq.edge.guard;
 
+import com.google.protobuf.ByteString;
 import io.keelmq.access.Rights;
 import io.keelmq.access.SecretKeys;
 import io.keelmq.common.Credentials;
@@ -133,6 +134,22 @@ public final class Accounts {
         own ->
             MessageDigest.isEqual(
                 secret.getBytes(StandardCharsets.UTF_8), own.getBytes(StandardCharsets.UTF_8)));
+  }
+
+  /**
+   * The form in which the catalogue has this secret of a user; no bytes if it does not have it.
+   * Each encryption gives other bytes, so they change when the user is disabled or created again,
+   * or gets the secret a second time.
+   */
+  public ByteString storedForm(String name, String secret) {
+    return known
+        .users()
+        .getOrDefault(name, User.getDefaultInstance())
+        .getEncryptedSecretsList()
+        .stream()
+        .filter(stored -> keys.decrypt(name, stored).filter(secret::equals).isPresent())
+        .findFirst()
+        .orElse(ByteString.EMPTY);
   }
 
   /** Empty unless the test holds for one of the user's secrets. */

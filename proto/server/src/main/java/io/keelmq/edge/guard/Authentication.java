@@ -75,6 +75,9 @@ final class Authentication {
     }
   }
 
+  /** A user at an address, whose account is not checked. */
+  record Claimant(String name, InetAddress from) {}
+
   private final Accounts accounts;
   private final Certificates certificates;
   private final boolean rocketmqOnly;
@@ -118,6 +121,16 @@ final class Authentication {
       throw caller.lacks("to be a super user for " + claim.method().getBareMethodName());
     }
     return caller;
+  }
+
+  /**
+   * The caller that the audit log names for a refused call. Only a broker can name the user of its
+   * console, and the address of that user's browser.
+   */
+  Claimant claimant(Claim claim, Callers callers) {
+    return consoleUser(claim)
+        .filter(user -> isMember(claim, callers))
+        .orElseGet(() -> new Claimant(claim.name(), claim.from()));
   }
 
   /** Remoting has only RocketMQ's clients, so users.protect does not exempt any. */
@@ -187,18 +200,23 @@ final class Authentication {
           Optional.empty(),
           claim.certificate());
     }
-    String[] parts = claim.actsFor().split(",", 2);
-    if (parts.length < 2 || parts[0].contains("%") || !InetAddresses.isInetAddress(parts[0])) {
-      throw unknown(ACTS_FOR.name() + ": expected ADDRESS,USER");
-    }
+    Claimant user =
+        consoleUser(claim).orElseThrow(() -> unknown(ACTS_FOR.name() + ": expected ADDRESS,USER"));
     return new Principal(
         Principal.Kind.CONSOLE,
-        parts[1],
-        InetAddresses.forString(parts[0]),
+        user.name(),
+        user.from(),
         accounts.file().isEmpty()
             ? Optional.empty()
-            : Optional.of(account(parts[1], accounts::find)),
+            : Optional.of(account(user.name(), accounts::find)),
         Optional.empty());
+  }
+
+  private static Optional<Claimant> consoleUser(Claim claim) {
+    String[] parts = claim.actsFor().split(",", 2);
+    return parts.length < 2 || parts[0].contains("%") || !InetAddresses.isInetAddress(parts[0])
+        ? Optional.empty()
+        : Optional.of(new Claimant(parts[1], InetAddresses.forString(parts[0])));
   }
 
   private Principal client(Claim claim, Callers callers) throws Refusal {

@@ -140,7 +140,8 @@ public final class CallGuard implements ServerInterceptor {
               });
           return waiting;
         }
-        audit(why, claim.name(), claim.from(), claim);
+        Authentication.Claimant caller = authentication.claimant(claim, rule.callers());
+        audit(why, caller.name(), caller.from(), claim);
         why.end(call, false);
         return new ServerCall.Listener<>() {};
       }

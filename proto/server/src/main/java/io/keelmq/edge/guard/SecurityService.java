@@ -80,9 +80,7 @@ public final class SecurityService extends SecurityGrpc.SecurityImplBase {
       return;
     }
     int max = request.getMax() == 0 ? DEFAULT_AUDIT_LINES : request.getMax();
-    answer(
-        caller,
-        () -> ReadAuditResponse.newBuilder().addAllLines(security.audit().tail(max)).build());
+    answer(caller, () -> security.audit().tail(max));
   }
 
   private interface Query<R> {
