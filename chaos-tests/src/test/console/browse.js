@@ -519,9 +519,153 @@ async function useAsViewer() {
   assert.deepEqual(await headerButtons(), ["Download"]);
 }
 
+/** A call of a super user outside the page. @param {string} token @param {string} name @param {object} data */
+async function callAs(token, name, data) {
+  const url = new URL(`/console/api/${name}`, address).href;
+  const response = await page.request.post(url, { headers: { "X-KeelMQ-Session": token }, data });
+  assert.ok(response.ok(), await response.text());
+  return response.json();
+}
+
+/** @typedef {(name: string, data: object) => Promise<any>} Call */
+
+/** @param {string} user @param {string} secret */
+async function logIn(user, secret) {
+  await type("Access key", user);
+  await type("Secret", secret);
+  await Promise.all([page.waitForEvent("load"), press("Log in")]);
+}
+
+/** The pages say only what is true, whatever happens between two clicks. */
+async function truth() {
+  const token = await callAs("none", "login", { user: "anna", secret: "correct-horse" });
+  /** @type {Call} */
+  const call = (name, data) => callAs(token, name, data);
+  await logIn("anna", "correct-horse");
+  await call("create-topic", { topic: "notes", type: "mixed", queues: 1 });
+  await loseAnswersOfSends(call);
+  await exportWhatIsShown(call);
+  await purgeANewerTopic(call);
+  await readAnIncompleteAuditLog(call);
+  await logOut("anna");
+  await loseARight(call);
+}
+
+/** The broker stores the message, and the page gets no answer. @param {string} body */
+async function sendWithoutAnswer(body) {
+  await page.route("**/api/send", (route) => route.fetch().then(() => route.abort()), { times: 1 });
+  await press("Send message");
+  await type("Body", body);
+  await approve("Send");
+  await asks("does not answer");
+}
+
+/** @param {Call} call */
+async function loseAnswersOfSends(call) {
+  await go("topic?topic=notes");
+  await sendWithoutAnswer("draft");
+  await type("Body", "edited");
+  await approve("Send");
+  await sees("Sent as");
+  await sendWithoutAnswer("same");
+  await approve("Send");
+  await sees("No second copy was made");
+  /** @type {{ messages: { message: { body: string } }[] }} */
+  const { messages } = await call("find", { search: { topic: "notes" } });
+  assert.deepEqual(
+    messages.map(({ message }) => atob(message.body)),
+    ["draft", "edited", "same"],
+  );
+}
+
+/** @param {string} [which] the first choice if it is absent */
+async function exportedBodies(which) {
+  await press("Export");
+  if (which) await page.getByLabel("Which").selectOption({ label: which });
+  await page.getByLabel("Format").selectOption("JSON lines");
+  await picture("export");
+  const lines = (await downloaded("Export")).split("\n").filter(Boolean);
+  await closed();
+  return lines.map((line) => JSON.parse(line).body);
+}
+
+/** @param {Call} call */
+async function exportWhatIsShown(call) {
+  for (let i = 0; i < 10; i++) await call("send", { topic: "notes", id: `m${i}`, body: i % 5 ? "plain" : `rare${i}` });
+  await go("messages?topic=notes&from=-1h");
+  await sees("13 of 13");
+  // From here on, -1h would mean a time after all messages.
+  await page.route("**/api/search", (route) => route.fulfill({ json: { topic: "notes", fromMillis: 4e12 } }));
+  await call("send", { topic: "notes", id: "late", body: "rare and late" });
+  assert.equal((await exportedBodies()).length, 13);
+  assert.equal((await exportedBodies("all that the search finds now")).length, 14);
+  await type("Filter messages", "rare");
+  assert.deepEqual(await exportedBodies(), ["rare0", "rare5"]);
+  await page.unroute("**/api/search");
+}
+
+/** @param {Call} call */
+async function purgeANewerTopic(call) {
+  const createAgain = async () => {
+    await call("delete-topic", { topic: "notes" });
+    await call("create-topic", { topic: "notes", type: "mixed", queues: 1 });
+    await call("send", { topic: "notes", id: `new${Date.now()}`, body: "new" });
+  };
+  await go("topic?topic=notes");
+  await press("Purge");
+  await type("Up to", "1");
+  await press("Preview");
+  await asks("1 of 14 messages");
+  await createAgain();
+  await approve("Purge");
+  await job(1).getByText("not the one of the preview").waitFor();
+  await dismiss(1);
+  await press("Delete");
+  await asks("1 of 1 message");
+  await createAgain();
+  await type("Type the name to confirm", "notes");
+  await approve("Delete");
+  await asks("not the one of the preview");
+  await picture("newer topic");
+  await approve("Cancel");
+}
+
+/** @param {Call} call */
+async function readAnIncompleteAuditLog(call) {
+  for (let i = 0; i < 300; i++) await call("send", { topic: "notes", id: `a${i}` });
+  await page.route("**/api/audit", async (route) =>
+    route.fulfill({ json: { ...(await (await route.fetch()).json()), silent: ["n9"] } }),
+  );
+  await follow("Audit log");
+  await Promise.all([sees("n1 has older lines than its last 300"), sees("do not answer: n9")]);
+  await page.screenshot({ path: `${pictures}/${scenario}-audit.png` });
+}
+
+/** @param {Call} call */
+async function loseARight(call) {
+  await call("create-group", { group: "readers" });
+  await call("reset", { group: "readers", topic: "notes", position: { offsets: { 0: 0 } } });
+  await call("change-access", { change: { secret: "battery-staple", createUser: { name: "guest" } } });
+  await call("set-rule", { user: "guest", resources: "Cluster:*, Group:readers", actions: "Get" });
+  await logIn("guest", "battery-staple");
+  await follow("Overview");
+  await page.locator("main header .badge").first().waitFor();
+  await sees("Replicas ready");
+  await call("change-access", { change: { deleteRules: { user: "guest", rules: [{ resource: "Cluster:*" }] } } });
+  await Promise.all([sees("The state of the brokers is hidden from you"), sees("None that you may see")]);
+  assert.doesNotMatch(await page.locator("main").innerText(), /healthy|No broker|No consumer group|no topics/);
+  await picture("hidden");
+  await go("brokers");
+  await page.getByRole("alert").getByText("hidden from you").waitFor();
+  await go("group?group=readers");
+  await page.locator("dd", { hasText: /^301$/ }).waitFor();
+  assert.equal(await page.locator("dd", { hasText: "hidden from you" }).count(), 3);
+  await picture("hidden group");
+}
+
 try {
   await page.goto(address);
-  await ({ empty, full, chores, login }[scenario] ?? assert.fail)();
+  await ({ empty, full, chores, login, truth }[scenario] ?? assert.fail)();
 } catch (failure) {
   console.error(errors);
   await page.screenshot({ path: `${pictures}/failed.png` });

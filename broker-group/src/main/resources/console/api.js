@@ -37,7 +37,7 @@ export async function call(name, given) {
   });
   const answer = await response.json();
   session.needsLogin ||= response.status === 401;
-  if (!response.ok) throw new Error(answer.error);
+  if (!response.ok) throw new Error(answer.error, { cause: response.status });
   if (name === "activity" && !("once" in given)) {
     const rows = answer.totals.topics + answer.totals.consumerGroups;
     restsUntil = performance.now() + rows / ROWS_PER_MILLI;
@@ -50,6 +50,9 @@ export const ask = (name, given = {}) => call(name, given);
 
 /** @param {unknown} failure */
 export const reason = (failure) => (failure instanceof Error ? failure.message : String(failure));
+
+/** @param {unknown} failure */
+export const isForbidden = (failure) => failure instanceof Error && failure.cause === 403;
 
 export const newMessageId = () =>
   `console-${[...crypto.getRandomValues(new Uint32Array(3))].map((part) => part.toString(36)).join("")}`;

@@ -1,6 +1,6 @@
 // The frame of the console: login, navigation, and the refresh of the open page.
 import { html, render } from "./lib/lit-html.js";
-import { ask, isResting, reason, session } from "./api.js";
+import { ask, isForbidden, isResting, reason, session } from "./api.js";
 import { field, onSubmit } from "./forms.js";
 import { jobCards, loadJobs } from "./jobs.js";
 import { DEAD_LETTERS } from "./format.js";
@@ -85,11 +85,13 @@ async function load() {
   if (page.loading) return;
   page.loading = true;
   try {
-    if (!session.node) Object.assign(session, await ask("session"));
+    // Each time, because the user's rights may have changed.
+    Object.assign(session, await ask("session"));
     await loadJobs();
     page.view = await page.load();
     page.error = "";
   } catch (failure) {
+    if (isForbidden(failure)) page.view = undefined;
     page.error = session.needsLogin ? "" : reason(failure) + (page.view ? " (The data below is not current.)" : "");
   }
   page.loading = false;
@@ -118,7 +120,7 @@ function draw() {
           </footer>
         </nav>
       </aside>
-      <main tabindex="-1" aria-busy=${!open.view && !open.error}>
+      <main tabindex="-1" class=${open.error ? "stale" : ""} aria-busy=${!open.view && !open.error}>
         ${jobCards()} ${alert(open.error)} ${open.view?.() ?? (open.error ? "" : html`<p class="empty">Loading…</p>`)}
       </main>`;
   render(session.needsLogin ? loginForm() : frame(), document.body);

@@ -86,27 +86,68 @@ async function jsonLine({ topic, queue, offset, storedMillis, message }) {
   return `${JSON.stringify(fields)}\n`;
 }
 
-/** Saves what a search finds, with whole bodies, and returns a notice. @param {{ topic: string, position?: object }} search @param {boolean} asCsv */
-export async function exportMessages(search, asCsv) {
+/**
+ * Returns a function that names each message of a search, in its order. Pending messages that were sent together may
+ * differ only in their place.
+ */
+function naming() {
+  /** @type {Record<string, number>} */
+  const seen = {};
+  return (/** @type {Found} */ { queue, offset, storedMillis, pending, message }) => {
+    const name = `${queue} ${pending?.heldId ?? offset} ${storedMillis} ${message.messageId}`;
+    seen[name] = (seen[name] ?? 0) + 1;
+    return `${name} ${seen[name]}`;
+  };
+}
+
+/**
+ * Saves some rows of a page, and returns a notice. Their whole bodies are read again.
+ * @param {Answers["search"]} search @param {Found[]} rows as it has found them @param {Found[]} chosen @param {boolean} asCsv
+ */
+export async function exportRows(search, rows, chosen, asCsv) {
+  if (!chosen.length) throw new Error("The table has no rows.");
+  const names = rows.map(naming());
+  const wanted = new Set(chosen.map((row) => names[rows.indexOf(row)]));
+  const times = chosen.map((row) => row.storedMillis);
+  const nameOf = naming();
+  const saved = await save(
+    { ...search, fromMillis: Math.min(...times), toMillis: Math.max(...times) + 1 },
+    (found) => wanted.has(nameOf(found)),
+    asCsv,
+  );
+  if (saved < chosen.length)
+    throw new Error(`The file has only ${count(saved)} of ${count(chosen.length)} messages. The others are gone.`);
+  return `Messages exported: ${count(saved)}`;
+}
+
+/** Saves all that a search finds, and returns a notice. @param {Answers["search"]} search @param {boolean} asCsv */
+export const exportAll = async (search, asCsv) => `Messages exported: ${count(await save(search, () => true, asCsv))}`;
+
+/**
+ * Returns the number of messages in the file.
+ * @param {Answers["search"]} search @param {(found: Found) => boolean} isWanted @param {boolean} asCsv
+ */
+async function save(search, isWanted, asCsv) {
   const lines = [];
   let { position } = search;
   let complete = false;
   for (let characters = 0; !complete && lines.length < MAX_MESSAGES && characters < MAX_CHARACTERS; ) {
     const page = await ask("find", { search: { ...search, position, max: 1_000 } });
+    const messages = page.messages.filter(isWanted);
     const before = lines.length;
     // One at a time, because a page of small bodies can unpack to gigabytes.
-    for (const found of page.messages) {
+    for (const found of messages) {
       if (characters >= MAX_CHARACTERS) break;
       const line = asCsv ? csvLine(found) : await jsonLine(found);
       lines.push(line);
       characters += line.length;
     }
     position = page.position;
-    complete = page.complete && lines.length - before === page.messages.length;
+    complete = page.complete && lines.length - before === messages.length;
   }
   // The byte-order mark makes spreadsheets read UTF-8.
   download(`${search.topic}.${asCsv ? "csv" : "jsonl"}`, asCsv ? [`\ufeff${HEADS}\r\n`, ...lines] : lines);
   if (!complete)
     throw new Error(`The file has only the first ${count(lines.length)} messages. Use keelmq read for more.`);
-  return `Messages exported: ${count(lines.length)}`;
+  return lines.length;
 }

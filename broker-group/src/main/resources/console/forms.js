@@ -1,6 +1,6 @@
 // Fields, and the dialog through which every change goes.
 import { html, render } from "./lib/lit-html.js";
-import { reason, refresh, session } from "./api.js";
+import { newMessageId, reason, refresh, session } from "./api.js";
 import { alert, button } from "./parts.js";
 
 const NOTICE_MILLIS = 5_000;
@@ -52,16 +52,19 @@ export const onSubmit = (submit) => (/** @type {Event & { target: HTMLFormElemen
 /**
  * Stays open, with the reason, if the change fails.
  * @param {string} title @param {unknown} content @param {string} verb
- * @param {(fields: Fields) => Promise<string | void>} submit may return a notice
+ * @param {(fields: Fields, id: string) => Promise<string | void>} submit may return a notice. It gets the same id
+ *   whenever the fields are the same, so that the broker recognizes a repeat, and takes an edit for a new request
  */
 export function dialog(title, content, verb, submit) {
   const element = document.body.appendChild(document.createElement("dialog"));
   element.ariaLabel = title;
   element.onclose = () => element.remove();
+  /** @type {Record<string, string>} */
+  const ids = {};
   const run = async (/** @type {Fields} */ fields) => {
     draw("", true);
     try {
-      notify((await submit(fields)) ?? "");
+      notify((await submit(fields, (ids[JSON.stringify(fields)] ??= newMessageId()))) ?? "");
       element.close();
       refresh();
     } catch (failure) {

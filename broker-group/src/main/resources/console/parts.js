@@ -1,6 +1,7 @@
 // Pieces of pages. lit-html inserts every value as text, never as markup.
 import { html } from "./lib/lit-html.js";
 
+import { session } from "./api.js";
 import { DEAD_LETTERS, words } from "./format.js";
 
 const MAX_FINDINGS = 20;
@@ -110,6 +111,26 @@ export const uncounted = (worst, why) => alert(`${worst} The broker could not co
 /** @param {{ unreachableGroups: string[] }} answer */
 export const missingGroups = ({ unreachableGroups: groups }) =>
   alert(groups.length ? `The figures lack broker groups that do not answer: ${groups.join(", ")}.` : "");
+
+/** @param {{ silent: string[] }} answer */
+export const silentBrokers = ({ silent }) =>
+  alert(silent.length ? `This page lacks the brokers that do not answer: ${silent.join(", ")}.` : "");
+
+/** Stands under a list or a sum from which the broker leaves out what the user may not see. */
+export const hiddenNote = () =>
+  only(
+    !session.isSuper,
+    html`<p class="quiet">
+      Topics and consumer groups on which you have no right are hidden from you, and not counted.
+    </p>`,
+  );
+
+/** The text of such a list when it is empty. @param {string} text true only if nothing is hidden */
+export const noneVisible = (text) => (session.isSuper ? text : "None that you may see.");
+
+/** @param {{ messageId: string, duplicate: boolean }} receipt */
+export const sent = ({ messageId, duplicate }) =>
+  duplicate ? `Already stored as ${messageId}. No second copy was made.` : `Sent as ${messageId}`;
 
 /** @param {Finding} finding */
 function subject({ kind, subject }) {

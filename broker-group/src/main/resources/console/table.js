@@ -18,6 +18,15 @@ export function selection(name) {
 }
 
 /**
+ * The rows that pass the filter of a table.
+ * @template Row @param {string} name @param {Row[]} rows @param {Column<Row>[]} columns
+ */
+export function filtered(name, rows, columns) {
+  const filter = choices.get(name)?.filter.toLowerCase() ?? "";
+  return rows.filter((row) => columns.some((column) => String(column.value(row)).toLowerCase().includes(filter)));
+}
+
+/**
  * @template Row
  * @param {string} name @param {Row[] | Part<Row>} list @param {string} empty shown without rows
  * @param {Column<Row>[]} columns
@@ -35,10 +44,7 @@ export function table(name, list, empty, columns, checking) {
     if (isLong && !("page" in change)) refresh();
   };
   const kinds = columns.map((column) => (rows.length ? typeof column.value(rows[0]) : "string"));
-  const filter = chosen.filter.toLowerCase();
-  const matching = rows.filter((row) =>
-    columns.some((column) => String(column.value(row)).toLowerCase().includes(filter)),
-  );
+  const matching = filtered(name, rows, columns);
   const sorted = columns.find((column) => column.head === chosen.column);
   const sign = chosen.descending ? -1 : 1;
   if (sorted && !isLong) matching.sort((a, b) => sign * compare(sorted.value(a), sorted.value(b)));
@@ -97,7 +103,7 @@ export function table(name, list, empty, columns, checking) {
   const cut = html`<p class="quiet">
     The list is cut after ${count(rows.length)} rows. Filter or sort to see others.
   </p>`;
-  return html`${total > ROWS_WITHOUT_TOOLS || filter ? tools : ""} ${rows.length < part.matching ? cut : ""}
+  return html`${total > ROWS_WITHOUT_TOOLS || chosen.filter ? tools : ""} ${rows.length < part.matching ? cut : ""}
     ${checking && html`<div class="row tools">${checking.actions(selected)}</div>`}
     <div class="scroll">
       <table aria-label=${name}>

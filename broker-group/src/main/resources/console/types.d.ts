@@ -208,7 +208,21 @@ interface Connection {
   consumes: boolean;
 }
 
+/** What each broker says about itself, by node, and the nodes that do not answer. */
+interface OfBrokers<Answer> {
+  answers: Record<string, Answer>;
+  silent: string[];
+}
+
+/** Stands for the topics and consumer groups that existed at one moment. A change that has it leaves newer ones alone. */
+interface Baseline {
+  nextIds: Record<string, number>;
+}
+
 interface Answers {
+  baseline: Baseline;
+  send: { messageId: string; duplicate: boolean };
+  "send-again": Answers["send"];
   login: string;
   logout: object;
   "lite-names": { names: LiteName[]; nextAfter: string; totalNames: number };
@@ -234,7 +248,7 @@ interface Answers {
     openQueues: number;
   };
   "topic-rights": Record<"browse" | "seePending" | "send" | "update" | "delete", boolean>;
-  "group-rights": { resetTopics: string[]; update: boolean; delete: boolean };
+  "group-rights": { seeDeadLetters: boolean; resetTopics: string[]; update: boolean; delete: boolean };
   "preview-alter-topic": Preview<TopicLoss>;
   "preview-delete-topic": Preview<TopicLoss>;
   "preview-reset": Preview<{ repeatedMessages: number; skippedMessages: number; unreachableGroups: string[] }> & {
@@ -242,9 +256,9 @@ interface Answers {
     unreachableGroups: string[];
   };
   "preview-purge": TopicLoss;
-  processes: Record<string, Process>;
-  connections: Record<string, { connections: Connection[]; total: number }>;
-  audit: Record<string, string[]>;
+  processes: OfBrokers<Process>;
+  connections: OfBrokers<{ connections: Connection[]; total: number }>;
+  audit: OfBrokers<{ lines: string[]; gaps: string[] }>;
   "all-dead-letters": { ranges: object[]; count: number };
   "set-rule": string[];
   jobs: Job[];
@@ -280,9 +294,9 @@ interface Answers {
     standings: { consumerGroup: string; state: string; reason: string }[];
     notes: string[];
   };
-  search: { topic: string; position?: object };
+  search: { topic: string; position?: object; fromMillis: number; toMillis: number };
   access: { users: AccessUser[]; quotas: { subject: string }[] };
-  quotas: QuotaUse[];
+  quotas: { rows: QuotaUse[]; silent: string[] };
   definitions: { lines: string[]; warnings: string[] };
   "preview-definitions": { changes: Fields[]; conflicts: Fields[]; skipped: Fields[]; unchanged: number; mark: string };
 }

@@ -3,7 +3,7 @@ import { html } from "../lib/lit-html.js";
 import { ask, call } from "../api.js";
 import { amount, count, size, words } from "../format.js";
 import { action, checkBox, choice, confirmDeletion, dialog, field } from "../forms.js";
-import { address, alert, badge, card, figures, heading, only } from "../parts.js";
+import { address, alert, badge, card, figures, heading, only, silentBrokers } from "../parts.js";
 import { table } from "../table.js";
 
 const SECRET_BYTES = 24;
@@ -170,15 +170,16 @@ const setRule = (user) =>
 
 /** @type {Page} */
 export const quotas = () => async () => {
-  const rows = await ask("quotas");
+  const use = await ask("quotas");
   /** @type {(row: QuotaUse, value: number) => string} */
   const limit = ({ kind }, value) =>
     (kind.endsWith("_bytes") ? size(value) : count(value)) + (/^(send|receive)/.test(kind) ? "/s" : "");
   return () => [
     heading("Quotas", action("Set quota", setQuota, "primary")),
+    silentBrokers(use),
     card(
       "",
-      table("quotas", rows, "No user, topic or consumer group has a limit.", [
+      table("quotas", use.rows, "No user, topic or consumer group has a limit.", [
         { head: "Subject", value: (row) => row.subject },
         { head: "Limit of", value: (row) => words(row.kind) },
         { head: "Limit", value: (row) => row.limit, show: (row) => limit(row, row.limit) },

@@ -3,7 +3,7 @@ import { html } from "../lib/lit-html.js";
 import { ask, call, session } from "../api.js";
 import { age, count, size, time, words } from "../format.js";
 import { action, dialog } from "../forms.js";
-import { alert, badge, card, findings, heading, pair } from "../parts.js";
+import { alert, badge, card, findings, heading, pair, silentBrokers } from "../parts.js";
 import { table } from "../table.js";
 import { later } from "../later.js";
 import { processTable } from "./servers.js";
@@ -45,7 +45,11 @@ export function brokers() {
         ),
       ),
       card("Replicas", replicaTable(health.replicas)),
-      card("Processes", alert(processes.error), processes.value ? processTable(processes.value) : ""),
+      card(
+        "Processes",
+        alert(processes.error),
+        processes.value ? [silentBrokers(processes.value), processTable(processes.value)] : "",
+      ),
       pair(
         card(
           "Elections",

@@ -1,6 +1,6 @@
 // One consumer group, and the changes of groups.
 import { html } from "../lib/lit-html.js";
-import { ask, call } from "../api.js";
+import { ask, call, session } from "../api.js";
 import { DEAD_LETTERS, age, amount, count, duration, sum, words } from "../format.js";
 import { action, checkBox, choice, confirmDeletion, dialog, field } from "../forms.js";
 import {
@@ -25,11 +25,12 @@ import { bindingFields, liteMode, liteNames } from "./lite.js";
 import { reset } from "./reset.js";
 
 const NAMED_MEMBERS = 10;
+const HIDDEN = "hidden from you";
 
 /** @type {Page} */
 export function group(params) {
   const { group } = params;
-  const health = later(() => ask("health"));
+  const health = later(async () => (session.seesCluster ? ask("health") : undefined));
   return async () => {
     health.update();
     const [description, activity] = await Promise.all([ask("group", { group }), ask("named-activity", { group })]);
@@ -37,7 +38,9 @@ export function group(params) {
     const topics = [...new Set(queues.map((row) => row.topic))];
     const may = await ask("group-rights", { group, topics: topics.map((topic) => ({ topic })) });
     const backlogs = activity.backlogs.filter((row) => row.consumerGroup === group);
-    const lag = sum(backlogs, (row) => row.lag);
+    // The broker leaves out the backlogs in topics on which the user has no right.
+    const seesAll = session.isSuper || topics.every((topic) => backlogs.some((row) => row.topic === topic));
+    const lag = sum(seesAll ? backlogs : queues, (/** @type {{ lag: number }} */ row) => row.lag);
     const lags = plot(
       ["Messages"],
       activity.history.map((at) => [at.timeMillis, at.lag]),
@@ -75,15 +78,18 @@ export function group(params) {
       missingGroups(description),
       figures({
         Lag: count(lag),
-        Oldest: age(Math.max(0, ...backlogs.map((row) => row.lagMillis))),
-        "Consumed/s": count(sum(backlogs, (row) => row.consumedPerSecond)),
+        Oldest: seesAll ? age(Math.max(0, ...backlogs.map((row) => row.lagMillis))) : HIDDEN,
+        "Consumed/s": seesAll ? count(sum(backlogs, (row) => row.consumedPerSecond)) : HIDDEN,
         "Dead letters": dead
           ? html`<a href=${address("messages", { topic: dead.topic })}>${count(dead.messages)}</a>`
-          : 0,
+          : may.seeDeadLetters
+            ? 0
+            : HIDDEN,
         Kind: lite ? `lite, ${liteMode(lite)}` : settings.fifo ? "FIFO" : words(settings.kind),
         Attempts: leases ? settings.maxAttempts : "–",
       }),
       findings(health.value?.findings.filter((finding) => finding.subject === group) ?? []),
+      only(!session.seesCluster, html`<p class="quiet">The findings of the doctor are ${HIDDEN}.</p>`),
       pair(card("Lag, last hour", lags), card("Messages per second, last hour", rates)),
       names?.(),
       card(
@@ -207,15 +213,17 @@ function pause({ consumerGroup: group, paused }) {
 
 /** @param {string} group */
 async function remove(group) {
+  const baseline = await ask("baseline");
   const consequence = await lostProgress(group, () => true);
-  confirmDeletion(group, consequence, ({ force }) => call("delete-group", { group, force }), "groups");
+  confirmDeletion(group, consequence, ({ force }) => call("delete-group", { group, force, baseline }), "groups");
 }
 
 /** @param {string} group @param {string} topic */
 async function removeTopic(group, topic) {
+  const baseline = await ask("baseline");
   const consequence = await lostProgress(group, (row) => row.topic === topic);
   dialog(`Remove ${topic} from ${group}`, consequence, "Remove", async ({ force }) => {
-    await call("remove-topic", { group, topic, force });
+    await call("remove-topic", { group, topic, force, baseline });
     return `Removed ${topic}`;
   });
 }

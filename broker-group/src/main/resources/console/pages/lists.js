@@ -3,7 +3,7 @@ import { html } from "../lib/lit-html.js";
 import { ask, session } from "../api.js";
 import { DEAD_LETTERS, atLeast, topicSize, words } from "../format.js";
 import { action } from "../forms.js";
-import { address, card, heading, missingGroups, only, topicLink } from "../parts.js";
+import { address, card, heading, hiddenNote, missingGroups, noneVisible, only, topicLink } from "../parts.js";
 import { selection, table } from "../table.js";
 import { backlogTable } from "./backlogs.js";
 import { createGroup } from "./group.js";
@@ -12,7 +12,7 @@ import { createTopic, pendingCount } from "./topic.js";
 /** @type {(name: string, view: (lists: Lists) => unknown) => Page} */
 const ofList = (name, view) => () => async () => {
   const lists = await ask("activity", selection(name));
-  return () => [missingGroups(lists), view(lists)];
+  return () => [missingGroups(lists), view(lists), hiddenNote()];
 };
 
 /** @param {Lists} lists */
@@ -22,7 +22,7 @@ export const topics = ofList("topics", (lists) => [
   heading("Topics", only(session.mayCreateTopic, action("Create topic", createTopic, "primary"))),
   card(
     "",
-    table("topics", topicRows(lists), "There are no topics yet.", [
+    table("topics", topicRows(lists), noneVisible("There are no topics yet."), [
       { head: "Topic", value: (row) => row.topic, show: (row) => topicLink(row.topic) },
       { head: "Type", value: (row) => words(row.type) },
       { head: "Queues", value: (row) => row.queues },
@@ -40,7 +40,11 @@ export const groups = ofList("consumer groups", (lists) => [
   heading("Consumer groups", only(session.mayCreateGroup, action("Create group", createGroup, "primary"))),
   card(
     "",
-    backlogTable(lists, lists.backlogs, "There are no groups yet. A consumer creates its group when it connects."),
+    backlogTable(
+      lists,
+      lists.backlogs,
+      noneVisible("There are no groups yet. A consumer creates its group when it connects."),
+    ),
   ),
 ]);
 
@@ -48,7 +52,7 @@ export const deadLetters = ofList("dead letters", (lists) => [
   heading("Dead letters"),
   card(
     "",
-    table("dead letters", topicRows(lists), "No message has used up its attempts.", [
+    table("dead letters", topicRows(lists), noneVisible("No message has used up its attempts."), [
       {
         head: "Consumer group",
         value: (row) => row.topic,
@@ -65,7 +69,7 @@ export const pending = ofList("pending messages", (lists) => [
   heading("Delayed and pending"),
   card(
     "",
-    table("pending messages", topicRows(lists), "No message waits for its time or its transaction.", [
+    table("pending messages", topicRows(lists), noneVisible("No message waits for its time or its transaction."), [
       {
         head: "Topic",
         value: (row) => row.topic,

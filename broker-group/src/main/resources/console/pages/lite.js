@@ -61,13 +61,14 @@ export async function liteNames(page, params, topic) {
 }
 
 /** @param {TopicSettings} settings */
-export function setExpiry({ topic, liteExpiryMillis }) {
+export async function setExpiry({ topic, liteExpiryMillis }) {
+  const baseline = await ask("baseline", { topic });
   const fields = [
     field("Expiry", "expiry", duration(liteExpiryMillis), "forever, or up to 30d"),
     html`<p>Each lite topic that has had no send for this long is deleted, consumed or not. This cannot be undone.</p>`,
   ];
   dialog(`Lite topics of ${topic}`, fields, "Save", async (given) => {
-    await call("set-lite-expiry", { topic, ...given });
+    await call("set-lite-expiry", { topic, baseline, ...given });
     return "Saved";
   });
 }

@@ -1,8 +1,20 @@
 // One message: its content, its history, and why it is not delivered.
 import { html } from "../lib/lit-html.js";
-import { ask, call, newMessageId, redraw } from "../api.js";
+import { ask, redraw } from "../api.js";
 import { download } from "../export.js";
-import { attempts, bytesOf, hasFailed, hex, indented, size, sum, textOf, time, words } from "../format.js";
+import {
+  DEAD_LETTERS,
+  attempts,
+  bytesOf,
+  hasFailed,
+  hex,
+  indented,
+  size,
+  sum,
+  textOf,
+  time,
+  words,
+} from "../format.js";
 import { action, dialog } from "../forms.js";
 import {
   address,
@@ -11,9 +23,12 @@ import {
   card,
   groupLink,
   heading,
+  hiddenNote,
   messageLink,
+  noneVisible,
   only,
   pair,
+  sent,
   sentence,
   topicLink,
 } from "../parts.js";
@@ -31,7 +46,7 @@ export function message(params) {
   /** @type {string | undefined} */
   let chosenForm;
   return async () => {
-    const { found, forms, truncated } = (loaded ??= await read(params));
+    const { found, baseline, forms, truncated } = (loaded ??= await read(params));
     const [{ events, standings, notes }, may, verbs] = await Promise.all([
       ask("explain", { found: { ...found, message: undefined } }),
       ask("topic-rights", { topic }),
@@ -41,7 +56,7 @@ export function message(params) {
     const actions = found.pending
       ? only(may.send, decisions(found, decided))
       : hasFailed(found)
-        ? verbs.map((verb) => onLetters(verb, [found], verb))
+        ? verbs.map((verb) => onLetters(verb, [found], baseline, verb))
         : only(
             may.send,
             action("Send again", () => sendAgain(found)),
@@ -76,7 +91,9 @@ export function message(params) {
         table(
           "states",
           standings,
-          found.pending ? "No consumer group gets it while it is pending." : "No consumer group consumes this topic.",
+          found.pending
+            ? "No consumer group gets it while it is pending."
+            : noneVisible("No consumer group consumes this topic."),
           [
             { head: "Group", value: (row) => row.consumerGroup, show: (row) => groupLink(row.consumerGroup) },
             {
@@ -87,6 +104,7 @@ export function message(params) {
             { head: "Why", value: (row) => row.reason, show: (row) => html`<p>${sentence(row.reason)}</p>` },
           ],
         ),
+        hiddenNote(),
       ),
       card(
         "History",
@@ -113,6 +131,8 @@ async function findStored({ topic, queue, offset }) {
 
 /** @param {Fields} params */
 async function read(params) {
+  const { topic } = params;
+  const baseline = topic.startsWith(DEAD_LETTERS) ? await ask("baseline", { topic }) : undefined;
   const found = await (params.pending ? findPending(params) : findStored(params));
   const stored = bytesOf(found.message.body);
   const whole = found.message.gzip ? await unzipped(stored).catch(() => stored) : stored;
@@ -121,6 +141,7 @@ async function read(params) {
   const text = textOf(bytes, truncated);
   return {
     found,
+    baseline,
     truncated,
     forms: Object.entries({ JSON: indented(text ?? ""), Text: text, Hex: hex(bytes) }).filter(
       ([, form]) => form !== undefined,
@@ -187,10 +208,8 @@ function step({ kind, timeMillis, consumerGroup, clientId, attempt, filters }) {
 
 /** @param {Found} found */
 function sendAgain({ topic, queue, offset, storedMillis }) {
-  const id = newMessageId();
   const effect = html`<p>One copy with a new id goes to ${topic}. All consumer groups of that topic receive it.</p>`;
-  dialog("Send again", effect, "Send", async () => {
-    await call("send-again", { id, found: { topic, queue, offset, storedMillis } });
-    return `Sent as ${id}`;
-  });
+  dialog("Send again", effect, "Send", async (_, id) =>
+    sent(await ask("send-again", { id, found: { topic, queue, offset, storedMillis } })),
+  );
 }

@@ -1,11 +1,22 @@
 // Search and live tail, also of dead letters and pending messages.
 import { html } from "../lib/lit-html.js";
 import { ask, reason, redraw, refresh, session } from "../api.js";
-import { exportMessages } from "../export.js";
-import { DEAD_LETTERS, attempts, bytesOf, count, hasFailed, originalTopic, size, textOf, time } from "../format.js";
+import { exportAll, exportRows } from "../export.js";
+import {
+  DEAD_LETTERS,
+  amount,
+  attempts,
+  bytesOf,
+  count,
+  hasFailed,
+  originalTopic,
+  size,
+  textOf,
+  time,
+} from "../format.js";
 import { checkBox, choice, dialog, field, onSubmit } from "../forms.js";
 import { address, alert, button, card, heading, messageLink, only } from "../parts.js";
-import { table } from "../table.js";
+import { filtered, table } from "../table.js";
 import { later } from "../later.js";
 import { endedJobs } from "../jobs.js";
 import { decisions, pendingLink, waitsFor } from "./pending.js";
@@ -42,6 +53,8 @@ export function messages(params) {
   let last;
   /** A time such as -10m must not move during a search. @type {Answers["search"] | undefined} */
   let resolved;
+  /** From before the rows were read. @type {Baseline | undefined} */
+  let baseline;
   let searched = 0;
   let wanted = Boolean(params.topic);
   let tail = false;
@@ -58,11 +71,14 @@ export function messages(params) {
     if (params.pending)
       mayDecide = session.mayChange && (await ask("topic-rights", { topic: params.topic.trim() })).send;
     const request = { ...(resolved ??= await ask("search", params)), maxBodyBytes: PREVIEW_BYTES, backward: browses };
+    const isNew = verbs.length && (browses || !last);
+    const before = isNew ? await ask("baseline", { topic: request.topic }) : baseline;
     let position = browses ? pages.at(-1) : (last?.position ?? request.position);
     let shown = browses ? [] : rows;
     for (let calls = 0, found = 0; calls < CALLS_PER_SEARCH && found < PAGE; calls++) {
       last = await ask("find", { search: { ...request, position, max: PAGE - found } });
       rows = shown = [...shown, ...last.messages].slice(-MAX_SHOWN);
+      baseline = before;
       position = last.position;
       found += last.messages.length;
       searched += last.read + last.ruledOut;
@@ -100,15 +116,32 @@ export function messages(params) {
       >
       ${only(left, html`<progress max=${searched + left} value=${searched}></progress>`)}
       ${only(!last?.complete && !busy, button("Search on", more))}`;
+  const columns = () => messageColumns(rows, mayDecide, restart);
+  /** @type {Checking<Found>} */
+  const checking = {
+    key: ({ queue, offset }) => `queue ${queue}, offset ${offset}`,
+    actions: (selected) => verbs.map((verb) => onLetters(verb, selected, baseline)),
+  };
+  const hasAll = () => Boolean(last?.complete) && !pages.length && rows.length < MAX_SHOWN;
   const results = () =>
     card(
       "",
       html`<div class="row tools">
         ${browses ? paging() : progress(last?.remaining ?? 0)}
         ${params.pending ? "" : html`<button aria-pressed=${tail} @click=${toggleTail}>Live tail</button>`}
-        ${button("Export", () => offerExport(params))} ${verbs.map((verb) => onAllLetters(verb, params.topic))}
+        ${button(
+          "Export",
+          () => resolved && offerExport(resolved, rows, filtered("messages", rows, columns()), hasAll()),
+        )}
+        ${verbs.map((verb) => onAllLetters(verb, params.topic))}
       </div>`,
-      messageTable(tail && !browses ? rows.toReversed() : rows, mayDecide, verbs, restart),
+      table(
+        "messages",
+        tail && !browses ? rows.toReversed() : rows,
+        "No message was found.",
+        columns(),
+        verbs.length ? checking : undefined,
+      ),
       only(params.sql && !rows.length && !busy, html`<p class="quiet">${QUOTES}</p>`),
     );
   let error = "";
@@ -188,11 +221,8 @@ const idLink = (row, rows) =>
 const preview = ({ message, bodyBytes }) =>
   textOf(bytesOf(message.body), true) ?? `(${size(bodyBytes)}, ${message.gzip ? "gzip" : "binary"})`;
 
-/**
- * @param {Found[]} rows @param {boolean} mayDecide
- * @param {Awaited<ReturnType<typeof letterVerbs>>} verbs @param {() => void} changed
- */
-function messageTable(rows, mayDecide, verbs, changed) {
+/** @param {Found[]} rows @param {boolean} mayDecide @param {() => void} changed */
+function messageColumns(rows, mayDecide, changed) {
   /** @type {Column<Found>[]} */
   const columns = [
     { head: "Stored", value: (row) => time(row.storedMillis) },
@@ -230,20 +260,26 @@ function messageTable(rows, mayDecide, verbs, changed) {
     columns.push({ head: "Offset", value: (row) => row.offset });
   }
   if (mayDecide) columns.push({ head: "Decide", value: () => "", show: (row) => decisions(row, changed) });
-  /** @type {Checking<Found>} */
-  const checking = {
-    key: ({ queue, offset }) => `queue ${queue}, offset ${offset}`,
-    actions: (selected) => verbs.map((verb) => onLetters(verb, selected)),
-  };
-  return table("messages", rows, "No message was found.", columns, verbs.length ? checking : undefined);
+  return columns;
 }
 
-/** @param {Fields} params */
-function offerExport(params) {
+/**
+ * @param {Answers["search"]} search with the times that the page has used
+ * @param {Found[]} rows those that are loaded @param {Found[]} shown those of them that pass the table's filter
+ * @param {boolean} hasAll whether the search has no other rows
+ */
+function offerExport(search, rows, shown, hasAll) {
+  const isFiltered = shown.length < rows.length;
+  const ofTable = `the ${amount(shown.length, "message")} in the table`;
+  const all = `all that the search finds now${isFiltered ? ", without the table's filter" : ""}`;
   dialog(
-    "Export all messages of this search",
-    choice("Format", "format", ["CSV", "JSON lines"]),
+    "Export messages",
+    [
+      choice("Which", "scope", isFiltered || hasAll ? [ofTable, all] : [all, ofTable]),
+      choice("Format", "format", ["CSV", "JSON lines"]),
+    ],
     "Export",
-    async ({ format }) => exportMessages(await ask("search", params), format === "CSV"),
+    ({ scope, format }) =>
+      scope === all ? exportAll(search, format === "CSV") : exportRows(search, rows, shown, format === "CSV"),
   );
 }

@@ -1,7 +1,19 @@
 // The first page: is all well, and if not, what is to do.
 import { ask, session } from "../api.js";
 import { count } from "../format.js";
-import { alert, badge, card, figures, findings, heading, missingGroups, pair, topicLink } from "../parts.js";
+import {
+  alert,
+  badge,
+  card,
+  figures,
+  findings,
+  heading,
+  hiddenNote,
+  missingGroups,
+  noneVisible,
+  pair,
+  topicLink,
+} from "../parts.js";
 import { plot } from "../plot.js";
 import { table } from "../table.js";
 import { later } from "../later.js";
@@ -9,12 +21,17 @@ import { backlogTable } from "./backlogs.js";
 
 /** @type {Page} */
 export function overview() {
-  const health = later(() => ask("health"));
+  const health = later(async () => (session.seesCluster ? ask("health") : undefined));
   const activity = later(() => ask("activity", { samples: true }));
   return async () => {
     await Promise.race([activity.update(), health.update()]);
     return () => [
-      heading("Overview", session.seesCluster && health.value ? verdict(health.value.findings) : ""),
+      heading(
+        "Overview",
+        session.seesCluster
+          ? health.value && verdict(health.value.findings)
+          : badge("quiet", "The state of the brokers is hidden from you"),
+      ),
       alert(health.error || activity.error),
       activity.value && traffic(activity.value),
       findings(health.value?.findings ?? []),
@@ -50,6 +67,7 @@ function traffic(activity) {
       Topics: count(totals.topics),
       "Consumer groups": count(totals.consumerGroups),
     }),
+    hiddenNote(),
     !session.seesCluster
       ? ""
       : pair(
@@ -73,7 +91,10 @@ function traffic(activity) {
 
 /** @param {Lists} activity */
 function mostLag(activity) {
-  return card("Furthest behind", backlogTable(activity, activity.backlogs.rows, "No consumer group is behind."));
+  return card(
+    "Furthest behind",
+    backlogTable(activity, activity.backlogs.rows, noneVisible("No consumer group is behind.")),
+  );
 }
 
 /** @param {Lists} activity */
@@ -81,7 +102,7 @@ function busiest(activity) {
   const rows = activity.topics.rows.map((row) => row.counts);
   return card(
     "Busiest topics",
-    table("topics", rows, "There are no topics yet. Create one under Topics.", [
+    table("topics", rows, noneVisible("There are no topics yet. Create one under Topics."), [
       { head: "Topic", value: (row) => row.topic, show: (row) => topicLink(row.topic) },
       { head: "Stored/s", value: (row) => row.storedPerSecond },
       { head: "Messages", value: (row) => row.messages },

@@ -17,13 +17,14 @@ export function reset(group, topics) {
     "Preview",
     async (fields) => {
       const { topic } = fields;
+      const baseline = await ask("baseline", { topic });
       const [preview, { queues }] = await Promise.all([
         ask("preview-reset", { group, ...fields }),
         ask("group", { group }),
       ]);
       const rows = queues.filter((row) => row.topic === topic);
       dialog(`Reset ${group} in ${topic}`, [effect(preview), offsetTable(preview.offsets, rows)], "Reset", async () => {
-        await call("reset", { group, topic, position: { offsets: preview.offsets } });
+        await call("reset", { group, topic, baseline, position: { offsets: preview.offsets } });
         return "The group was reset";
       });
     },

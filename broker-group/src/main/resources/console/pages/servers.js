@@ -1,15 +1,15 @@
 // What single brokers know about themselves: process, settings, connections and audit log.
 import { html } from "../lib/lit-html.js";
 import { ask } from "../api.js";
-import { age, count, size, sum, time } from "../format.js";
-import { address, alert, card, figures, heading, only } from "../parts.js";
+import { age, amount, count, size, sum, time } from "../format.js";
+import { address, alert, card, figures, heading, only, silentBrokers } from "../parts.js";
 import { table } from "../table.js";
 
 /** @param {Answers["processes"]} processes */
 export const processTable = (processes) =>
   table(
     "processes",
-    Object.entries(processes).map(([node, process]) => ({ node, ...process })),
+    Object.entries(processes.answers).map(([node, process]) => ({ node, ...process })),
     "No broker answers.",
     [
       { head: "Node", value: (row) => row.node },
@@ -41,7 +41,7 @@ export const processTable = (processes) =>
 export const settings =
   ({ node }) =>
   async () => {
-    const process = new Map(Object.entries(await ask("processes"))).get(node);
+    const process = new Map(Object.entries((await ask("processes")).answers)).get(node);
     if (!process) throw new Error(`Broker ${node} does not answer.`);
     const rows = process.settings.toSorted((a, b) => Number(a.isDefault) - Number(b.isDefault));
     return () => [
@@ -62,11 +62,13 @@ const role = (row) => [row.produces && "producer", row.consumes && "consumer"].f
 
 /** @type {Page} */
 export const connections = () => async () => {
-  const byNode = Object.entries(await ask("connections"));
+  const brokers = await ask("connections");
+  const byNode = Object.entries(brokers.answers);
   const rows = byNode.flatMap(([node, list]) => list.connections.map((row) => ({ node, ...row })));
   const total = sum(byNode, ([, list]) => list.total);
   return () => [
     heading("Connections"),
+    silentBrokers(brokers),
     figures({
       Connections: count(total),
       Producers: count(rows.filter((row) => row.produces).length),
@@ -100,11 +102,20 @@ function parsed(line) {
 
 /** @type {Page} */
 export const audit = () => async () => {
-  const rows = Object.entries(await ask("audit"))
-    .flatMap(([node, lines]) => lines.flatMap(parsed).map((line) => ({ node, line, millis: Date.parse(line.time) })))
+  const brokers = await ask("audit");
+  const logs = Object.entries(brokers.answers);
+  const rows = logs
+    .flatMap(([node, { lines }]) =>
+      lines.flatMap(parsed).map((line) => ({ node, line, millis: Date.parse(line.time) })),
+    )
     .sort((a, b) => b.millis - a.millis);
+  const gaps = logs.flatMap(([node, log]) => log.gaps.map((gap) => `${node} ${gap}.`));
+  const skipped = sum(rows, (row) => Number(row.line.skipped ?? 0));
+  if (skipped) gaps.push(`${amount(skipped, "refusal")} came too fast to be logged.`);
   return () => [
     heading("Audit log"),
+    silentBrokers(brokers),
+    alert(only(gaps.length, `This list is not complete. ${gaps.join(" ")}`)),
     card(
       "",
       table("audit log", rows, "No change, login or refusal is recorded.", [

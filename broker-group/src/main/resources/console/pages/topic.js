@@ -1,9 +1,22 @@
 // One topic, and the changes of topics.
 import { html } from "../lib/lit-html.js";
-import { ask, call, newMessageId, session } from "../api.js";
+import { ask, call, session } from "../api.js";
 import { RETRIES, amount, atLeast, count, duration, exactSize, isOfGroup, size, topicSize, words } from "../format.js";
 import { action, checkBox, choice, confirmDeletion, dialog, field, textArea } from "../forms.js";
-import { address, button, card, figures, heading, missingGroups, only, pair, uncounted } from "../parts.js";
+import {
+  address,
+  button,
+  card,
+  figures,
+  heading,
+  hiddenNote,
+  missingGroups,
+  noneVisible,
+  only,
+  pair,
+  sent,
+  uncounted,
+} from "../parts.js";
 import { plot } from "../plot.js";
 import { table } from "../table.js";
 import { backlogTable } from "./backlogs.js";
@@ -66,7 +79,11 @@ export function topic(params) {
         "Limit of a queue": settings.retentionBytes ? size(settings.retentionBytes) : "unlimited",
       }),
       names?.(),
-      card("Consumer groups", backlogTable(activity, backlogs, "No group consumes this topic.")),
+      card(
+        "Consumer groups",
+        backlogTable(activity, backlogs, noneVisible("No group consumes this topic.")),
+        hiddenNote(),
+      ),
       pair(
         card("Messages per second, last hour", course),
         card(
@@ -147,7 +164,7 @@ function alter({ topic, type, retentionMillis, retentionBytes }, queues) {
       bytes: fields.bytes || "unlimited",
     }).filter(([name, value]) => value !== now[name]);
     if (!change.length) return "Nothing was changed";
-    const given = { topic, ...Object.fromEntries(change) };
+    const given = { topic, baseline: await ask("baseline", { topic }), ...Object.fromEntries(change) };
     const save = () => call("alter-topic", given).then(() => "Saved");
     const preview = await ask("preview-alter-topic", given);
     if (!preview.effect && !preview.unknown) return save();
@@ -161,8 +178,9 @@ function alter({ topic, type, retentionMillis, retentionBytes }, queues) {
 
 /** @param {string} topic */
 async function remove(topic) {
+  const baseline = await ask("baseline", { topic });
   const preview = await ask("preview-delete-topic", { topic });
-  confirmDeletion(topic, loss(preview), () => call("delete-topic", { topic }), "topics");
+  confirmDeletion(topic, loss(preview), () => call("delete-topic", { topic, baseline }), "topics");
 }
 
 /** @param {string} topic */
@@ -173,11 +191,11 @@ function purge(topic) {
     html`<p class="quiet">Older messages are deleted, consumed or not. Delayed and half messages stay.</p>`,
   ];
   dialog(`Purge ${topic}`, fields, "Preview", async (given) => {
+    const baseline = await ask("baseline", { topic });
     const effect = await ask("preview-purge", { topic, ...given });
     if (!effect.purged.length) throw new Error("No message is older than that.");
-    const id = newMessageId();
-    dialog(`Purge ${topic}`, [loss({ effect }), html`<p>This cannot be undone.</p>`], "Purge", async () => {
-      await call("purge", { id, topic, ranges: effect.purged });
+    dialog(`Purge ${topic}`, [loss({ effect }), html`<p>This cannot be undone.</p>`], "Purge", async (_, id) => {
+      await call("purge", { id, topic, baseline, ranges: effect.purged });
     });
   });
 }
@@ -200,13 +218,13 @@ function loss({ effect, unknown }) {
         ${unconsumed}
       </ul>`,
     ),
+    only(!session.isSuper, html`<p class="quiet">Consumer groups that are hidden from you may lose messages too.</p>`),
     missingGroups(effect),
   ];
 }
 
 /** @param {TopicSettings} settings */
 function send({ topic, type }) {
-  const id = newMessageId();
   dialog(
     `Send to ${topic}`,
     [
@@ -231,9 +249,6 @@ function send({ topic, type }) {
       ]),
     ],
     "Send",
-    async (fields) => {
-      await call("send", { topic, id, ...fields });
-      return `Sent as ${id}`;
-    },
+    async (fields, id) => sent(await ask("send", { topic, id, ...fields })),
   );
 }

@@ -40,6 +40,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /**
  * The console's calls that destroy or repeat messages, without a browser. All messages are in the
@@ -81,9 +83,13 @@ class ConsoleActionsTest {
       return JsonParser.parseString(response.body());
     }
 
-    /** Returns the job's result, and dismisses it. */
     JsonObject resend(String group, String selection) throws Exception {
-      ask("resend", "{'id':'job','topic':'%%DLQ%%%s',%s}".formatted(group, selection));
+      return job("resend", "'topic':'%%DLQ%%%s',%s".formatted(group, selection));
+    }
+
+    /** Returns the job's result, and dismisses it. */
+    JsonObject job(String name, String fields) throws Exception {
+      ask(name, "{'id':'job'," + fields + "}");
       eventually(() -> assertHas(ask("jobs", "{}").toString(), "ENDED"));
       JsonObject result = ask("jobs", "{}").getAsJsonArray().get(0).getAsJsonObject();
       ask("dismiss-job", "{'id':'job'}");
@@ -246,7 +252,9 @@ class ConsoleActionsTest {
             .filter(right -> session.get(right).getAsBoolean())
             .toList());
     assertEquals(
-        JsonParser.parseString("{resetTopics:[letters],update:false,delete:false}"), onGroup);
+        JsonParser.parseString(
+            "{seeDeadLetters:false,resetTopics:[letters],update:false,delete:false}"),
+        onGroup);
   }
 
   @Test
@@ -290,22 +298,133 @@ class ConsoleActionsTest {
     assertHas(anna.call("preview-reset", form.formatted("11")).body(), "from 0 to 10 in queue 0");
   }
 
+  @Test
+  void changesNoTopicOrGroupThatWasCreatedAgainAfterThePreview() throws Exception {
+    fill("carts", 3);
+    admin().createConsumerGroup("till", ConsumerGroupKind.LEASE);
+    String seen = "'topic':'carts','group':'till','baseline':" + anna.ask("baseline", "{}");
+    admin().deleteTopic("carts");
+    admin().deleteConsumerGroup("till");
+    fill("carts", 3);
+    admin().createConsumerGroup("till", ConsumerGroupKind.LEASE);
+
+    JsonObject purge =
+        anna.job("purge", seen + ",'ranges':[{'queue':0,'fromOffset':0,'toOffset':3}]");
+
+    assertHas(purge.get("error").getAsString(), "topic carts is not the one of the preview");
+    for (String call :
+        List.of(
+            "alter-topic",
+            "set-lite-expiry",
+            "reset",
+            "remove-topic",
+            "delete-group",
+            "delete-topic")) {
+      assertHas(
+          anna.call(call, "{" + seen + ",'retention':'1ms','position':{'offsets':{'0':3}}}").body(),
+          "is not the one of the preview");
+    }
+    assertEquals(3, stored("carts"));
+    assertEquals(0, admin().describeConsumerGroup("till").getQueuesCount());
+  }
+
+  @Test
+  void saysThatAMessageWithAUsedIdWasNotStored() throws Exception {
+    fill("notes", 0);
+    String form = "{'topic':'notes','id':'once','body':'%s'}";
+    anna.ask("send", form.formatted("first"));
+
+    JsonObject second = anna.ask("send", form.formatted("second")).getAsJsonObject();
+
+    assertTrue(second.get("duplicate").getAsBoolean());
+    assertEquals(1, stored("notes"));
+  }
+
+  @Test
+  void auditsARefusedCallOfTheConsoleWithItsUser() throws Exception {
+    Session curious = user("curious");
+
+    assertEquals(403, curious.call("access", "{}").statusCode());
+    assertEquals(403, curious.call("change-access", "{'change':{'deleteUser':'x'}}").statusCode());
+
+    for (String call : List.of("ListAccess", "ChangeAccess")) {
+      String line = ".*refusal.,.user.:.curious.,.*Admin/" + call + ".*";
+      String broker = admin().replicas("g0").get(0).getClientAddress();
+      eventually(
+          () ->
+              assertTrue(
+                  admin().auditLog(broker, 1_000).stream().anyMatch(each -> each.matches(line))));
+    }
+  }
+
+  @Test
+  void hidesTheStateOfTheBrokersAsSoonAsTheRightIsRemoved() throws Exception {
+    Session watcher = user("watcher", "'resources':'Cluster:*','actions':'Get'");
+    assertHas(watcher.ask("health", "{}").toString(), "n1");
+
+    changeAccess("'deleteRules':{'user':'watcher','rules':[{'resource':'Cluster:*'}]}");
+
+    HttpResponse<String> health = watcher.call("health", "{}");
+    assertEquals(403, health.statusCode());
+    assertHas(health.body(), "hidden from you");
+  }
+
+  /** No call of the session comes between the changes, so none can notice the first of them. */
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      quoteCharacter = '"',
+      textBlock =
+          """
+          paused  | 'alterUser':{'name':'USER','disabled':true}; 'alterUser':{'name':'USER','disabled':false}
+          deleted | 'deleteUser':'USER'; 'secret':'battery-staple','createUser':{'name':'USER'}
+          rotated | 'addSecret':'USER','secret':'other-secret'; 'dropOldSecret':'USER'; 'addSecret':'USER','secret':'battery-staple'
+          """)
+  void aSessionThatHasEndedDoesNotComeBack(String name, String changes) throws Exception {
+    Session old = user(name);
+
+    changeAccess(changes.replace("USER", name).split(";", -1));
+
+    assertEquals(401, old.call("session", "{}").statusCode());
+    assertEquals(200, Session.of(name, "battery-staple").call("session", "{}").statusCode());
+  }
+
+  @Test
+  void aSessionOutlastsChangesThatKeepItsUserAndSecret() throws Exception {
+    Session session = user("steady");
+
+    changeAccess(
+        "'addSecret':'steady','secret':'other-secret'",
+        "'alterUser':{'name':'steady','superUser':true,'disabled':false}");
+
+    assertEquals(200, session.call("session", "{}").statusCode());
+  }
+
   private static Admin admin() {
     return KEEL.client().admin().withTimeout(DEADLINE);
   }
 
   private static Session user(String name, String... rules) throws Exception {
-    anna.ask(
-        "change-access",
-        "{'change':{'secret':'battery-staple','createUser':{'name':'%s'}}}".formatted(name));
+    changeAccess("'secret':'battery-staple','createUser':{'name':'%s'}".formatted(name));
     for (String rule : rules) {
       anna.ask("set-rule", "{'user':'%s',%s}".formatted(name, rule));
     }
+    awaitAccess();
+    return Session.of(name, "battery-staple");
+  }
+
+  private static void changeAccess(String... changes) throws Exception {
+    for (String change : changes) {
+      anna.ask("change-access", "{'change':{" + change + "}}");
+    }
+    awaitAccess();
+  }
+
+  private static void awaitAccess() {
     long version = admin().access().getVersion();
     String broker = admin().replicas("g0").get(0).getClientAddress();
     eventually(
         () -> assertEquals(version, admin().describeServer(broker, false).getAccessVersion()));
-    return Session.of(name, "battery-staple");
   }
 
   private static void fill(String topic, int count) {

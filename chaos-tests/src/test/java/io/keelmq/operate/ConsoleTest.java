@@ -122,6 +122,11 @@ class ConsoleTest {
       keel.client().admin().createTopic("news", 1);
       browse(keel.console().toString(), "login");
     }
+
+    @Test
+    void pagesSayOnlyWhatIsTrue() throws Exception {
+      browse(keel.console().toString(), "truth");
+    }
   }
 
   /** Leaves dead letters with long ids, keys and tags, and no consumer. */

@@ -12,6 +12,8 @@ import io.keelmq.client.cli.CommandRun;
 import io.keelmq.embedded.TestCluster;
 import io.keelmq.embedded.TestClusters;
 import io.keelmq.local.Node;
+import java.net.URI;
+import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -25,7 +27,7 @@ class PartialAnswersTest {
   @RegisterExtension static final TestClusters CLUSTERS = new TestClusters();
 
   @Test
-  void lagAndDescribeNameTheGroupThatIsDown() {
+  void toolsNameTheGroupAndTheBrokerThatAreDown() throws Exception {
     TestCluster cluster = CLUSTERS.create().start();
     Node alone = cluster.followers().get(0);
     try (KeelClient client =
@@ -42,6 +44,7 @@ class PartialAnswersTest {
 
     cluster.kill(alone);
 
+    assertNamesTheSilentBroker(cluster, alone);
     assertPartial(cluster, "group lag billing", "lag at least 2");
     assertPartial(cluster, "topic describe orders -o json", "\"unreachable_groups\":[\"g1\"]");
     assertHas(
@@ -50,6 +53,21 @@ class PartialAnswersTest {
             .errors()
             .toString(),
         "warning: this deletes all messages of broker group g1");
+  }
+
+  private static void assertNamesTheSilentBroker(TestCluster cluster, Node silent)
+      throws Exception {
+    for (String list : List.of("audit", "connections", "list")) {
+      CommandRun run = CommandRun.at(cluster.endpoints(), "broker", list);
+      assertHas(run.errors().toString(), "these brokers did not answer: " + silent.id());
+      assertEquals(4, run.exitCode());
+    }
+    URI console = URI.create("http://" + cluster.leader().ops() + "/console/");
+    for (String call : List.of("audit", "connections", "processes", "quotas")) {
+      assertHas(
+          Operator.send(Operator.call(console, call, "{}")).body(),
+          "\"silent\":[\"" + silent.id() + "\"]");
+    }
   }
 
   /**

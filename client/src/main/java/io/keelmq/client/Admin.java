@@ -49,6 +49,7 @@ import io.keelmq.v1.PromoteReplicaRequest;
 import io.keelmq.v1.PurgeQueueRequest;
 import io.keelmq.v1.QuotaUse;
 import io.keelmq.v1.ReadAuditRequest;
+import io.keelmq.v1.ReadAuditResponse;
 import io.keelmq.v1.ReadFrom;
 import io.keelmq.v1.RemoveBrokerGroupRequest;
 import io.keelmq.v1.RemoveReplicaRequest;
@@ -866,11 +867,15 @@ public final class Admin {
    * @param max 1 to 1,000
    */
   public List<String> auditLog(String clientAddress, int max) {
+    return readAudit(clientAddress, max).getLinesList();
+  }
+
+  /** The same, with the reasons why these are not all lines that the server has logged. */
+  public ReadAuditResponse readAudit(String clientAddress, int max) {
     return askServer(
-            clientAddress,
-            SecurityGrpc.getReadAuditMethod(),
-            ReadAuditRequest.newBuilder().setMax(max).build())
-        .getLinesList();
+        clientAddress,
+        SecurityGrpc.getReadAuditMethod(),
+        ReadAuditRequest.newBuilder().setMax(max).build());
   }
 
   private <Q, R> R askServer(String clientAddress, MethodDescriptor<Q, R> method, Q request) {

@@ -6,19 +6,25 @@ import io.keelmq.access.QuotaSummary;
 import io.keelmq.access.Rights;
 import io.keelmq.client.Admin;
 import io.keelmq.client.KeelClient;
+import io.keelmq.client.doctor.BrokerAnswers;
 import io.keelmq.common.Quantities;
 import io.keelmq.v1.AccessRule;
 import io.keelmq.v1.ChangeAccessRequest;
+import io.keelmq.v1.Quota;
 import io.keelmq.v1.QuotaUse;
 import java.util.List;
+import java.util.Map;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 
 /** The forms for users, rules and quotas. Thread-safe; the calls block. */
 record AccessForms(Supplier<KeelClient> client) {
-  List<QuotaUse> quotas() {
+  Map<String, Object> quotas() {
     Admin admin = client.get().admin();
-    return QuotaSummary.of(admin.access().getQuotasList(), admin.quotaUse().values());
+    List<Quota> quotas = admin.access().getQuotasList();
+    BrokerAnswers<List<QuotaUse>> brokers = BrokerAnswers.quotaUse(admin);
+    return Map.of(
+        "rows", QuotaSummary.of(quotas, brokers.answers().values()), "silent", brokers.silent());
   }
 
   /** A change without a typed number or list. */

@@ -2,11 +2,10 @@ package io.keelmq.broker.operate.console;
 
 import io.keelmq.client.Admin;
 import io.keelmq.client.KeelClient;
+import io.keelmq.client.doctor.BrokerAnswers;
 import io.keelmq.v1.ListConnectionsResponse;
+import io.keelmq.v1.ReadAuditResponse;
 import io.keelmq.v1.ServerProcess;
-import java.util.List;
-import java.util.Map;
-import java.util.TreeMap;
 import java.util.function.BiFunction;
 import java.util.function.Supplier;
 
@@ -15,24 +14,21 @@ record BrokerCalls(Supplier<KeelClient> client) {
 
   private static final int AUDIT_LINES = 300;
 
-  Map<String, ServerProcess> processes() {
+  BrokerAnswers<ServerProcess> processes() {
     return ofEach((admin, address) -> admin.describeServer(address, false).getProcess());
   }
 
-  Map<String, ListConnectionsResponse> connections() {
+  BrokerAnswers<ListConnectionsResponse> connections() {
     return ofEach(Admin::connections);
   }
 
-  Map<String, List<String>> audit() {
-    return ofEach((admin, address) -> admin.auditLog(address, AUDIT_LINES));
+  BrokerAnswers<ReadAuditResponse> audit() {
+    return ofEach((admin, address) -> admin.readAudit(address, AUDIT_LINES));
   }
 
-  private <T> Map<String, T> ofEach(BiFunction<Admin, String, T> question) {
+  private <T> BrokerAnswers<T> ofEach(BiFunction<Admin, String, T> question) {
     Admin admin = client.get().admin();
-    var answers = new TreeMap<String, T>();
-    admin
-        .reachableBrokers()
-        .forEach((node, address) -> answers.put(node, question.apply(admin, address)));
-    return answers;
+    return BrokerAnswers.ask(
+        admin, node -> true, (node, address) -> question.apply(admin, address));
   }
 }

@@ -1,6 +1,7 @@
 package io.keelmq.broker.operate.console;
 
 import io.keelmq.access.Need;
+import io.keelmq.broker.state.model.Names;
 import io.keelmq.edge.guard.Account;
 import io.keelmq.v1.AccessRule.Action;
 import java.net.InetAddress;
@@ -51,6 +52,7 @@ record Caller(Optional<Account> account, InetAddress address) {
   /** The same for a consumer group, with those of its topics in which the user may reset it. */
   Map<String, Object> rightsOnGroup(String group, List<String> topics) {
     return Map.of(
+        "seeDeadLetters", may(Need.topic(Names.DEAD_LETTERS + group)),
         "resetTopics", topics.stream().filter(topic -> mayReset(group, topic)).toList(),
         "update", may(Need.group(group, Action.UPDATE)),
         "delete", may(Need.group(group, Action.DELETE)));

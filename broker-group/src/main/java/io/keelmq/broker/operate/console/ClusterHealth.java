@@ -8,7 +8,6 @@ import io.keelmq.v1.GroupReplica;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.HashMap;
-import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeSet;
@@ -16,10 +15,6 @@ import java.util.function.Supplier;
 
 /** The findings of {@code keelmq doctor}, and the state of all replicas. Thread-safe; it blocks. */
 final class ClusterHealth {
-
-  /** For a user without rights on the cluster. */
-  static final Map<String, Object> HIDDEN =
-      Map.of("findings", List.of(), "replicas", List.of(), "nameServers", List.of());
 
   /** An examination reads the metrics of all brokers, so open pages share it. */
   private static final long EXAMINATION_MILLIS = 2_000;

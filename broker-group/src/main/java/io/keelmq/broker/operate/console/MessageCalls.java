@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import io.keelmq.client.DeadLetterCopies;
 import io.keelmq.client.KeelClient;
 import io.keelmq.client.MessagePlace;
+import io.keelmq.client.Receipt;
 import io.keelmq.common.Quantities;
 import io.keelmq.v1.FindMessagesRequest;
 import io.keelmq.v1.FoundMessage;
@@ -45,8 +46,11 @@ record MessageCalls(Supplier<KeelClient> client, InstantSource wall) {
     return search.build();
   }
 
-  /** The page chooses the id, so that a second click after an error makes no copy. */
-  void send(Arguments given) {
+  /**
+   * The page chooses the id, so that a second click after an error makes no copy. The receipt says
+   * whether an earlier message has that id; this one is then not stored.
+   */
+  Receipt send(Arguments given) {
     Message.Builder message =
         Message.newBuilder()
             .setMessageId(given.text("id"))
@@ -66,11 +70,11 @@ record MessageCalls(Supplier<KeelClient> client, InstantSource wall) {
               request.setDeliverAtMillis(dueMillis);
               message.setDueMillis(dueMillis);
             });
-    send(request, message);
+    return send(request, message);
   }
 
   /** Sends a copy of the message that the page shows, to its own topic. */
-  void sendAgain(Arguments given) {
+  Receipt sendAgain(Arguments given) {
     FoundMessage.Builder shown = given.read("found", FoundMessage.newBuilder());
     Message message =
         client
@@ -81,7 +85,7 @@ record MessageCalls(Supplier<KeelClient> client, InstantSource wall) {
             .filter(found -> found.getStoredMillis() == shown.getStoredMillis())
             .orElseThrow(() -> new HttpRefusal(404, "The message is not retained."))
             .getMessage();
-    send(
+    return send(
         // In the original's queue, the copy stays with its key whichever client has sent that.
         SendRequest.newBuilder().setTopic(shown.getTopic()).setQueue(shown.getQueue()),
         message.toBuilder()
@@ -90,9 +94,9 @@ record MessageCalls(Supplier<KeelClient> client, InstantSource wall) {
             .putProperties(DeadLetterCopies.ORIGINAL_ID, message.getMessageId()));
   }
 
-  private void send(SendRequest.Builder request, Message.Builder message) {
+  private Receipt send(SendRequest.Builder request, Message.Builder message) {
     request.setClientId(CLIENT_ID).setMessage(message.setBornTimeMillis(wall.millis()));
-    ConsoleChanges.admin(client).sendOnce(request.build()).join();
+    return ConsoleChanges.admin(client).sendOnce(request.build()).join();
   }
 
   private Optional<Long> millis(Arguments given, String name, String label) {

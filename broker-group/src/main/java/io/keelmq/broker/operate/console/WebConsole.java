@@ -152,7 +152,11 @@ public final class WebConsole implements HttpHandler, AutoCloseable {
       return given -> session;
     }
     if (name.equals("health")) {
-      return given -> caller.may(Need.cluster(Action.GET)) ? health.now() : ClusterHealth.HIDDEN;
+      if (!caller.may(Need.cluster(Action.GET))) {
+        throw new HttpRefusal(
+            403, "The state of the brokers is hidden from you. It needs Get on Cluster:*.");
+      }
+      return given -> health.now();
     }
     if (name.equals("logout")) {
       return given -> {

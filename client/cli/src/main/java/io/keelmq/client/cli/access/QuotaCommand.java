@@ -5,11 +5,13 @@ import io.keelmq.client.cli.base.CliError;
 import io.keelmq.client.cli.base.Converters;
 import io.keelmq.client.cli.base.ParentCommand;
 import io.keelmq.client.cli.base.Table;
+import io.keelmq.client.doctor.BrokerAnswers;
 import io.keelmq.common.Json;
 import io.keelmq.common.Sizes;
 import io.keelmq.v1.Quota;
 import io.keelmq.v1.QuotaUse;
 import java.util.ArrayList;
+import java.util.List;
 import java.util.Optional;
 import java.util.function.LongFunction;
 import picocli.CommandLine.Command;
@@ -103,8 +105,14 @@ public final class QuotaCommand extends ParentCommand {
           admin -> {
             var table = new Table("SUBJECT", "KIND", "LIMIT", "USED", "DELAYED", "REFUSED");
             var objects = new ArrayList<Json>();
-            for (QuotaUse use :
-                QuotaSummary.of(admin.access().getQuotasList(), admin.quotaUse().values())) {
+            List<Quota> quotas = admin.access().getQuotasList();
+            BrokerAnswers<List<QuotaUse>> brokers = BrokerAnswers.quotaUse(admin);
+            if (!brokers.silent().isEmpty()) {
+              warn(
+                  "the use lacks these brokers, which did not answer: "
+                      + String.join(", ", brokers.silent()));
+            }
+            for (QuotaUse use : QuotaSummary.of(quotas, brokers.answers().values())) {
               LongFunction<String> text =
                   use.getKind().endsWith("_bytes") ? Sizes::text : Long::toString;
               table.row(

@@ -8,16 +8,17 @@ import io.keelmq.client.cli.base.Limits;
 import io.keelmq.client.cli.base.MessageWriter;
 import io.keelmq.client.cli.base.ParentCommand;
 import io.keelmq.client.cli.base.Table;
+import io.keelmq.client.doctor.BrokerAnswers;
 import io.keelmq.common.Durations;
 import io.keelmq.common.Json;
 import io.keelmq.common.Sizes;
 import io.keelmq.v1.ListConnectionsResponse;
 import io.keelmq.v1.OpenConnection;
+import io.keelmq.v1.ReadAuditResponse;
 import io.keelmq.v1.ServerProcess;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Locale;
-import java.util.SortedMap;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
@@ -33,13 +34,10 @@ import picocli.CommandLine.Option;
     })
 public final class BrokerCommand extends ParentCommand {
 
-  /** Asks each broker that answers, or one of them. */
+  /** Asks each broker, or one of them. */
   abstract static class OfBrokers extends CliCommand {
 
-    @Option(
-        names = "--node",
-        paramLabel = "NODE",
-        description = "only this broker; default: all that answer")
+    @Option(names = "--node", paramLabel = "NODE", description = "only this broker; default: all")
     String only;
 
     /** Prints JSON at once, and adds rows to the table otherwise. */
@@ -52,25 +50,32 @@ public final class BrokerCommand extends ParentCommand {
       return withCluster(
           cluster -> {
             Admin admin = cluster.admin();
-            SortedMap<String, String> brokers = admin.reachableBrokers();
-            if (only != null && !brokers.containsKey(only)) {
-              throw new CliError(
-                  ExitCodes.UNAVAILABLE,
-                  "NO_LEADER",
-                  "broker %s does not answer; these do: %s".formatted(only, brokers.keySet()));
-            }
             var table = new Table(heads);
-            brokers.forEach(
-                (node, address) -> {
-                  if (only == null || only.equals(node)) {
-                    show(admin, node, address, table);
-                  }
-                });
-            if (!json() && heads.length > 0) {
+            BrokerAnswers<String> asked =
+                BrokerAnswers.ask(
+                    admin,
+                    node -> only == null || only.equals(node),
+                    (node, address) -> {
+                      show(admin, node, address, table);
+                      return address;
+                    });
+            if (!json() && heads.length > 0 && !asked.answers().isEmpty()) {
               table.print(out());
+            }
+            if (only != null && asked.answers().isEmpty()) {
+              throw unavailable("broker " + only + " does not answer, or is not in this cluster");
+            }
+            if (!asked.silent().isEmpty()) {
+              throw unavailable(
+                  "the list is not complete, because these brokers did not answer: "
+                      + String.join(", ", asked.silent()));
             }
             return ExitCodes.OK;
           });
+    }
+
+    private static CliError unavailable(String problem) {
+      return new CliError(ExitCodes.UNAVAILABLE, "NO_LEADER", problem);
     }
 
     void add(Table table, Json object, Object... cells) {
@@ -219,9 +224,11 @@ public final class BrokerCommand extends ParentCommand {
     @Override
     void show(Admin admin, String node, String address, Table table) {
       String start = new Json().put("node", node).toString().replaceFirst("}$", ",");
-      admin.auditLog(address, max).stream()
+      ReadAuditResponse log = admin.readAudit(address, max);
+      log.getLinesList().stream()
           .filter(line -> line.startsWith("{"))
           .forEach(line -> out().line(start + line.substring(1)));
+      log.getGapsList().forEach(gap -> console().err().println("keelmq: " + node + " " + gap));
     }
   }
 }
