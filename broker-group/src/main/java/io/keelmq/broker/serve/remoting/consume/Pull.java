@@ -409,6 +409,16 @@ final class Pull {
   }
 
   private void deliver(Pulled pulled) {
+    if (Starts.meetsDeletion(session, offsetInLink(), pulled.found())) {
+      then(
+          starts.noteDeletion(connection, session, link, query.offset(), pulled.found()),
+          noted -> respond(pulled));
+    } else {
+      respond(pulled);
+    }
+  }
+
+  private void respond(Pulled pulled) {
     FetchResponse found = pulled.found();
     long nextOffset = found.getExists() ? link.start() + pulled.nextOffset() : query.offset();
     if (pulled.messages() > 0) {

@@ -53,6 +53,9 @@ final class QueueSession {
   /** The lowest offset that this session has noted; see {@link Starts#note}. */
   long noted = QueueStart.NO_PULL;
 
+  /** The queue's first offset at the last {@link Starts#noteDeletion}. */
+  long notedFirstOffset;
+
   /** The queue of the chain whose first messages {@link HandOvers} has judged; -1 if none. */
   int judgedQueue = -1;
 
@@ -298,6 +301,11 @@ final class QueueSession {
       // The application has chosen another offset.
       movedFrom = NONE;
     }
+  }
+
+  /** Whether the answers of this session have led the client to an offset. */
+  boolean hasReached(long offset) {
+    return offset <= movedTo;
   }
 
   void answered(long nextOffset) {

@@ -6,6 +6,7 @@ import io.keelmq.broker.serve.remoting.RemotingErrors;
 import io.keelmq.broker.state.model.Command;
 import io.keelmq.remoting.Connection;
 import io.keelmq.route.QueueChain;
+import io.keelmq.v1.FetchResponse;
 import java.util.ArrayList;
 import java.util.concurrent.CompletableFuture;
 
@@ -73,18 +74,59 @@ record Starts(
                     session.epoch(link.queue()))));
       }
     }
-    return CompletableFuture.allOf(notes.toArray(CompletableFuture<?>[]::new))
-        .handleAsync(
-            (stored, failure) -> {
-              // A group that cannot be created gets no answer about its offset either, so it cannot
-              // fall back.
-              if (failure != null && Failures.mayPass(failure)) {
-                throw RemotingErrors.of(failure);
-              }
-              session.noted = offset;
-              return null;
-            },
-            connection.loop());
+    return whenStored(
+        connection,
+        CompletableFuture.allOf(notes.toArray(CompletableFuture<?>[]::new)),
+        () -> session.noted = offset);
+  }
+
+  /**
+   * Whether messages were deleted before the group committed them, and the leader has yet to learn
+   * which of them this consumer had fetched.
+   */
+  static boolean meetsDeletion(QueueSession session, long offsetInLink, FetchResponse found) {
+    long firstOffset = found.getFirstOffset();
+    return found.getProgress().hasCommittedOffset()
+        && found.getProgress().getCommittedOffset() < firstOffset
+        && (offsetInLink < firstOffset || session.notedFirstOffset != firstOffset);
+  }
+
+  /** Lets the state machine count the deleted messages that the consumer has not fetched. */
+  CompletableFuture<Void> noteDeletion(
+      Connection connection,
+      QueueSession session,
+      QueueChain.Link link,
+      long offset,
+      FetchResponse found) {
+    // A consumer that has just taken the queue has fetched nothing, wherever it begins.
+    long fetched =
+        session.hasReached(offset)
+            ? link.nearest(offset)
+            : found.getProgress().getCommittedOffset();
+    var note =
+        new Command.NotePull(
+            session.at.group(),
+            session.at.topic(),
+            link.queue(),
+            fetched,
+            found.getProgress().getEpoch());
+    return whenStored(
+        connection, calls.notePull(note), () -> session.notedFirstOffset = found.getFirstOffset());
+  }
+
+  private static CompletableFuture<Void> whenStored(
+      Connection connection, CompletableFuture<Void> notes, Runnable remember) {
+    return notes.handleAsync(
+        (stored, failure) -> {
+          // A group that cannot be created gets no answer about its offset either, so it cannot
+          // fall back.
+          if (failure != null && Failures.mayPass(failure)) {
+            throw RemotingErrors.of(failure);
+          }
+          remember.run();
+          return null;
+        },
+        connection.loop());
   }
 
   /**

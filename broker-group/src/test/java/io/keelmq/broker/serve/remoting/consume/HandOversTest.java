@@ -5,28 +5,15 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.ByteString;
-import io.keelmq.broker.serve.api.GrpcServers;
 import io.keelmq.broker.serve.api.testing.ApiCluster;
 import io.keelmq.broker.serve.api.testing.TestProducer;
-import io.keelmq.broker.serve.remoting.RemotingContext;
-import io.keelmq.broker.serve.remoting.members.RemotingMembers;
-import io.keelmq.broker.serve.remoting.send.FrameSocket;
-import io.keelmq.broker.serve.rpc.RocketmqOptions;
-import io.keelmq.broker.simulation.world.Network;
 import io.keelmq.broker.state.machine.StateView;
 import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.DeadLetterReason;
 import io.keelmq.broker.state.model.FilterText;
 import io.keelmq.broker.state.model.StateRecords.Failure;
-import io.keelmq.common.HostPort;
-import io.keelmq.edge.guard.EdgeSecurity;
-import io.keelmq.remoting.FrameService;
-import io.keelmq.remoting.Handlers;
 import io.keelmq.remoting.RemotingJson;
-import io.keelmq.remoting.RemotingOptions;
 import io.keelmq.remoting.RequestCode;
-import io.keelmq.server.Metrics;
-import io.keelmq.server.Settings;
 import io.keelmq.testing.RemotingTestClient;
 import io.keelmq.testing.RemotingTestClient.Received;
 import io.keelmq.v1.Message;
@@ -38,7 +25,6 @@ import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Random;
 import java.util.TreeMap;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -57,34 +43,11 @@ class HandOversTest {
   private static final int QUEUES = 4;
   private static final String RETRIES = "%RETRY%g";
 
-  private final List<FrameService> services = new ArrayList<>();
-  private final ApiCluster cluster = new ApiCluster(1, 3, this::serve);
+  private final ConsumerServices services = new ConsumerServices();
+  private final ApiCluster cluster = new ApiCluster(1, 3, services::serve);
   private final List<Consumer> running = new ArrayList<>();
   private final Map<String, List<String>> sent = new HashMap<>();
   private int producers;
-
-  private void serve(ApiCluster starting, int node, GrpcServers server) {
-    var context =
-        new RemotingContext(
-            RemotingOptions.of(Settings.parse(RemotingOptions.KEYS)),
-            RocketmqOptions.DEFAULTS,
-            starting.logTime(),
-            server.groups(),
-            server.port(),
-            starting.routes(),
-            "n" + node,
-            HostPort.parse(Network.addressOf("n" + node)));
-    var handlers = new Handlers();
-    var members = new RemotingMembers(context, Duration.ofMinutes(1));
-    members.addTo(handlers);
-    members.addTo(server);
-    var consumers = new RemotingConsumers(context, members, new Random(node)::nextLong);
-    consumers.addTo(handlers);
-    server.add(consumers);
-    services.add(
-        EdgeSecurity.none()
-            .remotingGuard(handlers, context.rocketmq().namespaces(), () -> "c", new Metrics()));
-  }
 
   @BeforeEach
   void createTopics() {
@@ -403,7 +366,7 @@ class HandOversTest {
     int mostReconsumeTimes;
 
     Consumer(int node, String id, Map<String, String> filters) {
-      this.client = FrameSocket.connect(cluster.process(node), services.get(node));
+      this.client = services.connect(cluster, node);
       this.id = id;
       this.filters = new TreeMap<>(filters);
     }
