@@ -7,6 +7,7 @@ import io.keelmq.v1.ReadAuditResponse;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.InetAddress;
+import java.nio.channels.FileChannel;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
@@ -19,8 +20,13 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.ArrayBlockingQueue;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Future;
 import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.LongAdder;
 import org.slf4j.Logger;
@@ -28,7 +34,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Changes and refusals at one server, as JSON lines in a rotated file. Thread-safe. A thread of its
- * own writes, so no call waits for the disk. A crash can lose the last lines.
+ * own writes the waiting lines and forces them to disk together.
  */
 public final class AuditLog implements AutoCloseable {
 
@@ -43,12 +49,18 @@ public final class AuditLog implements AutoCloseable {
   private static final int MAX_TEXT = 2_000;
   private static final int MAX_TAIL_BYTES = 1 << 20;
   private static final int TAIL_FILES = 2;
-  private static final long CLOSE_SECONDS = 2;
+
+  /** How long an answer or a stop waits for the disk. A stalled disk must not block operators. */
+  private static final long WAIT_SECONDS = 2;
+
+  private record Line(String text, CompletableFuture<Void> done) {}
 
   private final Optional<Path> file;
   private final long fileBytes;
   private final InstantSource wall;
   private final ExecutorService writer;
+  private final ScheduledExecutorService timer;
+  private final BlockingQueue<Line> waiting = new ArrayBlockingQueue<>(MAX_QUEUED);
   private final LongAdder refusals = new LongAdder();
   private final LongAdder lost = new LongAdder();
 
@@ -67,14 +79,27 @@ public final class AuditLog implements AutoCloseable {
     this.file = file;
     this.fileBytes = fileBytes;
     this.wall = scheduler.wall();
-    this.writer = scheduler.pool("audit", 1, MAX_QUEUED);
+    this.writer = scheduler.pool("audit", 1, 1);
+    this.timer = scheduler.timer("audit-timer");
   }
 
   /**
    * @param request without secrets and message bodies
+   * @return completes when the line is on disk, or is lost, or has waited too long
    */
-  public void change(String user, InetAddress from, String call, String request, String result) {
-    write(line("change", user, from, call, result).put("request", shorten(request)));
+  public CompletableFuture<Void> change(
+      String user, InetAddress from, String call, String request, String result) {
+    CompletableFuture<Void> done =
+        write(line("change", user, from, call, result).put("request", shorten(request)));
+    try {
+      if (!done.isDone()) {
+        Future<?> limit = timer.schedule(() -> done.complete(null), WAIT_SECONDS, TimeUnit.SECONDS);
+        done.thenRun(() -> limit.cancel(false));
+      }
+    } catch (RejectedExecutionException e) {
+      done.complete(null);
+    }
+    return done;
   }
 
   public void login(String user, InetAddress from) {
@@ -180,30 +205,66 @@ public final class AuditLog implements AutoCloseable {
     return text.length() <= MAX_TEXT ? text : text.substring(0, MAX_TEXT) + "...";
   }
 
-  private void write(Json line) {
-    try {
-      file.ifPresent(path -> writer.execute(() -> append(path, line + "\n")));
-    } catch (RejectedExecutionException e) {
-      lost.increment();
+  private CompletableFuture<Void> write(Json text) {
+    if (file.isEmpty()) {
+      return CompletableFuture.completedFuture(null);
     }
+    var line = new Line(text + "\n", new CompletableFuture<>());
+    if (writer.isShutdown() || !waiting.offer(line)) {
+      lost.increment();
+      return CompletableFuture.completedFuture(null);
+    }
+    try {
+      writer.execute(() -> writeWaiting(file.get()));
+    } catch (RejectedExecutionException e) {
+      LOG.trace("a task that is queued already writes this line too", e);
+    }
+    return line.done();
   }
 
-  private void append(Path path, String line) {
+  private void writeWaiting(Path path) {
+    var lines = new ArrayList<Line>();
+    waiting.drainTo(lines);
+    int written = 0;
     try {
-      if (!Files.exists(path)) {
-        Files.createDirectories(path.toAbsolutePath().getParent());
-      } else if (Files.isRegularFile(path, LinkOption.NOFOLLOW_LINKS)
-          && Files.size(path) >= fileBytes) {
-        rotate(path);
+      for (Line line : lines) {
+        append(path, line.text());
+        written++;
       }
-      Files.writeString(path, line, StandardOpenOption.CREATE, StandardOpenOption.APPEND);
-      failing = false;
+      if (written > 0) {
+        force(path);
+        failing = false;
+      }
     } catch (IOException e) {
-      lost.increment();
+      lost.add(lines.size() - written);
       if (!failing) {
         LOG.warn("the audit log cannot be written file={} error={}", path, e.toString());
       }
       failing = true;
+    } finally {
+      lines.forEach(line -> line.done().complete(null));
+    }
+  }
+
+  private void append(Path path, String line) throws IOException {
+    if (!Files.exists(path)) {
+      Files.createDirectories(path.toAbsolutePath().getParent());
+    } else if (Files.isRegularFile(path, LinkOption.NOFOLLOW_LINKS)
+        && Files.size(path) >= fileBytes) {
+      force(path);
+      rotate(path);
+    }
+    Files.writeString(path, line, StandardOpenOption.CREATE, StandardOpenOption.APPEND);
+  }
+
+  /** Forces the folder too, because the file may be new. A device or a pipe cannot be forced. */
+  private static void force(Path path) throws IOException {
+    if (Files.isRegularFile(path)) {
+      for (Path each : List.of(path, path.toAbsolutePath().getParent())) {
+        try (var channel = FileChannel.open(each)) {
+          channel.force(true);
+        }
+      }
     }
   }
 
@@ -220,11 +281,13 @@ public final class AuditLog implements AutoCloseable {
   public void close() {
     writer.shutdown();
     try {
-      if (!writer.awaitTermination(CLOSE_SECONDS, TimeUnit.SECONDS)) {
+      if (!writer.awaitTermination(WAIT_SECONDS, TimeUnit.SECONDS)) {
         LOG.warn("the last lines of the audit log are not written yet");
       }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
+    } finally {
+      timer.shutdown();
     }
   }
 }

@@ -161,12 +161,7 @@ public final class Rights {
         .anyMatch(resource -> allow(new Need(resource, List.of(action)), from));
   }
 
-  /** Whether a rule denies it. False if the user only lacks the right. */
-  public boolean denySub(String topic, InetAddress from) {
-    return decide(Need.TOPIC + topic, Action.SUB, rule -> rule.appliesAt(from)) == Decision.DENY;
-  }
-
-  /** Whether {@link #denySub} may hold for a topic whose name is unknown. */
+  /** Whether a rule denies Sub on any topic. */
   public boolean denySubOnSomeTopic(InetAddress from) {
     return rules.stream()
         .filter(rule -> rule.name().isEmpty() || rule.name().startsWith(Need.TOPIC))

@@ -135,14 +135,8 @@ public final class SendHandler {
     var batch = new Batch(request.getMessagesList(), caller);
     for (int i = 0; i < request.getMessagesCount(); i++) {
       SendRequest send = translate(from, layout.topic(), request.getMessages(i));
-      OwnerSend.start(context, SendRun.of(send.getHalf() ? marked(send, user) : send), batch.of(i));
+      OwnerSend.start(context, SendRun.of(SenderMark.marked(user, send)), batch.of(i));
     }
-  }
-
-  private static SendRequest marked(SendRequest half, String user) {
-    SendRequest.Builder marked = half.toBuilder();
-    marked.getMessageBuilder().setSenderMark(SenderMark.of(user, half.getMessage().getMessageId()));
-    return marked.build();
   }
 
   public static SendRequest translate(Caller from, String topic, Message message) {

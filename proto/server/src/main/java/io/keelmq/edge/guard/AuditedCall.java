@@ -16,11 +16,12 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
-import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.CompletableFuture;
 import java.util.stream.Collectors;
 
 /**
- * Writes one line for a change: when it is answered, or when its caller leaves first. Thread-safe.
+ * Writes one line for a change: when it is answered, or when its caller leaves first. The answer
+ * waits for the line, see {@link AuditLog#change}. Thread-safe.
  */
 final class AuditedCall {
 
@@ -32,7 +33,9 @@ final class AuditedCall {
   private final Principal caller;
   private final String call;
   private final String request;
-  private final AtomicBoolean written = new AtomicBoolean();
+
+  /** Guarded by this. */
+  private Optional<CompletableFuture<Void>> written = Optional.empty();
 
   /**
    * @param request without secrets and message bodies
@@ -97,20 +100,23 @@ final class AuditedCall {
     }
   }
 
-  void answered(Answer answer) {
-    end(
+  CompletableFuture<Void> answered(Answer answer) {
+    return end(
         answer.is(ResponseCode.SUCCESS)
             ? "OK"
             : RequestCounts.label(answer).toUpperCase(Locale.ROOT) + ": " + answer.remark());
   }
 
-  void closed(Status status) {
-    end(status.isOk() ? "OK" : Objects.toString(status.getDescription(), status.getCode().name()));
+  CompletableFuture<Void> closed(Status status) {
+    return end(
+        status.isOk() ? "OK" : Objects.toString(status.getDescription(), status.getCode().name()));
   }
 
-  void end(String result) {
-    if (!written.getAndSet(true)) {
-      log.change(caller.name(), caller.from(), call, request, result);
+  /** Only the first result is written. */
+  synchronized CompletableFuture<Void> end(String result) {
+    if (written.isEmpty()) {
+      written = Optional.of(log.change(caller.name(), caller.from(), call, request, result));
     }
+    return written.get();
   }
 }

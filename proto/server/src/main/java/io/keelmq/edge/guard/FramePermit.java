@@ -4,10 +4,21 @@ import io.keelmq.access.Need;
 import io.keelmq.remoting.Permit;
 import io.keelmq.remoting.RequestCode;
 import io.keelmq.v1.ClientRefusal.Cause;
+import java.util.Set;
 
-/** Judges the caller of a Remoting request by the rights that its user has now. Thread-safe. */
+/**
+ * Judges the caller of a Remoting request by the rights that its user has now. Thread-safe.
+ *
+ * @param copies the topics of retries or dead letters that the request names; complete before its
+ *     handler runs
+ */
 record FramePermit(
-    FrameGuard guard, RequestCode code, Principal caller, CallQuotas quotas, FrameRefusals refusals)
+    FrameGuard guard,
+    RequestCode code,
+    Principal caller,
+    CallQuotas quotas,
+    FrameRefusals refusals,
+    Set<String> copies)
     implements Permit {
 
   private interface Check {
@@ -31,12 +42,12 @@ record FramePermit(
 
   @Override
   public boolean mayGetBodyFrom(String topic) {
-    return passes(current -> current.requireBodyFrom(topic));
+    return passes(current -> current.requireBodyFrom(topic, copies));
   }
 
   @Override
   public void requireBodyFrom(String topic) {
-    enforce(current -> current.requireBodyFrom(topic));
+    enforce(current -> current.requireBodyFrom(topic, copies));
   }
 
   @Override

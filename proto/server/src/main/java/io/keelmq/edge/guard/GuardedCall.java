@@ -1,5 +1,6 @@
 package io.keelmq.edge.guard;
 
+import com.google.common.collect.Sets;
 import com.google.protobuf.Message;
 import io.grpc.Context;
 import io.grpc.Metadata;
@@ -9,6 +10,7 @@ import io.grpc.ServerCallHandler;
 import io.grpc.netty.shaded.io.netty.channel.Channel;
 import io.grpc.netty.shaded.io.netty.channel.EventLoop;
 import io.keelmq.access.Need;
+import io.keelmq.access.SenderMark;
 import io.keelmq.common.BrokerGroupHeader;
 import io.keelmq.rocketmq.Caller;
 import io.keelmq.rocketmq.NameScope;
@@ -23,6 +25,7 @@ import io.keelmq.v1.Batch;
 import io.keelmq.v1.ErrorDetail;
 import io.keelmq.v1.PublishRequest;
 import io.keelmq.v1.Routes;
+import io.keelmq.v1.SendRequest;
 import io.keelmq.v1.StreamsGrpc;
 import java.util.ArrayDeque;
 import java.util.HashSet;
@@ -66,8 +69,8 @@ final class GuardedCall<Q, R> extends ServerCall.Listener<Q> {
   /** A service begins with a single request when the client has closed its side. */
   private boolean begun;
 
-  /** Read by the service's threads. */
-  private volatile boolean readsCopies;
+  /** The topics of retries or dead letters that the call reads. Read by the service's threads. */
+  private volatile Set<String> copies = Set.of();
 
   private boolean running;
   private boolean delaying;
@@ -125,7 +128,7 @@ final class GuardedCall<Q, R> extends ServerCall.Listener<Q> {
 
   @Override
   public void onMessage(Q request) {
-    inOrder(() -> check(withoutForbiddenChecks(request)));
+    inOrder(() -> check(withSender(withoutForbiddenChecks(request))));
   }
 
   @Override
@@ -195,6 +198,18 @@ final class GuardedCall<Q, R> extends ServerCall.Listener<Q> {
             .build();
   }
 
+  /** RocketMQ's protocols mark their half messages when they translate them. */
+  @SuppressWarnings("unchecked")
+  private Q withSender(Q request) {
+    String user = responses.caller.name();
+    if (request instanceof SendRequest send) {
+      return (Q) SenderMark.marked(user, send);
+    }
+    return request instanceof PublishRequest publish
+        ? (Q) SenderMark.marked(user, publish)
+        : request;
+  }
+
   private void check(Q request) {
     if (request == null) {
       // The bytes are not a request, which the service reports.
@@ -232,8 +247,8 @@ final class GuardedCall<Q, R> extends ServerCall.Listener<Q> {
   }
 
   private void remember(Q request, Needs needs) throws Refusal {
-    if (needs.namesCopies) {
-      readsCopies = true;
+    if (!needs.copies.isEmpty() && !(request instanceof PublishRequest)) {
+      copies = Set.copyOf(Sets.union(copies, needs.copies));
     }
 
     if (!(request instanceof PublishRequest publish && publish.hasBatch())
@@ -344,7 +359,7 @@ final class GuardedCall<Q, R> extends ServerCall.Listener<Q> {
       return Optional.of(response);
     }
     try {
-      var bodies = new VisibleBodies(caller, readsCopies, this::scopes);
+      var bodies = new VisibleBodies(caller, copies, this::scopes);
       return Optional.of(bodies.of(new VisibleParts(caller).of(response)));
     } catch (Refusal why) {
       guard.audit(why, caller.name(), caller.from(), claim);

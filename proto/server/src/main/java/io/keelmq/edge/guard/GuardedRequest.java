@@ -21,6 +21,7 @@ import io.keelmq.remoting.SendFields;
 import java.net.InetAddress;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
@@ -135,15 +136,15 @@ final class GuardedRequest {
   private FramePermit freePermit(Principal caller) {
     FramePermit permit = session.freePermits().get(code);
     if (permit == null || !permit.refusals().language().equals(summary.language())) {
-      permit = newPermit(caller);
+      permit = newPermit(caller, Set.of());
       session.freePermits().put(code, permit);
     }
     return permit;
   }
 
-  private FramePermit newPermit(Principal caller) {
+  private FramePermit newPermit(Principal caller, Set<String> copies) {
     var quotas = new CallQuotas(guard.security.quotas(), caller.name(), session.client());
-    return new FramePermit(guard, code, caller, quotas, refusals());
+    return new FramePermit(guard, code, caller, quotas, refusals(), copies);
   }
 
   private Request request(FramePermit permit) {
@@ -151,10 +152,10 @@ final class GuardedRequest {
   }
 
   private void admitByRule(Principal caller, Rule rule) throws Refusal {
-    FramePermit permit = newPermit(caller);
     // The rule and the handler read the same fields in the same scope.
+    var needs = new Needs(resource -> List.of(guard.scopeOf(frame)));
+    FramePermit permit = newPermit(caller, needs.copies);
     Request request = request(permit);
-    var needs = new Needs(resource -> List.of(request.scope()));
     boolean movesMessages = rule.kind() == Kind.SEND || rule.kind() == Kind.RECEIVE;
     if (caller.isRestricted() || movesMessages) {
       rule.needs().accept(request, needs);
@@ -259,7 +260,6 @@ final class GuardedRequest {
 
   /** Every answer leaves here. */
   private void complete(Answer given, boolean isWellFormed) {
-    audit.ifPresent(line -> line.answered(given));
     refusals().answered(code, summary, given);
     if (code == RequestCode.SEND_BACK
         && summary.isOfOldCpp()
@@ -269,7 +269,11 @@ final class GuardedRequest {
     }
     Answer sent = misleads(given, isWellFormed) ? Answer.SILENCE : given;
     guard.counts.add(code, sent);
-    answer.complete(sent);
+    if (audit.isPresent()) {
+      audit.get().answered(given).thenRun(() -> answer.complete(sent));
+    } else {
+      answer.complete(sent);
+    }
   }
 
   /** Whether the client would take an error for a result. */

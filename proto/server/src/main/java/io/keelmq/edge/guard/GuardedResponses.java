@@ -66,9 +66,16 @@ final class GuardedResponses<Q, R> extends SimpleForwardingServerCall<Q, R> {
   public synchronized void close(Status status, Metadata trailers) {
     if (!refused) {
       closed = true;
-      audit.ifPresent(line -> line.closed(status));
-      super.close(status, trailers);
+      if (audit.isPresent()) {
+        audit.get().closed(status).thenRun(() -> closeNow(status, trailers));
+      } else {
+        super.close(status, trailers);
+      }
     }
+  }
+
+  private synchronized void closeNow(Status status, Metadata trailers) {
+    super.close(status, trailers);
   }
 
   @Override

@@ -26,8 +26,8 @@ final class Needs {
   final Set<Need> rights = new LinkedHashSet<>();
   final List<Load> loads = new ArrayList<>();
 
-  /** Whether the request names a topic of retries or dead letters. */
-  boolean namesCopies;
+  /** The topics of retries or dead letters that the request names. */
+  final Set<String> copies = new LinkedHashSet<>();
 
   private final Function<Resource, List<NameScope>> scopes;
   private boolean ambiguous;
@@ -126,7 +126,7 @@ final class Needs {
       throw caller.lacks("to be a super user for " + superUserFor.get());
     }
     if (searchesCopies) {
-      caller.requireBodyFrom(Principal.UNKNOWN_SOURCE);
+      caller.requireBodyFrom(Principal.UNKNOWN_SOURCE, copies);
     }
     for (Need need : rights) {
       if (!caller.may(need)) {
@@ -141,7 +141,9 @@ final class Needs {
 
   private void add(String topic, Need need) {
     rights.add(need);
-    namesCopies |= ResourceNames.hasCopies(topic);
+    if (ResourceNames.hasCopies(topic)) {
+      copies.add(topic);
+    }
   }
 
   private List<NameScope> scopesOf(Resource resource) {

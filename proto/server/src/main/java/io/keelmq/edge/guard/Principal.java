@@ -1,11 +1,12 @@
 package io.keelmq.edge.guard;
 
 import io.keelmq.access.Need;
-import io.keelmq.access.Rights;
 import io.keelmq.common.ResourceNames;
 import io.keelmq.server.tls.Identity;
+import io.keelmq.v1.AccessRule.Action;
 import java.net.InetAddress;
 import java.util.Optional;
+import java.util.Set;
 
 /**
  * The caller of one call. Immutable.
@@ -46,23 +47,40 @@ record Principal(
     }
   }
 
-  /** Whether a rule keeps the bodies of a topic from the caller, also where they are copied. */
-  boolean isDeniedBodiesOf(String topic) {
-    if (!isRestricted()) {
-      return false;
-    }
-    Rights rights = account.orElseThrow().rights();
-    return isUnknown(topic) ? rights.denySubOnSomeTopic(from) : rights.denySub(topic, from);
+  /** Whether the caller may see the bodies of a topic where they appear outside of it. */
+  boolean mayGetBodiesOf(String topic) {
+    return may(Need.topic(topic, Action.SUB, Action.GET).unlessDenied(Action.SUB));
   }
 
-  /** For a dead letter or a retry. */
-  void requireBodyFrom(String source) throws Refusal {
-    if (isDeniedBodiesOf(source)) {
+  /**
+   * Whether the caller may see the body of a dead letter or retry. If its source is unknown, the
+   * caller must be denied no topic, and be able to read all topics or to consume for the group.
+   *
+   * @param copies the topics of dead letters and retries that the request has named
+   */
+  boolean mayGetBodyFrom(String source, Set<String> copies) {
+    if (!isRestricted()) {
+      return true;
+    }
+    if (!isUnknown(source)) {
+      return mayGetBodiesOf(source);
+    }
+    return !account.orElseThrow().rights().denySubOnSomeTopic(from)
+        && (mayGetBodiesOf("*") || copies.stream().allMatch(this::mayConsumeForGroupOf));
+  }
+
+  void requireBodyFrom(String source, Set<String> copies) throws Refusal {
+    if (!mayGetBodyFrom(source, copies)) {
       throw lacks(
           isUnknown(source)
-              ? "rules that deny Sub on no topic, because the source of a dead letter or retry is unknown"
+              ? "Sub on the consumer group, and rules that deny Sub on no topic, because the source of a dead letter or retry is unknown"
               : "Sub on " + Need.TOPIC + source + ", which a dead letter or retry comes from");
     }
+  }
+
+  /** The name of the group follows {@code %DLQ%} or {@code %RETRY%}. */
+  private boolean mayConsumeForGroupOf(String copies) {
+    return may(Need.group(copies.substring(copies.indexOf('%', 1) + 1), Action.SUB));
   }
 
   /** A copy of a copy does not name the topic to which its body was first sent. */

@@ -1,6 +1,8 @@
 package io.keelmq.edge.guard;
 
 import com.google.protobuf.ByteString;
+import io.keelmq.access.Need;
+import io.keelmq.access.Records;
 import io.keelmq.access.SenderMark;
 import io.keelmq.rocketmq.NameScope;
 import io.keelmq.rocketmq.v2.Digest;
@@ -11,30 +13,31 @@ import io.keelmq.rocketmq.v2.ReceiveMessageResponse;
 import io.keelmq.rocketmq.v2.Resource;
 import io.keelmq.rocketmq.v2.SystemProperties;
 import io.keelmq.rocketmq.v2.TelemetryCommand;
+import io.keelmq.v1.AccessRule.Action;
 import io.keelmq.v1.ConsumeResponse;
 import io.keelmq.v1.FindMessagesResponse;
 import io.keelmq.v1.FoundMessage;
 import io.keelmq.v1.HeldMessage;
 import io.keelmq.v1.ListHeldResponse;
-import io.keelmq.v1.Message;
 import io.keelmq.v1.PublishResponse;
 import io.keelmq.v1.ReadResponse;
+import io.keelmq.v1.TransactionCheck;
 import java.io.IOException;
-import java.io.InputStream;
 import java.io.UncheckedIOException;
 import java.util.List;
+import java.util.Set;
 import java.util.function.Function;
 
 /**
- * Keeps the bodies of a topic out of the responses to a user who is denied {@code Sub} on it.
- * {@link AccessRules} refuses the requests that name such a topic. Two ways to its bodies remain: a
- * dead letter or retry has the body of its original, and a transaction check goes to any producer
- * of the topic. Immutable.
+ * Keeps the bodies of a topic out of the responses to a user who may not read it. {@link
+ * AccessRules} refuses the requests that name such a topic. Two ways to its bodies remain: a dead
+ * letter or retry has the body of its original, and a transaction check goes to any producer of the
+ * topic. Immutable.
  *
- * @param readsCopies whether the call has named a topic of retries or dead letters
+ * @param copies the topics of retries or dead letters that the call has named
  */
 record VisibleBodies(
-    Principal caller, boolean readsCopies, Function<Resource, List<NameScope>> scopes) {
+    Principal caller, Set<String> copies, Function<Resource, List<NameScope>> scopes) {
 
   /** Of an empty body. MD5 is the digest that all SDKs write alike. */
   private static final Digest EMPTY_DIGEST =
@@ -50,7 +53,7 @@ record VisibleBodies(
    */
   @SuppressWarnings("unchecked")
   <R> R of(R response) throws Refusal {
-    return (R) (readsCopies ? copied(response) : checks(response));
+    return (R) (copies.isEmpty() ? checks(response) : copied(response));
   }
 
   private Object copied(Object response) throws Refusal {
@@ -67,32 +70,35 @@ record VisibleBodies(
                   .filter(each -> isVisible(each.getSystemProperties()))
                   .toList())
           .build();
-    } else if (response instanceof ListHeldResponse held
-        && caller.isDeniedBodiesOf(Principal.UNKNOWN_SOURCE)) {
+    } else if (response instanceof ListHeldResponse held && !mayGetAllBodies()) {
       // This list names no sources. Its rows stay, because the next page begins after the last one.
       ListHeldResponse.Builder without = held.toBuilder();
       without.getMessagesBuilderList().forEach(HeldMessage.Builder::clearRecords);
       return without.build();
     } else if (response instanceof ReadResponse read && read.hasBatch()) {
-      caller.requireBodyFrom(read.getBatch().getSource().getTopic());
+      caller.requireBodyFrom(read.getBatch().getSource().getTopic(), copies);
     } else if (response instanceof ConsumeResponse consume && consume.hasDelivery()) {
       List<String> sources = consume.getDelivery().getSourceTopicsList();
       for (String source : sources.isEmpty() ? List.of(Principal.UNKNOWN_SOURCE) : sources) {
-        caller.requireBodyFrom(source);
+        caller.requireBodyFrom(source, copies);
       }
     } else if (response instanceof ReceiveMessageResponse poll && poll.hasMessage()) {
       caller.requireBodyFrom(
-          poll.getMessage().getSystemProperties().getDeadLetterQueue().getTopic());
+          poll.getMessage().getSystemProperties().getDeadLetterQueue().getTopic(), copies);
     }
     return checks(response);
   }
 
   private boolean isVisible(FoundMessage found) {
-    return !caller.isDeniedBodiesOf(found.getSource().getTopic());
+    return caller.mayGetBodyFrom(found.getSource().getTopic(), copies);
   }
 
   private boolean isVisible(SystemProperties found) {
-    return !caller.isDeniedBodiesOf(found.getDeadLetterQueue().getTopic());
+    return caller.mayGetBodyFrom(found.getDeadLetterQueue().getTopic(), copies);
+  }
+
+  private boolean mayGetAllBodies() {
+    return caller.mayGetBodiesOf("*") && caller.mayGetBodyFrom(Principal.UNKNOWN_SOURCE, copies);
   }
 
   /**
@@ -102,15 +108,15 @@ record VisibleBodies(
   private Object checks(Object response) {
     if (response instanceof PublishResponse publish
         && publish.hasCheck()
-        && caller.isDeniedBodiesOf(publish.getCheck().getTopic())) {
+        && !caller.mayGetBodiesOf(publish.getCheck().getTopic())) {
       PublishResponse.Builder without = publish.toBuilder();
-      without.getCheckBuilder().setRecord(withoutBodies(publish.getCheck().getRecord()));
+      without.getCheckBuilder().setRecord(withoutBodies(publish.getCheck()));
       return without.build();
     }
     if (response instanceof TelemetryCommand command
         && command.hasRecoverOrphanedTransactionCommand()
         && !SenderMark.isOf(caller.name(), CallGuard.CHECKED.get())
-        && isDenied(command.getRecoverOrphanedTransactionCommand().getMessage().getTopic())) {
+        && isHidden(command.getRecoverOrphanedTransactionCommand().getMessage().getTopic())) {
       TelemetryCommand.Builder without = command.toBuilder();
       without
           .getRecoverOrphanedTransactionCommandBuilder()
@@ -124,24 +130,26 @@ record VisibleBodies(
     return response;
   }
 
-  private boolean isDenied(Resource topic) {
+  private boolean isHidden(Resource topic) {
     return scopes.apply(topic).stream()
-        .anyMatch(scope -> caller.isDeniedBodiesOf(scope.topic(topic.getName())));
+        .anyMatch(scope -> !caller.mayGetBodiesOf(scope.topic(topic.getName())));
   }
 
-  private ByteString withoutBodies(ByteString records) {
-    try (InputStream in = records.newInput();
-        ByteString.Output out = ByteString.newOutput()) {
-      for (Message next = Message.parseDelimitedFrom(in);
-          next != null;
-          next = Message.parseDelimitedFrom(in)) {
-        Message visible =
-            SenderMark.isOf(caller.name(), next)
-                ? next
-                : next.toBuilder().clearBody().clearGzip().build();
-        visible.writeDelimitedTo(out);
-      }
-      return out.toByteString();
+  /**
+   * Version 1.0.0 has not marked the half messages of its own clients. Their producers may need the
+   * body to decide, so only a rule that denies {@code Sub} withholds it.
+   */
+  private ByteString withoutBodies(TransactionCheck check) {
+    boolean getsUnmarked =
+        caller.may(Need.topic(check.getTopic(), Action.PUB).unlessDenied(Action.SUB));
+    try {
+      return Records.changed(
+          check.getRecord(),
+          half ->
+              SenderMark.isOf(caller.name(), half)
+                      || (getsUnmarked && half.getSenderMark().isEmpty())
+                  ? half
+                  : half.toBuilder().clearBody().clearGzip().build());
     } catch (IOException e) {
       throw new UncheckedIOException("a stored record is not a message", e);
     }

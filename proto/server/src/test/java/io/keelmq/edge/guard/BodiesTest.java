@@ -18,6 +18,7 @@ import io.grpc.ServerCall;
 import io.grpc.ServerServiceDefinition;
 import io.grpc.ServiceDescriptor;
 import io.grpc.Status;
+import io.keelmq.access.SenderMark;
 import io.keelmq.common.Credentials;
 import io.keelmq.v1.AccessList;
 import io.keelmq.v1.User;
@@ -57,6 +58,8 @@ class BodiesTest {
   private static final String BUT_PAYROLL =
       EVERYTHING + " rules { resource: 'Topic:payroll' actions: SUB deny: true }";
 
+  private static final String OF_GROUP = rule("Group:g", "SUB") + rule("Topic:%DLQ%g", "SUB");
+
   private static final String SHOP =
       "rules { resource: 'Topic:orders' actions: GET } rules { resource: 'Group:shop' actions: LIST }";
 
@@ -69,6 +72,7 @@ class BodiesTest {
   private static final String FIND = "keelmq.v1.Inspect/FindMessages";
   private static final String EXPLAIN = "keelmq.v1.Inspect/ExplainMessage";
   private static final String READ = "keelmq.v1.Streams/Read";
+  private static final String PUBLISH = "keelmq.v1.Streams/Publish";
   private static final String CONSUME = "keelmq.v1.Streams/Consume";
   private static final String QUERY = "apache.rocketmq.v2.Admin/QueryMessage";
   private static final String SDK = "apache.rocketmq.v2.MessagingService/";
@@ -76,6 +80,9 @@ class BodiesTest {
   private static final Map<String, MethodDescriptor<Message, Message>> METHODS = new TreeMap<>();
 
   @TempDir Path folder;
+
+  /** The last request that has passed the guard. */
+  private volatile Message received;
 
   @BeforeAll
   @SuppressWarnings("unchecked")
@@ -192,6 +199,73 @@ class BodiesTest {
   }
 
   @Test
+  void copiesNeedARightOnTheirSource() throws Exception {
+    for (Way way :
+        deadLettersOf("payroll").flatMap(each -> Stream.of(each, ofRetries(each))).toList()) {
+      assertFalse(answer(OF_GROUP, way).contains(BODY), way::toString);
+      assertTrue(answer(OF_GROUP + rule("Topic:pay*", "SUB"), way).contains(BODY), way::toString);
+      assertTrue(answer(OF_GROUP + rule("Topic:pay*", "GET"), way).contains(BODY), way::toString);
+    }
+  }
+
+  @Test
+  void aCopyOfUnknownSourceIsForTheGroupAndForReadersOfAllTopics() throws Exception {
+    var read = new Way(READ, "topic: '%DLQ%g'", "batch { records: " + RECORD + " }");
+    var search = new Way(FIND, "topic: '%DLQ%g' text: 's'", "");
+    String letters = rule("Topic:%DLQ%g", "SUB");
+
+    for (Way way : List.of(read, search)) {
+      assertTrue(answer(letters, way).startsWith("PERMISSION_DENIED"));
+      assertTrue(answer(OF_GROUP, way).startsWith("OK"));
+      assertTrue(answer(letters + rule("Topic:*", "GET"), way).startsWith("OK"));
+    }
+  }
+
+  @Test
+  void aProducerGetsOnlyItsOwnBodiesInChecks() throws Exception {
+    String producer = rule("Topic:payroll", "PUB");
+    Way ofSdk = ways().filter(way -> way.method().endsWith("Telemetry")).findAny().orElseThrow();
+
+    assertTrue(answer(producer, checkOfHalfFrom("anna")).contains(BODY));
+    assertFalse(answer(producer, checkOfHalfFrom("bob")).contains(BODY));
+    assertFalse(answer(producer, ofSdk).contains(BODY));
+    assertTrue(answer(producer + rule("Topic:pay*", "SUB"), checkOfHalfFrom("bob")).contains(BODY));
+    assertTrue(answer(producer, checkOfHalfFrom("")).contains(BODY), "stored without a mark");
+  }
+
+  @Test
+  void theGuardMarksTheHalfMessagesOfEachCall() throws Exception {
+    String half = "topic: 'payroll' half: true ";
+    String mark = TextFormat.escapeBytes(SenderMark.of("anna", ""));
+
+    answer(EVERYTHING, new Way("keelmq.v1.Streams/Send", half + "message { body: 'b' }", ""));
+    assertTrue(TextFormat.printer().printToString(received).contains(mark));
+    answer(
+        EVERYTHING,
+        new Way(PUBLISH, "batch { runs { " + half + "count: 1 records: " + RECORD + " } }", ""));
+    assertTrue(TextFormat.printer().printToString(received).contains(mark));
+  }
+
+  private static Way checkOfHalfFrom(String sender) throws IOException {
+    ByteString.Output record = ByteString.newOutput();
+    io.keelmq.v1.Message.newBuilder()
+        .addKeys("A-17")
+        .setBody(ByteString.copyFromUtf8(BODY))
+        .setSenderMark(SenderMark.of(sender, ""))
+        .build()
+        .writeDelimitedTo(record);
+    String bytes = TextFormat.escapeBytes(record.toByteString());
+    return new Way(
+        PUBLISH,
+        "open { check_topics: 'payroll' }",
+        "check { topic: 'payroll' record: '" + bytes + "' }");
+  }
+
+  private static String rule(String resource, String action) {
+    return " rules { resource: '%s' actions: %s }".formatted(resource, action);
+  }
+
+  @Test
   void retriesWithholdTheBodiesOfADeniedTopic() throws Exception {
     var pending =
         new Way(
@@ -247,21 +321,7 @@ class BodiesTest {
 
   @Test
   void aCheckWithoutItsBodyStillNamesItsMessage() throws Exception {
-    ByteString.Output record = ByteString.newOutput();
-    io.keelmq.v1.Message.newBuilder()
-        .addKeys("A-17")
-        .setBody(ByteString.copyFromUtf8(BODY))
-        .build()
-        .writeDelimitedTo(record);
-    String check =
-        "check { topic: 'payroll' record: '"
-            + TextFormat.escapeBytes(record.toByteString())
-            + "' }";
-
-    String answer =
-        answer(
-            BUT_PAYROLL,
-            new Way("keelmq.v1.Streams/Publish", "open { check_topics: 'payroll' }", check));
+    String answer = answer(BUT_PAYROLL, checkOfHalfFrom(""));
 
     assertTrue(answer.contains("A-17") && !answer.contains(BODY), answer);
   }
@@ -465,7 +525,7 @@ class BodiesTest {
     return security;
   }
 
-  private static ServerServiceDefinition answering(
+  private ServerServiceDefinition answering(
       MethodDescriptor<Message, Message> method, Message response) {
     return ServerServiceDefinition.builder(method.getServiceName())
         .addMethod(
@@ -475,6 +535,7 @@ class BodiesTest {
               return new ServerCall.Listener<Message>() {
                 @Override
                 public void onMessage(Message request) {
+                  received = request;
                   call.sendHeaders(new Metadata());
                   call.sendMessage(response);
                   call.close(Status.OK, new Metadata());

@@ -408,6 +408,9 @@ class FrameGuardTest {
     assertRefused(
         "Topic:payroll",
         assertThrows(RemotingException.class, () -> permit.requireBodyFrom("payroll")).answer());
+    allow("Topic:payroll=Pub", "Topic:orders=Sub");
+    assertTrue(permit.mayGetBodyFrom("orders"));
+    assertFalse(permit.mayGetBodyFrom("payroll"));
     allow("Group:g=Get");
     assertFalse(permit.may(Need.search("%RETRY%g")) || permit.may(Need.pending("%RETRY%g")));
   }
@@ -509,14 +512,14 @@ class FrameGuardTest {
     startAudited();
     allow("Topic:t=All");
 
-    signed(PUT_TOPIC, "topic=t,SecurityToken=token");
+    serve(signedFrame(PUT_TOPIC, "topic=t,SecurityToken=token")).join();
     signed(SEND, "topic=t");
     handled.get(1).permit().changed("created topic t");
     signed(DELETE_TOPIC, "topic=bank");
     handler =
         request ->
             CompletableFuture.failedFuture(new RemotingException(ResponseCode.NO_TOPIC, "gone"));
-    signed(DELETE_TOPIC, "topic=t");
+    serve(signedFrame(DELETE_TOPIC, "topic=t")).join();
 
     assertEquals(
         List.of(
@@ -525,7 +528,7 @@ class FrameGuardTest {
             "refusal anna remoting/DELETE_TOPIC FORBIDDEN: user anna at %s needs Delete on Topic:bank -"
                 .formatted(connection.remote().getAddress().getHostAddress()),
             "change anna remoting/DELETE_TOPIC NO_TOPIC: gone {topic=t}"),
-        auditedUpTo("gone")
+        Files.readString(folder.resolve("audit"))
             .lines()
             .map(line -> RemotingJson.parse(ByteString.copyFromUtf8(line)))
             .map(
@@ -773,7 +776,11 @@ class FrameGuardTest {
   }
 
   private Answer signed(RequestCode code, String content) {
-    return now(sign(with(frame(code.number(), content), "AccessKey", "anna"), "secret"));
+    return now(signedFrame(code, content));
+  }
+
+  private Frame signedFrame(RequestCode code, String content) {
+    return sign(with(frame(code.number(), content), "AccessKey", "anna"), "secret");
   }
 
   private Answer now(Frame request) {
