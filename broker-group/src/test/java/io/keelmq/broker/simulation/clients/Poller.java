@@ -160,6 +160,11 @@ public final class Poller implements Member {
   }
 
   private Channel anyBroker() {
+    return anyBroker(client, name);
+  }
+
+  /** A channel for the calls of an SDK with this client id. */
+  static Channel anyBroker(Client client, String name) {
     var headers = new Metadata();
     headers.put(Metadata.Key.of("x-mq-client-id", Metadata.ASCII_STRING_MARSHALLER), name);
     return ClientInterceptors.intercept(

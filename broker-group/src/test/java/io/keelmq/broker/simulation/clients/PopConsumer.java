@@ -108,16 +108,20 @@ public final class PopConsumer implements Member {
     }
   }
 
-  private void ask(RequestCode code, Map<String, String> more, Consumer<Answer> done) {
+  static Map<String, String> fields(Subscription group, Map<String, String> more) {
     var fields = new HashMap<>(more);
     fields.put("consumerGroup", group.consumerGroup());
     fields.put("topic", group.topic().name());
+    return fields;
+  }
+
+  private void ask(RequestCode code, Map<String, String> more, Consumer<Answer> done) {
     socket = socket.filter(RemotingSocket::isOpen).or(() -> Optional.of(client.connect().asJava()));
     socket
         .orElseThrow()
         .ask(
             code,
-            fields,
+            fields(group, more),
             TIMEOUT,
             answer -> {
               if (!answer.isSilence() && HARMLESS.stream().noneMatch(answer::is)) {

@@ -44,6 +44,12 @@ public final class Sender implements Producer {
     }
   }
 
+  /** Sends one message, and returns it. */
+  public Sent sendOne() {
+    send(1);
+    return waiting.getLast();
+  }
+
   private void sendOldest() {
     if (waiting.isEmpty()) {
       return;

@@ -12,6 +12,7 @@ import io.keelmq.remoting.Permit;
 import io.keelmq.remoting.Request;
 import io.keelmq.remoting.RequestCode;
 import io.keelmq.rocketmq.NameScope;
+import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -36,6 +37,8 @@ public final class RemotingSocket extends MemoryConnection {
   private String language = "CPP";
   private int version;
   private boolean open = true;
+  private int port = 1;
+  private long startedMillis;
 
   /** Null outside {@link #inOneRead}. */
   private List<Runnable> together;
@@ -67,6 +70,18 @@ public final class RemotingSocket extends MemoryConnection {
     language = "GO";
     version = 317;
     return this;
+  }
+
+  /** Without a heartbeat, the port stands for the client id. */
+  public RemotingSocket ofProcess(int ownPort, long startMillis) {
+    port = ownPort;
+    startedMillis = startMillis;
+    return this;
+  }
+
+  @Override
+  public InetSocketAddress remote() {
+    return new InetSocketAddress(super.remote().getAddress(), port);
   }
 
   /** Makes it another connection of the same client. */
@@ -188,7 +203,9 @@ public final class RemotingSocket extends MemoryConnection {
     if (code != RequestCode.GET_RUNNING_INFO || !language.equals("JAVA")) {
       throw new UnsupportedOperationException("requests to clients");
     }
-    String info = "{\"properties\":{\"maxReconsumeTimes\":\"1000000\"}}";
+    String info =
+        "{\"properties\":{\"maxReconsumeTimes\":\"1000000\",\"PROP_CONSUMER_START_TIMESTAMP\":\"%d\"}}"
+            .formatted(startedMillis);
     return CompletableFuture.completedFuture(Answer.OK.withBody(ByteString.copyFromUtf8(info)));
   }
 
