@@ -1,7 +1,8 @@
 # shellcheck shell=bash
 # Sourced by the launchers. Finds the distribution and a JDK, then becomes the JVM.
 #
-#   keelmq_find SCRIPT         sets KEELMQ_DIST (the folder with lib/ and conf/), JAVA and the locale
+#   keelmq_find SCRIPT         sets KEELMQ_DIST (the folder with lib/ and conf/), KEELMQ_BIN (the name of
+#                              the script's folder: bin or scripts), JAVA and the locale
 #   keelmq_exec JVMFILE [-Dname=value ...] MAIN [ARGUMENT ...]
 #
 # JAVA_HOME chooses the JDK, else the java on the PATH. KEELMQ_JAVA_OPTS adds JVM options after those
@@ -93,6 +94,8 @@ keelmq_find() {
   local bin root
   bin=$(keelmq_dir_of "$1")
   root=$(dirname "$bin")
+  # shellcheck disable=SC2034 # The launchers read it.
+  KEELMQ_BIN=${bin##*/}
   if [[ -d $root/lib && -d $root/conf ]]; then
     KEELMQ_DIST=$root
   else

@@ -81,6 +81,38 @@
               </target>
             </configuration>
           </execution>
+          <!--
+            Writes the pages for the archive, whose programs are in bin/. A page can have a passage for a checkout
+            between the comments "checkout" and "end", and one for the archive inside a comment that begins with "archive".
+          -->
+          <execution>
+            <id>manual</id>
+            <phase>prepare-package</phase>
+            <goals><goal>run</goal></goals>
+            <configuration>
+              <target>
+                <property name="manual" value="${project.build.directory}/manual"/>
+                <delete dir="${manual}"/>
+                <copy todir="${manual}" preservelastmodified="true">
+                  <fileset dir="${project.basedir}/../.." excludes="**/target/**"
+                           includes="README.md CONTRIBUTING.md SECURITY.md docs/** raft-log/FORMAT.md"/>
+                </copy>
+                <!-- The excluded pages are about the work in a checkout. -->
+                <fileset id="pages" dir="${manual}" includes="**/*.md"
+                         excludes="CONTRIBUTING.md docs/testing.md docs/benchmarks.md"/>
+                <replaceregexp flags="gs" encoding="UTF-8" match="&lt;!-- checkout --&gt;\R.*?&lt;!-- end --&gt;\R" replace="">
+                  <fileset refid="pages"/>
+                </replaceregexp>
+                <replaceregexp flags="gs" encoding="UTF-8" match="&lt;!-- archive\R(.*?)--&gt;\R" replace="\1">
+                  <fileset refid="pages"/>
+                </replaceregexp>
+                <replaceregexp flags="g" encoding="UTF-8" replace="bin/\1"
+                               match="\bscripts/(bench|broker|class-archive|cluster|demo|dev|keelmq|maven-install|nameserver|stress)\b">
+                  <fileset refid="pages"/>
+                </replaceregexp>
+              </target>
+            </configuration>
+          </execution>
         </executions>
       </plugin>
       <!-- Leaves target/keelmq/{bin,conf,lib}. -->

@@ -34,18 +34,8 @@
     </fileSet>
     <!-- The pages keep their paths, so that their links work. -->
     <fileSet>
-      <directory>${maven.multiModuleProjectDirectory}</directory>
+      <directory>${project.build.directory}/manual</directory>
       <outputDirectory>.</outputDirectory>
-      <includes>
-        <include>README.md</include>
-        <include>CONTRIBUTING.md</include>
-        <include>SECURITY.md</include>
-        <include>docs/**</include>
-        <include>raft-log/FORMAT.md</include>
-      </includes>
-      <excludes>
-        <exclude>**/target/**</exclude>
-      </excludes>
       <fileMode>0644</fileMode>
     </fileSet>
     <fileSet>

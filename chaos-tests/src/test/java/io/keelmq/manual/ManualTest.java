@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.keelmq.local.Distribution;
 import io.keelmq.sdk.Processes;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -25,6 +26,7 @@ import org.junit.jupiter.api.io.TempDir;
 class ManualTest {
 
   private static final Pattern PAGE_NAME = Pattern.compile("\\bdocs/[\\w/-]+\\.md(#[\\w-]+)?");
+  private static final Pattern PROGRAM = Pattern.compile("(?<![\\w/.])(bin|scripts)/[\\w-]+");
   private static final Path SCHEMAS = CHECKOUT.resolve("proto/src/main/proto");
 
   @TempDir Path folder;
@@ -74,15 +76,7 @@ class ManualTest {
 
   @Test
   void archiveHasTheManualAndTheSchemas() throws Exception {
-    try (var archives = Files.newDirectoryStream(Path.of("target"), "keelmq-*.tar.gz")) {
-      String archive = archives.iterator().next().toAbsolutePath().toString();
-      Processes.run(
-          folder,
-          Map.of(),
-          folder.resolve("tar.log"),
-          Duration.ofMinutes(3),
-          List.of("tar", "xzf", archive, "--strip-components=1", "--exclude=*.jar"));
-    }
+    unpackArchive();
 
     List<Page> pages = Page.allIn(folder);
     assertEquals(names(Page.allIn(CHECKOUT)), names(pages));
@@ -90,6 +84,40 @@ class ManualTest {
     assertEquals(files(SCHEMAS), files(folder.resolve("proto")));
     assertTrue(Files.exists(folder.resolve("docs/examples/spring-boot/pom.xml")));
     assertFalse(Files.exists(folder.resolve("docs/examples/spring-boot/target")));
+  }
+
+  @Test
+  void archiveNamesItsOwnPrograms() throws Exception {
+    unpackArchive();
+
+    Page readme = Page.read(folder.resolve("README.md"));
+    assertTrue(readme.text().contains("bin/cluster start"), readme.text());
+    assertFalse(readme.text().contains("<!--"), readme.text());
+    assertEquals(List.of(), missingPrograms(folder, readme.text().lines()));
+    for (Page page : Page.allIn(folder)) {
+      if (!page.name().matches("(.*/)?(CONTRIBUTING|architecture|testing|benchmarks)\\.md")) {
+        Stream<String> lines = page.text().lines().filter(line -> !line.contains("checkout"));
+        assertEquals(List.of(), missingPrograms(folder, lines), page.name());
+      }
+    }
+  }
+
+  @Test
+  void programsSuggestTheFolderFromWhichTheyRun() throws Exception {
+    Path inArchive = Distribution.find().home().resolve("bin/cluster");
+
+    assertTrue(complaintOf(inArchive).contains("`bin/cluster start`"));
+    assertTrue(
+        complaintOf(CHECKOUT.resolve("scripts/cluster")).contains("`scripts/cluster start`"));
+  }
+
+  @Test
+  void detectsAMissingProgram() throws IOException {
+    write("bin/dev", "");
+
+    assertEquals(
+        List.of("scripts/dev", "bin/chaos"),
+        missingPrograms(folder, Stream.of("`bin/dev`, `scripts/dev`", "$ bin/chaos /usr/bin/env")));
   }
 
   @Test
@@ -154,6 +182,38 @@ class ManualTest {
     Path program = write("Help.java", "\"see docs/a.md#top, docs/a.md#end.\"").file();
 
     assertEquals(List.of("Help.java: docs/a.md#end"), brokenMentions(folder, program));
+  }
+
+  private void unpackArchive() throws Exception {
+    try (var archives = Files.newDirectoryStream(Path.of("target"), "keelmq-*.tar.gz")) {
+      String archive = archives.iterator().next().toAbsolutePath().toString();
+      Processes.run(
+          folder,
+          Map.of(),
+          folder.resolve("tar.log"),
+          Duration.ofMinutes(3),
+          List.of("tar", "xzf", archive, "--strip-components=1", "--exclude=*.jar"));
+    }
+  }
+
+  /** What the program says about a folder without a cluster. */
+  private String complaintOf(Path cluster) throws Exception {
+    Path log = folder.resolve("cluster.log");
+    List<String> command = List.of(cluster.toString(), "status", "--dir", folder.toString());
+    Processes.builder(folder, Map.of(), log, command)
+        .redirectErrorStream(true)
+        .redirectOutput(log.toFile())
+        .start()
+        .waitFor();
+    return Files.readString(log);
+  }
+
+  private static List<String> missingPrograms(Path root, Stream<String> lines) {
+    return lines
+        .flatMap(line -> PROGRAM.matcher(line).results())
+        .map(name -> name.group())
+        .filter(name -> !Files.isRegularFile(root.resolve(name)))
+        .toList();
   }
 
   private Page write(String name, String text) throws IOException {

@@ -42,8 +42,8 @@ public final class CatchUp {
     if (!Waiting.until(deadline, poll::caughtUp)) {
       throw new ClusterFailure(
           Kind.UNAVAILABLE,
-          "%s has not caught up in %s: %s; it continues to, see `scripts/cluster status`"
-              .formatted(node.id(), deadline, poll.last));
+          "%s has not caught up in %s: %s; it continues to, see `%s`"
+              .formatted(node.id(), deadline, poll.last, Distribution.command("cluster status")));
     }
   }
 

@@ -8,6 +8,8 @@ import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.Callable;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -159,7 +161,9 @@ final class ClusterStartCommand implements Callable<Integer> {
             + wanted
             + " wanted, "
             + found
-            + " found); use another --dir, or `scripts/cluster stop --delete` first");
+            + " found); use another --dir, or `"
+            + Distribution.command("cluster stop --delete")
+            + "` first");
   }
 
   private void startOrCleanUp(LocalCluster cluster) {
@@ -194,13 +198,14 @@ final class ClusterStartCommand implements Callable<Integer> {
     String environment = standard ? "" : "\n  export KEELMQ_ENDPOINTS=" + cluster.endpoints();
     return "\n\nNext:"
         + environment
-        + "\n  scripts/keelmq topic create hello --queues 4"
-        + "\n  scripts/keelmq send --topic hello \"first light\""
-        + "\n  scripts/keelmq read --topic hello --from earliest --max 1"
-        + "\n  scripts/cluster kill leader"
-        + dir
-        + "\n  scripts/cluster stop"
-        + dir;
+        + Stream.of(
+                "keelmq topic create hello --queues 4",
+                "keelmq send --topic hello \"first light\"",
+                "keelmq read --topic hello --from earliest --max 1",
+                "cluster kill leader" + dir,
+                "cluster stop" + dir)
+            .map(line -> "\n  " + Distribution.command(line))
+            .collect(Collectors.joining());
   }
 
   /** Quotes a word for a shell. */

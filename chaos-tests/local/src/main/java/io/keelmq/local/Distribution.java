@@ -52,6 +52,14 @@ public record Distribution(Path home) {
     return new Distribution(absolute);
   }
 
+  /**
+   * A command as messages suggest it: {@code bin/cluster stop} in the archive, and {@code
+   * scripts/cluster stop} in a checkout. The launcher names its folder.
+   */
+  public static String command(String line) {
+    return System.getProperty("keelmq.bin", "scripts") + "/" + line;
+  }
+
   /** The java command of a client or a tool, up to and including the main class. */
   public List<String> javaCommand(Class<?> mainClass, List<String> jvmOptions) {
     return javaCommand(mainClass.getName(), jvmOptions, List.of());

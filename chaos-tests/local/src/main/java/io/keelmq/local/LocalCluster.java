@@ -80,8 +80,8 @@ public class LocalCluster {
     if (!ClusterFile.exists(dir)) {
       throw new ClusterFailure(
           Kind.NOT_FOUND,
-          "there is no cluster in %s; `scripts/cluster start` creates one, --dir names another"
-              .formatted(dir));
+          "there is no cluster in %s; `%s` creates one, --dir names another"
+              .formatted(dir, Distribution.command("cluster start")));
     }
     var home = distribution.orElse(new Distribution(Path.of("")));
     var launcher = new NodeLauncher(dir, home, List.of(), Map.of(), Optional.empty());
@@ -336,7 +336,8 @@ public class LocalCluster {
     if (!found) {
       throw new ClusterFailure(
           Kind.UNAVAILABLE,
-          leaders.size() + " brokers claim to lead, expected 1; see `scripts/cluster status`");
+          "%d brokers claim to lead, expected 1; see `%s`"
+              .formatted(leaders.size(), Distribution.command("cluster status")));
     }
     return leaders.get(0);
   }

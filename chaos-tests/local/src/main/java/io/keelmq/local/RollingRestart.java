@@ -79,8 +79,8 @@ public final class RollingRestart {
     if (!lacking.isEmpty()) {
       throw new ClusterFailure(
           Kind.PRECONDITION,
-          "nothing was restarted, because a restart while a node is missing could stop the group: %s; `scripts/cluster start` starts missing nodes"
-              .formatted(String.join(", ", lacking)));
+          "nothing was restarted, because a restart while a node is missing could stop the group: %s; `%s` starts missing nodes"
+              .formatted(String.join(", ", lacking), Distribution.command("cluster start")));
     }
   }
 

@@ -134,9 +134,10 @@ public final class Demo implements Callable<Integer> {
   private void finish(LocalCluster cluster, Path folder, boolean held) {
     if (keep) {
       say(
-          "the cluster is up: export KEELMQ_ENDPOINTS=%s; scripts/keelmq read --topic %s --max 5;"
-              + " to stop it: scripts/cluster stop --delete --dir %s",
-          cluster.endpoints(), DemoRun.TOPIC, folder);
+          "the cluster is up: export KEELMQ_ENDPOINTS=%s; %s; to stop it: %s",
+          cluster.endpoints(),
+          Distribution.command("keelmq read --topic " + DemoRun.TOPIC + " --max 5"),
+          Distribution.command("cluster stop --delete --dir " + folder));
       return;
     }
     cluster.stop(GRACEFUL_STOP);
