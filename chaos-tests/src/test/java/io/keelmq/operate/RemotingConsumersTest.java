@@ -65,6 +65,7 @@ import java.util.OptionalInt;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
@@ -443,6 +444,35 @@ class RemotingConsumersTest {
             return first.ask(GET_OFFSET, end).field("offset");
           },
           "2"::equals);
+    }
+  }
+
+  @Test
+  void aMessageForAnotherFilterIsHandedOverInEachBrokerGroupOfAMovedQueue() throws IOException {
+    String topic = topic(false);
+    try (var stable = new Reader(0, topic);
+        var canary = new Reader(1, topic)) {
+      stable.joined("CLUSTERING", "a").offset();
+      canary.joined("CLUSTERING", "b");
+      send(topic, 0, "b");
+      move(topic, FAR);
+      stable.produce("1b", "properties", "UNIQ_KEY\u0001b\u0002TAGS\u0001b\u0002");
+      stable.produce("2a", "properties", "UNIQ_KEY\u0001a\u0002TAGS\u0001a\u0002");
+
+      var next = new AtomicLong();
+      List<String> own =
+          Progress.until(
+              () -> {
+                Received answer = stable.ask(PULL, stable.pull(next.get(), "subscription", "a"));
+                next.set(Long.parseLong(answer.field("nextBeginOffset")));
+                return bodies(answer);
+              },
+              found -> !found.isEmpty());
+
+      assertEquals(List.of("2a"), own);
+      String retries = "%RETRY%" + canary.group;
+      assertEquals("0b", canary.read(0, "topic", retries).body());
+      assertEquals("1b", canary.read(0, "topic", retries, "queueId", "1").body());
     }
   }
 
@@ -1005,8 +1035,15 @@ class RemotingConsumersTest {
     }
 
     Reader joined(String messageModel) {
+      return joined(messageModel, "*");
+    }
+
+    Reader joined(String messageModel, String tags) {
       RemotingJson subscription =
-          new RemotingJson().put("topic", topic).put("subString", "*").put("expressionType", "TAG");
+          new RemotingJson()
+              .put("topic", topic)
+              .put("subString", tags)
+              .put("expressionType", "TAG");
       RemotingJson consumer =
           new RemotingJson()
               .put("groupName", group)

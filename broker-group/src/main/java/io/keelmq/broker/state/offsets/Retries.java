@@ -102,9 +102,9 @@ public final class Retries {
       return refusal.get();
     }
     ConsumerGroup group = ConsumerGroups.findNamed(tables, name).orElseThrow();
+    Source source = source(topic, command.queue(), command.offset(), run.orElseThrow());
     StoredRun message =
-        message(
-            topic, command.queue(), command.offset(), run.orElseThrow(), command.reconsumeTimes());
+        run.get().part(command.offset(), 1, source.withReconsumeTimes(command.reconsumeTimes()));
     var effects = new ArrayList<Effect>();
     if (isDead) {
       deadLetters.deadLetter(
@@ -147,20 +147,29 @@ public final class Retries {
     }
     ConsumerGroup group = ConsumerGroups.findNamed(tables, name).orElseThrow();
     boolean isOfRetries = RetryTopics.part(tables, name).equals(found);
+    // On a retry, the reason tells it from one that has failed or that an operator has redelivered.
+    var failure = new Failure(DeadLetterReason.NOT_HANDED_OVER, 0, command.obstacle());
     var messages = new ArrayList<StoredRun>();
     for (long offset : new TreeSet<>(command.offsets()).tailSet(0L)) {
       if (isOfRetries ? RetryMarks.isClosed(tables, topic.id(), offset) : isKept.test(offset)) {
         continue;
       }
       Queues.runAt(tables, topic.id(), command.queue(), offset)
-          .ifPresent(run -> messages.add(message(topic, command.queue(), offset, run, 0)));
+          .map(
+              run ->
+                  run.part(
+                      offset,
+                      1,
+                      source(topic, command.queue(), offset, run)
+                          .withReconsumeTimes(0)
+                          .withFailure(failure)))
+          .ifPresent(messages::add);
       if (isOfRetries) {
         RetryMarks.close(tables, topic.id(), offset);
       }
     }
     var effects = new ArrayList<Effect>();
     if (isDead) {
-      var failure = new Failure(DeadLetterReason.NOT_HANDED_OVER, 0, command.obstacle());
       messages.forEach(letter -> deadLetters.deadLetter(entry, group, letter, failure, effects));
     } else if (!messages.isEmpty()) {
       Topic part = retryTopics.open(entry, group, effects);
@@ -176,13 +185,10 @@ public final class Retries {
   }
 
   /** A retry of a retry keeps the source of the first one. */
-  private StoredRun message(
-      Topic topic, int queue, long offset, StoredRun run, int reconsumeTimes) {
-    Source source =
-        run.source()
-            .filter(any -> RetryTopics.isPart(tables, topic))
-            .orElseGet(() -> new Source(topic.id(), queue, offset));
-    return run.part(offset, 1, source.withReconsumeTimes(reconsumeTimes));
+  private Source source(Topic topic, int queue, long offset, StoredRun run) {
+    return run.source()
+        .filter(any -> RetryTopics.isPart(tables, topic))
+        .orElseGet(() -> new Source(topic.id(), queue, offset));
   }
 
   public Outcome open(LogEntryInfo entry, Command.OpenGroupTopic command) {

@@ -14,6 +14,7 @@ import io.keelmq.broker.state.model.BodyAddress;
 import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.Command.Commit;
 import io.keelmq.broker.state.model.DeadLetterReason;
+import io.keelmq.broker.state.model.FilterText;
 import io.keelmq.broker.state.model.OffsetSet;
 import io.keelmq.broker.state.model.Rejection;
 import io.keelmq.broker.state.model.Reply;
@@ -31,6 +32,8 @@ import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.OptionalLong;
 import java.util.stream.IntStream;
+import java.util.stream.LongStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -347,6 +350,98 @@ class RetriesTest {
     commit(3);
     assertEquals(OptionalLong.of(3), script.view.committed("g", id(RETRIES), 0));
     assertPointsTo(2, 1, script.view.runs(id(RETRIES), 0, 3, 1).get(0));
+  }
+
+  private Command handOver(String topic, String obstacle, Long... offsets) {
+    return new Command.HandOver("g", id(topic), 0, List.of(offsets), obstacle);
+  }
+
+  private static Command filters(String... tags) {
+    return new Command.SetMemberFilters(
+        "g", "t", Stream.of(tags).map(tag -> new FilterText(FilterText.Kind.TAG, tag)).toList());
+  }
+
+  private List<String> storedFilters() {
+    long groupId = script.view.consumerGroup("g").orElseThrow().id();
+    return script.view.memberFilters(id("t"), groupId).stream()
+        .map(FilterText::expression)
+        .toList();
+  }
+
+  @Test
+  void aMessageThatIsHandedOverIsDueAtOnceAndOnlyOnce() {
+    done(handOver("t", "", 3L, 3L, 1L, 9L, -1L));
+    done(handOver("t", "", 1L, 3L));
+
+    assertEquals(2, runs(RETRIES).size());
+    var waits = new Failure(DeadLetterReason.NOT_HANDED_OVER, 0, "");
+    assertPointsTo(new Source(id("t"), 0, 1, 0, waits), runs(RETRIES).get(0));
+    assertPointsTo(new Source(id("t"), 0, 3, 0, waits), runs(RETRIES).get(1));
+    assertEquals(Optional.of(Stage.DUE), stage(3));
+  }
+
+  @Test
+  void aMessageThatCannotBeHandedOverBecomesOneDeadLetterThatSaysWhy() {
+    done(handOver("t", "", 1L));
+    for (int repeat = 0; repeat < 2; repeat++) {
+      done(handOver(RETRIES, "it has left", 0L));
+      done(handOver("t", "it has left", 2L));
+    }
+
+    var failure = new Failure(DeadLetterReason.NOT_HANDED_OVER, 0, "it has left");
+    assertEquals(2, runs("%DLQ%g").size());
+    assertPointsTo(new Source(id("t"), 0, 1, 0, failure), runs("%DLQ%g").get(0));
+    assertEquals(Optional.of(Stage.DEAD_LETTER), stage(1));
+    assertEquals(0, lag(RETRIES));
+  }
+
+  @Test
+  void filtersAreStoredWhileTheyDifferAndForTenMinutesAfterTheirLastMember() {
+    commitOriginals(0);
+    done(filters("a"));
+    assertEquals(List.of(), storedFilters());
+
+    done(filters("a", "b"));
+    done(filters("b"));
+    passTo(9 * 60_000);
+    script.restart();
+    done(filters("b"));
+    assertEquals(List.of("a", "b"), storedFilters());
+
+    passTo(10 * 60_000);
+    done(filters("b"));
+    assertEquals(List.of(), storedFilters());
+  }
+
+  @Test
+  void filtersAndHandOversAreBounded() {
+    commitOriginals(0);
+    String[] many = IntStream.range(0, 65).mapToObj(Integer::toString).toArray(String[]::new);
+    Long[] offsets = LongStream.range(0, 257).boxed().toArray(Long[]::new);
+
+    expectRejected(Rejection.TOO_MANY, script.apply(filters(many)));
+    expectRejected(Rejection.TOO_MANY, script.apply(filters("a", "b".repeat(16_385))));
+    expectRejected(Rejection.INVALID, script.apply(handOver("t", "", offsets)));
+    expectRejected(Rejection.INVALID, script.apply(handOver("t", "x".repeat(201), 0L)));
+  }
+
+  @Test
+  void filtersEndWithTheSubscription() {
+    commitOriginals(0);
+    done(filters("a", "b"));
+
+    done(new Command.EndSubscription("g", "t"));
+    done(filters("a", "b"));
+
+    assertEquals(List.of(), storedFilters());
+  }
+
+  @Test
+  void levelSixHandsNothingOver() {
+    var old = new StateScript().raisedTo(6);
+
+    expectRejected(Rejection.FEATURE_LEVEL, old.apply(filters("a", "b")));
+    expectRejected(Rejection.FEATURE_LEVEL, old.apply(handOver("t", "", 0L)));
   }
 
   @Test

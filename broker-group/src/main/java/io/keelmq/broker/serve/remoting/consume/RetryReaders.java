@@ -9,6 +9,7 @@ import io.keelmq.broker.serve.remoting.members.Member;
 import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.FilterText;
 import io.keelmq.remoting.Connection;
+import io.keelmq.v1.DeadLetterReason;
 import io.keelmq.v1.FetchResponse;
 import io.keelmq.v1.ReadBatch;
 import java.nio.ByteBuffer;
@@ -152,9 +153,9 @@ record RetryReaders(OffsetCalls calls, ClientDirectory members, OwedSendBacks ow
         || found.getProgress().containsMemberFilters(retry.getSource().getTopic());
   }
 
-  /** A retry that a consumer has sent back has used an attempt. */
   private static boolean isHandedOver(ReadBatch retry) {
-    return hasTopic(retry) && retry.getSource().getReconsumeTimes() == 0;
+    return hasTopic(retry)
+        && retry.getSource().getReason() == DeadLetterReason.DEAD_LETTER_REASON_NOT_HANDED_OVER;
   }
 
   /** False for a client's own copy, whose topic the application may have changed. */
