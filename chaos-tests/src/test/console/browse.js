@@ -657,7 +657,9 @@ async function loseARight(call) {
   await picture("hidden");
   await go("brokers");
   await page.getByRole("alert").getByText("hidden from you").waitFor();
-  await go("group?group=readers");
+  await follow("Consumer groups");
+  await sees("its topics are hidden from you");
+  await follow("readers");
   await page.locator("dd", { hasText: /^301$/ }).waitFor();
   assert.equal(await page.locator("dd", { hasText: "hidden from you" }).count(), 3);
   await picture("hidden group");

@@ -1,11 +1,14 @@
 // The table of consumer groups at their topics, which several pages show.
+import { session } from "../api.js";
 import { age, words } from "../format.js";
 import { badge, groupLink, topicLink } from "../parts.js";
 import { table } from "../table.js";
 
+const withoutTopic = () => (session.isSuper ? "unused" : "unused, or its topics are hidden from you");
+
 /** @param {Backlog} row */
 export function trend({ topic, trend, catchUpMillis }) {
-  if (!topic) return badge("quiet", "unused");
+  if (!topic) return badge("quiet", withoutTopic());
   if (trend === "CATCHING_UP") return badge("quiet", `catches up in ${age(Math.max(1_000, catchUpMillis))}`);
   if (trend === "CAUGHT_UP") return badge("good", "caught up");
   return ["FALLING_BEHIND", "PAUSED"].includes(trend) ? badge("warn", words(trend)) : badge("quiet", "behind");
@@ -24,7 +27,7 @@ export function backlogTable(activity, rows, empty) {
     { head: "Topic", value: (row) => row.topic, show: (row) => row.topic && topicLink(row.topic) },
     {
       head: "State",
-      value: (row) => causes(row).join() || (row.topic ? words(row.trend) : "unused"),
+      value: (row) => causes(row).join() || (row.topic ? words(row.trend) : withoutTopic()),
       show: (row) => (causes(row).length ? causes(row).map((cause) => badge("warn", cause)) : trend(row)),
     },
     { head: "Lag", value: (row) => row.lag },

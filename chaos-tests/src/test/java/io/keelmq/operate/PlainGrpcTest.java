@@ -20,6 +20,7 @@ import io.keelmq.route.TopicLayout;
 import io.keelmq.sdk.CachedTool;
 import io.keelmq.v1.AlterTopicRequest;
 import io.keelmq.v1.Code;
+import io.keelmq.v1.ConsumerGroupKind;
 import io.keelmq.v1.ErrorDetail;
 import io.keelmq.v1.Message;
 import io.keelmq.v1.QueueState;
@@ -149,6 +150,20 @@ class PlainGrpcTest {
         "got queues in another broker group");
   }
 
+  @Test
+  void endsTheStreamOfDeadLettersWhenAnotherGroupGetsOne() {
+    admin().createConsumerGroup("picky", ConsumerGroupKind.LEASE);
+    deadLetter("picky", "g0");
+    Iterator<ReadResponse> events = streams().read(read("%DLQ%picky").setFollow(true).build());
+    assertTrue(events.next().hasOpened());
+
+    deadLetter("picky", "g1");
+
+    assertHas(
+        assertThrows(StatusRuntimeException.class, () -> counts(events)).getMessage(),
+        "got queues in another broker group");
+  }
+
   /** A second reader gives the broker the time to read ahead for the first, which takes nothing. */
   @Test
   void readsOnlyAsFastAsTheClient() {
@@ -227,6 +242,14 @@ class PlainGrpcTest {
   private static Topic create(String topic, int queues, String... groups) {
     return admin()
         .createTopic(Topic.newBuilder().setTopic(topic).setQueues(queues).build(), List.of(groups));
+  }
+
+  private static void deadLetter(String consumerGroup, String brokerGroup) {
+    String topic = create(consumerGroup + "-" + brokerGroup, 1, brokerGroup).getTopic();
+    send(topic, 0, 1);
+    try (var consumer = KEEL.client().consumer().group(consumerGroup).topic(topic).open()) {
+      consumer.receive(1, DEADLINE).get(0).deadLetter().join();
+    }
   }
 
   private static void moveTo(String topic, String group) {

@@ -47,7 +47,7 @@ import org.slf4j.LoggerFactory;
  */
 public final class MergedRead implements UnreadBytes.Reader {
   /** How often a call that follows the topic looks for new broker groups. */
-  private static final long POLL_MILLIS = 1_000;
+  static final long POLL_MILLIS = 1_000;
 
   private static final ReadFrom EARLIEST = ReadFrom.newBuilder().setEarliest(true).build();
   private static final Logger LOG = LoggerFactory.getLogger(MergedRead.class);

@@ -9,6 +9,7 @@ import io.keelmq.broker.serve.rpc.RpcError;
 import io.keelmq.broker.serve.rpc.ServerContext;
 import io.keelmq.broker.serve.rpc.UnreadBytes;
 import io.keelmq.broker.state.machine.StateView;
+import io.keelmq.broker.state.model.Names;
 import io.keelmq.broker.state.model.StateRecords.QueueBounds;
 import io.keelmq.broker.state.model.StateRecords.StoredRun;
 import io.keelmq.broker.state.model.Topic;
@@ -73,6 +74,7 @@ public final class ReadStream implements UnreadBytes.Reader {
 
   private final ConcurrentLinkedQueue<ReadCursor> woken = new ConcurrentLinkedQueue<>();
   private volatile boolean checkTopic;
+  private volatile boolean isCheckScheduled;
   private volatile boolean stopping;
   private volatile boolean cancelled;
   private volatile Optional<RpcError> tooSlow = Optional.empty();
@@ -324,6 +326,27 @@ public final class ReadStream implements UnreadBytes.Reader {
           addCursor(queue, 0, Long.MAX_VALUE);
         }
       }
+      // Each broker group creates its part of such a topic by itself, which changes no row here.
+      if (!namesGroup && request.getTopic().startsWith(Names.DEAD_LETTERS)) {
+        checkTopicLater();
+      }
+    }
+  }
+
+  private void checkTopicLater() {
+    if (isCheckScheduled) {
+      return;
+    }
+    isCheckScheduled = true;
+    Runnable check =
+        () -> {
+          isCheckScheduled = false;
+          topicChanged();
+        };
+    try {
+      context.timer().schedule(check, MergedRead.POLL_MILLIS, TimeUnit.MILLISECONDS);
+    } catch (RejectedExecutionException e) {
+      refuse(RpcError.shuttingDown());
     }
   }
 

@@ -98,6 +98,18 @@ final class KeelmqCommand extends SharedOptions implements Runnable {
     super(console, connector);
   }
 
+  /** Picocli would replace {@code @NAME} by the words of that file, also after {@code --}. */
+  private static String[] literalAfterDashes(String[] args) {
+    String[] escaped = args.clone();
+    int dashes = List.of(args).indexOf("--");
+    for (int i = dashes + 1; dashes >= 0 && i < args.length; i++) {
+      if (args[i].startsWith("@")) {
+        escaped[i] = "@" + args[i];
+      }
+    }
+    return escaped;
+  }
+
   /** Runs one command line; never throws. */
   static int run(Console console, Session.Connector connector, String... args) {
     var root = new KeelmqCommand(console, connector);
@@ -112,7 +124,7 @@ final class KeelmqCommand extends SharedOptions implements Runnable {
     line.setColorScheme(
         CommandLine.Help.defaultColorScheme(console.outIsTerminal() ? Ansi.ON : Ansi.OFF));
     line.setOut(new PrintWriter(new LineWriter(console.out()), true));
-    int exitCode = line.execute(args);
+    int exitCode = line.execute(literalAfterDashes(args));
     try {
       console.out().flush();
     } catch (Output.ReaderGone e) {

@@ -53,6 +53,17 @@ class SendCommandTest {
   }
 
   @Test
+  void readsNoFileForAnArgumentAfterTwoDashes(@TempDir Path folder) throws IOException {
+    Path file = Files.writeString(folder.resolve("arguments"), "content");
+    List<String> bodies = List.of("@" + file, "@@anna", "@");
+
+    bodies.forEach(body -> assertEquals(0, keelmq.run("send", "--topic", "orders", "--", body)));
+
+    assertEquals(
+        bodies, keelmq.broker.stored("orders").stream().map(ReadMessage::bodyText).toList());
+  }
+
+  @Test
   void aDoubledAtSignKeepsTheNameOfAFileAsText(@TempDir Path folder) throws IOException {
     Path file = Files.writeString(folder.resolve("arguments"), "content");
 
