@@ -10,7 +10,9 @@ import io.keelmq.broker.state.machine.LiteView;
 import io.keelmq.broker.state.machine.RetryView;
 import io.keelmq.broker.state.machine.StateView;
 import io.keelmq.broker.state.model.ConsumptionKind;
+import io.keelmq.broker.state.model.Feature;
 import io.keelmq.broker.state.model.OffsetSet;
+import io.keelmq.broker.state.model.QueueOrder;
 import io.keelmq.broker.state.model.Spread;
 import io.keelmq.broker.state.model.StateRecords;
 import io.keelmq.broker.state.model.StateRecords.ConsumerGroup;
@@ -48,6 +50,9 @@ final class MessageExplainer {
 
   /** With more undelivered messages in a replaced queue, the whole next queue waits. */
   private static final int MAX_UNDELIVERED = 1_024;
+
+  private static final String NO_MESSAGE_GROUP =
+      "It has no message group, so it keeps the order of its queue. ";
 
   private final StateView state;
   private final DeliveryPlanners planners;
@@ -150,7 +155,7 @@ final class MessageExplainer {
         records.seek(run, next);
       }
       for (; next < Math.min(end, run.firstOffset() + run.count()); next++) {
-        if (records.next().messageGroupHash() == hash) {
+        if (QueueOrder.lockOf(records.next().messageGroupHash()) == hash) {
           return OptionalLong.of(next);
         }
       }
@@ -269,7 +274,10 @@ final class MessageExplainer {
     Optional<OpenBatch> own =
         state.findBatch(at, cursor.generation(), batch -> batch.offsets().contains(offset));
     if (own.isPresent()) {
-      return inBatch(group, own.get());
+      boolean isOffered = own.get().batch().deadlineMillis() == 0;
+      return behindUnordered(group, at)
+          .filter(any -> isOffered)
+          .orElseGet(() -> inBatch(group, own.get()));
     }
     boolean selectsNames = group.settings().selectsNames(topic);
     LiteView lite = state.lite(topic.id());
@@ -286,8 +294,12 @@ final class MessageExplainer {
         .isEmpty()) {
       return settled(group, last);
     }
+    Optional<MessageStanding.Builder> behind = behindUnordered(group, at);
+    if (behind.isPresent()) {
+      return behind.get();
+    }
     long lockHash =
-        selectsNames ? lite.nameId(offset).orElse(MessageGroupHash.NONE) : messageGroupHash;
+        selectsNames ? lite.nameId(offset).orElse(MessageGroupHash.NONE) : lockHash(group);
     Optional<OpenBatch> lock =
         lockHash == MessageGroupHash.NONE
             ? Optional.empty()
@@ -296,9 +308,11 @@ final class MessageExplainer {
     if (lock.isPresent()) {
       return standing(
           State.MESSAGE_GROUP_LOCKED,
-          "Its message group %s is locked by the message at offset %d. About that message: %s"
+          "%s the message at offset %d. About that message: %s"
               .formatted(
-                  message.getMessageGroup(),
+                  message.getMessageGroup().isEmpty()
+                      ? NO_MESSAGE_GROUP + "It waits for"
+                      : "Its message group " + message.getMessageGroup() + " is locked by",
                   lock.get().batch().offsets().first(),
                   inBatch(group, lock.get()).getReason()));
     }
@@ -311,12 +325,18 @@ final class MessageExplainer {
     }
     List<String> earlier = earlierQueues(group);
     Optional<List<Long>> awaited = state.awaitedMessageGroups(at, cursor.generation());
-    if (awaited.filter(hashes -> hashes.contains(messageGroupHash)).isPresent()) {
+    if (awaited.filter(hashes -> hashes.contains(lockHash)).isPresent()) {
       return standing(
               State.MESSAGE_GROUP_LOCKED,
-              "Its message group %s waits for its earlier messages in %s, which this queue replaced."
-                  .formatted(message.getMessageGroup(), String.join(" or ", earlier)))
-          .setAwaits(awaits(group).setMessageGroupHash(messageGroupHash));
+              "%s in %s, which this queue replaced."
+                  .formatted(
+                      message.getMessageGroup().isEmpty()
+                          ? NO_MESSAGE_GROUP + "It waits for the earlier such messages"
+                          : "Its message group "
+                              + message.getMessageGroup()
+                              + " waits for its earlier messages",
+                      String.join(" or ", earlier)))
+          .setAwaits(awaits(group).setMessageGroupHash(lockHash));
     }
     if (awaited.isEmpty() && !earlier.isEmpty()) {
       return queued(
@@ -340,6 +360,31 @@ final class MessageExplainer {
         group,
         "It waits for its turn. In its queue, %d are ahead and %d in flight.%s"
             .formatted(Math.max(0, offset - cursor.nextOffset()), cursor.leased(), holder));
+  }
+
+  private boolean keepsQueueOrder(ConsumerGroup group) {
+    return group.settings().fifo() && state.allows(Feature.QUEUE_ORDER);
+  }
+
+  private long lockHash(ConsumerGroup group) {
+    return keepsQueueOrder(group) ? QueueOrder.lockOf(messageGroupHash) : messageGroupHash;
+  }
+
+  /** Present while the whole queue waits for another message, which locks nothing. */
+  private Optional<MessageStanding.Builder> behindUnordered(ConsumerGroup group, Subscription at) {
+    List<OpenBatch> unordered = keepsQueueOrder(group) ? state.unorderedBatches(at) : List.of();
+    return unordered.stream()
+        .findFirst()
+        .filter(oldest -> !oldest.batch().offsets().contains(offset))
+        .map(
+            oldest ->
+                standing(
+                    State.MESSAGE_GROUP_LOCKED,
+                    "Its queue waits for the message at offset %d, which the group reached below feature level %d. About that message: %s"
+                        .formatted(
+                            oldest.batch().offsets().first(),
+                            Feature.QUEUE_ORDER.level(),
+                            inBatch(group, oldest).getReason())));
   }
 
   private EarlierMessages.Builder awaits(ConsumerGroup group) {
@@ -377,8 +422,13 @@ final class MessageExplainer {
       return wanted.isUnclaimed()
           ? standing(
               State.FILTERED,
-              "No filter of the group matches it (%s). It is skipped at %s, unless a consumer with a matching filter joins."
-                  .formatted(text(filters), deadline))
+              "No filter of the group matches it (%s). It is skipped at %s, unless a consumer with a matching filter joins.%s"
+                  .formatted(
+                      text(filters),
+                      deadline,
+                      group.settings().fifo()
+                          ? " If later messages have overtaken it by then, it becomes a dead letter."
+                          : ""))
           : standing(
               State.WAITS_FOR_FILTER,
               "It waits for a consumer with the filter "

@@ -1,12 +1,12 @@
 package io.keelmq.broker.serve.catalogue;
 
 import io.keelmq.broker.Replica;
-import io.keelmq.broker.serve.read.MessageGroupHash;
 import io.keelmq.broker.serve.read.RecordHead;
 import io.keelmq.broker.serve.read.RecordSource;
 import io.keelmq.broker.state.machine.StateView;
 import io.keelmq.broker.state.model.Limits;
 import io.keelmq.broker.state.model.OffsetSet;
+import io.keelmq.broker.state.model.QueueOrder;
 import io.keelmq.broker.state.model.StateRecords.Cursor;
 import io.keelmq.broker.state.model.StateRecords.QueueBounds;
 import io.keelmq.broker.state.model.Subscription;
@@ -18,7 +18,8 @@ import java.util.TreeSet;
 
 /**
  * Finds the message groups of which a FIFO consumer group has unacknowledged or undelivered
- * messages in a closed queue. Stateless.
+ * messages in a closed queue. Messages without a message group count as one; see {@link
+ * QueueOrder}. Stateless.
  */
 final class OpenMessageGroups {
 
@@ -45,6 +46,9 @@ final class OpenMessageGroups {
     Optional<SortedSet<Long>> open = undelivered(replica, at, cursor.get().nextOffset());
     if (open.isEmpty()) {
       return open;
+    }
+    if (!state.unorderedBatches(at).isEmpty()) {
+      open.get().add(QueueOrder.HASH);
     }
     Optional<List<Long>> unsettled =
         state.unsettledMessageGroups(at, generation, Limits.MAX_AWAITED_MESSAGE_GROUPS);
@@ -86,9 +90,9 @@ final class OpenMessageGroups {
     var head = new RecordHead();
     for (int position = 0; position < records.limit(); ) {
       position = head.read(records, position, records.limit());
-      hashes.add(head.messageGroupHash());
+      hashes.add(QueueOrder.lockOf(head.messageGroupHash()));
     }
-    hashes.remove(MessageGroupHash.NONE);
+
     return Optional.of(hashes);
   }
 }

@@ -7,6 +7,7 @@ import io.keelmq.broker.serve.rpc.ReplyMapper;
 import io.keelmq.broker.serve.rpc.RpcError;
 import io.keelmq.broker.serve.rpc.ServerContext;
 import io.keelmq.broker.state.model.Command;
+import io.keelmq.broker.state.model.QueueOrder;
 import io.keelmq.broker.state.model.Reply;
 import io.keelmq.v1.Code;
 import java.util.ArrayList;
@@ -194,7 +195,17 @@ final class GrantsInFlight {
             plan.runs().get(lease.grant()),
             lease.attempt(),
             lease.deadlineMillis(),
-            false));
+            false,
+            isInQueueOrder(plan, lease)));
+  }
+
+  private static boolean isInQueueOrder(GrantPlan plan, Reply.Lease lease) {
+    for (Command.Candidates some : plan.grants().get(lease.grant()).candidates()) {
+      if (some.messageGroupHash() == QueueOrder.HASH) {
+        return some.offsets().contains(lease.offsets().first());
+      }
+    }
+    return false;
   }
 
   /** Delivers a lease that the client owns but has not received. */

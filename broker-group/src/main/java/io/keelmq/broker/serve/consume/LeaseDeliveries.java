@@ -8,6 +8,7 @@ import io.keelmq.broker.state.machine.LiteView;
 import io.keelmq.broker.state.machine.StateView;
 import io.keelmq.broker.state.model.Names;
 import io.keelmq.broker.state.model.OffsetSet;
+import io.keelmq.broker.state.model.QueueOrder;
 import io.keelmq.broker.state.model.StateRecords;
 import io.keelmq.broker.state.model.StateRecords.Batch;
 import io.keelmq.broker.state.model.StateRecords.StoredRun;
@@ -52,6 +53,8 @@ final class LeaseDeliveries {
 
   /**
    * @param again delivered earlier as the same attempt
+   * @param inQueueOrder whether the lease locks the messages of its queue that have no message
+   *     group
    */
   record Leased(
       LeaseKey lease,
@@ -59,14 +62,15 @@ final class LeaseDeliveries {
       List<StoredRun> runs,
       int attempt,
       long deadlineMillis,
-      boolean again) {
+      boolean again,
+      boolean inQueueOrder) {
 
     Leased only(OffsetSet part) {
-      return new Leased(lease, part, runs, attempt, deadlineMillis, again);
+      return new Leased(lease, part, runs, attempt, deadlineMillis, again, inQueueOrder);
     }
 
     Leased with(List<StoredRun> lookedUp) {
-      return new Leased(lease, offsets, lookedUp, attempt, deadlineMillis, again);
+      return new Leased(lease, offsets, lookedUp, attempt, deadlineMillis, again, inQueueOrder);
     }
   }
 
@@ -115,7 +119,15 @@ final class LeaseDeliveries {
 
     to.credit -= offsets.size();
     List<StoredRun> runs = runsOf(lease, offsets);
-    var leased = new Leased(lease, offsets, runs, batch.attempt(), batch.deadlineMillis(), true);
+    var leased =
+        new Leased(
+            lease,
+            offsets,
+            runs,
+            batch.attempt(),
+            batch.deadlineMillis(),
+            true,
+            batch.messageGroupHash() == QueueOrder.HASH);
     if (!waitsForRelease(to, leased, rest)) {
       deliver(to, leased);
     }
@@ -223,6 +235,7 @@ final class LeaseDeliveries {
             .setLease(leased.lease().toRef())
             .setRecords(found.records())
             .setAttempt(leased.attempt())
+            .setInQueueOrder(leased.inQueueOrder())
             .setDeadlineMillis(leased.deadlineMillis())
             .addAllStoreTimesMillis(found.storeTimesMillis())
             .addAllSourceTopics(sourceTopics(leased.runs()));

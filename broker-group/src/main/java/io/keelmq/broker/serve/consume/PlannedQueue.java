@@ -4,14 +4,18 @@ import io.keelmq.broker.serve.read.MessageFilter;
 import io.keelmq.broker.serve.read.MessageGroupHash;
 import io.keelmq.broker.serve.read.RecordCut;
 import io.keelmq.broker.serve.read.RecordSource;
+import io.keelmq.broker.state.model.Feature;
 import io.keelmq.broker.state.model.LeaseId;
 import io.keelmq.broker.state.model.Limits;
 import io.keelmq.broker.state.model.OffsetSet;
+import io.keelmq.broker.state.model.QueueOrder;
 import io.keelmq.broker.state.model.StateRecords;
 import io.keelmq.broker.state.model.StateRecords.Batch;
 import io.keelmq.broker.state.model.StateRecords.Cursor;
+import io.keelmq.broker.state.model.StateRecords.OpenBatch;
 import io.keelmq.broker.state.model.StateRecords.QueueBounds;
 import io.keelmq.broker.state.model.StateRecords.StoredRun;
+import io.keelmq.broker.state.model.Subscription;
 import io.keelmq.broker.state.model.WantedBy;
 import io.keelmq.v1.Trimmed;
 import java.nio.ByteBuffer;
@@ -94,6 +98,12 @@ final class PlannedQueue {
   /** Record bytes that the current plan has inspected. */
   private long inspected;
 
+  /** Whether a FIFO group locks the messages without a message group; see {@link QueueOrder}. */
+  private boolean keepsQueueOrder;
+
+  /** Whether the batches that were formed without that order are all settled. */
+  private boolean isOrdered;
+
   // Results of the last plan.
   private boolean hasMore;
   private Optional<Long> missingEntry = Optional.empty();
@@ -113,6 +123,11 @@ final class PlannedQueue {
   /** Whether another plan may find messages immediately. */
   boolean hasMore() {
     return hasMore;
+  }
+
+  /** Whether the queue waits for batches that lock nothing. Their end is not reported. */
+  boolean awaitsUnordered() {
+    return keepsQueueOrder && !isOrdered;
   }
 
   /** An entry that the last plan needed but could not read. */
@@ -182,15 +197,39 @@ final class PlannedQueue {
     paused = Optional.empty();
     better = Optional.empty();
     inspected = 0;
+    keepsQueueOrder = in.fifo() && in.state().allows(Feature.QUEUE_ORDER);
     Cursor cursor = cursor(in);
     follow(cursor);
     followFilters(in);
     QueueBounds bounds = in.state().bounds(in.topicId(), queue);
 
-    boolean inspects = in.fifo() || !consumer.filter().takesAll();
-    planReady(in, consumer.use(), draft, bounds);
-    planWaiting(in, consumer.use(), draft, cursor, bounds);
+    List<WantedBy> sets = waitingSets(in, cursor);
+    List<WantedBy> uncompared = sets.stream().filter(wanted -> isUncompared(in, wanted)).toList();
+    List<OpenBatch> unordered = unordered(in);
+    if (!unordered.isEmpty()) {
+      planUnordered(in, consumer.use(), draft, bounds, unordered);
+    } else if (!uncompared.isEmpty()) {
+      // Any delivery could overtake a message that the new filter wants.
+      planWaiting(in, consumer.use(), draft, bounds, uncompared);
+    } else {
+      planDeliveries(in, consumer, draft, cursor, bounds, sets);
+    }
+    return draft.isEmpty() ? Optional.empty() : Optional.of(reserve(in, draft, consumer));
+  }
+
+  private void planDeliveries(
+      Planning in,
+      Attachment consumer,
+      GrantDraft draft,
+      Cursor cursor,
+      QueueBounds bounds,
+      List<WantedBy> sets) {
+    FilterUse use = consumer.use();
+    planReady(in, use, draft, bounds);
+    planWaiting(
+        in, use, draft, bounds, sets.stream().filter(wanted -> mayTake(in, use, wanted)).toList());
     if (draft.hasCapacity() && missingEntry.isEmpty()) {
+      boolean inspects = in.fifo() || !consumer.filter().takesAll();
       planFromCursor(in, consumer.filter(), inspects, draft, cursor, bounds);
     }
     if (missingEntry.isEmpty()) {
@@ -202,7 +241,6 @@ final class PlannedQueue {
               && next < bounds.endOffset()
               && !(in.fifo() && in.settling() && draft.isEmpty());
     }
-    return draft.isEmpty() ? Optional.empty() : Optional.of(reserve(in, draft, consumer));
   }
 
   /** Plans a grant that only moves the cursor past filtered messages. */
@@ -273,20 +311,70 @@ final class PlannedQueue {
         Optional.empty());
   }
 
-  /** Plans batches that wait for this filter or were not compared with it yet. */
-  private void planWaiting(
-      Planning in, FilterUse use, GrantDraft draft, Cursor cursor, QueueBounds bounds) {
-    if (cursor.waitingBatches() == 0) {
-      waiting.clear();
+  /** The two oldest batches that were formed before the group kept the order of the queue. */
+  private List<OpenBatch> unordered(Planning in) {
+    if (!awaitsUnordered()) {
+      return List.of();
+    }
+    List<OpenBatch> oldest =
+        in.state().unorderedBatches(new Subscription(in.topicId(), in.groupId(), queue));
+    isOrdered = oldest.isEmpty();
+    return oldest;
+  }
+
+  /**
+   * Plans the oldest of the batches that lock nothing, up to the first message of the next one. So
+   * these are consumed one after the other, and before all later messages.
+   */
+  private void planUnordered(
+      Planning in, FilterUse use, GrantDraft draft, QueueBounds bounds, List<OpenBatch> oldest) {
+    Batch batch = oldest.get(0).batch();
+    Optional<WantedBy> wanted = oldest.get(0).waitsFor();
+    boolean isHidden = batch.deadlineMillis() != 0;
+    if (isHidden || grantsInFlight > 0 || wanted.filter(by -> !mayTake(in, use, by)).isPresent()) {
       return;
     }
-    var present = new HashSet<WantedBy>();
-    for (StateRecords.Waiting some : in.state().waiting(in.groupId(), in.topicId(), queue)) {
-      WantedBy wanted = some.wanted();
-      present.add(wanted);
-      if (!mayTake(in, use, wanted)) {
-        continue;
-      }
+    long end = oldest.size() > 1 ? oldest.get(1).batch().offsets().first() : Long.MAX_VALUE;
+    List<Batch> first =
+        List.of(
+            new Batch(
+                batch.id(),
+                batch.offsets().between(0, end),
+                batch.attempt(),
+                batch.messageGroupHash(),
+                batch.clientId(),
+                batch.attemptId(),
+                0,
+                batch.unanswered()));
+    var batches = new ReadyBatches(ReadyBatches.PER_LOOKUP);
+    planOffered(in, use, draft, bounds, batches, (from, limit) -> first, wanted);
+  }
+
+  /**
+   * The sets of filters for which messages wait, including the empty sets of unclaimed messages.
+   */
+  private List<WantedBy> waitingSets(Planning in, Cursor cursor) {
+    if (cursor.waitingBatches() == 0) {
+      waiting.clear();
+      return List.of();
+    }
+    List<WantedBy> sets =
+        in.state().waiting(in.groupId(), in.topicId(), queue).stream()
+            .map(StateRecords.Waiting::wanted)
+            .toList();
+    waiting.keySet().retainAll(new HashSet<>(sets));
+    return sets;
+  }
+
+  /** Whether these are unclaimed messages of a FIFO group that a newer filter may match. */
+  private static boolean isUncompared(Planning in, WantedBy wanted) {
+    return in.fifo() && wanted.isUnclaimed() && wanted.judgedUpTo() < in.filters().newest();
+  }
+
+  /** Plans the batches that wait for these sets of filters. */
+  private void planWaiting(
+      Planning in, FilterUse use, GrantDraft draft, QueueBounds bounds, List<WantedBy> sets) {
+    for (WantedBy wanted : sets) {
       ReadyBatches batches =
           waiting.computeIfAbsent(wanted, same -> new ReadyBatches(WAITING_PER_LOOKUP));
       planOffered(
@@ -301,7 +389,6 @@ final class PlannedQueue {
       batches.dropFound();
       hasMore |= missingEntry.isEmpty() && batches.mayHaveMore();
     }
-    waiting.keySet().retainAll(present);
   }
 
   /**
@@ -309,6 +396,10 @@ final class PlannedQueue {
    * all expired are inspected for the next consumer, whatever its filter.
    */
   private static boolean mayTake(Planning in, FilterUse use, WantedBy wanted) {
+    if (in.fifo() && wanted.isUnclaimed()) {
+      // They have to take their places in their message groups first.
+      return false;
+    }
     return use.filter().takesAll()
         ? !wanted.isJudgedBy(use.number) || wanted.has(use.number)
         // Without a number, the rows could not record that the filter does not match them.
@@ -356,7 +447,8 @@ final class PlannedQueue {
           wanted.isEmpty() && batch.attempt() == 0 && !in.fifo() && in.filters().newest() > 0;
       // The message group is known, so records are only read to apply a filter.
       boolean wantsAll =
-          filter.takesAll() || (known && batch.messageGroupHash() == MessageGroupHash.NONE);
+          (filter.takesAll() && !(in.fifo() && unclaimed))
+              || (known && batch.messageGroupHash() == MessageGroupHash.NONE);
       boolean planned =
           wantsAll
               ? take(in, draft, batch, live, gone)
@@ -414,6 +506,8 @@ final class PlannedQueue {
     List<StoredRun> its = RecordSource.runs(in.state(), in.topicId(), queue, live);
     var done = new OffsetSet.Builder();
     long hash = batch.messageGroupHash();
+    // A FIFO group delivers no unclaimed message before it is in its message group.
+    boolean onlyCompares = in.fifo() && keepsUnwanted;
     boolean others = false;
     for (StoredRun run : its) {
       OffsetSet of = live.between(run.firstOffset(), RecordSource.endOf(run));
@@ -436,12 +530,14 @@ final class PlannedQueue {
           offset++) {
         int behind = in.head().read(records.get(), at, end);
         if (of.contains(offset)) {
-          boolean mine = in.head().isTakenBy(filter);
+          boolean mine = !onlyCompares && in.head().isTakenBy(filter);
           long wanting = mine ? 0 : in.filters().wanting(in.head());
           if (mine) {
             draft.addOf(hash, offset, behind - at);
           } else if (wanting == 0 && !keepsUnwanted) {
             done.add(offset, offset + 1);
+          } else if (wanting != 0 && onlyCompares) {
+            draft.leaveInOrder(lockHash(in), offset, in.filters().numbers(wanting));
           } else if (hash == MessageGroupHash.NONE) {
             draft.leave(offset, in.filters().numbers(wanting));
           } else {
@@ -590,7 +686,7 @@ final class PlannedQueue {
    * left to other consumers.
    */
   private boolean addNext(Planning in, GrantDraft draft, int bytes) {
-    long hash = in.fifo() ? in.head().messageGroupHash() : MessageGroupHash.NONE;
+    long hash = lockHash(in);
     if (draft.isLeft(hash)) {
       draft.leaveInOrder(hash, next, List.of());
       return false;
@@ -607,17 +703,23 @@ final class PlannedQueue {
   private boolean leaveNext(Planning in, GrantDraft draft) {
     long wanting = in.filters().wanting(in.head());
     if (wanting == 0 && in.fifo() && in.settling()) {
-      // Groups that are not FIFO keep unclaimed messages for a while. Here that would break the
-      // order.
+      // Later messages would overtake it, and make it a dead letter for a consumer that is just
+      // starting.
       return false;
     }
-    long hash = in.fifo() ? in.head().messageGroupHash() : MessageGroupHash.NONE;
+    long hash = lockHash(in);
     if (wanting != 0 && hash == MessageGroupHash.NONE) {
       draft.leave(next, in.filters().numbers(wanting));
     } else if (wanting != 0) {
       draft.leaveInOrder(hash, next, in.filters().numbers(wanting));
     }
     return true;
+  }
+
+  /** The hash by which the group locks the record that was read last. */
+  private long lockHash(Planning in) {
+    long hash = in.fifo() ? in.head().messageGroupHash() : MessageGroupHash.NONE;
+    return keepsQueueOrder ? QueueOrder.lockOf(hash) : hash;
   }
 
   private Optional<StoredRun> runAtNext(Planning in, QueueBounds bounds) {

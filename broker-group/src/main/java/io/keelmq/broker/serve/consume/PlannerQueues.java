@@ -35,6 +35,7 @@ final class PlannerQueues implements PlanSource {
   private static final long LOST_ENTRY_MILLIS = 1_000;
   private static final long PAUSED_QUEUE_MILLIS = 1_000;
   private static final long UNDECIDED_START_MILLIS = 100;
+  private static final long UNORDERED_MILLIS = 50;
   private static final long FILTERED_NANOS = TimeUnit.SECONDS.toNanos(1);
 
   private static final Logger LOG = LoggerFactory.getLogger(PlannerQueues.class);
@@ -209,6 +210,9 @@ final class PlannerQueues implements PlanSource {
         .ifPresentOrElse(
             entry -> missing(queue, active, entry), () -> entryTries[queue.queue()] = 0);
     reportPaused(queue);
+    if (queue.awaitsUnordered()) {
+      searchAgain(queue.queue(), UNORDERED_MILLIS);
+    }
     if (queue.hasFiltered() && filteredDueNanos - context.now() > FILTERED_NANOS) {
       filteredDueNanos = context.now() + FILTERED_NANOS;
     }

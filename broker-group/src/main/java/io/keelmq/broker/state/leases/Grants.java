@@ -65,9 +65,7 @@ public final class Grants {
      */
     void pass(OffsetSet offsets) {
       queue.report(Effect.Step.FILTERED, offsets, 0, "");
-      // In a FIFO group such consumers could not get them in the order of their message groups.
-      boolean keeps = counts && !queue.isFifo() && queue.group().settings().filterKeepMillis() > 0;
-      if (keeps && !offsets.isEmpty()) {
+      if (counts && !offsets.isEmpty() && queue.keepsUnclaimed()) {
         queue.waitingMessages().addUnclaimed(command.judgedUpTo(), offsets);
       } else {
         skip(offsets);
@@ -164,6 +162,10 @@ public final class Grants {
     if (gap > (queue.isFifo() ? 0 : gapMost)) {
       return 0;
     }
+    // The grant was planned below the feature level, so its messages could overtake each other.
+    if (queue.keepsQueueOrder() && namesNoMessageGroup(grant)) {
+      return 0;
+    }
     long first = Math.max(retained, grant.fromOffset());
     if (!granting.maySkip() && named(grant, first).size() < grant.toOffset() - first) {
       return 0;
@@ -194,6 +196,11 @@ public final class Grants {
     }
     granting.pass(left);
     return gap;
+  }
+
+  private static boolean namesNoMessageGroup(FromCursor grant) {
+    return grant.candidates().stream().anyMatch(some -> some.messageGroupHash() == 0)
+        || grant.waits().stream().anyMatch(waits -> waits.messageGroupHash() == 0);
   }
 
   /** The offsets from {@code first} on that a grant names, as candidates or as waiting. */
@@ -288,6 +295,9 @@ public final class Grants {
       queue.take(batch, batch.offsets());
     } else if (batch.hash() != 0) {
       fromMessageGroup(granting, number, grant, batch, left);
+    } else if (queue.isFifo() && batch.isUnclaimed()) {
+      var claims = new LateClaims(queue, granting.command().judgedUpTo());
+      keep(queue, batch, claims.take(batch, left, grant.waits()));
     } else {
       for (Candidates candidates : grant.candidates()) {
         OffsetSet taken = candidates.offsets().and(left);
@@ -391,6 +401,7 @@ public final class Grants {
                 before.asAttempt(!granting.command().prefetched())));
     if (hash != 0) {
       granting.queue().messageGroups().hold(hash, id);
+      granting.queue().deliveredOffsets().add(hash, offsets.last());
     }
     granting.queue().report(Effect.Step.DELIVERED, offsets, attempt, granting.command().clientId());
     granting.leases().add(new Reply.Lease(id, number, offsets, attempt, granting.deadlineMillis()));

@@ -19,6 +19,7 @@ import io.keelmq.broker.state.topics.Subscriptions;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.TreeMap;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 
@@ -150,11 +151,7 @@ public final class LeaseQueries {
         for (var row : rows) {
           LeaseBatch batch = LeaseRows.batch(LeaseKeys.batchId(row.key()), row.value());
           if (wanted.test(batch.view())) {
-            return Optional.of(
-                new StateRecords.OpenBatch(
-                    batch.view(),
-                    batch.state() == LeaseBatch.State.EXHAUSTED,
-                    batch.isWaiting() ? Optional.of(batch.wanted()) : Optional.empty()));
+            return Optional.of(open(batch));
           }
           from = behind(row.key());
         }
@@ -220,15 +217,48 @@ public final class LeaseQueries {
             }
           });
     }
-    for (Waiting waiting : waiting(tables, at)) {
-      // Unclaimed messages do not count as outstanding.
-      if (waiting.wanted().isUnclaimed()) {
-        continue;
-      }
-      waitingFor(tables, at, waiting.wanted(), 0, 1)
-          .forEach(batch -> lowest[0] = Math.min(lowest[0], batch.offsets().first()));
+    // Unclaimed messages do not count as outstanding.
+    return Math.min(lowest[0], lowestWaiting(tables, at, wanted -> !wanted.isUnclaimed()));
+  }
+
+  /** {@link Long#MAX_VALUE} if no message is unclaimed. */
+  public static long lowestUnclaimed(TableReads tables, Subscription at) {
+    return lowestWaiting(tables, at, WantedBy::isUnclaimed);
+  }
+
+  private static long lowestWaiting(
+      TableReads tables, Subscription at, Predicate<WantedBy> counts) {
+    return waiting(tables, at).stream()
+        .map(Waiting::wanted)
+        .filter(counts)
+        .flatMap(wanted -> waitingFor(tables, at, wanted, 0, 1).stream())
+        .mapToLong(batch -> batch.offsets().first())
+        .min()
+        .orElse(Long.MAX_VALUE);
+  }
+
+  /** See {@code StateView#unorderedBatches}. */
+  public static List<StateRecords.OpenBatch> unordered(TableReads tables, Subscription at) {
+    Optional<Cursor> cursor = Subscriptions.cursor(tables, at);
+    if (cursor.isEmpty() || (cursor.get().batches() == 0 && cursor.get().waiting() == 0)) {
+      return List.of();
     }
-    return lowest[0];
+    var oldest = new TreeMap<Long, StateRecords.OpenBatch>();
+    forEachBatch(
+        tables,
+        at,
+        cursor.get(),
+        batch -> {
+          if (batch.hash() == 0
+              && !batch.isUnclaimed()
+              && batch.state() != LeaseBatch.State.EXHAUSTED) {
+            oldest.put(batch.offsets().first(), open(batch));
+            if (oldest.size() > 2) {
+              oldest.pollLastEntry();
+            }
+          }
+        });
+    return List.copyOf(oldest.values());
   }
 
   public static OffsetSet outstanding(
@@ -251,21 +281,30 @@ public final class LeaseQueries {
           LeaseKeys.all(at, LeaseKeys.MESSAGE_GROUP, generation),
           row -> found[0] = found[0].plus(blocked(tables, at, generation, row, wanted)));
     }
-    // A waiting batch may be leased in the meantime, and the reverse, so leased batches are read
-    // twice.
+    forEachBatch(
+        tables, at, cursor.get(), batch -> found[0] = found[0].plus(batch.offsets().and(wanted)));
+    return found[0];
+  }
+
+  /** A waiting batch may be leased in the meantime, and the reverse, so some are visited twice. */
+  private static void forEachBatch(
+      TableReads tables, Subscription at, Cursor cursor, Consumer<LeaseBatch> action) {
     for (char letter : new char[] {LeaseKeys.BATCH, LeaseKeys.WAITING, LeaseKeys.BATCH}) {
-      if (letter == LeaseKeys.WAITING && cursor.get().waitingBatches() == 0) {
+      if (letter == LeaseKeys.WAITING && cursor.waitingBatches() == 0) {
         break;
       }
       forEach(
           tables,
-          LeaseKeys.all(at, letter, generation),
-          row -> {
-            LeaseBatch batch = LeaseRows.batch(LeaseKeys.batchId(row.key()), row.value());
-            found[0] = found[0].plus(batch.offsets().and(wanted));
-          });
+          LeaseKeys.all(at, letter, cursor.generation()),
+          row -> action.accept(LeaseRows.batch(LeaseKeys.batchId(row.key()), row.value())));
     }
-    return found[0];
+  }
+
+  private static StateRecords.OpenBatch open(LeaseBatch batch) {
+    return new StateRecords.OpenBatch(
+        batch.view(),
+        batch.state() == LeaseBatch.State.EXHAUSTED,
+        batch.isWaiting() ? Optional.of(batch.wanted()) : Optional.empty());
   }
 
   private static OffsetSet blocked(

@@ -111,6 +111,15 @@ public final class LeaseStep {
     }
   }
 
+  /**
+   * Deletes some delivered offsets that are not needed. Returns true when none are left.
+   *
+   * @param due of kind {@link Deadlines.Kind#FORGET_DELIVERED}
+   */
+  public boolean forgetDelivered(Deadline due) {
+    return open(due.subscription()).map(queue -> queue.deliveredOffsets().forget()).orElse(true);
+  }
+
   void report(Effect.Step step, Subscription at, OffsetSet offsets, int attempt, String clientId) {
     if (!offsets.isEmpty()) {
       effects.add(new Effect.Stepped(entry, step, at, offsets, attempt, clientId));

@@ -4,6 +4,7 @@ import io.keelmq.broker.state.model.LeaseId;
 import io.keelmq.broker.state.model.Limits;
 import io.keelmq.broker.state.model.OffsetSet;
 import io.keelmq.broker.state.model.Subscription;
+import io.keelmq.broker.state.model.WantedBy;
 import io.keelmq.broker.state.rows.LeaseBatch;
 import io.keelmq.broker.state.rows.LeaseKeys;
 import io.keelmq.broker.state.rows.LeaseRows;
@@ -74,6 +75,34 @@ final class MessageGroups {
     put(hash, row);
   }
 
+  /**
+   * Adds messages that were unclaimed. They may belong before or between those that the message
+   * group has, but none of the later ones has been delivered.
+   *
+   * @param wanted the filters that match the first message
+   */
+  void admit(long hash, OffsetSet offsets, WantedBy wanted) {
+    if (offsets.isEmpty()) {
+      return;
+    }
+    Optional<MessageGroupRow> lock = find(hash);
+    if (lock.isEmpty()) {
+      LeaseBatch batch = LeaseBatch.ready(queue.nextId(), offsets, 0, hash).waitingFor(wanted);
+      queue.add(batch);
+      hold(hash, batch.id());
+      return;
+    }
+    insert(hash, offsets);
+    queue
+        .find(lock.get().holder())
+        .filter(holder -> holder.offsets().last() > offsets.first())
+        .ifPresent(
+            holder -> {
+              insert(hash, holder.offsets());
+              queue.take(holder, holder.offsets());
+            });
+  }
+
   /** Unlocks a message group. Called when all messages of the batch that locked it are settled. */
   void free(long hash) {
     MessageGroupRow row = find(hash).orElseThrow();
@@ -129,6 +158,45 @@ final class MessageGroups {
             LeaseKeys.blocked(at, generation, nameId, lock.lastBlocked() + 1),
             Limits.MAX_GRANT_MESSAGES)
         : List.of();
+  }
+
+  /**
+   * Blocks messages that were never delivered, so that the rows stay in order and do not overlap.
+   */
+  private void insert(long hash, OffsetSet offsets) {
+    byte[] all = LeaseKeys.blockedOf(queue.at(), queue.generation(), hash);
+    OffsetSet rest = offsets;
+    while (!rest.isEmpty()) {
+      long first = rest.first();
+      byte[] key = LeaseKeys.blocked(queue.at(), queue.generation(), hash, first);
+      Optional<BlockedRow> around =
+          tables
+              .floor(Table.LEASES, all, key)
+              .map(row -> LeaseRows.blocked(row.value()))
+              .filter(row -> row.offsets().last() >= first);
+      OffsetSet part;
+      if (around.isPresent()) {
+        part = rest.between(0, around.get().offsets().last() + 1);
+        merge(hash, around.get(), part);
+      } else {
+        List<TableReads.Row> next = tables.range(Table.LEASES, key, Keys.after(all), 1);
+        part =
+            next.isEmpty()
+                ? rest
+                : rest.between(0, LeaseRows.blocked(next.get(0).value()).offsets().first());
+        block(hash, part, 0);
+      }
+      rest = rest.minus(part);
+    }
+  }
+
+  /** Adds messages that lie between those of a row. What does not fit forms further rows. */
+  private void merge(long hash, BlockedRow row, OffsetSet between) {
+    OffsetSet all = row.offsets().plus(between);
+    OffsetSet kept = all.lowest(Limits.BLOCKED_PER_ROW);
+    putBlocked(hash, new BlockedRow(kept, row.attempt()));
+    queue.addBlocked(kept.size() - row.offsets().size());
+    block(hash, all.minus(kept), row.attempt());
   }
 
   /**

@@ -6,6 +6,7 @@ import io.keelmq.broker.state.model.LeaseId;
 import io.keelmq.broker.state.model.Limits;
 import io.keelmq.broker.state.model.Missed.Cause;
 import io.keelmq.broker.state.model.OffsetSet;
+import io.keelmq.broker.state.model.QueueOrder;
 import io.keelmq.broker.state.model.StateRecords.ConsumerGroup;
 import io.keelmq.broker.state.model.StateRecords.Cursor;
 import io.keelmq.broker.state.model.StateRecords.Failure;
@@ -42,6 +43,7 @@ final class QueueLeases {
   private final Subscription at;
   private final MessageGroups messageGroups;
   private final WaitingMessages waitingMessages;
+  private final DeliveredOffsets deliveredOffsets;
   private final MissedMessages missed;
   private final Optional<LitePositions> lite;
   private final Cursor before;
@@ -73,6 +75,7 @@ final class QueueLeases {
     this.messageGroups = new MessageGroups(tables, this);
     this.waitingMessages = new WaitingMessages(tables, this);
     this.missed = new MissedMessages(tables);
+    this.deliveredOffsets = new DeliveredOffsets(tables, this);
     this.before = cursor;
     this.nextOffset = cursor.nextOffset();
     this.batches = cursor.batches();
@@ -105,6 +108,25 @@ final class QueueLeases {
     return group.settings().fifo();
   }
 
+  /** Whether messages without a message group are locked too; see {@link QueueOrder}. */
+  boolean keepsQueueOrder() {
+    return isFifo() && FeatureLevels.read(tables).allows(Feature.QUEUE_ORDER);
+  }
+
+  /** The hash by which the group locks a message; 0 if it does not. */
+  long lockOf(long messageGroupHash) {
+    if (keepsQueueOrder()) {
+      return QueueOrder.lockOf(messageGroupHash);
+    }
+    return isFifo() ? messageGroupHash : 0;
+  }
+
+  /** Whether messages that no filter matches are kept for a while. */
+  boolean keepsUnclaimed() {
+    return group.settings().filterKeepMillis() > 0
+        && (!isFifo() || FeatureLevels.read(tables).allows(Feature.KEPT_FIFO_MESSAGES));
+  }
+
   int maxAttempts() {
     return group.settings().maxAttempts();
   }
@@ -135,6 +157,10 @@ final class QueueLeases {
 
   WaitingMessages waitingMessages() {
     return waitingMessages;
+  }
+
+  DeliveredOffsets deliveredOffsets() {
+    return deliveredOffsets;
   }
 
   /** Present if the group selects names of the topic. */
@@ -302,6 +328,12 @@ final class QueueLeases {
       tables.put(Table.LEASES, LeaseKeys.cursor(at), LeaseRows.cursor(after));
     }
     waitingMessages.end();
+    if (unclaimed > 0) {
+      deliveredOffsets.store();
+    }
+    if (isFifo() && unclaimed < before.unclaimed()) {
+      step.add(Deadline.of(nowMillis(), Deadlines.Kind.FORGET_DELIVERED, at));
+    }
     if (madeReadyFrom != Long.MAX_VALUE
         && madeReadyFrom < firstOffset()
         && FeatureLevels.allows(tables, Feature.MISSED_MESSAGES)) {

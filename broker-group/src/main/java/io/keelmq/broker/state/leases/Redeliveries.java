@@ -155,7 +155,7 @@ public final class Redeliveries {
     for (ImportedRetry retry : retries) {
       add(
           queue,
-          queue.isFifo() ? retry.messageGroupHash() : 0,
+          queue.lockOf(retry.messageGroupHash()),
           OffsetSet.of(retry.offset()).minus(outstanding),
           // The other system has promised one more attempt.
           Math.min(retry.failedAttempts(), queue.maxAttempts() - 1),
@@ -195,7 +195,7 @@ public final class Redeliveries {
       // A message has two letters if it failed again after a reset.
       if (!all.contains(letter.sourceOffset())) {
         OffsetSet one = OffsetSet.of(letter.sourceOffset());
-        byMessageGroup.merge(queue.isFifo() ? letter.hash() : 0, one, OffsetSet::plus);
+        byMessageGroup.merge(queue.lockOf(letter.hash()), one, OffsetSet::plus);
         all = all.plus(one);
       }
     }

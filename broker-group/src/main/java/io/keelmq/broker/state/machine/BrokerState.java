@@ -719,6 +719,7 @@ public final class BrokerState {
             yield true;
           }
           case DROP_DELETED -> missed.drop(deadline);
+          case FORGET_DELIVERED -> step.forgetDelivered(deadline);
           case LITE_CLIENTS -> liteSubscriptions.expire(deadline);
           case SWEEP_TOPIC -> topics.sweep(deadline.id(), Limits.SWEEP_ROWS);
           case SWEEP_CONSUMER_GROUP -> groups.sweep(deadline.id(), Limits.SWEEP_ROWS);

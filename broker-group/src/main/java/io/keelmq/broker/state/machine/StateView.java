@@ -682,6 +682,14 @@ public final class StateView {
     return LeaseQueries.find(tables, at, generation, wanted);
   }
 
+  /**
+   * The two oldest batches of a FIFO group that lock no message group. Only entries from below the
+   * level of {@link Feature#QUEUE_ORDER} form such batches. Reads all batches of the queue.
+   */
+  public List<OpenBatch> unorderedBatches(Subscription at) {
+    return LeaseQueries.unordered(tables, at);
+  }
+
   /** Whether a message group is locked, because earlier messages of it are not settled. */
   public boolean messageGroupHeld(long groupId, long topicId, int queue, long hash) {
     return LeaseQueries.isHeld(tables, new Subscription(topicId, groupId, queue), hash);

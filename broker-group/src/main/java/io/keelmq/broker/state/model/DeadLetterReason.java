@@ -23,8 +23,8 @@ public enum DeadLetterReason {
   /** A Remoting consumer sent the message back, and wanted no further retry. */
   RETRIES_USED_UP(5),
 
-  /** No filter of the group wanted the message, and the order did not let it wait. */
-  UNWANTED(6),
+  /** A new filter of a FIFO group wanted the message too late to deliver it in order. */
+  OVERTAKEN(6),
 
   /** Another member of a Remoting group wanted the message, and could not get it. */
   NOT_HANDED_OVER(7);

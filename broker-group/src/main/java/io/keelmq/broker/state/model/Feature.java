@@ -148,7 +148,9 @@ public enum Feature {
   /** A FIFO group keeps the order of the queue for messages without a message group. */
   QUEUE_ORDER(7),
 
-  /** A FIFO group keeps the messages that no filter wants yet. */
+  /**
+   * A FIFO group keeps the messages that no filter wants yet, and a conversion does not skip them.
+   */
   KEPT_FIFO_MESSAGES(7),
 
   /** A group of kind offset hands a message over to the member whose filter wants it. */

@@ -201,9 +201,14 @@ public final class Conversions {
       byte[] key = Keys.committed(at.topicId(), at.groupId(), at.queue());
       return Rows.int64(tables.get(Table.CATALOG, key), 0);
     }
-    return Subscriptions.isStartUndecided(tables, at)
-        ? 0
-        : LeaseQueries.lowestOutstanding(tables, at);
+    if (Subscriptions.isStartUndecided(tables, at)) {
+      return 0;
+    }
+    long outstanding = LeaseQueries.lowestOutstanding(tables, at);
+    // The consumers that start after the conversion may have a filter that wants these messages.
+    return FeatureLevels.read(tables).allows(Feature.KEPT_FIFO_MESSAGES)
+        ? Math.min(outstanding, LeaseQueries.lowestUnclaimed(tables, at))
+        : outstanding;
   }
 
   private static Optional<Outcome> check(Command.ConvertConsumerGroup command) {

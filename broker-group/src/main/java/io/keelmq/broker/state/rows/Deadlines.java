@@ -51,6 +51,8 @@ public final class Deadlines {
     COUNT_MISSED(20),
     /** Takes deleted messages out of the batches of a consumer group in a queue. */
     DROP_DELETED(21),
+    /** Deletes the delivered offsets that the unclaimed messages of a FIFO group do not need. */
+    FORGET_DELIVERED(25),
     /** The next turn of a topic's {@link Timers}. */
     TURN(9);
 
@@ -242,7 +244,8 @@ public final class Deadlines {
     return (deadline.kind() == Kind.QUEUE_RETENTION
             || deadline.kind() == Kind.LITE_SWEEP
             || deadline.kind() == Kind.COUNT_MISSED
-            || deadline.kind() == Kind.DROP_DELETED)
+            || deadline.kind() == Kind.DROP_DELETED
+            || deadline.kind() == Kind.FORGET_DELIVERED)
         && FeatureLevels.read(tables).allows(Feature.TOPIC_TIMERS);
   }
 
@@ -295,6 +298,7 @@ public final class Deadlines {
         || kind == Kind.LOCK
         || kind == Kind.LITE_CLIENTS
         || kind == Kind.DROP_DELETED
+        || kind == Kind.FORGET_DELIVERED
         || kind == Kind.IMPORTED_RETRIES;
   }
 }

@@ -45,6 +45,12 @@ public final class LeaseKeys {
   /** The message groups that wait for the queues that this one replaced. */
   static final char AWAITED = 'H';
 
+  /** The highest delivered offset of a message group, while the queue has unclaimed messages. */
+  public static final char DELIVERED = 'G';
+
+  /** Those message groups by that offset. */
+  public static final char DELIVERED_AT = 'O';
+
   /** The offset of a start at the latest message that another broker group may move back. */
   static final char UNDECIDED_START = 'U';
 
@@ -71,6 +77,8 @@ public final class LeaseKeys {
 
   /** Rows that are void when the queue has a newer generation. */
   static final char[] OF_GENERATION = {
+    DELIVERED,
+    DELIVERED_AT,
     BATCH,
     READY,
     MESSAGE_GROUP,
@@ -167,6 +175,14 @@ public final class LeaseKeys {
 
   public static byte[] messageGroup(Subscription at, int generation, long hash) {
     return generation(at, MESSAGE_GROUP, generation, 8).int64(hash).done();
+  }
+
+  public static byte[] delivered(Subscription at, int generation, long hash) {
+    return generation(at, DELIVERED, generation, 8).int64(hash).done();
+  }
+
+  public static byte[] deliveredAt(Subscription at, int generation, long offset) {
+    return generation(at, DELIVERED_AT, generation, 8).int64(offset).done();
   }
 
   public static byte[] blocked(Subscription at, int generation, long hash, long firstOffset) {

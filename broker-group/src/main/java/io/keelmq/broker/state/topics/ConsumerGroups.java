@@ -130,7 +130,7 @@ public final class ConsumerGroups {
       }
       // The group was created without a kind, and took the kind that its first consumer needed.
       if (command.settings().equals(ConsumerGroupSettings.of(ConsumptionKind.OFFSET))
-          && isSame(present.get().settings(), ConsumerGroupSettings.of(ConsumptionKind.LEASE))) {
+          && isOfFirstConsumer(present.get().settings())) {
         return Outcome.of(new Reply.Done());
       }
     }
@@ -147,6 +147,13 @@ public final class ConsumerGroups {
                 + " exists and is "
                 + present.get().settings().describe()
                 + ": delete it first, or take its settings");
+  }
+
+  /** Whether a consumer may have given these settings to a group without a kind. */
+  private boolean isOfFirstConsumer(ConsumerGroupSettings settings) {
+    return isSame(settings, ConsumerGroupSettings.of(ConsumptionKind.LEASE))
+        || (settings.equals(ConsumerGroupSettings.ofFifo())
+            && FeatureLevels.read(tables).allows(Feature.QUEUE_ORDER));
   }
 
   /**

@@ -2,10 +2,13 @@ package io.keelmq.broker.serve.consume;
 
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.keelmq.broker.state.model.Feature;
+import io.keelmq.broker.state.rows.LeaseKeys;
 import io.keelmq.broker.state.table.Table;
 import io.keelmq.broker.state.table.Tables;
 import io.keelmq.broker.state.testing.PassingTables;
 import io.keelmq.testing.Seeds;
+import java.util.HashSet;
 import java.util.List;
 import java.util.function.BiPredicate;
 import java.util.stream.IntStream;
@@ -43,6 +46,25 @@ class FilterModelTest {
     }
   }
 
+  @ParameterizedTest
+  @MethodSource("seeds")
+  void aFifoGroupKeepsItsOrderAndItsUnclaimedMessagesFromTheMomentOfAnUpgrade(long seed) {
+    var happened = new HashSet<String>();
+    for (int run = 0; run < 10; run++) {
+      var play =
+          new FilterPlay(seed * 10 + run, true, Feature.QUEUE_ORDER.level() - 1, tables -> tables);
+
+      play.play(30 + 10 * run);
+      play.raise();
+      play.play(400);
+      play.drain();
+
+      happened.addAll(play.happened.keySet());
+    }
+    assertTrue(
+        happened.containsAll(List.of("unordered", "claimed", "overtaken")), happened::toString);
+  }
+
   /** A store that loses some lease rows. */
   private record Losing(Tables tables, BiPredicate<Character, byte[]> lost)
       implements PassingTables {
@@ -55,13 +77,13 @@ class FilterModelTest {
     }
   }
 
-  private void assertFound(boolean lies, BiPredicate<Character, byte[]> fault) {
+  private void assertFound(boolean fifo, boolean lies, BiPredicate<Character, byte[]> fault) {
     long seed = Seeds.one(1);
     String found =
         IntStream.range(0, 20)
             .mapToObj(
                 run -> {
-                  var play = new FilterPlay(seed + run, false, tables -> new Losing(tables, fault));
+                  var play = new FilterPlay(seed + run, fifo, tables -> new Losing(tables, fault));
                   play.lies = lies;
                   try {
                     play.play(STEPS);
@@ -81,16 +103,24 @@ class FilterModelTest {
 
   @Test
   void findsMessagesThatWereNotComparedWithTheNewestFilter() {
-    assertFound(true, (letter, key) -> false);
+    assertFound(false, true, (letter, key) -> false);
   }
 
   @Test
   void findsWaitingMessagesThatAreLost() {
-    assertFound(false, (letter, key) -> letter == 'W');
+    assertFound(false, false, (letter, key) -> letter == 'W');
   }
 
   @Test
   void findsWaitingMessagesWithoutAnIndex() {
-    assertFound(false, (letter, key) -> letter == 'V');
+    assertFound(false, false, (letter, key) -> letter == 'V');
+  }
+
+  @Test
+  void findsAnUnclaimedMessageThatIsDeliveredAfterALaterOne() {
+    assertFound(
+        true,
+        false,
+        (letter, key) -> letter == LeaseKeys.DELIVERED || letter == LeaseKeys.DELIVERED_AT);
   }
 }

@@ -8,16 +8,23 @@ import io.keelmq.broker.serve.api.testing.ApiCluster;
 import io.keelmq.broker.serve.read.RecordHead;
 import io.keelmq.broker.serve.read.RecordSource;
 import io.keelmq.broker.serve.read.TagFilter;
+import io.keelmq.broker.state.leases.LeaseRowChecks;
 import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.Command.SettlementKind;
 import io.keelmq.broker.state.model.ConsumerGroupSettings;
 import io.keelmq.broker.state.model.ConsumptionKind;
+import io.keelmq.broker.state.model.DeadLetterReason;
+import io.keelmq.broker.state.model.Feature;
 import io.keelmq.broker.state.model.FilterText;
 import io.keelmq.broker.state.model.LeaseId;
+import io.keelmq.broker.state.model.LevelRange;
 import io.keelmq.broker.state.model.OffsetSet;
 import io.keelmq.broker.state.model.Reply;
 import io.keelmq.broker.state.model.StateRecords;
 import io.keelmq.broker.state.model.StateRecords.GroupFilter;
+import io.keelmq.broker.state.model.StateRecords.StoredRun;
+import io.keelmq.broker.state.model.Subscription;
+import io.keelmq.broker.state.model.Topic;
 import io.keelmq.broker.state.table.Tables;
 import io.keelmq.broker.state.testing.StateScript;
 import io.keelmq.v1.Message;
@@ -33,6 +40,7 @@ import java.util.Random;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.UnaryOperator;
+import java.util.stream.Stream;
 
 /**
  * Runs consumers of one group with random filters on one queue. Uses the real planner and state
@@ -62,6 +70,19 @@ final class FilterPlay {
   private final List<Sent> sent = new ArrayList<>();
   private final Set<Long> acked = new HashSet<>();
   private final Set<Long> skipped = new HashSet<>();
+  private final Set<Long> deadLetters = new HashSet<>();
+
+  /** Messages that were unclaimed at some time, and have not been delivered since. */
+  private final Set<Long> everUnclaimed = new HashSet<>();
+
+  private OffsetSet unclaimed = OffsetSet.EMPTY;
+
+  /** By filter, the number of sent messages when the group last had it. */
+  private final Map<FilterText, Long> filtersUntil = new HashMap<>();
+
+  /** By message group, the highest offset that was delivered. */
+  private final Map<String, Long> delivered = new HashMap<>();
+
   private final List<Flying> flying = new ArrayList<>();
   private final List<Leased> leased = new ArrayList<>();
 
@@ -74,6 +95,9 @@ final class FilterPlay {
   private int batches;
   private boolean draining;
 
+  /** Messages from this offset on were reached by the group at the newest feature level. */
+  private long newestFrom;
+
   /** Whether planners falsely claim to know the newest filter. */
   boolean lies;
 
@@ -81,9 +105,13 @@ final class FilterPlay {
   final Map<String, Integer> happened = new HashMap<>();
 
   FilterPlay(long seed, boolean fifo, UnaryOperator<Tables> between) {
+    this(seed, fifo, LevelRange.NEWEST, between);
+  }
+
+  FilterPlay(long seed, boolean fifo, int level, UnaryOperator<Tables> between) {
     this.random = new Random(seed);
     this.fifo = fifo;
-    this.script = new StateScript(between).raised();
+    this.script = new StateScript(between).raisedTo(level);
     script.topic("t", 1);
     script.apply(
         new Command.CreateConsumerGroup(
@@ -121,6 +149,17 @@ final class FilterPlay {
         queue.searchReady(0);
       }
       check();
+    }
+  }
+
+  /** Raises the feature level by one, also with grants in flight. */
+  void raise() {
+    StateScript.expect(
+        Reply.Done.class,
+        script.apply(new Command.RaiseLevel(script.view.features().level() + 1, "test")));
+    newestFrom = script.view.cursor(group(), topic(), 0).orElseThrow().nextOffset();
+    if (fifo && !script.view.unorderedBatches(new Subscription(topic(), group(), 0)).isEmpty()) {
+      count("unordered");
     }
   }
 
@@ -291,6 +330,7 @@ final class FilterPlay {
                     10_000,
                     plan.grants(),
                     lies ? script.view.newestFilter(group(), topic()) : plan.judgedUpTo())));
+    readUnclaimed();
     int messages = 0;
     for (Reply.Lease lease : reply.leases()) {
       messages += lease.offsets().size();
@@ -303,6 +343,7 @@ final class FilterPlay {
                 assertTrue(
                     !skipped.contains(offset), offset + " is delivered after it was skipped");
                 assertInOrder(offset, lease.offsets());
+                delivered.merge(sent.get((int) offset).messageGroup(), offset, Math::max);
               });
       leased.add(new Leased(lease.id(), lease.offsets(), next.filter()));
       count("leased");
@@ -311,11 +352,19 @@ final class FilterPlay {
     queue.searchReady(0);
   }
 
-  /** All earlier messages of the message group must be done or in the same lease. */
+  /**
+   * All earlier messages of the message group must be done, unclaimed or in the same lease. An
+   * unclaimed one must not follow later. The messages without a message group count as one.
+   */
   private void assertInOrder(long offset, OffsetSet together) {
     String messageGroup = sent.get((int) offset).messageGroup();
-    if (!fifo || messageGroup.isEmpty()) {
+    if (!fifo || (messageGroup.isEmpty() && (!isNewest() || offset < newestFrom))) {
       return;
+    }
+    if (everUnclaimed.remove(offset)) {
+      assertTrue(
+          offset > delivered.getOrDefault(messageGroup, -1L), offset + " is delivered too late");
+      count("claimed");
     }
     for (long earlier = 0; earlier < offset; earlier++) {
       assertTrue(
@@ -323,9 +372,14 @@ final class FilterPlay {
               || acked.contains(earlier)
               || skipped.contains(earlier)
               || together.contains(earlier)
+              || unclaimed.contains(earlier)
               || !isOutstanding(earlier),
           offset + " is delivered before " + earlier);
     }
+  }
+
+  private boolean isNewest() {
+    return script.view.allows(Feature.QUEUE_ORDER);
   }
 
   private boolean wants(String filter, long offset) {
@@ -377,18 +431,24 @@ final class FilterPlay {
     if (sent.isEmpty()) {
       return;
     }
+    readUnclaimed();
+    checkDeadLetters();
+    LeaseRowChecks.check(script.tables);
     OffsetSet all = OffsetSet.range(0, sent.size());
     OffsetSet out = script.view.outstanding(group(), topic(), 0, 0, all);
     all.minus(out)
         .forEach(
             offset -> {
-              if (!acked.contains(offset) && skipped.add(offset)) {
+              if (!acked.contains(offset) && !deadLetters.contains(offset) && skipped.add(offset)) {
                 for (GroupFilter filter : filters()) {
                   assertTrue(
                       !wants(filter.text(), offset),
                       "offset %d (%s) is lost, and %s wants it"
                           .formatted(offset, sent.get((int) offset), filter));
                 }
+                assertTrue(
+                    !isNewest() || everUnclaimed.contains(offset) || wasWanted(offset),
+                    offset + " is skipped, and was not kept for a new filter");
                 count("skipped");
               }
             });
@@ -399,6 +459,44 @@ final class FilterPlay {
             .sum();
     assertEquals(cursor.waiting() + cursor.unclaimed(), waiting, "counts by filter");
     happened.merge("waiting", (int) waiting, Math::max);
+  }
+
+  private void readUnclaimed() {
+    unclaimed = OffsetSet.EMPTY;
+    for (StateRecords.Waiting some : script.view.waiting(group(), topic(), 0)) {
+      if (some.wanted().isUnclaimed()) {
+        for (var batch : script.view.waitingFor(group(), topic(), 0, some.wanted(), 0, 10_000)) {
+          unclaimed = unclaimed.plus(batch.offsets());
+        }
+      }
+    }
+    unclaimed.forEach(everUnclaimed::add);
+  }
+
+  /** Whether a filter that the group has had since the message was sent matches it. */
+  private boolean wasWanted(long offset) {
+    return filtersUntil.entrySet().stream()
+        .anyMatch(filter -> offset < filter.getValue() && wants(filter.getKey(), offset));
+  }
+
+  /** A dead letter was unclaimed, was wanted later, and a later message has overtaken it. */
+  private void checkDeadLetters() {
+    // The planner may still know a filter that has expired.
+    Stream.concat(filters().stream(), known.rows().stream())
+        .forEach(filter -> filtersUntil.put(filter.text(), (long) sent.size()));
+    long letters = script.view.topic("%DLQ%g").map(Topic::id).orElse(0L);
+    for (StoredRun run : script.view.runs(letters, 0, deadLetters.size(), Integer.MAX_VALUE)) {
+      StateRecords.Source source = run.source().orElseThrow();
+      assertEquals(DeadLetterReason.OVERTAKEN, source.failure().reason());
+      for (long offset = source.offset(); offset < source.offset() + run.count(); offset++) {
+        long later = delivered.getOrDefault(sent.get((int) offset).messageGroup(), -1L);
+        assertTrue(
+            everUnclaimed.contains(offset) && wasWanted(offset) && later > offset,
+            offset + " is a dead letter without a reason");
+        assertTrue(deadLetters.add(offset), offset + " is a dead letter twice");
+        count("overtaken");
+      }
+    }
   }
 
   /** Lets all remaining consumers consume until nothing is left for them. */
@@ -412,8 +510,7 @@ final class FilterPlay {
     read();
     int idle = 0;
     while (idle < 3) {
-      int before = acked.size();
-      long cursor = script.view.cursor(group(), topic(), 0).orElseThrow().nextOffset();
+      int before = script.log.size();
       for (String filter : consumers.keySet()) {
         queue.searchReady(0);
         queue
@@ -427,10 +524,7 @@ final class FilterPlay {
         }
         check();
       }
-      boolean moved =
-          acked.size() > before
-              || script.view.cursor(group(), topic(), 0).orElseThrow().nextOffset() > cursor;
-      idle = moved ? 0 : idle + 1;
+      idle = script.log.size() > before ? 0 : idle + 1;
     }
     for (long offset = 0; offset < sent.size(); offset++) {
       for (String filter : consumers.keySet()) {
@@ -438,6 +532,7 @@ final class FilterPlay {
             !wants(filter, offset)
                 || acked.contains(offset)
                 || skipped.contains(offset)
+                || deadLetters.contains(offset)
                 || waitsBehindAnother(offset),
             "offset %d (%s) does not reach %s".formatted(offset, sent.get((int) offset), filter));
       }
@@ -446,17 +541,19 @@ final class FilterPlay {
 
   /**
    * In a FIFO group, an earlier message of the same message group may wait for a consumer that has
-   * left.
+   * left. So may a message without a message group from before the upgrade.
    */
   private boolean waitsBehindAnother(long offset) {
     String messageGroup = sent.get((int) offset).messageGroup();
-    if (!fifo || messageGroup.isEmpty()) {
+    if (!fifo) {
       return false;
     }
-    for (long earlier = 0; earlier < offset; earlier++) {
+    for (long earlier = 0; earlier < Math.max(offset, newestFrom); earlier++) {
       long at = earlier;
-      if (sent.get((int) earlier).messageGroup().equals(messageGroup)
+      String its = sent.get((int) earlier).messageGroup();
+      if ((its.equals(messageGroup) || (its.isEmpty() && earlier < newestFrom))
           && isOutstanding(earlier)
+          && !unclaimed.contains(earlier)
           && consumers.keySet().stream().noneMatch(filter -> wants(filter, at))) {
         return true;
       }

@@ -15,7 +15,7 @@ final class Work {
 
   /**
    * Processes what it can. A held message stays open. In a FIFO group, so do the later messages of
-   * its message group.
+   * its message group, or those without one if it has none.
    *
    * @return the messages to acknowledge
    */
@@ -26,7 +26,7 @@ final class Work {
       if (!group.isHeld(message) && !blocked.contains(message.messageGroup())) {
         model.processed(group, message);
         done.add(message);
-      } else if (group.settings().fifo() && !message.messageGroup().isEmpty()) {
+      } else if (group.settings().fifo()) {
         blocked.add(message.messageGroup());
       }
     }

@@ -117,6 +117,10 @@ public final class Subscription {
 
   /** Whether the message is held, or has to wait for one that is. */
   boolean isBlocked(Sent message) {
+    if (settings.fifo() && message.messageGroup().isEmpty()) {
+      // It keeps the order of its queue, which may have replaced that of the held message.
+      return held.stream().anyMatch(other -> other.messageGroup().isEmpty());
+    }
     return isHeld(message) || (settings.fifo() && message.earlier().anyMatch(this::isHeld));
   }
 

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.Limits;
 import io.keelmq.broker.state.model.OffsetSet;
+import io.keelmq.broker.state.model.QueueOrder;
 import io.keelmq.broker.state.model.Rejection;
 import io.keelmq.broker.state.model.Reply;
 import io.keelmq.broker.state.model.Subscription;
@@ -41,7 +42,7 @@ class AwaitedMessageGroupsTest {
 
   @Test
   void blocksOnlyTheNamedMessageGroupsAndKeepsTheirOrder() {
-    queue.send(A, B, A, 0);
+    queue.send(A, B, A, QueueOrder.HASH);
     await(0, List.of(A));
 
     assertEquals(List.of(OffsetSet.of(1), OffsetSet.of(3)), offsets(queue.grantTo(4)));

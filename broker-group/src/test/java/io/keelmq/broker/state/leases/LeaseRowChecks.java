@@ -1,6 +1,7 @@
 package io.keelmq.broker.state.leases;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.keelmq.broker.state.machine.StateView;
@@ -50,6 +51,8 @@ public final class LeaseRowChecks {
     final List<LeaseBatch> waiting = new ArrayList<>();
     final Set<String> waitingIndex = new HashSet<>();
     final Map<WantedBy, Long> waitingCounts = new HashMap<>();
+    final Map<Long, Long> delivered = new HashMap<>();
+    final Map<Long, Long> deliveredIndex = new HashMap<>();
   }
 
   private LeaseRowChecks() {}
@@ -124,6 +127,9 @@ public final class LeaseRowChecks {
       case LeaseKeys.WAITING_COUNT ->
           of.waitingCounts.put(
               LeaseKeys.wantedOfCount(row.key()), LeaseRows.waitingCount(row.value()).messages());
+      case LeaseKeys.DELIVERED -> of.delivered.put(in.int64(), new RowReader(row.value()).int64());
+      case LeaseKeys.DELIVERED_AT ->
+          assertNull(of.deliveredIndex.put(new RowReader(row.value()).int64(), in.int64()));
       case LeaseKeys.MESSAGE_GROUP ->
           of.messageGroups.put(in.int64(), LeaseRows.messageGroup(row.value()));
       default -> {
@@ -225,6 +231,7 @@ public final class LeaseRowChecks {
         of.cursor,
         "counts of " + at);
     assertEquals(index, of.index, "index of what is ready");
+    assertEquals(of.delivered, of.deliveredIndex, "index of delivered offsets");
     assertEquals(holders.keySet(), of.messageGroups.keySet(), "message groups that are held");
     of.messageGroups.forEach(
         (hash, row) -> {
