@@ -28,7 +28,8 @@ enum Action {
   CRASH_BROKER(1),
   PURGE(1),
   PAUSE(1),
-  CONVERT(1);
+  CONVERT(1),
+  SHORTEN_RETENTION(1);
 
   /** The parts of a run that actions use. */
   record Parts(Cluster cluster, Applications applications, Changes changes, Monitor monitor) {}
@@ -60,6 +61,7 @@ enum Action {
       case MOVE_TOPIC -> run.changes().moveTopic();
       case DRAIN_GROUP -> run.changes().drainGroup();
       case PURGE -> run.changes().purge();
+      case SHORTEN_RETENTION -> run.changes().shortenRetention();
       case PAUSE -> run.changes().pause();
       case CONVERT -> run.applications().convert(run.changes().operator());
       case CHANGE_LEADER -> run.cluster().changeLeader();

@@ -2,6 +2,7 @@ package io.keelmq.broker.simulation;
 
 import io.keelmq.broker.simulation.clients.Operator;
 import io.keelmq.broker.simulation.oracle.Model;
+import io.keelmq.broker.simulation.oracle.ModelTopic;
 import io.keelmq.broker.simulation.world.World;
 import java.time.Duration;
 import java.util.List;
@@ -54,8 +55,17 @@ record Changes(
     }
   }
 
+  /** Messages then outlive neither a slow consumer nor a fault. */
+  void shortenRetention() {
+    ModelTopic topic = world.pick(applications.topics()).model();
+    model.deleting(topic, "retention");
+    operator.setRetention(topic, Duration.ofSeconds(world.between(1, 5)).toMillis());
+  }
+
   void purge() {
-    operator.purge(world.pick(applications.topics()).model());
+    ModelTopic topic = world.pick(applications.topics()).model();
+    model.deleting(topic, "reset");
+    operator.purge(topic);
   }
 
   void pause() {

@@ -62,6 +62,7 @@ class PlantedFaultsTest {
       case NOTHING_BEFORE_START ->
           createsLeaseGroups(wanted -> settings(wanted, wanted.fifo(), false));
       case NOTHING_LOST -> createsLeaseGroups(wanted -> settings(wanted, wanted.fifo(), true));
+      case MISSED_IS_COUNTED -> grantsPassMessages();
       case SETTLED_FOR_GOOD -> returnsAcknowledgedMessages();
       case OTHERS_PASS_HELD -> settlesOnlyWholeLeases();
       case ONE_LEASE -> forgetsReturningConsumers();
@@ -72,6 +73,29 @@ class PlantedFaultsTest {
       case SENDS_END -> neverConfirmsRepeats();
       case MOVES_END -> neverListsMessageIds();
     };
+  }
+
+  /** The cursor moves past messages as if a filter had rejected them. */
+  private static Tampering grantsPassMessages() {
+    return commands(
+        Command.GrantLeases.class,
+        grant ->
+            new Command.GrantLeases(
+                grant.consumerGroup(),
+                grant.topic(),
+                grant.queue(),
+                grant.generation(),
+                grant.clientId(),
+                grant.attemptId(),
+                grant.invisibleMillis(),
+                grant.grants().stream()
+                    .map(
+                        each ->
+                            each instanceof Command.FromCursor from
+                                ? new Command.FromCursor(
+                                    from.fromOffset(), from.toOffset(), List.of())
+                                : each)
+                    .toList()));
   }
 
   private static Tampering forgetsMessageIds() {
@@ -214,7 +238,7 @@ class PlantedFaultsTest {
     };
   }
 
-  private static <M> Tampering messages(Class<M> type, UnaryOperator<M> change) {
+  static <M> Tampering messages(Class<M> type, UnaryOperator<M> change) {
     return new Tampering() {
       @Override
       public Object message(Object sent) {

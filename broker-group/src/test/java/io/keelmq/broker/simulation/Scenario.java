@@ -102,7 +102,7 @@ record Scenario(
   static Scenario remoting() {
     return new Scenario(
         LevelRange.NEWEST,
-        EnumSet.allOf(Action.class),
+        EnumSet.range(Action.SEND, Action.CONVERT),
         true,
         everything().rates(),
         EnumSet.of(Habit.REMOTING),
@@ -121,6 +121,20 @@ record Scenario(
    */
   static Scenario pops() {
     return everything().without(Action.QUERY_LAG).with(Habit.POPS);
+  }
+
+  /** Retention and purges take messages from consumers under all faults. */
+  static Scenario losses() {
+    Set<Action> actions = EnumSet.copyOf(everything().actions());
+    actions.addAll(List.of(Action.PURGE, Action.SHORTEN_RETENTION));
+    return new Scenario(
+        LevelRange.NEWEST,
+        actions,
+        true,
+        everything().rates(),
+        everything().habits(),
+        EnumSet.of(Promise.STORED_ONCE, Promise.SENDS_END, Promise.MISSED_IS_COUNTED),
+        Tampering.NONE);
   }
 
   Scenario atLevel(int level) {

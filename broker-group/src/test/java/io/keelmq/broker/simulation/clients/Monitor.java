@@ -1,6 +1,7 @@
 package io.keelmq.broker.simulation.clients;
 
 import io.keelmq.broker.simulation.oracle.Subscription;
+import io.keelmq.common.Misses;
 import io.keelmq.route.TopicLayout;
 import io.keelmq.v1.AdminGrpc;
 import io.keelmq.v1.BrokerGroup;
@@ -13,12 +14,13 @@ import io.keelmq.v1.ListBrokerGroupsRequest;
 import io.keelmq.v1.ListBrokerGroupsResponse;
 import io.keelmq.v1.ListTopicsRequest;
 import io.keelmq.v1.ListTopicsResponse;
+import io.keelmq.v1.MissedMessages;
 import io.keelmq.v1.QueueProgress;
 import io.keelmq.v1.Spread;
 import io.keelmq.v1.Topic;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.function.LongConsumer;
+import java.util.function.Consumer;
 
 /**
  * Queries what operators watch, and reports it to the model. A query that fails reports nothing.
@@ -27,15 +29,20 @@ public record Monitor(Client client) {
 
   private static final String NAME = "monitor";
 
-  /** Adds up the lag in all broker groups, as {@code keelmq group lag} does. */
+  /**
+   * Adds up the lag and the missed messages in all broker groups, as {@code keelmq group lag} does.
+   */
   public void queryLag(Subscription group) {
     long askedAt = client.model().now();
-    var lags = new ArrayList<Long>();
-    LongConsumer answered =
-        lag -> {
-          lags.add(lag);
-          if (lags.size() == client.allGroups().size()) {
-            client.model().lagReported(group, askedAt, lags.stream().mapToLong(each -> each).sum());
+    var parts = new ArrayList<ConsumerGroupDescription>();
+    Consumer<ConsumerGroupDescription> answered =
+        part -> {
+          parts.add(part);
+          if (parts.size() == client.allGroups().size()) {
+            client
+                .model()
+                .lagReported(group, askedAt, parts.stream().mapToLong(Monitor::lag).sum());
+            client.model().missedReported(group, askedAt, missed(parts), queues(parts));
           }
         };
     for (String brokerGroup : client.allGroups()) {
@@ -43,15 +50,28 @@ public record Monitor(Client client) {
           client.anyBroker(brokerGroup),
           AdminGrpc.getDescribeConsumerGroupMethod(),
           DescribeConsumerGroupRequest.newBuilder().setConsumerGroup(group.consumerGroup()).build(),
-          responses -> answered.accept(lag(responses.get(0))),
+          responses -> answered.accept(responses.get(0)),
           error -> {
             if (error.getCode() == Code.CONSUMER_GROUP_NOT_FOUND) {
-              answered.accept(0);
+              answered.accept(ConsumerGroupDescription.getDefaultInstance());
             } else {
               client.check(NAME, error);
             }
           });
     }
+  }
+
+  private static MissedMessages missed(List<ConsumerGroupDescription> parts) {
+    return parts.stream()
+        .flatMap(part -> part.getMissedMap().values().stream())
+        .reduce(MissedMessages.getDefaultInstance(), Misses::plus);
+  }
+
+  private static List<Integer> queues(List<ConsumerGroupDescription> parts) {
+    return parts.stream()
+        .flatMap(part -> part.getQueuesList().stream())
+        .map(QueueProgress::getQueue)
+        .toList();
   }
 
   private static long lag(ConsumerGroupDescription group) {

@@ -107,6 +107,9 @@ public final class OffsetReader implements Member {
           .getOpened()
           .getQueuesList()
           .forEach(range -> next.put(range.getQueue(), range.getStartOffset()));
+      if (event.hasTrimmed()) {
+        next.put(event.getTrimmed().getQueue(), event.getTrimmed().getFirstOffset());
+      }
       // Counting instead of taking the offsets of the batch reveals a gap.
       int queue = event.getBatch().getQueue();
       for (Sent message : client.model().parse(event.getBatch().getRecords())) {

@@ -1,5 +1,6 @@
 package io.keelmq.broker.simulation.oracle;
 
+import io.keelmq.v1.MissedMessages;
 import java.util.List;
 import java.util.Optional;
 
@@ -22,6 +23,15 @@ interface Check {
   }
 
   default Optional<String> lagReported(Subscription group, long askedAt, long lag) {
+    return Optional.empty();
+  }
+
+  default Optional<String> missedReported(
+      Subscription group,
+      long askedAt,
+      long answeredAt,
+      MissedMessages missed,
+      List<Integer> queues) {
     return Optional.empty();
   }
 

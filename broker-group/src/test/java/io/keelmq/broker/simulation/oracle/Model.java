@@ -2,6 +2,7 @@ package io.keelmq.broker.simulation.oracle;
 
 import com.google.protobuf.ByteString;
 import io.keelmq.v1.Message;
+import io.keelmq.v1.MissedMessages;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
@@ -57,6 +58,11 @@ public final class Model {
         .filter(
             each -> each.topic() == topic && each.requestedAt != NEVER && each.startedAt == NEVER)
         .forEach(each -> each.startIsExact = false);
+  }
+
+  /** An operator has chosen a cause for which the groups of a topic may miss messages. */
+  public void deleting(ModelTopic topic, String cause) {
+    topic.causes.putIfAbsent(cause, now());
   }
 
   /** All brokers have had the time to complete the changes of topics. */
@@ -142,6 +148,15 @@ public final class Model {
 
   public void lagReported(Subscription group, long askedAt, long lag) {
     judge(check -> check.lagReported(group, askedAt, lag));
+  }
+
+  /**
+   * @param queues those in which the group has a position
+   */
+  public void missedReported(
+      Subscription group, long askedAt, MissedMessages missed, List<Integer> queues) {
+    long answeredAt = now();
+    judge(check -> check.missedReported(group, askedAt, answeredAt, missed, queues));
   }
 
   /**

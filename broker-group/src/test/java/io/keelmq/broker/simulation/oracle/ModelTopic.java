@@ -16,6 +16,9 @@ public final class ModelTopic {
   /** Whether its queues may be on their way to a broker group that does not know of them yet. */
   boolean changing;
 
+  /** The causes for which its groups may miss messages, and since when. */
+  final Map<String, Long> causes = new HashMap<>();
+
   private int queues;
 
   ModelTopic(String name) {

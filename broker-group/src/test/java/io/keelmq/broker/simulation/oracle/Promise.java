@@ -16,7 +16,8 @@ public enum Promise {
   SENDS_END,
   MOVES_END,
   OTHERS_PASS_HELD,
-  NOTHING_LOST;
+  NOTHING_LOST,
+  MISSED_IS_COUNTED;
 
   Check newCheck() {
     return switch (this) {
@@ -35,6 +36,7 @@ public enum Promise {
       case MOVES_END -> new MovesEnd();
       case OTHERS_PASS_HELD -> new OthersPassHeld();
       case NOTHING_LOST -> new NothingLost();
+      case MISSED_IS_COUNTED -> new MissedIsCounted();
     };
   }
 }
