@@ -44,6 +44,20 @@ public interface Replica {
   /** The current log time, which also runs between entries. A follower estimates it. */
   long logTimeMillis();
 
+  /** The current log time as a time of day, like the store times of messages. Reads a row. */
+  default long loggedClockMillis() {
+    return state().timeline().clockMillis(logTimeMillis());
+  }
+
+  /**
+   * The time of day by a majority of the group's clocks, as far as this replica knows them.
+   *
+   * @param ownMillis by this machine's clock
+   */
+  default long clockMillis(long ownMillis) {
+    return ownMillis;
+  }
+
   /** The log entries that the state's addresses refer to. */
   MessageLog log();
 

@@ -1,6 +1,8 @@
 package io.keelmq.broker.app;
 
 import io.keelmq.broker.Leadership;
+import io.keelmq.broker.Replica;
+import io.keelmq.broker.ReplicaControl;
 import io.keelmq.broker.ReplicaVersion;
 import io.keelmq.broker.memory.MemoryBudget;
 import io.keelmq.broker.operate.inspect.Inspections;
@@ -31,11 +33,15 @@ import io.keelmq.raftlog.SegmentedLogOptions;
 import io.keelmq.server.Metrics;
 import io.keelmq.server.OpsServer;
 import io.keelmq.server.Shutdown;
+import io.keelmq.v1.AdminGrpc;
+import io.keelmq.v1.GetReplicaStatusRequest;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ThreadLocalRandom;
@@ -56,6 +62,7 @@ final class HostedReplica {
 
   private static final Logger LOG = LoggerFactory.getLogger(HostedReplica.class);
 
+  private static final long READ_CLOCK_MILLIS = 1_000;
   private static final Duration LEAVE_WITHIN = Duration.ofSeconds(3);
   private static final Duration STOP_CALLS_WITHIN = Duration.ofSeconds(3);
   private static final Duration CLOSE_WITHIN = Duration.ofSeconds(15);
@@ -553,6 +560,36 @@ final class HostedReplica {
     return replica.map(RaftReplica::storeMemoryBytes).orElse(0L);
   }
 
+  /** See {@link Replica#clockMillis}. Empty unless this broker is a member of the group. */
+  OptionalLong clockMillis(long ownMillis) {
+    Optional<RaftReplica> open = replica;
+    return open.isPresent() && open.get().leadership().role() != Leadership.Role.UNINITIALIZED
+        ? OptionalLong.of(open.get().clockMillis(ownMillis))
+        : OptionalLong.empty();
+  }
+
+  private CompletableFuture<OptionalLong> readClock(ReplicaControl.Member member) {
+    Port open = port;
+    if (open == null) {
+      return CompletableFuture.failedFuture(
+          new IllegalStateException("the client port is not open"));
+    }
+    return open.servers()
+        .groups()
+        .peers()
+        .call(
+            name,
+            member.clientAddress(),
+            AdminGrpc.getGetReplicaStatusMethod(),
+            GetReplicaStatusRequest.getDefaultInstance(),
+            READ_CLOCK_MILLIS)
+        .thenApply(
+            status ->
+                status.hasClockMillis() && status.getNode().equals(member.node())
+                    ? OptionalLong.of(status.getClockMillis())
+                    : OptionalLong.empty());
+  }
+
   private RaftReplicaOptions replicaOptions(Duration standAfter) {
     BrokerOptions options = process.options();
     return new RaftReplicaOptions(
@@ -574,6 +611,7 @@ final class HostedReplica {
         process.certificates(),
         process.secret().get(),
         process.dialer(),
+        this::readClock,
         process.scheduler(),
         process.pulse(),
         () -> stats.parkedReaders() > 0,

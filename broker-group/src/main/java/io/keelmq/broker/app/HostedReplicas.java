@@ -10,10 +10,12 @@ import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
@@ -59,6 +61,19 @@ final class HostedReplicas implements BrokerGroupHosting {
             () -> !isFirstSpare(),
             display,
             this::givenUp);
+  }
+
+  /**
+   * The time of day for serving clients. If this machine's clock is wrong, it is that of the
+   * majority in one of its groups.
+   */
+  Instant now() {
+    long own = process.scheduler().wall().millis();
+    OptionalLong millis = first.clockMillis(own);
+    for (var rest = others.values().iterator(); millis.isEmpty() && rest.hasNext(); ) {
+      millis = rest.next().clockMillis(own);
+    }
+    return Instant.ofEpochMilli(millis.orElse(own));
   }
 
   HostedReplica first() {

@@ -9,6 +9,7 @@ import io.keelmq.broker.replica.replication.Proposer;
 import io.keelmq.broker.replica.replication.SkippedEntries;
 import io.keelmq.broker.state.model.Effect;
 import java.util.List;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 
 /** The way of a command through a running replica: proposed to Raft, committed, and applied. */
@@ -24,6 +25,7 @@ final class CommandPath {
 
   /**
    * @param raft appends an entry, or fails it
+   * @param awaitsClocks whether commands have to wait
    * @param onApplied receives the effects of applied commands, in log order
    */
   CommandPath(
@@ -33,6 +35,7 @@ final class CommandPath {
       Consumer<Task> raft,
       LeadershipView leadership,
       StorageWatch storage,
+      BooleanSupplier awaitsClocks,
       Consumer<List<Effect>> onApplied) {
     this.proposer =
         new Proposer(
@@ -43,6 +46,7 @@ final class CommandPath {
             parts.view(),
             options.memory().share(MemoryUse.PROPOSALS),
             storage::refusal,
+            awaitsClocks,
             options.scheduler());
     this.ticker =
         new DeadlineTicker(

@@ -7,6 +7,8 @@ import com.alipay.sofa.jraft.core.State;
 import com.alipay.sofa.jraft.entity.PeerId;
 import com.alipay.sofa.jraft.entity.Task;
 import io.keelmq.broker.Leadership;
+import io.keelmq.broker.Proposal;
+import io.keelmq.broker.ProposalOutcome;
 import io.keelmq.broker.ReplicaControl.Member;
 import io.keelmq.broker.ReplicaControl.Peer;
 import io.keelmq.broker.Unreachable;
@@ -31,6 +33,8 @@ import io.keelmq.broker.replica.membership.Transfers;
 import io.keelmq.broker.replica.replication.ApplyLoop;
 import io.keelmq.broker.replica.replication.Proposer;
 import io.keelmq.broker.replica.replication.ReadPoints;
+import io.keelmq.broker.replica.replication.TimeKeeper;
+import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.Effect;
 import java.io.IOException;
 import java.util.List;
@@ -60,6 +64,7 @@ final class RaftMember {
   private final NodeView view;
   private final BrokerGroupView group;
   private final StorageWatch storage;
+  private final TimeKeeper timeKeeper;
   private final CommandPath commands;
   private final RaftMemory memory;
   private final ReplicaSnapshots snapshots;
@@ -107,9 +112,27 @@ final class RaftMember {
     this.view = new NodeView(identity.peerId(), this::node, options.scheduler());
     this.group = new BrokerGroupView(options, folder, parts, this::node, this::leaderChanged);
     this.storage = new StorageWatch(options, folder, this::node, group, parts.onFatal());
+    this.timeKeeper =
+        new TimeKeeper(
+            identity.node(),
+            new TimedGroup(),
+            options.clocks(),
+            parts.clock(),
+            parts.view(),
+            options.wall(),
+            options.nanos(),
+            this::later,
+            options.timing().round());
     this.commands =
         new CommandPath(
-            options, folder, parts, this::append, group.leadership, storage, this::applied);
+            options,
+            folder,
+            parts,
+            this::append,
+            group.leadership,
+            storage,
+            timeKeeper::isWaiting,
+            this::applied);
     RaftTransport.OfNode raft =
         RaftOptionsFactory.node(
             options.name(),
@@ -204,6 +227,11 @@ final class RaftMember {
     directAppend.append(entry);
   }
 
+  private void beginsToLead() {
+    timeKeeper.leads();
+    commands.ticker.leads();
+  }
+
   private void leaderChanged() {
     parts.replies().dispatch(() -> listeners.accept(List.of()));
     if (leadership().isLeader()) {
@@ -254,7 +282,7 @@ final class RaftMember {
             snapshots.group,
             group.leadership,
             commands.proposer,
-            commands.ticker::leads,
+            this::beginsToLead,
             readPoints,
             readers,
             raft::reportCommit,
@@ -288,6 +316,10 @@ final class RaftMember {
 
   Proposer proposer() {
     return commands.proposer;
+  }
+
+  TimeKeeper timeKeeper() {
+    return timeKeeper;
   }
 
   ReadPoints readPoints() {
@@ -398,11 +430,12 @@ final class RaftMember {
     } else if (leadership().leaderNode().isPresent()) {
       election.silent(leaderSilentMillis());
     }
-    return commands.ticker.isDue() || transfers.isPending() || mark.exists();
+    return timeKeeper.isDue() || commands.ticker.isDue() || transfers.isPending() || mark.exists();
   }
 
   /** Called by the timer. */
   void tick() {
+    timeKeeper.tick();
     commands.ticker.tick();
     transfers.check();
     mark.check();
@@ -441,6 +474,33 @@ final class RaftMember {
     return snapshots.status().sending()
         && voters.stream().allMatch(Peer::alive)
         && voters.stream().anyMatch(peer -> Followers.needsSnapshot(node, peer.peerId()));
+  }
+
+  private final class TimedGroup implements TimeKeeper.Group {
+    @Override
+    public List<Member> voters() {
+      return group.roster.voters();
+    }
+
+    @Override
+    public boolean leads() {
+      return leadership().isLeader();
+    }
+
+    @Override
+    public boolean hasCaughtUp() {
+      return RaftMember.this.hasCaughtUp();
+    }
+
+    @Override
+    public void propose(Command command, Consumer<ProposalOutcome> done) {
+      commands.proposer.propose(new Proposal(Optional.empty(), command, List.of(), done));
+    }
+
+    @Override
+    public void resume() {
+      commands.proposer.resume();
+    }
   }
 
   private final class Remedies implements Watchdog.Remedies {

@@ -211,7 +211,13 @@ public final class RaftReplica implements Replica, ReplicaControl {
 
   @Override
   public long logTimeMillis() {
-    return parts.clock().peek();
+    return parts.clock().now();
+  }
+
+  @Override
+  public long clockMillis(long ownMillis) {
+    RaftMember running = member;
+    return running == null ? ownMillis : running.timeKeeper().clockMillis(ownMillis);
   }
 
   @Override
@@ -439,7 +445,7 @@ public final class RaftReplica implements Replica, ReplicaControl {
   /** Adds the metrics of this replica. They can be read in every stage, also after the end. */
   public void register(Metrics metrics) {
     new ReplicaMetrics(metrics, this, this::running)
-        .register(folder, parts.replies(), options.version().levels());
+        .register(folder, parts.replies(), options.version().levels(), options.wall());
   }
 
   /** The memory outside the heap that the rows use; 0 before Raft runs and after the end. */

@@ -1,6 +1,7 @@
 package io.keelmq.broker.replica;
 
 import io.keelmq.access.ClusterSecret;
+import io.keelmq.broker.PeerClocks;
 import io.keelmq.broker.ReplicaVersion;
 import io.keelmq.broker.memory.MemoryBudget;
 import io.keelmq.broker.replica.datadir.BrokerFolder;
@@ -20,6 +21,8 @@ import io.keelmq.server.tls.Certificates;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.InstantSource;
+import java.util.OptionalLong;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
@@ -43,6 +46,7 @@ import java.util.function.LongSupplier;
  * @param certificates for the connections to and from other members
  * @param secret what members prove to each other
  * @param dialer for the connections to other members
+ * @param clocks of the other members
  * @param pulse shared by the replicas of a broker
  * @param readerWaits whether a consumer waits for messages at this replica; must not block
  * @param onFatal receives the reason why this replica must leave its group; it should end the
@@ -67,6 +71,7 @@ public record RaftReplicaOptions(
     Certificates certificates,
     ClusterSecret secret,
     Dialer dialer,
+    PeerClocks clocks,
     Scheduler scheduler,
     Pulse pulse,
     BooleanSupplier readerWaits,
@@ -80,7 +85,7 @@ public record RaftReplicaOptions(
     }
   }
 
-  /** Forced entries, segments of 256 MiB, the default timing, and CPUs that count as idle. */
+  /** Forced entries, segments of 256 MiB, the default timing, and members that share one clock. */
   public static RaftReplicaOptions of(
       String node,
       String brokerGroup,
@@ -107,6 +112,7 @@ public record RaftReplicaOptions(
         Certificates.NONE,
         ClusterSecret.NONE,
         Dialer.DIRECT,
+        member -> CompletableFuture.completedFuture(OptionalLong.of(scheduler.wall().millis())),
         scheduler,
         new Pulse(scheduler),
         () -> false,
@@ -208,6 +214,7 @@ public record RaftReplicaOptions(
         draft.certificates,
         draft.secret,
         dialer,
+        clocks,
         scheduler,
         pulse,
         draft.readerWaits,

@@ -107,8 +107,8 @@ final class RaftStateMachine implements StateMachine {
   public void onLeaderStart(long term) {
     nameThread();
     LOG.info("leading, term={}", term);
-    proposer.lead(term);
     onLead.run();
+    proposer.lead(term);
     leadership.leads(term);
   }
 

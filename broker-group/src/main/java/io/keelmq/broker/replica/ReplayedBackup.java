@@ -70,7 +70,7 @@ record ReplayedBackup(Path folder, SavedCatalogue catalogue, Survived survived) 
               plan.brokerGroup(),
               replica.identity().node(),
               last,
-              Instant.ofEpochMilli(state.applied().timeMillis()),
+              Instant.ofEpochMilli(view.timeline().clockMillis(state.applied().timeMillis())),
               stored - last,
               movingTopics(view),
               plan.clusterId(),

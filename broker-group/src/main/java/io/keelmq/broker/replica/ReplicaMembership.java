@@ -78,7 +78,8 @@ final class ReplicaMembership implements Membership {
    * leader, the age of its last entry counts.
    */
   Optional<Duration> lag() {
-    if (running.get().filter(this::learns).isEmpty()) {
+    Optional<RaftMember> member = running.get().filter(this::learns);
+    if (member.isEmpty()) {
       return Optional.empty();
     }
     long lastMillis = parts.view().applied().timeMillis();
@@ -88,7 +89,11 @@ final class ReplicaMembership implements Membership {
                 lastMillis == 0
                     ? Optional.empty()
                     : Optional.of(
-                        Duration.ofMillis(Math.max(0, options.wall().millis() - lastMillis))));
+                        Duration.ofMillis(
+                            Math.max(
+                                0,
+                                member.get().timeKeeper().clockMillis(options.wall().millis())
+                                    - parts.view().timeline().clockMillis(lastMillis)))));
   }
 
   /** A demoted voter may never hear that Raft has removed it. */

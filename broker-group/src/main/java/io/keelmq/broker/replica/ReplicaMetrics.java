@@ -7,6 +7,7 @@ import io.keelmq.broker.state.model.LevelRange;
 import io.keelmq.broker.state.model.StateRecords;
 import io.keelmq.raftlog.LogStats;
 import io.keelmq.server.Metrics;
+import java.time.InstantSource;
 import java.util.Optional;
 import java.util.function.Supplier;
 import java.util.function.ToDoubleFunction;
@@ -34,8 +35,9 @@ final class ReplicaMetrics {
     this.running = running;
   }
 
-  void register(ReplicaFolder folder, Replies replies, LevelRange supported) {
+  void register(ReplicaFolder folder, Replies replies, LevelRange supported, InstantSource wall) {
     replication(replies);
+    time(wall);
     storage(folder, folder.log().stats());
     snapshots(folder);
     scrub(folder.log().stats());
@@ -54,6 +56,30 @@ final class ReplicaMetrics {
 
   private double read(ToDoubleFunction<RaftMember> value) {
     return running.get().map(value::applyAsDouble).orElse(0.0);
+  }
+
+  private void time(InstantSource wall) {
+    gauge(
+        "keelmq_clock_error_seconds",
+        "how far this machine's clock is ahead of a majority of the group's clocks",
+        member -> {
+          long own = wall.millis();
+          return (own - replica.clockMillis(own)) / MILLIS_PER_SECOND;
+        });
+    gauge(
+        "keelmq_log_time_error_seconds",
+        "how far the time of day of the group's log is ahead of the majority's clocks; 0 on a follower",
+        member ->
+            member.leadership().isLeader()
+                ? (replica.loggedClockMillis() - replica.clockMillis(wall.millis()))
+                    / MILLIS_PER_SECOND
+                : 0);
+    gauge(
+        "keelmq_unconfirmed_time_seconds",
+        "time that the group has skipped, and that does not count for deletion by age yet",
+        member ->
+            replica.state().timeline().unconfirmedMillis(replica.logTimeMillis())
+                / MILLIS_PER_SECOND);
   }
 
   private void replication(Replies replies) {

@@ -178,6 +178,10 @@ public final class ApplyLoop {
       // The clock has observed later entries when they arrived.
       clock.observe(entry.timeMillis(), false);
     }
+    if (state.applied().timeMillis() > entry.timeMillis()) {
+      // Log time has jumped.
+      clock.reach(state.applied().timeMillis());
+    }
     entriesApplied.increment();
     commandsApplied.add(results.size());
     unansweredCommands += results.size();

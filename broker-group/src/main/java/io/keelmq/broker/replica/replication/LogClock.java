@@ -2,64 +2,53 @@ package io.keelmq.broker.replica.replication;
 
 import java.time.InstantSource;
 import java.util.function.LongSupplier;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Log time: the clock for a group's leases and timers, common to all its leaders.
  *
- * <p>It continues from the timestamp of the last entry with this machine's monotonic clock, and
- * approaches the wall clock by at most a tenth of the elapsed time. So it does not jump when the
- * leaders' wall clocks are minutes apart. It never goes back. A follower learns the leader's clock
- * from the timestamps of arriving entries. A timestamp behind the follower's own estimate may only
- * have arrived late, like those that a new leader applies after an election, so it slows log time
- * down by no more than that tenth. Only a replica that has received no new entry since its process
- * started (after a restart of the whole group) has to trust its wall clock, because no replica
- * knows how long the group was down. It does so once, and only forwards.
+ * <p>It continues from the timestamp of the last entry with this machine's monotonic clock, so it
+ * does not depend on the leader's time of day. It never goes back. A follower learns it from the
+ * timestamps of arriving entries. A timestamp behind the follower's own estimate may only have
+ * arrived late, like those that a new leader applies after an election, so it slows log time down
+ * by no more than a tenth. The {@link TimeKeeper} keeps it close to the majority's clocks.
  *
  * <p>Thread-safe; the methods are short and use only this object's lock.
  */
 public final class LogClock {
 
-  private static final Logger LOG = LoggerFactory.getLogger(LogClock.class);
-
-  private static final long NANOS_PER_MILLI = 1_000_000;
+  private static final long THOUSAND = 1_000;
   private static final long SLEW_DIVISOR = 10;
-  private static final long NOTABLE_JUMP_MILLIS = 5_000;
-
-  /** Above this error, delays and retention are noticeably wrong for users. */
-  static final long NOTABLE_ERROR_MILLIS = 60_000;
-
-  private static final long WARN_EVERY_NANOS = 600_000_000_000L;
 
   private final InstantSource wall;
   private final LongSupplier nanos;
 
-  /** Log time, in nanoseconds since 1970, at {@link #baseNanos} of the monotonic clock. */
+  /**
+   * Log time, in microseconds since 1970, at {@link #baseNanos} of the monotonic clock. It is 0
+   * while a new group has none.
+   */
   private long base;
 
   private long baseNanos;
+
+  /** The microseconds that log time has yet to gain, from {@link #baseNanos} on. */
+  private long correction;
 
   /** False until an entry newer than this process was observed, or a timestamp was issued. */
   private boolean anchored;
 
   private boolean leading;
 
-  /** When the last warning of a wrong clock was logged; meaningless unless {@link #warned}. */
-  private long warnedNanos;
-
-  private boolean warned;
-
   /** Timestamps issued in this leadership are observed again when their entries are applied. */
   private long lastGivenMillis;
 
   /**
    * @param lastMillis timestamp of the last applied entry, 0 if there is none
+   * @param wall starts the log time of a new group whose other clocks cannot be read
    */
   public LogClock(long lastMillis, InstantSource wall, LongSupplier nanos) {
     this.wall = wall;
     this.nanos = nanos;
-    this.base = lastMillis * NANOS_PER_MILLI;
+    this.base = lastMillis * THOUSAND;
     this.baseNanos = nanos.getAsLong();
     this.lastGivenMillis = lastMillis;
   }
@@ -68,13 +57,14 @@ public final class LogClock {
    * Call this when this replica becomes leader, after it has applied all entries of earlier
    * leaders.
    */
-  synchronized void lead() {
+  public synchronized void lead() {
     leading = true;
-    lastGivenMillis = base / NANOS_PER_MILLI;
+    lastGivenMillis = base / THOUSAND;
   }
 
-  synchronized void follow() {
+  public synchronized void follow() {
     leading = false;
+    slew(0);
   }
 
   /**
@@ -88,65 +78,66 @@ public final class LogClock {
       return;
     }
     long now = nanos.getAsLong();
-    long elapsed = Math.max(0, now - baseNanos);
+    long elapsed = elapsedMicros(now);
     // Entries that were in the log when this process started do not show how much time has passed.
     long reckoned = anchored ? base + elapsed - elapsed / SLEW_DIVISOR : base;
-    base = Math.max(stampMillis * NANOS_PER_MILLI, reckoned);
+    base = Math.max(stampMillis * THOUSAND, reckoned);
     baseNanos = now;
     anchored |= fresh;
   }
 
-  /** The timestamp for the next entry. */
-  synchronized long stamp() {
+  /** Whether this process has seen log time run, so that the group has not just been down. */
+  synchronized boolean isAnchored() {
+    return anchored;
+  }
+
+  /** Jumps forward to this log time, unless it has passed. */
+  public synchronized void reach(long millis) {
     long now = nanos.getAsLong();
-    long reached = at(now);
-    long wallNanos = wall.millis() * NANOS_PER_MILLI;
-    if (!anchored && wallNanos > reached) {
-      long jumpMillis = (wallNanos - reached) / NANOS_PER_MILLI;
-      if (base > 0 && jumpMillis > NOTABLE_JUMP_MILLIS) {
-        LOG.warn(
-            "log time jumps to this machine's clock after a restart, jump_millis={}", jumpMillis);
-      }
-      reached = wallNanos;
+    if (base == 0 || millis * THOUSAND > at(now)) {
+      base = millis * THOUSAND;
+      baseNanos = now;
+      correction = 0;
+    }
+  }
+
+  /** Gains this much time, or loses it if it is negative, by running a tenth faster or slower. */
+  synchronized void slew(long millis) {
+    if (base != 0) {
+      long now = nanos.getAsLong();
+      base = at(now);
+      baseNanos = now;
+      correction = millis * THOUSAND;
+    }
+  }
+
+  /** The timestamp for the next entry. */
+  public synchronized long stamp() {
+    if (base == 0) {
+      reach(wall.millis());
     }
     anchored = true;
-    base = reached;
-    baseNanos = now;
-    lastGivenMillis = Math.max(lastGivenMillis, base / NANOS_PER_MILLI);
-    warnOfError(wallNanos, now);
+    lastGivenMillis = now();
     return lastGivenMillis;
   }
 
-  private void warnOfError(long wallNanos, long now) {
-    long aheadMillis = (base - wallNanos) / NANOS_PER_MILLI;
-    if (Math.abs(aheadMillis) > NOTABLE_ERROR_MILLIS
-        && (!warned || now - warnedNanos >= WARN_EVERY_NANOS)) {
-      warned = true;
-      warnedNanos = now;
-      LOG.warn(
-          "log time is {} s {} this machine's clock and approaches it by 6 minutes an hour;"
-              + " until then messages delayed to a time of day come {} by as much",
-          Math.abs(aheadMillis) / 1_000,
-          aheadMillis > 0 ? "ahead of" : "behind",
-          aheadMillis > 0 ? "early" : "late");
-    }
-  }
-
   /** The current log time, in milliseconds since 1970. */
-  synchronized long now() {
-    return Math.max(lastGivenMillis, at(nanos.getAsLong()) / NANOS_PER_MILLI);
+  public synchronized long now() {
+    return base == 0 ? wall.millis() : Math.max(lastGivenMillis, at(nanos.getAsLong()) / THOUSAND);
   }
 
-  /** The timestamp that an entry would get now, also if it is the first after a restart. */
-  public synchronized long peek() {
-    return anchored ? now() : Math.max(now(), wall.millis());
+  /** Whether the group has no log time yet. */
+  synchronized boolean isUnset() {
+    return base == 0;
   }
 
   private long at(long now) {
-    long elapsed = Math.max(0, now - baseNanos);
-    long reached = base + elapsed;
-    long slew = elapsed / SLEW_DIVISOR;
-    long error = wall.millis() * NANOS_PER_MILLI - reached;
-    return reached + Math.max(-slew, Math.min(slew, error));
+    long elapsed = elapsedMicros(now);
+    long most = elapsed / SLEW_DIVISOR;
+    return base + elapsed + Math.max(-most, Math.min(most, correction));
+  }
+
+  private long elapsedMicros(long now) {
+    return Math.max(0, now - baseNanos) / THOUSAND;
   }
 }

@@ -25,6 +25,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
@@ -69,6 +70,7 @@ public final class Proposer {
   private final StateView state;
   private final MemoryShare memory;
   private final Supplier<Optional<String>> diskFull;
+  private final BooleanSupplier awaitsClocks;
   private final PartialBatches partial = new PartialBatches();
   private final Thread thread;
 
@@ -95,6 +97,7 @@ public final class Proposer {
    * @param raft appends an entry, or fails it
    * @param memory for commands that were accepted and not yet answered
    * @param diskFull why no message bodies may be stored at the moment; empty if they may
+   * @param awaitsClocks see {@link TimeKeeper#isWaiting}; {@link #resume} must follow its end
    */
   public Proposer(
       String name,
@@ -104,6 +107,7 @@ public final class Proposer {
       StateView state,
       MemoryShare memory,
       Supplier<Optional<String>> diskFull,
+      BooleanSupplier awaitsClocks,
       Scheduler scheduler) {
     this.raft = raft;
     this.clock = clock;
@@ -111,6 +115,7 @@ public final class Proposer {
     this.state = state;
     this.memory = memory;
     this.diskFull = diskFull;
+    this.awaitsClocks = awaitsClocks;
     this.thread = scheduler.thread("raft-proposer-" + name, this::run);
   }
 
@@ -194,7 +199,12 @@ public final class Proposer {
         return false;
       }
       for (PendingCommand command : commands) {
-        queue.add(command);
+        if (command.proposal().command() instanceof Command.FollowClocks) {
+          // The commands that wait get the new time.
+          queue.addFirst(command);
+        } else {
+          queue.add(command);
+        }
         queuedBytes += command.bytes();
       }
       if (maySend()) {
@@ -209,6 +219,7 @@ public final class Proposer {
   /** Guarded by the lock. */
   private boolean maySend() {
     return !queue.isEmpty()
+        && !(term != 0 && awaitsClocks.getAsBoolean())
         && !(slow && sentBytes >= SLOW_WINDOW_BYTES)
         && (partial.mayFollow(queue.size())
             || (queuedBytes >= BATCH_BYTES && partial.entriesInFlight() < FULL_WINDOW));
@@ -224,6 +235,19 @@ public final class Proposer {
   public void follow() {
     term = 0;
     clock.follow();
+    resume();
+  }
+
+  /** Sends the commands that have no reason to wait any longer. */
+  public void resume() {
+    lock.lock();
+    try {
+      if (maySend()) {
+        work.signal();
+      }
+    } finally {
+      lock.unlock();
+    }
   }
 
   /** See {@link FollowerLag}. Sends still wait only for the majority. */
@@ -231,9 +255,7 @@ public final class Proposer {
     lock.lock();
     try {
       slow = wanted;
-      if (maySend()) {
-        work.signal();
-      }
+      resume();
     } finally {
       lock.unlock();
     }

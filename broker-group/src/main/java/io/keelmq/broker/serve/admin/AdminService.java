@@ -5,6 +5,7 @@ import io.grpc.MethodDescriptor;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import io.keelmq.broker.ReadPoint;
+import io.keelmq.broker.Replica;
 import io.keelmq.broker.ReplicaControl;
 import io.keelmq.broker.serve.access.AccessCalls;
 import io.keelmq.broker.serve.catalogue.ConsumerGroupConversion;
@@ -34,6 +35,8 @@ import io.keelmq.v1.ChangeAccessRequest;
 import io.keelmq.v1.ChangeAccessResponse;
 import io.keelmq.v1.CommitOffsetsRequest;
 import io.keelmq.v1.CommitOffsetsResponse;
+import io.keelmq.v1.ConfirmTimeRequest;
+import io.keelmq.v1.ConfirmTimeResponse;
 import io.keelmq.v1.ConsumerGroup;
 import io.keelmq.v1.ConsumerGroupDescription;
 import io.keelmq.v1.ConvertConsumerGroupRequest;
@@ -607,15 +610,39 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
   @Override
   public void getReplicaStatus(
       GetReplicaStatusRequest request, StreamObserver<ReplicaStatus> caller) {
-    here(
+    here(caller, () -> status(request.getWithLimits()));
+  }
+
+  private ReplicaStatus status(boolean withLimits) {
+    ReplicaStatus.Builder status = ownStatus.get().toBuilder();
+    Replica replica = context.replica();
+    if (withLimits) {
+      status.addAllLimits(limits.uses()).addAllLimits(context.port().clientLimits().uses());
+    }
+    if (withLimits && replica.leadership().isLeader()) {
+      SkippedTimes.of(replica).ifPresent(status::setSkippedTime);
+    }
+    long ownMillis = context.port().scheduler().wall().millis();
+    long majorityMillis = replica.clockMillis(ownMillis);
+    if (replica.leadership().isLeader()) {
+      status.setLogTimeErrorMillis(replica.loggedClockMillis() - majorityMillis);
+    }
+    return status.setClockMillis(ownMillis).setClockErrorMillis(ownMillis - majorityMillis).build();
+  }
+
+  @Override
+  public void confirmTime(ConfirmTimeRequest request, StreamObserver<ConfirmTimeResponse> caller) {
+    Origin origin = changes.name(request.getOrigin());
+    change(
         caller,
+        Optional.empty(),
+        AdminGrpc.getConfirmTimeMethod(),
+        request.toBuilder().setOrigin(origin).build(),
         () ->
-            request.getWithLimits()
-                ? ownStatus.get().toBuilder()
-                    .addAllLimits(limits.uses())
-                    .addAllLimits(context.port().clientLimits().uses())
-                    .build()
-                : ownStatus.get());
+            changes.propose(
+                origin,
+                new Command.ConfirmTime(),
+                CatalogueChanges.done(ConfirmTimeResponse.getDefaultInstance())));
   }
 
   @Override

@@ -4,6 +4,7 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.OptionalLong;
+import java.util.function.LongPredicate;
 
 /**
  * How the log time of a group relates to the time of day, and how much of it counts as age. Every
@@ -124,6 +125,18 @@ public record Timeline(long version, long offsetMillis, boolean restored, List<S
     return plannedMillis + undoneAfter(setMillis);
   }
 
+  /**
+   * The log time at which a timer counts as set after {@link #dueMillis} has postponed it. Only
+   * later jumps can postpone it again.
+   */
+  public long postponedMillis() {
+    return shifts.stream()
+        .filter(shift -> shift.undoneMillis() > 0)
+        .mapToLong(shift -> shift.sinceMillis() + 1)
+        .max()
+        .orElse(0);
+  }
+
   /** The log time at which the clocks will show this time, or showed it if they have not moved. */
   public long logMillisOfDue(long clockMillis) {
     return offsetMillis == 0 ? clockMillis : Math.min(clockMillis, MAX_MILLIS) - offsetMillis;
@@ -146,20 +159,12 @@ public record Timeline(long version, long offsetMillis, boolean restored, List<S
 
   /** The first log time whose {@link #clockMillis} is this one or later. */
   public long logMillis(long clockMillis) {
-    if (shifts.isEmpty()) {
-      return clockMillis;
-    }
-    long low = 0;
-    long high = MAX_MILLIS;
-    while (low < high) {
-      long middle = (low + high) >>> 1;
-      if (clockMillis(middle) >= clockMillis) {
-        high = middle;
-      } else {
-        low = middle + 1;
-      }
-    }
-    return low;
+    return shifts.isEmpty() ? clockMillis : first(millis -> clockMillis(millis) >= clockMillis);
+  }
+
+  /** The first log time that is not {@code keepMillis} old. */
+  public long keptFromMillis(long keepMillis, long nowMillis) {
+    return first(millis -> !isExpired(millis, keepMillis, nowMillis));
   }
 
   /** The skipped time that waits for a confirmation. */
@@ -220,18 +225,19 @@ public record Timeline(long version, long offsetMillis, boolean restored, List<S
     return new Timeline(version + 1, offsetMillis + (jumps ? undone : millis), false, next);
   }
 
-  /** Takes back recent moves forward, the largest first. Returns how much they had. */
+  /**
+   * Takes back recent moves forward, and returns how much they had. The newest comes first, because
+   * its time has aged most messages.
+   */
   private static long undoForward(List<Shift> shifts, long mostMillis, long nowMillis) {
-    List<Shift> recent =
-        shifts.stream()
-            .filter(shift -> shift.movedMillis() > 0 && shift.canBeUndone(nowMillis))
-            .sorted(Comparator.comparingLong(Shift::movedMillis).reversed())
-            .toList();
     long undone = 0;
-    for (Shift shift : recent) {
-      long part = Math.min(shift.movedMillis(), mostMillis - undone);
-      shifts.set(shifts.indexOf(shift), shift.stepped(-part));
-      undone += part;
+    for (int i = shifts.size() - 1; i >= 0; i--) {
+      Shift shift = shifts.get(i);
+      if (shift.movedMillis() > 0 && shift.canBeUndone(nowMillis)) {
+        long part = Math.min(shift.movedMillis(), mostMillis - undone);
+        shifts.set(i, shift.stepped(-part));
+        undone += part;
+      }
     }
     return undone;
   }
@@ -263,9 +269,16 @@ public record Timeline(long version, long offsetMillis, boolean restored, List<S
             nowMillis < shift.countsMillis()
                 ? shift.countingFrom(shift.countsMillis() + millis)
                 : shift);
-    long since = Math.min(nowMillis, Math.max(downSinceMillis, reachedMillis()));
+    long earliest = shifts.isEmpty() ? 0 : shifts.get(shifts.size() - 1).sinceMillis();
+    long since = Math.min(nowMillis, Math.max(downSinceMillis, earliest));
     long to = nowMillis + millis;
-    boolean doubted = restored || millis > LONG_JUMP_MILLIS;
+    // While the clocks disagree, a group follows one outage in several jumps.
+    boolean continuesDoubted =
+        shifts.stream()
+            .anyMatch(
+                shift ->
+                    downSinceMillis <= shift.sinceMillis() && nowMillis < shift.countsMillis());
+    boolean doubted = restored || millis > LONG_JUMP_MILLIS || continuesDoubted;
     shifts.add(new Shift(since, to, millis, 0, doubted ? to + DOUBT_MILLIS : to));
   }
 
@@ -277,14 +290,30 @@ public record Timeline(long version, long offsetMillis, boolean restored, List<S
         .orElseThrow();
   }
 
-  /** An entry that was written while a jump was still to come belongs after that jump. */
-  private long lifted(long logMillis) {
-    for (Shift shift : shifts) {
-      if (shift.sinceMillis() < logMillis && logMillis < shift.toMillis()) {
-        return Math.min(logMillis + shift.skippedMillis(), shift.toMillis());
+  /** The first log time that meets a condition which all later ones meet too. */
+  private static long first(LongPredicate condition) {
+    long low = 0;
+    long high = MAX_MILLIS;
+    while (low < high) {
+      long middle = (low + high) >>> 1;
+      if (condition.test(middle)) {
+        high = middle;
+      } else {
+        low = middle + 1;
       }
     }
-    return logMillis;
+    return low;
+  }
+
+  /** An entry that was written while a jump was still to come belongs after that jump. */
+  private long lifted(long logMillis) {
+    long millis = logMillis;
+    for (Shift shift : shifts) {
+      if (shift.sinceMillis() < logMillis && millis < shift.toMillis()) {
+        millis = Math.min(millis + shift.skippedMillis(), shift.toMillis());
+      }
+    }
+    return millis;
   }
 
   private long undoneAfter(long logMillis) {

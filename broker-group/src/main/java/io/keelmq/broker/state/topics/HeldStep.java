@@ -88,7 +88,7 @@ public final class HeldStep {
           id,
           row.half()
               ? row.dueAt(dueMillis, row.checks())
-              : row.postponed(entry.timeMillis(), dueMillis),
+              : row.postponed(timeline.postponedMillis(), dueMillis),
           effects);
     } else if (!row.half() && topic.get().isSealed(row.queue())) {
       effects.add(Outbox.add(tables, topicId, id, row));

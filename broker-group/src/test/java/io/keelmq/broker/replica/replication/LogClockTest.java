@@ -47,8 +47,7 @@ class LogClockTest {
     right.clock.lead();
     long next = right.clock.stamp();
 
-    // One second has passed. The log clock may run a tenth slower to approach the wall clock.
-    assertEquals(last + 900, next);
+    assertEquals(last + 1_000, next);
   }
 
   @Test
@@ -75,6 +74,7 @@ class LogClockTest {
     var slow = new Machine(world, -TEN_MINUTES, world.millis);
     var follower = new Machine(world, TEN_MINUTES, world.millis);
     slow.clock.lead();
+    slow.clock.slew(-TEN_MINUTES);
     for (int i = 0; i < 1_000; i++) {
       world.millis += 100;
       follower.clock.observe(slow.clock.stamp(), true);
@@ -88,19 +88,14 @@ class LogClockTest {
   }
 
   @Test
-  void isDrawnTowardsTheWallClockUntilItAgrees() {
-    var behind = new Machine(world, 0, 0);
+  void gainsATenthOfTheTimeThatPassesUntilItHasCaughtUp() {
+    var behind = new Machine(world, 0, world.millis - 10_000);
     behind.clock.lead();
-    behind.clock.stamp();
-    behind.clock.follow();
-    behind.clock.observe(world.millis - 10_000, true);
-    behind.clock.lead();
+    behind.clock.slew(10_000);
 
-    for (int i = 0; i < 200; i++) {
-      world.millis += 1_000;
-      behind.clock.stamp();
-    }
-
+    world.millis += 50_000;
+    assertEquals(world.millis - 5_000, behind.clock.stamp());
+    world.millis += 150_000;
     assertEquals(world.millis, behind.clock.stamp());
   }
 
@@ -117,7 +112,7 @@ class LogClockTest {
   }
 
   @Test
-  void believesTheWallClockOnceAfterARestartOfAll() {
+  void continuesWhereItStoppedUntilItIsToldTheTime() {
     long stopped = world.millis;
     world.millis += 3_600_000;
     var restarted = new Machine(world, 0, stopped);
@@ -126,6 +121,8 @@ class LogClockTest {
 
     restarted.clock.lead();
 
+    assertEquals(stopped, restarted.clock.stamp());
+    restarted.clock.reach(world.millis);
     assertEquals(world.millis, restarted.clock.stamp());
   }
 
@@ -145,6 +142,7 @@ class LogClockTest {
         machines[leader].clock.follow();
         leader = random.nextInt(machines.length);
         machines[leader].clock.lead();
+        machines[leader].clock.slew(errors[leader]);
       }
       long passed = random.nextInt(200);
       world.millis += passed;

@@ -24,6 +24,7 @@ import io.keelmq.broker.state.model.LeaseId;
 import io.keelmq.broker.state.model.OffsetSet;
 import io.keelmq.broker.state.model.Reply;
 import io.keelmq.broker.state.testing.MapTables;
+import io.keelmq.broker.state.testing.StateScript;
 import io.keelmq.server.Scheduler;
 import io.keelmq.testing.Progress;
 import java.nio.ByteBuffer;
@@ -50,8 +51,10 @@ class ProposerTest {
   private final List<ProposalOutcome> outcomes = Collections.synchronizedList(new ArrayList<>());
   private final Replies replies = new Replies("test", Scheduler.SYSTEM);
   private volatile boolean raftFails;
+  private volatile boolean awaitsClocks;
   private Optional<String> noSpace = Optional.empty();
   private volatile long lastSentNanos;
+  private MapTables tables = new MapTables();
   private Proposer proposer;
 
   @BeforeEach
@@ -73,9 +76,10 @@ class ProposerTest {
             },
             clock,
             replies,
-            new StateView(new MapTables()),
+            new StateView(tables),
             new MemoryShare(LIMIT),
             () -> noSpace,
+            () -> awaitsClocks,
             Scheduler.SYSTEM);
     made.start();
     return made;
@@ -100,6 +104,25 @@ class ProposerTest {
     await().during(Duration.ofMillis(200)).atMost(30, SECONDS).until(() -> raft.size() == 2);
     proposer.slowDown(false);
     awaitEntries(4);
+  }
+
+  @Test
+  void commandsThatAwaitTheClocksFollowTheCommandThatSetsTheTime() throws InterruptedException {
+    proposer.stop();
+    tables = new StateScript().raised().tables;
+    proposer = proposer();
+    awaitsClocks = true;
+    proposer.lead(7);
+    propose(100);
+    var follow = new Command.FollowClocks(0, 60_000, OptionalLong.of(1));
+    proposer.propose(new Proposal(Optional.empty(), follow, List.of(), outcomes::add));
+
+    awaitsClocks = false;
+    proposer.resume();
+
+    awaitEntries(1);
+    assertEquals(2, decoded(0).commands().size());
+    assertEquals(follow, decoded(0).commands().get(0).command());
   }
 
   @Test

@@ -282,6 +282,7 @@ public final class AccessRules {
         AdminGrpc.getDemoteReplicaMethod(),
         AdminGrpc.getAddBrokerGroupMethod(),
         AdminGrpc.getRemoveBrokerGroupMethod(),
+        AdminGrpc.getConfirmTimeMethod(),
         AdminGrpc.getHostGroupMethod());
     call(InspectGrpc.getGetActivityMethod(), AccessRules::activity);
     call(InspectGrpc.getFindMessagesMethod(), AccessRules::search);
