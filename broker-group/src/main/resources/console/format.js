@@ -57,6 +57,12 @@ export const hasFailed = (found) => Boolean(found.source) || found.topic.startsW
 export const attempts = ({ source, message }) =>
   source ? Math.max(source.attempts, source.reconsumeTimes) : message.reconsumeTimes;
 
+/** Why a message is a dead letter, such as "consumer died". @param {Found} found */
+export function letterReason({ source, message }) {
+  if (!source) return message.reconsumeTimes ? "retries used up" : "unknown";
+  return source.reason.replace("DEAD_LETTER_REASON_", "").replaceAll("_", " ").toLowerCase();
+}
+
 /** The topic of a dead letter's original; empty if it is deleted or unknown. @param {Found} found */
 export function originalTopic({ source, message }) {
   if (source && !source.topic.startsWith(RETRIES)) return source.topic;

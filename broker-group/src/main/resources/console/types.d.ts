@@ -139,6 +139,7 @@ interface Source extends Place {
   attempts: number;
   reconsumeTimes: number;
   lastError: string;
+  reason: string;
 }
 interface Found extends Place {
   storedMillis: number;

@@ -9,6 +9,7 @@ import {
   bytesOf,
   count,
   hasFailed,
+  letterReason,
   originalTopic,
   size,
   textOf,
@@ -238,6 +239,8 @@ function messageColumns(rows, mayDecide, changed) {
     columns.push({ head: "Keys", value: (row) => row.message.keys.join(" "), narrow: true });
   if (rows.some((row) => row.message.tag)) columns.push({ head: "Tag", value: (row) => row.message.tag, narrow: true });
   columns.push({ head: "Body", value: preview, show: (row) => html`<code>${preview(row)}</code>` });
+  if (rows.some((row) => row.topic.startsWith(DEAD_LETTERS)))
+    columns.push({ head: "Reason", value: letterReason, narrow: true });
   if (rows.some(hasFailed))
     columns.push(
       {

@@ -201,7 +201,8 @@ public final class Consumer implements AutoCloseable {
     /**
      * True (default): leases last as long as the consumer's stream. False: a message must be
      * settled or extended within the invisible duration after the broker sent it, including the
-     * time that it waits in the consumer.
+     * time that it waits in the consumer. One that is still waiting near the end of that time goes
+     * back to the group, and uses no attempt.
      */
     public Builder renew(boolean renew) {
       this.renew = renew;

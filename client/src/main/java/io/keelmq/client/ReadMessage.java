@@ -7,6 +7,7 @@ import com.google.protobuf.WireFormat;
 import io.keelmq.common.Gzip;
 import io.keelmq.common.ResourceNames;
 import io.keelmq.common.SharedBytes;
+import io.keelmq.v1.DeadLetterReason;
 import io.keelmq.v1.FoundMessage;
 import io.keelmq.v1.Message;
 import io.keelmq.v1.MessageSource;
@@ -39,6 +40,7 @@ public sealed class ReadMessage permits ConsumedMessage {
 
   private final int failedAttempts;
   private final String lastError;
+  private final DeadLetterReason reason;
 
   private volatile Message decoded;
 
@@ -78,6 +80,30 @@ public sealed class ReadMessage permits ConsumedMessage {
       MessagePlace source,
       int failedAttempts,
       String lastError) {
+    this(
+        topic,
+        queue,
+        offset,
+        storeTimeMillis,
+        record,
+        source,
+        failedAttempts,
+        lastError,
+        DeadLetterReason.DEAD_LETTER_REASON_UNKNOWN);
+  }
+
+  /** The same with its {@link #deadLetterReason}. */
+  public ReadMessage(
+      String topic,
+      int queue,
+      long offset,
+      long storeTimeMillis,
+      ByteString record,
+      MessagePlace source,
+      int failedAttempts,
+      String lastError,
+      DeadLetterReason reason) {
+    this.reason = reason;
     this.failedAttempts = failedAttempts;
     this.lastError = lastError;
     this.topic = topic;
@@ -101,7 +127,8 @@ public sealed class ReadMessage permits ConsumedMessage {
             ? new MessagePlace(from.getTopic(), from.getQueue(), from.getOffset())
             : null,
         Math.max(from.getAttempts(), from.getReconsumeTimes()),
-        from.getLastError());
+        from.getLastError(),
+        from.getReason());
   }
 
   /** Shares the decoded fields too. */
@@ -114,7 +141,8 @@ public sealed class ReadMessage permits ConsumedMessage {
         same.record,
         same.source,
         same.failedAttempts,
-        same.lastError);
+        same.lastError,
+        same.reason);
     decoded = same.decoded;
   }
 
@@ -160,6 +188,14 @@ public sealed class ReadMessage permits ConsumedMessage {
   /** For such a message: what its consumer reported about the last delivery; may be empty. */
   public String lastError() {
     return lastError;
+  }
+
+  /** For such a message: why it became a dead letter. */
+  public DeadLetterReason deadLetterReason() {
+    // Some Remoting consumers send a copy to the topic themselves, and so does the import.
+    boolean isCopy =
+        source == null && topic.startsWith(ResourceNames.DEAD_LETTERS) && failedAttempts() > 0;
+    return isCopy ? DeadLetterReason.DEAD_LETTER_REASON_RETRIES_USED_UP : reason;
   }
 
   /** When the producer created the message; 1970 if the producer did not set it. */

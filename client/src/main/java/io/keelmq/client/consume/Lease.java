@@ -1,6 +1,7 @@
 package io.keelmq.client.consume;
 
 import io.keelmq.v1.LeaseRef;
+import io.keelmq.v1.SettlementKind;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -97,6 +98,15 @@ final class Lease {
 
   List<LeasedMessage> takeAll() {
     return takeAll(undecided);
+  }
+
+  /** Releases messages that the application has not seen, before their expiry costs an attempt. */
+  void releaseWaiting(LeaseClock clock) {
+    for (LeasedMessage message : List.copyOf(undecided.values())) {
+      if (clock.endsSoon(message) && message.take()) {
+        message.settle(SettlementKind.RELEASE, 0);
+      }
+    }
   }
 
   /**

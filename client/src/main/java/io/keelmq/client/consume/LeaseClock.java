@@ -1,5 +1,6 @@
 package io.keelmq.client.consume;
 
+import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 
 /**
@@ -8,6 +9,8 @@ import java.util.function.LongSupplier;
  * Immutable.
  */
 final class LeaseClock {
+
+  private static final long LEAST_MARGIN_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
 
   private final LongSupplier nanos;
   private final boolean renewed;
@@ -26,6 +29,12 @@ final class LeaseClock {
   /** True when the message's lease has expired, unless the broker was slow to end it. */
   boolean isOver(LeasedMessage message) {
     return !renewed && nanos.getAsLong() - endNanos(message) >= 0;
+  }
+
+  /** True when so little of the lease is left that a release may just reach the broker in time. */
+  boolean endsSoon(LeasedMessage message) {
+    long marginNanos = Math.max(LEAST_MARGIN_NANOS, invisibleNanos / 10);
+    return !renewed && nanos.getAsLong() + marginNanos - endNanos(message) >= 0;
   }
 
   private long endNanos(LeasedMessage message) {

@@ -8,6 +8,7 @@ import java.time.Instant;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
 
 /**
@@ -22,6 +23,8 @@ public final class LeasedMessage {
   private final int attempt;
   private final long arrivedNanos;
   private final AtomicReference<Settling> decision = new AtomicReference<>();
+
+  private final AtomicBoolean taken = new AtomicBoolean();
 
   /** Changed only by the loop, when a lease is split. */
   private volatile Lease lease;
@@ -102,6 +105,15 @@ public final class LeasedMessage {
   /** The same with an error, which the message keeps if it becomes a dead letter. */
   public CompletableFuture<Void> settle(SettlementKind kind, long millis, String error) {
     return settle(kind, millis, error, false);
+  }
+
+  /**
+   * Takes the message from those that wait, to give it to the application or to release it.
+   *
+   * @return false if another thread was faster
+   */
+  boolean take() {
+    return taken.compareAndSet(false, true);
   }
 
   /** Acknowledges the message soon, in one request with the messages that follow it. */

@@ -184,6 +184,7 @@ final class Leases implements SettleLine.Outcome {
    */
   void lapse() {
     for (Lease lease : List.copyOf(leases.values())) {
+      lease.releaseWaiting(clock);
       for (LeasedMessage message : lease.takeLapsed(clock)) {
         message.lapsed = true;
         credit.decided(message.recordSize());

@@ -220,6 +220,9 @@ final class ListenerPool implements Inbox {
     if (isStopped() || message.gone().isPresent() || (fifo && message.isAfterReturned())) {
       return;
     }
+    if (!message.take()) {
+      return;
+    }
     if (clock.isOver(message)) {
       message.settle(SettlementKind.RELEASE, 0);
       return;

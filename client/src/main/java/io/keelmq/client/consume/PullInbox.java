@@ -147,6 +147,9 @@ final class PullInbox implements Inbox {
     if (message.gone().isPresent() || (fifo && message.isAfterReturned())) {
       return false;
     }
+    if (!message.take()) {
+      return false;
+    }
     if (clock.isOver(message)) {
       message.settle(SettlementKind.RELEASE, 0);
       return false;

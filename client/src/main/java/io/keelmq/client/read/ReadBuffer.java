@@ -76,7 +76,8 @@ final class ReadBuffer {
                 record,
                 source(batch.getSource(), index),
                 Math.max(batch.getSource().getAttempts(), batch.getSource().getReconsumeTimes()),
-                batch.getSource().getLastError())
+                batch.getSource().getLastError(),
+                batch.getSource().getReason())
             : new ReadMessage(topic, queue, offset, stored, record);
       } catch (IOException e) {
         throw new IllegalStateException(

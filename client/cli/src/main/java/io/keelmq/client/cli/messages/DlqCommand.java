@@ -23,6 +23,7 @@ import io.keelmq.client.cli.base.MessageWriter;
 import io.keelmq.client.cli.base.Output;
 import io.keelmq.client.cli.base.ParentCommand;
 import io.keelmq.client.cli.base.Session;
+import io.keelmq.common.DeadLetterReasons;
 import io.keelmq.common.Json;
 import io.keelmq.v1.Baseline;
 import io.keelmq.v1.Code;
@@ -99,7 +100,11 @@ public final class DlqCommand extends ParentCommand {
                               message -> {
                                 if (!isFinished(queues, message)) {
                                   writer.write(
-                                      message, source(message), attempts(message), error(message));
+                                      message,
+                                      source(message),
+                                      attempts(message),
+                                      reason(message),
+                                      error(message));
                                   printed++;
                                 }
                                 return printed < max;
@@ -477,6 +482,11 @@ public final class DlqCommand extends ParentCommand {
         8,
         attempts == 0 ? "-" : Integer.toString(attempts),
         json -> json.put("attempts", attempts));
+  }
+
+  private static MessageWriter.Extra reason(ReadMessage letter) {
+    String word = DeadLetterReasons.word(letter.deadLetterReason());
+    return new MessageWriter.Extra("REASON", 16, word, json -> json.put("reason", word));
   }
 
   private static MessageWriter.Extra error(ReadMessage letter) {

@@ -46,6 +46,7 @@ record JsonMessage(
           "source_queue",
           "source_offset",
           "attempts",
+          "reason",
           "last_error",
           "held_id",
           "messages",

@@ -1,0 +1,103 @@
+package io.keelmq.client.cli;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import com.google.protobuf.ByteString;
+import io.keelmq.client.ConsumedMessage;
+import io.keelmq.client.Consumer;
+import io.keelmq.client.KeelClient;
+import io.keelmq.client.Verdict;
+import io.keelmq.testing.Progress;
+import io.keelmq.v1.Message;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.CountDownLatch;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+
+/** What becomes of the messages that wait in the Java client, with a real broker. */
+class PrefetchingTest {
+  @RegisterExtension final CommandLineRun keelmq = new CommandLineRun();
+
+  private final List<String> seen = new CopyOnWriteArrayList<>();
+  private final CountDownLatch firstEnds = new CountDownLatch(1);
+  private KeelClient client;
+
+  @BeforeEach
+  void store() {
+    run("topic create orders --queues 1");
+    run("group create billing --max-attempts 1");
+    for (String body : List.of("a", "b", "c", "d")) {
+      keelmq.broker.store(
+          "orders", Message.newBuilder().setBody(ByteString.copyFromUtf8(body)).build());
+    }
+    client = keelmq.broker.connect();
+  }
+
+  @AfterEach
+  void close() {
+    firstEnds.countDown();
+    client.close();
+  }
+
+  @Test
+  void aCrashCostsThemNoAttempt() {
+    try (Consumer dying = consumer().open()) {
+      awaitAllFetched(dying);
+      dying.abandon();
+    }
+
+    try (Consumer next = consumer().listener(this::note).open()) {
+      Progress.untilEquals(4L, () -> next.stats().acknowledgedMessages());
+    }
+    assertEquals(List.of("a", "b", "c", "d"), seen.stream().sorted().toList());
+  }
+
+  @Test
+  void aSlowNeighbourCostsThemNoAttemptEvenIfLeasesAreNotRenewed() {
+    try (Consumer slow =
+        consumer()
+            .renew(false)
+            .invisibleDuration(Duration.ofSeconds(3))
+            .listener(this::slowAtFirst)
+            .open()) {
+      // The lease of the first message, which the listener has, expires.
+      Progress.until(this::deadLetters, letters -> !letters.isEmpty());
+      firstEnds.countDown();
+
+      assertEquals(1, deadLetters().size());
+      Progress.until(slow::stats, stats -> seen.size() == 4);
+    }
+  }
+
+  private Consumer.Builder consumer() {
+    return client.consumer().group("billing").topic("orders");
+  }
+
+  private Verdict note(ConsumedMessage message) {
+    seen.add(message.bodyText());
+    return Verdict.ACK;
+  }
+
+  private Verdict slowAtFirst(ConsumedMessage message) throws InterruptedException {
+    Verdict verdict = note(message);
+    firstEnds.await();
+    return verdict;
+  }
+
+  private static void awaitAllFetched(Consumer consumer) {
+    Progress.until(consumer::stats, stats -> stats.deliveredMessages() == 4);
+  }
+
+  private List<String> deadLetters() {
+    run("dlq list billing -o json");
+    return keelmq.out().lines().toList();
+  }
+
+  private void run(String command) {
+    assertEquals(0, keelmq.run(command.split(" ")), () -> keelmq.errLines().toString());
+  }
+}
