@@ -82,21 +82,26 @@ public final class MissedSweep {
     if (!group.settings().selectsNames(topic)) {
       missed.countUnread(at, MissedMessages.position(tables, at, group), toOffset);
     }
-    if (Subscriptions.cursor(tables, at)
-        .filter(cursor -> cursor.ready() > 0 || cursor.waitingBatches() > 0)
-        .isPresent()) {
+    if (ImportedRetryRows.count(tables, at) > 0
+        || Subscriptions.cursor(tables, at)
+            .filter(cursor -> cursor.ready() > 0 || cursor.waitingBatches() > 0)
+            .isPresent()) {
       step.add(Deadline.of(step.nowMillis(), Kind.DROP_DELETED, at));
     }
   }
 
   /**
-   * Takes deleted messages out of some batches that wait for a consumer, and counts them.
+   * Takes deleted messages out of some batches and imported retries that wait for a consumer, and
+   * counts them.
    *
    * @param due of kind {@link Kind#DROP_DELETED}
    * @return true when none are left
    */
   public boolean drop(Deadline due) {
     Subscription at = due.subscription();
+    if (!ImportedRetryRows.dropDeleted(tables, at, step.nowMillis())) {
+      return false;
+    }
     Optional<QueueLeases> open = step.open(at);
     if (open.isEmpty()) {
       return true;

@@ -1,5 +1,6 @@
 package io.keelmq.broker.state.offsets;
 
+import io.keelmq.broker.state.leases.ImportedRetryRows;
 import io.keelmq.broker.state.leases.Redeliveries;
 import io.keelmq.broker.state.model.Capacity;
 import io.keelmq.broker.state.model.Command;
@@ -20,13 +21,8 @@ import io.keelmq.broker.state.model.Topic;
 import io.keelmq.broker.state.rows.Capacities;
 import io.keelmq.broker.state.rows.Deadlines;
 import io.keelmq.broker.state.rows.Deadlines.Deadline;
-import io.keelmq.broker.state.rows.LeaseKeys;
-import io.keelmq.broker.state.rows.Rows;
 import io.keelmq.broker.state.rows.TimelineRow;
 import io.keelmq.broker.state.sends.MessageIds;
-import io.keelmq.broker.state.table.RowReader;
-import io.keelmq.broker.state.table.RowWriter;
-import io.keelmq.broker.state.table.Table;
 import io.keelmq.broker.state.table.TableReads;
 import io.keelmq.broker.state.table.Tables;
 import io.keelmq.broker.state.topics.ConsumerGroups;
@@ -44,7 +40,7 @@ import java.util.function.IntSupplier;
  * Messages that a consumer group has failed to process in another system. The form of a retry
  * depends on the kind of its group, which may be undecided. So each waits in a row until the group
  * is subscribed. Bounded steps then turn the rows into lease batches, or into pending messages of
- * the retry topic. Retention spares their messages; see {@link KeptMessages}.
+ * the retry topic. A retry whose message is deleted before that counts as missed.
  *
  * <p>Owned by the apply thread.
  */
@@ -58,41 +54,17 @@ public record ImportedRetries(
   /** The pause before the next step when the retries do not fit. */
   private static final long PAUSE_MILLIS = 10_000;
 
-  private static final int MAX_COUNTED_ROWS = 10_000;
-
   /** Repeats are recognized among the message ids, as in {@link Retries}. */
   private static final String CLIENT = "import";
 
   /** The number of retries that the group has not got yet. */
   public static long count(TableReads tables, Subscription at) {
-    return Rows.int64(tables.get(Table.LEASES, LeaseKeys.importedRetryCount(at)), 0);
+    return ImportedRetryRows.count(tables, at);
   }
 
-  /**
-   * The part of {@link #count} whose messages are below an offset. It may be too low, unless it is
-   * all.
-   */
+  /** See {@link ImportedRetryRows#countBefore}. */
   public static long countBefore(TableReads tables, Subscription at, long offset) {
-    long all = count(tables, at);
-    return all == 0 || rows(tables, at, offset, Long.MAX_VALUE, 1).isEmpty()
-        ? all
-        : rows(tables, at, 0, offset, MAX_COUNTED_ROWS).size();
-  }
-
-  /** The lowest offset from this one on whose retry the group has not got yet. */
-  static Optional<Long> firstFrom(TableReads tables, Subscription at, long offset) {
-    return rows(tables, at, offset, Long.MAX_VALUE, 1).stream()
-        .map(row -> read(row.value()).offset())
-        .findFirst();
-  }
-
-  private static List<TableReads.Row> rows(
-      TableReads tables, Subscription at, long fromOffset, long toOffset, int limit) {
-    return tables.range(
-        Table.LEASES,
-        LeaseKeys.importedRetry(at, fromOffset),
-        LeaseKeys.importedRetry(at, toOffset),
-        limit);
+    return ImportedRetryRows.countBefore(tables, at, offset);
   }
 
   public Outcome add(
@@ -107,9 +79,11 @@ public record ImportedRetries(
     }
 
     long before = count(tables, at);
-    putCount(at, before + countNew(at, command.retries()));
+    ImportedRetryRows.putCount(tables, at, before + countNew(at, command.retries()));
     for (ImportedRetry retry : command.retries()) {
-      if (find(at, retry.offset()).map(ImportedRetry::failedAttempts).orElse(0)
+      if (ImportedRetryRows.find(tables, at, retry.offset())
+              .map(ImportedRetry::failedAttempts)
+              .orElse(0)
           < retry.failedAttempts()) {
         put(entry, at, retry);
       }
@@ -184,9 +158,7 @@ public record ImportedRetries(
       return Optional.empty();
     }
     List<ImportedRetry> next =
-        rows(tables, at, 0, Long.MAX_VALUE, Limits.IMPORTED_RETRIES_AT_ONCE).stream()
-            .map(row -> read(row.value()))
-            .toList();
+        ImportedRetryRows.between(tables, at, 0, Long.MAX_VALUE, Limits.IMPORTED_RETRIES_AT_ONCE);
     List<ImportedRetry> wanted =
         next.stream()
             .filter(retry -> isRetained(at, retry))
@@ -201,9 +173,7 @@ public record ImportedRetries(
       }
       deliver(entry, group.get(), at, wanted, ordinals, effects);
     }
-    next.forEach(retry -> tables.delete(Table.LEASES, LeaseKeys.importedRetry(at, retry.offset())));
-    long left = next.isEmpty() ? 0 : count(tables, at) - next.size();
-    putCount(at, left);
+    long left = ImportedRetryRows.remove(tables, at, next, entry.timeMillis());
     return left > 0 ? Optional.of(due.at(entry.timeMillis())) : Optional.empty();
   }
 
@@ -286,20 +256,8 @@ public record ImportedRetries(
     return retries.stream()
         .map(ImportedRetry::offset)
         .distinct()
-        .filter(offset -> find(at, offset).isEmpty())
+        .filter(offset -> ImportedRetryRows.find(tables, at, offset).isEmpty())
         .count();
-  }
-
-  private void putCount(Subscription at, long count) {
-    if (count > 0) {
-      tables.put(Table.LEASES, LeaseKeys.importedRetryCount(at), Rows.int64(count));
-    } else {
-      tables.delete(Table.LEASES, LeaseKeys.importedRetryCount(at));
-    }
-  }
-
-  private Optional<ImportedRetry> find(Subscription at, long offset) {
-    return tables.get(Table.LEASES, LeaseKeys.importedRetry(at, offset)).map(ImportedRetries::read);
   }
 
   private void put(LogEntryInfo entry, Subscription at, ImportedRetry retry) {
@@ -307,19 +265,6 @@ public record ImportedRetries(
         Math.min(
             TimelineRow.read(tables).logMillisOfDue(retry.dueMillis()),
             entry.timeMillis() + Limits.MAX_INVISIBLE_MILLIS);
-    tables.put(
-        Table.LEASES,
-        LeaseKeys.importedRetry(at, retry.offset()),
-        new RowWriter(28)
-            .int64(retry.offset())
-            .int32(retry.failedAttempts())
-            .int64(dueMillis)
-            .int64(retry.messageGroupHash())
-            .done());
-  }
-
-  private static ImportedRetry read(byte[] row) {
-    var in = new RowReader(row);
-    return new ImportedRetry(in.int64(), in.int32(), in.int64(), in.int64());
+    ImportedRetryRows.put(tables, at, retry, dueMillis);
   }
 }

@@ -1,8 +1,12 @@
 package io.keelmq.broker.state.offsets;
 
+import io.keelmq.broker.state.leases.ImportedRetryRows;
 import io.keelmq.broker.state.leases.LeaseQueries;
+import io.keelmq.broker.state.model.Command.ImportedRetry;
+import io.keelmq.broker.state.model.Feature;
 import io.keelmq.broker.state.model.Limits;
 import io.keelmq.broker.state.model.Subscription;
+import io.keelmq.broker.state.rows.FeatureLevels;
 import io.keelmq.broker.state.table.Keys;
 import io.keelmq.broker.state.table.RowReader;
 import io.keelmq.broker.state.table.RowWriter;
@@ -17,6 +21,10 @@ import java.util.function.Consumer;
  * The messages that retention leaves in a queue, because {@link ImportedRetries} refer to their
  * offsets. A group of kind offset needs them until its retry topic has the retries. A lease group
  * needs them until it has settled the retries.
+ *
+ * <p>This holds only below {@link Feature#MISSED_MESSAGES}. From that level on no message is kept,
+ * because one group that never starts would keep all later messages for ever. The retry then
+ * expires with its message, and is counted.
  *
  * <p>A queue has a row for each group that may need some. What it needs follows from the group's
  * own rows, so whatever drops the retries also frees their messages. Stateless.
@@ -37,13 +45,16 @@ public final class KeptMessages {
   }
 
   static void imported(Tables tables, Subscription at) {
-    if (tables.get(Table.CATALOG, key(at)).isEmpty()) {
+    if (isOn(tables) && tables.get(Table.CATALOG, key(at)).isEmpty()) {
       put(tables, at, 0, 0);
     }
   }
 
   /** A lease group has got retries up to this offset. */
   static void leased(Tables tables, Subscription at, long lastOffset) {
+    if (!isOn(tables)) {
+      return;
+    }
     long before = tables.get(Table.CATALOG, key(at)).map(row -> end(tables, at, row)).orElse(0L);
     int generation = Subscriptions.cursor(tables, at).orElseThrow().generation();
     put(tables, at, generation, Math.max(before, lastOffset + 1));
@@ -55,7 +66,10 @@ public final class KeptMessages {
     for (var row :
         tables.range(Table.CATALOG, prefix, Keys.after(prefix), Limits.MAX_CONSUMER_GROUPS)) {
       long groupId = new RowReader(row.key()).skip(prefix.length).int64();
-      long needed = needed(tables, new Subscription(topicId, groupId, queue), row.value());
+      long needed =
+          isOn(tables)
+              ? needed(tables, new Subscription(topicId, groupId, queue), row.value())
+              : NONE;
       if (needed == NONE) {
         unused.accept(row.key());
       }
@@ -64,10 +78,18 @@ public final class KeptMessages {
     return first == NONE ? NONE : Queues.runStart(tables, topicId, queue, first);
   }
 
+  private static boolean isOn(TableReads tables) {
+    return !FeatureLevels.allows(tables, Feature.MISSED_MESSAGES);
+  }
+
   private static long needed(TableReads tables, Subscription at, byte[] row) {
     // A purge may have deleted the messages of some retries.
     long retained = Queues.find(tables, at.topicId(), at.queue()).firstOffset();
-    long waiting = ImportedRetries.firstFrom(tables, at, retained).orElse(NONE);
+    long waiting =
+        ImportedRetryRows.between(tables, at, retained, NONE, 1).stream()
+            .mapToLong(ImportedRetry::offset)
+            .findFirst()
+            .orElse(NONE);
     long end = end(tables, at, row);
     long unsettled = end > retained ? LeaseQueries.lowestOutstanding(tables, at) : NONE;
     return Math.min(waiting, unsettled < end ? unsettled : NONE);

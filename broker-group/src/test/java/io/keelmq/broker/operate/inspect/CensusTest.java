@@ -49,8 +49,9 @@ class CensusTest {
     assertEquals(2, ChangePreviews.of(script.view, seek.build()).getSkippedMessages());
     var expiry = PreviewTopicChangeRequest.newBuilder().setTopic("t").setRetentionMillis(1).build();
     assertEquals(
-        0,
-        ChangePreviews.of(script.view, expiry, script.nowMillis() + 9, () -> false).getMessages());
+        Map.of("g", 5L),
+        ChangePreviews.of(script.view, expiry, script.nowMillis() + 9, () -> false)
+            .getUnconsumedMap());
   }
 
   private Map<String, Long> unconsumedBefore(long offset) throws Exception {

@@ -105,7 +105,7 @@ class QueueTrimsTest {
   }
 
   @Test
-  void aSizeLimitEndsBeforeAnImportedRetry() {
+  void aSizeLimitPassesAnImportedRetry() {
     script.topic("t", 1);
     send(1, 5);
     script.apply(new Command.CreateConsumerGroup("g", ConsumptionKind.LEASE));
@@ -115,7 +115,7 @@ class QueueTrimsTest {
 
     limit(10);
 
-    assertEquals(List.of(2L), ends(trims.bySize()));
+    assertEquals(List.of(4L), ends(trims.bySize()));
   }
 
   @Test

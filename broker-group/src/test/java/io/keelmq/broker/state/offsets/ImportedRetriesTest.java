@@ -15,6 +15,7 @@ import io.keelmq.broker.state.model.ConsumerGroupSettings;
 import io.keelmq.broker.state.model.ConsumptionKind;
 import io.keelmq.broker.state.model.Effect;
 import io.keelmq.broker.state.model.Limits;
+import io.keelmq.broker.state.model.Missed.Cause;
 import io.keelmq.broker.state.model.OffsetSet;
 import io.keelmq.broker.state.model.Outcome;
 import io.keelmq.broker.state.model.Rejection;
@@ -44,7 +45,7 @@ class ImportedRetriesTest {
   private static final long MINUTE = 60_000;
   private static final long HOUR = 60 * MINUTE;
 
-  private final StateScript script = new StateScript().raised();
+  private StateScript script = new StateScript().raised();
   private Subscription at;
 
   @BeforeEach
@@ -57,6 +58,12 @@ class ImportedRetriesTest {
         new Command.CreateConsumerGroup(
             "g", new ConsumerGroupSettings(ConsumptionKind.LEASE, false, 5, true)));
     at = new Subscription(script.view.topic("t").orElseThrow().id(), group().id(), 0);
+  }
+
+  /** Below feature level 7, a retry keeps its message. */
+  private void beginAgainAtLevelSix() {
+    script = new StateScript().raisedTo(6);
+    fill();
   }
 
   @AfterEach
@@ -224,6 +231,7 @@ class ImportedRetriesTest {
   @ParameterizedTest
   @EnumSource
   void retentionKeepsARetryUntilItsGroupHasIt(ConsumptionKind kind) {
+    beginAgainAtLevelSix();
     importARetryAndExpireAll();
     passTo(HOUR);
     assertEquals(RUN, firstOffset());
@@ -238,6 +246,7 @@ class ImportedRetriesTest {
 
   @Test
   void retentionContinuesWhenALeaseGroupHasSettledItsRetry() {
+    beginAgainAtLevelSix();
     var story = new LeaseScript(script, false, 5);
     story.sendPlain(3);
     story.seek(3);
@@ -258,6 +267,7 @@ class ImportedRetriesTest {
   @ParameterizedTest
   @MethodSource("dropsOfRetries")
   void retentionContinuesWhenTheRetriesAreDropped(List<Command> commands) {
+    beginAgainAtLevelSix();
     importARetryAndExpireAll();
     passTo(HOUR);
 
@@ -286,6 +296,7 @@ class ImportedRetriesTest {
 
   @Test
   void aSizeLimitKeepsARetryAndAPurgeDoesNot() {
+    beginAgainAtLevelSix();
     done(offset(MESSAGES));
     done(retries(RUN + 2, 1, 3));
     script.apply(
@@ -296,6 +307,72 @@ class ImportedRetriesTest {
     trim(2 * RUN, new Command.ByPurge());
     trim(3 * RUN, new Command.BySize(1));
     assertEquals(3 * RUN, firstOffset());
+  }
+
+  @Test
+  void aRetryOfAGroupThatNeverStartsExpiresAndIsCounted() {
+    importARetryAndExpireAll();
+    done(retries(0, 100, 1));
+
+    passTo(HOUR);
+    passTo(HOUR + MINUTE);
+
+    assertEquals(MESSAGES, firstOffset());
+    assertEquals(0, script.view.importedRetries(at));
+    assertEquals(101 + 5, missed(Cause.RETENTION), "the retries, and the unread queue 1");
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void aSizeLimitDeletesTheMessageOfARetryWhichCountsOnce(ConsumptionKind kind) {
+    done(offset(RUN + 1));
+    done(retries(RUN, 2, 3));
+    script.apply(
+        new Command.AlterTopic("t", OptionalInt.empty(), OptionalLong.empty(), OptionalLong.of(1)));
+
+    trim(2 * RUN, new Command.BySize(1));
+    done(begin(kind));
+    passTo(1);
+    passTo(MINUTE);
+
+    assertEquals(2 * RUN, firstOffset());
+    assertEquals(List.of(), due());
+    assertEquals(RUN, missed(Cause.SIZE));
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void aRetryThatItsGroupHasGotHoldsNoOtherMessage(ConsumptionKind kind) {
+    importARetryAndExpireAll();
+    done(begin(kind));
+    passTo(1);
+
+    passTo(HOUR);
+    passTo(HOUR + MINUTE);
+
+    assertEquals(MESSAGES, firstOffset());
+    // A retry topic keeps the message by itself, and a lease group refers to the queue.
+    boolean isKept = kind == ConsumptionKind.OFFSET;
+    assertEquals(isKept ? List.of(RUN + 2 + "/3") : List.of(), due());
+    assertEquals(5 + (isKept ? 0 : 1), missed(Cause.RETENTION));
+  }
+
+  @Test
+  void theUpgradeEndsTheWaitOfRetention() {
+    beginAgainAtLevelSix();
+    importARetryAndExpireAll();
+    passTo(HOUR);
+
+    script.raised();
+    passTo(2 * HOUR);
+    passTo(2 * HOUR + MINUTE);
+
+    assertEquals(MESSAGES, firstOffset());
+    assertEquals(1, missed(Cause.RETENTION));
+  }
+
+  private long missed(Cause cause) {
+    return script.view.missed(at.groupId(), at.topicId()).of(cause);
   }
 
   private void importARetryAndExpireAll() {
