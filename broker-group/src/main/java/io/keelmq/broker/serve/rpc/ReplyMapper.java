@@ -63,6 +63,7 @@ public final class ReplyMapper {
           ACCESS_CHANGED,
           NOT_CONVERTIBLE,
           NOT_IMPORTING,
+          NAMESPACE_BOUND,
           LIMIT_REACHED,
           MEMBERSHIP,
           FEATURE_LEVEL ->

@@ -16,6 +16,7 @@ import io.keelmq.broker.state.model.LevelRange;
 import io.keelmq.broker.state.model.RunChecksum;
 import io.keelmq.broker.state.model.TopicType;
 import io.keelmq.v1.log.AlterConsumerGroup;
+import io.keelmq.v1.log.BindNamespace;
 import io.keelmq.v1.log.CommitOffsets;
 import io.keelmq.v1.log.ConvertConsumerGroup;
 import io.keelmq.v1.log.DeleteConsumerGroup;
@@ -130,6 +131,7 @@ final class CommandDecoder {
       case ALTER_CONSUMER_GROUP -> alterGroup(known(log.getAlterConsumerGroup()));
       case FINISH_DEAD_LETTERS -> leases.finish(log.getFinishDeadLetters());
       case ASSIGN_POPS -> new Command.AssignPops(known(log.getAssignPops()).getConsumerGroup());
+      case BIND_NAMESPACE -> bind(known(log.getBindNamespace()));
       case PAUSE_CONSUMER_GROUP -> pause(known(log.getPauseConsumerGroup()));
       case SETTLE_LEASES -> leases.settle(log.getSettleLeases());
       case RECALL_MESSAGE -> recall(known(log.getRecallMessage()));
@@ -342,6 +344,10 @@ final class CommandDecoder {
         log.hasCatalogueVersion()
             ? OptionalLong.of(log.getCatalogueVersion())
             : OptionalLong.empty());
+  }
+
+  private static Command bind(BindNamespace log) {
+    return new Command.BindNamespace(log.getTopic(), log.getNamespace(), log.getBound());
   }
 
   private static Command pause(PauseConsumerGroup log) {

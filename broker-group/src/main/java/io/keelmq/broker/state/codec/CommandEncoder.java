@@ -229,6 +229,15 @@ public final class CommandEncoder {
     }
 
     @Override
+    public LogCommand.Builder visit(Command.BindNamespace bind) {
+      log.getBindNamespaceBuilder()
+          .setTopic(bind.topic())
+          .setNamespace(bind.namespace())
+          .setBound(bind.bound());
+      return log;
+    }
+
+    @Override
     public LogCommand.Builder visit(Command.PauseConsumerGroup pause) {
       log.getPauseConsumerGroupBuilder()
           .setConsumerGroup(pause.consumerGroup())

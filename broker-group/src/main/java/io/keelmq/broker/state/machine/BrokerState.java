@@ -55,6 +55,7 @@ import io.keelmq.broker.state.topics.DeadLetterTopics;
 import io.keelmq.broker.state.topics.DeadLetters;
 import io.keelmq.broker.state.topics.HeldMessages;
 import io.keelmq.broker.state.topics.HeldStep;
+import io.keelmq.broker.state.topics.NamespaceBindings;
 import io.keelmq.broker.state.topics.Placements;
 import io.keelmq.broker.state.topics.Queues;
 import io.keelmq.broker.state.topics.Relocations;
@@ -314,6 +315,11 @@ public final class BrokerState {
     public Outcome visit(Command.DeleteTopic delete) {
       Optional<Topic> before = Topics.find(tables, delete.topic());
       return retryDrops.afterDeletion(entry, before, topics.delete(entry, delete));
+    }
+
+    @Override
+    public Outcome visit(Command.BindNamespace bind) {
+      return NamespaceBindings.apply(tables, entry, bind);
     }
 
     @Override

@@ -73,6 +73,7 @@ import io.keelmq.broker.state.topics.ConsumerGroups;
 import io.keelmq.broker.state.topics.DeadLetterTopics;
 import io.keelmq.broker.state.topics.HeldMessages;
 import io.keelmq.broker.state.topics.MissedMessages;
+import io.keelmq.broker.state.topics.NamespaceBindings;
 import io.keelmq.broker.state.topics.Outbox;
 import io.keelmq.broker.state.topics.QueueStarts;
 import io.keelmq.broker.state.topics.Queues;
@@ -158,6 +159,11 @@ public final class StateView {
 
   public Optional<Topic> topic(long topicId) {
     return Topics.find(tables, topicId);
+  }
+
+  /** Whether the clients of a namespace are known to fall back to this topic. */
+  public boolean isBound(String topic, String namespace) {
+    return NamespaceBindings.isBound(tables, topic, namespace);
   }
 
   /** The id that the next new topic or consumer group gets. */

@@ -102,6 +102,8 @@ public sealed interface Command {
 
     R visit(PauseConsumerGroup pause);
 
+    R visit(BindNamespace bind);
+
     R visit(AssignPops assign);
 
     R visit(FinishDeadLetters finish);
@@ -1781,6 +1783,24 @@ public sealed interface Command {
     @Override
     public int neededLevel() {
       return Feature.POP_START.level();
+    }
+
+    @Override
+    public <R> R accept(Visitor<R> visitor) {
+      return visitor.visit(this);
+    }
+  }
+
+  /**
+   * Records that the clients of a namespace use a topic without that namespace. Reply: {@link
+   * Reply.Done}, also for a repeat.
+   *
+   * @param bound false: forgets which topic they have used
+   */
+  record BindNamespace(String topic, String namespace, boolean bound) implements Command {
+    @Override
+    public int neededLevel() {
+      return Feature.NAMESPACE_BINDINGS.level();
     }
 
     @Override

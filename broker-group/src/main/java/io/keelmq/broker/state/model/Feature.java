@@ -160,7 +160,10 @@ public enum Feature {
   PAUSES_OF_UPDATES(7),
 
   /** The messages that a consumer group misses are counted by cause. */
-  MISSED_MESSAGES(7);
+  MISSED_MESSAGES(7),
+
+  /** The clients of a namespace stay with their topic when a topic is created or deleted. */
+  NAMESPACE_BINDINGS(7);
 
   private final int level;
 

@@ -44,6 +44,8 @@ public enum Rejection {
   ILLEGAL_LITE_NAME(33),
   TOO_MANY_LITE_NAMES(34),
   TOO_MANY_LITE_SUBSCRIPTIONS(35),
+  /** The clients of a namespace use another topic, which the new one would hide from them. */
+  NAMESPACE_BOUND(38),
   /** The topic or consumer group was created after the preview of a guarded change. */
   NEWER_THAN_PREVIEW(39),
   /** The state of the group's members does not allow the change. */

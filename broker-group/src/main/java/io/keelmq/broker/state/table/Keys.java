@@ -32,6 +32,8 @@ import java.util.Arrays;
  *              J log index, last key          retries to drop: first key
  *              s source topic id              a topic of which it has had retries
  *            Q topic id, -1, p, topic id      the reverse: a topic that has had its retries
+ *            Q topic id, -1, n, b, namespace  its clients fall back to this topic: log index
+ *            Q topic id, -1, n, d, namespace  its own topic of this name was deleted: log index
  *            G consumer group name            id, kind, whether it is paused or set to POP
  *            g consumer group id              name
  *            b consumer group name, topic name  a lite topic whose names the group has ceased to select
@@ -211,6 +213,11 @@ public final class Keys {
   /** The start of a key. These rows are among those of the queues, and are swept with them. */
   public static RowWriter ofRetries(long topicId, char kind) {
     return new RowWriter(56).int8('Q').int64(topicId).int32(-1).int8(kind);
+  }
+
+  /** The start of a key. These rows are swept with those of the queues too. */
+  public static RowWriter namespaces(long topicId, char kind) {
+    return ofRetries(topicId, 'n').int8(kind);
   }
 
   public static byte[] queues(long topicId) {

@@ -166,7 +166,7 @@ public final class Placements {
     if (present.isPresent()) {
       return Topics.exists(present.get());
     }
-    return topics.checkCapacity().orElseGet(() -> topics.make(entry, wanted));
+    return topics.checkNew(wanted.name()).orElseGet(() -> topics.make(entry, wanted));
   }
 
   private Outcome replace(

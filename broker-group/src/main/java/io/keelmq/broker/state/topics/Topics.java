@@ -117,9 +117,9 @@ public final class Topics {
           ? Outcome.of(new Reply.TopicSettings(present.get()))
           : exists(present.get());
     }
-    Optional<Outcome> full = checkCapacity();
-    if (full.isPresent()) {
-      return full.get();
+    Optional<Outcome> refusal = checkNew(command.topic());
+    if (refusal.isPresent()) {
+      return refusal.get();
     }
     return make(
         entry,
@@ -143,8 +143,12 @@ public final class Topics {
         "topic " + topic.name() + " exists with other settings: " + settings(topic));
   }
 
-  /** The rejection if clients cannot create another topic; otherwise empty. */
-  Optional<Outcome> checkCapacity() {
+  /** The rejection if clients cannot create a topic with this unused name; otherwise empty. */
+  Optional<Outcome> checkNew(String name) {
+    return checkCapacity().or(() -> NamespaceBindings.checkNew(tables, name));
+  }
+
+  private Optional<Outcome> checkCapacity() {
     long limit = Capacities.limit(tables, Capacity.TOPICS);
     return counters.get(Counters.TOPICS) < limit
         ? Optional.empty()
@@ -289,7 +293,11 @@ public final class Topics {
     }
     Optional<Outcome> refusal =
         found.get().isInCatalogue() ? catalogue.checkIsFirst() : Optional.empty();
-    return refusal.orElseGet(() -> remove(entry, found.get()));
+    if (refusal.isPresent()) {
+      return refusal.get();
+    }
+    NamespaceBindings.deleted(tables, entry, command.topic());
+    return remove(entry, found.get());
   }
 
   private Outcome copyDeletion(LogEntryInfo entry, Optional<Topic> found, long version) {

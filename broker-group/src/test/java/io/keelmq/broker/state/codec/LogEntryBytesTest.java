@@ -159,6 +159,7 @@ class LogEntryBytesTest {
           new Command.FinishDeadLetters(
               "g", 2, List.of(new Command.Candidates(-7, OffsetSet.of(3, 5))), true),
           new Command.PauseConsumerGroup("g", true),
+          new Command.BindNamespace("t", "ns", true),
           new Command.TrimQueues(List.of(new Command.Trim(1, 2, 3, new Command.ByPurge()))),
           new Command.SettleLeases(
               "g",
