@@ -17,7 +17,9 @@ import io.keelmq.common.ClusterRecovery;
 import io.keelmq.embedded.TestCluster;
 import io.keelmq.embedded.TestClusters;
 import io.keelmq.local.ClusterFolder;
+import io.keelmq.local.Distribution;
 import io.keelmq.local.Node;
+import io.keelmq.sdk.Processes;
 import io.keelmq.testing.Progress;
 import io.keelmq.v1.ConsumerGroupKind;
 import io.keelmq.v1.Topic;
@@ -59,7 +61,7 @@ class RecoveryTest {
       CLUSTERS.create(Map.of("log.segment.bytes", "1MiB"), TestClusters.PATIENT);
 
   @Test
-  void oneFolderMakesAClusterThatOldMembersCannotJoin() throws IOException {
+  void oneFolderMakesAClusterThatOldMembersCannotJoin() throws Exception {
     cluster.start(2, WITHIN);
     Node survivor = cluster.node("n3");
     String oldId = clusterId(survivor);
@@ -92,8 +94,10 @@ class RecoveryTest {
     assertTrue(run.errors().get(0).contains("may lack what the old one acknowledged after"));
 
     // A new folder has only a snapshot, as has a replica that dies after downloading one.
-    CommandRun again = recoverTo(folder.resolve("again"), cluster.dataDir(survivor));
-    assertEquals(run.output().subList(0, 2), again.succeeded().subList(0, 2));
+    Path errors = folder.resolve("errors");
+    List<String> again = recoverInAProcess(errors, cluster.dataDir(survivor));
+    assertEquals(run.output().subList(0, 2), again.subList(0, 2));
+    assertEquals(run.errors().size(), Files.readAllLines(errors).size(), Files.readString(errors));
 
     // The survivor returns with its old folder, and its old address is that of a new member.
     ClusterFolder.deleteTree(cluster.dataDir(survivor));
@@ -190,13 +194,24 @@ class RecoveryTest {
     return run.errors().get(0);
   }
 
+  /** Only a process of its own shows what libraries print. Returns its output. */
+  private List<String> recoverInAProcess(Path errors, Path survived) throws Exception {
+    var command = new ArrayList<>(arguments(folder.resolve("again"), survived));
+    command.add(0, Distribution.find().home().resolve("bin/keelmq").toString());
+    return Processes.run(folder, Map.of(), errors, WITHIN, command);
+  }
+
   private CommandRun recoverTo(Path target, Path... survived) {
+    return CommandRun.of(arguments(target, survived));
+  }
+
+  private List<String> arguments(Path target, Path... survived) {
     var arguments = new ArrayList<>(List.of("cluster", "recover", "--to=" + target));
     Arrays.stream(survived).map(Path::toString).forEach(arguments::add);
     for (Node node : cluster.brokers()) {
       arguments.add("--member=%s=%s,%s".formatted(node.id(), node.raft(), node.client()));
     }
-    return CommandRun.of(arguments);
+    return arguments;
   }
 
   /** The time of the last change and the content of all files and folders. */
