@@ -6,11 +6,20 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import io.keelmq.client.KeelClient;
 import io.keelmq.client.OutgoingMessage;
 import io.keelmq.client.RequestRejected;
+import io.keelmq.client.doctor.NetworkProbe;
+import io.keelmq.client.doctor.Observation;
+import io.keelmq.client.doctor.OpsResponse;
+import io.keelmq.common.Credentials;
 import io.keelmq.embedded.TestCluster;
 import io.keelmq.embedded.TestClusters;
+import io.keelmq.local.Node;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
+import java.time.InstantSource;
+import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -26,6 +35,8 @@ import org.junit.jupiter.api.io.TempDir;
 class UsersTest {
 
   @RegisterExtension static final TestClusters CLUSTERS = new TestClusters();
+
+  private static final Duration WITHIN = Duration.ofMinutes(1);
 
   @TempDir private Path folder;
 
@@ -61,5 +72,36 @@ class UsersTest {
       assertEquals(1, second.offset());
       assertThrows(RequestRejected.class, () -> eve.admin().topics());
     }
+  }
+
+  @Test
+  void metricsNeedALoginAtEachServerUnlessTheyAreOpened() throws Exception {
+    Path users = Files.writeString(folder.resolve("users"), "cluster=queen\nalice=wonderland\n");
+    TestCluster cluster = CLUSTERS.create(Map.of("users.file", users.toString())).start();
+
+    for (Node node : cluster.nodes()) {
+      assertEquals(401, status(node, "/metrics", Optional.empty()), node.id());
+      assertEquals(401, status(node, "/metrics", Optional.of(new Credentials("alice", "x"))));
+      assertEquals(
+          200, status(node, "/metrics", Optional.of(new Credentials("alice", "wonderland"))));
+      assertEquals(200, status(node, "/health", Optional.empty()));
+    }
+    try (var alice = KeelClient.connect(cluster.endpoints())) {
+      Observation seen = new NetworkProbe(alice, InstantSource.system()).observe();
+      assertEquals(cluster.brokers().size(), seen.pages().size(), "the doctor reads the metrics");
+    }
+
+    Node opened = cluster.nameServers().get(0);
+    cluster.kill(opened);
+    cluster.configure(opened, Map.of("users.file", users.toString(), "users.metrics", "open"));
+    cluster.startNode(opened);
+    cluster.awaitReady(List.of(opened), WITHIN);
+    assertEquals(200, status(opened, "/metrics", Optional.empty()));
+  }
+
+  private static int status(Node node, String path, Optional<Credentials> user) {
+    return OpsResponse.get(node.ops().toString(), path, user, WITHIN, line -> false)
+        .orElseThrow()
+        .status();
   }
 }

@@ -3,7 +3,6 @@ package io.keelmq.embedded;
 import io.keelmq.local.ClientBootstrap;
 import io.keelmq.local.LocalCluster;
 import io.keelmq.local.Node;
-import io.keelmq.local.OpsProbe;
 import io.keelmq.raftlog.disk.Disk;
 import io.keelmq.server.Metrics;
 import io.keelmq.testing.Progress;
@@ -32,13 +31,8 @@ public final class TestCluster extends LocalCluster {
   public TestCluster start() {
     start(START_DEADLINE);
     Progress.untilTrue(
-        () -> hasAllFeatures(leader()), () -> "the feature level has not risen: " + describe());
+        this::hasNewestLevel, () -> "the feature level has not risen: " + describe());
     return this;
-  }
-
-  private static boolean hasAllFeatures(Node broker) {
-    return OpsProbe.ifAnswered(broker, "keelmq_feature_level").orElse(0)
-        == OpsProbe.ifAnswered(broker, "keelmq_feature_level_supported").orElse(-1);
   }
 
   /** The status of each broker, for the message of a failure. */

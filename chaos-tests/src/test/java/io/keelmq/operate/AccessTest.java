@@ -358,9 +358,7 @@ class AccessTest {
         ProductionExamination.of(
             root.admin().clusterStatus(), address -> root.admin().describeServer(address, false));
 
-    assertEquals(
-        List.of("set ops.tls=on", "set users.metrics=login"),
-        gaps.stream().map(Finding::action).toList());
+    assertEquals(List.of("set ops.tls=on"), gaps.stream().map(Finding::action).toList());
   }
 
   @Test

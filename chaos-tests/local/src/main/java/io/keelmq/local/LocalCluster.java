@@ -1,5 +1,7 @@
 package io.keelmq.local;
 
+import io.keelmq.common.Credentials;
+import io.keelmq.edge.guard.Users;
 import io.keelmq.local.ClusterFailure.Kind;
 import io.keelmq.local.NodeStatus.State;
 import io.keelmq.local.OpsProbe.Readiness;
@@ -329,7 +331,8 @@ public class LocalCluster {
                   .filter(node -> status(node, PROBE_TIMEOUT).isLeader())
                   .forEach(leaders::add);
               if (leaders.size() > 1) {
-                leaders.removeIf(node -> !OpsProbe.leadsFirstGroup(node.ops(), PROBE_TIMEOUT));
+                leaders.removeIf(
+                    node -> !OpsProbe.leadsFirstGroup(node.ops(), user(), PROBE_TIMEOUT));
               }
               return leaders.size() == 1;
             });
@@ -340,6 +343,19 @@ public class LocalCluster {
               .formatted(leaders.size(), Distribution.command("cluster status")));
     }
     return leaders.get(0);
+  }
+
+  /** Whether the groups of the leader have the highest feature level that it supports. */
+  public boolean hasNewestLevel() {
+    return OpsProbe.hasNewestLevel(leader().ops(), user());
+  }
+
+  /** The cluster's own user, with which this program reads metrics. Empty without users. */
+  private Optional<Credentials> user() {
+    return Optional.ofNullable(brokerSettings().get("users.file"))
+        .map(Path::of)
+        .filter(Files::isReadable)
+        .flatMap(file -> Users.read(file).ofCluster());
   }
 
   /** All brokers except the leader. */

@@ -2,6 +2,7 @@ package io.keelmq.local;
 
 import io.keelmq.client.doctor.OpsPage;
 import io.keelmq.client.doctor.OpsResponse;
+import io.keelmq.common.Credentials;
 import io.keelmq.common.HostPort;
 import java.time.Duration;
 import java.util.List;
@@ -41,9 +42,16 @@ public final class OpsProbe {
    * Whether the broker leads the first broker group. The role of a broker without a replica of that
    * group is its role in another one.
    */
-  static boolean leadsFirstGroup(HostPort ops, Duration timeout) {
+  static boolean leadsFirstGroup(HostPort ops, Optional<Credentials> user, Duration timeout) {
     // The metrics of other groups have a label.
-    return metrics(ops, timeout).contains("keelmq_leader 1.0");
+    return metrics(ops, user, timeout).contains("keelmq_leader 1.0");
+  }
+
+  /** Whether a broker answers, and its groups have the highest level that it supports. */
+  static boolean hasNewestLevel(HostPort ops, Optional<Credentials> user) {
+    var page = new OpsPage(metrics(ops, user, METRICS_TIMEOUT), 0, 0);
+    return page.sum("keelmq_feature_level").orElse(-1)
+        >= page.sum("keelmq_feature_level_supported").orElse(0);
   }
 
   /**
@@ -68,12 +76,14 @@ public final class OpsProbe {
 
   private static OptionalDouble sum(Node node, String name, String label) {
     List<String> lines =
-        metrics(node.ops(), METRICS_TIMEOUT).stream().filter(line -> line.contains(label)).toList();
+        metrics(node.ops(), Optional.empty(), METRICS_TIMEOUT).stream()
+            .filter(line -> line.contains(label))
+            .toList();
     return new OpsPage(lines, 0, 0).sum(name);
   }
 
-  private static List<String> metrics(HostPort ops, Duration timeout) {
-    return OpsResponse.get(ops.toString(), "/metrics", timeout, line -> true)
+  private static List<String> metrics(HostPort ops, Optional<Credentials> user, Duration timeout) {
+    return OpsResponse.get(ops.toString(), "/metrics", user, timeout, line -> true)
         .map(OpsResponse::lines)
         .orElse(List.of());
   }

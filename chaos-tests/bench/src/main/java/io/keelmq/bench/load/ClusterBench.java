@@ -5,7 +5,6 @@ import io.keelmq.common.Json;
 import io.keelmq.local.ClusterOptions;
 import io.keelmq.local.LocalCluster;
 import io.keelmq.local.Node;
-import io.keelmq.local.OpsProbe;
 import io.keelmq.local.ScratchCluster;
 import io.keelmq.local.Waiting;
 import java.time.Duration;
@@ -66,13 +65,7 @@ public abstract class ClusterBench implements Callable<Integer> {
 
   /** Waits until a new cluster has raised its feature level as far as it can. */
   public static void awaitNewestLevel(LocalCluster cluster) {
-    Node leader = cluster.leader();
-    Waiting.require(
-        RESTART_DEADLINE,
-        () ->
-            OpsProbe.metric(leader, "keelmq_feature_level")
-                >= OpsProbe.metric(leader, "keelmq_feature_level_supported"),
-        "the feature level was not raised");
+    Waiting.require(RESTART_DEADLINE, cluster::hasNewestLevel, "the feature level was not raised");
   }
 
   /**

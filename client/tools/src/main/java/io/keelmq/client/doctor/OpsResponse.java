@@ -2,6 +2,7 @@ package io.keelmq.client.doctor;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.keelmq.common.Credentials;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStream;
@@ -9,6 +10,7 @@ import java.io.InputStreamReader;
 import java.net.HttpURLConnection;
 import java.net.URI;
 import java.time.Duration;
+import java.util.Base64;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Predicate;
@@ -31,12 +33,30 @@ public record OpsResponse(int status, List<String> lines) {
    */
   public static Optional<OpsResponse> get(
       String address, String path, Duration timeout, Predicate<String> wanted) {
+    return get(address, path, Optional.empty(), timeout, wanted);
+  }
+
+  /**
+   * The same with a login. The secret travels as plain text, so this is for addresses on this
+   * machine.
+   */
+  public static Optional<OpsResponse> get(
+      String address,
+      String path,
+      Optional<Credentials> user,
+      Duration timeout,
+      Predicate<String> wanted) {
     HttpURLConnection connection = null;
     try {
       connection =
           (HttpURLConnection) URI.create("http://" + address + path).toURL().openConnection();
       connection.setConnectTimeout((int) timeout.toMillis());
       connection.setReadTimeout((int) timeout.toMillis());
+      if (user.isPresent()) {
+        byte[] login = (user.get().accessKey() + ":" + user.get().secret()).getBytes(UTF_8);
+        connection.setRequestProperty(
+            "Authorization", "Basic " + Base64.getEncoder().encodeToString(login));
+      }
       int status = connection.getResponseCode();
       InputStream body = status < 400 ? connection.getInputStream() : connection.getErrorStream();
       if (body == null) {

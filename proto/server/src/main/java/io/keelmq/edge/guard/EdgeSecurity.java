@@ -177,7 +177,8 @@ public record EdgeSecurity(
             .flatMap(user -> accounts.logIn(user.accessKey(), user.secret()))
             .filter(user -> needs.rights.stream().allMatch(need -> user.may(need, from)))
             .isPresent();
-    if (!may) {
+    // Browsers and the doctor first ask without credentials.
+    if (!may && !authorization.isEmpty()) {
       audit.refusal(
           given.map(Credentials::accessKey).orElse(""),
           from,

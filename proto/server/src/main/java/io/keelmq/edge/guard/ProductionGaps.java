@@ -67,14 +67,18 @@ public final class ProductionGaps {
   }
 
   private static String lacks(SecurityOptions options, String setting) {
+    boolean needsUser = options.usersFile().isPresent() && !options.rocketmqOnly();
     if (setting.equals("raft.listen")) {
-      return options.tls().members() == TlsOptions.Members.REQUIRE ? "" : "a certificate";
+      if (options.tls().members() == TlsOptions.Members.REQUIRE) {
+        return "";
+      }
+      return needsUser ? "TLS" : "a secret or a certificate";
     }
     boolean tls =
         setting.equals("ops.listen")
             ? options.tls().onOpsPort()
             : options.tls().requiredOfClients();
-    if (options.usersFile().isEmpty() || options.rocketmqOnly()) {
+    if (!needsUser) {
       return tls ? "a user" : "a user or TLS";
     }
     return tls ? "" : "TLS";
@@ -139,7 +143,7 @@ public final class ProductionGaps {
         gaps,
         !options.protectsMetrics(),
         "shows its metrics without a login",
-        "set users.metrics=login");
+        "set users.file, and users.metrics=login");
     certificates
         .expiry()
         .ifPresent(

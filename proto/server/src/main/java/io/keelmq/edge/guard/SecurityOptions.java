@@ -14,6 +14,7 @@ import java.util.stream.Stream;
  * The security settings of a broker or name server. Immutable.
  *
  * @param rocketmqOnly whether only RocketMQ's SDKs need credentials
+ * @param protectsMetrics whether there are users, and the metrics need one
  * @param auditFile empty: the program's default
  */
 public record SecurityOptions(
@@ -42,8 +43,8 @@ public record SecurityOptions(
                   + " which is for turning users on in a running cluster."),
           Settings.key(
               "users.metrics",
-              "open",
-              "With open, anyone can read /metrics. With login, it needs a user."),
+              "login",
+              "With login, /metrics needs a user if users.file is set. With open, anyone can read it."),
           Settings.key(
               "audit.file",
               "",
@@ -73,12 +74,13 @@ public record SecurityOptions(
             settings.path("users.file"),
             settings.path("users.key.file"),
             settings.oneOf("users.protect", "all", "rocketmq").equals("rocketmq"),
-            settings.oneOf("users.metrics", "open", "login").equals("login"),
+            settings.oneOf("users.metrics", "open", "login").equals("login")
+                && settings.isSet("users.file"),
             settings.path("audit.file"),
             settings.bytes("audit.file.bytes", 4 << 10, 1L << 40),
             Namespaces.of(settings));
-    if (options.usersFile.isEmpty() && (options.keyFile.isPresent() || options.protectsMetrics)) {
-      throw settings.bad("users.file", "a file, which users.key.file and users.metrics=login need");
+    if (options.usersFile.isEmpty() && options.keyFile.isPresent()) {
+      throw settings.bad("users.file", "a file, which users.key.file needs");
     }
     if (options.keyFile.isPresent() && options.rocketmqOnly) {
       throw settings.bad(

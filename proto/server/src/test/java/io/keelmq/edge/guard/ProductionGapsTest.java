@@ -19,7 +19,7 @@ class ProductionGapsTest {
         ProductionGaps.warning(SecurityOptions.parse(), Map.of("client.listen", LOOPBACK)));
     assertEquals(
         Optional.of(
-            "other machines can use client.listen=0.0.0.0:1 without a user or TLS, raft.listen=0.0.0.0:1 without a certificate: `keelmq doctor --production` says what to do"),
+            "other machines can use client.listen=0.0.0.0:1 without a user or TLS, raft.listen=0.0.0.0:1 without a secret or a certificate: `keelmq doctor --production` says what to do"),
         ProductionGaps.warning(
             SecurityOptions.parse(),
             Map.of("client.listen", OPEN, "raft.listen", OPEN, "ops.listen", LOOPBACK)));
