@@ -1,0 +1,146 @@
+package io.keelmq.chaos.drills;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import com.alipay.remoting.Connection;
+import com.alipay.remoting.exception.RemotingException;
+import com.alipay.remoting.rpc.RpcClient;
+import com.alipay.sofa.jraft.rpc.ProtobufMsgFactory;
+import com.alipay.sofa.jraft.rpc.RpcRequests.PingRequest;
+import io.keelmq.bench.access.SecureSetup;
+import io.keelmq.broker.replica.jraft.RaftProperties;
+import io.keelmq.client.KeelClient;
+import io.keelmq.client.OutgoingMessage;
+import io.keelmq.client.Producer;
+import io.keelmq.client.doctor.Examination;
+import io.keelmq.client.doctor.Finding;
+import io.keelmq.client.doctor.NetworkProbe;
+import io.keelmq.local.CatchUp;
+import io.keelmq.local.ClusterOptions;
+import io.keelmq.local.Distribution;
+import io.keelmq.local.LocalCluster;
+import io.keelmq.local.Node;
+import io.keelmq.local.ReachedLevels;
+import io.keelmq.local.Release;
+import io.keelmq.local.RollingRestart;
+import io.keelmq.local.ScratchCluster;
+import io.keelmq.sdk.CachedTool;
+import io.keelmq.testing.Progress;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.InstantSource;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/**
+ * Goal: a cluster with users and without TLS is upgraded from the newest release while it serves,
+ * and then closes its Raft ports. Method: real processes are replaced one at a time. Messages are
+ * sent in between, and a Raft client without the secret asks the ports.
+ */
+@Tag("chaos")
+@Tag("system")
+class UpgradeWithUsersTest {
+
+  private static final Duration WITHIN = Duration.ofMinutes(3);
+  private static final int WAIT_MILLIS = 60_000;
+
+  private final RpcClient stranger = new RpcClient();
+  private long sent;
+
+  @Test
+  void theRaftPortsCloseWhenTheLastBrokerIsUpgraded(@TempDir Path folder) throws Exception {
+    SecureSetup setup = SecureSetup.in(folder);
+    var users =
+        Map.of("users.file", setup.file("users"), "users.key.file", setup.file("users.key"));
+    Distribution released = Distribution.at(CachedTool.folder("release"));
+    RaftProperties.ensure();
+    ProtobufMsgFactory.load();
+    stranger.startup();
+    try (var scratch =
+        ScratchCluster.create(
+            options ->
+                new ClusterOptions(options.dir(), released, options.ports())
+                    .withBrokerSettings(users))) {
+      LocalCluster cluster = scratch.cluster();
+      SecureSetup.start(cluster, 1, WITHIN, setup.plainVariables());
+      try (var client =
+              KeelClient.builder()
+                  .endpoints(cluster.endpoints())
+                  .user(SecureSetup.ROOT, setup.rootSecret())
+                  .build();
+          var producer = client.producer().open()) {
+        client.admin().createTopic("orders", 1);
+        upgrade(cluster, client, producer);
+      }
+    } finally {
+      stranger.shutdown();
+    }
+  }
+
+  private void upgrade(LocalCluster cluster, KeelClient client, Producer producer)
+      throws RemotingException, InterruptedException {
+    var restarts =
+        new RollingRestart(cluster, new CatchUp(client)::await, RollingRestart.Limits.DEFAULT);
+    var thisVersion = new Release(Distribution.find(), cluster.brokerSettings());
+    List<Node> brokers = cluster.brokers();
+    Node first = brokers.get(0);
+    restarts.restart(first, node -> cluster.install(node, thisVersion));
+    // With the second broker down, the two versions form the majority, under each one's lead.
+    Node second = brokers.get(1);
+    cluster.stopNode(second, WITHIN);
+    for (Node leader : List.of(first, brokers.get(2))) {
+      lead(cluster, client, leader);
+      send(producer);
+    }
+    cluster.install(second, thisVersion);
+    cluster.startNode(second);
+    cluster.awaitReady(List.of(second), WITHIN);
+    Connection open = connect(first);
+    assertTrue(isAnswered(open));
+    assertTrue(doctorFindsAnOpenPort(client));
+
+    restarts.restart(brokers.get(2), node -> cluster.install(node, thisVersion));
+    ReachedLevels.await(client, WITHIN);
+
+    Progress.untilTrue(() -> !open.isFine() && !doctorFindsAnOpenPort(client), () -> open);
+    for (Node broker : brokers) {
+      assertFalse(isAnswered(connect(broker)), broker.id());
+    }
+    send(producer);
+  }
+
+  private static void lead(LocalCluster cluster, KeelClient client, Node leader) {
+    if (!cluster.leader().equals(leader)) {
+      client.admin().transferLeadership("g0", leader.id());
+    }
+  }
+
+  private void send(Producer producer) {
+    var message = OutgoingMessage.builder("orders").queue(0).body("m").build();
+    assertEquals(sent++, producer.sendSync(message).offset());
+  }
+
+  private static boolean doctorFindsAnOpenPort(KeelClient client) {
+    return Examination.once(new NetworkProbe(client, InstantSource.system())).findings().stream()
+        .anyMatch(finding -> finding.kind() == Finding.Kind.RAFT_PORT_OPEN);
+  }
+
+  private Connection connect(Node broker) throws RemotingException {
+    return stranger.createStandaloneConnection(broker.raft().toString(), WAIT_MILLIS);
+  }
+
+  private boolean isAnswered(Connection connection) throws InterruptedException {
+    try {
+      stranger.invokeSync(
+          connection, PingRequest.newBuilder().setSendTimestamp(0).build(), WAIT_MILLIS);
+      return true;
+    } catch (RemotingException e) {
+      return false;
+    }
+  }
+}
