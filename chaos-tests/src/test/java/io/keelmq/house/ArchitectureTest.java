@@ -205,7 +205,7 @@ class ArchitectureTest {
           client.cli                    client.definitions client.migrate common v1
           client.cli                    client.migrate.plan client.migrate.rocketmq client.migrate.source
           client.cli.access             access client client.cli.base common edge.guard server.tls
-          client.cli.access             v1
+          client.cli.access             client.doctor v1
           client.cli.base               client client.bulk client.doctor common tls v1
           client.cli.bench              client client.cli.base client.doctor common v1
           client.cli.cluster            client client.cli.base client.doctor common route v1
