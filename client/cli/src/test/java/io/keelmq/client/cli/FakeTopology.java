@@ -16,6 +16,7 @@ import io.keelmq.v1.ReplicaPlan;
 import io.keelmq.v1.ReplicaRole;
 import io.keelmq.v1.ReplicaRoute;
 import io.keelmq.v1.ReplicaStatus;
+import io.keelmq.v1.Topic;
 import io.keelmq.v1.TransferLeadershipResponse;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -61,6 +62,7 @@ public final class FakeTopology implements Topology {
   /** The bases of these backups, by group. */
   public final Map<String, Path> bases = new TreeMap<>();
 
+  public List<Topic> topics = List.of();
   public Runnable afterBackup = () -> {};
 
   Duration patience;
@@ -82,6 +84,11 @@ public final class FakeTopology implements Topology {
   @Override
   public List<BrokerGroup> list() {
     return List.copyOf(added);
+  }
+
+  @Override
+  public List<Topic> topics() {
+    return topics;
   }
 
   @Override

@@ -13,6 +13,7 @@ import io.keelmq.client.doctor.NetworkProbe;
 import io.keelmq.common.BackupManifest;
 import io.keelmq.v1.BrokerGroup;
 import io.keelmq.v1.GroupReplica;
+import io.keelmq.v1.Topic;
 import io.keelmq.v1.TransferLeadershipResponse;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -37,6 +38,11 @@ record ClientTopology(KeelClient client, Admin admin) implements Topology {
   @Override
   public List<BrokerGroup> list() {
     return admin.brokerGroups();
+  }
+
+  @Override
+  public List<Topic> topics() {
+    return admin.topics();
   }
 
   @Override

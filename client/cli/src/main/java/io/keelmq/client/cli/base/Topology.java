@@ -8,6 +8,7 @@ import io.keelmq.client.doctor.Examination;
 import io.keelmq.common.BackupManifest;
 import io.keelmq.v1.BrokerGroup;
 import io.keelmq.v1.GroupReplica;
+import io.keelmq.v1.Topic;
 import io.keelmq.v1.TransferLeadershipResponse;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -34,6 +35,9 @@ public interface Topology {
 
   /** The first group first. */
   List<BrokerGroup> list();
+
+  /** With the broker groups of their queues. */
+  List<Topic> topics();
 
   /**
    * Adds a group to the cluster.

@@ -18,6 +18,7 @@ import io.keelmq.common.Json;
 import io.keelmq.common.Sizes;
 import io.keelmq.v1.BrokerGroup;
 import io.keelmq.v1.ReplicaRole;
+import io.keelmq.v1.Topic;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -30,8 +31,10 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -158,6 +161,7 @@ public final class BackupCommand extends ParentCommand {
     private void createSet(Topology cluster, List<String> groups) throws IOException {
       BackupManifest.requireEmpty(folder);
       long beganNanos = System.nanoTime();
+      Map<String, Set<Integer>> replacements = replacingQueues(cluster);
       var saved = new ArrayList<BackupManifest>();
       // The first group comes last, so that no group has a newer catalogue than it.
       for (int number = groups.size() - 1; number >= 0; number--) {
@@ -170,10 +174,32 @@ public final class BackupCommand extends ParentCommand {
         throw new IOException(
             "a broker group was added meanwhile: run this again with an empty folder");
       }
+      // The new queue can have been saved later than the end of the old one.
+      for (var topic : replacingQueues(cluster).entrySet()) {
+        if (!replacements.getOrDefault(topic.getKey(), Set.of()).containsAll(topic.getValue())) {
+          throw new IOException(
+              "topic %s has moved meanwhile, so a message group could have a gap: run this again with an empty folder"
+                  .formatted(topic.getKey()));
+        }
+      }
       new BackupSet(saved.stream().map(BackupSet.Part::of).toList()).write(folder);
       for (BackupManifest manifest : saved) {
         print(BackupSet.folder(folder, manifest.brokerGroup()), manifest);
       }
+    }
+
+    /** By topic: the queues that take new messages in place of an earlier queue. */
+    private static Map<String, Set<Integer>> replacingQueues(Topology cluster) {
+      var queues = new TreeMap<String, Set<Integer>>();
+      for (Topic topic : cluster.topics()) {
+        List<Integer> follows = topic.getSpread().getFollowsList();
+        queues.put(
+            topic.getTopic(),
+            topic.getSpread().getHeadsList().stream()
+                .filter(head -> head >= 0 && head < follows.size() && follows.get(head) >= 0)
+                .collect(Collectors.toSet()));
+      }
+      return queues;
     }
 
     private BackupManifest download(

@@ -5,6 +5,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.keelmq.client.cli.CommandLineRun;
 import io.keelmq.client.cli.FakeTopology;
+import io.keelmq.v1.Spread;
+import io.keelmq.v1.Topic;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -14,6 +16,8 @@ import java.util.Set;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 class BackupCommandTest {
   @RegisterExtension final CommandLineRun keelmq = new CommandLineRun();
@@ -110,6 +114,24 @@ class BackupCommandTest {
     assertEquals(1, keelmq.run("backup", "create", temp.toString()));
 
     assertEquals(1, keelmq.run("backup", "verify", temp.toString()));
+  }
+
+  /** Queue 1 replaces queue 0. The head is -1 while the move is in progress. */
+  @ParameterizedTest
+  @CsvSource({"0, 1, 1", "-1, 1, 1", "0, -1, 0", "1, 1, 0"})
+  void makesNoBackupIfAMovedQueueOpensMeanwhile(int headBefore, int headAfter, int exitCode) {
+    FakeTopology groups = threeGroups();
+    groups.topics = ordersWithHead(headBefore);
+    groups.afterBackup = () -> groups.topics = ordersWithHead(headAfter);
+
+    assertEquals(exitCode, keelmq.run("backup", "create", temp.toString()));
+
+    assertEquals(exitCode, keelmq.run("backup", "verify", temp.toString()));
+  }
+
+  private static List<Topic> ordersWithHead(int head) {
+    var spread = Spread.newBuilder().addHeads(head).addFollows(-1).addFollows(0);
+    return List.of(Topic.newBuilder().setTopic("orders").setSpread(spread).build());
   }
 
   @Test
