@@ -268,6 +268,7 @@ final class ConsumeSession implements ConsumeLink.Events {
               link.breach("sent a receipt that matches no request: " + response.getReceipt());
         }
       }
+      case LOST -> leases.lost(response.getLost().getLeasesList());
       case TRIMMED -> trimmed(response.getTrimmed());
       case PAUSED -> paused(response.getPaused());
       case EVENT_NOT_SET -> {

@@ -343,6 +343,10 @@ public final class ConsumeSession implements StreamObserver<ConsumeRequest>, Con
           consumerSide.onNext(ConsumeResponse.newBuilder().setReceipt(next).build());
         }
       }
+      case LOST -> {
+        held.lost(event.getLost().getLeasesList());
+        consumerSide.onNext(event);
+      }
       default -> consumerSide.onNext(event);
     }
   }

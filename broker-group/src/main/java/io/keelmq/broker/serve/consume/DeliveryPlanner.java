@@ -250,6 +250,10 @@ final class DeliveryPlanner {
    */
   void readied(int queue, long fromOffset) {
     mail.readied(queue, fromOffset);
+    // A reset reports this offset. Consumers that can take nothing more must hear of it too.
+    if (fromOffset == 0) {
+      mail.post(() -> clients.mayBeReset(queue));
+    }
     wake();
   }
 
@@ -327,6 +331,7 @@ final class DeliveryPlanner {
     if (settles.isOver()) {
       end(RpcError.noLeader("this replica is not the leader any more"));
     }
+    clients.reportVoidLeases();
     mail.takeNotes(queues);
     if (names.isPresent()) {
       mail.takeNames().forEach(names.get()::activate);

@@ -10,6 +10,8 @@ import io.keelmq.broker.state.model.Limits;
 import io.keelmq.broker.state.model.OffsetSet;
 import io.keelmq.broker.state.model.StateRecords;
 import io.keelmq.broker.state.model.StateRecords.Batch;
+import io.keelmq.v1.ConsumeResponse;
+import io.keelmq.v1.LeasesLost;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.HashMap;
@@ -48,13 +50,18 @@ final class PlannerClients {
   private final long topicId;
 
   /** The open stream of each client. */
-  private final Map<String, Attachment> streams = new HashMap<>();
+  private final Map<String, Attachment> streams = new LinkedHashMap<>();
 
   /** Clients whose stream broke, with the time at which they are gone, which is also the order. */
   private final Map<String, Long> cuts = new LinkedHashMap<>();
 
   /** The state machine limits the number of leases in each queue. */
   private final OwnedLeases leases = new OwnedLeases(Integer.MAX_VALUE);
+
+  /** The generations of the queues that were reset while this planner ran. */
+  private final Map<Integer, Integer> generations = new HashMap<>();
+
+  private boolean mayHaveVoidLeases;
 
   PlannerClients(
       ServerContext context,
@@ -204,7 +211,47 @@ final class PlannerClients {
       polled.delivered(stream, lease, offsets);
     } else {
       add(stream.clientId(), lease, offsets, checkMillis(stream));
+      // The grant may have been applied just before a reset.
+      mayHaveVoidLeases |= isVoid(lease);
     }
+  }
+
+  /** Called when the group may have been reset in a queue. */
+  void mayBeReset(int queue) {
+    int now =
+        context
+            .replica()
+            .state()
+            .cursor(groupId, topicId, queue)
+            .map(StateRecords.Cursor::generation)
+            .orElse(0);
+    if (now != generations.getOrDefault(queue, 0)) {
+      generations.put(queue, now);
+      mayHaveVoidLeases = true;
+    }
+  }
+
+  /** Tells the streams which of their leases a reset has ended. Polls have no way to learn that. */
+  void reportVoidLeases() {
+    if (!mayHaveVoidLeases) {
+      return;
+    }
+    mayHaveVoidLeases = false;
+    streams.forEach(
+        (clientId, stream) -> {
+          List<LeaseKey> lost =
+              leases.of(ofStream(clientId)).stream().filter(this::isVoid).toList();
+          lost.forEach(leases::remove);
+          if (!lost.isEmpty()) {
+            var refs =
+                LeasesLost.newBuilder().addAllLeases(lost.stream().map(LeaseKey::toRef).toList());
+            stream.consumer().sendEvent(ConsumeResponse.newBuilder().setLost(refs).build());
+          }
+        });
+  }
+
+  private boolean isVoid(LeaseKey lease) {
+    return lease.generation() < generations.getOrDefault(lease.queue(), 0);
   }
 
   /** Called when a lease was delivered to a consumer that had ended. */

@@ -297,6 +297,7 @@ class ConsumeOrderTest {
 
     cluster.group.apply(new Command.SeekOffsets("g", "t", List.of(new Command.QueueOffset(0, 3))));
 
+    assertEquals(List.of(before.getLease()), consumer.response().getLost().getLeasesList());
     Delivery after = consumer.delivery();
     assertEquals(List.of("m3", "m4"), bodies(after));
     assertEquals(1, after.getLease().getGeneration());

@@ -1,6 +1,7 @@
 package io.keelmq.client.cli;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.ByteString;
 import io.keelmq.client.ConsumedMessage;
@@ -69,7 +70,40 @@ class PrefetchingTest {
       firstEnds.countDown();
 
       assertEquals(1, deadLetters().size());
+      assertTrue(deadLetters().get(0).contains("\"reason\":\"not_acknowledged\""));
       Progress.until(slow::stats, stats -> seen.size() == 4);
+    }
+  }
+
+  @Test
+  void aListenerGetsNoneOfThemAfterAReset() {
+    try (Consumer slow = consumer().listener(this::slowAtFirst).open()) {
+      awaitAllFetched(slow);
+      Progress.untilEquals(1, seen::size);
+
+      run("group pause billing");
+      run("group reset billing --topic orders --to 3 --yes");
+      Progress.untilEquals(4L, () -> slow.stats().lostMessages());
+      firstEnds.countDown();
+      run("group resume billing");
+
+      Progress.untilEquals(1L, () -> slow.stats().acknowledgedMessages());
+    }
+    assertEquals(List.of("a", "d"), seen);
+  }
+
+  /** The consumer can take no more, so nothing but the reset concerns its planner. */
+  @Test
+  void aFullConsumerReceivesNoneOfThemAfterAReset() {
+    try (Consumer full = consumer().maxInFlight(4).open()) {
+      awaitAllFetched(full);
+
+      run("group reset billing --topic orders --to 3 --yes");
+      Progress.untilEquals(5L, () -> full.stats().deliveredMessages());
+
+      assertEquals(
+          List.of("d"),
+          full.receive(4, SharedBroker.DEADLINE).stream().map(ConsumedMessage::bodyText).toList());
     }
   }
 
