@@ -5,6 +5,7 @@ import io.keelmq.v1.ActivitySample;
 import io.keelmq.v1.Backlog;
 import io.keelmq.v1.ConsumerGroup;
 import io.keelmq.v1.Election;
+import io.keelmq.v1.Problem;
 import io.keelmq.v1.TopicActivity;
 import java.util.Collection;
 import java.util.Comparator;
@@ -45,8 +46,7 @@ public final class Activities {
                 parts,
                 Activity::getProblemsList,
                 each -> each.getCause() + " " + each.getConsumerGroup() + " " + each.getTopic(),
-                (one, other) ->
-                    one.toBuilder().setCount(one.getCount() + other.getCount()).build()))
+                Activities::plus))
         .addAllSamples(sumOfSamples(parts, Activity::getSamplesList))
         .addAllHistory(sumOfSamples(parts, Activity::getHistoryList))
         .addAllElections(
@@ -148,6 +148,16 @@ public final class Activities {
                 Math.max(one.getAcknowledgedMillis(), other.getAcknowledgedMillis()));
     return withTrend(
         sum, one.getTrend() == Backlog.Trend.PAUSED || other.getTrend() == Backlog.Trend.PAUSED);
+  }
+
+  private static Problem plus(Problem one, Problem other) {
+    return one.toBuilder()
+        .setCount(one.getCount() + other.getCount())
+        .addAllReasonsValue(
+            other.getReasonsValueList().stream()
+                .filter(reason -> !one.getReasonsValueList().contains(reason))
+                .toList())
+        .build();
   }
 
   private static ActivitySample plus(ActivitySample one, ActivitySample other) {

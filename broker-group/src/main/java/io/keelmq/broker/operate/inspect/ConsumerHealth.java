@@ -1,11 +1,13 @@
 package io.keelmq.broker.operate.inspect;
 
+import io.keelmq.broker.state.model.DeadLetterReason;
 import io.keelmq.broker.state.model.Effect;
 import io.keelmq.v1.Backlog;
 import io.keelmq.v1.Problem;
 import io.keelmq.v1.Problem.Cause;
 import java.util.EnumMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 
@@ -40,6 +42,9 @@ final class ConsumerHealth {
 
   private long deadLetterMillis;
 
+  /** When each reason last made a dead letter. */
+  private final Map<DeadLetterReason, Long> reasonMillis = new EnumMap<>(DeadLetterReason.class);
+
   synchronized void saw(Effect.Step step, int messages, long millis) {
     switch (step) {
       case DELIVERED -> {
@@ -62,6 +67,10 @@ final class ConsumerHealth {
       }
       case RETURNED, RELEASED, EXPIRED -> {}
     }
+  }
+
+  synchronized void sawReason(DeadLetterReason reason, long millis) {
+    reasonMillis.put(reason, millis);
   }
 
   synchronized void sawOldest(long storedMillis, long nowMillis) {
@@ -111,9 +120,20 @@ final class ConsumerHealth {
                 Problem.newBuilder()
                     .setCause(count.getKey())
                     .setCount(count.getValue())
+                    .addAllReasonsValue(
+                        count.getKey() == Cause.DEAD_LETTERS_GROW
+                            ? recentReasons(nowMillis)
+                            : List.of())
                     .setTopic(backlog.getTopic())
                     .setConsumerGroup(backlog.getConsumerGroup())
                     .build())
+        .toList();
+  }
+
+  private List<Integer> recentReasons(long nowMillis) {
+    return reasonMillis.entrySet().stream()
+        .filter(last -> nowMillis - last.getValue() < DEAD_LETTER_MILLIS)
+        .map(last -> last.getKey().code())
         .toList();
   }
 

@@ -80,6 +80,7 @@ final class DeliveryHistory {
                     .setTimeMillis(step.entry().timeMillis())
                     .setClientId(step.clientId())
                     .setAttempt(step.attempt())
+                    .setReasonValue(step.reason().code())
                     .setFilters(
                         step.step() == Effect.Step.FILTERED ? filters.apply(step.at()) : ""));
     for (int range = 0; range < step.offsets().ranges(); range++) {

@@ -154,6 +154,7 @@ final class ReplicaInspection {
       healthOf(pair).saw(step.step(), step.offsets().size(), step.entry().timeMillis());
       stepped.add(pair);
       if (step.step() == Effect.Step.DEAD_LETTERED) {
+        healthOf(pair).sawReason(step.reason(), step.entry().timeMillis());
         countDeadLetters(state, step);
       }
     }

@@ -1,5 +1,6 @@
 package io.keelmq.broker.state.leases;
 
+import io.keelmq.broker.state.model.DeadLetterReason;
 import io.keelmq.broker.state.model.Effect;
 import io.keelmq.broker.state.model.LeaseId;
 import io.keelmq.broker.state.model.Limits;
@@ -121,8 +122,18 @@ public final class LeaseStep {
   }
 
   void report(Effect.Step step, Subscription at, OffsetSet offsets, int attempt, String clientId) {
+    report(step, at, offsets, attempt, clientId, DeadLetterReason.UNKNOWN);
+  }
+
+  private void report(
+      Effect.Step step,
+      Subscription at,
+      OffsetSet offsets,
+      int attempt,
+      String clientId,
+      DeadLetterReason reason) {
     if (!offsets.isEmpty()) {
-      effects.add(new Effect.Stepped(entry, step, at, offsets, attempt, clientId));
+      effects.add(new Effect.Stepped(entry, step, at, offsets, attempt, clientId, reason));
     }
   }
 
@@ -165,7 +176,7 @@ public final class LeaseStep {
             deadLetterRows,
             effects);
     deadLetterRows -= deadLettered.rows();
-    report(Effect.Step.DEAD_LETTERED, from.at(), deadLettered.offsets(), 0, "");
+    report(Effect.Step.DEAD_LETTERED, from.at(), deadLettered.offsets(), 0, "", failure.reason());
     from.addDeleted(deadLettered.offsets());
     return deadLettered.offsets().plus(expired);
   }

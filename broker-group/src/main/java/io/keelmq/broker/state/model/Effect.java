@@ -56,6 +56,7 @@ public sealed interface Effect {
    * Messages have taken a step in a consumer group. For operators only: nothing depends on it.
    *
    * @param attempt 0 and an empty client id where they do not apply
+   * @param reason with {@link Step#DEAD_LETTERED}
    */
   record Stepped(
       LogEntryInfo entry,
@@ -63,7 +64,8 @@ public sealed interface Effect {
       Subscription at,
       OffsetSet offsets,
       int attempt,
-      String clientId)
+      String clientId,
+      DeadLetterReason reason)
       implements Effect {}
 
   /**

@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.keelmq.broker.state.model.DeadLetterReason;
 import io.keelmq.broker.state.model.Effect;
 import io.keelmq.v1.Backlog;
 import io.keelmq.v1.Problem;
@@ -51,6 +52,19 @@ class ConsumerHealthTest {
     assertFalse(causes(9_000).contains(Cause.FILTER_MATCHES_NOTHING));
     health.saw(Effect.Step.FILTERED, 1, 9_000);
     assertTrue(causes(9_000).contains(Cause.FILTER_MATCHES_NOTHING));
+  }
+
+  @Test
+  void namesOnlyTheReasonsOfRecentDeadLetters() {
+    health.sawReason(DeadLetterReason.REJECTED, 1_000);
+    health.sawReason(DeadLetterReason.CONSUMER_DIED, 700_000);
+    health.saw(Effect.Step.DEAD_LETTERED, 1, 700_000);
+
+    Problem found = health.problems(Backlog.getDefaultInstance(), 0, 0, 700_000, AGE).get(0);
+
+    assertEquals(
+        List.of(io.keelmq.v1.DeadLetterReason.DEAD_LETTER_REASON_CONSUMER_DIED),
+        found.getReasonsList());
   }
 
   @Test

@@ -3,6 +3,7 @@ package io.keelmq.broker.operate.inspect;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.keelmq.broker.state.model.DeadLetterReason;
 import io.keelmq.broker.state.model.Effect;
 import io.keelmq.broker.state.model.LogEntryInfo;
 import io.keelmq.broker.state.model.OffsetSet;
@@ -33,7 +34,8 @@ class DeliveryHistoryTest {
                 new Subscription(1, 2, 3),
                 OffsetSet.of(offset),
                 1,
-                "client")),
+                "client",
+                DeadLetterReason.UNKNOWN)),
         at -> "");
   }
 

@@ -206,7 +206,7 @@ public final class NetworkProbe implements Examination.Probe {
     }
   }
 
-  /** Metrics have no client ids or offsets. */
+  /** Metrics have no client ids, offsets or reasons. */
   private List<Problem> details(Collection<OpsPage> pages) {
     if (pages.stream()
         .flatMap(page -> page.problems().stream())
@@ -215,7 +215,7 @@ public final class NetworkProbe implements Examination.Probe {
     }
     try {
       return activity.get().getProblemsList().stream()
-          .filter(problem -> !problem.getDetail().isEmpty())
+          .filter(problem -> !problem.getDetail().isEmpty() || problem.getReasonsCount() > 0)
           .toList();
     } catch (KeelException e) {
       // The findings have only their counts.
