@@ -1,3 +1,4 @@
+import com.google.common.util.concurrent.Uninterruptibles;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -5,6 +6,8 @@ import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Predicate;
 import org.apache.rocketmq.client.consumer.DefaultMQPushConsumer;
 import org.apache.rocketmq.client.consumer.listener.ConsumeConcurrentlyStatus;
@@ -21,7 +24,15 @@ import org.apache.rocketmq.tools.admin.DefaultMQAdminExt;
 final class Popping {
 
   static final Map<String, Scenario.Steps> ALL =
-      Map.of("pop", Popping::withOneStuck, "pop-retry", Popping::retry, "pop-dead", Popping::dead);
+      Map.of(
+          "pop",
+          Popping::withOneStuck,
+          "pop-retry",
+          Popping::retry,
+          "pop-slow",
+          Popping::slow,
+          "pop-dead",
+          Popping::dead);
 
   /** What a tool does at each broker of a topic. */
   private interface Change {
@@ -92,14 +103,36 @@ final class Popping {
     scenario.saw("early", arrivals.get(1) - arrivals.get(0) < 9_000);
   }
 
+  /** The leases expire while one thread works on the first message. The listener never fails. */
+  private static void slow(Scenario scenario) throws Exception {
+    DefaultMQProducer producer = scenario.producer();
+    allowRetries(scenario, 0);
+    switchToPop(scenario, scenario.name());
+    List<String> bodies = List.of("a", "b", "c", "d");
+    for (String body : bodies) {
+      Scenario.sendByKey(producer, scenario.message(body), 0);
+    }
+    DefaultMQPushConsumer consumer = consumer(scenario, "*");
+    consumer.setPopInvisibleTime(5_000);
+    consumer.setConsumeThreadMin(1);
+    consumer.setConsumeThreadMax(1);
+    var isFirst = new AtomicBoolean(true);
+    BlockingQueue<MessageExt> got =
+        start(
+            consumer,
+            message -> {
+              if (isFirst.getAndSet(false)) {
+                Uninterruptibles.sleepUninterruptibly(6, TimeUnit.SECONDS);
+              }
+              return true;
+            });
+    scenario.saw("messages", Scenario.bodiesUntil(bodies, got));
+  }
+
   /** The group has more attempts than the client allows, which would drop the third one. */
   private static void dead(Scenario scenario) throws Exception {
     DefaultMQProducer producer = scenario.producer();
-    var config = new SubscriptionGroupConfig();
-    config.setGroupName(scenario.name());
-    config.setRetryMaxTimes(2);
-    change(
-        scenario, (admin, broker) -> admin.createAndUpdateSubscriptionGroupConfig(broker, config));
+    allowRetries(scenario, 2);
     switchToPop(scenario, scenario.name());
     SendResult sent = Failing.sendPoison(scenario, producer);
     DefaultMQPushConsumer consumer = consumer(scenario, "*");
@@ -108,6 +141,14 @@ final class Popping {
 
     Scenario.expect(sent.getMsgId(), Failing.deadLetter(scenario).getMsgId());
     Scenario.expect(List.of(0, 0, 0), got.stream().map(MessageExt::getReconsumeTimes).toList());
+  }
+
+  private static void allowRetries(Scenario scenario, int retries) throws Exception {
+    var config = new SubscriptionGroupConfig();
+    config.setGroupName(scenario.name());
+    config.setRetryMaxTimes(retries);
+    change(
+        scenario, (admin, broker) -> admin.createAndUpdateSubscriptionGroupConfig(broker, config));
   }
 
   /** Lets a group pop the scenario's topic, as {@code mqadmin setConsumeMode} does. */
