@@ -60,8 +60,11 @@ export const attempts = ({ source, message }) =>
 /** Why a message is a dead letter, such as "consumer died". @param {Found} found */
 export function letterReason({ source, message }) {
   if (!source) return message.reconsumeTimes ? "retries used up" : "unknown";
-  return source.reason.replace("DEAD_LETTER_REASON_", "").replaceAll("_", " ").toLowerCase();
+  return reasonWords(source.reason);
 }
+
+/** @param {string} reason a constant of DeadLetterReason */
+export const reasonWords = (reason) => reason.replace("DEAD_LETTER_REASON_", "").replaceAll("_", " ").toLowerCase();
 
 /** The topic of a dead letter's original; empty if it is deleted or unknown. @param {Found} found */
 export function originalTopic({ source, message }) {

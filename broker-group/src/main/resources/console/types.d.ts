@@ -291,6 +291,7 @@ interface Answers {
       clientId: string;
       attempt: number;
       filters: string;
+      reason: string;
     }[];
     standings: { consumerGroup: string; state: string; reason: string }[];
     notes: string[];

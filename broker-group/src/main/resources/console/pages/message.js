@@ -10,6 +10,7 @@ import {
   hex,
   indented,
   letterReason,
+  reasonWords,
   size,
   sum,
   textOf,
@@ -198,12 +199,13 @@ function facts(found) {
 }
 
 /** @param {Answers["explain"]["events"][number]} event */
-function step({ kind, timeMillis, consumerGroup, clientId, attempt, filters }) {
+function step({ kind, timeMillis, consumerGroup, clientId, attempt, filters, reason }) {
   const details = [
     consumerGroup,
     attempt && `attempt ${attempt}`,
     clientId && `client ${clientId}`,
     filters && `no match for ${filters}`,
+    kind === "DEAD_LETTERED" && reasonWords(reason),
   ];
   return html`<li><time>${time(timeMillis)}</time> <b>${words(kind)}</b> ${details.filter(Boolean).join(" · ")}</li>`;
 }

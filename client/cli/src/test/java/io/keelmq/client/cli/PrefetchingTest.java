@@ -33,7 +33,8 @@ class PrefetchingTest {
     run("group create billing --max-attempts 1");
     for (String body : List.of("a", "b", "c", "d")) {
       keelmq.broker.store(
-          "orders", Message.newBuilder().setBody(ByteString.copyFromUtf8(body)).build());
+          "orders",
+          Message.newBuilder().setMessageId(body).setBody(ByteString.copyFromUtf8(body)).build());
     }
     client = keelmq.broker.connect();
   }
@@ -105,6 +106,18 @@ class PrefetchingTest {
           List.of("d"),
           full.receive(4, SharedBroker.DEADLINE).stream().map(ConsumedMessage::bodyText).toList());
     }
+  }
+
+  @Test
+  void theHistoryOfADeadLetterHasItsReason() {
+    run("receive --topic orders --group billing --no-ack --wait 60s");
+
+    Progress.until(() -> explanation("orders"), text -> text.contains("dead_lettered (failed)"));
+  }
+
+  private String explanation(String topic) {
+    run("message explain a --topic " + topic);
+    return keelmq.out();
   }
 
   private Consumer.Builder consumer() {

@@ -11,6 +11,7 @@ import io.keelmq.client.cli.base.Table;
 import io.keelmq.client.cli.cluster.DoctorCommand;
 import io.keelmq.client.doctor.Examination;
 import io.keelmq.client.doctor.Finding;
+import io.keelmq.common.DeadLetterReasons;
 import io.keelmq.common.Json;
 import io.keelmq.v1.Activity;
 import io.keelmq.v1.Code;
@@ -131,7 +132,7 @@ final class ExplainCommand extends CliCommand {
     for (MessageEvent event : explanation.getEventsList()) {
       events.row(
           time(event),
-          lower(event.getKind()),
+          lower(event.getKind()) + reason(event).map(word -> " (" + word + ")").orElse(""),
           event.getConsumerGroup(),
           event.getAttempt() == 0 ? "" : event.getAttempt(),
           event.getClientId() + event.getFilters());
@@ -176,7 +177,14 @@ final class ExplainCommand extends CliCommand {
         .put("consumer_group", event.getConsumerGroup())
         .put("client_id", event.getClientId())
         .put("attempt", event.getAttempt())
-        .put("filters", event.getFilters());
+        .put("filters", event.getFilters())
+        .put("reason", reason(event).orElse(""));
+  }
+
+  private static Optional<String> reason(MessageEvent event) {
+    return event.getKind() == MessageEvent.Kind.DEAD_LETTERED
+        ? Optional.of(DeadLetterReasons.word(event.getReason()))
+        : Optional.empty();
   }
 
   private static String time(MessageEvent event) {
