@@ -158,7 +158,7 @@ class DyingConsumersTest {
       send(1, number -> Fate.SUCCEEDS);
       pass(Duration.ofSeconds(12));
       assertEquals(Optional.empty(), check.open(Fate.SUCCEEDS));
-      new DeadLetterTool(client, group).list(check);
+      new DeadLetterTool(client, group).list(check::deadLetter);
     }
 
     assertEquals(Optional.empty(), finish());
@@ -309,12 +309,12 @@ class DyingConsumersTest {
   private Optional<String> finish() {
     long endNanos = world.nowNanos() + PATIENCE.toNanos();
     do {
-      new DeadLetterTool(client, group).list(check);
+      new DeadLetterTool(client, group).list(check::deadLetter);
       pass(Duration.ofSeconds(10));
     } while (check.wrongLetter().isEmpty()
         && check.open(Fate.values()).isPresent()
         && world.nowNanos() < endNanos);
-    new DeadLetterTool(client, group).list(check);
+    new DeadLetterTool(client, group).list(check::deadLetter);
     pass(SECOND);
 
     return check.wrongLetter().or(() -> check.open(Fate.values()));

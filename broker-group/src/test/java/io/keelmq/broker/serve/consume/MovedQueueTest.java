@@ -3,6 +3,7 @@ package io.keelmq.broker.serve.consume;
 import static io.keelmq.broker.serve.api.testing.TestConsumer.bodies;
 import static io.keelmq.broker.serve.api.testing.TestConsumer.consumer;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.ByteString;
 import io.grpc.ClientInterceptors;
@@ -25,6 +26,7 @@ import io.keelmq.v1.Message;
 import io.keelmq.v1.SendRequest;
 import io.keelmq.v1.StreamsGrpc;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -164,6 +166,75 @@ class MovedQueueTest {
   }
 
   @Test
+  void messagesWithoutAMessageGroupKeepTheOrderOfTheirQueue() throws Exception {
+    createFifoGroup();
+    send("", "a");
+    TestConsumer earlier = open("g0", "earlier");
+    Delivery first = earlier.delivery();
+    send("", "b");
+    moveToSecondGroup();
+    send("", "c");
+    send("free", "f");
+
+    TestConsumer later = open("g1", "later");
+
+    assertTrue(first.getInQueueOrder());
+    assertEquals(List.of("f"), bodies(later.delivery()));
+    String noGroup = "It has no message group, so it keeps the order of its queue. ";
+    String behindFirst = explain("g0", 0, 1);
+    assertTrue(
+        behindFirst.startsWith(noGroup + "It waits for the message at offset 0."), behindFirst);
+    assertEquals(
+        noGroup
+            + "It waits for the earlier such messages in queue 0 of broker group g0, which this queue replaced.",
+        explainFirstInSecondGroup());
+    earlier.ack(first);
+    Delivery next = nextDelivery(earlier);
+    assertEquals(List.of("b"), bodies(next));
+    assertEquals(1, cursorInSecondGroup().blocked());
+    earlier.ack(next);
+    assertEquals(List.of("c"), bodies(later.delivery()));
+  }
+
+  @Test
+  void messagesWithoutAMessageGroupWaitAgainAfterAReset() throws Exception {
+    createFifoGroup();
+    send("", "a");
+    TestConsumer earlier = open("g0", "earlier");
+    earlier.ack(earlier.delivery());
+    moveToSecondGroup();
+    send("", "b");
+    send("free", "f");
+    TestConsumer later = open("g1", "later");
+    later.deliveries(2);
+
+    cluster.group.apply(
+        new Command.SeekOffsets("billing", "t", List.of(new Command.QueueOffset(0, 0))));
+    second.apply(new Command.SeekOffsets("billing", "t", List.of(new Command.QueueOffset(1, 0))));
+
+    assertEquals(List.of("f"), bodies(nextDelivery(later)));
+    earlier.ack(nextDelivery(earlier));
+    assertEquals(List.of("b"), bodies(nextDelivery(later)));
+  }
+
+  @Test
+  void anUnclaimedMessageDoesNotComeAfterALaterOneOfTheNewQueue() throws Exception {
+    createFifoGroup();
+    send("a");
+    var narrow = consumer("narrow", "billing", "t").setTags("other");
+    TestConsumer.open(cluster.asyncStreams(0), narrow, 10);
+    cluster.advance(Duration.ofSeconds(15));
+    moveToSecondGroup();
+    send("b");
+    assertEquals(List.of("b"), bodies(open("g1", "wide").delivery()));
+
+    TestConsumer wide = open("g0", "wide");
+
+    cluster.runUntil(() -> cluster.group.state().topic("%DLQ%billing").isPresent());
+    assertEquals(0, wide.waitingEvents());
+  }
+
+  @Test
   void anUndeliveredMessageStopsOnlyItsMessageGroup() throws Exception {
     createFifoGroup();
     cluster.group.apply(new Command.SubscribeGroup("billing", "t"));
@@ -279,9 +350,18 @@ class MovedQueueTest {
   }
 
   private String explainFirstInSecondGroup() {
+    return explain("g1", 1, 0);
+  }
+
+  private String explain(String group, int queue, long offset) {
     return InspectGrpc.newBlockingStub(
-            ClientInterceptors.intercept(cluster.channel(1), BrokerGroupHeader.naming("g1")))
-        .explainMessage(ExplainMessageRequest.newBuilder().setTopic("t").setQueue(1).build())
+            ClientInterceptors.intercept(cluster.channel(1), BrokerGroupHeader.naming(group)))
+        .explainMessage(
+            ExplainMessageRequest.newBuilder()
+                .setTopic("t")
+                .setQueue(queue)
+                .setOffset(offset)
+                .build())
         .getStandings(0)
         .getReason();
   }

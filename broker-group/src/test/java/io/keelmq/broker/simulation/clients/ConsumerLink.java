@@ -57,6 +57,7 @@ final class ConsumerLink {
   private final String name;
   private final Subscription group;
   private final String brokerGroup;
+  private final String tags;
   private final double returnRate;
   private final Runnable onOpened;
   private final Map<LeaseRef, Lease> leases = new LinkedHashMap<>();
@@ -74,12 +75,14 @@ final class ConsumerLink {
       String name,
       Subscription group,
       String brokerGroup,
+      String tags,
       double returnRate,
       Runnable onOpened) {
     this.client = client;
     this.name = name;
     this.group = group;
     this.brokerGroup = brokerGroup;
+    this.tags = tags;
     this.returnRate = returnRate;
     this.onOpened = onOpened;
   }
@@ -102,6 +105,7 @@ final class ConsumerLink {
                     .setClientId(name)
                     .setConsumerGroup(group.consumerGroup())
                     .setTopic(group.topic().name())
+                    .setTags(tags)
                     .setInvisibleMillis(INVISIBLE_MILLIS)
                     .setRenew(true)
                     .setMaxBatchMessages(client.world().between(1, 10))

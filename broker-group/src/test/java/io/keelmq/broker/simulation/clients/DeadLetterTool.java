@@ -1,13 +1,15 @@
 package io.keelmq.broker.simulation.clients;
 
+import io.keelmq.broker.simulation.oracle.Sent;
 import io.keelmq.broker.simulation.oracle.Subscription;
-import io.keelmq.broker.simulation.oracle.TrueDeadLetters;
 import io.keelmq.broker.state.model.Names;
 import io.keelmq.v1.AdminGrpc;
 import io.keelmq.v1.AlterConsumerGroupRequest;
+import io.keelmq.v1.DeadLetterReason;
 import io.keelmq.v1.ReadRequest;
 import io.keelmq.v1.ReadResponse;
 import io.keelmq.v1.StreamsGrpc;
+import java.util.function.BiConsumer;
 
 /** What an operator does about the dead letters of a consumer group in one broker group. */
 public record DeadLetterTool(Client client, Subscription group) {
@@ -27,8 +29,8 @@ public record DeadLetterTool(Client client, Subscription group) {
         });
   }
 
-  /** Reports all letters to the check. The topic exists only from its first letter on. */
-  public void list(TrueDeadLetters check) {
+  /** Reports all letters. The topic exists only from its first letter on. */
+  public void list(BiConsumer<Sent, DeadLetterReason> found) {
     var request = ReadRequest.newBuilder().setTopic(Names.DEAD_LETTERS + group.consumerGroup());
     client.call(
         client.anyBroker(),
@@ -44,7 +46,7 @@ public record DeadLetterTool(Client client, Subscription group) {
                             .model()
                             .parse(batch.getRecords())
                             .forEach(
-                                letter -> check.deadLetter(letter, batch.getSource().getReason()))),
+                                letter -> found.accept(letter, batch.getSource().getReason()))),
         error -> {});
   }
 }

@@ -16,6 +16,7 @@ public final class StreamConsumer implements Member {
   private final double returnRate;
   private final boolean slow;
   private final Map<String, ConsumerLink> links = new TreeMap<>();
+  private String tags = "";
   private boolean joined;
 
   /** Rises with each join, so that the timer of an earlier one ends. */
@@ -43,13 +44,20 @@ public final class StreamConsumer implements Member {
     }
   }
 
+  /** Joins with a filter. */
+  public void joinFor(String wantedTags) {
+    tags = wantedTags;
+    join();
+  }
+
   private void followRoutes(int ofJoin) {
     if (!joined || ofJoin != joins) {
       return;
     }
     for (String brokerGroup : client.layout(group.topic()).groups()) {
       if (!links.containsKey(brokerGroup) && connectsNow()) {
-        var link = new ConsumerLink(client, name, group, brokerGroup, returnRate, this::opened);
+        var link =
+            new ConsumerLink(client, name, group, brokerGroup, tags, returnRate, this::opened);
         links.put(brokerGroup, link);
         link.open();
       }

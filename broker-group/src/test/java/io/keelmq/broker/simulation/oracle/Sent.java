@@ -8,6 +8,11 @@ import java.util.stream.Stream;
 /** A message that an application has given to a producer. Times are those of {@link Model#now}. */
 public final class Sent {
 
+  public static final String USUAL_TAG = "usual";
+
+  /** Every third message has it. */
+  public static final String RARE_TAG = "rare";
+
   static final String BODY_PREFIX = "body of ";
 
   private final ModelTopic topic;
@@ -43,10 +48,15 @@ public final class Sent {
     return messageGroup;
   }
 
+  public String tag() {
+    return number % 3 == 2 ? RARE_TAG : USUAL_TAG;
+  }
+
   public Message toMessage() {
     return Message.newBuilder()
         .setMessageId(id())
         .setMessageGroup(messageGroup)
+        .setTag(tag())
         .setBody(ByteString.copyFromUtf8(BODY_PREFIX + id()))
         .build();
   }
@@ -55,6 +65,20 @@ public final class Sent {
   public Stream<Sent> earlier() {
     return Stream.iterate(previous, Optional::isPresent, each -> each.orElseThrow().previous)
         .map(Optional::orElseThrow);
+  }
+
+  /**
+   * Whether it is stored before another message in the same queue. In a topic that has only ever
+   * had one open queue, a queue with a lower number was replaced by the other one.
+   */
+  boolean isBefore(Place other) {
+    return place
+        .filter(
+            own ->
+                own.queue() == other.queue()
+                    ? own.offset() < other.offset()
+                    : topic.queues() == 1 && own.queue() < other.queue())
+        .isPresent();
   }
 
   @Override

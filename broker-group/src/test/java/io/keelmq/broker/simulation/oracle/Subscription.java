@@ -4,6 +4,7 @@ import io.keelmq.v1.ConsumerGroupKind;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Stream;
 
@@ -23,6 +24,9 @@ public final class Subscription {
   static final class Progress {
     boolean delivered;
 
+    /** The group got a later message first, which it may do if no filter wanted this one. */
+    boolean overtaken;
+
     /** A consumer has finished its work on the message, and acknowledges it. */
     boolean processed;
 
@@ -39,6 +43,8 @@ public final class Subscription {
   private final Set<Sent> held = new LinkedHashSet<>();
   private boolean holdsNext;
   private boolean startsByPop;
+  private boolean keepsQueueOrder;
+  private Optional<String> passableTag = Optional.empty();
 
   long requestedAt = Model.NEVER;
   long startedAt = Model.NEVER;
@@ -72,6 +78,24 @@ public final class Subscription {
   /** The group is created from the earliest message, and only its pops ask for the latest one. */
   public void leaveStartToPops() {
     startsByPop = true;
+  }
+
+  /** If the group is FIFO, the messages of a queue that have no message group count as one. */
+  public void keepQueueOrder() {
+    keepsQueueOrder = true;
+  }
+
+  /** The group has no filter for this tag at first. */
+  public void allowPassing(String tag) {
+    passableTag = Optional.of(tag);
+  }
+
+  public boolean hasProcessed(Sent message) {
+    return progress(message).processed;
+  }
+
+  public boolean wasOvertaken(Sent message) {
+    return progress(message).overtaken;
   }
 
   public boolean isCreatedFromLatest() {
@@ -113,6 +137,18 @@ public final class Subscription {
   boolean isBeforeStart(Sent message) {
     // A broker group that a move tells of a pop's start skips nothing.
     return isCreatedFromLatest() && startIsExact && message.acknowledgedAt < requestedAt;
+  }
+
+  /** The messages that a FIFO group has to process before this one. */
+  Stream<Sent> before(Sent message, Place place) {
+    return keepsQueueOrder && message.messageGroup().isEmpty()
+        ? topic.messages.stream()
+            .filter(other -> other.messageGroup().isEmpty() && other.isBefore(place))
+        : message.earlier();
+  }
+
+  boolean mayPass(Sent message) {
+    return passableTag.equals(Optional.of(message.tag())) && !progress(message).delivered;
   }
 
   /** Whether the message is held, or has to wait for one that is. */

@@ -12,6 +12,7 @@ import io.keelmq.broker.state.model.Command.Commit;
 import io.keelmq.broker.state.model.ConsumerGroupSettings;
 import io.keelmq.broker.state.model.ConsumptionKind;
 import io.keelmq.broker.state.model.Limits;
+import io.keelmq.broker.state.model.OffsetSet;
 import io.keelmq.broker.state.model.Rejection;
 import io.keelmq.broker.state.model.Reply;
 import io.keelmq.broker.state.model.StateRecords;
@@ -63,6 +64,21 @@ class ConversionsTest {
     assertEquals(List.of(), story.ready());
     assertEquals(2, story.grantTo(9).get(0).offsets().size());
     LeaseRowChecks.check(script.tables);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"6, 3", "7, 1"})
+  void continuesAtTheFirstUnclaimedMessage(int level, long position) {
+    var filtered = new LeaseScript(new StateScript().raisedTo(level), false, 3);
+    filtered.sendPlain(3);
+    var wanted = filtered.candidates(OffsetSet.of(0, 2));
+    filtered.ack(filtered.grant(new Command.FromCursor(0, 3, wanted)).get(0).id());
+
+    filtered.apply(
+        new Command.ConvertConsumerGroup(
+            "billing", ConsumerGroupSettings.of(ConsumptionKind.OFFSET), List.of()));
+
+    assertEquals(position, filtered.script.view.progress("billing").get(0).committedOffset());
   }
 
   @Test

@@ -52,6 +52,18 @@ class KindOfFirstUseTest {
   }
 
   @Test
+  void canBeCreatedAgainAfterItsFirstConsumerHasMadeItFifo() {
+    script.raised().topic("orders", 1);
+    create(ConsumerGroupSettings.of(ConsumptionKind.OFFSET));
+    create(ConsumerGroupSettings.ofFifo());
+    expect(Reply.Done.class, subscribe());
+
+    create(ConsumerGroupSettings.of(ConsumptionKind.OFFSET));
+
+    assertEquals(ConsumerGroupSettings.ofFifo(), settings());
+  }
+
+  @Test
   void staysWithReadersThatHaveCommitted() {
     script.raised().topic("orders", 1);
     create(ConsumerGroupSettings.of(ConsumptionKind.OFFSET));

@@ -1,0 +1,32 @@
+import java.nio.charset.StandardCharsets;
+import org.apache.rocketmq.client.producer.DefaultMQProducer;
+import org.apache.rocketmq.client.producer.selector.SelectMessageQueueByHash;
+import org.apache.rocketmq.common.message.Message;
+
+/**
+ * Sends the events of some orders as Spring's {@code syncSendOrderly} does: a queue selector keeps
+ * their order, and they have no message group. Takes {@code NAME_SERVERS TOPIC ORDERS EVENTS}.
+ */
+final class OrderedSends {
+
+  private static final int SEND_MILLIS = 30_000;
+
+  private OrderedSends() {}
+
+  public static void main(String[] args) throws Exception {
+    var producer = new DefaultMQProducer("shop");
+    producer.setNamesrvAddr(args[0]);
+    producer.setSendMsgTimeout(SEND_MILLIS);
+    producer.start();
+    try {
+      for (int order = 0; order < Integer.parseInt(args[2]); order++) {
+        for (int event = 0; event < Integer.parseInt(args[3]); event++) {
+          byte[] body = (order + " " + event).getBytes(StandardCharsets.UTF_8);
+          producer.send(new Message(args[1], body), new SelectMessageQueueByHash(), order);
+        }
+      }
+    } finally {
+      producer.shutdown();
+    }
+  }
+}
