@@ -99,6 +99,9 @@ class ConsoleActionsTest {
 
   @BeforeAll
   static void start() throws Exception {
+    // In a topic that was created in a single broker group, the broker has its own choice of
+    // queues.
+    admin().createTopic("steps", TopicType.MIXED, 4, Duration.ofDays(1));
     Operator.addGroup(admin(), "g1", "n1");
     anna = Session.of("anna", "correct-horse");
   }
@@ -127,7 +130,6 @@ class ConsoleActionsTest {
 
   @Test
   void sendsToTheQueueThatTheProducerChooses() throws Exception {
-    admin().createTopic("steps", TopicType.MIXED, 4, Duration.ofDays(1));
     for (int i = 0; i < 8; i++) {
       anna.ask(
           "send",
