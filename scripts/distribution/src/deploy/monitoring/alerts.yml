@@ -1,4 +1,5 @@
 # Prometheus rules. They expect one job for each cluster, and those on `up` expect the name keelmq.
+# If the cluster has users, the job needs basic_auth with one that has Get on Cluster:* (docs/monitoring.md).
 groups:
   - name: keelmq
     rules:

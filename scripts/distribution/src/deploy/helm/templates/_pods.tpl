@@ -118,7 +118,6 @@ volumeMounts:
 {{- $settings = concat $settings (list
   "users.file=/run/keelmq/users/users"
   "users.key.file=/run/keelmq/users/users.key"
-  "users.metrics=login"
   (printf "users.protect=%s" $values.users.protect)) -}}
 {{- end -}}
 {{- if $values.tls.enabled -}}
