@@ -189,7 +189,8 @@ class OffsetGroupsTest {
     convert(ConsumerGroupKind.LEASE, false);
 
     TestConsumer member = groups.consume("g1", "g", "t");
-    assertEquals(1, member.delivery().getOffsets(0).getFirst());
+    var held = member.delivery();
+    assertEquals(1, held.getOffsets(0).getFirst());
     var conflict = assertThrows(ExecutionException.class, () -> commit(queueIn("g0"), 1));
     assertEquals(
         Code.CONSUMER_GROUP_KIND_CONFLICT, StatusDetails.fromThrowable(conflict).getCode());
@@ -197,6 +198,7 @@ class OffsetGroupsTest {
 
     convert(ConsumerGroupKind.OFFSET, true);
 
+    assertEquals(List.of(held.getLease()), member.response().getLost().getLeasesList());
     assertEquals(Code.CONSUMER_GROUP_KIND_CONFLICT, member.error().getCode());
     assertEquals(OptionalLong.of(0), get(calls.position("g", "t", queueIn("g0"))).committed());
     assertEquals(OptionalLong.of(1), get(calls.position("g", "t", queueIn("g1"))).committed());

@@ -70,6 +70,11 @@ class EntryFuzzTest {
   }
 
   private static Message filled(Message.Builder message) {
+    // A guard contains another command, which could be a guard again.
+    if (message instanceof LogCommand.Builder guarded) {
+      filled(guarded.getDeleteTopicBuilder());
+      return guarded.build();
+    }
     for (FieldDescriptor field : message.getDescriptorForType().getFields()) {
       Object value = value(message, field);
       message.setField(field, field.isRepeated() ? List.of(value, value) : value);

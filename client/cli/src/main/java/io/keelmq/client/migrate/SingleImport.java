@@ -15,7 +15,6 @@ import io.keelmq.client.migrate.source.Omission.Kind;
 import io.keelmq.client.migrate.source.Pace;
 import io.keelmq.client.migrate.source.SourceQueue;
 import io.keelmq.client.migrate.source.Survey;
-import io.keelmq.common.ResourceNames;
 import io.keelmq.v1.TopicType;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -159,8 +158,8 @@ public final class SingleImport {
   private static void requireSameOffsets(Survey first, Survey last) throws IOException {
     var topics = new TreeSet<>(last.topics().keySet());
     FailureTopic.of(last, last.topics().keySet()).stream()
+        .filter(topic -> !topic.hasDeadLetters())
         .map(FailureTopic::name)
-        .filter(name -> name.startsWith(ResourceNames.RETRIES))
         .forEach(topics::add);
     for (String topic : topics) {
       for (String group : last.groupsOf(topic)) {

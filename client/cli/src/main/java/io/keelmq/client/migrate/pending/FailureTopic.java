@@ -39,7 +39,7 @@ public record FailureTopic(String name, String group, String topic) {
     return found;
   }
 
-  boolean hasDeadLetters() {
+  public boolean hasDeadLetters() {
     return name.startsWith(DEAD_LETTERS);
   }
 
