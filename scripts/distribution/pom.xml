@@ -99,7 +99,7 @@
                 </copy>
                 <!-- The excluded pages are about the work in a checkout. -->
                 <fileset id="pages" dir="${manual}" includes="**/*.md"
-                         excludes="CONTRIBUTING.md docs/testing.md docs/benchmarks.md"/>
+                         excludes="CONTRIBUTING.md docs/testing.md docs/benchmarks.md docs/benchmark-method.md"/>
                 <replaceregexp flags="gs" encoding="UTF-8" match="&lt;!-- checkout --&gt;\R.*?&lt;!-- end --&gt;\R" replace="">
                   <fileset refid="pages"/>
                 </replaceregexp>

@@ -95,7 +95,7 @@ class ManualTest {
     assertFalse(readme.text().contains("<!--"), readme.text());
     assertEquals(List.of(), missingPrograms(folder, readme.text().lines()));
     for (Page page : Page.allIn(folder)) {
-      if (!page.name().matches("(.*/)?(CONTRIBUTING|architecture|testing|benchmarks)\\.md")) {
+      if (!page.name().matches("(.*/)?(CONTRIBUTING|architecture|testing|benchmark.*)\\.md")) {
         Stream<String> lines = page.text().lines().filter(line -> !line.contains("checkout"));
         assertEquals(List.of(), missingPrograms(folder, lines), page.name());
       }
