@@ -98,7 +98,9 @@ class RemotingMembersTest {
                 "billing",
                 inTime(() -> a.request(MEMBERS_CHANGED.number())).field("consumerGroup"));
           });
-      eventually(() -> assertEquals("{\"consumerIdList\":[\"a\",\"b\"]}", members(a)));
+      // Members with different filters each pull all queues, so each has a list of its own.
+      eventually(() -> assertEquals("{\"consumerIdList\":[\"a\"]}", members(a)));
+      eventually(() -> assertEquals("{\"consumerIdList\":[\"b\"]}", members(b)));
       eventually(
           () -> {
             heartbeats.run();
@@ -116,6 +118,8 @@ class RemotingMembersTest {
             assertEquals(2, client.inspector().consumerGroup("billing").getMembersCount());
           });
 
+      heartbeat(b, "billing", "b", "paid");
+      eventually(() -> assertEquals("{\"consumerIdList\":[\"a\",\"b\"]}", members(a)));
       assertEquals(0, b.call(UNREGISTER.number(), GROUP).code());
       eventually(() -> assertEquals("{\"consumerIdList\":[\"a\"]}", members(a)));
     }
