@@ -263,7 +263,7 @@ final class Broker {
     }
     servers.port().setChecks(options.checks());
     servers.createsConsumerGroupsWith(options.rocketmq());
-    var rocketmq = new RocketmqProtocols(options.rocketmq(), wall);
+    var rocketmq = new RocketmqProtocols(options.rocketmq(), groups::now);
     var access =
         new AccessUpdates(
             security, servers.groups(), routes, options.clientAdvertised().toString(), timing);
@@ -277,7 +277,7 @@ final class Broker {
     servers.add(shared -> listening(access::applied));
     servers.add(rocketmq);
     servers.watchConnectionsOf(RocketmqProtocols::isOfSdk);
-    var tools = new OperatorTools(options, security, servers, rocketmq);
+    var tools = new OperatorTools(options, security, servers, rocketmq, groups::now);
     RemotingParts remoting = createRemoting(security, routes, servers, tools);
     servers.hostsWith(groups);
     return new Serving(security, securityService, access, routes, servers, remoting, tools);
@@ -289,7 +289,7 @@ final class Broker {
         new RemotingContext(
             options.remoting(),
             options.rocketmq(),
-            wall,
+            groups::now,
             servers.groups(),
             servers.port(),
             routes,

@@ -12,6 +12,7 @@ import io.keelmq.server.Metrics;
 import io.keelmq.server.OpsServer;
 import io.keelmq.server.Scheduler;
 import java.nio.file.Path;
+import java.time.InstantSource;
 
 /**
  * The parts of a broker that only operators use: the console, the inspection of messages, and
@@ -25,22 +26,26 @@ final class OperatorTools {
   private final Inspections inspections;
   private final WebConsole console;
 
-  /** Adds its services to the client port. */
+  /**
+   * Adds its services to the client port.
+   *
+   * @param wall the time of day of the broker's groups
+   */
   OperatorTools(
       BrokerOptions options,
       EdgeSecurity security,
       GrpcServers servers,
-      RocketmqProtocols rocketmq) {
+      RocketmqProtocols rocketmq,
+      InstantSource wall) {
     Scheduler scheduler = servers.port().scheduler();
     this.options = options;
     this.clients =
         new OwnClients(options.nameServers(), security.memberCalls(), scheduler::nanoTime);
-    this.adminApi = new AdminApi(rocketmq, clients::ofBroker, options.rocketmq(), scheduler);
-    this.inspections =
-        new Inspections(options.inspect(), servers, this::folderOf, scheduler.wall());
+    this.adminApi = new AdminApi(rocketmq, clients::ofBroker, options.rocketmq(), scheduler, wall);
+    this.inspections = new Inspections(options.inspect(), servers, this::folderOf, wall);
     this.console =
         new WebConsole(
-            options.node(), options.opsAdvertised().host(), security, clients, scheduler);
+            options.node(), options.opsAdvertised().host(), security, clients, scheduler, wall);
     servers.add(adminApi::serve);
     servers.add(inspections);
   }

@@ -71,16 +71,17 @@ public final class WebConsole implements HttpHandler, AutoCloseable {
       String advertisedHost,
       EdgeSecurity security,
       Clients clients,
-      Scheduler scheduler) {
+      Scheduler scheduler,
+      InstantSource wall) {
     this.node = node;
     this.advertisedHost = advertisedHost;
     this.users = security.accounts().file();
     this.clients = clients;
-    this.wall = scheduler.wall();
+    this.wall = wall;
     this.threads = scheduler.pool("console", THREADS, MAX_QUEUED);
     this.jobThreads = scheduler.pool("console-jobs", BulkJobs.MAX_RUNNING, BulkJobs.MAX_RUNNING);
     this.logins = new Logins(security.accounts(), security.audit(), scheduler::nanoTime);
-    this.health = new ClusterHealth(clients::ofBroker, wall);
+    this.health = new ClusterHealth(clients::ofBroker, scheduler.wall());
     this.jobs = new BulkJobs(security.audit(), jobThreads);
   }
 

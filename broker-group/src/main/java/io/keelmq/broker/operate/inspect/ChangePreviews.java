@@ -62,7 +62,8 @@ final class ChangePreviews {
           Code.QUEUE_NOT_FOUND, topic.explainMissing(request.getQueue()));
     }
     // Log time stands still in a quiet group; the change would advance it.
-    long nowMillis = Math.max(wallMillis, state.applied().timeMillis());
+    long nowMillis =
+        Math.max(wallMillis, state.timeline().clockMillis(state.applied().timeMillis()));
 
     var loss = TopicLoss.newBuilder();
     var newFirsts = new HashMap<Integer, Long>();

@@ -127,7 +127,7 @@ final class Counting {
     }
     Missed missed = state.missed(group.id(), lags.get(0).topic().id());
     return new OfPair(
-        backlog.setMissed(ReplyMapper.missed(missed)).build(),
+        backlog.setMissed(ReplyMapper.missed(missed, state.timeline())).build(),
         group,
         missed,
         oldestMillis,

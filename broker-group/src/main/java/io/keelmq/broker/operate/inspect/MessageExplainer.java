@@ -19,6 +19,7 @@ import io.keelmq.broker.state.model.StateRecords.ConsumerGroup;
 import io.keelmq.broker.state.model.StateRecords.OpenBatch;
 import io.keelmq.broker.state.model.StateRecords.StoredRun;
 import io.keelmq.broker.state.model.Subscription;
+import io.keelmq.broker.state.model.Timeline;
 import io.keelmq.broker.state.model.Topic;
 import io.keelmq.broker.state.model.WantedBy;
 import io.keelmq.v1.Code;
@@ -172,13 +173,17 @@ final class MessageExplainer {
           .setTimeMillis(message.getDueMillis());
     }
     answer.addEventsBuilder().setKind(MessageEvent.Kind.STORED).setTimeMillis(run.timeMillis());
+    // The history has log times.
+    Timeline timeline = state.timeline();
+    long storedMillis = timeline.logMillis(run.timeMillis());
     DeliveryHistory.Found found =
-        history.of(new KeyIndex.QueueId(topic.id(), queue), offset, run.timeMillis(), isLate);
+        history.of(new KeyIndex.QueueId(topic.id(), queue), offset, storedMillis, isLate);
     var lastEvents = new HashMap<Long, MessageEvent>();
     for (HistoryBlock.Entry entry : found.entries()) {
       lastEvents.put(entry.getGroupId(), entry.getEvent());
       answer.addEvents(
           entry.getEvent().toBuilder()
+              .setTimeMillis(timeline.clockMillis(entry.getEvent().getTimeMillis()))
               .setConsumerGroup(
                   state
                       .consumerGroup(entry.getGroupId())
@@ -199,10 +204,10 @@ final class MessageExplainer {
       answer.addNotes("This dead letter is finished: it was discarded or delivered again.");
     } else if (answer.getStandingsCount() == 0) {
       answer.addNotes("No consumer group consumes this topic.");
-    } else if (found.fromMillis().orElse(0) > run.timeMillis()) {
+    } else if (timeline.clockMillis(found.fromMillis().orElse(0)) > run.timeMillis()) {
       answer.addNotes(
           "The leader's history begins at "
-              + Instant.ofEpochMilli(found.fromMillis().getAsLong())
+              + Instant.ofEpochMilli(timeline.clockMillis(found.fromMillis().getAsLong()))
               + ".");
     }
     if (found.entries().size() == DeliveryHistory.MAX_EVENTS) {
@@ -411,7 +416,7 @@ final class MessageExplainer {
 
   private MessageStanding.Builder inBatch(ConsumerGroup group, OpenBatch open) {
     StateRecords.Batch batch = open.batch();
-    Instant deadline = Instant.ofEpochMilli(batch.deadlineMillis());
+    Instant deadline = Instant.ofEpochMilli(state.timeline().clockMillis(batch.deadlineMillis()));
     String attempt = batch.attempt() + " of " + group.settings().maxAttempts();
     if (open.deadLetters()) {
       return standing(State.DEAD_LETTERED, "It is on its way to the dead letter topic.");

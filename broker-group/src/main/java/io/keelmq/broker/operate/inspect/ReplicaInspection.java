@@ -15,6 +15,7 @@ import io.keelmq.broker.state.model.Effect;
 import io.keelmq.broker.state.model.Names;
 import io.keelmq.broker.state.model.StateRecords;
 import io.keelmq.broker.state.model.Subscription;
+import io.keelmq.broker.state.model.Timeline;
 import io.keelmq.broker.state.model.Topic;
 import io.keelmq.common.Activities;
 import io.keelmq.v1.Activity;
@@ -149,12 +150,14 @@ final class ReplicaInspection {
   synchronized void record() {
     List<Effect.Stepped> taken = steps.take();
     StateView state = context.replica().state();
+    Timeline timeline = state.timeline();
     for (Effect.Stepped step : taken) {
+      long millis = timeline.clockMillis(step.entry().timeMillis());
       var pair = new Census.Pair(step.at().groupId(), step.at().topicId());
-      healthOf(pair).saw(step.step(), step.offsets().size(), step.entry().timeMillis());
+      healthOf(pair).saw(step.step(), step.offsets().size(), millis);
       stepped.add(pair);
       if (step.step() == Effect.Step.DEAD_LETTERED) {
-        healthOf(pair).sawReason(step.reason(), step.entry().timeMillis());
+        healthOf(pair).sawReason(step.reason(), millis);
         countDeadLetters(state, step);
       }
     }

@@ -54,11 +54,12 @@ public final class AdminApi implements AutoCloseable {
       RocketmqProtocols protocols,
       Supplier<KeelClient> client,
       RocketmqOptions options,
-      Scheduler scheduler) {
+      Scheduler scheduler,
+      InstantSource wall) {
     this.protocols = protocols;
     this.client = client;
     this.options = options;
-    this.wall = scheduler.wall();
+    this.wall = wall;
     this.threads = scheduler.pool("rocketmq-admin", THREADS, MAX_QUEUED);
     this.forwarded = scheduler.pool("rocketmq-admin-forwarded", THREADS, MAX_QUEUED);
   }

@@ -103,7 +103,7 @@ final class AdminQueries {
             topic -> {
               Missed missed = state.missed(group.id(), topic.id());
               if (!missed.equals(Missed.NONE)) {
-                description.putMissed(topic.name(), ReplyMapper.missed(missed));
+                description.putMissed(topic.name(), ReplyMapper.missed(missed, state.timeline()));
               }
             });
     description.getQueuesList().stream()
@@ -136,7 +136,7 @@ final class AdminQueries {
                     .setExpression(filter.text().expression())
                     .setSql(filter.text().kind() == FilterText.Kind.SQL)
                     .setWaiting(waiting.getOrDefault(filter.number(), 0L))
-                    .setLeftMillis(filter.leftMillis())
+                    .setLeftMillis(state.timeline().clockMillis(filter.leftMillis()))
                     .build())
         .toList();
   }

@@ -161,7 +161,7 @@ public final class CatalogueService extends CatalogueGrpc.CatalogueImplBase {
         caller,
         () ->
             SubscriptionInheritance.list(context.replica().state(), request).toBuilder()
-                .setLogTimeMillis(context.replica().logTimeMillis())
+                .setLogTimeMillis(context.replica().loggedClockMillis())
                 .build());
   }
 

@@ -79,13 +79,14 @@ public final class EarliestStart {
       String topic,
       long startMillis,
       long patienceMillis) {
+    long offsetMillis = own.replica().state().timeline().offsetMillis();
     var search =
         new EarliestStart(
             own.groups(),
             consumerGroup,
             topic,
             List.of(own.group()),
-            own.replica()::logTimeMillis,
+            () -> own.replica().logTimeMillis() + offsetMillis,
             patienceMillis);
     search.asked.add(own.group());
     search.startsMillis.put(own.group(), startMillis);
@@ -95,7 +96,7 @@ public final class EarliestStart {
 
   /**
    * @param brokerGroups of the topic, as far as the caller knows
-   * @param done called once, with a log time; empty if a broker group does not answer
+   * @param done called once, with a time of day; empty if a broker group does not answer
    */
   public void find(Collection<String> brokerGroups, Consumer<OptionalLong> done) {
     known.addAll(brokerGroups);

@@ -177,7 +177,10 @@ final class SharedSubscriptions {
     }
     propose(
         new Command.StartSubscription(
-            start.group().name(), start.topic().name(), start.millis(), start.youngMillis()),
+            start.group().name(),
+            start.topic().name(),
+            logMillis(start.millis()),
+            start.youngMillis()),
         outcome -> {
           if (outcome instanceof ProposalOutcome.Applied) {
             context.call(() -> announce(start, patienceMillis, done), full -> done.run());
@@ -212,7 +215,7 @@ final class SharedSubscriptions {
             .setCatalogueVersion(start.topic().spread().map(Spread::version).orElse(0L))
             .setConsumerGroup(start.group().name())
             .setStartMillis(start.millis())
-            .setLogTimeMillis(context.replica().logTimeMillis());
+            .setLogTimeMillis(context.replica().loggedClockMillis());
     start.youngMillis().ifPresent(request::setYoungMillis);
     context
         .groups()
@@ -241,7 +244,7 @@ final class SharedSubscriptions {
    */
   void adopt(AnnounceSubscriptionRequest request, Consumer<Optional<RpcError>> done) {
     Runnable start =
-        ClockOffset.isBehind(context.replica().logTimeMillis(), request.getLogTimeMillis())
+        ClockOffset.isBehind(context.replica().loggedClockMillis(), request.getLogTimeMillis())
             ? () -> startByOwnClock(request, done)
             : () -> start(request, request.getStartMillis(), done);
     boolean isKnown =
@@ -296,8 +299,16 @@ final class SharedSubscriptions {
         request.hasYoungMillis() ? OptionalLong.of(request.getYoungMillis()) : OptionalLong.empty();
     propose(
         new Command.StartSubscription(
-            request.getConsumerGroup(), request.getTopic(), startMillis, ifSupported(young)),
+            request.getConsumerGroup(),
+            request.getTopic(),
+            logMillis(startMillis),
+            ifSupported(young)),
         outcome -> done.accept(reasonToRepeat(outcome)));
+  }
+
+  /** Broker groups exchange times of day, because their log times can be far apart. */
+  private long logMillis(long clockMillis) {
+    return context.replica().state().timeline().logMillis(clockMillis);
   }
 
   /**

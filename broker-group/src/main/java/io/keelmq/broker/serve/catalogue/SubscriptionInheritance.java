@@ -205,7 +205,7 @@ final class SubscriptionInheritance {
                       name,
                       settings.kind(),
                       reported.getStartQueues(),
-                      reported.getStartMillis()));
+                      context.replica().state().timeline().logMillis(reported.getStartMillis())));
         });
     return commands;
   }

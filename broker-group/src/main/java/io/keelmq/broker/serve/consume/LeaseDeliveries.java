@@ -261,7 +261,13 @@ final class LeaseDeliveries {
       context.stats().redeliveredMessages.add(messages);
       context.port().traffic().redelivered(labels, messages, bytes);
     } else {
-      long grantedMillis = leased.deadlineMillis() - to.invisibleMillis();
+      long grantedMillis =
+          context
+              .replica()
+              .state()
+              .caching()
+              .timeline()
+              .clockMillis(leased.deadlineMillis() - to.invisibleMillis());
       context
           .port()
           .traffic()

@@ -51,7 +51,11 @@ record Receipts(ServerContext context, String topic, Reply.Stored stored) {
                     : state.runs(found.id(), queue, offset, 1).stream()
                         .filter(run -> run.firstOffset() <= offset)
                         .findFirst())
-        .map(run -> Math.max(1, state.applied().timeMillis() - run.timeMillis()))
+        .map(
+            run ->
+                Math.max(
+                    1,
+                    state.timeline().clockMillis(state.applied().timeMillis()) - run.timeMillis()))
         .orElse(0L);
   }
 

@@ -128,7 +128,7 @@ public final class QueueReads {
   private static Answer<LocateResponse> locate(Replica replica, LocateRequest request) {
     StateView state = replica.state();
     int queue = request.getQueue();
-    var found = LocateResponse.newBuilder().setLogTimeMillis(replica.logTimeMillis());
+    var found = LocateResponse.newBuilder().setLogTimeMillis(replica.loggedClockMillis());
     state
         .topic(request.getTopic())
         .filter(topic -> topic.has(queue))

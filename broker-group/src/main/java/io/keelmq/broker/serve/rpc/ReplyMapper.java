@@ -10,6 +10,7 @@ import io.keelmq.broker.state.model.Missed;
 import io.keelmq.broker.state.model.Rejection;
 import io.keelmq.broker.state.model.Reply;
 import io.keelmq.broker.state.model.StateRecords;
+import io.keelmq.broker.state.model.Timeline;
 import io.keelmq.v1.Code;
 import io.keelmq.v1.ConsumerGroup;
 import io.keelmq.v1.ConsumerGroupKind;
@@ -161,14 +162,14 @@ public final class ReplyMapper {
     };
   }
 
-  public static MissedMessages missed(Missed missed) {
+  public static MissedMessages missed(Missed missed, Timeline timeline) {
     return MissedMessages.newBuilder()
         .setRetention(missed.of(Missed.Cause.RETENTION))
         .setSize(missed.of(Missed.Cause.SIZE))
         .setFilter(missed.of(Missed.Cause.FILTER))
         .setReset(missed.of(Missed.Cause.RESET))
         .setExpiry(missed.of(Missed.Cause.EXPIRY))
-        .setLastLossMillis(missed.lastLossMillis())
+        .setLastLossMillis(timeline.clockMillis(missed.lastLossMillis()))
         .build();
   }
 

@@ -10,6 +10,7 @@ import io.keelmq.broker.state.rows.LiteIndex;
 import io.keelmq.broker.state.rows.LiteKeys;
 import io.keelmq.broker.state.rows.LiteRows.EntryRow;
 import io.keelmq.broker.state.rows.LiteRows.NameRow;
+import io.keelmq.broker.state.rows.TimelineRow;
 import io.keelmq.broker.state.table.TableReads;
 import java.util.List;
 import java.util.Optional;
@@ -60,7 +61,12 @@ public final class LiteView {
             row ->
                 index
                     .entry(index.offset(row, row.end() - 1))
-                    .map(last -> new Name(row.first(), row.end(), last.timeMillis())));
+                    .map(
+                        last ->
+                            new Name(
+                                row.first(),
+                                row.end(),
+                                TimelineRow.read(tables).clockMillis(last.timeMillis()))));
   }
 
   /** The number of a message within its name; -1 if retention has deleted its rows. */

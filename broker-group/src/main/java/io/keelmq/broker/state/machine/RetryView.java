@@ -6,6 +6,7 @@ import io.keelmq.broker.state.model.StateRecords.HeldRun;
 import io.keelmq.broker.state.model.StateRecords.Source;
 import io.keelmq.broker.state.model.StateRecords.StoredRun;
 import io.keelmq.broker.state.model.Topic;
+import io.keelmq.broker.state.rows.TimelineRow;
 import io.keelmq.broker.state.table.TableReads;
 import io.keelmq.broker.state.topics.HeldMessages;
 import io.keelmq.broker.state.topics.Queues;
@@ -113,7 +114,7 @@ public final class RetryView {
                                 .map(HeldRun::run))
                     .or(() -> Queues.runAt(tables, partId, retry.queue(), retry.offset()))
                     .stream())
-        .mapToLong(StoredRun::timeMillis)
+        .mapToLong(this::storedMillis)
         .findFirst();
   }
 
@@ -131,7 +132,11 @@ public final class RetryView {
         .flatMap(
             stage ->
                 Queues.runAt(tables, holder.id(), entry.queue(), entry.offset())
-                    .map(run -> new Standing(stage, attempts(run), run.timeMillis())));
+                    .map(run -> new Standing(stage, attempts(run), storedMillis(run))));
+  }
+
+  private long storedMillis(StoredRun run) {
+    return TimelineRow.read(tables).clockMillis(run.timeMillis());
   }
 
   private Optional<Stage> stage(Topic holder, RetryIndex.Entry entry) {

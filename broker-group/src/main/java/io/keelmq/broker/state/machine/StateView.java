@@ -530,9 +530,9 @@ public final class StateView {
     return AddedQueues.inheritsFrom(tables, topicId);
   }
 
-  /** The log time at which a consumer group started, in any broker group; 0 if not known. */
+  /** The time of day at which a consumer group started, in any broker group; 0 if not known. */
   public long startMillis(long groupId, long topicId) {
-    return Subscriptions.startMillis(tables, groupId, topicId);
+    return timeline().clockMillis(Subscriptions.startMillis(tables, groupId, topicId));
   }
 
   /** See {@link Subscriptions#youngMillis}. */

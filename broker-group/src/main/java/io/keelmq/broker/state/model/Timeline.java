@@ -49,7 +49,10 @@ public record Timeline(long version, long offsetMillis, boolean restored, List<S
   /** Over a million years. It keeps sums of times from overflowing. */
   public static final long MAX_MILLIS = 1L << 55;
 
-  static final int MAX_SHIFTS = 16;
+  private static final int MAX_SHIFTS = 16;
+
+  /** The times 0 and 1 stand for "unknown" and "before all messages", and are not translated. */
+  private static final long LAST_MARKER = 1;
 
   /**
    * A move of the clocks.
@@ -147,6 +150,9 @@ public record Timeline(long version, long offsetMillis, boolean restored, List<S
    * back has at most the time to which they went.
    */
   public long clockMillis(long logMillis) {
+    if (logMillis <= LAST_MARKER) {
+      return logMillis;
+    }
     long offset = offsetMillis;
     long latest = Long.MAX_VALUE;
     for (int i = shifts.size() - 1; i >= 0 && logMillis <= shifts.get(i).sinceMillis(); i--) {
@@ -154,12 +160,14 @@ public record Timeline(long version, long offsetMillis, boolean restored, List<S
       latest = Math.min(latest, shift.sinceMillis() + shift.skippedMillis() + offset);
       offset -= shift.stepMillis();
     }
-    return Math.min(lifted(logMillis) + offset, latest);
+    return Math.max(LAST_MARKER, Math.min(lifted(logMillis) + offset, latest));
   }
 
   /** The first log time whose {@link #clockMillis} is this one or later. */
   public long logMillis(long clockMillis) {
-    return shifts.isEmpty() ? clockMillis : first(millis -> clockMillis(millis) >= clockMillis);
+    return shifts.isEmpty() || clockMillis <= LAST_MARKER
+        ? clockMillis
+        : first(millis -> clockMillis(millis) >= clockMillis);
   }
 
   /** The first log time that is not {@code keepMillis} old. */

@@ -128,14 +128,14 @@ public final class Rows {
           checksum);
     }
 
-    /** A delayed run whose timer is set again at {@code nowMillis}. */
-    public HeldRow postponed(long nowMillis, long nextMillis) {
+    /** A delayed run whose timer counts as set at {@code setMillis}. */
+    public HeldRow postponed(long setMillis, long nextMillis) {
       return new HeldRow(
           queue,
           count,
           bytes,
           storedBytes,
-          nowMillis,
+          setMillis,
           nextMillis,
           half,
           checks,

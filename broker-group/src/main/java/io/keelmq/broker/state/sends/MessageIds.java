@@ -14,6 +14,7 @@ import io.keelmq.broker.state.model.StateRecords.MessageIdPosition;
 import io.keelmq.broker.state.rows.Capacities;
 import io.keelmq.broker.state.rows.Counters;
 import io.keelmq.broker.state.rows.FeatureLevels;
+import io.keelmq.broker.state.rows.TimelineRow;
 import io.keelmq.broker.state.table.Digest;
 import io.keelmq.broker.state.table.TableReads;
 import java.util.ArrayList;
@@ -153,11 +154,12 @@ public final class MessageIds {
    * @param firstOrdinal the first of consecutive numbers, one for each id
    */
   void adopt(LogEntryInfo entry, int firstOrdinal, long topicId, List<StoredId> ids) {
+    long offsetMillis = TimelineRow.read(tables).offsetMillis();
     for (int i = 0; i < ids.size(); i++) {
       StoredId id = ids.get(i);
-      // The clocks of the groups may differ.
-      long timeMillis = Math.min(id.timeMillis(), entry.timeMillis());
-      if (!isCrowdedOut(entry, id)
+      // Groups exchange times of day, and their clocks may differ.
+      long timeMillis = Math.min(id.timeMillis() - offsetMillis, entry.timeMillis());
+      if (!isCrowdedOut(entry, timeMillis)
           && findAt(timeMillis, topicId, id.clientId(), id.messageId()).isEmpty()) {
         var place = new Place(id.queue(), id.offset(), id.held());
         add(
@@ -169,10 +171,10 @@ public final class MessageIds {
   }
 
   /** A block is as young as its entry. Old ids in it could fill the table for a minute. */
-  private boolean isCrowdedOut(LogEntryInfo entry, StoredId id) {
+  private boolean isCrowdedOut(LogEntryInfo entry, long storedMillis) {
     return writesBlocks()
         && count >= maxCount / 2
-        && entry.timeMillis() - id.timeMillis() >= Limits.DEDUP_MIN_MILLIS;
+        && entry.timeMillis() - storedMillis >= Limits.DEDUP_MIN_MILLIS;
   }
 
   private void add(LogEntryInfo entry, KnownId id) {
@@ -221,6 +223,7 @@ public final class MessageIds {
       TableReads tables, long topicId, Optional<MessageIdPosition> after, int limit) {
     var found = new ArrayList<StoredId>();
     var positions = new ArrayList<>(after.stream().toList());
+    long offsetMillis = TimelineRow.read(tables).offsetMillis();
     BiConsumer<MessageIdPosition, KnownId> visitor =
         (position, id) -> {
           positions.add(position);
@@ -230,7 +233,7 @@ public final class MessageIds {
                 new StoredId(
                     id.clientId(),
                     id.messageId(),
-                    id.timeMillis(),
+                    id.timeMillis() + offsetMillis,
                     at.queue(),
                     at.offset(),
                     at.held()));

@@ -70,7 +70,8 @@ class WebConsoleTest {
             "broker.example",
             security,
             new NoCluster(),
-            new SystemScheduler(InstantSource.system(), nanos::get)));
+            new SystemScheduler(InstantSource.system(), nanos::get),
+            InstantSource.system()));
     server.start(Scheduler.SYSTEM);
   }
 

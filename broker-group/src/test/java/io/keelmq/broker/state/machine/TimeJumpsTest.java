@@ -23,6 +23,7 @@ import io.keelmq.broker.state.model.TopicType;
 import io.keelmq.broker.state.testing.LiteScript;
 import io.keelmq.broker.state.testing.StateScript;
 import java.util.List;
+import java.util.Optional;
 import java.util.OptionalLong;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -264,6 +265,23 @@ class TimeJumpsTest {
   }
 
   @Test
+  void groupsWhoseLogTimesAreAYearApartRecognizeTheRepeatsOfEachOther() {
+    var other = new StateScript().raised().at(39 * YEAR);
+    other.topic("t", 1);
+    other.apply(StateScript.byId("c", "t", 0, "theirs"));
+    setClocks(-YEAR);
+    script.apply(StateScript.byId("c", "t", 0, "ours"));
+
+    script.apply(new Command.AdoptMessageIds("t", ids(other)));
+    script.apply(StateScript.byId("c", "t", 0, "theirs"));
+
+    assertEquals(1, retained());
+    assertEquals(
+        List.of(other.nowMillis()),
+        ids(script).stream().map(Command.StoredId::timeMillis).distinct().toList());
+  }
+
+  @Test
   void aRepeatedCommandMovesNothing() {
     var command = new Command.FollowClocks(0, DAY, OptionalLong.of(script.nowMillis()));
 
@@ -351,6 +369,13 @@ class TimeJumpsTest {
   private long retained() {
     var bounds = script.view.bounds(topicId(), 0);
     return bounds.endOffset() - bounds.firstOffset();
+  }
+
+  private static List<Command.StoredId> ids(StateScript group) {
+    return group
+        .view
+        .messageIds(group.view.topic("t").orElseThrow().id(), Optional.empty(), 9)
+        .ids();
   }
 
   private long unclaimed() {
