@@ -54,6 +54,15 @@ groups:
         for: 5m
         labels: { severity: warning }
         annotations: { summary: "The clock of {{ $labels.instance }} is off." }
+      - alert: KeelMQTimeSkipped
+        expr: keelmq_unconfirmed_time_seconds > 0 and keelmq_leader == 1
+        labels: { severity: warning }
+        annotations: { summary: "A group that {{ $labels.instance }} leads has skipped time, which retention counts within a day. Run keelmq doctor." }
+      - alert: KeelMQLogTimeOff
+        expr: abs(keelmq_log_time_error_seconds) > 60
+        for: 5m
+        labels: { severity: warning }
+        annotations: { summary: "A group that {{ $labels.instance }} leads does not follow its clocks, so delays are wrong." }
       - alert: KeelMQCertificateExpires
         expr: keelmq_certificate_expiry_seconds - time() < 14 * 86400
         labels: { severity: warning }
