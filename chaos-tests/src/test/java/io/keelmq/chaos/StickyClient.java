@@ -3,6 +3,7 @@ package io.keelmq.chaos;
 import com.google.common.collect.Streams;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.Duration;
+import com.google.protobuf.Timestamp;
 import io.grpc.EquivalentAddressGroup;
 import io.grpc.Grpc;
 import io.grpc.InsecureChannelCredentials;
@@ -21,6 +22,7 @@ import io.keelmq.rocketmq.v2.FilterExpression;
 import io.keelmq.rocketmq.v2.FilterType;
 import io.keelmq.rocketmq.v2.Message;
 import io.keelmq.rocketmq.v2.MessageQueue;
+import io.keelmq.rocketmq.v2.MessageType;
 import io.keelmq.rocketmq.v2.MessagingServiceGrpc;
 import io.keelmq.rocketmq.v2.QueryAssignmentRequest;
 import io.keelmq.rocketmq.v2.QueryRouteRequest;
@@ -31,6 +33,7 @@ import io.keelmq.rocketmq.v2.SendMessageRequest;
 import io.keelmq.rocketmq.v2.SystemProperties;
 import java.net.InetSocketAddress;
 import java.net.URI;
+import java.time.Instant;
 import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
@@ -73,10 +76,14 @@ final class StickyClient implements AutoCloseable {
 
   /** Makes one attempt. Returns the answer of the broker, or the code of gRPC if there is none. */
   String trySend(String messageId) {
+    return trySend(messageId, SystemProperties.newBuilder());
+  }
+
+  private String trySend(String messageId, SystemProperties.Builder properties) {
     var message =
         Message.newBuilder()
             .setTopic(topic)
-            .setSystemProperties(SystemProperties.newBuilder().setMessageId(messageId))
+            .setSystemProperties(properties.setMessageId(messageId))
             .setBody(ByteString.copyFromUtf8(messageId));
     try {
       return calls(ATTEMPT_SECONDS)
@@ -87,6 +94,15 @@ final class StickyClient implements AutoCloseable {
     } catch (StatusRuntimeException e) {
       return e.getStatus().getCode().name();
     }
+  }
+
+  /** As {@link #trySend}, for a delayed message. */
+  String trySendFor(String messageId, Instant due) {
+    return trySend(
+        messageId,
+        SystemProperties.newBuilder()
+            .setMessageType(MessageType.DELAY)
+            .setDeliveryTimestamp(Timestamp.newBuilder().setSeconds(due.getEpochSecond())));
   }
 
   boolean sends(String messageId) {

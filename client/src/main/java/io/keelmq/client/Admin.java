@@ -21,6 +21,7 @@ import io.keelmq.v1.Baseline;
 import io.keelmq.v1.BrokerGroup;
 import io.keelmq.v1.ChangeAccessRequest;
 import io.keelmq.v1.Code;
+import io.keelmq.v1.ConfirmTimeRequest;
 import io.keelmq.v1.ConsumerGroup;
 import io.keelmq.v1.ConsumerGroupDescription;
 import io.keelmq.v1.ConsumerGroupKind;
@@ -795,6 +796,17 @@ public final class Admin {
             .setName(name)
             .setValue(value)
             .build());
+  }
+
+  /**
+   * Lets the time that a broker group has skipped at a restore or a long outage count for deletion
+   * by age. Its leader in {@link #clusterStatus} reports that time, and what it deletes.
+   */
+  public void confirmTime(String group) {
+    change(
+        group,
+        AdminGrpc.getConfirmTimeMethod(),
+        ConfirmTimeRequest.newBuilder().setOrigin(core.calls().newOrigin()).build());
   }
 
   /**

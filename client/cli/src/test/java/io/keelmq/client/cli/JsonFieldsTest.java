@@ -120,6 +120,7 @@ class JsonFieldsTest {
     keelmq.topology.leaders.putAll(Map.of("g0", "n1", "g1", "n1"));
     record(lines, "cluster", "balance", "--dry-run");
     record(lines, "cluster", "balance");
+    record(lines, "cluster", "confirm-time");
 
     assertEquals(golden(), withExamples(String.join("\n", lines) + "\n"));
   }

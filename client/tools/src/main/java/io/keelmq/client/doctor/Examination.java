@@ -64,6 +64,7 @@ public record Examination(Observation observation, List<Finding> findings, int p
     findings.addAll(LimitExamination.of(observation));
     findings.addAll(AddressExamination.of(observation));
     findings.addAll(MachineExamination.of(observation));
+    findings.addAll(TimeExamination.of(observation));
     findings.addAll(FlowExamination.of(observation, topic -> true));
     findings.addAll(RefusalExamination.of(observation));
     findings.sort(Comparator.comparing(Finding::severity));

@@ -48,6 +48,8 @@ public record Finding(Severity severity, Kind kind, String subject, String found
     ADDRESS_UNRESOLVED,
     ADDRESS_UNREACHABLE,
     CLOCK_SKEW,
+    TIME_SKIPPED,
+    LOG_TIME_OFF,
     SLOW_FSYNC,
     LOW_DISK,
     DISK_FAILED,

@@ -2,16 +2,19 @@ package io.keelmq.client.doctor;
 
 import io.keelmq.client.ClusterStatus.ReplicaState;
 import io.keelmq.client.doctor.Finding.Kind;
+import io.keelmq.v1.ReplicaStatus;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
 
 /** Checks the clocks, disks and versions of the replicas' machines. Stateless. */
 final class MachineExamination {
 
-  /** Delays and retention follow the leader's clock, and any voter can become the leader. */
+  /** One wrong clock has no effect, but the next one could make a majority. */
   static final double MAX_SKEW_MILLIS = 1_000;
 
   /** Each acknowledgement waits for an fsync on a majority. */
@@ -115,6 +118,7 @@ final class MachineExamination {
 
   private static void clocks(Observation observation, List<Finding> findings) {
     Map<String, Double> skews = new TreeMap<>();
+    Set<String> outvoted = new TreeSet<>();
     for (ReplicaState replica : observation.replicas()) {
       observation
           .page(replica.route())
@@ -123,6 +127,15 @@ final class MachineExamination {
                   page.skewMillis()
                       .ifPresent(millis -> skews.put(replica.route().getNode(), millis)));
     }
+    // A clock that its own group has outvoted is wrong, whatever this machine's clock says.
+    for (ReplicaState replica : observation.replicas()) {
+      long error = replica.status().map(ReplicaStatus::getClockErrorMillis).orElse(0L);
+      String node = replica.route().getNode();
+      if (Math.abs(error) > MAX_SKEW_MILLIS && outvoted.add(node)) {
+        findings.add(skewed(node, (double) error, "those of its broker group"));
+      }
+    }
+    skews.keySet().removeAll(outvoted);
     double lowest = skews.values().stream().mapToDouble(Double::doubleValue).min().orElse(0);
     double highest = skews.values().stream().mapToDouble(Double::doubleValue).max().orElse(0);
     boolean together = highest - lowest <= MAX_SKEW_MILLIS;
@@ -148,7 +161,7 @@ final class MachineExamination {
         text(
             "its clock is at least %.1f s %s %s",
             Math.abs(millis) / 1e3, millis > 0 ? "ahead of" : "behind", others),
-        "synchronize its clock with NTP (chronyc tracking, timedatectl); delays and retention follow the leader's clock");
+        "synchronize its clock with NTP (chronyc tracking, timedatectl); delays follow the clocks of a majority");
   }
 
   private static void versions(Observation observation, List<Finding> findings) {

@@ -409,6 +409,45 @@ class ExaminationTest {
   }
 
   @Test
+  void clockThatItsGroupHasOutvotedIsFoundAlthoughOursAgreesWithIt() {
+    cluster.statuses.get("n3").setClockErrorMillis(90_000);
+
+    assertEquals(
+        "its clock is at least 90.0 s ahead of those of its broker group",
+        only(cluster, Severity.WARNING, Kind.CLOCK_SKEW, "n3").found());
+  }
+
+  @Test
+  void skippedTimeIsAWarningIfItWillDeleteMessages() {
+    var skipped =
+        cluster
+            .statuses
+            .get("n1")
+            .getSkippedTimeBuilder()
+            .setMillis(7 * 86_400_000L)
+            .setCountsAtMillis(1_790_000_000_123L);
+    only(cluster, Severity.NOTE, Kind.TIME_SKIPPED, "g0");
+
+    skipped.setMessages(1_230);
+    skipped.addTopicsBuilder().setTopic("orders").setMessages(1_200);
+    skipped.addTopicsBuilder().setTopic("mails").setMessages(30);
+
+    assertEquals(
+        "has skipped 7 days, which counts for retention from 2026-09-21T14:13:20Z on:"
+            + " that deletes 1,230 messages (1,200 of orders, 30 of mails)",
+        only(cluster, Severity.WARNING, Kind.TIME_SKIPPED, "g0").found());
+  }
+
+  @Test
+  void logTimeThatIsBehindTheClocks() {
+    cluster.statuses.get("n1").setLogTimeErrorMillis(-7_200_000);
+
+    assertEquals(
+        "its time is 2 h behind its brokers' clocks, so delayed messages can come late",
+        only(cluster, Severity.WARNING, Kind.LOG_TIME_OFF, "g0").found());
+  }
+
+  @Test
   void slowFsync() {
     cluster.metric("n1", "keelmq_log_force_seconds", "keelmq_log_force_seconds_total 80.0");
 

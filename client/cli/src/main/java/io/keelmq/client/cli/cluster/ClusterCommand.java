@@ -43,6 +43,7 @@ import picocli.CommandLine.Option;
       ReplaceCommand.class,
       RebuildCommand.class,
       RecoverCommand.class,
+      ConfirmTimeCommand.class,
     })
 public final class ClusterCommand extends ParentCommand {
   @Command(

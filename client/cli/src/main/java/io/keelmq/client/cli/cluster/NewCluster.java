@@ -114,6 +114,10 @@ final class NewCluster {
                   member.raftAddress(),
                   member.clientAddress()));
     }
-    return text.toString();
+    return text.append(
+            "\nThe time since its data was saved counts for retention only after it has run for a day."
+                + "\n`keelmq doctor` names the messages that it will delete. To keep them, raise the"
+                + " retention;\nto delete them at once, run `keelmq cluster confirm-time`.")
+        .toString();
   }
 }
