@@ -80,7 +80,12 @@ public enum RemotingJava {
 
   private static List<String> program(String tool, Path installation, Path source, String mainClass)
       throws IOException, InterruptedException {
-    String jars = installation.resolve("lib") + File.separator + "*";
+    return compile(tool, installation.resolve("lib") + File.separator + "*", source, mainClass);
+  }
+
+  /** Compiles a program and the classes beside it, and returns the command that runs it. */
+  static List<String> compile(String tool, String jars, Path source, String mainClass)
+      throws IOException, InterruptedException {
     // A folder of its own, because another JVM may compile or run the same program.
     Path parent = Files.createDirectories(Toolchain.BUILD.resolve(tool));
     Path folder = Files.createTempDirectory(parent, mainClass);

@@ -164,7 +164,7 @@ public enum Toolchain {
     return command;
   }
 
-  private static Path jar(String version) {
+  static Path jar(String version) {
     return JAVA.folder().resolve("rocketmq-client-java-" + version + ".jar");
   }
 
