@@ -5,15 +5,16 @@ import java.util.OptionalLong;
 
 /**
  * Tells whether the offset of a pull is a <i>fallback</i>: the client has no stored offset, or
- * could not read it, and has chosen one by its {@code consumeFromWhere}. For one queue of one
- * connection, and owned by its loop.
+ * could not read it, and has chosen one by its {@code consumeFromWhere}. Each queue of a connection
+ * has one, which the connection's loop owns.
  */
 final class OffsetSource {
   /**
-   * The end of a queue, or an offset by time, that a connection has asked for at a wall time.
+   * The answer to a client that asked for the end of a queue, or for the offset at a time.
    *
-   * @param checksSeek the first offset was asked for just before, as Java does to check a {@code
-   *     seek}
+   * @param askedMillis the wall time of the request
+   * @param checksSeek true if the client asked for the first offset just before, as Java's client
+   *     does to check a {@code seek}
    */
   record Lookup(long offset, long askedMillis, boolean checksSeek) {}
 
@@ -29,30 +30,38 @@ final class OffsetSource {
   private Stored stored = Stored.NOT_ASKED;
   private Optional<Lookup> lastLookup = Optional.empty();
 
-  /** Whether the pulls follow on from a fallback that {@link Starts} has checked. */
+  /** True if {@link Starts} has checked a fallback, and the client has pulled on without a gap. */
   private boolean checked;
 
   private long nextOffset = -1;
   private long lastPulled = -1;
 
-  /** Of all that were given or pulled here. Late requests from before a reset stay within it. */
+  /**
+   * The highest offset that the client has received or requested on this connection. A late request
+   * from before a reset does not exceed it.
+   */
   private long highest = -1;
 
   /** The offset that the client has chosen, if it did that on another connection. */
   private OptionalLong chosenElsewhere = OptionalLong.empty();
 
-  /** The doubt lasts until the client gets its group's offset, whatever else it is given. */
+  /** Distrusts the client's offsets until it gets its group's offset. No other answer ends that. */
   void doubt() {
     hasGroupOffset = false;
     checked = false;
   }
 
-  /** Whether a client that has not sought must have got this offset on another connection. */
+  /**
+   * Whether this offset is beyond all that this connection has seen. Unless the application has
+   * called {@code seek}, the client then got it on another connection.
+   */
   boolean isFromElsewhere(long offset) {
     return stored == Stored.KNOWN && offset > highest;
   }
 
-  /** The next pull counts as the first. */
+  /**
+   * The client has returned from another connection, so its next pull is checked like a first one.
+   */
   void cameBack() {
     doubt();
     stored = Stored.NOT_ASKED;
@@ -64,7 +73,10 @@ final class OffsetSource {
     checked = false;
   }
 
-  /** Whether the next pull is the first, and nothing on this connection explains its offset. */
+  /**
+   * Whether the offset of the next pull comes from another connection: on this one, the client has
+   * not pulled, asked for its group's offset or called {@code seek}.
+   */
   boolean isBroughtAlong(Optional<Lookup> lookup) {
     return stored == Stored.NOT_ASKED
         && !hasGroupOffset
@@ -78,7 +90,8 @@ final class OffsetSource {
 
   /**
    * Java's lite pull consumer forgets a {@code seek} if the next pull fails, but keeps an offset
-   * that it gets in an answer. Returns true once for an offset that it has not got in this way.
+   * that it gets in an answer. Returns true for the first pull from an offset that no answer has
+   * named, so that the caller can confirm it with an empty answer.
    */
   boolean isUnconfirmed(long offset) {
     boolean isNew = offset != nextOffset && offset != lastPulled;

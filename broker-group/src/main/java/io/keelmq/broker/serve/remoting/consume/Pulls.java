@@ -16,13 +16,16 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
 
-/** Accepts pulls, and has what all of them share. Runs on the loops of the connections. */
+/**
+ * Accepts pulls, finds out what kind of consumer sends each, and starts a {@link Pull} for it. Runs
+ * on the loops of the connections.
+ */
 final class Pulls {
 
   /** Clients give up after 30 s. A pull also needs time to confirm that the queue has ended. */
   private static final long MAX_WAIT_MILLIS = 20_000;
 
-  /** Of a response. A single message may be larger. */
+  /** The most bytes in a response. A single message may be larger. */
   private static final int MAX_BYTES = 512 << 10;
 
   /** The time between the empty answers that ask whether a listener has finished. */
@@ -37,11 +40,16 @@ final class Pulls {
   /** A clustering push consumer of any language sends this commit while it knows no offset. */
   private static final long NO_OFFSET = -1;
 
-  /** Who pulls. The group of a member keeps its offsets in the cluster. */
+  /**
+   * The kind of consumer that pulls. A member belongs to a group whose offsets the brokers store.
+   */
   enum Reader {
     MEMBER,
     MEMBER_WITHOUT_OFFSET,
-    /** See {@link AnswerRun} and {@link QueueSession#isBeyondMove}. */
+    /**
+     * A member that may have missed an answer, so its offset is not trusted. See {@link AnswerRun}
+     * and {@link QueueSession#isBeyondMove}.
+     */
     MEMBER_IN_DOUBT,
     /** A tool, or a broadcast consumer. */
     OTHER
@@ -50,7 +58,7 @@ final class Pulls {
   /**
    * What a pull asks for.
    *
-   * @param isLite whether it is of Java's lite pull consumer
+   * @param isLite whether it comes from Java's lite pull consumer
    */
   record Query(
       ConsumedQueue at,
@@ -117,8 +125,10 @@ final class Pulls {
   }
 
   /**
-   * Pull and broadcast consumers keep the offsets that they get, so theirs are never shifted. They
-   * send the commit 0. A push consumer that looks like them is led back with its first commit.
+   * Whether a pull of the old C++ client comes from a clustering push consumer. Pull and broadcast
+   * consumers store the offsets that they get, so these must not be shifted. They always send the
+   * commit 0. A push consumer that sends 0 too is recognized and led back at its first other
+   * commit.
    */
   private static boolean belongsInRun(
       Request request, QueueSession session, Optional<Member> member) {
@@ -140,7 +150,8 @@ final class Pulls {
       Query query = query(request, session.at, Reader.MEMBER_IN_DOUBT, number, flags);
       served = serve(request, session, query, flags, NO_OFFSET);
     }
-    // The client can still take its commit from a late answer, so that belongs to no run.
+    // The client can still take its commit from an answer that it has stopped waiting for.
+    // Such an answer gets a shift of its own, so that this commit counts in no run.
     return served.thenApply(
         answer ->
             ordinal == session.requests
@@ -174,7 +185,10 @@ final class Pulls {
     return later;
   }
 
-  /** An answer that leads the client back begins a run, and one that moves it ends the run. */
+  /**
+   * Shifts the answer's next offset. An empty answer that leads the client back begins an {@link
+   * AnswerRun}, and the answer "out of range" ends it.
+   */
   private Answer inRun(QueueSession session, Answer answer) {
     if (answer.is(ResponseCode.OFFSET_OUT_OF_RANGE)) {
       session.run = Optional.empty();
@@ -261,7 +275,7 @@ final class Pulls {
         Math.max(0, Math.min(waitMillis, MAX_WAIT_MILLIS)));
   }
 
-  /** Also notes in the session if the offset is from another connection. */
+  /** Classifies the consumer, and notes in the session if its offset is from another connection. */
   private Reader reader(Request request, QueueSession session, Optional<Member> member, int flags) {
     if (isOther(request, member)) {
       return Reader.OTHER;
@@ -276,7 +290,8 @@ final class Pulls {
       session.source.doubt();
       return Reader.MEMBER_IN_DOUBT;
     }
-    // A tool's question makes a client read the offset that it lacks, but it keeps its fallback.
+    // A tool's status request makes the client load the stored offset, which it then sends as
+    // its commit. But it still pulls from the fallback that it had chosen before.
     boolean readTooLate =
         commitOffset > 0
             && commitOffset < offset

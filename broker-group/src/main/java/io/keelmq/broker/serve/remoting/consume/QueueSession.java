@@ -19,7 +19,10 @@ final class QueueSession {
 
   private static final long NONE = -1;
 
-  /** Where a pull has read. A topic that is created again has another id, or other queues. */
+  /**
+   * The queue, broker group and topic from which a pull has read. A topic that is created again has
+   * another id, or other queues.
+   */
   record Origin(int queue, String brokerGroup, long topicId) {}
 
   final ConsumedQueue at;
@@ -32,25 +35,40 @@ final class QueueSession {
   /** The group's position when the client took the queue, or brought it to this connection. */
   private Optional<ChainPosition> position = Optional.empty();
 
-  /** Completes when the commits so far are collected; see {@link Offsets#inOrder}. Never fails. */
+  /**
+   * Completes when all earlier commits of this session are collected; see {@link Offsets#inOrder}.
+   * Never fails.
+   */
   CompletableFuture<?> waitingCommits = CompletableFuture.completedFuture(null);
 
-  /** Only of the old C++ client. */
+  /**
+   * The current series of answers to a push consumer of C++ up to 1.2.4; empty for other clients.
+   */
   Optional<AnswerRun> run = Optional.empty();
 
-  /** Counts that client's pulls and reads of its offset. It waits only for the last of them. */
+  /**
+   * Counts the old C++ client's pulls and reads of its offset. That client waits only for the
+   * answer to its latest request.
+   */
   int requests;
 
-  /** Whether that client's last pull lacked the filter's version, which push consumers send. */
+  /**
+   * True if the old C++ client's last pull lacked the filter's version, which push consumers send.
+   */
   boolean isOfPullConsumer;
 
-  /** Of the latest pull. */
+  /** The watch on the queue that the latest pull has used. */
   Optional<QueueWatch> watch = Optional.empty();
 
-  /** Whether a request has named it since {@link Sessions} last looked for one to forget. */
+  /**
+   * True if a request has used this session since {@link Sessions} last searched for an idle one.
+   */
   boolean wasUsed;
 
-  /** The lowest offset that this session has noted; see {@link Starts#note}. */
+  /**
+   * The lowest offset that this session has stored as the group's lowest pull; see {@link
+   * Starts#note}.
+   */
   long noted = QueueStart.NO_PULL;
 
   /** The queue's first offset at the last {@link Starts#noteDeletion}. */
@@ -73,10 +91,13 @@ final class QueueSession {
   /** Present from the connection's lock until its unlock. */
   Optional<LockOwner> lockOwner = Optional.empty();
 
-  /** By the queues of the chain. One that is missing gets the first epoch that is reported. */
+  /**
+   * The client's epoch in each queue of the chain. A missing queue gets the first epoch that a
+   * replica reports.
+   */
   private final Map<Integer, Long> epochs = new HashMap<>();
 
-  /** By the queues of the chain, in their own offsets. */
+  /** The last commit in each queue of the chain, as an offset of that queue. */
   private final Map<Integer, Long> lastCommits = new HashMap<>();
 
   private boolean conflicted;
@@ -84,15 +105,16 @@ final class QueueSession {
   private boolean isOfEarlierTopic;
   private boolean hasShownCommit;
 
-  /** Whether a position from before the client's first commit above 0 was untouched. */
+  /** True if the group had neither pulled nor committed in this queue when the client arrived. */
   private boolean wasUntouched;
 
   private Map<Integer, Long> notifiedEpochs = Map.of();
   private long notifiedNanos;
 
   /**
-   * The offsets that a client was given since a reset moved its pulls. It may still commit messages
-   * that it had fetched earlier, and those must not undo the reset.
+   * The first offset that the client got after a reset moved its pulls; {@link #movedTo} is the
+   * last. Commits outside this range are ignored: they are for messages that the client had fetched
+   * earlier, and would undo the reset.
    */
   private long movedFrom = NONE;
 
@@ -143,8 +165,9 @@ final class QueueSession {
   }
 
   /**
-   * A request carries a commit. An untouched position from before the first one above 0 must be
-   * read again, because the client may have consumed on another connection since then.
+   * Notes the commit in a request. If the group had never read the queue when the client arrived,
+   * the first commit above 0 makes the session read the position again: the client may have
+   * consumed on another connection since then.
    */
   void showsCommit(long offset) {
     if (offset <= 0 || hasShownCommit) {
@@ -158,7 +181,7 @@ final class QueueSession {
     }
   }
 
-  /** Whether the group is untouched in the queue, or was so when the client came here. */
+  /** Whether the group has never read the queue, or had not when the client arrived. */
   boolean findsUntouched(ChainPosition found) {
     return found.isUntouched() || wasUntouched;
   }
@@ -226,7 +249,7 @@ final class QueueSession {
     return conflicted;
   }
 
-  /** Whether an epoch that a replica has reported may be that of a reset. */
+  /** Whether a replica reports another epoch than the client's, which may mean a reset. */
   boolean differsFrom(int queue, long reported) {
     if (conflicted) {
       return true;
@@ -257,7 +280,7 @@ final class QueueSession {
     return confirmed.committed();
   }
 
-  /** Returns true once for each reset. */
+  /** Whether the client must be notified of the reset with these epochs. It is true only once. */
   boolean notifies(Map<Integer, Long> ofEpochs, long nowNanos) {
     if (notifiedEpochs.equals(ofEpochs)) {
       return false;
@@ -279,7 +302,9 @@ final class QueueSession {
     movedBack(offset);
   }
 
-  /** Commits count again when they are among the offsets that the client gets from here on. */
+  /**
+   * Ignores commits until one lies between this offset and the highest one that is answered later.
+   */
   void movedBack(long offset) {
     movedFrom = offset;
     movedTo = offset;
@@ -290,7 +315,7 @@ final class QueueSession {
     return movedFrom != NONE && offset > movedTo;
   }
 
-  /** The offset is not the application's choice, so it does not end a move. */
+  /** Notes a pull whose offset the application has not chosen. Stale commits stay ignored. */
   void pulledInDoubt() {
     pulls = true;
   }
@@ -313,7 +338,10 @@ final class QueueSession {
     source.answered(nextOffset);
   }
 
-  /** The client has an offset of its group, although it {@link #findsUntouched} the queue. */
+  /**
+   * Notes that the client's offset is from a deleted topic of this name: the client has a commit,
+   * although its group has never read this queue.
+   */
   void readEarlierTopic() {
     isOfEarlierTopic = true;
   }
@@ -322,7 +350,10 @@ final class QueueSession {
     return isOfEarlierTopic;
   }
 
-  /** Up to here, an offset of an earlier topic skips only what the group has consumed. */
+  /**
+   * The highest offset at which a client with an offset of a deleted topic can continue without
+   * skipping a message that the group has not consumed.
+   */
   long safeOffset() {
     return isOfEarlierTopic ? position.map(it -> it.committed().orElse(0)).orElse(0L) : 0;
   }
@@ -367,7 +398,10 @@ final class QueueSession {
     return true;
   }
 
-  /** The next commit of this offset does not count as unchanged. Returns whether it would have. */
+  /**
+   * Forgets that this offset was committed, so that a repeat is stored. Returns whether it was the
+   * last commit.
+   */
   boolean forget(QueueChain.Link link, long offset) {
     return lastCommits.remove(link.queue(), link.nearest(offset));
   }

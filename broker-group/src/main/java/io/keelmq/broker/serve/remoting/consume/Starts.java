@@ -11,9 +11,9 @@ import java.util.ArrayList;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * Finds where a consumer must go on whose offset is a fallback; see {@link OffsetSource}. Only a
- * reset leads past the client's choice, so a consumer can still start at the first message or at an
- * earlier time. Runs on the loops of the connections.
+ * Finds the offset at which a consumer must continue if its own is a fallback; see {@link
+ * OffsetSource}. The result is later than the client's choice only after a reset, so a consumer can
+ * still start at the first message or at an earlier time. Runs on the loops of the connections.
  */
 record Starts(
     RemotingContext context,
@@ -49,8 +49,9 @@ record Starts(
   }
 
   /**
-   * Stores the offset of a pull in each link that awaits one, or that has no commit and no lower
-   * pull. Without a commit, a consumer that later loses its offset goes on there.
+   * Stores the offset of a pull in each queue of the chain that awaits a pull, or that has no
+   * commit and no lower pull. Until the first commit, a consumer that loses its offset continues
+   * there.
    */
   CompletableFuture<Void> note(Connection connection, QueueSession session, Pulls.Query query) {
     long offset = query.offset();
@@ -118,8 +119,8 @@ record Starts(
       Connection connection, CompletableFuture<Void> notes, Runnable remember) {
     return notes.handleAsync(
         (stored, failure) -> {
-          // A group that cannot be created gets no answer about its offset either, so it cannot
-          // fall back.
+          // A permanent failure is ignored. If the group cannot be created, the client gets no
+          // answer about its offset either, so it cannot fall back.
           if (failure != null && Failures.mayPass(failure)) {
             throw RemotingErrors.of(failure);
           }
@@ -130,26 +131,27 @@ record Starts(
   }
 
   /**
-   * A push consumer's start in a queue without an offset becomes the group's offset there. That of
-   * a pull consumer is only {@linkplain #note noted}, because the application may still seek an
+   * A push consumer's start in a queue without an offset becomes the group's offset there. A pull
+   * consumer's start is only {@linkplain #note noted}, because the application may still seek an
    * earlier one.
    */
   private CompletableFuture<Long> ofMember(
       Connection connection, QueueSession session, ChainPosition position, Pulls.Query query) {
     boolean isInDoubt = query.reader() == Pulls.Reader.MEMBER_IN_DOUBT;
-    // The session takes the new epochs, so the client's commits would undo a reset that skips.
+    // A reset overrides the client's offset. The session takes the new epochs below, so commits
+    // from the old offset would otherwise undo a reset that skips messages.
     long chosen = isInDoubt ? session.resetIn(position).orElse(query.offset()) : query.offset();
     session.take(position);
     if (position.committed().isPresent() || position.links().isEmpty()) {
       long start = Math.min(chosen, position.committed().orElse(position.firstOffset()));
       if (isInDoubt) {
-        // At once, because a commit can arrive before the pull's next step.
+        // This cannot wait for the pull's next step, because a commit can arrive before it.
         session.movedBack(start);
       }
       return CompletableFuture.completedFuture(start);
     }
     long latest = Math.min(chosen, position.lowestPull());
-    // The number of another run does not show how far the client has got.
+    // An offset that an earlier AnswerRun has shifted says nothing about the client's progress.
     CompletableFuture<Long> found =
         withoutOffset(
             session.at, position, AnswerRun.isShifted(latest) ? position.firstOffset() : latest);

@@ -36,10 +36,16 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 
-/** Sends and batches. Each frame is a new message, unless its topic deduplicates. Thread-safe. */
+/**
+ * Handles requests that send a message or a batch. Each frame is a new message, unless its topic
+ * deduplicates. Thread-safe.
+ */
 final class SendFrameHandler implements Handler {
 
-  /** The first broker of a client changes with the routes. */
+  /**
+   * How long a connection caches the broker address for its receipts, which changes with the
+   * routes.
+   */
   private static final long STORE_HOST_NANOS = TimeUnit.SECONDS.toNanos(1);
 
   private final RemotingContext context;
@@ -90,7 +96,7 @@ final class SendFrameHandler implements Handler {
         .orElseGet(() -> StoreHost.of(broker.toString()));
   }
 
-  /** What the sends of one connection share. Owned by its loop. */
+  /** The state that the sends of one connection share. Owned by its loop. */
   private static final class Producer {
     private final String host;
     private final SendOrder order;
@@ -197,9 +203,11 @@ final class SendFrameHandler implements Handler {
     }
 
     /**
-     * A half message without an age does not wait any more: unless it was committed, this send
-     * could never be delivered. Below feature level 6, an idle broker group keeps an id for any
-     * time, so a copy of unknown age does not count there.
+     * Whether the send repeats a stored message, but must be stored again. That is so if the first
+     * copy is too old, or is a half message that was rolled back and will never be delivered. For a
+     * half message, age 0 means that its transaction is decided. Below feature level 6, an idle
+     * broker group keeps ids without a time limit, so a copy of unknown age counts as too old
+     * there.
      */
     private static boolean isOutdatedCopy(Send send, SendResponse stored) {
       long ageMillis = stored.getFirstCopyAgeMillis();

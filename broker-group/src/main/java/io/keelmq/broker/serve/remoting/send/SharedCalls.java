@@ -22,27 +22,30 @@ import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 
 /**
- * Takes the runs of one connection to their leaders. Plain runs for the queues of one topic and
+ * Sends the messages of one connection to their leaders. Plain sends to the queues of one topic and
  * broker group share a call and a command. Immutable.
  *
- * @param loop of the connection. It gets all results of a call in one task, so that their responses
- *     share a flush
+ * @param loop the connection's event loop. It gets all results of a call in one task, so that their
+ *     responses share a flush
  */
 record SharedCalls(RemotingContext context, Executor loop) {
 
-  /** Of a shared call. With more bytes, its fixed cost does not matter. */
+  /**
+   * The most bytes in a combined call. A larger one gains nothing, because the fixed cost of a call
+   * is small by then.
+   */
   private static final int MAX_BYTES = 64 << 10;
 
   /**
-   * The run for one queue.
+   * The messages for one queue.
    *
-   * @param position among the heads
+   * @param position the queue's index among the topic's heads
    * @param done gets the response or the failure, on the loop
    */
   record Part(
       SendRun run, TopicLayout layout, int position, BiConsumer<SendResponse, Throwable> done) {
 
-    /** Negative while the queue moves. */
+    /** The number of the queue; negative while the queue moves. */
     int queue() {
       return position >= 0 && position < layout.heads() ? layout.head(position).orElse(-1) : -1;
     }
@@ -51,7 +54,9 @@ record SharedCalls(RemotingContext context, Executor loop) {
   private record Target(String topic, String group) {}
 
   /**
-   * @param parts each for another queue
+   * Starts the sends, and combines those that can share a call.
+   *
+   * @param parts at most one for each queue
    */
   void start(List<Part> parts) {
     if (parts.size() == 1) {
@@ -75,7 +80,10 @@ record SharedCalls(RemotingContext context, Executor loop) {
                     owner -> startInPortions(owner, its), () -> its.forEach(this::startAlone)));
   }
 
-  /** Such a call follows its queue to another broker group. */
+  /**
+   * Sends one part in a call of its own, which follows the queue if that moves to another broker
+   * group.
+   */
   void startAlone(Part part) {
     call(
         stored -> {
@@ -86,7 +94,10 @@ record SharedCalls(RemotingContext context, Executor loop) {
         part.done());
   }
 
-  /** Only a replica knows whether its group takes a command with several client ids. */
+  /**
+   * Returns the broker group if it accepts a command with several client ids. Empty also if this
+   * broker has no replica of it, because only a replica knows the feature level.
+   */
   private Optional<ServerContext> ownerThatShares(String group) {
     try {
       return context
@@ -151,7 +162,10 @@ record SharedCalls(RemotingContext context, Executor loop) {
     }
   }
 
-  /** Such a call must not be split: joined sends are stored under the id of the first one. */
+  /**
+   * Whether a failed call may have stored its messages. It must then not be repeated in parts:
+   * joined sends are stored under the id of the first one, so the others would not be recognized.
+   */
   static boolean mayBeStored(Throwable failure) {
     Code code = RemotingErrors.codeOf(failure);
     return code == Code.OUTCOME_UNKNOWN || code == Code.INTERNAL;
