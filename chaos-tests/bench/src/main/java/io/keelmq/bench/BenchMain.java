@@ -4,18 +4,11 @@ import io.keelmq.bench.access.FairnessBench;
 import io.keelmq.bench.access.ManyClientsBench;
 import io.keelmq.bench.access.SecurityCostBench;
 import io.keelmq.bench.compare.CompareBench;
-import io.keelmq.bench.growth.FlatCostBench;
 import io.keelmq.bench.growth.IdleBench;
 import io.keelmq.bench.growth.LostMajorityBench;
-import io.keelmq.bench.growth.ManyTopicsBench;
 import io.keelmq.bench.growth.ScalingBench;
 import io.keelmq.bench.load.MachineLoad;
-import io.keelmq.bench.recovery.CatchUpBench;
 import io.keelmq.bench.recovery.FailoverBench;
-import io.keelmq.bench.recovery.StartBench;
-import io.keelmq.bench.serving.LockedMessageGroupBench;
-import io.keelmq.bench.serving.ParkedReceivesBench;
-import io.keelmq.bench.serving.RocketmqSendBench;
 import io.keelmq.bench.size.SizeBench;
 import io.keelmq.bench.stress.Stress;
 import io.keelmq.local.ClusterFailure;
@@ -39,23 +32,15 @@ import picocli.CommandLine.Option;
 @Command(
     name = "bench",
     subcommands = {
-      LockedMessageGroupBench.class,
-      CatchUpBench.class,
       CompareBench.class,
       FailoverBench.class,
       FairnessBench.class,
-      FlatCostBench.class,
       IdleBench.class,
-      LastingLoadBench.class,
       LostMajorityBench.class,
       ManyClientsBench.class,
-      ManyTopicsBench.class,
-      ParkedReceivesBench.class,
-      RocketmqSendBench.class,
       ScalingBench.class,
       SecurityCostBench.class,
       SizeBench.class,
-      StartBench.class,
       Stress.class
     },
     showDefaultValues = true,

@@ -1,2 +1,2 @@
-/** Measurements of clusters with many broker groups or many topics, with real processes. */
+/** Measurements of clusters with many broker groups, with real processes. */
 package io.keelmq.bench.growth;

@@ -46,12 +46,4 @@ public final class Receipts implements LoadRun.Outcomes {
     answers.forEach(answer -> pauses.ok(answer.dueNanos(), answer.dueNanos() + answer.tookNanos()));
     return pauses.pauses();
   }
-
-  /** The response times of messages that were due in this time and are already answered. */
-  public List<Long> tookNanos(long fromNanos, long toNanos) {
-    return answers.stream()
-        .filter(answer -> answer.dueNanos() >= fromNanos && answer.dueNanos() < toNanos)
-        .map(Answer::tookNanos)
-        .toList();
-  }
 }

@@ -1,2 +1,2 @@
-/** Benchmarks of a failover, a start, and a replica that catches up. */
+/** The benchmark of a failover. */
 package io.keelmq.bench.recovery;
