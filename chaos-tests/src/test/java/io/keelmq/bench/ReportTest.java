@@ -1,75 +1,90 @@
 package io.keelmq.bench;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.keelmq.common.Json;
-import io.keelmq.local.ClusterFailure;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayList;
-import java.util.List;
 import javax.xml.parsers.DocumentBuilderFactory;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import picocli.CommandLine;
 
+/** Runs {@code bench --against} with a harness that prints given results. */
 class ReportTest {
 
   @TempDir Path folder;
 
   @Test
-  void comparesRoundByRoundAndLeavesOutFailedRounds() throws Exception {
-    List<Sample> samples =
-        harness(rate(100), rate(50), rate(900), "{\"error\":\"down\"}", rate(30), rate(10))
-            .compare("other", List.of(Scenario.LARGE), 3);
+  void leavesOutFailedRoundsAndFails() throws Exception {
+    harness("other", rate(100), rate(50), rate(900), "{\"error\":\"down\"}", rate(30), rate(30));
 
-    assertEquals(List.of(2.0, 3.0), Row.of(samples).get(0).ratios());
-    assertTrue(new Report(samples, new Json()).table().contains("2.50x (2.00 to 3.00)"));
+    assertEquals(1, bench("other", 3));
+
+    assertRow("other 40.0 [50.0, 30.0] 0");
+    assertRow("keelmq-beside-other 100 other 40.0 2.5x");
   }
 
   @Test
   void comparesOnlySamplesOfOneRun() throws Exception {
-    var samples =
-        new ArrayList<>(harness(rate(100), rate(50)).compare("a", List.of(Scenario.LARGE), 1));
-    samples.addAll(harness(rate(10), rate(40)).compare("b", List.of(Scenario.LARGE), 1));
+    harness("a", rate(100), rate(50));
+    harness("b", rate(10), rate(40));
 
-    assertEquals(
-        List.of(2.0, 0.25),
-        Row.of(samples).stream().flatMap(row -> row.ratios().stream()).toList());
+    assertEquals(0, bench("a,b", 1));
+
+    assertRow("keelmq-beside-a 100 a 50.0 2x");
+    assertRow("keelmq-beside-b 10.0 b 40.0 0.25x");
   }
 
   @Test
-  void refusesAHarnessThatSkipsAResult() throws Exception {
-    Harness harness = harness(rate(1), rate(2), rate(3));
+  void refusesAHarnessThatSkipsAResultAndKeepsEarlierResults() throws Exception {
+    harness("a", rate(2), rate(1), rate(2), rate(1));
+    harness("b", rate(1), rate(2), rate(3));
 
-    assertThrows(ClusterFailure.class, () -> harness.compare("other", List.of(Scenario.LARGE), 2));
+    assertEquals(1, bench("a,b", 2));
+
+    assertRow("keelmq-beside-a 2.00 a 1.00 2x");
+    assertEquals(4, Files.readAllLines(folder.resolve("results.jsonl")).size());
   }
 
   @Test
   void plotsNamesAsText() throws Exception {
-    new Report(harness(rate(2), rate(1)).compare("<a&b>", List.of(Scenario.LARGE), 1), new Json())
-        .write(folder);
+    harness("<a&b>", rate(2), rate(1));
+
+    assertEquals(0, bench("<a&b>", 1));
 
     var plot =
         DocumentBuilderFactory.newInstance()
             .newDocumentBuilder()
             .parse(folder.resolve("plot.svg").toFile());
     assertTrue(plot.getDocumentElement().getTextContent().contains("<a&b> 1.0"));
-    assertEquals(3, Files.readAllLines(folder.resolve("results.jsonl")).size());
   }
 
   private static String rate(int perSecond) {
-    return new Json().put("msgs_per_s", perSecond).toString();
+    return new Json().put("msgs_per_s", perSecond).put("server_cpu_s_per_M", 7).toString();
   }
 
-  private Harness harness(String... lines) throws IOException {
-    Path script =
-        Files.writeString(
-            folder.resolve("run.sh"),
-            "#!/bin/sh\ncat <<END\n" + String.join("\n", lines) + "\nEND\n");
+  private void harness(String peer, String... lines) throws IOException {
+    Files.writeString(folder.resolve(peer), String.join("\n", lines));
+    Path script = Files.writeString(folder.resolve("run.sh"), "#!/bin/sh\ncat \"${0%/*}/$3\"\n");
     assertTrue(script.toFile().setExecutable(true));
-    return new Harness(script);
+  }
+
+  private int bench(String peers, int rounds) {
+    return new CommandLine(new BenchMain())
+        .execute(
+            "--against=" + folder,
+            "--peers=" + peers,
+            "--rounds=" + rounds,
+            "--loads=LARGE",
+            "--out=" + folder);
+  }
+
+  private void assertRow(String cells) throws IOException {
+    String table = Files.readString(folder.resolve("table.txt"));
+    assertTrue(
+        table.replaceAll(" +", " ").contains("LARGE messages_per_second " + cells + "\n"), table);
   }
 }

@@ -3,11 +3,14 @@ package io.keelmq.bench;
 import io.keelmq.bench.access.FairnessBench;
 import io.keelmq.bench.access.ManyClientsBench;
 import io.keelmq.bench.access.SecurityCostBench;
+import io.keelmq.bench.compare.Alternation;
+import io.keelmq.bench.compare.Attempt;
 import io.keelmq.bench.compare.CompareBench;
+import io.keelmq.bench.compare.Report;
+import io.keelmq.bench.compare.Standings;
 import io.keelmq.bench.growth.IdleBench;
 import io.keelmq.bench.growth.LostMajorityBench;
 import io.keelmq.bench.growth.ScalingBench;
-import io.keelmq.bench.load.MachineLoad;
 import io.keelmq.bench.recovery.FailoverBench;
 import io.keelmq.bench.size.SizeBench;
 import io.keelmq.bench.stress.Stress;
@@ -18,15 +21,17 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.Callable;
+import java.util.function.Consumer;
 import java.util.stream.IntStream;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Help.Visibility;
+import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
+import picocli.CommandLine.Spec;
 
 /** The program of {@code scripts/bench}. */
 @Command(
@@ -48,7 +53,12 @@ import picocli.CommandLine.Option;
         "Starts clusters on this machine, measures them in turn, and writes a table, JSON and a plot. Each command measures one other subject.")
 public final class BenchMain implements Callable<Integer> {
 
-  @Option(names = "--loads", split = ",", paramLabel = "LOAD", description = "What to measure.")
+  @Option(
+      names = "--loads",
+      split = ",",
+      paramLabel = "LOAD",
+      description =
+          "What to measure. LARGE and SMALL send 1 KiB and 256 B at full speed, SINGLE and SYNC have 1 and 64 sends in flight, LATENCY and DELIVERY send 2,000 messages a second, BACKLOG and READ read old messages, LEASES receives and acknowledges, and FAILOVER kills the leader.")
   List<Scenario> scenarios = List.of(Scenario.values());
 
   @Option(names = "--rounds", paramLabel = "N", description = "Measurements of each load.")
@@ -100,14 +110,14 @@ public final class BenchMain implements Callable<Integer> {
   @Option(names = "--out", paramLabel = "FOLDER", description = "For the results.")
   Path out = Path.of("target", "bench");
 
-  private final List<Sample> samples = new ArrayList<>();
+  @Spec CommandSpec spec;
 
   public static void main(String[] args) {
     LocalProgram.main(new BenchMain(), args);
   }
 
   @Override
-  public Integer call() throws IOException, InterruptedException {
+  public Integer call() throws IOException {
     Optional<Path> script = against.map(folder -> folder.resolve("run.sh").toAbsolutePath());
     if (IntStream.of(rounds, seconds, warmUpSeconds, groups).anyMatch(number -> number < 1)) {
       throw new ClusterFailure(
@@ -118,64 +128,60 @@ public final class BenchMain implements Callable<Integer> {
       throw new ClusterFailure(
           ClusterFailure.Kind.USAGE, "--against: there is no program " + script.get());
     }
-    Files.createDirectories(out);
-    MachineLoad start = MachineLoad.now();
-    try {
-      if (script.isEmpty() || groups > 1 || baseline.isPresent() || !versus.isEmpty()) {
-        measureOwn();
-      }
-      if (script.isPresent()) {
-        for (String peer : peers) {
-          System.err.println("comparing with " + peer);
-          samples.addAll(new Harness(script.get()).compare(peer, scenarios, rounds));
-        }
-      }
-    } finally {
-      // A late failure must not cost the earlier results.
-      if (!samples.isEmpty()) {
-        var report = new Report(samples, MachineLoad.now().since(start));
-        report.write(out);
-        System.out.println(report.table() + "results: " + out);
-      }
-    }
-    return !samples.isEmpty()
-            && Row.of(samples).stream().allMatch(row -> row.ours().size() == rounds)
-        ? 0
-        : 1;
-  }
-
-  private void measureOwn() throws IOException, InterruptedException {
     var clusters = new ArrayList<MeasuredCluster>();
     try {
-      clusters.add(new MeasuredCluster(Sample.KEELMQ, Distribution.find(), 1, Map.of()));
-      if (groups > 1) {
-        clusters.add(
-            new MeasuredCluster(groups + " groups", Distribution.find(), groups, Map.of()));
+      if (script.isEmpty() || groups > 1 || baseline.isPresent() || !versus.isEmpty()) {
+        addClusters(clusters);
       }
-      if (!versus.isEmpty()) {
-        clusters.add(new MeasuredCluster(versus.toString(), Distribution.find(), 1, versus));
-      }
-      baseline.ifPresent(
-          home ->
-              clusters.add(new MeasuredCluster("baseline", Distribution.at(home), 1, Map.of())));
-      System.err.println("starting and warming up");
-      for (MeasuredCluster cluster : clusters) {
-        cluster.start(warmUpSeconds);
-      }
-      for (Scenario scenario : scenarios) {
-        System.err.println(scenario.title);
-        for (int round = 0; round < rounds; round++) {
-          for (MeasuredCluster cluster : clusters) {
-            if (cluster.supports(scenario)) {
-              samples.add(cluster.measure(scenario, seconds));
-            }
-          }
-          // No cluster always has to follow the same one, whose work may not have ended.
-          Collections.reverse(clusters);
-        }
-      }
+      List<String> others = script.isPresent() ? peers : List.of();
+      return new Report(
+              standings(clusters, others), out, spec.commandLine().getParseResult().originalArgs())
+          .write(
+              attempts -> {
+                measure(clusters, attempts);
+                // Idle brokers would take CPU time from those of the harness.
+                clusters.forEach(MeasuredCluster::close);
+                clusters.clear();
+                for (String peer : others) {
+                  System.err.println("comparing with " + peer);
+                  new Harness(script.get()).compare(peer, scenarios, rounds).forEach(attempts);
+                }
+              });
     } finally {
       clusters.forEach(MeasuredCluster::close);
+    }
+  }
+
+  private void addClusters(List<MeasuredCluster> clusters) {
+    clusters.add(new MeasuredCluster("keelmq", Distribution.find(), 1, Map.of()));
+    if (groups > 1) {
+      clusters.add(new MeasuredCluster(groups + " groups", Distribution.find(), groups, Map.of()));
+    }
+    if (!versus.isEmpty()) {
+      clusters.add(new MeasuredCluster("versus", Distribution.find(), 1, versus));
+    }
+    baseline.ifPresent(
+        home -> clusters.add(new MeasuredCluster("baseline", Distribution.at(home), 1, Map.of())));
+  }
+
+  private static Standings standings(List<MeasuredCluster> clusters, List<String> peers) {
+    var names = new ArrayList<>(clusters.stream().map(MeasuredCluster::name).toList());
+    var pairs = new ArrayList<>(names.stream().skip(1).map(other -> "keelmq/" + other).toList());
+    for (String peer : peers) {
+      names.addAll(List.of(Harness.beside(peer), peer));
+      pairs.add(Harness.beside(peer) + "/" + peer);
+    }
+    return new Standings(names, pairs);
+  }
+
+  private void measure(List<MeasuredCluster> clusters, Consumer<Attempt> attempts) {
+    for (MeasuredCluster cluster : clusters) {
+      System.err.println("starting and warming up " + cluster.name());
+      cluster.start(warmUpSeconds);
+    }
+    for (Scenario scenario : scenarios) {
+      new Alternation<>(List.of(scenario), rounds, seconds, 0, attempts)
+          .run(clusters.stream().filter(cluster -> cluster.supports(scenario)).toList());
     }
   }
 }

@@ -2,16 +2,17 @@ package io.keelmq.bench;
 
 import com.google.gson.JsonElement;
 import com.google.gson.JsonObject;
+import io.keelmq.bench.compare.Measurement;
 import java.util.Optional;
 
 /** A number that a measurement gives, with its place in the JSON of each tool. */
 enum Figure {
-  RATE("messages/s", "messages_per_second", "msgs_per_s"),
-  CPU("server CPU s per million", "servers.cpu_seconds_per_million_messages", "server_cpu_s_per_M"),
-  P99("p99 ms", "latency_ms.p99", "ack_ms.p99"),
-  DELIVERY_MEDIAN("median ms", "", "e2e_ms.p50"),
-  DELIVERY_P99("p99 ms", "", "e2e_ms.p99"),
-  PAUSE("pause ms", "longest_gap_ms.median", "gap_ms.median");
+  RATE(Measurement.RATE, "messages_per_second", "msgs_per_s"),
+  CPU(Measurement.SERVER_CPU, "servers.cpu_seconds_per_million_messages", "server_cpu_s_per_M"),
+  P99(Measurement.P99, "latency_ms.p99", "ack_ms.p99"),
+  DELIVERY_MEDIAN(Measurement.MEDIAN, "", "e2e_ms.p50"),
+  DELIVERY_P99(Measurement.P99, "", "e2e_ms.p99"),
+  PAUSE(Measurement.PAUSE, "longest_gap_ms.median", "gap_ms.median");
 
   final String title;
   private final String ownPath;

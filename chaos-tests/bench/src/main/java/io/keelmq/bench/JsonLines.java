@@ -13,7 +13,7 @@ final class JsonLines {
   private JsonLines() {}
 
   /** Waits for the program's end. Its messages go to this program's standard error. */
-  static List<JsonObject> of(List<String> command) throws IOException, InterruptedException {
+  static List<JsonObject> of(List<String> command) throws IOException {
     Process process =
         new ProcessBuilder(command).redirectError(ProcessBuilder.Redirect.INHERIT).start();
     var stop = new Thread(process::destroy);
@@ -25,7 +25,7 @@ final class JsonLines {
               .filter(line -> line.startsWith("{"))
               .map(line -> JsonParser.parseString(line).getAsJsonObject())
               .toList();
-      if (process.waitFor() != 0 || results.isEmpty()) {
+      if (process.onExit().join().exitValue() != 0 || results.isEmpty()) {
         throw new ClusterFailure(
             "`%s` ended with exit code %d and %d results"
                 .formatted(String.join(" ", command), process.exitValue(), results.size()));

@@ -1,18 +1,21 @@
 package io.keelmq.bench;
 
 import com.google.gson.JsonObject;
+import io.keelmq.bench.compare.Alternation;
+import io.keelmq.bench.compare.Measurement;
 import io.keelmq.client.KeelClient;
 import io.keelmq.local.ClusterOptions;
 import io.keelmq.local.Distribution;
 import io.keelmq.local.ScratchCluster;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 
 /** Three brokers, measured by the programs of their own distribution. Owned by one thread. */
-final class MeasuredCluster implements AutoCloseable {
+final class MeasuredCluster implements Alternation.Participant<Scenario>, AutoCloseable {
 
   private static final Duration DEADLINE = Duration.ofMinutes(5);
   private static final String TOPIC = "bench";
@@ -39,7 +42,7 @@ final class MeasuredCluster implements AutoCloseable {
                     .withBrokerSettings(settings));
   }
 
-  void start(int warmUpSeconds) throws IOException, InterruptedException {
+  void start(int warmUpSeconds) {
     scratch.cluster().start(groups, DEADLINE);
     // Small entries: the code that runs once for an entry takes longest to be compiled.
     measure(Scenario.SYNC, warmUpSeconds);
@@ -51,17 +54,25 @@ final class MeasuredCluster implements AutoCloseable {
     return !scenario.needsHarness() && (scenario != Scenario.FAILOVER || groups == 1);
   }
 
-  Sample measure(Scenario scenario, int seconds) throws IOException, InterruptedException {
+  @Override
+  public String name() {
+    return name;
+  }
+
+  @Override
+  public Measurement measure(Scenario scenario, int seconds) {
     try (var client = KeelClient.connect(scratch.cluster().endpoints())) {
       client.admin().createTopic(TOPIC, QUEUES);
       JsonObject result = run(scenario, seconds);
       // Frees the disk for the next measurement.
       client.admin().deleteTopic(TOPIC);
-      return new Sample(Sample.KEELMQ, name, scenario, result);
+      return scenario.measurement(result);
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
     }
   }
 
-  private JsonObject run(Scenario scenario, int seconds) throws IOException, InterruptedException {
+  private JsonObject run(Scenario scenario, int seconds) throws IOException {
     String time = " --seconds " + seconds;
     String count = " --messages " + (long) seconds * MESSAGES_PER_SECOND;
     return switch (scenario) {
@@ -88,7 +99,7 @@ final class MeasuredCluster implements AutoCloseable {
     };
   }
 
-  private JsonObject bench(String arguments) throws IOException, InterruptedException {
+  private JsonObject bench(String arguments) throws IOException {
     var command =
         new ArrayList<>(List.of(distribution.home().resolve("bin/keelmq").toString(), "bench"));
     command.addAll(List.of(arguments.split(" ", -1)));

@@ -1,5 +1,5 @@
 /**
- * The program {@code scripts/bench}. It measures clusters in turn, and compares them round by
- * round. The packages inside it have its commands. None imports a fault program.
+ * The program {@code scripts/bench}. It measures clusters in turn, and compares their medians. The
+ * packages inside it have its commands. None imports a fault program.
  */
 package io.keelmq.bench;

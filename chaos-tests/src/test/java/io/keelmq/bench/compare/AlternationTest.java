@@ -56,7 +56,7 @@ class AlternationTest {
   }
 
   private void run(int rounds, List<Measurement> a, List<Measurement> b) {
-    new Alternation(List.of(ComparedLoad.SINGLE), rounds, 1, 2, standings::add)
+    new Alternation<>(List.of(ComparedLoad.SINGLE), rounds, 1, 2, standings::add)
         .run(
             List.of(
                 new Scripted("a", a.iterator(), events), new Scripted("b", b.iterator(), events)));
@@ -77,7 +77,7 @@ class AlternationTest {
   }
 
   private record Scripted(String name, Iterator<Measurement> results, List<String> events)
-      implements Alternation.Participant {
+      implements Alternation.Participant<ComparedLoad> {
     @Override
     public void resume() {
       events.add("+" + name);

@@ -9,29 +9,30 @@ import java.util.function.Consumer;
  * The order of the measurements. Only one contender runs at a time, because idle servers use CPU
  * time too.
  *
+ * @param <L> the kinds of load
  * @param repeats the most further attempts at one measurement
  * @param attempts gets each attempt when it has ended
  */
-record Alternation(
-    List<ComparedLoad> loads, int rounds, int seconds, int repeats, Consumer<Attempt> attempts) {
+public record Alternation<L>(
+    List<L> loads, int rounds, int seconds, int repeats, Consumer<Attempt> attempts) {
 
-  /** A contender's processes. They are suspended at first. */
-  interface Participant {
+  /** A contender's processes. If they can be suspended, they are suspended at first. */
+  public interface Participant<L> {
     String name();
 
-    void resume();
+    default void resume() {}
 
-    Measurement measure(ComparedLoad load, int seconds);
+    Measurement measure(L load, int seconds);
 
-    void suspend();
+    default void suspend() {}
   }
 
-  void run(List<? extends Participant> participants) {
-    var order = new ArrayList<Participant>(participants);
+  public void run(List<? extends Participant<L>> participants) {
+    var order = new ArrayList<Participant<L>>(participants);
     for (int round = 1; round <= rounds; round++) {
-      for (Participant participant : order) {
+      for (Participant<L> participant : order) {
         participant.resume();
-        for (ComparedLoad load : loads) {
+        for (L load : loads) {
           measure(participant, load, round);
         }
         participant.suspend();
@@ -41,12 +42,12 @@ record Alternation(
     }
   }
 
-  private void measure(Participant participant, ComparedLoad load, int round) {
+  private void measure(Participant<L> participant, L load, int round) {
     boolean counts = false;
     for (int attempt = 0; !counts; attempt++) {
       Measurement result = participant.measure(load, seconds);
       counts = attempt == repeats || !(result.hasFailed() || result.isDisturbed());
-      attempts.accept(new Attempt(participant.name(), load, round, result, counts));
+      attempts.accept(new Attempt(participant.name(), load.toString(), round, result, counts));
     }
   }
 }

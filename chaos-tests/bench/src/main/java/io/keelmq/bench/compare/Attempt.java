@@ -7,7 +7,8 @@ import io.keelmq.common.Json;
  *
  * @param counts false if it is repeated
  */
-record Attempt(String contender, ComparedLoad load, int round, Measurement result, boolean counts) {
+public record Attempt(
+    String contender, String load, int round, Measurement result, boolean counts) {
 
   String line() {
     return "round "
@@ -25,7 +26,7 @@ record Attempt(String contender, ComparedLoad load, int round, Measurement resul
     Json json =
         new Json()
             .put("contender", contender)
-            .put("load", load.toString())
+            .put("load", load)
             .put("round", round)
             .put("counts", counts)
             .put("error", result.error());

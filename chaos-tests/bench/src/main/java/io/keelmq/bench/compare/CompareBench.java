@@ -1,16 +1,12 @@
 package io.keelmq.bench.compare;
 
-import io.keelmq.bench.load.MachineLoad;
-import io.keelmq.common.Json;
 import io.keelmq.local.ClusterFailure;
 import io.keelmq.local.ClusterFolder;
 import io.keelmq.local.Sandbox;
 import io.keelmq.local.SystemCommand;
 import io.keelmq.local.Waiting;
 import java.io.IOException;
-import java.io.PrintStream;
 import java.io.UncheckedIOException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -96,49 +92,26 @@ public final class CompareBench implements Callable<Integer> {
     }
     List<Contender> contenders = texts.stream().map(Contender::parse).toList();
     var standings = new Standings(contenders.stream().map(Contender::name).toList(), ratios);
+    List<String> arguments = spec.root().commandLine().getParseResult().originalArgs();
     if (!Sandbox.isInside()) {
       // The sandbox cannot download.
       contenders.forEach(each -> each.kind().library.fetch());
-      CommandSpec root = spec.root();
-      return Sandbox.run(
-          root.userObject().getClass(), root.commandLine().getParseResult().originalArgs());
+      return Sandbox.run(spec.root().userObject().getClass(), arguments);
     }
     Sandbox.endWithOutside();
     SystemCommand.output(List.of("ip", "link", "set", "lo", "up"));
-    Files.createDirectories(out);
     Path scratch = Files.createTempDirectory("keelmq-compare-");
     Runtime.getRuntime().addShutdownHook(new Thread(() -> clear(scratch, contenders), "clear"));
-    MachineLoad start = MachineLoad.now();
-    try (var lines =
-        new PrintStream(out.resolve("results.jsonl").toFile(), StandardCharsets.UTF_8)) {
-      var alternation =
-          new Alternation(
-              List.copyOf(EnumSet.copyOf(loads)),
-              rounds,
-              seconds,
-              repeats,
-              attempt -> {
-                System.out.println(attempt.line());
-                lines.println(attempt.json());
-                standings.add(attempt);
-                requireSpace(scratch);
-              });
-      alternation.run(warmUp(contenders, scratch));
-    } finally {
-      // A late failure must not cost the earlier results.
-      Json machine = MachineLoad.now().since(start);
-      String table = standings.table() + "\nmachine: " + machine + "\n";
-      Files.writeString(out.resolve("table.txt"), table);
-      Files.writeString(
-          out.resolve("summary.json"),
-          standings
-                  .json()
-                  .putTexts("arguments", spec.root().commandLine().getParseResult().originalArgs())
-                  .put("machine", machine)
-              + "\n");
-      System.out.println("\n" + table + "results: " + out);
-    }
-    return standings.isComplete() ? 0 : 1;
+    return new Report(standings, out, arguments)
+        .write(
+            attempts ->
+                new Alternation<>(
+                        List.copyOf(EnumSet.copyOf(loads)),
+                        rounds,
+                        seconds,
+                        repeats,
+                        attempts.andThen(attempt -> requireSpace(scratch)))
+                    .run(warmUp(contenders, scratch)));
   }
 
   private List<Installation> warmUp(List<Contender> contenders, Path scratch) throws IOException {

@@ -19,7 +19,7 @@ import java.util.concurrent.TimeUnit;
  * The processes of a contender: its servers and its {@link Driver}. They stay warm for all rounds.
  * Owned by one thread.
  */
-final class Installation implements Alternation.Participant {
+final class Installation implements Alternation.Participant<ComparedLoad> {
 
   /** For the timers that became due during a suspension, and for an election. */
   private static final Duration SETTLE = Duration.ofSeconds(4);

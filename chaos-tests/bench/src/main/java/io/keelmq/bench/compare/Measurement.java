@@ -12,12 +12,13 @@ import java.util.stream.Collectors;
  * @param messages all that were acknowledged or read, also outside the measured time
  * @param error empty if it succeeded
  */
-record Measurement(Map<String, Double> figures, long messages, String error) {
+public record Measurement(Map<String, Double> figures, long messages, String error) {
 
-  static final String RATE = "messages_per_second";
-  static final String MEDIAN = "median_ms";
-  static final String P99 = "p99_ms";
-  static final String SERVER_CPU = "server_cpu_us";
+  public static final String RATE = "messages_per_second";
+  public static final String MEDIAN = "median_ms";
+  public static final String P99 = "p99_ms";
+  public static final String PAUSE = "pause_ms";
+  public static final String SERVER_CPU = "server_cpu_us";
   static final String STEAL = "steal_percent";
 
   private static final double MAX_STEAL_PERCENT = 5;

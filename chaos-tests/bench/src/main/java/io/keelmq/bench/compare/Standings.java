@@ -15,10 +15,18 @@ import java.util.Set;
  * The medians of the rounds, and their ratios. A ratio is the quotient of the medians as they are
  * printed. Owned by one thread.
  */
-final class Standings {
+public final class Standings {
 
-  private record Median(
-      ComparedLoad load,
+  private static final List<String> FIGURES =
+      List.of(
+          Measurement.RATE,
+          Measurement.MEDIAN,
+          Measurement.P99,
+          Measurement.PAUSE,
+          Measurement.SERVER_CPU);
+
+  record Median(
+      String load,
       String figure,
       String contender,
       BigDecimal value,
@@ -38,7 +46,7 @@ final class Standings {
   /**
    * @param pairs each as {@code NAME/NAME}; if empty, the first name with each other one
    */
-  Standings(List<String> names, List<String> pairs) {
+  public Standings(List<String> names, List<String> pairs) {
     if (Set.copyOf(names).size() < names.size()) {
       throw new ClusterFailure(
           ClusterFailure.Kind.USAGE,
@@ -66,7 +74,7 @@ final class Standings {
   }
 
   boolean isComplete() {
-    return counted.stream().noneMatch(each -> each.result().hasFailed());
+    return !counted.isEmpty() && counted.stream().noneMatch(each -> each.result().hasFailed());
   }
 
   String table() {
@@ -113,7 +121,7 @@ final class Standings {
 
   private static Json json(Median median) {
     return new Json()
-        .put("load", median.load.toString())
+        .put("load", median.load)
         .put("figure", median.figure)
         .put("contender", median.contender)
         .put("median", median.value.doubleValue())
@@ -121,15 +129,20 @@ final class Standings {
         .put("disturbed", median.disturbed);
   }
 
-  private List<Median> medians() {
-    var medians = new ArrayList<Median>();
-    for (ComparedLoad load : ComparedLoad.values()) {
-      for (String figure :
-          List.of(Measurement.RATE, Measurement.MEDIAN, Measurement.P99, Measurement.SERVER_CPU)) {
-        names.forEach(name -> median(load, figure, name).ifPresent(medians::add));
+  /** Returns a list for each load and figure, with the medians of the contenders that have one. */
+  List<List<Median>> byFigure() {
+    var lists = new ArrayList<List<Median>>();
+    for (String load : counted.stream().map(Attempt::load).distinct().toList()) {
+      for (String figure : FIGURES) {
+        lists.add(names.stream().flatMap(name -> median(load, figure, name).stream()).toList());
       }
     }
-    return medians;
+    lists.removeIf(List::isEmpty);
+    return lists;
+  }
+
+  private List<Median> medians() {
+    return byFigure().stream().flatMap(List::stream).toList();
   }
 
   private List<Ratio> ratios() {
@@ -147,10 +160,10 @@ final class Standings {
     return ratios;
   }
 
-  private Optional<Median> median(ComparedLoad load, String figure, String name) {
+  private Optional<Median> median(String load, String figure, String name) {
     List<Measurement> results =
         counted.stream()
-            .filter(each -> each.load() == load && each.contender().equals(name))
+            .filter(each -> each.load().equals(load) && each.contender().equals(name))
             .map(Attempt::result)
             .filter(each -> each.figures().containsKey(figure))
             .toList();

@@ -1,6 +1,7 @@
 package io.keelmq.bench.stress;
 
 import io.keelmq.bench.stress.Tally.Failures;
+import io.keelmq.client.cli.base.Table;
 import io.keelmq.common.Json;
 import java.util.ArrayList;
 import java.util.List;
@@ -139,16 +140,8 @@ record StressReport(List<CaseResult> results) {
   }
 
   private static String table(List<List<String>> rows) {
-    var text = new StringBuilder();
-    for (List<String> row : rows) {
-      var line = new StringBuilder();
-      for (int i = 0; i < row.size(); i++) {
-        int column = i;
-        int width = rows.stream().mapToInt(each -> each.get(column).length()).max().orElse(0);
-        line.append(row.get(i)).append(" ".repeat(width - row.get(i).length() + 2));
-      }
-      text.append(line.toString().stripTrailing()).append('\n');
-    }
-    return text.toString();
+    var table = new Table(rows.get(0).toArray(String[]::new));
+    rows.stream().skip(1).forEach(row -> table.row(row.toArray()));
+    return table.toString();
   }
 }
