@@ -1,147 +1,100 @@
 package io.keelmq.common;
 
+import com.google.gson.JsonArray;
+import com.google.gson.JsonElement;
+import com.google.gson.JsonNull;
+import com.google.gson.JsonObject;
+import com.google.gson.JsonPrimitive;
 import java.math.BigDecimal;
 import java.util.Collection;
 import java.util.HexFormat;
 import java.util.Map;
+import java.util.function.Function;
 
 /**
- * Writes one JSON object, its fields in the order of the calls. For one thread.
+ * Builds one JSON object, its fields in the order of the calls. For one thread.
  *
- * <p>Escapes the characters that RFC 8259 (7) requires, and all other {@link Controls}, because
- * people read JSON in terminals.
+ * <p>Gson escapes the characters that JSON requires. The other {@link Controls} are escaped too,
+ * because people read JSON in terminals.
  */
 public final class Json {
-  private final StringBuilder text = new StringBuilder(256).append('{');
-  private boolean empty = true;
+  private final JsonObject fields = new JsonObject();
 
   public Json put(String name, String value) {
-    name(name);
-    quote(value);
-    return this;
+    return add(name, new JsonPrimitive(value));
   }
 
   public Json put(String name, long value) {
-    name(name);
-    text.append(value);
-    return this;
+    return add(name, new JsonPrimitive(value));
   }
 
-  /** A number with three decimals. NaN and infinity become null. */
+  /** A number with one to three decimals. NaN and infinity become null. */
   public Json put(String name, double value) {
-    name(name);
-    if (Double.isFinite(value)) {
-      double rounded = Math.rint(value * 1_000) / 1_000;
-      if (rounded == Math.rint(rounded) && Math.abs(rounded) < 1e15) {
-        text.append((long) rounded).append(".0");
-      } else {
-        text.append(BigDecimal.valueOf(rounded).toPlainString());
-      }
-    } else {
-      text.append("null");
+    if (!Double.isFinite(value)) {
+      return putNull(name);
     }
-    return this;
+    var rounded = BigDecimal.valueOf(Math.rint(value * 1_000) / 1_000);
+    return add(name, new JsonPrimitive(rounded.setScale(Math.max(1, rounded.scale()))));
   }
 
   public Json put(String name, boolean value) {
-    name(name);
-    text.append(value);
-    return this;
+    return add(name, new JsonPrimitive(value));
   }
 
   public Json putNull(String name) {
-    name(name);
-    text.append("null");
-    return this;
+    return add(name, JsonNull.INSTANCE);
   }
 
   public Json put(String name, Json object) {
-    name(name);
-    text.append(object);
-    return this;
+    return add(name, object.fields.deepCopy());
   }
 
   public Json putObjects(String name, Collection<Json> objects) {
-    name(name);
-    text.append('[');
-    String separator = "";
-    for (Json object : objects) {
-      text.append(separator).append(object);
-      separator = ",";
-    }
-    text.append(']');
-    return this;
+    return addList(name, objects, object -> object.fields.deepCopy());
   }
 
   public Json putTexts(String name, Collection<String> values) {
-    name(name);
-    text.append('[');
-    String separator = "";
-    for (String value : values) {
-      text.append(separator);
-      quote(value);
-      separator = ",";
-    }
-    text.append(']');
-    return this;
+    return addList(name, values, JsonPrimitive::new);
   }
 
   public Json putTexts(String name, Map<String, String> values) {
     var object = new Json();
     values.forEach(object::put);
-    return put(name, object);
+    return add(name, object.fields);
   }
 
   /** Finite numbers, as they are. */
   public Json putNumbers(String name, Collection<? extends Number> values) {
-    name(name);
-    text.append('[');
-    String separator = "";
-    for (Number value : values) {
-      text.append(separator).append(value);
-      separator = ",";
-    }
-    text.append(']');
-    return this;
-  }
-
-  private void name(String name) {
-    if (!empty) {
-      text.append(',');
-    }
-    empty = false;
-    quote(name);
-    text.append(':');
-  }
-
-  private void quote(String value) {
-    text.append('"');
-    for (int i = 0; i < value.length(); ) {
-      int c = value.codePointAt(i);
-      i += Character.charCount(c);
-      switch (c) {
-        case '"' -> text.append("\\\"");
-        case '\\' -> text.append("\\\\");
-        case '\n' -> text.append("\\n");
-        case '\r' -> text.append("\\r");
-        case '\t' -> text.append("\\t");
-        default -> {
-          if (Controls.isControl(c)) {
-            for (char unit : Character.toChars(c)) {
-              text.append("\\u").append(HexFormat.of().toHexDigits(unit));
-            }
-          } else {
-            text.appendCodePoint(c);
-          }
-        }
-      }
-    }
-    text.append('"');
+    return addList(name, values, JsonPrimitive::new);
   }
 
   /** The object so far. */
   @Override
   public String toString() {
-    return text + "}";
+    String json = fields.toString();
+    var text = new StringBuilder(json.length());
+    for (int i = 0; i < json.length(); ) {
+      int c = json.codePointAt(i);
+      i += Character.charCount(c);
+      if (Controls.isControl(c)) {
+        for (char unit : Character.toChars(c)) {
+          text.append("\\u").append(HexFormat.of().toHexDigits(unit));
+        }
+      } else {
+        text.appendCodePoint(c);
+      }
+    }
+    return text.toString();
+  }
+
+  private <T> Json addList(String name, Collection<T> values, Function<T, JsonElement> element) {
+    var list = new JsonArray();
+    values.forEach(value -> list.add(element.apply(value)));
+    return add(name, list);
+  }
+
+  private Json add(String name, JsonElement value) {
+    fields.add(name, value);
+    return this;
   }
 }

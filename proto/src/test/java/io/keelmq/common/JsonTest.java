@@ -22,6 +22,21 @@ class JsonTest {
   }
 
   @Test
+  void escapesTheControlsOfATerminalInNamesAndValues() {
+    assertEquals(
+        "{\"\\u009b\":[\"\\u007f\\u202e\\udb40\\udc01<&>\"]}",
+        new Json()
+            .putTexts(
+                "\u009b",
+                List.of(
+                    Character.toString(0x7f)
+                        + Character.toString(0x202e)
+                        + Character.toString(0xe0001)
+                        + "<&>"))
+            .toString());
+  }
+
+  @Test
   void writesNumbersThatEveryParserAccepts() {
     assertEquals(
         "{\"a\":1.5,\"b\":null,\"c\":12345678.0,\"d\":0.001,\"e\":-9223372036854775808}",
