@@ -12,7 +12,6 @@ import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
-import java.net.http.HttpResponse;
 import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -114,7 +113,7 @@ class CertificatesTest {
   }
 
   @Test
-  void theOpsPortAnswersPlainHttpWithAdvice() throws Exception {
+  void theOpsPortAnswersOnlyHttps() throws Exception {
     write(authority, N1, now);
     certificates.load();
     try (var ops =
@@ -134,10 +133,8 @@ class CertificatesTest {
               HttpRequest.newBuilder(URI.create(scheme + "://localhost:" + ops.port() + "/health"))
                   .build();
 
-      HttpResponse<String> plain = http.send(health.apply("http"), BodyHandlers.ofString());
-
-      assertEquals(400, plain.statusCode());
-      assertTrue(plain.body().contains("needs https://"), plain.body());
+      assertThrows(
+          IOException.class, () -> http.send(health.apply("http"), BodyHandlers.ofString()));
       assertEquals(200, http.send(health.apply("https"), BodyHandlers.ofString()).statusCode());
     }
   }
