@@ -423,12 +423,10 @@ class DefinitionsTest {
             .toArray(String[]::new));
   }
 
-  /** As Windows PowerShell writes it. */
+  /** As an editor of Windows writes it. */
   private String file(String lines) throws IOException {
     return Files.writeString(
-            folder.resolve("file"),
-            "\uFEFF" + lines.replace('\'', '"').replace("\n", "\r\n"),
-            StandardCharsets.UTF_16LE)
+            folder.resolve("file"), "\uFEFF" + lines.replace('\'', '"').replace("\n", "\r\n"))
         .toString();
   }
 

@@ -14,13 +14,11 @@ import io.keelmq.common.Quantities;
 import io.keelmq.fuzz.Fuzz;
 import io.keelmq.fuzz.Samples;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.time.ZoneOffset;
 import java.util.List;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -85,7 +83,7 @@ class TextFuzzTest {
   void readsOrRefusesAConfigurationFile() {
     String text = "\uFEFF# comment\r\na = 'x $y'\nb: one,\\\n  two\\u00e9\n! c\nd=\"größe\"\n";
 
-    Fuzz.of(Stream.of(UTF_8, StandardCharsets.UTF_16LE).map(text::getBytes).toList())
+    Fuzz.of(List.of(text.getBytes(UTF_8)))
         .refusing(ConfigurationException.class)
         // Properties takes a buffer of 18 KiB for each line.
         .allocating(1 << 20, 20 << 10)

@@ -4,23 +4,22 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.nio.ByteBuffer;
 import java.nio.CharBuffer;
-import java.nio.charset.Charset;
-import java.nio.charset.CharsetDecoder;
-import java.nio.charset.CodingErrorAction;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.regex.Pattern;
 
 /**
- * Reads small text files that an operator wrote with any editor: UTF-8, or UTF-16 with a byte-order
- * mark as Windows writes it, with the line ends of any system.
+ * Reads small text files in UTF-8, with or without a byte-order mark, and with the line ends of any
+ * system.
  */
 public final class TextFile {
 
-  private static final char BYTE_ORDER_MARK = '\uFEFF';
+  /** Files joined with {@code cat} have byte-order marks at the start of later lines too. */
+  private static final Pattern MARKS = Pattern.compile("^\uFEFF+");
 
   private TextFile() {}
 
@@ -33,7 +32,10 @@ public final class TextFile {
    * @throws ConfigurationException with the name, the reason and where possible the line
    */
   public static List<String> lines(String name, Path file, long maxBytes) {
-    return decode(name, bytes(name, file, maxBytes)).lines().map(TextFile::withoutMark).toList();
+    return decode(name, bytes(name, file, maxBytes))
+        .lines()
+        .map(line -> MARKS.matcher(line).replaceFirst(""))
+        .toList();
   }
 
   private static byte[] bytes(String name, Path file, long maxBytes) {
@@ -59,43 +61,18 @@ public final class TextFile {
   }
 
   private static String decode(String name, byte[] bytes) {
-    Charset charset = charset(bytes);
-    CharsetDecoder decoder =
-        charset
-            .newDecoder()
-            .onMalformedInput(CodingErrorAction.REPORT)
-            .onUnmappableCharacter(CodingErrorAction.REPORT);
-    var in = ByteBuffer.wrap(bytes);
     var out = CharBuffer.allocate(bytes.length);
-    boolean broken = decoder.decode(in, out, true).isError() || decoder.flush(out).isError();
+    boolean broken =
+        StandardCharsets.UTF_8.newDecoder().decode(ByteBuffer.wrap(bytes), out, true).isError();
     String text = out.flip().toString();
     // UTF-16 without a mark decodes as UTF-8 with a NUL beside each letter.
     int nul = text.indexOf('\0');
     if (broken || nul >= 0) {
       String readable = text.substring(0, nul < 0 ? text.length() : nul);
       throw new ConfigurationException(
-          "%s, line %d: this is not text in %s: save the file as UTF-8"
-              .formatted(name, readable.split("\r\n|\r|\n", -1).length, charset));
+          "%s, line %d: this is not text in UTF-8: save the file as UTF-8"
+              .formatted(name, readable.split("\r\n|\r|\n", -1).length));
     }
     return text;
-  }
-
-  private static Charset charset(byte[] bytes) {
-    if (bytes.length >= 2 && bytes[0] == (byte) 0xFF && bytes[1] == (byte) 0xFE) {
-      return StandardCharsets.UTF_16LE;
-    }
-    if (bytes.length >= 2 && bytes[0] == (byte) 0xFE && bytes[1] == (byte) 0xFF) {
-      return StandardCharsets.UTF_16BE;
-    }
-    return StandardCharsets.UTF_8;
-  }
-
-  /** Files joined with {@code cat} have byte-order marks within the text. */
-  private static String withoutMark(String line) {
-    int start = 0;
-    while (start < line.length() && line.charAt(start) == BYTE_ORDER_MARK) {
-      start++;
-    }
-    return line.substring(start);
   }
 }

@@ -26,11 +26,18 @@ class TextFileTest {
     assertEquals(LINES, read(String.join(end, LINES) + end, StandardCharsets.UTF_8));
   }
 
-  @ParameterizedTest
-  @ValueSource(strings = {"UTF-8", "UTF-16LE", "UTF-16BE"})
-  void usesTheEncodingOfTheByteOrderMark(String charset) throws IOException {
+  @Test
+  void skipsTheByteOrderMark() throws IOException {
     assertEquals(
-        LINES, read("\uFEFF" + String.join("\r\n", LINES) + "\r\n", Charset.forName(charset)));
+        LINES, read("\uFEFF" + String.join("\r\n", LINES) + "\r\n", StandardCharsets.UTF_8));
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"UTF-16LE", "UTF-16BE"})
+  void refusesUtf16WithAByteOrderMark(String charset) {
+    assertEquals(
+        "users, line 1: this is not text in UTF-8: save the file as UTF-8",
+        refusal("\uFEFFa=1\r\n", Charset.forName(charset)));
   }
 
   @Test

@@ -9,7 +9,6 @@ import io.keelmq.common.ConfigurationException;
 import io.keelmq.common.HostPort;
 import io.keelmq.common.Quantities;
 import java.io.IOException;
-import java.nio.charset.Charset;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -192,11 +191,10 @@ class SettingsTest {
     refused(() -> Settings.parse(KNOWN, "--config", big.toString()), "at most");
   }
 
-  @ParameterizedTest
-  @ValueSource(strings = {"UTF-8", "UTF-16LE", "UTF-16BE"})
-  void readsFilesWrittenByWindows(String charset) throws IOException {
+  @Test
+  void readsFilesWrittenByWindows() throws IOException {
     Path file = folder.resolve("größe.conf");
-    Files.write(file, "\uFEFFthreads=9\r\nlog.sync=größe\r\n".getBytes(Charset.forName(charset)));
+    Files.writeString(file, "\uFEFFthreads=9\r\nlog.sync=größe\r\n");
 
     var settings = Settings.parse(KNOWN, "--config=" + file);
 

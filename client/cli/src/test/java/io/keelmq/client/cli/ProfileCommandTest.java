@@ -7,7 +7,6 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -78,8 +77,7 @@ class ProfileCommandTest {
   void changesAFileFromWindowsAndKeepsItsOtherLines() throws IOException {
     Files.writeString(
         file,
-        "\uFEFF# mine\r\ndev.endpoints = dev:1\r\ndev.access-key=x\r\nold.endpoints=old:1\r\n",
-        StandardCharsets.UTF_16LE);
+        "\uFEFF# mine\r\ndev.endpoints = dev:1\r\ndev.access-key=x\r\nold.endpoints=old:1\r\n");
 
     succeeds("profile", "set", "dev", "--access-key", "");
     succeeds("profile", "set", "prod", "--endpoints", "prod:1");

@@ -7,7 +7,6 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.keelmq.common.ConfigurationException;
 import io.keelmq.tls.Pem;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.cert.CertificateException;
@@ -34,12 +33,9 @@ class PemTest {
     // Vault ends its blocks without a line break.
     String both = "\ufeff" + (file(key).text() + file(chain).text()).replace("\n", " \r\n");
     Pem utf8 = Pem.read("a", Files.writeString(folder.resolve("a"), both));
-    Pem utf16 =
-        Pem.read("b", Files.writeString(folder.resolve("b"), both, StandardCharsets.UTF_16LE));
 
     assertEquals(algorithm, file(key).keyOf(file(chain)).getAlgorithm());
     assertEquals(algorithm, utf8.keyOf(utf8).getAlgorithm());
-    assertEquals(algorithm, utf16.keyOf(utf16).getAlgorithm());
   }
 
   @ParameterizedTest
