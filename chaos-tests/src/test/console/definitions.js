@@ -73,7 +73,7 @@ try {
   await page.goto(new URL("/console/#messages?topic=forms", address).href);
   await page.getByRole("row").nth(5).waitFor();
   await press("Export");
-  await page.getByRole("dialog").getByRole("combobox").selectOption({ index: 1 });
+  await page.getByLabel("Format").selectOption("JSON lines");
   await exportToFolder();
   assert.deepEqual(errors, []);
 } finally {
