@@ -33,6 +33,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Members of the group "g" with different subscriptions, at different brokers. A message has its
@@ -84,6 +85,69 @@ class HandOversTest {
     assertEquals(List.of(), deadLetters());
     assertEquals(List.of(6L, 6L, 6L, 6L), committed("t"));
     assertEquals(List.of(endOf(RETRIES)), committed(RETRIES));
+  }
+
+  /**
+   * Goal: a rolling deployment that adds a tag loses nothing, whenever the leader changes. Method:
+   * three members are replaced one by one. After each start and stop, messages are sent and the
+   * members pull once, so that hand-overs are unfinished at the next step.
+   */
+  @ParameterizedTest
+  @ValueSource(ints = {0, 1, 2, 3, 4, 5})
+  void aRollingDeploymentThatAddsATagLosesNothingWhenTheLeaderChanges(int electionStep)
+      throws Exception {
+    var all = new ArrayList<Consumer>();
+    IntStream.range(0, 3).forEach(node -> all.add(start(node, "old" + node, "stable")));
+    consume();
+
+    for (int step = 0; step < 6; step++) {
+      int node = step / 2;
+      if (step % 2 == 0) {
+        all.add(start(node, "new" + node, "stable || canary"));
+      } else {
+        all.get(node).stop();
+      }
+      send("t", "canary", "stable");
+      if (step == electionStep) {
+        cluster.group.elect(2);
+      }
+      running.forEach(Consumer::pull);
+      cluster.advance(Duration.ofSeconds(3));
+      running.forEach(Consumer::rebalance);
+    }
+    consume();
+
+    // A queue that changes its owner can repeat messages.
+    List<String> got = gotBy(all.toArray(Consumer[]::new)).stream().distinct().toList();
+    assertEquals(sent("canary", "stable"), got);
+    assertTrue(all.stream().allMatch(each -> each.mostReconsumeTimes == 0));
+    assertEquals(List.of(), deadLetters());
+    assertEquals(List.of(12L, 12L, 12L, 12L), committed("t"));
+    assertEquals(List.of(endOf(RETRIES)), committed(RETRIES));
+  }
+
+  /** The only old member stops, and its successor starts while the new leader knows no members. */
+  @Test
+  void aReplacedTagReachesAMemberOrTheDeadLettersWhenTheLeaderChanges() throws Exception {
+    Consumer old = start(1, "a", "stable");
+    consume();
+    cluster.group.elect(2);
+    var next = new Consumer(0, "b", Map.of("t", "canary"));
+    next.heartbeat();
+
+    send("t", "canary", "stable");
+    consume();
+    old.stop();
+    send("t", "stable", "canary");
+    cluster.group.elect(1);
+    running.add(next);
+    consume();
+    cluster.group.passTime(Duration.ofMinutes(16).toMillis());
+    consume();
+
+    assertEquals(sent("canary"), next.got());
+    assertEquals(sent("stable").size() - QUEUES, old.got().size());
+    assertEquals(letters("the member has left"), deadLetters());
   }
 
   @Test
