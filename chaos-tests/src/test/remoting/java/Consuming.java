@@ -1,6 +1,7 @@
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.TreeMap;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.LinkedBlockingQueue;
@@ -277,6 +278,39 @@ final class Consuming {
     Scenario.await(
         "all queues for the first member", () -> queuesOf(scenario, first).size() == QUEUES);
     scenario.saw("the first member alone", Traffic.sorted(traffic.round("a"), got));
+  }
+
+  /** A second member with another filter joins, and the topic moves while both run. */
+  static void canary(Scenario scenario) throws Exception {
+    DefaultMQProducer producer = scenario.producer();
+    var got = new TreeMap<String, BlockingQueue<MessageExt>>();
+    for (String lane : List.of("stable", "canary")) {
+      DefaultMQPushConsumer consumer = member(scenario, lane);
+      consumer.subscribe(scenario.name(), lane);
+      got.put(lane, Scenario.listen(consumer));
+      Scenario.await("queues for " + lane, () -> !queuesOf(scenario, consumer).isEmpty());
+    }
+    for (int i = 0; i < 2 * QUEUES; i++) {
+      if (i == QUEUES) {
+        scenario.ask("move");
+      }
+      for (String lane : got.keySet()) {
+        Message message = scenario.message(lane + i);
+        message.setTags(lane);
+        Scenario.sendByKey(producer, message, i);
+      }
+    }
+    scenario.ask("committed");
+
+    List<MessageExt> all = got.values().stream().flatMap(BlockingQueue::stream).toList();
+    scenario.saw(
+        "all messages arrive", all.stream().map(Scenario::body).distinct().count() == 4 * QUEUES);
+    scenario.saw("attempts used", all.stream().mapToInt(MessageExt::getReconsumeTimes).sum());
+    got.forEach(
+        (lane, its) ->
+            scenario.saw(
+                "the " + lane + " member gets other tags",
+                its.stream().anyMatch(message -> !message.getTags().equals(lane))));
   }
 
   private static List<MessageQueue> queuesOf(Scenario scenario, DefaultMQPushConsumer consumer) {

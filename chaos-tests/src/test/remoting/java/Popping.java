@@ -117,16 +117,19 @@ final class Popping {
     consumer.setConsumeThreadMin(1);
     consumer.setConsumeThreadMax(1);
     var isFirst = new AtomicBoolean(true);
+    var isCounted = new AtomicBoolean();
     BlockingQueue<MessageExt> got =
         start(
             consumer,
             message -> {
+              isCounted.compareAndSet(false, message.getReconsumeTimes() > 0);
               if (isFirst.getAndSet(false)) {
                 Uninterruptibles.sleepUninterruptibly(6, TimeUnit.SECONDS);
               }
               return true;
             });
     scenario.saw("messages", Scenario.bodiesUntil(bodies, got));
+    scenario.saw("an expired lease counts", isCounted.get());
   }
 
   /** The group has more attempts than the client allows, which would drop the third one. */

@@ -40,6 +40,7 @@ final class Scenarios49 {
     all.putAll(Expecting.ALL);
     all.put("lite-pull", Scenarios49::litePull);
     all.put("request", Scenarios49::request);
+    all.put("canary", Consuming::canary);
     all.put("assign", Scenarios49::assign);
     all.put("seek", Scenarios49::forgottenSeek);
     all.put("late-lite", Scenarios49::lateLitePull);

@@ -80,7 +80,12 @@ record KeelmqServers(LocalCluster cluster, Admin admin, List<String> groups, boo
             .filter(queue -> queue.getTopic().equals(topic))
             .mapToLong(QueueProgress::getCommittedOffset)
             .sum();
-    return committed > 0 && committed == messages(topic);
+    // Read again, because a message becomes a retry before its queue is committed.
+    return committed > 0
+        && committed == messages(topic)
+        && admin.describeConsumerGroup(topic).getQueuesList().stream()
+            .filter(queue -> queue.getTopic().equals("%RETRY%" + topic))
+            .allMatch(queue -> queue.getCommittedOffset() == queue.getEndOffset());
   }
 
   @Override

@@ -26,7 +26,7 @@ enum ScenarioClient {
           + " async batch twice receipt errors compressed sql start rebalance pull forward suspend"
           + " characters";
   private static final String SINCE_4_9 =
-      SINCE_4_5 + " lite-pull assign seek request trace large-batch slow";
+      SINCE_4_5 + " lite-pull assign seek request trace large-batch slow canary";
 
   private static final Map<ScenarioClient, List<String>> BUILT = new HashMap<>();
 
@@ -46,7 +46,7 @@ enum ScenarioClient {
         switch (this) {
           case JAVA_4_5 -> SINCE_4_5;
           case JAVA_4_9 -> SINCE_4_9;
-          case JAVA_5_5 -> SINCE_4_9 + " methods timer assignment pop pop-retry";
+          case JAVA_5_5 -> SINCE_4_9 + " methods timer assignment pop pop-retry pop-slow";
           case GO -> ALL + " batch pull forward";
           case JAVA_SDK ->
               "lite-order lite-takeover lite-suspend lite-retry lite-start lite-errors";

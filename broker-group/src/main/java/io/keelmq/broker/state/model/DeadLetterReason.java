@@ -26,7 +26,10 @@ public enum DeadLetterReason {
   /** A new filter of a FIFO group wanted the message too late to deliver it in order. */
   OVERTAKEN(6),
 
-  /** Another member of a Remoting group wanted the message, and could not get it. */
+  /**
+   * Another member of a Remoting group wanted the message, and could not get it. A retry has this
+   * reason while it waits for that member.
+   */
   NOT_HANDED_OVER(7);
 
   private final int code;

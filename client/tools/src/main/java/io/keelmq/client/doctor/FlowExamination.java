@@ -157,8 +157,8 @@ final class FlowExamination {
                   + count
                   + " different subscriptions of "
                   + problem.getTopic()
-                  + ", so messages are skipped or go to the wrong member",
-              "give all members in "
+                  + ", so messages are handed over between them, or become dead letters if the members are orderly or pull consumers",
+              "unless this is a canary or a deployment in progress, give all members in "
                   + show
                   + " the same topics and filters, or use a group for each subscription");
       case QUEUE_NOT_PULLED ->
