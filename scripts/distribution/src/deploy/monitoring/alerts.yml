@@ -55,7 +55,7 @@ groups:
         labels: { severity: warning }
         annotations: { summary: "The clock of {{ $labels.instance }} is off." }
       - alert: KeelMQTimeSkipped
-        expr: keelmq_unconfirmed_time_seconds > 0 and keelmq_leader == 1
+        expr: keelmq_unconfirmed_time_seconds > 60 and keelmq_leader == 1
         labels: { severity: warning }
         annotations: { summary: "A group that {{ $labels.instance }} leads has skipped time, which retention counts within a day. Run keelmq doctor." }
       - alert: KeelMQLogTimeOff
