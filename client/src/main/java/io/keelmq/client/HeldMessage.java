@@ -8,10 +8,10 @@ import java.util.List;
  *
  * @param count messages sent under the id; one if this client sent them
  * @param half wait for their transaction; otherwise for their time
- * @param due log time of their delivery or next transaction check
+ * @param due the time of their delivery or next transaction check
  * @param checks with {@code half}: transaction checks so far
  * @param heardChecks those for which a producer was connected; only they count
- * @param stored log time at which they were stored
+ * @param stored the time at which they were stored
  * @param messages with offset -1; empty if the broker could not read them
  */
 public record HeldMessage(

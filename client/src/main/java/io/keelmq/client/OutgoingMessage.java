@@ -352,7 +352,7 @@ public final class OutgoingMessage {
 
     /**
      * Delays delivery until this time, at most 40 days ahead, on topics of type DELAY. A time in
-     * the past means at once. The brokers' log time counts, which follows their clocks.
+     * the past means at once. The clocks of a majority of the brokers count.
      */
     public Builder deliverAt(Instant time) {
       long millis = time.toEpochMilli();

@@ -158,7 +158,7 @@ public sealed class ReadMessage permits ConsumedMessage {
     return offset;
   }
 
-  /** The log time at which the message was stored, the same on every replica. */
+  /** The time at which the message was stored, the same on every replica. */
   public Instant storeTime() {
     return Instant.ofEpochMilli(storeTimeMillis);
   }

@@ -25,7 +25,7 @@ public sealed interface StartAt {
     return new Fixed(ReadFrom.newBuilder().setOffset(offset).build());
   }
 
-  /** The first message stored at or after this log time. */
+  /** The first message stored at or after this time. */
   static StartAt time(Instant time) {
     return new Fixed(ReadFrom.newBuilder().setTimeMillis(time.toEpochMilli()).build());
   }

@@ -5,6 +5,7 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 import io.grpc.Context;
 import io.grpc.stub.StreamObserver;
 import io.keelmq.broker.serve.rpc.ServerContext;
+import io.keelmq.broker.state.machine.StateView;
 import io.keelmq.broker.state.model.Growth;
 import io.keelmq.broker.state.model.Spread;
 import io.keelmq.broker.state.model.Topic;
@@ -60,7 +61,8 @@ record CopiesElsewhere(ServerContext here, Topic topic, int queue) {
    * first: leaders that have not learned of a growth ask only that one.
    */
   private List<Integer> headsToAsk(SendRun run) {
-    long nowMillis = here.replica().state().applied().timeMillis();
+    StateView state = here.replica().state();
+    long nowMillis = state.applied().timeMillis() + state.timeline().offsetMillis();
     Message message = run.request().getMessage();
     Stream<Integer> earlier =
         topic.growths().stream()

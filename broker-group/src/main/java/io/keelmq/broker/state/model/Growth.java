@@ -3,7 +3,7 @@ package io.keelmq.broker.state.model;
 /**
  * A spread topic got more heads, so the repeat of an earlier send may select another broker group.
  *
- * @param timeMillis log time of the first broker group
+ * @param timeMillis the time of day in the first broker group
  */
 public record Growth(int headsBefore, long timeMillis) {
 

@@ -14,6 +14,7 @@ import io.keelmq.broker.state.model.Topic;
 import io.keelmq.broker.state.model.TopicType;
 import io.keelmq.broker.state.rows.CatalogueRows;
 import io.keelmq.broker.state.rows.FeatureLevels;
+import io.keelmq.broker.state.rows.TimelineRow;
 import io.keelmq.broker.state.table.Tables;
 import java.util.ArrayList;
 import java.util.List;
@@ -96,8 +97,9 @@ public final class Placements {
       return before.growths();
     }
     var growths = new ArrayList<>(before.growths());
-    growths.removeIf(growth -> !growth.isRecent(entry.timeMillis()));
-    growths.add(new Growth(before.openQueues(), entry.timeMillis()));
+    long nowMillis = entry.timeMillis() + TimelineRow.read(tables).offsetMillis();
+    growths.removeIf(growth -> !growth.isRecent(nowMillis));
+    growths.add(new Growth(before.openQueues(), nowMillis));
     return growths;
   }
 

@@ -64,6 +64,17 @@ class LocatedSendsTest {
   }
 
   @Test
+  void aGrowthHasTheTimeOfDayBecauseOtherGroupsJudgeItsAge() {
+    script.apply(new Command.FollowClocks(0, 3_600_000, OptionalLong.empty()));
+
+    script.at(5).apply(Spreads.place("t", Spreads.even(0, 0, 6), topic.version()));
+
+    assertEquals(
+        List.of(new Growth(3, StateScript.time(3_600_005))),
+        script.view.topic("t").orElseThrow().growths());
+  }
+
+  @Test
   void theFirstPositionHoldsUntilTheSendIsStored() {
     expect(Reply.Done.class, locate(0, 3, OptionalInt.empty()));
     locate(0, 3, OptionalInt.of(2));
