@@ -9,6 +9,7 @@ import io.keelmq.broker.serve.rpc.ServerContext;
 import io.keelmq.broker.state.machine.CachedResult;
 import io.keelmq.broker.state.machine.RetryView;
 import io.keelmq.broker.state.machine.StateView;
+import io.keelmq.broker.state.model.Feature;
 import io.keelmq.broker.state.model.FilterText;
 import io.keelmq.broker.state.model.Names;
 import io.keelmq.broker.state.model.StateRecords;
@@ -255,6 +256,10 @@ final class QueueFetch {
             .forEach(source -> add(progress, source, state.memberFilters(source.id(), groupId)));
       } else {
         add(progress, topic.get(), memberFilters);
+        progress.setMayLackFilters(
+            response.getNextOffset() > offset
+                && progress.getCommittedOffset() == 0
+                && state.features().allows(Feature.HAND_OVERS));
       }
       response.setProgress(progress);
     }

@@ -99,12 +99,8 @@ final class HandOvers {
    */
   static boolean concerns(QueueSession session, QueueWatch.Target target, FetchResponse found) {
     FetchProgress progress = found.getProgress();
-    return found.hasProgress()
-        && (progress.containsMemberFilters(session.at.topic())
-            || (progress.getCommittedOffset() == 0
-                && found.getNextOffset() > target.offsetInLink()
-                && session.judgedQueue != target.link().queue()
-                && !QueueLookup.isRetries(session.at.topic())));
+    return progress.containsMemberFilters(session.at.topic())
+        || (progress.getMayLackFilters() && session.judgedQueue != target.link().queue());
   }
 
   /**
