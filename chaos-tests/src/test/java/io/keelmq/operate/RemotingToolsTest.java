@@ -201,21 +201,51 @@ class RemotingToolsTest {
   }
 
   @Test
-  void consumeEnableAndPauseAreOneSwitch() {
+  void consumeEnableEndsOnlyAPauseThatItHasBegun() {
     ok(putGroup("{'groupName':'resting','consumeEnable':false}"));
     ok(putGroup("{'groupName':'resting'}"));
     assertTrue(admin.describeConsumerGroup("resting").getConsumerGroup().getPaused());
     ok(putGroup("{'groupName':'resting','consumeEnable':true}"));
     assertFalse(admin.describeConsumerGroup("resting").getConsumerGroup().getPaused());
 
+    ok(putGroup("{'groupName':'resting','consumeEnable':false}"));
     admin.pauseConsumerGroup("resting", true);
+    ok(putGroup("{'groupName':'resting','consumeEnable':false}"));
+    ok(putGroup("{'groupName':'resting','consumeEnable':true,'retryMaxTimes':5}"));
 
+    assertEquals(6, admin.describeConsumerGroup("resting").getConsumerGroup().getMaxAttempts());
     assertFalse(
         json(GET_GROUP_CONFIGS, Map.of())
             .object("subscriptionGroupTable")
             .object("resting")
             .isTrue("consumeEnable"));
     admin.deleteConsumerGroup("resting", false);
+  }
+
+  @Test
+  void theDefaultsOfAnUpdateTakeNoAttemptsDelaysOrOrderFromAGroup() {
+    ConsumerGroup set =
+        admin.createConsumerGroup(
+            ConsumerGroup.newBuilder()
+                .setConsumerGroup("tuned")
+                .setKind(ConsumerGroupKind.LEASE)
+                .setFifo(true)
+                .setMaxAttempts(100)
+                .addRetryDelaysMillis(5_000)
+                .build());
+
+    ok(
+        putGroup(
+            "{'groupName':'tuned','consumeEnable':false,'consumeMessageOrderly':false,'retryMaxTimes':16,'groupRetryPolicy':{'type':'CUSTOMIZED'}}"));
+
+    assertEquals(
+        set.toBuilder().setPaused(true).build(),
+        admin.describeConsumerGroup("tuned").getConsumerGroup());
+    ok(putGroup("{'groupName':'tuned','retryMaxTimes':2}"));
+    assertEquals(3, admin.describeConsumerGroup("tuned").getConsumerGroup().getMaxAttempts());
+    ok(putGroup("{'groupName':'tuned','retryMaxTimes':16}"));
+    assertEquals(17, admin.describeConsumerGroup("tuned").getConsumerGroup().getMaxAttempts());
+    admin.deleteConsumerGroup("tuned", false);
   }
 
   @Test
@@ -265,7 +295,10 @@ class RemotingToolsTest {
     ok(putGroup("{'groupName':'ordered'}"));
     ok(putGroup("{'groupName':'ordered','consumeMessageOrderly':true}"));
     ok(putGroup("{'groupName':'ordered','consumeMessageOrderly':true,'retryMaxTimes':2}"));
-    assertRefused("cannot change", putGroup("{'groupName':'ordered'}"));
+    ok(putGroup("{'groupName':'unordered','retryMaxTimes':2}"));
+    assertRefused(
+        "cannot change", putGroup("{'groupName':'unordered','consumeMessageOrderly':true}"));
+    admin.deleteConsumerGroup("unordered", false);
 
     ConsumerGroup group = admin.describeConsumerGroup("ordered").getConsumerGroup();
     assertTrue(group.getFifo());

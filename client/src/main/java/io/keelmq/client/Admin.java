@@ -310,12 +310,25 @@ public final class Admin {
    * @param paused false: the group gets messages again
    */
   public ConsumerGroup pauseConsumerGroup(String consumerGroup, boolean paused) {
+    return pause(consumerGroup, paused, false);
+  }
+
+  /**
+   * Sets what RocketMQ calls {@code consumeEnable}. False pauses a group. True resumes it, unless
+   * {@link #pauseConsumerGroup} has paused it: RocketMQ's tools send true with every other change.
+   */
+  public ConsumerGroup setConsumeEnable(String consumerGroup, boolean enable) {
+    return pause(consumerGroup, !enable, true);
+  }
+
+  private ConsumerGroup pause(String consumerGroup, boolean paused, boolean ofUpdate) {
     return change(
         AdminGrpc.getPauseConsumerGroupMethod(),
         PauseConsumerGroupRequest.newBuilder()
             .setOrigin(core.calls().newOrigin())
             .setConsumerGroup(consumerGroup)
             .setResume(!paused)
+            .setOfUpdate(ofUpdate)
             .build());
   }
 

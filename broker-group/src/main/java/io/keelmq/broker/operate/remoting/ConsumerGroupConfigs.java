@@ -2,6 +2,7 @@ package io.keelmq.broker.operate.remoting;
 
 import io.keelmq.access.Need;
 import io.keelmq.broker.serve.remoting.members.Member;
+import io.keelmq.broker.state.model.ConsumerGroupSettings;
 import io.keelmq.client.RequestRejected;
 import io.keelmq.remoting.Answer;
 import io.keelmq.remoting.BrokerNames;
@@ -51,7 +52,7 @@ record ConsumerGroupConfigs(ToolCluster cluster) {
       throw cannotBind(name);
     }
     if (paused != wasPaused) {
-      cluster.admin().pauseConsumerGroup(name, paused);
+      cluster.admin().setConsumeEnable(name, !paused);
     }
     return Answer.OK;
   }
@@ -106,15 +107,16 @@ record ConsumerGroupConfigs(ToolCluster cluster) {
     return OnePage.of("subscriptionGroupTable", "totalGroupNum", table);
   }
 
-  private void alter(Request request, ConsumerGroup present, ConsumerGroup wanted) {
+  private void alter(Request request, ConsumerGroup present, ConsumerGroup sent) {
     String name = present.getConsumerGroup();
+    ConsumerGroup wanted = withoutDefaults(present, sent);
     if (wanted.hasLite() && !present.getFifo()) {
       throw cannotBind(name);
     }
-    if (present.getFifo() != wanted.getFifo()) {
+    if (wanted.getFifo() && !present.getFifo()) {
       throw ToolCluster.refusal(
-          "consumer group %s has consumeMessageOrderly=%b, which cannot change: repeat that value, or delete the group first"
-              .formatted(name, present.getFifo()));
+          "consumer group %s has consumeMessageOrderly=false, which cannot change: delete the group first"
+              .formatted(name));
     }
     if (ConsumerGroupConfig.attempts(present) != ConsumerGroupConfig.attempts(wanted)
         || !present.getLite().equals(wanted.getLite())
@@ -130,6 +132,23 @@ record ConsumerGroupConfigs(ToolCluster cluster) {
       }
       cluster.admin().alterConsumerGroup(change.build());
     }
+  }
+
+  /**
+   * The tool fills in a default for each option that is left out. So a default does not take
+   * attempts or delays from a group, which would make dead letters earlier than the operator wants.
+   */
+  private static ConsumerGroup withoutDefaults(ConsumerGroup present, ConsumerGroup sent) {
+    ConsumerGroup.Builder wanted = sent.toBuilder();
+    int attempts = ConsumerGroupConfig.attempts(sent);
+    if (attempts == ConsumerGroupSettings.DEFAULT_MAX_ATTEMPTS
+        && ConsumerGroupConfig.attempts(present) > attempts) {
+      wanted.setMaxAttempts(present.getMaxAttempts());
+    }
+    if (sent.getRetryDelaysMillisCount() == 0) {
+      wanted.addAllRetryDelaysMillis(present.getRetryDelaysMillisList());
+    }
+    return wanted.build();
   }
 
   private static RemotingException cannotBind(String group) {

@@ -200,9 +200,12 @@ public final class AdminChanges {
 
   LeaderCall.AtLeader<ConsumerGroup> pauseGroup(PauseConsumerGroupRequest request) {
     String name = request.getConsumerGroup();
+    boolean ofUpdate =
+        request.getOfUpdate()
+            && context.replica().state().features().allows(Feature.PAUSES_OF_UPDATES);
     return propose(
         request.getOrigin(),
-        new Command.PauseConsumerGroup(name, !request.getResume()),
+        new Command.PauseConsumerGroup(name, !request.getResume(), ofUpdate),
         reply -> made(reply, name, ConsumerGroupSettings.of(ConsumptionKind.LEASE)));
   }
 

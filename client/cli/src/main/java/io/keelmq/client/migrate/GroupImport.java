@@ -58,7 +58,7 @@ final class GroupImport {
                   client.admin().createConsumerGroup(config.asGroup(name));
                   names.add(name);
                   if (!config.enabled()) {
-                    client.admin().pauseConsumerGroup(name, true);
+                    client.admin().setConsumeEnable(name, false);
                   }
                 }
               } catch (RequestRejected e) {
