@@ -5,6 +5,7 @@ import static io.keelmq.operate.Operator.assertHas;
 import static io.keelmq.operate.Operator.eventually;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import io.keelmq.client.Consumer;
 import io.keelmq.client.KeelClient;
 import io.keelmq.client.OutgoingMessage;
 import io.keelmq.client.Producer;
@@ -12,6 +13,7 @@ import io.keelmq.client.cli.CommandRun;
 import io.keelmq.embedded.TestCluster;
 import io.keelmq.embedded.TestClusters;
 import io.keelmq.local.Node;
+import io.keelmq.v1.Topic;
 import java.net.URI;
 import java.util.List;
 import java.util.Map;
@@ -40,12 +42,14 @@ class PartialAnswersTest {
         }
       }
       client.admin().commitOffsets("billing", "orders", 0, Map.of(0, 1L, 1, 1L));
+      rejectAMessageInGroup(client, "g1");
     }
 
     cluster.kill(alone);
 
     assertNamesTheSilentBroker(cluster, alone);
     assertPartial(cluster, "group lag billing", "lag at least 2");
+    assertPartial(cluster, "topic list", "orders");
     assertPartial(cluster, "topic describe orders -o json", "\"unreachable_groups\":[\"g1\"]");
     assertHas(
         CommandRun.at(
@@ -53,6 +57,19 @@ class PartialAnswersTest {
             .errors()
             .toString(),
         "warning: this deletes all messages of broker group g1");
+  }
+
+  /** Leaves a dead letter topic that only one broker group has. */
+  private static void rejectAMessageInGroup(KeelClient client, String group) {
+    client
+        .admin()
+        .createTopic(Topic.newBuilder().setTopic("refunds").setQueues(1).build(), List.of(group));
+    try (Producer producer = client.producer().open();
+        Consumer consumer = client.consumer().group("paying").topic("refunds").open()) {
+      producer.sendSync(OutgoingMessage.builder("refunds").body("m").build());
+      consumer.receive(1, DEADLINE).get(0).deadLetter().join();
+    }
+    eventually(() -> assertHas(client.admin().topics().toString(), "%DLQ%paying"));
   }
 
   private static void assertNamesTheSilentBroker(TestCluster cluster, Node silent)

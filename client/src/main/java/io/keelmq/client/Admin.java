@@ -263,9 +263,17 @@ public final class Admin {
     core.routes().forgetHint(topic);
   }
 
-  /** Sorted by name. */
+  /**
+   * Sorted by name. A topic of dead letters or retries is missing if only broker groups without a
+   * leader have it.
+   */
   public List<Topic> topics() {
     return spread().topics();
+  }
+
+  /** As {@link #topics}, and names the broker groups whose topics can be missing. */
+  public TopicListing topicListing() {
+    return spread().topicListing(brokerGroups());
   }
 
   public TopicDescription describeTopic(String topic) {

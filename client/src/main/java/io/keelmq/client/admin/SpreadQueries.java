@@ -4,6 +4,7 @@ import io.grpc.MethodDescriptor;
 import io.keelmq.client.CommittedOffsets;
 import io.keelmq.client.KeelException;
 import io.keelmq.client.RequestRejected;
+import io.keelmq.client.TopicListing;
 import io.keelmq.client.Unavailable;
 import io.keelmq.client.read.OffsetCommits;
 import io.keelmq.client.route.Calls;
@@ -14,6 +15,7 @@ import io.keelmq.route.TopicLayout;
 import io.keelmq.v1.AdminGrpc;
 import io.keelmq.v1.AlterTopicRequest;
 import io.keelmq.v1.Baseline;
+import io.keelmq.v1.BrokerGroup;
 import io.keelmq.v1.BrokerGroupRoute;
 import io.keelmq.v1.Code;
 import io.keelmq.v1.ConsumerGroupDescription;
@@ -219,15 +221,40 @@ public record SpreadQueries(ClientCore core, Duration timeout) {
    * The topics of the first group, and the dead letter topics of other groups that have a leader.
    */
   public List<Topic> topics() {
+    return topics(routes());
+  }
+
+  /**
+   * Also names the groups whose topics can be missing.
+   *
+   * @param catalogue all broker groups, the first one first. The name servers forget a group that
+   *     is down for long
+   */
+  public TopicListing topicListing(List<BrokerGroup> catalogue) {
+    RouteTable routes = routes();
+    List<String> unreachable =
+        catalogue.stream()
+            .skip(1)
+            .filter(group -> !group.getRemoved())
+            .map(BrokerGroup::getBrokerGroup)
+            .filter(group -> !routes.isLed(group))
+            .filter(group -> routes.topicsOf(group).size() == 0 || hasOwnTopics(routes, group))
+            .toList();
+    return new TopicListing(topics(routes), unreachable);
+  }
+
+  /** Whether a group has topics that are not in the catalogue. */
+  private static boolean hasOwnTopics(RouteTable routes, String group) {
+    return routes.topicsOf(group).stream()
+        .anyMatch(topic -> topic.hasSpread() && topic.getSpread().getVersion() == 0);
+  }
+
+  private List<Topic> topics(RouteTable routes) {
     var topics = new TreeMap<String, Topic>();
     var groups = new ArrayList<>(FIRST);
-    RouteTable routes = routes();
     routes.groups().stream()
-        .filter(
-            group ->
-                routes.topicsOf(group.getBrokerGroup()).stream()
-                    .anyMatch(topic -> topic.hasSpread() && topic.getSpread().getVersion() == 0))
         .map(BrokerGroupRoute::getBrokerGroup)
+        .filter(group -> hasOwnTopics(routes, group))
         .filter(routes::isLed)
         .forEach(groups::add);
     ask(

@@ -1,5 +1,6 @@
 package io.keelmq.client.cli.topics;
 
+import io.keelmq.client.TopicListing;
 import io.keelmq.client.cli.base.CliCommand;
 import io.keelmq.client.cli.base.CliError;
 import io.keelmq.client.cli.base.Confirmation;
@@ -187,7 +188,13 @@ public final class TopicCommand extends ParentCommand {
   static final class ListAll extends CliCommand {
     @Override
     public Integer call() {
-      return withCluster(cluster -> print(this, cluster.admin().topics()));
+      return withCluster(
+          cluster -> {
+            TopicListing list = cluster.admin().topicListing();
+            print(this, list.topics());
+            return end(
+                "topics of dead letters and retries can be missing", list.unreachableGroups());
+          });
     }
   }
 
@@ -241,11 +248,16 @@ public final class TopicCommand extends ParentCommand {
 
   /** Ends a command that has printed what the reachable broker groups know. */
   static int end(List<String> unreachableGroups) {
+    return end("queues are missing", unreachableGroups);
+  }
+
+  private static int end(String effect, List<String> unreachableGroups) {
     if (!unreachableGroups.isEmpty()) {
       throw new CliError(
           ExitCodes.UNAVAILABLE,
           "NO_LEADER",
-          "queues are missing, because these broker groups did not answer: "
+          effect
+              + ", because these broker groups did not answer: "
               + String.join(", ", unreachableGroups));
     }
     return ExitCodes.OK;
