@@ -79,6 +79,27 @@ class CountsTest {
     assertHas(run("doctor").toString(), "has recently lost 50 messages of expiring");
   }
 
+  @Test
+  void allToolsAgreeThatTheMessagesOfExpiredLiteTopicsAreGone() {
+    keelmq("topic create chats --type lite");
+    keelmq("group create gateways --lite-parent chats");
+    admin().seek("gateways", "chats", StartAt.earliest());
+    send(20, i -> message("chats").messageGroup("session-" + i % 2));
+    assertLag("gateways", "chats", 20, 0);
+
+    keelmq("topic alter chats --lite-expiry 1s --yes");
+
+    eventually(
+        () -> {
+          assertHas(keelmq("topic sizes chats -o json"), "\"messages\":0,\"bytes\":0");
+          assertHas(keelmq("group lag gateways -o json"), "\"retention\":0,", "\"expiry\":20");
+          assertEquals(20, backlog("gateways").getMissed().getExpiry());
+          assertEquals(20, metric("keelmq_consumer_missed_messages_total", "gateways"));
+          assertHas(run("doctor").toString(), "has recently lost 20 messages of chats");
+        });
+    assertEquals("", keelmq("read --topic chats").strip());
+  }
+
   /** The cursor has passed these messages, so its row counts them. */
   @Test
   void lagLeavesOutExpiredMessagesThatWereReleasedOrBlocked() {

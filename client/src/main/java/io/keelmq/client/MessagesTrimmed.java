@@ -8,6 +8,9 @@ import io.keelmq.v1.Code;
  * messages before and after the range; the next poll continues at {@link #toOffset}. Poll again if
  * the loss is acceptable.
  *
+ * <p>The messages of expired lite topics are reported likewise if they were the oldest of their
+ * queue. Those between other messages are skipped without a report.
+ *
  * <p>It also reports the queues of a broker group that was removed before the reader had read to
  * their end, or while the reader was disconnected. The range then has the offsets that the reader
  * knew of, and may be empty.
@@ -27,7 +30,7 @@ public final class MessagesTrimmed extends KeelException {
         queue,
         fromOffset,
         toOffset,
-        "topic %s queue %d: offsets %d to %d were removed by retention before they were read; reading continues at %d"
+        "topic %s queue %d: offsets %d to %d were removed by retention or expiry before they were read; reading continues at %d"
             .formatted(topic, queue, fromOffset, toOffset - 1, toOffset));
   }
 

@@ -36,14 +36,9 @@ public final class QueueSizes {
 
   private QueueSizes() {}
 
-  /** Whether a run may have only some of the records at its address. */
-  public static boolean isPart(StoredRun run) {
-    return run.source().isPresent() || run.skip() > 0;
-  }
-
   /** Empty if the log entry cannot be read at the moment. May read from disk. */
   public static OptionalInt bytes(MessageLog log, StoredRun run) {
-    if (!isPart(run)) {
+    if (!run.isPart()) {
       return OptionalInt.of(run.storedBytes());
     }
     Optional<ByteBuffer> stored = log.stored(run);
@@ -97,7 +92,7 @@ public final class QueueSizes {
           bounds,
           run -> {
 
-            // After a gap, retention has deleted runs that the excess includes.
+            // If rows are missing, retention has deleted runs that the excess includes.
             if (run.firstOffset() > to[0] || endOf(run) >= bounds.endOffset()) {
               return false;
             }
@@ -118,7 +113,7 @@ public final class QueueSizes {
       Predicate<StoredRun> visitor) {
     int limit = RUNS_OF_FIRST_READ;
     for (long next = bounds.firstOffset(); next < bounds.endOffset(); ) {
-      List<StoredRun> runs = state.runs(topicId, queue, next, limit);
+      List<StoredRun> runs = state.runsAndGaps(topicId, queue, next, limit);
       for (StoredRun run : runs) {
         if (!visitor.test(run)) {
           return false;

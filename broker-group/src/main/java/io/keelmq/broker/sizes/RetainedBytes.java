@@ -35,7 +35,12 @@ public final class RetainedBytes {
 
   private record Queue(String brokerGroup, long topicId, int number) {}
 
-  private final NavigableMap<Queue, QueueBytes> queues =
+  /**
+   * @param expired the queue's expired messages, which were deleted between the measured ones
+   */
+  private record Measured(QueueBytes bytes, long expired) {}
+
+  private final NavigableMap<Queue, Measured> queues =
       new TreeMap<>(
           Comparator.comparingLong(Queue::topicId)
               .thenComparing(Queue::brokerGroup)
@@ -59,7 +64,18 @@ public final class RetainedBytes {
     }
     var queue = new Queue(brokerGroup, topicId, number);
     seen.add(queue);
-    QueueBytes size = queues.computeIfAbsent(queue, first -> new QueueBytes());
+    StateView state = replica.state();
+    long expired =
+        state.topic(topicId).map(topic -> state.countExpired(topic, 0, Long.MAX_VALUE)).orElse(0L);
+    QueueBytes size =
+        queues
+            .compute(
+                queue,
+                (same, old) ->
+                    old != null && old.expired() == expired
+                        ? old
+                        : new Measured(new QueueBytes(), expired))
+            .bytes();
     long next = measure(replica, queue, size, bounds);
     long measured = size.retained(bounds.firstOffset());
     long rest = bounds.endOffset() - next;
@@ -69,7 +85,7 @@ public final class RetainedBytes {
     double each =
         next > bounds.firstOffset()
             ? (double) measured / (next - bounds.firstOffset())
-            : bytesOfOne(replica.state(), queue, next);
+            : bytesOfOne(state, queue, next);
     return new Size(measured, Math.max(1, (long) (each * rest)));
   }
 
@@ -100,11 +116,11 @@ public final class RetainedBytes {
     long next = Math.max(bounds.firstOffset(), size.nextOffset());
     while (next < bounds.endOffset() && runsLeft > 0) {
       List<StoredRun> runs =
-          replica.state().runs(queue.topicId(), queue.number(), next, RUNS_PER_READ);
+          replica.state().runsAndGaps(queue.topicId(), queue.number(), next, RUNS_PER_READ);
       runsLeft -= runs.size();
       for (StoredRun run : runs) {
         OptionalInt bytes =
-            QueueSizes.isPart(run) && logReadsLeft-- <= 0
+            run.isPart() && logReadsLeft-- <= 0
                 ? OptionalInt.empty()
                 : QueueSizes.bytes(replica.log(), run);
         if (bytes.isEmpty()) {

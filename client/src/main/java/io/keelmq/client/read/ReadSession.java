@@ -22,6 +22,7 @@ import io.keelmq.v1.ReadOpened;
 import io.keelmq.v1.ReadRequest;
 import io.keelmq.v1.ReadResponse;
 import io.keelmq.v1.StreamsGrpc;
+import io.keelmq.v1.Trimmed;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -239,8 +240,7 @@ final class ReadSession implements PacedStream.Events<ReadResponse> {
     switch (response.getEventCase()) {
       case OPENED -> opened(response.getOpened());
       case BATCH -> batch(from, response.getBatch());
-      case TRIMMED ->
-          lost(response.getTrimmed().getQueue(), response.getTrimmed().getFirstOffset());
+      case TRIMMED -> trimmed(response.getTrimmed());
       case CAUGHT_UP -> {
         atEnd = true;
         backoff.reset();
@@ -346,6 +346,16 @@ final class ReadSession implements PacedStream.Events<ReadResponse> {
     atEnd = false;
     backoff.reset();
     buffer.put(this, chunk);
+  }
+
+  /** The messages of expired lite topics lie between all others, so they are not reported. */
+  private void trimmed(Trimmed range) {
+    if (range.getExpired()) {
+      next.computeIfPresent(
+          range.getQueue(), (queue, wanted) -> Math.max(wanted, range.getFirstOffset()));
+    } else {
+      lost(range.getQueue(), range.getFirstOffset());
+    }
   }
 
   private void lost(int queue, long firstOffset) {

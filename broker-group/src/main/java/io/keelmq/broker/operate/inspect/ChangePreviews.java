@@ -93,8 +93,16 @@ final class ChangePreviews {
         }
       }
       first = Math.min(first, bounds.endOffset());
-      loss.setRetained(loss.getRetained() + bounds.endOffset() - bounds.firstOffset())
-          .setMessages(loss.getMessages() + first - bounds.firstOffset());
+      loss.setRetained(
+              loss.getRetained()
+                  + bounds.endOffset()
+                  - bounds.firstOffset()
+                  - state.countExpired(topic, 0, bounds.endOffset()))
+          .setMessages(
+              loss.getMessages()
+                  + first
+                  - bounds.firstOffset()
+                  - state.countExpired(topic, 0, first));
       if (first > bounds.firstOffset() || request.getDelete()) {
         newFirsts.put(queue, first);
       }
@@ -156,8 +164,14 @@ final class ChangePreviews {
       if (target != null) {
         long before = lag.lagBefore(target);
         skipped += before + lag.retriesBefore(target);
+        long end = lag.bounds().endOffset();
         repeated +=
-            Math.max(0, lag.bounds().endOffset() - target - (lag.counts().total() - before));
+            Math.max(
+                0,
+                end
+                    - target
+                    - state.countExpired(topic, target, end)
+                    - (lag.counts().total() - before));
       }
     }
     return SeekEffect.newBuilder()

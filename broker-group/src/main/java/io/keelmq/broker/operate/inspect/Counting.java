@@ -64,7 +64,10 @@ final class Counting {
       QueueBounds bounds = state.bounds(topic.id(), queue);
       stored += bounds.endOffset();
       long messages =
-          bounds.endOffset() - bounds.firstOffset() - state.finishedLetters(topic, queue).size();
+          bounds.endOffset()
+              - bounds.firstOffset()
+              - state.finishedLetters(topic, queue).size()
+              - state.countExpired(topic, 0, bounds.endOffset());
       RetainedBytes.Size size = sizes.of("", replica, topic.id(), queue, bounds);
       long bytes = size.measured() + size.estimated();
       activity

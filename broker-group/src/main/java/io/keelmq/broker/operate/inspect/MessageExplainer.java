@@ -82,7 +82,7 @@ final class MessageExplainer {
                 () ->
                     new ReadStarts.InvalidRequest(
                         Code.OFFSET_OUT_OF_RANGE,
-                        "queue %d has no message at offset %d: it is not stored yet, or retention has deleted it"
+                        "queue %d has no message at offset %d: it is not stored yet, or it was deleted"
                             .formatted(queue, offset)));
     var records = new RunRecords(replica.log());
     records.seek(run, offset);

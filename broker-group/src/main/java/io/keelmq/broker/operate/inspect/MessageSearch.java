@@ -176,10 +176,18 @@ final class MessageSearch {
   }
 
   private Optional<Next> previous(int queue) {
-    return ends.get(queue) <= offsets.get(queue)
-        ? Optional.empty()
-        : RunRecords.runAt(state, topic.id(), queue, ends.get(queue) - 1)
-            .map(run -> new Next(queue, run));
+    return stepBack(ends, queue, offsets.get(queue));
+  }
+
+  /** The run before a position, which moves back over expired messages, down to a limit. */
+  private Optional<Next> stepBack(Map<Integer, Long> positions, int queue, long lowest) {
+    if (positions.get(queue) <= lowest) {
+      return Optional.empty();
+    }
+    Optional<StoredRun> run = state.runBefore(topic.id(), queue, positions.get(queue));
+    run.ifPresent(
+        found -> positions.merge(queue, Math.max(lowest, RecordSource.endOf(found)), Math::min));
+    return run.filter(found -> positions.get(queue) > lowest).map(found -> new Next(queue, found));
   }
 
   /** Records can only be read forward, so it finds the matches of a stretch first. */
@@ -239,12 +247,7 @@ final class MessageSearch {
     offsets.putAll(ends);
     var queues = new PriorityQueue<>(OLDEST_FIRST.reversed());
     Consumer<Integer> stepBack =
-        queue -> {
-          if (offsets.get(queue) > firsts.get(queue)) {
-            RunRecords.runAt(state, topic.id(), queue, offsets.get(queue) - 1)
-                .ifPresent(run -> queues.add(new Next(queue, run)));
-          }
-        };
+        queue -> stepBack(offsets, queue, firsts.get(queue)).ifPresent(queues::add);
     ends.keySet().forEach(stepBack);
     for (long left = max; left > 0 && !queues.isEmpty(); ) {
       Next last = queues.remove();
@@ -261,7 +264,7 @@ final class MessageSearch {
     }
     Optional<StoredRun> run =
         state.runs(topic.id(), queue, offsets.get(queue), 1).stream().findFirst();
-    // Retention may have deleted messages during the search.
+    // Messages may have expired, or retention may have deleted them during the search.
     run.ifPresent(found -> offsets.merge(queue, found.firstOffset(), Math::max));
     return run.map(found -> new Next(queue, found));
   }

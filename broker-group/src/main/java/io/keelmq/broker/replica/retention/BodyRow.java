@@ -1,13 +1,13 @@
 package io.keelmq.broker.replica.retention;
 
-import io.keelmq.broker.sizes.QueueSizes;
 import io.keelmq.broker.state.machine.BodyAddresses;
 import io.keelmq.broker.state.model.BodyAddress;
 import io.keelmq.broker.state.table.Table;
 import java.util.List;
 
 /**
- * A row that refers to records in the log: a run, or a pending run.
+ * A row that refers to records in the log: a run, or a pending run. A gap in the queue of a lite
+ * topic has messages, but no body.
  *
  * @param queue {@link #PENDING} for a pending run
  * @param order rises with the key: the first offset, or the log index in the id of a pending run
@@ -50,7 +50,11 @@ record BodyRow(
         run.storedBytes(),
         run.count(),
         run.source().isPresent(),
-        QueueSizes.isPart(run));
+        run.isPart());
+  }
+
+  boolean hasBody() {
+    return address.logIndex() >= 0;
   }
 
   /** This row alone. */

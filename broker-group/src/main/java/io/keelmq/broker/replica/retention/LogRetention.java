@@ -211,7 +211,7 @@ public final class LogRetention implements SnapshotTrigger.LogCleaner {
     }
     Optional<BodyRow> missed =
         audit.next(store, AUDITED_ROWS).stream()
-            .filter(row -> row.address().logIndex() < needed)
+            .filter(row -> row.hasBody() && row.address().logIndex() < needed)
             .findFirst();
     if (missed.isPresent() && snapshots.loads().equals(loads)) {
       ledger.distrust("expected no row before entry " + needed + ", found " + missed.get());

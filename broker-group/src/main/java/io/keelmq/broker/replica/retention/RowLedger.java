@@ -263,7 +263,9 @@ public final class RowLedger implements RowObserver {
     segments.countWaiting(false);
     for (Change change : changes) {
       tallies.change(totalOf(change.row()), change.row().tally(), change.sign());
-      segments.add(change);
+      if (change.row().hasBody()) {
+        segments.add(change);
+      }
     }
     if (tallies.isFull()) {
       checkAndWrite(false);

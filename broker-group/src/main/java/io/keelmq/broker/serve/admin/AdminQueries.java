@@ -52,7 +52,8 @@ final class AdminQueries {
               .setQueue(queue)
               .setBrokerGroup(brokerGroup)
               .setFirstOffset(bounds.firstOffset())
-              .setEndOffset(bounds.endOffset());
+              .setEndOffset(bounds.endOffset())
+              .setExpired(state.countExpired(topic, 0, bounds.endOffset()));
       OffsetSet finished = state.finishedLetters(topic, queue);
       for (int range = 0; range < finished.ranges(); range++) {
         its.addFinishedBuilder()

@@ -440,7 +440,9 @@ final class PlannedQueue {
         batches.putBack(batch);
         return;
       }
-      OffsetSet gone = batch.offsets().between(0, bounds.firstOffset());
+      OffsetSet trimmed = batch.offsets().between(0, bounds.firstOffset());
+      OffsetSet gone =
+          trimmed.plus(in.state().expired(in.topicId(), batch.offsets().minus(trimmed)));
       OffsetSet live = batch.offsets().minus(gone);
       // A lost grant left these out, so they were never compared with any filter.
       boolean fresh =
@@ -465,9 +467,9 @@ final class PlannedQueue {
       }
       if (!planned && missingEntry.isPresent()) {
         batches.putBack(batch);
-      } else if (planned && !gone.isEmpty() && !unclaimed) {
+      } else if (planned && !trimmed.isEmpty() && !unclaimed) {
         // These were delivered earlier and released, or left to this filter.
-        lost.add(gone.first(), bounds.firstOffset());
+        lost.add(trimmed.first(), bounds.firstOffset());
       } else if (!planned) {
         // Retention removed records meanwhile. The bounds show that at the next lookup, not
         // earlier.
@@ -729,9 +731,16 @@ final class PlannedQueue {
     if (runs.isEmpty() && next < bounds.endOffset()) {
       runs.addAll(in.state().runs(in.topicId(), queue, next, RUNS_PER_LOOKUP));
     }
-    if (!runs.isEmpty() && runs.peek().firstOffset() > next) {
-      // Retention removed runs meanwhile. The bounds show that at the next lookup.
-      runs.clear();
+    if (runs.isEmpty() ? next < bounds.endOffset() : runs.peek().firstOffset() > next) {
+      // The grant passes expired messages like filtered ones, and the state machine counts them.
+      next =
+          Math.min(in.state().skipExpired(in.topicId(), queue, next), from + Limits.MAX_GRANT_SPAN);
+      if (runs.isEmpty()
+          || runs.peek().firstOffset() != next
+          || next - from == Limits.MAX_GRANT_SPAN) {
+        // If retention has removed runs meanwhile, the bounds show that at the next lookup.
+        runs.clear();
+      }
     }
     return Optional.ofNullable(runs.peek());
   }

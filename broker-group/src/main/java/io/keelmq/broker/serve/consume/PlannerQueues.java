@@ -259,7 +259,7 @@ final class PlannerQueues implements PlanSource {
   private void reportTrimmed(Attachment stream, Trimmed range) {
     context.stats().trimmedRanges.increment();
     LOG.warn(
-        "{} queue={} retention removed unconsumed messages, from_offset={} to_offset={}",
+        "{} queue={} unconsumed messages were deleted, from_offset={} to_offset={}",
         name,
         range.getQueue(),
         range.getWantedOffset(),

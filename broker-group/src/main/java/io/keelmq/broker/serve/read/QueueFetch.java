@@ -216,7 +216,7 @@ final class QueueFetch {
     // compared.
     List<FilterText> memberFilters =
         group.isPresent() ? state.memberFilters(topic.get().id(), group.get().id()) : List.of();
-    if (onlyFromMemory && !memberFilters.isEmpty()) {
+    if (onlyFromMemory && (!memberFilters.isEmpty() || topic.get().isLite())) {
       return Optional.empty();
     }
     Optional<RetryView> retries =

@@ -92,8 +92,14 @@ final class QueueScan {
         int most = (int) Math.min(RUNS_PER_LOOKUP, end - cursor.next);
         cursor.runs.addAll(state.runs(queue.topicId(), queue.queue(), cursor.next, end, most));
       }
-      if (cursor.runs.isEmpty() || cursor.runs.peek().firstOffset() > cursor.next) {
-        return nextOffset > from;
+      if (!cursor.hasRun()) {
+        long living = state.skipExpired(queue.topicId(), queue.queue(), nextOffset);
+        if (living == nextOffset) {
+          return nextOffset > from;
+        }
+        nextOffset = Math.min(living, endOffset);
+        cursor.moveTo(nextOffset);
+        continue;
       }
       StoredRun run = ReadEvents.nextRun(cursor, maxBytes);
       Optional<ByteBuffer> records = log.recordsInMemory(run);

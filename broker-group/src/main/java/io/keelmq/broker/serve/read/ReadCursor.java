@@ -38,6 +38,11 @@ final class ReadCursor {
     return next >= end;
   }
 
+  /** Whether the first of the runs contains the next message. */
+  boolean hasRun() {
+    return !runs.isEmpty() && runs.peek().firstOffset() <= next;
+  }
+
   void moveTo(long offset) {
     next = offset;
     while (!runs.isEmpty() && runs.peek().firstOffset() + runs.peek().count() <= next) {

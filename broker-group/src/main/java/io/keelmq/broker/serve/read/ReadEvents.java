@@ -31,13 +31,14 @@ final class ReadEvents {
     return ReadResponse.newBuilder().setOpened(ranges).build();
   }
 
-  static ReadResponse trimmed(ReadCursor cursor, long firstOffset) {
+  static ReadResponse trimmed(ReadCursor cursor, long firstOffset, boolean isExpired) {
     return ReadResponse.newBuilder()
         .setTrimmed(
             Trimmed.newBuilder()
                 .setQueue(cursor.queue())
                 .setWantedOffset(cursor.next)
-                .setFirstOffset(firstOffset))
+                .setFirstOffset(firstOffset)
+                .setExpired(isExpired))
         .build();
   }
 
@@ -58,8 +59,8 @@ final class ReadEvents {
       if (!joined.adjoins(run)
           || run.firstOffset() != RecordSource.endOf(joined)
           || run.firstOffset() >= cursor.end
-          || isPart(joined)
-          || isPart(run)) {
+          || joined.isPart()
+          || run.isPart()) {
         break;
       }
       joined = joined.followedBy(run);
@@ -85,7 +86,7 @@ final class ReadEvents {
     long skip = first.skip() + cursor.next - first.firstOffset();
     long most = Math.min(endOffset, cursor.end) - cursor.next;
     boolean asItLies =
-        skip == 0 && !isPart(first) && endOffset <= cursor.end && first.bytes() <= maxBytes;
+        skip == 0 && !first.isPart() && endOffset <= cursor.end && first.bytes() <= maxBytes;
     RecordCut cut =
         asItLies
             ? new RecordCut(0, first.bytes(), (int) most)
@@ -107,10 +108,5 @@ final class ReadEvents {
                         source.plus(cursor.next - first.firstOffset()),
                         topicNames.apply(source.topicId()))));
     return batch.build();
-  }
-
-  /** Whether a run may consist of only some of the records at its position, as dead letters do. */
-  private static boolean isPart(StoredRun run) {
-    return run.skip() > 0 || run.source().isPresent();
   }
 }

@@ -370,7 +370,7 @@ public final class ReadStream implements UnreadBytes.Reader {
       cursors.remove(cursor);
       return;
     }
-    if (cursor.runs.isEmpty() && !lookUp(cursor)) {
+    if (!cursor.hasRun() && !lookUp(cursor)) {
       return;
     }
     StoredRun run = ReadEvents.nextRun(cursor, MAX_EVENT_BYTES);
@@ -401,7 +401,7 @@ public final class ReadStream implements UnreadBytes.Reader {
     }
     QueueBounds bounds = state.bounds(topicId, cursor.queue());
     if (cursor.next < bounds.firstOffset()) {
-      trimmed(cursor, bounds.firstOffset());
+      trimmed(cursor, bounds.firstOffset(), false);
       ready.add(cursor);
       return false;
     }
@@ -414,14 +414,22 @@ public final class ReadStream implements UnreadBytes.Reader {
       }
       return false;
     }
-    cursor.runs.addAll(state.runs(topicId, cursor.queue(), cursor.next, RUNS_PER_LOOKUP));
-    if (cursor.runs.isEmpty() || cursor.runs.peek().firstOffset() > cursor.next) {
+    if (cursor.runs.isEmpty()) {
+      cursor.runs.addAll(state.runs(topicId, cursor.queue(), cursor.next, RUNS_PER_LOOKUP));
+    }
+    if (cursor.hasRun()) {
+      return true;
+    }
+    long living = state.skipExpired(topicId, cursor.queue(), cursor.next);
+    if (living > cursor.next) {
+      trimmed(cursor, living, true);
+      ready.add(cursor);
+    } else {
       // Retention removed runs meanwhile. The bounds show that at the next lookup.
       cursor.runs.clear();
       retryLater(cursor, "no run holds offset " + cursor.next + " of queue " + cursor.queue());
-      return false;
     }
-    return true;
+    return false;
   }
 
   private void park(ReadCursor cursor, StateView state) {
@@ -436,10 +444,9 @@ public final class ReadStream implements UnreadBytes.Reader {
     }
   }
 
-  private void trimmed(ReadCursor cursor, long firstOffset) {
-    caller.onNext(ReadEvents.trimmed(cursor, firstOffset));
-    cursor.runs.clear();
-    cursor.next = firstOffset;
+  private void trimmed(ReadCursor cursor, long firstOffset, boolean isExpired) {
+    caller.onNext(ReadEvents.trimmed(cursor, firstOffset, isExpired));
+    cursor.moveTo(firstOffset);
     reportedCaughtUp = false;
   }
 

@@ -48,8 +48,8 @@ public final class RecordSource {
   }
 
   /**
-   * Returns the runs that contain these offsets, in order. Some are missing if retention removed
-   * them meanwhile.
+   * Returns the runs that contain these offsets, in order. Some are missing if they were deleted
+   * meanwhile.
    */
   public static List<StoredRun> runs(StateView state, long topicId, int queue, OffsetSet offsets) {
     var runs = new ArrayList<StoredRun>();
@@ -100,7 +100,7 @@ public final class RecordSource {
         }
         StoredRun run = runs.get(at);
         if (run.firstOffset() > next) {
-          // Earlier offsets were trimmed: a new range begins.
+          // Earlier offsets were deleted: a new range begins.
           next = run.firstOffset();
           timed = false;
           continue;
@@ -139,7 +139,7 @@ public final class RecordSource {
     /** Adds at most {@code most} records and returns their number. */
     int add(StoredRun run, ByteBuffer ofRun, long next, long most, int maxBytes) {
 
-      boolean whole = run.skip() == 0 && next == run.firstOffset() && most == run.count();
+      boolean whole = !run.isPart() && next == run.firstOffset() && most == run.count();
       long capacity = maxBytes - bytes;
       RecordCut cut;
       if (whole && run.bytes() <= capacity) {

@@ -49,7 +49,7 @@ public final class RunRecords {
     return head;
   }
 
-  /** Empty if retention has deleted the message, or it is not stored yet. */
+  /** Empty if the message is deleted, or not stored yet. */
   public static Optional<StoredRun> runAt(StateView state, long topicId, int queue, long offset) {
     return state.runs(topicId, queue, offset, 1).stream()
         .filter(run -> run.firstOffset() <= offset)

@@ -2,9 +2,11 @@ package io.keelmq.broker.state.leases;
 
 import io.keelmq.broker.state.model.Command.ImportedRetry;
 import io.keelmq.broker.state.model.Limits;
+import io.keelmq.broker.state.model.Missed;
 import io.keelmq.broker.state.model.OffsetSet;
 import io.keelmq.broker.state.model.Subscription;
 import io.keelmq.broker.state.rows.LeaseKeys;
+import io.keelmq.broker.state.rows.LiteIndex;
 import io.keelmq.broker.state.rows.Rows;
 import io.keelmq.broker.state.table.RowReader;
 import io.keelmq.broker.state.table.RowWriter;
@@ -102,7 +104,13 @@ public final class ImportedRetryRows {
                   OffsetSet.of(retries.stream().mapToLong(ImportedRetry::offset).toArray());
               // The messages from the group's position on count as unread.
               long position = MissedMessages.position(tables, at, group);
-              new MissedMessages(tables).deleted(at, offsets.between(0, position), nowMillis);
+              var missed = new MissedMessages(tables);
+              missed.deleted(at, offsets.between(0, position), nowMillis);
+              long firstOffset = Queues.find(tables, at.topicId(), at.queue()).firstOffset();
+              OffsetSet expired =
+                  new LiteIndex(tables, at.topicId())
+                      .expired(offsets.between(firstOffset, position));
+              missed.skipped(at, Missed.Cause.EXPIRY, expired, nowMillis);
             });
     return left;
   }

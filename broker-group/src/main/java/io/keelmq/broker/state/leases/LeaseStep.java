@@ -16,6 +16,7 @@ import io.keelmq.broker.state.rows.LeaseBatch;
 import io.keelmq.broker.state.table.Tables;
 import io.keelmq.broker.state.topics.ConsumerGroups;
 import io.keelmq.broker.state.topics.DeadLetters;
+import io.keelmq.broker.state.topics.Gaps;
 import io.keelmq.broker.state.topics.Subscriptions;
 import io.keelmq.broker.state.topics.Topics;
 import java.util.ArrayList;
@@ -139,6 +140,10 @@ public final class LeaseStep {
 
   long nowMillis() {
     return entry.timeMillis();
+  }
+
+  Gaps gaps() {
+    return new Gaps(tables, deadlines, entry);
   }
 
   LeaseId nextId() {

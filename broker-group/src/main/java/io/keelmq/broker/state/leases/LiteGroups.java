@@ -1,9 +1,11 @@
 package io.keelmq.broker.state.leases;
 
+import io.keelmq.broker.state.model.Feature;
 import io.keelmq.broker.state.model.Limits;
 import io.keelmq.broker.state.model.StateRecords.ConsumerGroup;
 import io.keelmq.broker.state.model.Subscription;
 import io.keelmq.broker.state.model.Topic;
+import io.keelmq.broker.state.rows.FeatureLevels;
 import io.keelmq.broker.state.rows.LiteIndex;
 import io.keelmq.broker.state.rows.LiteKeys;
 import io.keelmq.broker.state.table.RowReader;
@@ -44,12 +46,13 @@ public final class LiteGroups {
   }
 
   /**
-   * Adds a group that starts after the first message of its topic, even if it has no client. The
-   * topic's totals do not tell the lag of such a group, so {@link LiteSweep} must count for it.
+   * Adds a group that has started, even if it has no client, so that {@link LiteSweep} counts what
+   * it misses. Below that feature level, only a group that starts after the first message is added,
+   * because the topic's totals do not tell its lag.
    *
-   * @return the topic, if the group is ahead and in the list
+   * @return the topic, if the group is in the list for one of these reasons
    */
-  public static Optional<Topic> addIfAhead(Tables tables, ConsumerGroup group) {
+  public static Optional<Topic> addIfStarted(Tables tables, ConsumerGroup group) {
     Optional<Topic> found =
         group
             .settings()
@@ -57,12 +60,16 @@ public final class LiteGroups {
             .flatMap(binding -> Topics.find(tables, binding.topic()))
             .filter(group.settings()::selectsNames)
             .filter(
-                topic -> isAhead(tables, topic, group.id()) && hasRoom(tables, topic, group.id()));
+                topic ->
+                    needsCounts(tables, topic, group.id()) && hasRoom(tables, topic, group.id()));
     found.ifPresent(topic -> add(tables, topic, group.id()));
     return found;
   }
 
-  private static boolean isAhead(TableReads tables, Topic topic, long groupId) {
+  private static boolean needsCounts(TableReads tables, Topic topic, long groupId) {
+    if (FeatureLevels.allows(tables, Feature.MISSED_MESSAGES)) {
+      return Subscriptions.exists(tables, groupId, topic.id());
+    }
     long sweptOffset = new LiteIndex(tables, topic.id()).totals().sweptOffset();
     return Subscriptions.cursor(tables, Subscription.ofLite(topic.id(), groupId))
         .filter(cursor -> cursor.nextOffset() > sweptOffset)

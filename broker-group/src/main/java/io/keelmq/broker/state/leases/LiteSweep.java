@@ -25,8 +25,8 @@ import java.util.Optional;
 /**
  * One step that deletes old rows of a lite topic. Two offsets move through its queue: one follows
  * retention and deletes the rows of messages, and one follows the time of expiry. A name ends when
- * the second passes its last message, whose rows stay until then. So the work is the same for each
- * message, and an idle name costs none.
+ * the second passes its last message, whose rows stay until then. {@link ExpiredMessages} then
+ * deletes its messages. So the work is the same for each message, and an idle name costs none.
  *
  * <p>Owned by the apply thread, for one command.
  */
@@ -38,6 +38,7 @@ public final class LiteSweep {
   private final Timeline timeline;
   private final LiteIndex index;
   private final List<LitePositions> groups = new ArrayList<>();
+  private final ExpiredMessages expired;
   private IndexRow totals;
 
   public LiteSweep(Tables tables, LeaseStep step, Topic topic) {
@@ -46,6 +47,7 @@ public final class LiteSweep {
     this.nowMillis = step.nowMillis();
     this.timeline = TimelineRow.read(tables);
     this.index = new LiteIndex(tables, topic.id());
+    this.expired = new ExpiredMessages(tables, topic.id(), step.gaps());
     this.totals = index.totals();
     for (long groupId : LiteGroups.of(tables, topic)) {
       step.open(Subscription.ofLite(topic.id(), groupId))
@@ -64,16 +66,20 @@ public final class LiteSweep {
     }
     Optional<Deadline> next = sweep();
     tables.put(Table.LEASES, LiteKeys.index(topic.id()), totals.encode());
+    expired.end();
     return next;
   }
 
   private Optional<Deadline> sweep() {
-    Rows.QueueRow queue = Queues.find(tables, topic.id(), Topic.LITE_QUEUE);
     int messages =
         Math.max(1, Math.min(Limits.SWEEP_ROWS, Limits.LITE_SWEEP_POSITIONS / (groups.size() + 1)));
     for (int i = 0; i < messages; i++) {
+      Rows.QueueRow queue = Queues.find(tables, topic.id(), Topic.LITE_QUEUE);
       if (totals.sweptOffset() < queue.firstOffset()) {
-        trim(totals.sweptOffset());
+        trimNext(queue.firstOffset());
+        continue;
+      }
+      if (expired.deleteNext(totals)) {
         continue;
       }
       if (topic.liteExpiryMillis() == 0 || totals.agedOffset() == queue.endOffset()) {
@@ -104,8 +110,18 @@ public final class LiteSweep {
     return atOnce();
   }
 
-  private void trim(long offset) {
-    EntryRow entry = index.entry(offset).orElseThrow();
+  private void trimNext(long firstOffset) {
+    long offset = totals.sweptOffset();
+    Optional<EntryRow> entry = index.entry(offset);
+    if (entry.isPresent()) {
+      trim(offset, entry.get());
+    } else {
+      // The messages of expired names have no rows.
+      totals = totals.at(index.nextEntry(offset, firstOffset), totals.agedOffset());
+    }
+  }
+
+  private void trim(long offset, EntryRow entry) {
     Optional<NameRow> name = index.name(entry.nameId());
     name.ifPresent(its -> trimFirst(its, offset));
     if (name.isEmpty() || entry.number() + 1 < name.get().end()) {
@@ -130,7 +146,7 @@ public final class LiteSweep {
     totals = totals.plus(0, -1);
   }
 
-  /** The rows of its messages stay until retention passes them. Its subscriptions stay too. */
+  /** Its messages are deleted next. Its subscriptions stay. */
   private void delete(NameRow name) {
     groups.forEach(group -> group.emptied(name, Cause.EXPIRY));
     if (name.isEmpty()) {
@@ -138,6 +154,7 @@ public final class LiteSweep {
     }
     tables.delete(Table.LEASES, LiteKeys.nameId(topic.id(), name.name()));
     tables.delete(Table.LEASES, LiteKeys.name(topic.id(), name.id()));
+    expired.add(name);
     new Counters(tables).add(Counters.LITE_NAMES, -1);
     totals = totals.plus(-1, name.first() - name.end());
   }

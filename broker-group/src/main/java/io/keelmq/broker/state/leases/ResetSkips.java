@@ -9,6 +9,7 @@ import io.keelmq.broker.state.model.StateRecords.Cursor;
 import io.keelmq.broker.state.model.Subscription;
 import io.keelmq.broker.state.model.Topic;
 import io.keelmq.broker.state.rows.FeatureLevels;
+import io.keelmq.broker.state.rows.LiteIndex;
 import io.keelmq.broker.state.rows.LiteRows.ProgressRow;
 import io.keelmq.broker.state.table.Tables;
 import io.keelmq.broker.state.topics.MissedMessages;
@@ -68,7 +69,8 @@ public final class ResetSkips {
     long firstOffset = Queues.find(tables, at.topicId(), at.queue()).firstOffset();
     missed.countUnread(at, position);
     long unreadFrom = Math.max(firstOffset, missed.uncountedFrom(at, position));
-    missed.add(at, Cause.RESET, target - unreadFrom, nowMillis);
+    long expired = missed.passExpired(at, position, target, nowMillis);
+    missed.add(at, Cause.RESET, target - unreadFrom - expired, nowMillis);
     long finished =
         Subscriptions.cursor(tables, at)
             .filter(cursor -> unsettled(cursor) > 0)
@@ -92,7 +94,10 @@ public final class ResetSkips {
         LeaseQueries.outstanding(
             tables, at, cursor.generation(), OffsetSet.range(cursor.nextOffset() - span, span));
     missed.deleted(at, open, nowMillis);
-    missed.skipped(at, Cause.RESET, open.between(firstOffset, target), nowMillis);
+    OffsetSet passed = open.between(firstOffset, target);
+    OffsetSet expired = new LiteIndex(tables, at.topicId()).expired(passed);
+    missed.skipped(at, Cause.EXPIRY, expired, nowMillis);
+    missed.skipped(at, Cause.RESET, passed.minus(expired), nowMillis);
     return open.isEmpty() ? cursor.nextOffset() : open.first();
   }
 

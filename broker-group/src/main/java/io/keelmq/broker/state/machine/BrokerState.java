@@ -17,6 +17,7 @@ import io.keelmq.broker.state.model.Capacity;
 import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.CommandOrigin;
 import io.keelmq.broker.state.model.Effect;
+import io.keelmq.broker.state.model.Feature;
 import io.keelmq.broker.state.model.Features;
 import io.keelmq.broker.state.model.Limits;
 import io.keelmq.broker.state.model.LogEntryInfo;
@@ -461,7 +462,10 @@ public final class BrokerState {
 
     @Override
     public Outcome visit(Command.SubscribeGroup subscribe) {
-      return groups.subscribe(entry, subscribe);
+      Outcome outcome = groups.subscribe(entry, subscribe);
+      return FeatureLevels.allows(tables, Feature.MISSED_MESSAGES)
+          ? withLiteStart(entry, outcome, subscribe.consumerGroup())
+          : outcome;
     }
 
     @Override
@@ -608,20 +612,24 @@ public final class BrokerState {
 
     @Override
     public Outcome visit(Command.RaiseLevel raise) {
+      boolean deletedBefore = FeatureLevels.allows(tables, Feature.DELETED_LITE_MESSAGES);
       Outcome outcome = levels.raise(entry, raise);
       messageIds.readLimit();
-      return outcome;
+      // Names that have expired at a lower level have left their messages.
+      return !deletedBefore && FeatureLevels.allows(tables, Feature.DELETED_LITE_MESSAGES)
+          ? withLiteSweeps(entry, outcome, Topics.all(tables).stream())
+          : outcome;
     }
   }
 
-  /** Lets the lag of a group that selects names follow a command that sets where it starts. */
+  /** Lets the counts of a group that selects names follow a command that sets where it starts. */
   private Outcome withLiteStart(LogEntryInfo entry, Outcome outcome, String consumerGroup) {
     if (outcome.reply() instanceof Reply.Rejected) {
       return outcome;
     }
     Optional<Topic> topic =
         ConsumerGroups.findNamed(tables, consumerGroup)
-            .flatMap(group -> LiteGroups.addIfAhead(tables, group));
+            .flatMap(group -> LiteGroups.addIfStarted(tables, group));
     return withLiteSweeps(entry, outcome, topic.stream());
   }
 

@@ -21,7 +21,8 @@ record ClockTimes(Timeline timeline) {
             millis,
             run.skip(),
             run.source(),
-            run.checksum());
+            run.checksum(),
+            run.isCut());
   }
 
   HeldRun of(HeldRun held) {

@@ -93,7 +93,8 @@ public final class QueueLag {
     this.retrying = retries.waitingExcept(topic.id(), progress.queue(), next, bounds.endOffset());
     this.retained =
         new Counts(
-            all.unread() - deleted.unread() - closed,
+            Math.max(
+                0, all.unread() - deleted.unread() - closed - expiredBefore(bounds.endOffset())),
             Math.max(0, all.ready() - deleted.ready()),
             all.leased(),
             Math.max(0, all.blocked() - deleted.blocked()),
@@ -218,7 +219,7 @@ public final class QueueLag {
     return retained;
   }
 
-  /** The messages that retention deleted unconsumed, until the group moves past them. */
+  /** The messages that were deleted unconsumed, until the group moves past them. */
   public long expired() {
     return expired;
   }
@@ -235,7 +236,8 @@ public final class QueueLag {
     }
     Counts below = before(Math.min(offset, bounds.endOffset()));
     Counts deleted = before(bounds.firstOffset());
-    return Math.max(0, below.total() - (deleted.total() - deleted.leased()));
+    return Math.max(
+        0, below.total() - (deleted.total() - deleted.leased()) - expiredBefore(offset));
   }
 
   /** The queues that this one replaced, newest first, while its lag may wait for their messages. */
@@ -251,6 +253,13 @@ public final class QueueLag {
   /** Whether no message is delivered until {@link #earlierQueues} have answered or are consumed. */
   public boolean waitsWhole() {
     return !earlierQueues().isEmpty() && awaited().isEmpty();
+  }
+
+  /** The unread messages of expired names. The totals of a group that selects names have none. */
+  private long expiredBefore(long offset) {
+    return group.settings().selectsNames(topic)
+        ? 0
+        : state.countExpired(topic, cursor.nextOffset(), offset);
   }
 
   private Optional<List<Long>> awaited() {

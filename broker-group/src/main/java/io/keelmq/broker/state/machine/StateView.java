@@ -56,6 +56,7 @@ import io.keelmq.broker.state.rows.CatalogueRows;
 import io.keelmq.broker.state.rows.Counters;
 import io.keelmq.broker.state.rows.Deadlines;
 import io.keelmq.broker.state.rows.FeatureLevels;
+import io.keelmq.broker.state.rows.LiteIndex;
 import io.keelmq.broker.state.rows.Rows;
 import io.keelmq.broker.state.rows.TimelineRow;
 import io.keelmq.broker.state.sends.MessageIds;
@@ -71,6 +72,7 @@ import io.keelmq.broker.state.topics.CatalogueQueries;
 import io.keelmq.broker.state.topics.ConsumerGroupFilters;
 import io.keelmq.broker.state.topics.ConsumerGroups;
 import io.keelmq.broker.state.topics.DeadLetterTopics;
+import io.keelmq.broker.state.topics.ExpiredOffsets;
 import io.keelmq.broker.state.topics.HeldMessages;
 import io.keelmq.broker.state.topics.MissedMessages;
 import io.keelmq.broker.state.topics.NamespaceBindings;
@@ -218,7 +220,8 @@ public final class StateView {
 
   /**
    * The runs that contain {@code fromOffset} and the following offsets, in order. The first run may
-   * begin below {@code fromOffset}. Empty at or beyond the end.
+   * begin below {@code fromOffset}. Empty at or beyond the end. The expired messages of a lite
+   * topic are left out; see {@link #skipExpired}.
    *
    * @param fromOffset not below the queue's first offset
    * @param limit the maximum number of runs, from 1
@@ -229,21 +232,41 @@ public final class StateView {
 
   /** The same without the runs that begin at {@code toOffset} or later. */
   public List<StoredRun> runs(long topicId, int queue, long fromOffset, long toOffset, int limit) {
-    long from = Queues.runStart(tables, topicId, queue, fromOffset);
-    var runs = new ArrayList<StoredRun>();
-    ClockTimes times = clockTimes();
-    for (var row :
-        tables.range(
-            Table.RUNS,
-            Keys.run(topicId, queue, from),
-            Keys.run(topicId, queue, toOffset),
-            limit)) {
-      runs.add(times.of(Queues.read(row)));
-    }
-    return runs;
+    return new ExpiredOffsets(tables, topicId, queue)
+        .runs(fromOffset, toOffset, limit).stream().map(clockTimes()::of).toList();
   }
 
-  /** The run that begins at this offset. The newest ones are available to {@link #fromMemory}. */
+  /** The last run that begins before an offset. It ends earlier if messages have expired. */
+  public Optional<StoredRun> runBefore(long topicId, int queue, long offset) {
+    return new ExpiredOffsets(tables, topicId, queue).runBefore(offset).map(clockTimes()::of);
+  }
+
+  /** Like {@link #runs}, but as they are stored, for a caller that adds up their bytes. */
+  public List<StoredRun> runsAndGaps(long topicId, int queue, long fromOffset, int limit) {
+    return Queues.rows(tables, topicId, queue, fromOffset, Long.MAX_VALUE, limit);
+  }
+
+  /** See {@link ExpiredOffsets#skip}. */
+  public long skipExpired(long topicId, int queue, long offset) {
+    return new ExpiredOffsets(tables, topicId, queue).skip(offset);
+  }
+
+  /** The offsets among these whose messages have expired. None may be trimmed. */
+  public OffsetSet expired(long topicId, OffsetSet offsets) {
+    return new LiteIndex(tables, topicId).expired(offsets);
+  }
+
+  /** See {@link ExpiredOffsets#count}. */
+  public long countExpired(Topic topic, long fromOffset, long toOffset) {
+    return topic.isLite()
+        ? new ExpiredOffsets(tables, topic.id(), Topic.LITE_QUEUE).count(fromOffset, toOffset)
+        : 0;
+  }
+
+  /**
+   * The run that begins at this offset. The newest ones are available to {@link #fromMemory}. Not
+   * for a lite topic.
+   */
   public Optional<StoredRun> runFrom(long topicId, int queue, long firstOffset) {
     return tables
         .get(Table.RUNS, Keys.run(topicId, queue, firstOffset))

@@ -162,6 +162,9 @@ public enum Feature {
   /** The messages that a consumer group misses are counted by cause. */
   MISSED_MESSAGES(7),
 
+  /** The messages of a name in a lite topic are deleted when the name expires. */
+  DELETED_LITE_MESSAGES(7),
+
   /** The clients of a namespace stay with their topic when a topic is created or deleted. */
   NAMESPACE_BINDINGS(7);
 

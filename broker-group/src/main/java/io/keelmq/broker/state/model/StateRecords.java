@@ -25,6 +25,7 @@ public final class StateRecords {
    * @param source the original position of a dead letter or a retry
    * @param checksum of all {@code storedBytes}; empty if they were stored without {@link
    *     Feature#RUN_CHECKSUMS}
+   * @param isCut whether a query has left out messages that have expired. No row has this field
    */
   public record StoredRun(
       long firstOffset,
@@ -36,7 +37,33 @@ public final class StateRecords {
       long timeMillis,
       int skip,
       Optional<Source> source,
-      OptionalInt checksum) {
+      OptionalInt checksum,
+      boolean isCut) {
+
+    public StoredRun(
+        long firstOffset,
+        int count,
+        long logIndex,
+        int position,
+        int bytes,
+        int storedBytes,
+        long timeMillis,
+        int skip,
+        Optional<Source> source,
+        OptionalInt checksum) {
+      this(
+          firstOffset,
+          count,
+          logIndex,
+          position,
+          bytes,
+          storedBytes,
+          timeMillis,
+          skip,
+          source,
+          checksum,
+          false);
+    }
 
     public StoredRun(
         long firstOffset,
@@ -63,6 +90,20 @@ public final class StateRecords {
     public StoredRun(
         long firstOffset, int count, long logIndex, int position, int bytes, long timeMillis) {
       this(firstOffset, count, logIndex, position, bytes, timeMillis, 0, Optional.empty());
+    }
+
+    /** The offsets of expired runs in a lite topic. They refer to no entry. */
+    public static StoredRun gap(long firstOffset, int count, long timeMillis) {
+      return new StoredRun(firstOffset, count, -1, 0, 0, timeMillis);
+    }
+
+    public boolean isGap() {
+      return logIndex < 0;
+    }
+
+    /** Whether the run may have only some of the records at its address. */
+    public boolean isPart() {
+      return isCut || skip > 0 || source.isPresent();
     }
 
     public BodyAddress address() {
@@ -93,9 +134,28 @@ public final class StateRecords {
           checksum);
     }
 
+    /** The messages in a range of offsets, for a run without a source. */
+    public StoredRun between(long fromOffset, long toOffset) {
+      return new StoredRun(
+          fromOffset,
+          (int) (toOffset - fromOffset),
+          logIndex,
+          position,
+          bytes,
+          storedBytes,
+          timeMillis,
+          skip + (int) (fromOffset - firstOffset),
+          source,
+          checksum,
+          true);
+    }
+
     /** The messages from an offset on. */
     public StoredRun from(long offset) {
       int cut = (int) (offset - firstOffset);
+      if (isGap()) {
+        return gap(offset, count - cut, timeMillis);
+      }
       return new StoredRun(
           offset,
           count - cut,

@@ -231,8 +231,7 @@ public record ImportedRetries(
   }
 
   private boolean isRetained(Subscription at, ImportedRetry retry) {
-    var queue = Queues.find(tables, at.topicId(), at.queue());
-    return retry.offset() >= queue.firstOffset() && retry.offset() < queue.endOffset();
+    return Queues.runAt(tables, at.topicId(), at.queue(), retry.offset()).isPresent();
   }
 
   /**

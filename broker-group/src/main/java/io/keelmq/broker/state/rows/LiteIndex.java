@@ -62,9 +62,27 @@ public record LiteIndex(TableReads tables, long topicId) {
     return old.minus(kept.build());
   }
 
+  /**
+   * The same in a range of any size. The result ends where {@code maxRows} other messages were
+   * found.
+   */
+  public OffsetSet expired(long fromOffset, long toOffset, int maxRows) {
+    long end = Math.min(Math.min(toOffset, totals().agedOffset()), fromOffset + Integer.MAX_VALUE);
+    if (fromOffset >= end) {
+      return OffsetSet.EMPTY;
+    }
+    long[] kept = entries(fromOffset, end, maxRows);
+    long readTo = kept.length == maxRows ? kept[maxRows - 1] : end;
+    return OffsetSet.range(fromOffset, (int) (readTo - fromOffset)).minus(OffsetSet.of(kept));
+  }
+
   /** The offset of a message; -1 if it has no rows. */
   public long offset(NameRow name, long number) {
-    return Rows.int64(get(LiteKeys.offset(topicId, name.id(), number)), -1);
+    return offset(name.id(), number);
+  }
+
+  public long offset(long nameId, long number) {
+    return Rows.int64(get(LiteKeys.offset(topicId, nameId, number)), -1);
   }
 
   /** The offsets of up to {@code limit} messages of a name, from a number on. */

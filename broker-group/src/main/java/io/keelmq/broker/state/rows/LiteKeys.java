@@ -32,6 +32,10 @@ public final class LiteKeys {
     return of(topicId, NO_GROUP, 'x').done();
   }
 
+  public static byte[] expired(long topicId) {
+    return of(topicId, NO_GROUP, 'd').done();
+  }
+
   public static byte[] nameId(long topicId, String name) {
     return endingIn(of(topicId, NO_GROUP, 'n'), name);
   }

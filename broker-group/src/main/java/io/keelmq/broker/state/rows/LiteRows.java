@@ -72,7 +72,7 @@ public final class LiteRows {
     }
   }
 
-  /** The message at an offset. Its name may have expired. */
+  /** The message at an offset. If its name has expired, the row is about to be deleted. */
   public record EntryRow(long nameId, long number, long timeMillis) {
 
     public static EntryRow decode(byte[] row) {

@@ -54,7 +54,7 @@ import java.util.Arrays;
  *            Y topic id                       the consumer group whose retries the topic has
  *            L topic id, group id, queue      lock: owner, deadline. Topic 0 is the retry topic
  *            F topic id, queue, time, held id a due message of a sealed queue, to be forwarded
- * RUNS       topic id, queue, first offset    position of the run in the log
+ * RUNS       topic id, queue, first offset    position of the run in the log, or a gap
  * DEDUP      p producer id                    epoch, last sequence, when last used
  *            q producer id, slot              receipt of one batch
  *            u minute, producer id            producers by last use
@@ -101,6 +101,7 @@ import java.util.Arrays;
  *            e deadline, client id            at queue -1: those clients by deadline
  *            topic id, 0, -1, in a lite topic, followed by:
  *            x                                its totals, and how far it is swept
+ *            d                                how far the messages of expired names are deleted
  *            g                                the consumer groups that have positions
  *            n name                           name id
  *            i name id                        name, first and next number

@@ -422,7 +422,11 @@ public final class ConsumerGroups {
       if (target.offset() > before) {
         if (before >= 0) {
           // A reader names no group when it reads, so only its commits show what it has got.
-          missed.countUnread(new Subscription(topic.get().id(), groupId, target.queue()), before);
+          var at = new Subscription(topic.get().id(), groupId, target.queue());
+          missed.countUnread(at, before);
+          if (topic.get().isLite()) {
+            missed.passExpired(at, before, target.offset(), entry.timeMillis());
+          }
         }
         putOffset(topic.get(), groupId, target.queue(), target.offset());
       }
@@ -473,6 +477,8 @@ public final class ConsumerGroups {
       long before = MissedMessages.position(tables, at, group);
       if (offset < before) {
         missed.replays(at, before);
+      } else if (topic.isLite() && starts.hasCommit(at)) {
+        missed.passExpired(at, before, offset, entry.timeMillis());
       }
       putOffset(topic, group.id(), commit.queue(), offset);
     }

@@ -3,6 +3,7 @@ package io.keelmq.broker.state.topics;
 import io.keelmq.broker.state.model.Feature;
 import io.keelmq.broker.state.model.LogEntryInfo;
 import io.keelmq.broker.state.model.Missed.Cause;
+import io.keelmq.broker.state.model.OffsetSet;
 import io.keelmq.broker.state.model.Subscription;
 import io.keelmq.broker.state.rows.Deadlines;
 import io.keelmq.broker.state.rows.FeatureLevels;
@@ -72,7 +73,23 @@ public record Deletions(
       return;
     }
     Deletions before = found.orElse(new Deletions(List.of(), 0, fromOffset, fromOffset, 0));
-    Deletions after = before.plus(deleted, entry.timeMillis());
+    Deletions after = before;
+    if (deleted.cause() != Cause.EXPIRY) {
+      // Messages that had expired before keep that cause.
+      OffsetSet expired =
+          new ExpiredOffsets(tables, topicId, queue).between(fromOffset, deleted.toOffset());
+      for (int range = 0; range < expired.ranges(); range++) {
+        after =
+            after.plus(
+                fromOffset,
+                new Stretch(expired.rangeFirst(range), deleted.cause()),
+                entry.timeMillis());
+        after =
+            after.plus(
+                fromOffset, new Stretch(expired.rangeEnd(range), Cause.EXPIRY), entry.timeMillis());
+      }
+    }
+    after = after.plus(fromOffset, deleted, entry.timeMillis());
     if (!before.isCounting()) {
       after = after.nextRound();
       deadlines.addLater(
@@ -102,10 +119,10 @@ public record Deletions(
         .min();
   }
 
-  /** Why a deleted message was deleted. */
+  /** Why a message was deleted that had not expired. */
   public static Cause causeOf(TableReads tables, long topicId, int queue, long offset) {
     return stretchesOf(tables, topicId, queue).stream()
-        .filter(stretch -> offset < stretch.toOffset())
+        .filter(stretch -> offset < stretch.toOffset() && stretch.cause() != Cause.EXPIRY)
         .map(Stretch::cause)
         .findFirst()
         .orElse(Cause.RETENTION);
@@ -148,7 +165,12 @@ public record Deletions(
     tables.put(Table.CATALOG, Keys.deletions(topicId, queue), out.done());
   }
 
-  private Deletions plus(Stretch deleted, long nowMillis) {
+  /** Ignores a stretch without messages. */
+  private Deletions plus(long fromOffset, Stretch deleted, long nowMillis) {
+    if (deleted.toOffset() == fromOffset
+        || stretches.stream().anyMatch(known -> known.toOffset() == deleted.toOffset())) {
+      return this;
+    }
     var all = new ArrayList<>(stretches);
     if (!all.isEmpty() && all.get(all.size() - 1).cause() == deleted.cause()) {
       all.remove(all.size() - 1);

@@ -10,6 +10,7 @@ import io.keelmq.broker.state.model.Subscription;
 import io.keelmq.broker.state.model.Topic;
 import io.keelmq.broker.state.rows.FeatureLevels;
 import io.keelmq.broker.state.rows.LeaseKeys;
+import io.keelmq.broker.state.rows.LiteIndex;
 import io.keelmq.broker.state.rows.Rows;
 import io.keelmq.broker.state.table.Keys;
 import io.keelmq.broker.state.table.RowReader;
@@ -37,8 +38,24 @@ public record MissedMessages(Tables tables) {
    * @param unreadFrom the unread messages before it are counted, or were fetched in time
    * @param replayEnd the group had finished the messages before it when it was moved back, so they
    *     do not count again
+   * @param excused how many messages of a lite topic had expired when the group began, and are not
+   *     passed yet
+   * @param excusedEnd those messages are before this offset
    */
-  private record Marks(long unreadFrom, long replayEnd) {}
+  private record Marks(long unreadFrom, long replayEnd, long excused, long excusedEnd) {
+
+    Marks withUnreadFrom(long offset) {
+      return new Marks(offset, replayEnd, excused, excusedEnd);
+    }
+
+    Marks withReplayEnd(long offset) {
+      return new Marks(unreadFrom, offset, excused, excusedEnd);
+    }
+
+    Marks withExcused(long messages, long endOffset) {
+      return new Marks(unreadFrom, replayEnd, messages, endOffset);
+    }
+  }
 
   public static Missed find(TableReads tables, long topicId, long groupId) {
     return tables
@@ -70,8 +87,24 @@ public record MissedMessages(Tables tables) {
   /** Counts messages that the group gives up although they are retained. */
   public void skipped(Subscription at, Cause cause, OffsetSet offsets, long timeMillis) {
     if (!offsets.isEmpty()) {
-      add(at, cause, offsets.between(marks(at).replayEnd(), Long.MAX_VALUE).size(), timeMillis);
+      Marks marks = marks(at);
+      OffsetSet counted = offsets.between(marks.replayEnd(), Long.MAX_VALUE);
+      long excused = excuse(at, cause, counted.between(0, marks.excusedEnd()).size());
+      add(at, cause, counted.size() - excused, timeMillis);
     }
+  }
+
+  /**
+   * Counts the expired messages of a lite topic that a group passes unread.
+   *
+   * @return their number
+   */
+  public long passExpired(Subscription at, long position, long toOffset, long timeMillis) {
+    long fromOffset = Math.max(firstOffset(at), uncountedFrom(at, position));
+    OffsetSet expired =
+        new ExpiredOffsets(tables, at.topicId(), at.queue()).between(fromOffset, toOffset);
+    skipped(at, Cause.EXPIRY, expired, timeMillis);
+    return expired.size();
   }
 
   /**
@@ -108,12 +141,14 @@ public record MissedMessages(Tables tables) {
     if (fromOffset >= toOffset) {
       return;
     }
+    long excusedEnd = marks(at).excusedEnd();
     for (var stretch : deletions.get().stretches()) {
       long end = Math.min(stretch.toOffset(), toOffset);
-      add(at, stretch.cause(), end - fromOffset, deletions.get().timeMillis());
+      long excused = excuse(at, stretch.cause(), Math.min(end, excusedEnd) - fromOffset);
+      add(at, stretch.cause(), end - fromOffset - excused, deletions.get().timeMillis());
       fromOffset = Math.max(fromOffset, end);
     }
-    put(at, new Marks(toOffset, marks(at).replayEnd()));
+    put(at, marks(at).withUnreadFrom(toOffset));
   }
 
   /** The first unread offset that counts if it is deleted or skipped. */
@@ -131,13 +166,23 @@ public record MissedMessages(Tables tables) {
   /** A group begins to consume a topic. It has not missed what is deleted already. */
   void begins(Topic topic, long groupId) {
     topic.ownQueues().forEach(queue -> excuseDeleted(new Subscription(topic.id(), groupId, queue)));
+    var at = Subscription.ofLite(topic.id(), groupId);
+    long expired =
+        topic.isLite()
+            ? new ExpiredOffsets(tables, topic.id(), at.queue()).count(0, Long.MAX_VALUE)
+            : 0;
+    if (expired > 0) {
+      put(
+          at,
+          marks(at).withExcused(expired, new LiteIndex(tables, topic.id()).totals().agedOffset()));
+    }
   }
 
   /** A group that has finished the messages before an offset is moved back. */
   public void replays(Subscription at, long finishedOffset) {
     Marks marks = marks(at);
     if (finishedOffset > marks.replayEnd() && isOn()) {
-      put(at, new Marks(marks.unreadFrom(), finishedOffset));
+      put(at, marks.withReplayEnd(finishedOffset));
     }
   }
 
@@ -160,8 +205,21 @@ public record MissedMessages(Tables tables) {
     Marks marks = marks(at);
     long firstOffset = firstOffset(at);
     if (marks.unreadFrom() < firstOffset) {
-      put(at, new Marks(firstOffset, marks.replayEnd()));
+      put(at, marks.withUnreadFrom(firstOffset));
     }
+  }
+
+  /** Returns how many of these messages before {@code excusedEnd} do not count. */
+  private long excuse(Subscription at, Cause cause, long messages) {
+    if (cause != Cause.EXPIRY || messages <= 0) {
+      return 0;
+    }
+    Marks marks = marks(at);
+    long excused = Math.min(messages, marks.excused());
+    if (excused > 0) {
+      put(at, marks.withExcused(marks.excused() - excused, marks.excusedEnd()));
+    }
+    return excused;
   }
 
   private boolean isOn() {
@@ -176,15 +234,20 @@ public record MissedMessages(Tables tables) {
     return tables
         .get(Table.LEASES, LeaseKeys.missedMarks(at))
         .map(RowReader::new)
-        .map(in -> new Marks(in.varint(), in.varint()))
-        .orElse(new Marks(0, 0));
+        .map(in -> new Marks(in.varint(), in.varint(), in.varint(), in.varint()))
+        .orElse(new Marks(0, 0, 0, 0));
   }
 
   private void put(Subscription at, Marks marks) {
     tables.put(
         Table.LEASES,
         LeaseKeys.missedMarks(at),
-        new RowWriter(12).varint(marks.unreadFrom()).varint(marks.replayEnd()).done());
+        new RowWriter(12)
+            .varint(marks.unreadFrom())
+            .varint(marks.replayEnd())
+            .varint(marks.excused())
+            .varint(marks.excusedEnd())
+            .done());
   }
 
   private static byte[] encode(Missed missed) {

@@ -2,6 +2,7 @@ package io.keelmq.broker.state.topics;
 
 import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.Effect;
+import io.keelmq.broker.state.model.Feature;
 import io.keelmq.broker.state.model.Limits;
 import io.keelmq.broker.state.model.LogEntryInfo;
 import io.keelmq.broker.state.model.Missed;
@@ -11,6 +12,7 @@ import io.keelmq.broker.state.model.Topic;
 import io.keelmq.broker.state.rows.Deadlines;
 import io.keelmq.broker.state.rows.Deadlines.Deadline;
 import io.keelmq.broker.state.rows.Deadlines.Kind;
+import io.keelmq.broker.state.rows.FeatureLevels;
 import io.keelmq.broker.state.rows.Rows;
 import io.keelmq.broker.state.rows.Rows.QueueRow;
 import io.keelmq.broker.state.rows.TimelineRow;
@@ -24,8 +26,9 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * The positions of each queue's messages in the log. Offsets start at 0 and have no gaps. The index
- * has one row for a run of messages that are adjacent in one entry.
+ * The positions of each queue's messages in the log. Offsets start at 0, and the rows cover them
+ * all. The index has one row for a run of messages that are adjacent in one entry. A lite topic
+ * also has {@link Gaps}.
  *
  * <p>Owned by the apply thread.
  */
@@ -55,13 +58,25 @@ public final class Queues {
         .orElse(QueueRow.EMPTY);
   }
 
-  /** The run that contains {@code offset}; empty if the offset is trimmed or beyond the end. */
+  /** The run that contains a message; empty if it is trimmed, has expired or is beyond the end. */
   public static Optional<StoredRun> runAt(TableReads tables, long topicId, int queue, long offset) {
-    return runAt(tables, topicId, queue, find(tables, topicId, queue), offset);
+    return rowAt(tables, topicId, queue, offset)
+        .filter(run -> !run.isGap())
+        .filter(
+            run ->
+                run.count() == 1
+                    || new ExpiredOffsets(tables, topicId, queue)
+                        .between(offset, offset + 1)
+                        .isEmpty());
+  }
+
+  /** The run or gap that covers an offset, even if its message has expired. */
+  public static Optional<StoredRun> rowAt(TableReads tables, long topicId, int queue, long offset) {
+    return rowAt(tables, topicId, queue, find(tables, topicId, queue), offset);
   }
 
   /** The bounds keep the store from stepping over the runs that were trimmed. */
-  private static Optional<StoredRun> runAt(
+  private static Optional<StoredRun> rowAt(
       TableReads tables, long topicId, int queue, QueueRow bounds, long offset) {
     if (offset < bounds.firstOffset()) {
       return Optional.empty();
@@ -80,7 +95,18 @@ public final class Queues {
     QueueRow bounds = find(tables, topicId, queue);
     return offset <= bounds.firstOffset()
         ? bounds.firstOffset()
-        : runAt(tables, topicId, queue, bounds, offset).map(StoredRun::firstOffset).orElse(offset);
+        : rowAt(tables, topicId, queue, bounds, offset).map(StoredRun::firstOffset).orElse(offset);
+  }
+
+  /**
+   * The rows from the one that covers {@code fromOffset} on, that begin before {@code toOffset}.
+   */
+  public static List<StoredRun> rows(
+      TableReads tables, long topicId, int queue, long fromOffset, long toOffset, int limit) {
+    byte[] from = Keys.run(topicId, queue, runStart(tables, topicId, queue, fromOffset));
+    return tables.range(Table.RUNS, from, Keys.run(topicId, queue, toOffset), limit).stream()
+        .map(Queues::read)
+        .toList();
   }
 
   /** The first offset whose log time is {@code timeMillis} or later; the end if there is none. */
@@ -91,7 +117,7 @@ public final class Queues {
     // Log time never goes back, so the runs are ordered by time as well as by offset.
     while (low < high) {
       long middle = low + (high - low) / 2;
-      Optional<StoredRun> run = runAt(tables, topicId, queue, bounds, middle);
+      Optional<StoredRun> run = rowAt(tables, topicId, queue, bounds, middle);
       if (run.isEmpty()) {
         // Trimmed since the bounds were read.
         low = middle + 1;
@@ -269,10 +295,14 @@ public final class Queues {
     return rows;
   }
 
-  /** The queue's last run, if this entry has stored it. */
+  /**
+   * The queue's last run, if this entry has stored it. The sends to a lite topic stay apart, so
+   * that a name that lives on keeps no bodies of other sends in the log.
+   */
   private Optional<StoredRun> lastRunOfEntry(
       LogEntryInfo entry, Topic topic, int number, QueueRow queue) {
-    if (queue.lastRunIndex() != entry.index()) {
+    if (queue.lastRunIndex() != entry.index()
+        || (topic.isLite() && FeatureLevels.allows(tables, Feature.DELETED_LITE_MESSAGES))) {
       return Optional.empty();
     }
     return tables

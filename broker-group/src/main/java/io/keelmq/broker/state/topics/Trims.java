@@ -99,7 +99,7 @@ public final class Trims {
         tables.put(
             Table.RUNS,
             Keys.run(trim.topicId(), trim.queue(), firstOffset),
-            Rows.run(run.from(firstOffset)));
+            Rows.run(rest(trim, run, firstOffset)));
       }
     }
     if (gone > 0) {
@@ -114,6 +114,15 @@ public final class Trims {
           tables, deadlines, entry, trim.topicId(), trim.queue(), row.firstOffset(), deleted);
     }
     return gone + 1;
+  }
+
+  /** What a purge leaves of a run. It is a gap if only messages of expired names are left. */
+  private StoredRun rest(Command.Trim trim, StoredRun run, long fromOffset) {
+    StoredRun rest = run.from(fromOffset);
+    var expired = new ExpiredOffsets(tables, trim.topicId(), trim.queue());
+    return expired.between(fromOffset, fromOffset + rest.count()).size() == rest.count()
+        ? StoredRun.gap(fromOffset, rest.count(), rest.timeMillis())
+        : rest;
   }
 
   private boolean isTooYoung(LogEntryInfo entry, StoredRun run, Command.TrimReason reason) {

@@ -10,15 +10,20 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.keelmq.broker.serve.read.RecordSource;
 import io.keelmq.broker.state.machine.LiteView;
+import io.keelmq.broker.state.machine.StateView;
 import io.keelmq.broker.state.model.Capacity;
 import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.Command.SettlementKind;
 import io.keelmq.broker.state.model.Limits;
 import io.keelmq.broker.state.model.LiteBinding;
 import io.keelmq.broker.state.model.LiteStart;
+import io.keelmq.broker.state.model.Missed;
 import io.keelmq.broker.state.model.OffsetSet;
 import io.keelmq.broker.state.model.Reply;
+import io.keelmq.broker.state.model.StateRecords.QueueBounds;
+import io.keelmq.broker.state.model.Topic;
 import io.keelmq.broker.state.rows.LeaseKeys;
 import io.keelmq.broker.state.table.Keys;
 import io.keelmq.broker.state.table.Table;
@@ -27,6 +32,7 @@ import io.keelmq.broker.state.testing.LiteScript;
 import io.keelmq.broker.state.testing.MapTables;
 import io.keelmq.broker.state.testing.PassingTables;
 import io.keelmq.broker.state.testing.StateScript;
+import io.keelmq.broker.state.topics.Queues;
 import io.keelmq.testing.Seeds;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -46,7 +52,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Goal: each consumer group gets every message of a name, in order and at one subscriber at a time,
- * and knows its lag.
+ * and knows its lag. A reader gets exactly the messages that are neither purged nor expired, and
+ * its group counts the others.
  *
  * <p>Method: random commands go to the state machine and to a model made of lists. All queries are
  * compared after each. Time passes in steps at which no deadline is rounded.
@@ -74,6 +81,15 @@ class LiteModelTest {
 
   private final Map<String, Name> names = new TreeMap<>();
   private final List<Group> groups = new ArrayList<>();
+
+  /** The offset after each send. */
+  private final TreeSet<Long> runEnds = new TreeSet<>();
+
+  private final Map<Missed.Cause, Long> missedByReader = new TreeMap<>();
+
+  /** The reader's group has consumed or missed the messages before it. */
+  private long readerOffset;
+
   private StateScript script;
   private Random random;
   private long expiryMillis;
@@ -102,9 +118,9 @@ class LiteModelTest {
     assertEquals(0, script.view.use(Capacity.LITE_SUBSCRIPTIONS, 0).used());
   }
 
-  /** The state machine forgets its positions, its totals or its subscribers. */
+  /** The state machine forgets its positions, its totals, its subscribers or what has expired. */
   @ParameterizedTest
-  @ValueSource(chars = {'c', 'p', 's'})
+  @ValueSource(chars = {'c', 'p', 's', 'd'})
   void findsAPlantedFault(char letter) {
     assertThrows(AssertionError.class, () -> play(1, tables -> new Forgetful(tables, letter)));
   }
@@ -124,6 +140,7 @@ class LiteModelTest {
     random = new Random(seed);
     groups.add(new Group("shared", false));
     groups.add(new Group("exclusive", true));
+    commitAsReader(0);
 
     for (int step = 0; step < 800; step++) {
       act(pick(groups), pick(CLIENTS), pick(NAMES));
@@ -132,13 +149,75 @@ class LiteModelTest {
       assertEquals(List.copyOf(names.keySet()), groups.get(0).lite.view().names("", "", 9));
       groups.forEach(Group::compare);
       compareRows();
+      compareReads();
+      if (random.nextInt(40) == 0) {
+        commitAsReader(random.nextLong(readerOffset, endOffset + 1));
+      }
     }
     groups.forEach(Group::consumeAll);
+    commitAsReader(endOffset);
   }
 
-  /** Of the purged messages, only the last one of each name has rows. */
+  private OffsetSet living() {
+    return OffsetSet.of(
+        names.values().stream()
+            .flatMap(name -> name.offsets.stream())
+            .mapToLong(Long::longValue)
+            .filter(offset -> offset >= firstOffset)
+            .sorted()
+            .toArray());
+  }
+
+  private void compareReads() {
+    StateView view = script.view;
+    Topic topic = view.topic(TOPIC).orElseThrow();
+    OffsetSet living = living();
+    assertEquals(new QueueBounds(firstOffset, endOffset), view.bounds(topic.id(), 0));
+    assertEquals(endOffset - firstOffset - living.size(), view.countExpired(topic, 0, endOffset));
+    var read = new OffsetSet.Builder();
+    RecordSource.runs(
+            view, topic.id(), 0, OffsetSet.of(LongStream.range(firstOffset, endOffset).toArray()))
+        .forEach(run -> read.add(run.firstOffset(), RecordSource.endOf(run)));
+    assertEquals(living, read.build());
+
+    long offset = random.nextLong(firstOffset, endOffset + 1);
+    OffsetSet earlier = living.between(0, offset);
+    OffsetSet later = living.minus(earlier);
+    assertEquals(
+        later.isEmpty() ? endOffset : later.first(), view.skipExpired(topic.id(), 0, offset));
+    assertEquals(
+        earlier.isEmpty() ? -1 : earlier.last(),
+        view.runBefore(topic.id(), 0, offset)
+            .map(run -> Math.min(offset, RecordSource.endOf(run)) - 1)
+            .orElse(-1L));
+    assertEquals(
+        living.contains(offset), Queues.runAt(script.tables, topic.id(), 0, offset).isPresent());
+    assertEquals(
+        living.between(readerOffset, endOffset).size(),
+        new LiteScript(script, "reader").lag().lag());
+  }
+
+  private void commitAsReader(long offset) {
+    script.apply(
+        new Command.CommitOffsets("reader", TOPIC, 0, List.of(new Command.QueueOffset(0, offset))));
+    passAsReader(offset, false);
+    var reader = new LiteScript(script, "reader");
+    assertEquals(missedByReader, script.view.missed(reader.groupId(), reader.topicId()).counts());
+  }
+
+  private void passAsReader(long toOffset, boolean isPurge) {
+    for (OffsetSet living = living(); readerOffset < toOffset; readerOffset++) {
+      if (!living.contains(readerOffset)) {
+        missedByReader.merge(Missed.Cause.EXPIRY, 1L, Long::sum);
+      } else if (isPurge) {
+        missedByReader.merge(Missed.Cause.RESET, 1L, Long::sum);
+      }
+    }
+  }
+
+  /** Expired messages have no rows. Of the purged ones, only the last one of each name has. */
   private void compareRows() {
-    long kept = endOffset - firstOffset + names.values().stream().filter(Name::isEmpty).count();
+    long kept = living().size() + names.values().stream().filter(Name::isEmpty).count();
     byte[] topic = LeaseKeys.ofTopic(groups.get(0).lite.topicId());
     assertEquals(
         2 * kept,
@@ -170,6 +249,7 @@ class LiteModelTest {
     switch (random.nextInt(4)) {
       case 0 -> {
         group.lite.purge(offset);
+        passAsReader(offset, true);
         firstOffset = offset;
       }
       case 1 -> {
@@ -198,11 +278,17 @@ class LiteModelTest {
       name.offsets.add(endOffset++);
       name.sentMillis = script.nowMillis();
     }
+    runEnds.add(endOffset);
   }
 
   private void expire() {
     long now = script.nowMillis();
     names.values().removeIf(name -> expiryMillis > 0 && name.sentMillis + expiryMillis <= now);
+    // The queue begins with the first run that has a message left.
+    OffsetSet living = living();
+    Long runEnd = runEnds.floor(living.isEmpty() ? endOffset : living.first());
+    firstOffset = Math.max(firstOffset, runEnd == null ? 0 : runEnd);
+    passAsReader(firstOffset, false);
     for (Group group : groups) {
       group.committed.keySet().retainAll(names.keySet());
       group.leases.keySet().removeIf(name -> !names.containsKey(name) || names.get(name).isEmpty());

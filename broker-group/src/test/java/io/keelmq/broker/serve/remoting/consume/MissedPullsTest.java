@@ -1,19 +1,26 @@
 package io.keelmq.broker.serve.remoting.consume;
 
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import com.google.protobuf.ByteString;
 import io.keelmq.broker.serve.api.testing.ApiCluster;
 import io.keelmq.broker.serve.api.testing.TestProducer;
 import io.keelmq.broker.state.machine.StateView;
 import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.Missed;
+import io.keelmq.broker.state.testing.LiteScript;
 import io.keelmq.remoting.RequestCode;
 import io.keelmq.testing.RemotingTestClient;
 import io.keelmq.testing.RemotingTestClient.Received;
+import io.keelmq.v1.Message;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.regex.MatchResult;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -24,17 +31,20 @@ class MissedPullsTest {
   private final ConsumerServices services = new ConsumerServices();
   private final ApiCluster cluster = new ApiCluster(1, 3, services::serve);
   private RemotingTestClient client;
+  private TestProducer producer;
+  private String topic = "t";
+  private long sequence;
   private long nextOffset;
 
   @BeforeEach
   void startConsumer() {
     cluster.reportFirstGroup();
     cluster.group.raised();
-    cluster.createTopic("t", 1);
-    TestProducer producer = TestProducer.open(cluster.asyncStreams(0), "p", 0);
+    cluster.createTopic(topic, 1);
+    producer = TestProducer.open(cluster.asyncStreams(0), "p", 0);
     producer.opened();
-    for (int sequence = 1; sequence <= 40; sequence++) {
-      producer.publish(sequence, ApiCluster.run("t", 0, "m"));
+    while (sequence < 40) {
+      producer.publish(++sequence, ApiCluster.run(topic, 0, "m"));
       producer.receipt();
     }
     commit();
@@ -71,22 +81,68 @@ class MissedPullsTest {
     assertEquals(Map.of(), missed());
   }
 
+  @Test
+  void aPullPassesTheMessagesOfAnExpiredLiteTopic() {
+    cluster.group.apply(LiteScript.createTopic(0, 60_000));
+    topic = LiteScript.TOPIC;
+    commit();
+    client.call(RequestCode.GET_OFFSET.number(), fields());
+    sendToNames("alive", "expired");
+    sendToNames("expired", "expired");
+    sendToNames("alive");
+    cluster.group.passTime(40_000);
+    sendToNames("alive");
+    cluster.group.passTime(40_000);
+    cluster.group.apply(new Command.AdvanceTime());
+    cluster.advance(Duration.ofMillis(100));
+
+    var bodies = new StringBuilder();
+    for (int pulls = 0; pulls < 4; pulls++) {
+      bodies.append(new String(answerToPull(1).body(), ISO_8859_1));
+    }
+    commit();
+
+    assertEquals(6, nextOffset);
+    assertEquals(
+        List.of("<alive>", "<alive>", "<alive>"),
+        Pattern.compile("<[a-z]+>").matcher(bodies).results().map(MatchResult::group).toList());
+    assertEquals(Map.of(Missed.Cause.EXPIRY, 3L), missed());
+  }
+
+  private void sendToNames(String... names) {
+    List<Message> messages =
+        Stream.of(names)
+            .map(
+                name ->
+                    Message.newBuilder()
+                        .setMessageGroup(name)
+                        .setBody(ByteString.copyFromUtf8("<" + name + ">"))
+                        .build())
+            .toList();
+    producer.publish(++sequence, ApiCluster.run(topic, 0, messages));
+    producer.receipt();
+  }
+
   /** Returns the number of messages. */
   private long pull(int messages) {
+    long fromOffset = nextOffset;
+    return answerToPull(messages).body().length == 0 ? 0 : nextOffset - fromOffset;
+  }
+
+  private Received answerToPull(int messages) {
     Map<String, String> fields = fields();
     fields.put("queueOffset", Long.toString(nextOffset));
     fields.put("maxMsgNums", Integer.toString(messages));
     fields.putAll(
         Map.of("commitOffset", "0", "subscription", "*", "subVersion", "1", "sysFlag", "5"));
     Received answer = client.call(RequestCode.PULL.number(), fields);
-    long fromOffset = nextOffset;
     nextOffset = Long.parseLong(answer.field("nextBeginOffset"));
-    return answer.body().length == 0 ? 0 : nextOffset - fromOffset;
+    return answer;
   }
 
   private void commit() {
     var commit = new Command.Commit(0, nextOffset, Command.Commit.ANY_EPOCH);
-    cluster.group.apply(new Command.SetOffsets("g", "t", List.of(commit)));
+    cluster.group.apply(new Command.SetOffsets("g", topic, List.of(commit)));
   }
 
   private void trim(long toOffset) {
@@ -106,10 +162,10 @@ class MissedPullsTest {
   }
 
   private long topicId() {
-    return cluster.group.state().topic("t").orElseThrow().id();
+    return cluster.group.state().topic(topic).orElseThrow().id();
   }
 
-  private static Map<String, String> fields() {
-    return new HashMap<>(Map.of("consumerGroup", "g", "topic", "t", "queueId", "0"));
+  private Map<String, String> fields() {
+    return new HashMap<>(Map.of("consumerGroup", "g", "topic", topic, "queueId", "0"));
   }
 }

@@ -149,7 +149,8 @@ public record Previews(Session cluster) {
             stored +=
                 description.getQueuesList().stream()
                     .filter(queue -> queue.getBrokerGroup().equals(brokerGroup))
-                    .mapToLong(queue -> queue.getEndOffset() - queue.getFirstOffset())
+                    .mapToLong(
+                        queue -> queue.getEndOffset() - queue.getFirstOffset() - queue.getExpired())
                     .sum();
           }
           return Optional.of(

@@ -98,7 +98,7 @@ final class TopicSpace {
                   new Row(
                       name,
                       queue.getQueue(),
-                      queue.getEndOffset() - queue.getFirstOffset(),
+                      queue.getEndOffset() - queue.getFirstOffset() - queue.getExpired(),
                       topic.getQueueBytesOrDefault(queue.getQueue(), 0),
                       topic.getBytesEstimated()))
           .toList();

@@ -122,6 +122,25 @@ class ReadCommandTest {
   }
 
   @Test
+  void passesTheMessagesOfExpiredLiteTopicsWithoutAWarning() {
+    store("before", "expired", "after");
+    Trimmed.Builder gap =
+        Trimmed.newBuilder().setWantedOffset(1).setFirstOffset(2).setExpired(true);
+    keelmq.broker.proxy.editResponses(
+        StreamsGrpc.getReadMethod(),
+        real ->
+            List.of(
+                real.getBatch().getFirstOffset() == 1
+                    ? ReadResponse.newBuilder().setTrimmed(gap).build()
+                    : real));
+
+    assertEquals(0, keelmq.run("read", "--topic", "orders", "--raw"));
+
+    assertEquals("before\nafter\n", keelmq.out());
+    assertEquals(List.of(), keelmq.errLines());
+  }
+
+  @Test
   void waitsForAClusterThatIsAwayWhenFollowing() {
     // A reader reports this only after 30 s.
     Supplier<List<ReadMessage>> away =
