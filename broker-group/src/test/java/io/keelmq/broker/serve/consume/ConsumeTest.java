@@ -245,6 +245,26 @@ class ConsumeTest {
   }
 
   @Test
+  void aDeadLetterComesWithoutTheOtherMessagesOfItsBatch() throws Exception {
+    publishMany("t", 0, 0, 3);
+    publishMany("t", 0, 3, 4);
+    var consumer = open(0, "c", 10);
+    for (Delivery delivery : consumer.deliveries(4)) {
+      for (long offset : TestConsumer.offsets(delivery)) {
+        if (offset == 0 || offset == 3) {
+          consumer.settle(
+              settlement(SettlementKind.DEAD_LETTER, delivery).addOffsets(range(offset, 1)));
+          consumer.receipt();
+        }
+      }
+    }
+
+    var letters = TestConsumer.open(cluster.asyncStreams(0), consumer("d", "repair", "%DLQ%g"), 10);
+
+    assertEquals(List.of("m0", "m3"), TestConsumer.bodies(letters.deliveries(2)));
+  }
+
+  @Test
   void aBrokenStreamEndsItsLeasesAfterAWhile() throws Exception {
     publishMany("t", 0, 0, 3);
     var broken = open(1, "c1", 10);
