@@ -26,8 +26,8 @@ import java.util.function.BiConsumer;
  * The offsets of recently stored messages, by client, topic and message id. A client's retry is
  * answered from here, instead of storing a second copy.
  *
- * <p>Owned by the apply thread. Limited by age and number. Each new id removes a few old ones, so
- * that no command has to remove many.
+ * <p>Owned by the apply thread. The ids are limited by age and number. Each new id removes a few
+ * old ones, so that no command has to remove many.
  */
 public final class MessageIds {
 
@@ -62,7 +62,9 @@ public final class MessageIds {
 
   private boolean expiresOnTime;
 
-  /** The number of ids, and what the row of the counter has until the entry ends. */
+  /**
+   * The number of ids, and the value in the counter's row, which is updated when the entry ends.
+   */
   private long count;
 
   private long storedCount;
@@ -78,7 +80,10 @@ public final class MessageIds {
     readLimit();
   }
 
-  /** Must be called when the limit may have changed. Every entry needs it, so it is kept here. */
+  /**
+   * Reads the limit of ids, which is cached because every entry needs it. Call this when the limit
+   * may have changed.
+   */
   public void readLimit() {
     maxCount = Capacities.limit(tables, Capacity.MESSAGE_IDS);
   }
@@ -170,7 +175,11 @@ public final class MessageIds {
     }
   }
 
-  /** A block is as young as its entry. Old ids in it could fill the table for a minute. */
+  /**
+   * Whether an old id is not adopted because the table is half full. Adopted ids count as new as
+   * the entry that adds them, so they cannot be removed for a minute, and could leave no space for
+   * sends.
+   */
   private boolean isCrowdedOut(LogEntryInfo entry, long storedMillis) {
     return writesBlocks()
         && count >= maxCount / 2
