@@ -4,11 +4,14 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.keelmq.broker.state.model.Command;
+import io.keelmq.broker.state.model.Missed;
 import io.keelmq.broker.state.model.StateRecords.StoredRun;
 import io.keelmq.broker.state.testing.LiteScript;
 import io.keelmq.broker.state.testing.StateScript;
+import io.keelmq.broker.state.topics.Deletions;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -41,6 +44,32 @@ class ExpiredLiteMessagesTest {
 
       assertEquals(Optional.of(List.of()), replica.ledger.bodies());
       assertEquals(List.of(), rows(lite));
+    }
+  }
+
+  @Test
+  void retentionPassesTheGapsAndIsNotBlamedForThem() {
+    var lite = new LiteScript(LiteScript.withTopic(90_000, EXPIRY_MILLIS), "g");
+    lite.script()
+        .apply(
+            new Command.CommitOffsets(
+                "g", LiteScript.TOPIC, 0, List.of(new Command.QueueOffset(0, 0))));
+    try (var replica = new LedgerStore(folder.resolve("store"), lite.script())) {
+      sendAroundAThousandOthers(lite);
+      lite.pass(40_000);
+      lite.send("kept");
+      replica.catchUp();
+
+      lite.pass(20_000);
+      lite.pass(Deletions.GRACE_MILLIS);
+      lite.pass(Deletions.GRACE_MILLIS);
+      replica.catchUp();
+
+      assertEquals(Optional.of(20L), replica.ledger.queueBytes(lite.topicId(), 0));
+      assertEquals(2, lite.lag().lag());
+      assertEquals(
+          Map.of(Missed.Cause.RETENTION, 1L, Missed.Cause.EXPIRY, 1_000L),
+          lite.script().view.missed(lite.groupId(), lite.topicId()).counts());
     }
   }
 

@@ -228,9 +228,11 @@ class TimeJumpsTest {
 
     restartAfter(DAY);
     assertEquals(1, lite.lag().lag());
+    assertEquals(1, script.view.runs(lite.topicId(), 0, 0, 9).size());
     script.apply(new Command.ConfirmTime());
     pass(MINUTE);
     assertEquals(0, lite.lag().lag());
+    assertEquals(List.of(), script.view.runs(lite.topicId(), 0, 0, 9));
   }
 
   @Test
