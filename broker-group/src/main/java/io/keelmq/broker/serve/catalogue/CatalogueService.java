@@ -1,5 +1,11 @@
 package io.keelmq.broker.serve.catalogue;
 
+import io.keelmq.broker.state.model.Reply;
+import io.keelmq.broker.state.model.Feature;
+import io.keelmq.broker.state.model.Command;
+import io.keelmq.broker.ProposalOutcome;
+import io.keelmq.v1.BindNamespaceResponse;
+import io.keelmq.v1.BindNamespaceRequest;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import io.keelmq.broker.serve.rpc.ReplyMapper;
@@ -219,6 +225,33 @@ public final class CatalogueService extends CatalogueGrpc.CatalogueImplBase {
         caller,
         ShareDeadLetterSettingsResponse.getDefaultInstance(),
         done -> new SharedDeadLetterTopics(context).store(request, done));
+  }
+
+  @Override
+  public void bindNamespace(
+      BindNamespaceRequest request, StreamObserver<BindNamespaceResponse> caller) {
+    change(
+        caller,
+        BindNamespaceResponse.getDefaultInstance(),
+        done -> context.atReadPoint(() -> bind(request, done), why -> done.accept(Optional.of(why))));
+  }
+
+  private void bind(BindNamespaceRequest request, Consumer<Optional<RpcError>> done) {
+    StateView state = context.replica().state();
+    if (!state.features().allows(Feature.NAMESPACE_BINDINGS)
+        || state.isBound(request.getTopic(), request.getNamespace())) {
+      done.accept(Optional.empty());
+      return;
+    }
+    Proposals.propose(
+        context.replica(),
+        List.of(new Command.BindNamespace(request.getTopic(), request.getNamespace(), true)),
+        (command, outcome) ->
+            outcome instanceof ProposalOutcome.Applied applied
+                    && applied.reply() instanceof Reply.Rejected rejected
+                ? Optional.of(ReplyMapper.refusal(rejected))
+                : Proposals.unlessApplied(outcome),
+        done);
   }
 
   @Override

@@ -58,6 +58,7 @@ final class TopicLookup {
 
   private final ServerContext context;
   private final Namespaces namespaces;
+  private final NamespaceFallbacks fallbacks;
 
   /** All topics that were created before this time are known here. */
   private final AtomicLong completeNanos;
@@ -65,6 +66,7 @@ final class TopicLookup {
   TopicLookup(ServerContext context, Namespaces namespaces) {
     this.context = context;
     this.namespaces = namespaces;
+    this.fallbacks = new NamespaceFallbacks(context);
     this.completeNanos = new AtomicLong(context.now() - MISSING_NANOS);
   }
 
@@ -82,7 +84,8 @@ final class TopicLookup {
     Optional<Found> known = known(topic, scopes);
     if (known.isPresent()
         && (known.get().scope().equals(scopes.get(0))
-            || context.now() - completeNanos.get() < MISSING_NANOS)) {
+            || (context.now() - completeNanos.get() < MISSING_NANOS
+                && fallbacks.isAllowed(scopes.get(0), topic.getName())))) {
       found.accept(known.get());
       return;
     }
@@ -106,10 +109,28 @@ final class TopicLookup {
                             return;
                           }
                           completeNanos.accumulateAndGet(askedNanos, TopicLookup::later);
-                          known(topic, scopes)
-                              .ifPresentOrElse(found, () -> missing.accept(notFound(topic)));
+                          choose(topic, scopes, found, missing);
                         }),
                     full -> missing.accept(Statuses.of(full))));
+  }
+
+  /** Decides when all earlier topics are known here. */
+  private void choose(
+      Resource topic, List<NameScope> scopes, Consumer<Found> found, Consumer<Status> missing) {
+    Optional<Found> known = known(topic, scopes);
+    NameScope own = scopes.get(0);
+    if (known.isEmpty()) {
+      missing.accept(notFound(topic));
+    } else if (known.get().scope().equals(own) || fallbacks.isAllowed(own, topic.getName())) {
+      found.accept(known.get());
+    } else {
+      Consumer<RpcError> refused = why -> missing.accept(Statuses.of(why));
+      Runnable proceed = Context.current().wrap(() -> found.accept(known.get()));
+      fallbacks.bind(
+          own,
+          topic.getName(),
+          refusal -> refusal.ifPresentOrElse(refused, () -> context.call(proceed, refused)));
+    }
   }
 
   /**

@@ -1,9 +1,13 @@
 package io.keelmq.broker.serve.rocketmq;
 
+import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.keelmq.broker.state.model.Rejection;
+import io.keelmq.broker.state.model.Reply;
+import io.keelmq.rocketmq.v2.Status;
 import io.keelmq.broker.serve.api.testing.ApiCluster;
 import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.ConsumerGroupSettings;
@@ -86,6 +90,50 @@ class NamespaceTest {
     assertEquals(List.of("own"), sdk.receive(TestSdk.receive("ns/billing", "ns/orders")).ids());
     assertEquals(List.of("global"), sdk.receive(TestSdk.receive("billing", "orders")).ids());
     assertTrue(hasGroup("ns%billing"));
+  }
+
+  @Test
+  void aNewTopicCannotTakeAProducerAwayFromItsMessages() {
+    cluster.group.raised();
+    cluster.createTopic("orders", 1);
+    assertEquals(Code.OK, sdk.send("ns/orders", "m1").getStatus().getCode());
+
+    assertOwnTopicIsRefused();
+
+    assertEquals(List.of("m1"), sdk.receive(TestSdk.receive("ns/billing", "ns/orders")).ids());
+  }
+
+  @Test
+  void aNewTopicCannotTakeAConsumerAwayFromItsMessages() {
+    cluster.group.raised();
+    cluster.createTopic("orders", 1);
+    sdk.send("orders", "m1");
+    // The lookup for another namespace must not stand in for that of this one.
+    assertEquals(Code.OK, route(sdk, "other/orders"));
+    assertEquals(List.of("m1"), sdk.receive(TestSdk.receive("ns/billing", "ns/orders")).ids());
+
+    assertOwnTopicIsRefused();
+  }
+
+  @Test
+  void theClientsOfADeletedTopicDoNotGetTheMessagesOfOthers() {
+    cluster.group.raised();
+    cluster.createTopic("orders", 1);
+    cluster.createTopic("ns%orders", 1);
+    cluster.group.apply(new Command.DeleteTopic("ns%orders"));
+
+    Status refusal = sdk.send("ns/orders", "m1").getStatus();
+
+    assertEquals(Code.TOPIC_NOT_FOUND, refusal.getCode());
+    assertTrue(refusal.getMessage().contains("keelmq topic release orders --namespace ns"));
+    cluster.group.apply(new Command.BindNamespace("orders", "ns", false));
+    assertEquals(Code.OK, sdk.send("ns/orders", "m2").getStatus().getCode());
+  }
+
+  private void assertOwnTopicIsRefused() {
+    Reply reply = cluster.group.apply(new Command.CreateTopic("ns%orders", TopicType.NORMAL, 1, 0));
+    assertEquals(
+        Rejection.NAMESPACE_BOUND, assertInstanceOf(Reply.Rejected.class, reply).reason());
   }
 
   /** The topic of the namespace may be new and not yet known to this replica. */

@@ -1,0 +1,122 @@
+package io.keelmq.broker.serve.rocketmq;
+
+import com.google.common.cache.Cache;
+import com.google.common.cache.CacheBuilder;
+import io.keelmq.broker.serve.rpc.Peers;
+import io.keelmq.broker.serve.rpc.RpcError;
+import io.keelmq.broker.serve.rpc.ServerContext;
+import io.keelmq.broker.state.machine.StateView;
+import io.keelmq.broker.state.model.Feature;
+import io.keelmq.broker.state.model.Names;
+import io.keelmq.common.ResourceNames;
+import io.keelmq.common.StatusDetails;
+import io.keelmq.rocketmq.NameScope;
+import io.keelmq.v1.BindNamespaceRequest;
+import io.keelmq.v1.BindNamespaceResponse;
+import io.keelmq.v1.CatalogueGrpc;
+import io.keelmq.v1.ErrorDetail;
+import java.util.Optional;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+
+/**
+ * Tells the first broker group that the clients of a namespace fall back to a topic without that
+ * namespace, before they do. That group then refuses a new topic that would take the clients away
+ * from their messages. Thread-safe; nothing here survives a crash.
+ */
+final class NamespaceFallbacks {
+
+  /** How long a broker without a replica of the first group relies on that group's answer. */
+  private static final long ANSWER_NANOS = TimeUnit.SECONDS.toNanos(1);
+
+  private static final int MAX_ANSWERS = 10_000;
+  private static final long CALL_MILLIS = 1_500;
+
+  private final ServerContext context;
+
+  /** When the first group was last asked about each binding that it has confirmed. */
+  private final Cache<BindNamespaceRequest, Long> askedNanos =
+      CacheBuilder.newBuilder().maximumSize(MAX_ANSWERS).build();
+
+  NamespaceFallbacks(ServerContext context) {
+    this.context = context;
+  }
+
+  /** Whether the clients of a namespace may use a topic without a call of {@link #bind}. */
+  boolean isAllowed(NameScope own, String topic) {
+    // No operator creates a topic of dead letters or retries, or one with an invalid name.
+    if (ResourceNames.hasCopies(topic) || !Names.isTopic(own.topic(topic))) {
+      return true;
+    }
+    Optional<StateView> first = stateOfFirstGroup();
+    if (first.isPresent()) {
+      return !first.get().features().allows(Feature.NAMESPACE_BINDINGS)
+          || first.get().isBound(topic, own.namespace());
+    }
+    Long asked = askedNanos.getIfPresent(request(own, topic));
+    return asked != null && context.now() - asked < ANSWER_NANOS;
+  }
+
+  /**
+   * @param done called once, on any thread, with the reason if the clients must not use the topic
+   */
+  void bind(NameScope own, String topic, Consumer<Optional<RpcError>> done) {
+    BindNamespaceRequest request = request(own, topic);
+    // While one call checks a known binding again, the others do not wait for the first group.
+    askedNanos.asMap().replace(request, context.now());
+    var answer =
+        context
+            .groups()
+            .peers()
+            .callLeader(
+                context.groups().first(),
+                CatalogueGrpc.getBindNamespaceMethod(),
+                request,
+                CALL_MILLIS);
+    Peers.orIfTooOld(answer, BindNamespaceResponse.getDefaultInstance())
+        .whenComplete(
+            (response, failure) -> {
+              if (failure != null) {
+                done.accept(refusal(request, StatusDetails.fromThrowable(failure)));
+                return;
+              }
+              if (stateOfFirstGroup().isEmpty()) {
+                askedNanos.put(request, context.now());
+              }
+              done.accept(Optional.empty());
+            });
+  }
+
+  private Optional<RpcError> refusal(BindNamespaceRequest request, ErrorDetail failure) {
+    return switch (failure.getCode()) {
+      case TOPIC_NOT_FOUND, PRECONDITION_FAILED -> {
+        askedNanos.invalidate(request);
+        yield Optional.of(new RpcError(failure.getCode(), failure.getMessage()));
+      }
+      case TOPIC_EXISTS -> {
+        askedNanos.invalidate(request);
+        yield Optional.of(RpcError.noLeader(failure.getMessage() + ": try again"));
+      }
+      default ->
+          askedNanos.getIfPresent(request) != null
+              ? Optional.empty()
+              : Optional.of(
+                  RpcError.noLeader(
+                      "the first broker group has not confirmed that namespace %s uses topic %s: %s"
+                          .formatted(
+                              request.getNamespace(), request.getTopic(), failure.getMessage())));
+    };
+  }
+
+  private Optional<StateView> stateOfFirstGroup() {
+    return context
+        .groups()
+        .context(context.groups().first())
+        .filter(context.groups()::hosts)
+        .map(first -> first.replica().state());
+  }
+
+  private static BindNamespaceRequest request(NameScope own, String topic) {
+    return BindNamespaceRequest.newBuilder().setTopic(topic).setNamespace(own.namespace()).build();
+  }
+}
