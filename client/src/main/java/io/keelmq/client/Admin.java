@@ -52,6 +52,7 @@ import io.keelmq.v1.QuotaUse;
 import io.keelmq.v1.ReadAuditRequest;
 import io.keelmq.v1.ReadAuditResponse;
 import io.keelmq.v1.ReadFrom;
+import io.keelmq.v1.ReleaseNamespaceRequest;
 import io.keelmq.v1.RemoveBrokerGroupRequest;
 import io.keelmq.v1.RemoveReplicaRequest;
 import io.keelmq.v1.ReplicaStatus;
@@ -261,6 +262,21 @@ public final class Admin {
                 .setTopic(topic)
                 .build());
     core.routes().forgetHint(topic);
+  }
+
+  /**
+   * Forgets which topic the RocketMQ clients of a namespace use for a name. The topic {@code
+   * namespace%topic} can then be created. If it was deleted, the clients fall back to {@code
+   * topic}.
+   */
+  public void releaseNamespace(String topic, String namespace) {
+    change(
+        AdminGrpc.getReleaseNamespaceMethod(),
+        ReleaseNamespaceRequest.newBuilder()
+            .setOrigin(core.calls().newOrigin())
+            .setTopic(topic)
+            .setNamespace(namespace)
+            .build());
   }
 
   /**

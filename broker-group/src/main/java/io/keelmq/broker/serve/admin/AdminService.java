@@ -90,6 +90,8 @@ import io.keelmq.v1.PurgeQueueResponse;
 import io.keelmq.v1.QueueProgress;
 import io.keelmq.v1.RebuildReplicaRequest;
 import io.keelmq.v1.RebuildReplicaResponse;
+import io.keelmq.v1.ReleaseNamespaceRequest;
+import io.keelmq.v1.ReleaseNamespaceResponse;
 import io.keelmq.v1.RemoveBrokerGroupRequest;
 import io.keelmq.v1.RemoveReplicaRequest;
 import io.keelmq.v1.RemoveReplicaResponse;
@@ -284,6 +286,25 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
         AdminGrpc.getPauseConsumerGroupMethod(),
         named,
         () -> catalogue.pause(named));
+  }
+
+  @Override
+  public void releaseNamespace(
+      ReleaseNamespaceRequest request, StreamObserver<ReleaseNamespaceResponse> caller) {
+    ReleaseNamespaceRequest named =
+        request.toBuilder().setOrigin(changes.name(request.getOrigin())).build();
+    change(
+        caller,
+        RequestChecks.topic(request.getTopic())
+            .or(() -> RequestChecks.topic(request.getNamespace() + "%" + request.getTopic()))
+            .or(catalogue::checkIsFirst),
+        AdminGrpc.getReleaseNamespaceMethod(),
+        named,
+        () ->
+            changes.propose(
+                named.getOrigin(),
+                new Command.BindNamespace(named.getTopic(), named.getNamespace(), false),
+                reply -> Optional.of(ReleaseNamespaceResponse.getDefaultInstance())));
   }
 
   @Override

@@ -1,23 +1,23 @@
 package io.keelmq.broker.serve.catalogue;
 
-import io.keelmq.broker.state.model.Reply;
-import io.keelmq.broker.state.model.Feature;
-import io.keelmq.broker.state.model.Command;
-import io.keelmq.broker.ProposalOutcome;
-import io.keelmq.v1.BindNamespaceResponse;
-import io.keelmq.v1.BindNamespaceRequest;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
+import io.keelmq.broker.ProposalOutcome;
 import io.keelmq.broker.serve.rpc.ReplyMapper;
 import io.keelmq.broker.serve.rpc.RpcError;
 import io.keelmq.broker.serve.rpc.ServerContext;
 import io.keelmq.broker.state.machine.StateView;
+import io.keelmq.broker.state.model.Command;
+import io.keelmq.broker.state.model.Feature;
 import io.keelmq.broker.state.model.RemovalStage;
+import io.keelmq.broker.state.model.Reply;
 import io.keelmq.broker.state.model.StateRecords;
 import io.keelmq.broker.state.model.StateRecords.BrokerGroups;
 import io.keelmq.broker.state.model.StateRecords.CatalogueChanges;
 import io.keelmq.v1.AnnounceSubscriptionRequest;
 import io.keelmq.v1.AnnounceSubscriptionResponse;
+import io.keelmq.v1.BindNamespaceRequest;
+import io.keelmq.v1.BindNamespaceResponse;
 import io.keelmq.v1.BrokerGroup;
 import io.keelmq.v1.CatalogueDeletion;
 import io.keelmq.v1.CatalogueGrpc;
@@ -233,7 +233,8 @@ public final class CatalogueService extends CatalogueGrpc.CatalogueImplBase {
     change(
         caller,
         BindNamespaceResponse.getDefaultInstance(),
-        done -> context.atReadPoint(() -> bind(request, done), why -> done.accept(Optional.of(why))));
+        done ->
+            context.atReadPoint(() -> bind(request, done), why -> done.accept(Optional.of(why))));
   }
 
   private void bind(BindNamespaceRequest request, Consumer<Optional<RpcError>> done) {

@@ -1,17 +1,16 @@
 package io.keelmq.broker.serve.rocketmq;
 
-import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.keelmq.broker.state.model.Rejection;
-import io.keelmq.broker.state.model.Reply;
-import io.keelmq.rocketmq.v2.Status;
 import io.keelmq.broker.serve.api.testing.ApiCluster;
 import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.ConsumerGroupSettings;
 import io.keelmq.broker.state.model.ConsumptionKind;
+import io.keelmq.broker.state.model.Rejection;
+import io.keelmq.broker.state.model.Reply;
 import io.keelmq.broker.state.model.TopicType;
 import io.keelmq.rocketmq.v2.Code;
 import io.keelmq.rocketmq.v2.EndTransactionRequest;
@@ -22,7 +21,9 @@ import io.keelmq.rocketmq.v2.QueryAssignmentRequest;
 import io.keelmq.rocketmq.v2.QueryRouteRequest;
 import io.keelmq.rocketmq.v2.RecallMessageRequest;
 import io.keelmq.rocketmq.v2.SendMessageRequest;
+import io.keelmq.rocketmq.v2.Status;
 import io.keelmq.rocketmq.v2.TransactionResolution;
+import io.keelmq.v1.ReleaseNamespaceRequest;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -101,6 +102,10 @@ class NamespaceTest {
     assertOwnTopicIsRefused();
 
     assertEquals(List.of("m1"), sdk.receive(TestSdk.receive("ns/billing", "ns/orders")).ids());
+    release();
+    cluster.createTopic("ns%orders", 1);
+    sdk.send("ns/orders", "m2");
+    assertEquals(List.of("m2"), sdk.receive(TestSdk.receive("g", "ns%orders")).ids());
   }
 
   @Test
@@ -126,14 +131,20 @@ class NamespaceTest {
 
     assertEquals(Code.TOPIC_NOT_FOUND, refusal.getCode());
     assertTrue(refusal.getMessage().contains("keelmq topic release orders --namespace ns"));
-    cluster.group.apply(new Command.BindNamespace("orders", "ns", false));
+    release();
     assertEquals(Code.OK, sdk.send("ns/orders", "m2").getStatus().getCode());
+  }
+
+  private void release() {
+    cluster
+        .admin(2)
+        .releaseNamespace(
+            ReleaseNamespaceRequest.newBuilder().setTopic("orders").setNamespace("ns").build());
   }
 
   private void assertOwnTopicIsRefused() {
     Reply reply = cluster.group.apply(new Command.CreateTopic("ns%orders", TopicType.NORMAL, 1, 0));
-    assertEquals(
-        Rejection.NAMESPACE_BOUND, assertInstanceOf(Reply.Rejected.class, reply).reason());
+    assertEquals(Rejection.NAMESPACE_BOUND, assertInstanceOf(Reply.Rejected.class, reply).reason());
   }
 
   /** The topic of the namespace may be new and not yet known to this replica. */

@@ -43,6 +43,7 @@ class JsonFieldsTest {
     var lines = new ArrayList<String>();
     record(lines, "topic", "create", "fresh", "--retention", "2h");
     record(lines, "topic", "list");
+    record(lines, "topic", "release", "orders", "--namespace", "ns");
     record(lines, "send", "--topic", "orders", "--key", "k", "hello");
     keelmq.broker.store(
         "orders",

@@ -209,6 +209,9 @@ public final class AccessRules {
         AdminGrpc.getAlterTopicMethod(),
         (request, needs) -> needs.topic(request.getTopic(), UPDATE));
     change(
+        AdminGrpc.getReleaseNamespaceMethod(),
+        (request, needs) -> needs.topic(request.getTopic(), UPDATE));
+    change(
         AdminGrpc.getDeleteTopicMethod(),
         (request, needs) -> needs.topic(request.getTopic(), DELETE));
     change(

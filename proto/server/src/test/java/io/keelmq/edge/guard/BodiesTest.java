@@ -381,6 +381,7 @@ class BodiesTest {
       quoteCharacter = '"',
       value = {
         "PurgeQueue | topic: 't' | Topic:t | DELETE",
+        "ReleaseNamespace | topic: 't' namespace: 'ns' | Topic:t | UPDATE",
         "FinishDeadLetters | consumer_group: 'g' | Group:g | DELETE",
         "FinishDeadLetters | consumer_group: 'g' redeliver: true | Group:g | UPDATE",
         "PauseConsumerGroup | consumer_group: 'g' | Group:g | UPDATE"

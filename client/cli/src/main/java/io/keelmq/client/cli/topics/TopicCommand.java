@@ -42,6 +42,7 @@ import picocli.CommandLine.Parameters;
       LiteNamesCommand.class,
       TopicSpace.ShowSizes.class,
       TopicSpace.Purge.class,
+      TopicCommand.Release.class,
       TopicCommand.Delete.class,
     })
 public final class TopicCommand extends ParentCommand {
@@ -381,6 +382,33 @@ public final class TopicCommand extends ParentCommand {
             Topic altered = cluster.admin().withBaseline(baseline).alterTopic(change.build());
             requireApplied(queueChoice, deduplicate, altered);
             return print(this, List.of(altered));
+          });
+    }
+  }
+
+  @Command(
+      name = "release",
+      description =
+          "Lets the RocketMQ clients of a namespace change between a topic and NAMESPACE%%NAME.")
+  static final class Release extends CliCommand {
+    @Parameters(paramLabel = "NAME", converter = Converters.TopicName.class)
+    String name;
+
+    @Option(
+        names = "--namespace",
+        paramLabel = "NAMESPACE",
+        required = true,
+        description = "the namespace in the clients' configuration")
+    String namespace;
+
+    @Override
+    public Integer call() {
+      return withCluster(
+          cluster -> {
+            cluster.admin().releaseNamespace(name, namespace);
+            return printResult(
+                new Json().put("topic", name).put("namespace", namespace).put("released", true),
+                "released namespace " + namespace + " from " + name);
           });
     }
   }
