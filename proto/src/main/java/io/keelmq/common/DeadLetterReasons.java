@@ -24,9 +24,8 @@ public final class DeadLetterReasons {
       case DEAD_LETTER_REASON_NOT_ACKNOWLEDGED -> "its last attempt was not acknowledged in time";
       case DEAD_LETTER_REASON_CONSUMER_DIED -> "its consumer died while it held only this message";
       case DEAD_LETTER_REASON_RETRIES_USED_UP -> "its Remoting consumer wanted no further retry";
-
       case DEAD_LETTER_REASON_OVERTAKEN ->
-          "a new filter wanted it when the order no longer allowed its delivery";
+          "a new filter wanted it when the order did not allow its delivery any more";
       case DEAD_LETTER_REASON_NOT_HANDED_OVER ->
           "the member whose filter wanted it could not get it";
       case DEAD_LETTER_REASON_UNKNOWN, UNRECOGNIZED -> "of a cause that was not recorded";

@@ -22,7 +22,9 @@ import io.keelmq.broker.state.model.Subscription;
 import io.keelmq.broker.state.model.Timeline;
 import io.keelmq.broker.state.model.Topic;
 import io.keelmq.broker.state.model.WantedBy;
+import io.keelmq.common.DeadLetterReasons;
 import io.keelmq.v1.Code;
+import io.keelmq.v1.DeadLetterReason;
 import io.keelmq.v1.EarlierMessages;
 import io.keelmq.v1.ExplainMessageRequest;
 import io.keelmq.v1.Explanation;
@@ -243,7 +245,7 @@ final class MessageExplainer {
             State.QUEUED,
             "The group has committed offset "
                 + committed
-                + ". It is of kind offset: readers can use it, but consumers and RocketMQ's SDKs are refused.");
+                + ". It is of kind offset: Remoting consumers and readers continue there, and consumers that need leases are refused.");
   }
 
   private static MessageStanding.Builder sentBack(ConsumerGroup group, RetryView.Standing retry) {
@@ -261,13 +263,17 @@ final class MessageExplainer {
                   .formatted(retry.attempts() + 1, time));
       case RESERVED ->
           standing(State.QUEUED, "Its retry waits for a member that subscribes to its topic.");
-      case DEAD_LETTER -> deadLettered(group);
+      case DEAD_LETTER -> deadLettered(group, DeadLetterReason.forNumber(retry.reason().code()));
     };
   }
 
-  private static MessageStanding.Builder deadLettered(ConsumerGroup group) {
+  private static MessageStanding.Builder deadLettered(
+      ConsumerGroup group, DeadLetterReason reason) {
     return standing(
-        State.DEAD_LETTERED, "It is a dead letter: see `keelmq dlq list " + group.name() + "`.");
+        State.DEAD_LETTERED,
+        "It is a dead letter because %s. See `keelmq dlq list %s`. Before you redeliver such letters, %s."
+            .formatted(
+                DeadLetterReasons.cause(reason), group.name(), DeadLetterReasons.remedy(reason)));
   }
 
   private MessageStanding.Builder inLeaseGroup(ConsumerGroup group, MessageEvent last) {
@@ -469,7 +475,7 @@ final class MessageExplainer {
           standing(
               State.FILTERED,
               "It was skipped, because no filter matched it (" + last.getFilters() + ").");
-      case DEAD_LETTERED -> deadLettered(group);
+      case DEAD_LETTERED -> deadLettered(group, last.getReason());
       default ->
           standing(
               State.DONE,

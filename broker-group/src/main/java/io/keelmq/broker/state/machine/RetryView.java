@@ -1,6 +1,7 @@
 package io.keelmq.broker.state.machine;
 
 import io.keelmq.broker.state.leases.FinishedLetters;
+import io.keelmq.broker.state.model.DeadLetterReason;
 import io.keelmq.broker.state.model.Names;
 import io.keelmq.broker.state.model.StateRecords.HeldRun;
 import io.keelmq.broker.state.model.StateRecords.Source;
@@ -41,7 +42,7 @@ public final class RetryView {
    * @param attempts that have failed
    * @param millis log time of the next attempt while it waits; otherwise the start of its stage
    */
-  public record Standing(Stage stage, int attempts, long millis) {}
+  public record Standing(Stage stage, int attempts, long millis, DeadLetterReason reason) {}
 
   private final TableReads tables;
   private final String group;
@@ -126,17 +127,25 @@ public final class RetryView {
   private Optional<Standing> standing(Topic holder, RetryIndex.Entry entry) {
     if (entry.held().isPresent()) {
       return HeldMessages.run(tables, holder.id(), entry.held().get())
-          .map(held -> new Standing(Stage.WAITING, attempts(held.run()), held.dueMillis()));
+          .map(held -> standing(Stage.WAITING, held.run(), held.dueMillis()));
     }
     return stage(holder, entry)
         .flatMap(
             stage ->
                 Queues.runAt(tables, holder.id(), entry.queue(), entry.offset())
-                    .map(run -> new Standing(stage, attempts(run), storedMillis(run))));
+                    .map(run -> standing(stage, run, storedMillis(run))));
   }
 
   private long storedMillis(StoredRun run) {
     return TimelineRow.read(tables).clockMillis(run.timeMillis());
+  }
+
+  private static Standing standing(Stage stage, StoredRun run, long millis) {
+    return new Standing(
+        stage,
+        attempts(run),
+        millis,
+        run.source().map(source -> source.failure().reason()).orElse(DeadLetterReason.UNKNOWN));
   }
 
   private Optional<Stage> stage(Topic holder, RetryIndex.Entry entry) {

@@ -113,6 +113,8 @@ class PrefetchingTest {
     run("receive --topic orders --group billing --no-ack --wait 60s");
 
     Progress.until(() -> explanation("orders"), text -> text.contains("dead_lettered (failed)"));
+    assertTrue(keelmq.out().contains("because the application failed its last attempt"));
+    assertTrue(keelmq.out().contains("find out why the consumer fails them"));
   }
 
   private String explanation(String topic) {

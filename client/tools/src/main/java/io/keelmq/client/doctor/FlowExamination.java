@@ -1,6 +1,10 @@
 package io.keelmq.client.doctor;
 
+import static java.util.stream.Collectors.joining;
+
 import io.keelmq.client.doctor.Finding.Kind;
+import io.keelmq.common.DeadLetterReasons;
+import io.keelmq.v1.DeadLetterReason;
 import io.keelmq.v1.Problem;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -10,7 +14,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Predicate;
-import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * Reports why messages do not flow, as the brokers have judged it. These are notes, because scripts
@@ -18,9 +22,10 @@ import java.util.stream.Collectors;
  * warning. Stateless.
  */
 final class FlowExamination {
-  /** The causes whose findings name clients, queues or offsets. */
+  /** The causes whose findings name clients, queues, offsets or reasons. */
   static final Set<Problem.Cause> WITH_DETAILS =
       Set.of(
+          Problem.Cause.DEAD_LETTERS_GROW,
           Problem.Cause.CLIENT_ID_REPEATED,
           Problem.Cause.SUBSCRIPTIONS_DIFFER,
           Problem.Cause.QUEUE_NOT_PULLED,
@@ -142,10 +147,7 @@ final class FlowExamination {
               "start a producer that answers checks, or decide those in `keelmq tx list --topic "
                   + problem.getTopic()
                   + "`");
-      case DEAD_LETTERS_GROW ->
-          Advice.of(
-              "has recently dead-lettered " + messages,
-              "see `keelmq dlq list " + group + "`, repair the consumer, then redeliver them");
+      case DEAD_LETTERS_GROW -> ofDeadLetters(observation, problem, messages);
       case CLIENT_ID_REPEATED ->
           Advice.of(
               "has processes that share a client id, so they get the same messages; such ids: "
@@ -206,6 +208,26 @@ final class FlowExamination {
     };
   }
 
+  private static Optional<Advice> ofDeadLetters(
+      Observation observation, Problem problem, String messages) {
+    List<DeadLetterReason> reasons =
+        detailed(observation, problem)
+            .flatMap(each -> each.getReasonsList().stream())
+            .distinct()
+            .sorted()
+            .toList();
+    String found = "has recently dead-lettered " + messages;
+    String list = "see `keelmq dlq list " + problem.getConsumerGroup() + "`";
+    if (reasons.isEmpty()) {
+      return Advice.of(found, list + " for the reasons, remove them, then redeliver the letters");
+    }
+    return Advice.of(
+        found + reasons.stream().map(DeadLetterReasons::word).collect(joining(", ", " (", ")")),
+        reasons.stream()
+            .map(reason -> DeadLetterReasons.word(reason) + ": " + DeadLetterReasons.remedy(reason))
+            .collect(joining("; ", list + "; ", "; then redeliver them")));
+  }
+
   private static String queues(long count, Problem problem) {
     return count + (count == 1 ? " queue of " : " queues of ") + problem.getTopic();
   }
@@ -214,11 +236,18 @@ final class FlowExamination {
    * It has clients' texts, so it is never part of an action, in which the console finds commands.
    */
   private static String detail(Observation observation, Problem problem) {
-    return observation.detailed().stream()
-        .filter(each -> each.toBuilder().clearCount().clearDetail().build().equals(problem))
+    return detailed(observation, problem)
+        .filter(each -> !each.getDetail().isEmpty())
         .findFirst()
         .map(each -> " (" + each.getDetail() + ")")
         .orElse("");
+  }
+
+  private static Stream<Problem> detailed(Observation observation, Problem problem) {
+    return observation.detailed().stream()
+        .filter(
+            each ->
+                each.toBuilder().clearCount().clearDetail().clearReasons().build().equals(problem));
   }
 
   private static String waits(Observation observation, Problem problem) {
@@ -226,6 +255,6 @@ final class FlowExamination {
         .stream()
         .flatMap(group -> EarlierQueueWaits.of(group, problem.getTopic()::equals).stream())
         .map(wait -> "; " + wait)
-        .collect(Collectors.joining());
+        .collect(joining());
   }
 }

@@ -13,6 +13,7 @@ import io.keelmq.client.doctor.Observation.AddressSeen;
 import io.keelmq.client.doctor.Observation.Place;
 import io.keelmq.v1.ClientRefusal;
 import io.keelmq.v1.Code;
+import io.keelmq.v1.DeadLetterReason;
 import io.keelmq.v1.DuplicateNode;
 import io.keelmq.v1.MemberStage;
 import io.keelmq.v1.Problem;
@@ -530,6 +531,40 @@ class ExaminationTest {
   }
 
   @Test
+  void advisesOnEachReasonOfDeadLetters() {
+    cluster.metric(
+        "n1",
+        "keelmq_problem",
+        "keelmq_problem{cause=\"DEAD_LETTERS_GROW\",consumer_group=\"billing\",topic=\"orders\"} 2.0");
+    var letters =
+        Problem.newBuilder()
+            .setCause(Problem.Cause.DEAD_LETTERS_GROW)
+            .setConsumerGroup("billing")
+            .setTopic("orders")
+            .addReasons(DeadLetterReason.DEAD_LETTER_REASON_OVERTAKEN)
+            .addReasons(DeadLetterReason.DEAD_LETTER_REASON_CONSUMER_DIED)
+            .build();
+
+    Finding found = firstFinding(List.of(letters));
+
+    assertEquals(
+        "has recently dead-lettered 2 messages of orders (consumer_died, overtaken)",
+        found.found());
+    assertEquals(
+        "see `keelmq dlq list billing`; consumer_died: find out why they end the consumer's process;"
+            + " overtaken: check that the consumer can take them out of order; then redeliver them",
+        found.action());
+  }
+
+  private Finding firstFinding(List<Problem> detailed) {
+    Observation plain = cluster.observation();
+    var observation =
+        new Observation(
+            plain.status(), plain.addresses(), plain.pages(), plain.consumerGroups(), detailed);
+    return Examination.of(observation, 1).findings().get(0);
+  }
+
+  @Test
   void namesTheClientThatHoldsAnOffsetOnlyInTheObservation() {
     cluster.metric(
         "n1",
@@ -540,18 +575,12 @@ class ExaminationTest {
             .setCause(Problem.Cause.OFFSET_HELD)
             .setConsumerGroup("billing")
             .setCount(1);
-    Observation plain = cluster.observation();
-    var observation =
-        new Observation(
-            plain.status(),
-            plain.addresses(),
-            plain.pages(),
-            plain.consumerGroups(),
+
+    Finding found =
+        firstFinding(
             List.of(
                 held.setTopic("other").setDetail("queue 0").build(),
                 held.setTopic("orders").setDetail("queue 3 at offset 17, client `c1`").build()));
-
-    Finding found = Examination.of(observation, 1).findings().get(0);
 
     assertEquals(
         "has a message that holds the offset in 1 queue of orders (queue 3 at offset 17, client `c1`)",
