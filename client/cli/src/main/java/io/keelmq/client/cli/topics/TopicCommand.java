@@ -238,7 +238,7 @@ public final class TopicCommand extends ParentCommand {
                   queue.getBrokerGroup(),
                   queue.getFirstOffset(),
                   queue.getEndOffset(),
-                  queue.getEndOffset() - queue.getFirstOffset(),
+                  queue.getEndOffset() - queue.getFirstOffset() - queue.getExpired(),
                   takesMessages(description.getTopic(), queue.getQueue()) ? "open" : "closed");
             }
             table.print(out());

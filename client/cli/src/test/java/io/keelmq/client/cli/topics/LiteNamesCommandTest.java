@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertLinesMatch;
 
 import io.keelmq.client.cli.CommandLineRun;
+import io.keelmq.v1.AdminGrpc;
 import io.keelmq.v1.SyncLiteNamesRequest;
 import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
@@ -61,6 +62,21 @@ class LiteNamesCommandTest {
         List.of(".*'lite_expiry_ms':3600000.*"),
         run("topic alter chats --lite-expiry 1h --yes -o json"));
     assertEquals(2, keelmq.run("group", "create", "other", "--lite-mode", "shared"));
+  }
+
+  @Test
+  void countsNoMessageAtTheOffsetsOfExpiredNames() {
+    keelmq.broker.proxy.editResponses(
+        AdminGrpc.getDescribeTopicMethod(),
+        real ->
+            List.of(
+                real.toBuilder()
+                    .setQueues(0, real.getQueues(0).toBuilder().setExpired(3))
+                    .build()));
+
+    assertLinesMatch(
+        List.of(">> settings >>", "0 +\\S+ +0 +5 +2 +open"), run("topic describe chats"));
+    assertLinesMatch(List.of("QUEUE.*", "0 +2 .*"), run("topic sizes chats"));
   }
 
   private List<String> run(String line) {
