@@ -5,11 +5,13 @@ import org.apache.rocketmq.common.message.Message;
 
 /**
  * Sends the events of some orders as Spring's {@code syncSendOrderly} does: a queue selector keeps
- * their order, and they have no message group. Takes {@code NAME_SERVERS TOPIC ORDERS EVENTS}.
+ * their order, and they have no message group. Takes {@code NAME_SERVERS TOPIC}.
  */
 final class OrderedSends {
 
   private static final int SEND_MILLIS = 30_000;
+  private static final int ORDERS = 20;
+  private static final int EVENTS = 10;
 
   private OrderedSends() {}
 
@@ -19,8 +21,8 @@ final class OrderedSends {
     producer.setSendMsgTimeout(SEND_MILLIS);
     producer.start();
     try {
-      for (int order = 0; order < Integer.parseInt(args[2]); order++) {
-        for (int event = 0; event < Integer.parseInt(args[3]); event++) {
+      for (int order = 0; order < ORDERS; order++) {
+        for (int event = 0; event < EVENTS; event++) {
           byte[] body = (order + " " + event).getBytes(StandardCharsets.UTF_8);
           producer.send(new Message(args[1], body), new SelectMessageQueueByHash(), order);
         }

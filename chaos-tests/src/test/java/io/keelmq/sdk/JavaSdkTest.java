@@ -6,13 +6,11 @@ import io.keelmq.client.KeelClient;
 import io.keelmq.local.LocalCluster;
 import io.keelmq.local.Node;
 import io.keelmq.local.ScratchCluster;
-import io.keelmq.v1.TopicType;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
-import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -89,27 +87,14 @@ class JavaSdkTest {
                 "lite-simple", () -> assertEquals(simple, seen.of("lite-simple")))));
   }
 
-  @Test
-  void aPushConsumerGetsTheOrderedSendsOfARemotingProducerInOrder() throws Exception {
-    int orders = 20;
-    int events = 10;
-    client.admin().createTopic("events", TopicType.FIFO, 4, Duration.ZERO);
-    String nameServers = Toolchain.JAVA.accessPoint(cluster.nameServers());
-    List<String> consumer = Toolchain.JAVA.program("order");
-    List<String> producer = RemotingJava.V4_9.program("OrderedSends");
+  @TestFactory
+  Stream<DynamicTest> aPushConsumerGetsTheOrderedSendsOfARemotingProducerInOrder()
+      throws Exception {
+    ScenarioClient sdk = ScenarioClient.JAVA_SDK_FIFO;
+    var servers = KeelmqServers.atRest(cluster, client.admin());
+    var run = ScenarioRun.of("fifo", sdk, sdk.scenarios(), servers);
 
-    Toolchain.JAVA.run(
-        "order-sends", DRAIN_WITHIN, producer, nameServers, "events", "" + orders, "" + events);
-    List<String> lines =
-        Toolchain.JAVA.run(
-            "order", DRAIN_WITHIN, consumer, nameServers, "events", "" + orders * events);
-
-    for (int order = 0; order < orders; order++) {
-      String prefix = "done " + order + " ";
-      assertEquals(
-          IntStream.range(0, events).mapToObj(event -> prefix + event).toList(),
-          lines.stream().filter(line -> line.startsWith(prefix)).toList());
-    }
+    return ScenarioRunner.run(List.of(run)).get(0).tests();
   }
 
   @Test

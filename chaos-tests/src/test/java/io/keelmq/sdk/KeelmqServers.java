@@ -64,6 +64,15 @@ record KeelmqServers(LocalCluster cluster, Admin admin, List<String> groups, boo
     setup.create(admin);
   }
 
+  /** The first consumer creates the group. */
+  @Override
+  public String createFifo(String topic) {
+    admin.createTopic(
+        Topic.newBuilder().setTopic(topic).setType(TopicType.FIFO).setQueues(QUEUES).build(),
+        groups);
+    return nameServers();
+  }
+
   @Override
   public void createTopic(String topic) {
     var wanted = Topic.newBuilder().setTopic(topic).setType(TopicType.NORMAL).setQueues(QUEUES);

@@ -64,6 +64,12 @@ final class RocketmqServers implements ScenarioServers, AutoCloseable {
   }
 
   @Override
+  public synchronized String createFifo(String topic) throws IOException {
+    proxy.outputWriter(UTF_8).append(topic).append('\n').flush();
+    return answer(proxy);
+  }
+
+  @Override
   public void createTopic(String topic) throws IOException {
     ask("create " + topic);
   }

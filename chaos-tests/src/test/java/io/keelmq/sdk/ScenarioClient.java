@@ -8,7 +8,7 @@ import java.util.Map;
 
 /**
  * A client with recorded scenarios: those of {@code src/test/remoting/README.md}, or the lite
- * topics of {@code src/test/sdk/README.md}.
+ * topics and ordered sends of {@code src/test/sdk/README.md}.
  */
 enum ScenarioClient {
   JAVA_4_5("java-4.5.2"),
@@ -16,7 +16,8 @@ enum ScenarioClient {
   JAVA_5_5("java-5.5.0"),
   GO("go"),
   PYTHON("python"),
-  JAVA_SDK("sdk-java-" + Toolchain.LITE_JAVA_VERSION);
+  JAVA_SDK("sdk-java-" + Toolchain.LITE_JAVA_VERSION),
+  JAVA_SDK_FIFO("sdk-java-" + Toolchain.JAVA_VERSION);
 
   static final Path SOURCES = Toolchain.MODULE.resolve("src/test/remoting");
 
@@ -50,6 +51,7 @@ enum ScenarioClient {
           case GO -> ALL + " batch pull forward";
           case JAVA_SDK ->
               "lite-order lite-takeover lite-suspend lite-retry lite-start lite-errors";
+          case JAVA_SDK_FIFO -> "ordered-sends";
           case PYTHON -> ALL;
         };
     return List.of(names.split(" ", -1));
@@ -58,7 +60,7 @@ enum ScenarioClient {
   /** The others. */
   List<String> operatorScenarios() {
     return switch (this) {
-      case JAVA_4_5, JAVA_SDK -> List.of();
+      case JAVA_4_5, JAVA_SDK, JAVA_SDK_FIFO -> List.of();
       case JAVA_4_9, JAVA_5_5 -> List.of("mqadmin", "settings", "switch", "outage");
       case GO, PYTHON -> List.of("outage");
     };
@@ -82,6 +84,10 @@ enum ScenarioClient {
       case JAVA_SDK -> {
         Toolchain.JAVA.prepare();
         yield Toolchain.JAVA.program("lite", Toolchain.LITE_JAVA_VERSION);
+      }
+      case JAVA_SDK_FIFO -> {
+        Toolchain.JAVA.prepare();
+        yield Toolchain.JAVA.program("order");
       }
       case GO -> RemotingGo.program(RemotingGo.MODULE.resolve("scenarios.go"));
       case PYTHON ->

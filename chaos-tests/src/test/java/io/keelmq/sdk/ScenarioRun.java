@@ -38,11 +38,14 @@ record ScenarioRun(
   ProcessBuilder prepare() throws Exception {
     var command = new ArrayList<>(client.program());
     boolean lite = client == ScenarioClient.JAVA_SDK;
-    command.addAll(List.of(lite ? servers.sdkEndpoints() : servers.nameServers(), name));
+    boolean fifo = client == ScenarioClient.JAVA_SDK_FIFO;
+    command.addAll(List.of(lite || fifo ? servers.sdkEndpoints() : servers.nameServers(), name));
     command.addAll(scenarios);
     for (String scenario : scenarios) {
       if (lite) {
         servers.createLite(LiteSetup.ofScenario(topic(scenario)));
+      } else if (fifo) {
+        sendInOrder(topic(scenario));
       } else {
         servers.createTopic(topic(scenario));
       }
@@ -55,5 +58,11 @@ record ScenarioRun(
     var variables = new HashMap<>(environment);
     variables.put("HOME", home.toString());
     return Processes.builder(home, variables, log(), command);
+  }
+
+  private void sendInOrder(String topic) throws Exception {
+    String nameServers = servers.createFifo(topic);
+    List<String> producer = RemotingJava.V4_9.program("OrderedSends");
+    Toolchain.JAVA.run(topic, ScenarioServers.WITHIN, producer, nameServers, topic);
   }
 }

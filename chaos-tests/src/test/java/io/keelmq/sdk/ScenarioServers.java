@@ -24,6 +24,14 @@ interface ScenarioServers {
 
   void createLite(LiteSetup setup) throws Exception;
 
+  /**
+   * Creates a FIFO topic with four queues behind {@link #sdkEndpoints}. The group of the same name
+   * is a FIFO group.
+   *
+   * @return the name servers for a Remoting producer of this topic
+   */
+  String createFifo(String topic) throws Exception;
+
   /** With four queues, for messages of all types. */
   void createTopic(String topic) throws Exception;
 
