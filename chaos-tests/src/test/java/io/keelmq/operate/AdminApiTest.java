@@ -4,6 +4,7 @@ import static io.keelmq.operate.Operator.DEADLINE;
 import static io.keelmq.operate.Operator.assertHas;
 import static io.keelmq.operate.Operator.eventually;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.ByteString;
@@ -15,6 +16,7 @@ import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
 import io.grpc.stub.MetadataUtils;
 import io.grpc.stub.StreamObserver;
 import io.keelmq.client.KeelClient;
+import io.keelmq.client.RequestRejected;
 import io.keelmq.embedded.TestCluster;
 import io.keelmq.embedded.TestClusters;
 import io.keelmq.rocketmq.v2.AdminGrpc;
@@ -226,6 +228,52 @@ class AdminApiTest {
             .getQueueTimeSpanList(0);
     assertTrue(span.getMinTimestamp() > 0 && span.getMinTimestamp() == span.getConsumeTimestamp());
     assertEquals(List.of(Code.OK, Code.NOT_FOUND), List.of(delete(group), delete(group)));
+  }
+
+  @Test
+  void keepsANamespaceWithItsTopic() {
+    client.admin().createTopic("bills", 1);
+    eventually(() -> assertEquals(Code.OK, send(inNamespace("bills"))));
+
+    assertHas(
+        assertThrows(RequestRejected.class, () -> client.admin().createTopic("ns%bills", 1))
+            .getMessage(),
+        "keelmq topic release bills --namespace ns");
+
+    client.admin().releaseNamespace("bills", "ns");
+    client.admin().createTopic("ns%bills", 1);
+    client.admin().deleteTopic("ns%bills");
+    eventually(() -> assertEquals(Code.TOPIC_NOT_FOUND, send(inNamespace("bills"))));
+  }
+
+  @Test
+  void resetsTheGroupThatTheClientsOfANamespaceUseAtATopic() {
+    client.admin().createTopic("mails", 1);
+    client.admin().createTopic("ns%letters", 1);
+    eventually(() -> assertEquals(Code.OK, send(named("mails"))));
+    client.admin().commitOffsets("post", "mails", 0, Map.of(0, 1L));
+    client.admin().commitOffsets("ns%post", "ns%letters", 0, Map.of(0, 0L));
+
+    admin.resetGroupOffset(
+        ResetGroupOffsetRequest.newBuilder()
+            .setGroup(inNamespace("post"))
+            .setTopic(inNamespace("mails"))
+            .setResetTimestamp(Timestamp.newBuilder().setSeconds(1))
+            .build());
+
+    assertEquals(0, client.admin().describeConsumerGroup("post").getQueues(0).getCommittedOffset());
+  }
+
+  private static Resource inNamespace(String name) {
+    return named(name).toBuilder().setResourceNamespace("ns").build();
+  }
+
+  private Code send(Resource topic) {
+    var request = AdminSendMessageRequest.newBuilder().setTopic(topic);
+    return admin
+        .adminSendMessage(request.setBody(ByteString.copyFromUtf8("m")).build())
+        .getStatus()
+        .getCode();
   }
 
   private DescribeGroupAccumulationResponse accumulation(Resource group) {

@@ -8,6 +8,7 @@ import io.grpc.ServerServiceDefinition;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.ServerCalls;
 import io.keelmq.broker.serve.api.GrpcServers;
+import io.keelmq.broker.serve.rocketmq.NamespaceFallbacks;
 import io.keelmq.broker.serve.rocketmq.RocketmqProtocols;
 import io.keelmq.broker.serve.rocketmq.UnaryCaller;
 import io.keelmq.broker.serve.rocketmq.wire.Statuses;
@@ -66,7 +67,12 @@ public final class AdminApi implements AutoCloseable {
 
   /** The same for every broker group on the port. */
   public GrpcServers.Protocol serve(GrpcServers.Shared shared) {
-    var cluster = new AdminCluster(client, shared.context(), options.namespaces());
+    var cluster =
+        new AdminCluster(
+            client,
+            shared.context(),
+            options.namespaces(),
+            new NamespaceFallbacks(shared.context()));
     var groups = new AdminConsumerGroups(cluster);
     var messages = new AdminMessages(cluster, options, wall);
     var clients = new AdminClients(cluster, messages, protocols);

@@ -1,7 +1,10 @@
 package io.keelmq.broker.operate.rocketmq;
 
+import io.keelmq.broker.serve.rocketmq.NamespaceFallbacks;
 import io.keelmq.broker.serve.rocketmq.wire.MessageChecks;
+import io.keelmq.broker.serve.rocketmq.wire.Statuses;
 import io.keelmq.broker.serve.rpc.ReplyMapper;
+import io.keelmq.broker.serve.rpc.RpcError;
 import io.keelmq.broker.serve.rpc.ServerContext;
 import io.keelmq.client.Admin;
 import io.keelmq.client.ClusterStatus;
@@ -26,13 +29,17 @@ import io.keelmq.v1.Topic;
 import io.keelmq.v1.TopicDescription;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.TreeMap;
-import java.util.function.BiFunction;
-import java.util.function.Predicate;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 
 /** The cluster as RocketMQ's admin service sees it: names, topics and routes. */
-record AdminCluster(Supplier<KeelClient> client, ServerContext context, Namespaces namespaces) {
+record AdminCluster(
+    Supplier<KeelClient> client,
+    ServerContext context,
+    Namespaces namespaces,
+    NamespaceFallbacks fallbacks) {
   private static final int READ = 4;
   private static final int READ_AND_WRITE = 6;
 
@@ -44,26 +51,53 @@ record AdminCluster(Supplier<KeelClient> client, ServerContext context, Namespac
     return client.get().inspector();
   }
 
+  /** The stored name of the topic that an SDK with this namespace uses. Can block. */
   String topic(Resource topic) {
-    return name(topic, NameScope::topic, name -> context.groups().topic(name).isPresent());
+    return scopeOf(topic).topic(topic.getName());
   }
 
-  String group(Resource group) {
-    return name(
-        group,
-        NameScope::group,
-        name ->
-            admin().consumerGroups().stream()
-                .anyMatch(each -> each.getConsumerGroup().equals(name)));
+  /**
+   * The stored name of a consumer group. As for an SDK, it has its namespace if its topic does.
+   *
+   * @param topics those that the request names; one without a name stands for all
+   */
+  String group(Resource group, List<Resource> topics) {
+    return topics.stream()
+        .filter(topic -> !topic.getName().isEmpty())
+        .filter(topic -> topic.getResourceNamespace().equals(group.getResourceNamespace()))
+        .findFirst()
+        .map(this::scopeOf)
+        .orElseGet(() -> scopeOfGroup(group))
+        .group(group.getName());
   }
 
-  private String name(
-      Resource resource, BiFunction<NameScope, String, String> inScope, Predicate<String> exists) {
-    List<String> names =
-        namespaces.scopes(resource, Caller.UNKNOWN).stream()
-            .map(scope -> inScope.apply(scope, resource.getName()))
-            .toList();
-    return names.size() == 1 || exists.test(names.get(0)) ? names.get(0) : names.get(1);
+  private NameScope scopeOf(Resource topic) {
+    List<NameScope> scopes = namespaces.scopes(topic, Caller.UNKNOWN);
+    NameScope own = scopes.get(0);
+    String name = topic.getName();
+    if (scopes.size() == 1 || context.groups().topic(own.topic(name)).isPresent()) {
+      return own;
+    }
+    // The topic may be so new that only the first broker group's leader knows it.
+    if (!fallbacks.isAllowed(own, name)) {
+      var answer = new CompletableFuture<Optional<RpcError>>();
+      fallbacks.bind(own, name, answer::complete);
+      Optional<RpcError> refusal = answer.join();
+      if (refusal.isPresent()) {
+        throw new AdminRefusal(Statuses.code(refusal.get().code()), refusal.get().message());
+      }
+    }
+    return scopes.get(1);
+  }
+
+  private NameScope scopeOfGroup(Resource group) {
+    List<NameScope> scopes = namespaces.scopes(group, Caller.UNKNOWN);
+    String own = scopes.get(0).group(group.getName());
+    return scopes.size() == 1
+            || admin().consumerGroups().stream()
+                .anyMatch(each -> each.getConsumerGroup().equals(own))
+        ? scopes.get(0)
+        : scopes.get(1);
   }
 
   static Resource resource(String name) {

@@ -100,7 +100,10 @@ record AdminConsumerGroups(AdminCluster cluster) {
   }
 
   DeleteSubscriptionResponse deleteSubscription(DeleteSubscriptionRequest request) {
-    var use = new Use(describe(request.getGroup()), cluster.topic(request.getTopic()));
+    var use =
+        new Use(
+            describe(request.getGroup(), List.of(request.getTopic())),
+            cluster.topic(request.getTopic()));
     List<String> topics = topics(use.group());
     if (!topics.contains(use.topic())
         || (request.hasExpression() && !use.filters().contains(request.getExpression()))) {
@@ -144,7 +147,8 @@ record AdminConsumerGroups(AdminCluster cluster) {
 
   DescribeGroupAccumulationResponse accumulation(DescribeGroupAccumulationRequest request) {
     AdminCluster.refuseLiteTopic(request.getLiteTopic());
-    String group = describe(request.getGroup()).getConsumerGroup().getConsumerGroup();
+    String group =
+        describe(request.getGroup(), request.getTopicsList()).getConsumerGroup().getConsumerGroup();
     var asked = new HashMap<String, String>();
     request.getTopicsList().forEach(topic -> asked.put(cluster.topic(topic), topic.getName()));
     List<Backlog> backlogs =
@@ -194,7 +198,7 @@ record AdminConsumerGroups(AdminCluster cluster) {
     cluster
         .admin()
         .seek(
-            cluster.group(request.getGroup()),
+            cluster.group(request.getGroup(), List.of(request.getTopic())),
             cluster.topic(request.getTopic()),
             StartAt.time(Instant.ofEpochMilli(Times.millis(request.getResetTimestamp()))));
     return ResetGroupOffsetResponse.getDefaultInstance();
@@ -202,7 +206,7 @@ record AdminConsumerGroups(AdminCluster cluster) {
 
   /** SDKs do not report their caches, so the answer has what the brokers know. */
   GetConsumerRunningInfoResponse runningInfo(GetConsumerRunningInfoRequest request) {
-    ConsumerGroupDescription group = describe(request.getGroup());
+    ConsumerGroupDescription group = describe(request.getGroup(), List.of());
     var info =
         ConsumerRunningInfo.newBuilder()
             .putProperties("fifo", Boolean.toString(group.getConsumerGroup().getFifo()));
@@ -234,7 +238,7 @@ record AdminConsumerGroups(AdminCluster cluster) {
   private List<Use> uses(Resource group, Resource topic) {
     String name = topic.getName().isEmpty() ? "" : cluster.topic(topic);
     if (!group.getName().isEmpty()) {
-      ConsumerGroupDescription described = describe(group);
+      ConsumerGroupDescription described = describe(group, List.of(topic));
       return topics(described).stream()
           .filter(each -> name.isEmpty() || each.equals(name))
           .map(each -> new Use(described, each))
@@ -260,8 +264,8 @@ record AdminConsumerGroups(AdminCluster cluster) {
     return activity.getBacklogsList().stream();
   }
 
-  private ConsumerGroupDescription describe(Resource group) {
-    return cluster.admin().describeConsumerGroup(cluster.group(group));
+  private ConsumerGroupDescription describe(Resource group, List<Resource> topics) {
+    return cluster.admin().describeConsumerGroup(cluster.group(group, topics));
   }
 
   private static List<String> topics(ConsumerGroupDescription group) {

@@ -183,7 +183,10 @@ record AdminMessages(AdminCluster cluster, RocketmqOptions options, InstantSourc
         request.getTopicsList().stream().map(cluster::topic).collect(Collectors.toSet());
     var response = QueryTimeSpanResponse.newBuilder();
     for (QueueProgress queue :
-        cluster.admin().describeConsumerGroup(cluster.group(request.getGroup())).getQueuesList()) {
+        cluster
+            .admin()
+            .describeConsumerGroup(cluster.group(request.getGroup(), request.getTopicsList()))
+            .getQueuesList()) {
       if (topics.isEmpty() || topics.contains(queue.getTopic())) {
         long newest = timeFrom(queue, queue.getEndOffset() - 1);
         long next = timeFrom(queue, queue.getCommittedOffset());

@@ -24,7 +24,7 @@ import java.util.function.Consumer;
  * namespace, before they do. That group then refuses a new topic that would take the clients away
  * from their messages. Thread-safe; nothing here survives a crash.
  */
-final class NamespaceFallbacks {
+public final class NamespaceFallbacks {
 
   /** How long a broker without a replica of the first group relies on that group's answer. */
   private static final long ANSWER_NANOS = TimeUnit.SECONDS.toNanos(1);
@@ -34,18 +34,20 @@ final class NamespaceFallbacks {
 
   private final ServerContext context;
 
-  /** When the first group was last asked about each binding that it has confirmed. */
+  /** When the first group was last asked about each binding that holds here. */
   private final Cache<BindNamespaceRequest, Long> askedNanos =
       CacheBuilder.newBuilder().maximumSize(MAX_ANSWERS).build();
 
-  NamespaceFallbacks(ServerContext context) {
+  public NamespaceFallbacks(ServerContext context) {
     this.context = context;
   }
 
   /** Whether the clients of a namespace may use a topic without a call of {@link #bind}. */
-  boolean isAllowed(NameScope own, String topic) {
+  public boolean isAllowed(NameScope own, String topic) {
     // No operator creates a topic of dead letters or retries, or one with an invalid name.
-    if (ResourceNames.hasCopies(topic) || !Names.isTopic(own.topic(topic))) {
+    if (ResourceNames.hasCopies(topic)
+        || !Names.isTopic(topic)
+        || !Names.isTopic(own.topic(topic))) {
       return true;
     }
     Optional<StateView> first = stateOfFirstGroup();
@@ -58,9 +60,21 @@ final class NamespaceFallbacks {
   }
 
   /**
+   * Whether the first group has no leader, and its replica on this broker has the binding. A bound
+   * namespace has no topic of its own, so its clients need not wait for a leader to confirm that.
+   */
+  boolean isBoundWithoutLeader(NameScope own, String topic) {
+    return hostedFirstGroup()
+        .map(ServerContext::replica)
+        .filter(first -> first.leadership().leaderNode().isEmpty())
+        .filter(first -> first.state().isBound(topic, own.namespace()))
+        .isPresent();
+  }
+
+  /**
    * @param done called once, on any thread, with the reason if the clients must not use the topic
    */
-  void bind(NameScope own, String topic, Consumer<Optional<RpcError>> done) {
+  public void bind(NameScope own, String topic, Consumer<Optional<RpcError>> done) {
     BindNamespaceRequest request = request(own, topic);
     // While one call checks a known binding again, the others do not wait for the first group.
     askedNanos.asMap().replace(request, context.now());
@@ -97,23 +111,30 @@ final class NamespaceFallbacks {
         askedNanos.invalidate(request);
         yield Optional.of(RpcError.noLeader(failure.getMessage() + ": try again"));
       }
-      default ->
-          askedNanos.getIfPresent(request) != null
-              ? Optional.empty()
-              : Optional.of(
-                  RpcError.noLeader(
-                      "the first broker group has not confirmed that namespace %s uses topic %s: %s"
-                          .formatted(
-                              request.getNamespace(), request.getTopic(), failure.getMessage())));
+      default -> withoutAnswer(request, failure);
     };
   }
 
+  private Optional<RpcError> withoutAnswer(BindNamespaceRequest request, ErrorDetail failure) {
+    // Until this group is upgraded, its messages do not depend on the first group.
+    if (context.groups().hosts(context)
+        && !context.replica().state().features().allows(Feature.NAMESPACE_BINDINGS)) {
+      askedNanos.put(request, context.now());
+    }
+    return askedNanos.getIfPresent(request) != null
+        ? Optional.empty()
+        : Optional.of(
+            RpcError.noLeader(
+                "the first broker group has not confirmed that namespace %s uses topic %s: %s"
+                    .formatted(request.getNamespace(), request.getTopic(), failure.getMessage())));
+  }
+
   private Optional<StateView> stateOfFirstGroup() {
-    return context
-        .groups()
-        .context(context.groups().first())
-        .filter(context.groups()::hosts)
-        .map(first -> first.replica().state());
+    return hostedFirstGroup().map(first -> first.replica().state());
+  }
+
+  private Optional<ServerContext> hostedFirstGroup() {
+    return context.groups().context(context.groups().first()).filter(context.groups()::hosts);
   }
 
   private static BindNamespaceRequest request(NameScope own, String topic) {

@@ -85,7 +85,8 @@ final class TopicLookup {
     if (known.isPresent()
         && (known.get().scope().equals(scopes.get(0))
             || (context.now() - completeNanos.get() < MISSING_NANOS
-                && fallbacks.isAllowed(scopes.get(0), topic.getName())))) {
+                && fallbacks.isAllowed(scopes.get(0), topic.getName()))
+            || fallbacks.isBoundWithoutLeader(scopes.get(0), topic.getName()))) {
       found.accept(known.get());
       return;
     }

@@ -37,8 +37,7 @@ public final class TwoGroups implements AutoCloseable {
     this(LevelRange.NEWEST);
   }
 
-  TwoGroups(int level) {
-
+  public TwoGroups(int level) {
     first.raisedTo(level);
     second.raisedTo(level);
     admin().addBrokerGroup(AddBrokerGroupRequest.newBuilder().setBrokerGroup("g1").build());
