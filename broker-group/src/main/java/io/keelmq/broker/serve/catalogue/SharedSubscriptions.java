@@ -208,7 +208,7 @@ final class SharedSubscriptions {
       return;
     }
     var announced = new Command.SubscriptionAnnounced(start.topic().id(), start.group().id());
-    List<String> others = others(start.topic());
+    List<String> others = SubscriptionInheritance.otherHolders(context, start.topic());
     var request =
         AnnounceSubscriptionRequest.newBuilder()
             .setTopic(start.topic().name())

@@ -8,6 +8,7 @@ import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.ConsumerGroupSettings;
 import io.keelmq.broker.state.model.ConsumptionKind;
 import io.keelmq.broker.state.model.Feature;
+import io.keelmq.broker.state.model.Names;
 import io.keelmq.broker.state.model.Spread;
 import io.keelmq.broker.state.model.StateRecords.ConsumerGroup;
 import io.keelmq.broker.state.model.Topic;
@@ -134,9 +135,7 @@ final class SubscriptionInheritance {
       done.run();
       return;
     }
-    Spread spread = topic.spread().orElseThrow();
-    List<String> others =
-        spread.groups().stream().filter(group -> !group.equals(context.group())).toList();
+    List<String> others = otherHolders(context, topic);
     // A consumer group that is deleted must not come back by an answer. The others have applied
     // the deletions that this group has, and later ones show in these ids.
     Map<String, Long> idsBefore =
@@ -145,13 +144,13 @@ final class SubscriptionInheritance {
     var request =
         ListSubscriptionsRequest.newBuilder()
             .setTopic(topic.name())
-            .setCatalogueVersion(Math.max(spread.version(), catalogueVersion.getAsLong()))
+            .setCatalogueVersion(Math.max(topic.version(), catalogueVersion.getAsLong()))
             .build();
     Consumer<Map<String, ListSubscriptionsResponse>> answered =
         answers -> {
           List<Command> last =
               answers.size() == others.size()
-                  ? List.of(new Command.SubscriptionsInherited(topic.id(), spread.version()))
+                  ? List.of(new Command.SubscriptionsInherited(topic.id(), topic.version()))
                   : List.of();
           context.call(
               () -> propose(commands(topic, idsBefore, answers.values()), last, done),
@@ -167,6 +166,18 @@ final class SubscriptionInheritance {
             CALL_MILLIS,
             answer -> Peers.orIfTooOld(answer, ListSubscriptionsResponse.getDefaultInstance()))
         .thenAccept(answered);
+  }
+
+  /**
+   * The other broker groups that can have queues of a topic. The routes show a new part of a dead
+   * letter topic too late, so any group counts for that. Reads rows.
+   */
+  static List<String> otherHolders(ServerContext context, Topic topic) {
+    List<String> groups =
+        topic.name().startsWith(Names.DEAD_LETTERS)
+            ? context.replica().state().brokerGroups().staying()
+            : topic.spread().map(Spread::groups).orElse(List.of());
+    return groups.stream().filter(group -> !group.equals(context.group())).toList();
   }
 
   private List<Command> commands(

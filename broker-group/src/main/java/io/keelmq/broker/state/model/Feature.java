@@ -162,6 +162,9 @@ public enum Feature {
   /** The messages that a consumer group misses are counted by cause. */
   MISSED_MESSAGES(7),
 
+  /** A new part of a dead letter topic inherits the subscriptions of the other parts. */
+  INHERITED_DEAD_LETTER_READERS(7),
+
   /** The messages of a name in a lite topic are deleted when the name expires. */
   DELETED_LITE_MESSAGES(7),
 

@@ -2,9 +2,11 @@ package io.keelmq.broker.state.topics;
 
 import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.Feature;
+import io.keelmq.broker.state.model.Limits;
 import io.keelmq.broker.state.model.Outcome;
 import io.keelmq.broker.state.model.Reply;
 import io.keelmq.broker.state.model.Topic;
+import io.keelmq.broker.state.rows.CatalogueRows;
 import io.keelmq.broker.state.rows.FeatureLevels;
 import io.keelmq.broker.state.rows.Rows;
 import io.keelmq.broker.state.table.Keys;
@@ -25,6 +27,12 @@ import java.util.TreeSet;
  * <p>Owned by the apply thread.
  */
 public final class AddedQueues {
+
+  /**
+   * What a new part of a dead letter topic inherits from. Any broker group may have another part,
+   * so all are asked, and no queue waits for their answers.
+   */
+  static final int NO_QUEUE = Limits.MAX_QUEUES;
 
   private final Tables tables;
 
@@ -59,6 +67,14 @@ public final class AddedQueues {
     }
   }
 
+  /** Called when this broker group has created its part of a dead letter topic. */
+  static void createdDeadLetterPart(Tables tables, Topic part) {
+    if (CatalogueRows.groups(tables).staying().size() > 1
+        && FeatureLevels.allows(tables, Feature.INHERITED_DEAD_LETTER_READERS)) {
+      tables.put(Table.CATALOG, Keys.inheritsFrom(part.id()), Rows.int64(NO_QUEUE));
+    }
+  }
+
   void changed(Topic before, Topic after) {
     record(before.queues(), before.readableQueues(), after);
   }
@@ -85,8 +101,7 @@ public final class AddedQueues {
   public Outcome inherited(Command.SubscriptionsInherited command) {
     // A later version may have added a queue that the other groups did not know when they answered.
     if (Topics.find(tables, command.topicId())
-        .flatMap(Topic::spread)
-        .filter(spread -> spread.version() == command.version())
+        .filter(topic -> topic.version() == command.version())
         .isPresent()) {
       deleteIfPresent(Keys.inheritsFrom(command.topicId()));
     }

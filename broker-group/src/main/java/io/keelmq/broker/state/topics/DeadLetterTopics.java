@@ -90,7 +90,9 @@ public final class DeadLetterTopics {
     var part =
         new Topic(0, name, TopicType.NORMAL, queue + 1, settings.retentionMillis(), 0, spread);
     effects.addAll(topics.make(entry, part).effects());
-    return Topics.find(tables, name).orElseThrow();
+    Topic created = Topics.find(tables, name).orElseThrow();
+    AddedQueues.createdDeadLetterPart(tables, created);
+    return created;
   }
 
   public Outcome put(LogEntryInfo entry, DeadLetterSettings wanted) {

@@ -355,7 +355,10 @@ public final class Subscriptions {
     }
     int startQueues = reported == 0 ? inheritsFrom : reported;
     if (!exists(tables, group.id(), topic.id())) {
-      putStartQueues(topic, group, startQueues);
+      // A group of kind offset has a position and a lag only in the queues that it gets whole.
+      boolean getsAll =
+          inheritsFrom == AddedQueues.NO_QUEUE && group.kind() == ConsumptionKind.OFFSET;
+      putStartQueues(topic, group, getsAll ? 0 : startQueues);
       // If the group started after the queues were added, it is unknown which of their messages
       // came later. It gets too many rather than too few.
       int firstWhole = Math.min(startQueues, inheritsFrom);

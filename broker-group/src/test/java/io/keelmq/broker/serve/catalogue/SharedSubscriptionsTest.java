@@ -12,12 +12,15 @@ import io.keelmq.v1.Code;
 import io.keelmq.v1.Delivery;
 import io.keelmq.v1.DescribeConsumerGroupRequest;
 import io.keelmq.v1.GetOffsetsRequest;
+import io.keelmq.v1.QueueProgress;
+import java.time.Duration;
 import java.util.List;
 import java.util.OptionalLong;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** A consumer group starts once for a topic, not once in each of its broker groups. */
@@ -133,6 +136,58 @@ class SharedSubscriptionsTest {
 
     assertEquals(List.of("two"), TestConsumer.bodies(delivery));
     assertEquals(List.of("b"), delivery.getSourceTopicsList());
+  }
+
+  @ParameterizedTest
+  @CsvSource({"g0, g1, true", "g1, g0, true", "g0, g1, false"})
+  void theFirstDeadLetterOfAnotherBrokerGroupIsLagWithoutAPollThere(
+      String early, String late, boolean fromLatest) throws Exception {
+    groups.createConsumerGroup("r", fromLatest);
+    groups.createTopic("a", early);
+    groups.createTopic("b", late);
+    groups.deadLetter(early, "w", "a", "one");
+    groups.passTime();
+    groups.consume(early, "r", "%DLQ%w");
+    groups.cluster.advance(Duration.ofSeconds(5));
+    groups.passTime();
+
+    groups.deadLetter(late, "w", "b", "two");
+    groups.cluster.advance(Duration.ofSeconds(5));
+
+    assertEquals(1, lag(late, "r"));
+    assertEquals(List.of(), groups.first.state().inheritingTopics(0, 1));
+    assertEquals(List.of(), groups.second.state().inheritingTopics(0, 1));
+  }
+
+  @Test
+  void suchALetterIsAlsoLagOfAGroupThatCommitsOffsets() throws Exception {
+    groups.createTopic("a", "g0");
+    groups.createTopic("b", "g1");
+    groups.deadLetter("g0", "w", "a", "one");
+    groups.first.apply(
+        new Command.CommitOffsets("r", "%DLQ%w", 0, List.of(new Command.QueueOffset(0, 1))));
+
+    groups.deadLetter("g1", "w", "b", "two");
+    groups.cluster.advance(Duration.ofSeconds(5));
+
+    assertEquals(1, lag("g1", "r"));
+  }
+
+  @Test
+  void aNewPartOfADeadLetterTopicIsReadWhileAnotherBrokerGroupIsDown() throws Exception {
+    groups.createTopic("a", "g0");
+    groups.second.elect(-1);
+    groups.deadLetter("g0", "w", "a", "one");
+    var offsets = GetOffsetsRequest.newBuilder().setConsumerGroup("r").setTopic("%DLQ%w").build();
+
+    assertEquals(List.of(0), groups.admin("g0").getOffsets(offsets).getCovered().getQueuesList());
+  }
+
+  private long lag(String brokerGroup, String consumerGroup) {
+    var request = DescribeConsumerGroupRequest.newBuilder().setConsumerGroup(consumerGroup).build();
+    return groups.admin(brokerGroup).describeConsumerGroup(request).getQueuesList().stream()
+        .mapToLong(QueueProgress::getLag)
+        .sum();
   }
 
   @Test
