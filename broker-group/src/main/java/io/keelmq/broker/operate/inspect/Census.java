@@ -265,7 +265,7 @@ final class Census {
                 group ->
                     state
                         .topic(pair.topicId())
-                        .map(topic -> lags(state, group, topic))
+                        .map(topic -> QueueLag.ofConsumedOrImported(state, group, topic))
                         .filter(lags -> !lags.isEmpty())
                         .map(lags -> Counting.pair(state, group, lags)));
     Optional<OfPair> before = set(pairs, pair, now);
@@ -281,13 +281,6 @@ final class Census {
       pairsByTopic.remove(pair);
     }
     onCounted.accept(pair, now);
-  }
-
-  /** Imported offsets wait for their first consumer, so they are shown only after a miss. */
-  private static List<QueueLag> lags(StateView state, ConsumerGroup group, Topic topic) {
-    return state.missed(group.id(), topic.id()).equals(Missed.NONE)
-        ? QueueLag.of(state, group, topic)
-        : QueueLag.ofConsumedOrImported(state, group, topic);
   }
 
   static long lagOf(Optional<OfPair> counted) {

@@ -9,7 +9,6 @@ import io.keelmq.broker.state.model.FilterText;
 import io.keelmq.broker.state.model.Missed;
 import io.keelmq.broker.state.model.OffsetSet;
 import io.keelmq.broker.state.model.StateRecords;
-import io.keelmq.broker.state.model.Subscription;
 import io.keelmq.broker.state.model.Topic;
 import io.keelmq.v1.Code;
 import io.keelmq.v1.ConsumerGroupDescription;
@@ -84,16 +83,7 @@ final class AdminQueries {
                             + " does not exist: create it, or let its first consumer do so"));
     var description =
         ConsumerGroupDescription.newBuilder().setConsumerGroup(ReplyMapper.group(group));
-    for (QueueLag lag : QueueLag.ofImported(state, group)) {
-      var at = new Subscription(lag.topic().id(), group.id(), lag.progress().queue());
-      long deleted = state.importedRetriesBefore(at, lag.bounds().firstOffset());
-      long retries = Math.max(0, state.importedRetries(at) - deleted);
-      description.addImported(
-          progress(group, lag).toBuilder()
-              .setRetrying(retries)
-              .setLag(lag.lag() + retries)
-              .setExpired(lag.expired() + deleted));
-    }
+    QueueLag.ofImported(state, group).forEach(lag -> description.addImported(progress(group, lag)));
     QueueLag.of(state, group).forEach(lag -> description.addQueues(progress(group, lag)));
     Stream.concat(description.getImportedList().stream(), description.getQueuesList().stream())
         .map(QueueProgress::getTopic)

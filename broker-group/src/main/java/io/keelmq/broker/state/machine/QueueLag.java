@@ -56,9 +56,15 @@ public final class QueueLag {
   private final long expired;
   private final RetryView retries;
   private final long retrying;
+  private final long importedRetries;
 
   private QueueLag(
-      StateView state, ConsumerGroup group, Topic topic, Progress progress, boolean hasStarted) {
+      StateView state,
+      ConsumerGroup group,
+      Topic topic,
+      Progress progress,
+      boolean hasStarted,
+      boolean isImported) {
     this.state = state;
     this.group = group;
     this.topic = topic;
@@ -99,9 +105,15 @@ public final class QueueLag {
             all.leased(),
             Math.max(0, all.blocked() - deleted.blocked()),
             Math.max(0, all.waiting() - deleted.waiting()));
+    // They become leases or retries when the group starts.
+    long imported = isImported ? state.importedRetries(subscription()) : 0;
+    long importedDeleted =
+        imported > 0 ? state.importedRetriesBefore(subscription(), bounds.firstOffset()) : 0;
+    this.importedRetries = Math.max(0, imported - importedDeleted);
     this.expired =
-        lite.map(ProgressRow::lost)
-            .orElse(hasStarted ? all.total() - retained.total() - closed : 0);
+        importedDeleted
+            + lite.map(ProgressRow::lost)
+                .orElse(hasStarted ? all.total() - retained.total() - closed : 0);
   }
 
   /** Of the queues of one topic that the group consumes, or in which it has imported offsets. */
@@ -131,7 +143,7 @@ public final class QueueLag {
         new Progress(topic.id(), Topic.LITE_QUEUE, state.epoch(group.name(), topic.id()), first));
   }
 
-  /** The same for the topics with imported offsets, without their retries. */
+  /** The same for the topics with imported offsets. */
   public static List<QueueLag> ofImported(StateView state, ConsumerGroup group) {
     return of(state, group, state.imported(group));
   }
@@ -160,12 +172,13 @@ public final class QueueLag {
       StateView state, ConsumerGroup group, Topic topic, List<Progress> rows) {
     Map<Integer, Progress> byQueue =
         rows.stream().collect(Collectors.toMap(Progress::queue, row -> row));
+    boolean isImported = state.isImported(group.id(), topic.id());
     var lags = new ArrayList<QueueLag>();
     for (int queue : topic.ownQueues()) {
       // An offset group has no row for a queue before its first commit there.
       Progress row =
           byQueue.getOrDefault(queue, new Progress(topic.id(), queue, rows.get(0).epoch(), 0));
-      lags.add(new QueueLag(state, group, topic, row, byQueue.containsKey(queue)));
+      lags.add(new QueueLag(state, group, topic, row, byQueue.containsKey(queue), isImported));
     }
     return lags;
   }
@@ -191,12 +204,15 @@ public final class QueueLag {
   }
 
   public long lag() {
-    return retained.total() + retrying;
+    return retained.total() + retrying();
   }
 
-  /** The part of the lag that was sent back and committed, and waits for its next attempt. */
+  /**
+   * The part of the lag that was sent back and committed, or imported as a retry, and waits for its
+   * next attempt.
+   */
   public long retrying() {
-    return retrying;
+    return retrying + importedRetries;
   }
 
   /** When the oldest of those messages was stored. */

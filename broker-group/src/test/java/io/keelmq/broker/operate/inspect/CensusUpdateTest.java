@@ -11,6 +11,7 @@ import io.keelmq.broker.ReadPoint;
 import io.keelmq.broker.Replica;
 import io.keelmq.broker.state.machine.StateView;
 import io.keelmq.broker.state.model.Command;
+import io.keelmq.broker.state.model.ConsumptionKind;
 import io.keelmq.broker.state.model.Effect;
 import io.keelmq.broker.state.model.LiteBinding;
 import io.keelmq.broker.state.model.TopicType;
@@ -74,6 +75,31 @@ class CensusUpdateTest {
     assertEquals(
         Map.of("early", 3L, "late", 3L),
         ChangePreviews.of(script.view, delete, script.nowMillis(), () -> false).getUnconsumedMap());
+  }
+
+  @Test
+  void anImportedGroupHasALagBeforeItsFirstConsumer() {
+    script.topic("t", 1);
+    script.apply(StateScript.batch("old", 1, StateScript.run("t", 0, 10)));
+    script.apply(new Command.CreateConsumerGroup("g", ConsumptionKind.LEASE));
+    census.update();
+
+    script.apply(new Command.ImportOffsets("g", "t", List.of(new Command.QueueOffset(0, 7))));
+    census.update();
+    assertEquals(3, census.lag());
+
+    script.apply(
+        new Command.ImportRetries("g", "t", 0, List.of(new Command.ImportedRetry(5, 1, 0, 0))));
+    census.update();
+    assertEquals(4, census.lag());
+
+    script.apply(StateScript.batch("new", 1, StateScript.run("t", 0, 2)));
+    census.update();
+    assertEquals(6, census.lag());
+
+    script.apply(new Command.EndSubscription("g", "t"));
+    census.update();
+    assertEquals(Map.of(), census.pairs());
   }
 
   @Test
