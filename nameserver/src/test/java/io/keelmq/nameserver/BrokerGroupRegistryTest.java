@@ -233,6 +233,16 @@ class BrokerGroupRegistryTest {
   }
 
   @Test
+  void listsTheTopicsOfAGroupWithoutALeader() {
+    accept(1, leader("n1", 5).setTopicsVersion(9).setHasTopics(true).addTopics(topic("%DLQ%g")));
+
+    registry.streamEnded(1, 0);
+
+    assertEquals("", registry.routes().get(0).getLeaderNode());
+    assertEquals(List.of(topic("%DLQ%g")), registry.watched().get(0).topics().stream().toList());
+  }
+
+  @Test
   void keepsOldTopicsIfThereAreTooManyNewOnes() {
     accept(1, leader("n1", 5).setTopicsVersion(9).setHasTopics(true).addTopics(topic("old")));
     var many = leader("n1", 5).setTopicsVersion(10).setHasTopics(true);
