@@ -24,7 +24,6 @@ import io.keelmq.v1.FetchProgress;
 import io.keelmq.v1.FetchResponse;
 import java.util.Map;
 import java.util.Optional;
-import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
@@ -82,31 +81,30 @@ final class Offsets {
   }
 
   /** Clients of 4.x take any error for "no offset" and skip the backlog, so they get none. */
-  CompletionStage<Answer> get(Request request) {
+  CompletionStage<Answer> get(Request request, ClientKind client) {
     ConsumedQueue at = ConsumedQueue.of(request);
     QueueSession session = Sessions.of(request.connection()).at(at);
-    Sessions.of(request.connection()).askedOffset(at);
+    Sessions.of(request.connection()).askedOffset(session);
+    client.asked(session);
     return flush(session)
         .thenCompose(flushed -> queues.known(at.topic()))
         .thenCompose(known -> queues.position(at, isOfConsumer(request, at)))
         .handleAsync(
             (position, failure) -> {
               if (failure == null) {
-                session.take(position);
+                session.offset.take(position);
                 Answer answer = answer(request, position);
                 if (answer.is(ResponseCode.SUCCESS)) {
                   long offset = position.committed().orElse(0);
-                  session.source.told(offset);
-                  if (request.frame().isOfOldCpp()) {
-                    session.run = Optional.of(AnswerRun.taken(newShift(), offset));
-                  }
+                  session.offset.got(offset);
+                  client.got(session, offset);
                 }
                 return answer;
               }
               if (Failures.isConflict(failure)) {
                 // The client goes on to pull, and learns of the conflict there.
-                session.conflicted();
-                session.source.told(0);
+                session.offset.conflicted();
+                session.offset.got(0);
                 return offset(0);
               }
               if (RemotingErrors.needsOperator(failure) && request.frame().takesOffsetErrors()) {
@@ -155,7 +153,7 @@ final class Offsets {
   }
 
   /** Returns the offset of a commit. One that is refused here must not close retries either. */
-  long checkCommit(Request request, QueueSession session) {
+  long checkCommit(Request request, ClientKind client, QueueSession session) {
     long offset = request.number("commitOffset");
     if (offset < 0) {
       throw RemotingErrors.of(RpcError.invalid("commitOffset=" + offset + ": expected 0 or more"));
@@ -164,27 +162,11 @@ final class Offsets {
     ConsumedQueue at = session.at;
     if (isOneway(request.frame())
         && !ConsumedQueue.isOfTools(request)
-        && mayBePush(connection, session)) {
-      if (request.frame().isOfOldCpp() && offset > 0) {
-        offset = inRun(session, offset);
-      } else {
-        Sessions.of(connection).noteReturn(session, offset);
-      }
+        && mayBePush(connection, client, session)) {
+      offset = client.pushCommit(Sessions.of(connection), session, offset);
     }
     members.committed(connection, at.group(), at.topic(), at.queue(), offset);
     return offset;
-  }
-
-  private static long inRun(QueueSession session, long commit) {
-    return session
-        .run
-        .map(run -> run.commit(commit))
-        .orElse(OptionalLong.empty())
-        .orElseThrow(
-            () ->
-                new RemotingException(
-                    ResponseCode.NOT_AVAILABLE,
-                    "this C++ client has reconnected, and goes on at its group's offset"));
   }
 
   /** C++ and Go never wait for the answer to a commit, but their frames do not say so. */
@@ -194,20 +176,14 @@ final class Offsets {
         || commit.language().equals("GO");
   }
 
-  private boolean isPush(Connection connection, QueueSession session) {
-    return members.member(connection, session.at.group()).filter(Member::isPush).isPresent();
+  private boolean mayBePush(Connection connection, ClientKind client, QueueSession session) {
+    Optional<Member> member = members.member(connection, session.at.group());
+    return member.isPresent() ? member.get().isPush() : client.mayBePush(session);
   }
 
-  private boolean mayBePush(Connection connection, QueueSession session) {
-    return members
-        .member(connection, session.at.group())
-        .map(Member::isPush)
-        .orElse(!session.isOfPullConsumer);
-  }
-
-  CompletionStage<Answer> set(Request request, QueueSession session, long offset) {
+  CompletionStage<Answer> set(
+      Request request, ClientKind client, QueueSession session, long offset) {
     Connection connection = request.connection();
-    ConsumedQueue at = session.at;
     if (isOneway(request.frame())) {
       if (ConsumedQueue.isOfTools(request)) {
         return CompletableFuture.completedFuture(Answer.OK);
@@ -217,17 +193,18 @@ final class Offsets {
           && session.watch.get().makesNeedless(offset)) {
         return CompletableFuture.completedFuture(Answer.OK);
       }
-      session.showsCommit(offset);
+      session.offset.showsCommit(offset);
       CompletableFuture<Void> checked =
-          session.isNew()
+          session.offset.needsPosition()
               ? arrive(connection, session)
                   .thenCompose(arrived -> checkEnd(connection, session, offset))
               : checkEnd(connection, session, offset);
-      return inOrder(connection, session, checked, () -> setOneway(request, session, offset))
+      return inOrder(
+              connection, session, checked, () -> setOneway(request, client, session, offset))
           .thenCompose(answer -> answer);
     }
-    if (session.isConflicted() && session.pulls()) {
-      throw Failures.conflict(at.group());
+    if (session.offset.isConflicted() && session.offset.hasPulled()) {
+      throw Failures.conflict(session.at.group());
     }
     return store(connection, session, offset)
         .thenApply(
@@ -254,8 +231,8 @@ final class Offsets {
   }
 
   /**
-   * Reads the group's position for a session that {@linkplain QueueSession#isNew is new}. A lasting
-   * refusal is left to the pull or commit, which meets it too.
+   * Reads the group's position for a session that {@linkplain ClientOffset#needsPosition needs it}.
+   * A lasting refusal is left to the pull or commit, which meets it too.
    */
   CompletableFuture<Void> arrive(Connection connection, QueueSession session) {
     return queues
@@ -264,7 +241,7 @@ final class Offsets {
         .handleAsync(
             (position, failure) -> {
               if (failure == null) {
-                session.arrive(position);
+                session.offset.arrive(position);
               } else if (Failures.mayPass(failure)) {
                 throw RemotingErrors.of(failure);
               }
@@ -273,28 +250,20 @@ final class Offsets {
             connection.loop());
   }
 
-  private CompletableFuture<Answer> setOneway(Request request, QueueSession session, long offset) {
+  private CompletableFuture<Answer> setOneway(
+      Request request, ClientKind client, QueueSession session, long offset) {
     Connection connection = request.connection();
-    boolean isBroughtAlong =
-        session.source.isBroughtAlong(Sessions.of(connection).lookupBefore(session.at, offset));
-    Optional<ChainPosition> onArrival = session.position().filter(found -> isBroughtAlong);
-    if (onArrival
-        .filter(it -> it.isResetFrom(offset, mayBePush(connection, session)))
-        .isPresent()) {
-      session.missedReset();
-      if (!isPush(connection, session)) {
-        // The next commit asks again, because a client that only commits is never moved by a pull.
-        session.forgetPosition();
+    if (session.offset.isBroughtAlong(Sessions.of(connection).lookupBefore(session.at, offset))) {
+      boolean isPush = resets.isPush(connection, session.at);
+      boolean mayBePush = mayBePush(connection, client, session);
+      if (session.offset.commitMissesReset(offset, mayBePush, isPush)) {
+        request.ignored(Cause.COMMIT_IGNORED, WAS_RESET);
+        return CompletableFuture.completedFuture(Answer.OK);
       }
-      request.ignored(Cause.COMMIT_IGNORED, WAS_RESET);
-      return CompletableFuture.completedFuture(Answer.OK);
-    }
-    // Its next pull moves a push consumer. Any other may be a program that only sets offsets.
-    if (onArrival
-            .filter(it -> session.findsUntouched(it) && offset > it.committed().orElse(0))
-            .isPresent()
-        && isPush(connection, session)) {
-      return CompletableFuture.failedFuture(notInQueue(offset));
+      // Its next pull moves a push consumer. Any other may be a program that only sets offsets.
+      if (isPush && session.offset.commitIsOfEarlierTopic(offset)) {
+        return CompletableFuture.failedFuture(notInQueue(offset));
+      }
     }
     return commitInEachLink(
             session,
@@ -309,8 +278,8 @@ final class Offsets {
   void commitOfPull(Connection connection, QueueSession session, long offset) {
     QueueChain chain = queues.chain(session.at);
     // If the end is not known yet, the next pull or the periodic commit brings the offset again.
-    if (session.hasCommitted(chain, offset)
-        || !session.mayCommit(chain, offset)
+    if (session.offset.hasCommitted(chain, offset)
+        || !session.offset.mayCommit(chain, offset)
         || queues.isReplaced(session)) {
       return;
     }
@@ -332,9 +301,7 @@ final class Offsets {
             partOf(at, link).map(commits::flush).orElse(CompletableFuture.completedFuture(null)));
   }
 
-  /**
-   * Fails for an offset that stems from an earlier topic of this name, if that can be seen here.
-   */
+  /** Fails for an offset that is known to be from an earlier topic of this name. */
   private CompletableFuture<Void> commitInEachLink(
       QueueSession session, long offset, Function<Link, CompletableFuture<Void>> step) {
     return queues.isReplaced(session)
@@ -342,17 +309,17 @@ final class Offsets {
         : inEachLink(session.at, step);
   }
 
-  /** Fails for an offset beyond the end of a moved queue; see {@link QueueSession#mayCommit}. */
+  /** Fails for an offset beyond the end of a moved queue; see {@link ClientOffset#mayCommit}. */
   private CompletableFuture<Void> checkEnd(
       Connection connection, QueueSession session, long offset) {
-    if (session.mayCommit(queues.chain(session.at), offset)) {
+    if (session.offset.mayCommit(queues.chain(session.at), offset)) {
       return CompletableFuture.completedFuture(null);
     }
     return queues
         .position(session.at)
         .thenAcceptAsync(
             position -> {
-              session.reaches(position.endOffset());
+              session.offset.reaches(position.endOffset());
               if (offset > position.endOffset()) {
                 throw notInQueue(offset);
               }
@@ -395,11 +362,11 @@ final class Offsets {
 
   private CompletableFuture<Void> store(QueueSession session, Link link, long offset) {
     // A comparison that is under way must not repair the commit that this one replaces.
-    session.forget(link);
+    session.offset.forget(link);
     // A caller that does not consume the queue is a tool, whose offset counts in any epoch.
     Optional<Command.Commit> commit =
-        session.pulls()
-            ? session.commit(link, offset)
+        session.offset.hasPulled()
+            ? session.offset.commit(link, offset)
             : Optional.of(
                 new Command.Commit(link.queue(), link.nearest(offset), Command.Commit.ANY_EPOCH));
     return queues
@@ -432,7 +399,7 @@ final class Offsets {
     if (part.isEmpty()) {
       return;
     }
-    Optional<Command.Commit> commit = session.commit(link, offset);
+    Optional<Command.Commit> commit = session.offset.commit(link, offset);
     if (commit.isEmpty()) {
       // A pull may have brought the same offset, which then waits for longer.
       if (delayMillis < PULL_COMMIT_MILLIS) {
@@ -445,7 +412,7 @@ final class Offsets {
             .add(part.get(), commit.get(), delayMillis)
             .exceptionallyAsync(
                 failure -> {
-                  session.forget(link, offset);
+                  session.offset.forget(link, offset);
                   failed.accept(failure);
                   return null;
                 },
@@ -472,12 +439,12 @@ final class Offsets {
               if (!found.getExists() || progress.getLeases()) {
                 return;
               }
-              if (session.differsFrom(link.queue(), progress.getEpoch())) {
+              if (session.offset.differsFrom(link.queue(), progress.getEpoch())) {
                 resets.notifyClient(request.connection(), request.scope(), at);
               } else if (wasStored
                   && (!progress.hasCommittedOffset()
                       || progress.getCommittedOffset() < link.nearest(offset))
-                  && session.forget(link, offset)) {
+                  && session.offset.forget(link, offset)) {
                 commitOneway(request, session, link, offset);
               }
             },
@@ -518,8 +485,8 @@ final class Offsets {
       request.ignored(Cause.COMMIT_IGNORED, Failures.conflict(session.at.group()).getMessage());
     } else if (!found.getSealed() && link.nearest(offset) > found.getEndOffset()) {
       request.ignored(Cause.COMMIT_IGNORED, notInQueue(offset).getMessage());
-    } else if (session.pulls()
-        && session.differsFrom(link.queue(), found.getProgress().getEpoch())) {
+    } else if (session.offset.hasPulled()
+        && session.offset.differsFrom(link.queue(), found.getProgress().getEpoch())) {
       request.ignored(Cause.COMMIT_IGNORED, WAS_RESET);
     }
   }
@@ -528,7 +495,6 @@ final class Offsets {
     if (position.committed().isPresent()) {
       return offset(position.committed().getAsLong());
     }
-
     long oldestMillis = context.wall().millis() - context.options().youngQueue().toMillis();
     return takesZero(request) && position.isYoung(oldestMillis)
         ? offset(0)

@@ -55,11 +55,9 @@ final class Pull {
 
   private static final long MAX_SLACK_MILLIS = 500;
 
+  private final Pulls pulls;
   private final RemotingContext context;
   private final QueueLookup queues;
-  private final Resets resets;
-  private final Starts starts;
-  private final HandOvers handOvers;
   private final HandOvers.Puller puller;
   private final Connection connection;
   private final NameScope scope;
@@ -85,28 +83,20 @@ final class Pull {
   /** The leader has messages that this broker's replica did not have. */
   private boolean replicaIsBehind;
 
-  Pull(
-      RemotingContext context,
-      QueueLookup queues,
-      Resets resets,
-      Starts starts,
-      HandOvers handOvers,
-      Request request,
-      Pulls.Query query,
-      HandOvers.Puller puller) {
-    this.context = context;
-    this.queues = queues;
-    this.resets = resets;
-    this.starts = starts;
-    this.handOvers = handOvers;
-    this.puller = puller;
+  Pull(Pulls pulls, Pulls.Call call, Pulls.Query query) {
+    Request request = call.request();
+    this.pulls = pulls;
+    this.context = pulls.context();
+    this.queues = pulls.queues();
+    this.session = call.session();
     this.connection = request.connection();
+    this.puller =
+        new HandOvers.Puller(connection, session, call.filterVersion(), call.has(Pulls.HAS_FILTER));
     this.scope = request.scope();
     this.permit = request.permit();
     this.alarms = Sessions.of(connection).alarms(connection, context.port().nanoClock());
     this.query = query;
     this.at = query.at();
-    this.session = puller.session();
     this.loop = request.connection().loop();
     this.dueNanos = context.port().now() + TimeUnit.MILLISECONDS.toNanos(query.waitMillis());
   }
@@ -125,7 +115,7 @@ final class Pull {
         all -> {
           filter = itsFilter.join();
           if (isFallback.join()) {
-            then(starts.find(connection, session, query), this::goOnAt);
+            then(pulls.starts().find(connection, session, query), this::goOnAt);
           } else {
             begin();
           }
@@ -134,10 +124,10 @@ final class Pull {
   }
 
   private void goOnAt(long start) {
-    session.source.checked(start);
+    session.offset.checked(start);
     if (query.reader() == Pulls.Reader.MEMBER_IN_DOUBT) {
       // It gets no messages, because the client may have given this pull up.
-      session.movedBack(start);
+      session.offset.movedBack(start);
     } else if (start == query.offset()) {
       begin();
       return;
@@ -148,7 +138,7 @@ final class Pull {
   }
 
   private void begin() {
-    then(starts.note(connection, session, query), noted -> attempt());
+    then(pulls.starts().note(connection, session, query), noted -> attempt());
   }
 
   private void attempt() {
@@ -193,10 +183,7 @@ final class Pull {
     return watch.target().offsetInLink();
   }
 
-  /**
-   * The link has nothing more. The pull goes on in the next one, or waits until this broker knows
-   * it.
-   */
+  /** The link has ended. The pull goes on in the next one, once this broker knows it. */
   private void afterLink(FetchResponse found) {
     if (!link.isLast()) {
       answer(ResponseCode.NOTHING_MATCHED, "", found, link.end());
@@ -302,21 +289,22 @@ final class Pull {
     FetchResponse found = pulled.found();
     FetchProgress progress = found.getProgress();
     if (progress.getLeases()) {
-      session.conflicted();
+      session.offset.conflicted();
       throw Failures.conflict(at.group());
     }
-    long safe = Math.max(firstOffset(found), session.safeOffset());
+    long safe = Math.max(firstOffset(found), session.offset.safeOffset());
     if (found.getExists() && readsAnotherTopic(found) && query.offset() > safe) {
-      session.moved(Map.of(), safe);
+      session.offset.moved(Map.of(), safe);
       answer(ResponseCode.OFFSET_OUT_OF_RANGE, "the topic was created again", found, safe);
     } else if (query.offset() < 0 && found.hasProgress()) {
       resume(found);
     } else if (progress.getPaused()) {
       pause(found);
-    } else if (!found.hasProgress() || !session.differsFrom(link.queue(), progress.getEpoch())) {
+    } else if (!found.hasProgress()
+        || !session.offset.differsFrom(link.queue(), progress.getEpoch())) {
       if (HandOvers.concerns(session, watch.target(), found)) {
         then(
-            handOvers.judge(puller, watch.target(), found, pulled.nextOffset()),
+            pulls.handOvers().judge(puller, watch.target(), found, pulled.nextOffset()),
             verdict -> obey(verdict, pulled));
       } else {
         deliver(pulled);
@@ -325,7 +313,7 @@ final class Pull {
       // The messages are dropped, so that none are kept while the leader is asked.
       FetchResponse bounds = found.toBuilder().clearBatches().build();
       then(
-          resets.find(connection, session),
+          pulls.resets().find(connection, session),
           reset -> reset.ifPresentOrElse(it -> move(it, bounds), this::heldBack));
     }
   }
@@ -345,7 +333,7 @@ final class Pull {
 
   private void follow(FetchResponse found) {
     long committed = link.start() + found.getProgress().getCommittedOffset();
-    session.followedOffset = committed;
+    session.offset.follow(committed);
     if (committed > query.offset()) {
       answer(ResponseCode.NOTHING_MATCHED, "", found, committed);
     } else {
@@ -368,16 +356,15 @@ final class Pull {
 
   /** Whether the offset stems from an earlier topic of this name. */
   private boolean readsAnotherTopic(FetchResponse found) {
-    var origin = new QueueSession.Origin(link.queue(), home().group(), found.getTopicId());
-    QueueSession.Origin before = session.origin().orElse(origin);
+    var origin = new ClientOffset.Origin(link.queue(), home().group(), found.getTopicId());
+    ClientOffset.Origin before = session.offset.origin().orElse(origin);
     // A sealed last link shows that the layout is outdated. Earlier versions report no id.
     boolean isAnother =
         (queues.isReplaced(session) && !(found.getSealed() && link.isLast()))
             || (before.queue() == origin.queue()
                 && before.topicId() != 0
                 && before.topicId() < origin.topicId());
-    session.read(origin);
-    session.reaches(endOffset(found));
+    session.offset.read(origin, endOffset(found));
     return isAnother;
   }
 
@@ -389,20 +376,20 @@ final class Pull {
     then(
         queues.position(at),
         position -> {
-          session.begin(position.epochs());
+          session.offset.begin(position.epochs());
           long offset = position.committed().orElse(position.firstOffset());
           answer(ResponseCode.NOTHING_MATCHED, "", bounds, offset);
         });
   }
 
   private void move(Resets.Reset reset, FetchResponse bounds) {
-    if (resets.takesAgain(connection, reset)) {
-      resets.notifyClient(connection, scope, at);
+    if (pulls.resets().takesAgain(connection, reset)) {
+      pulls.resets().notifyClient(connection, scope, at);
       after(
           RESET_PAUSE_MILLIS,
           () -> answer(ResponseCode.NOTHING_MATCHED, "", bounds, query.offset()));
     } else {
-      session.moved(reset.epochs(), reset.offset());
+      session.offset.moved(reset.epochs(), reset.offset());
       answer(
           ResponseCode.OFFSET_OUT_OF_RANGE, "the consumer group was reset", bounds, reset.offset());
     }
@@ -411,7 +398,7 @@ final class Pull {
   private void deliver(Pulled pulled) {
     if (Starts.meetsDeletion(session, offsetInLink(), pulled.found())) {
       then(
-          starts.noteDeletion(connection, session, link, query.offset(), pulled.found()),
+          pulls.starts().noteDeletion(connection, session, link, query.offset(), pulled.found()),
           noted -> respond(pulled));
     } else {
       respond(pulled);
@@ -424,7 +411,7 @@ final class Pull {
     if (pulled.messages() > 0) {
       permit.delivered(pulled.messages(), pulled.recordBytes());
       pulled.count(context, home(), query);
-      session.answered(nextOffset);
+      session.offset.answered(nextOffset);
       end(
           answer(ResponseCode.SUCCESS, "", nextOffset, firstOffset(found), endOffset(found))
               .withBody(pulled.body()));
@@ -506,11 +493,16 @@ final class Pull {
   }
 
   private void answer(ResponseCode code, String remark, FetchResponse bounds, long nextOffset) {
-    session.answered(nextOffset);
+    session.offset.answered(nextOffset);
     end(answer(code, remark, nextOffset, firstOffset(bounds), endOffset(bounds)));
   }
 
-  static Answer answer(ResponseCode code, String remark, long next, long first, long end) {
+  /** An answer without messages that only names the next offset. */
+  static Answer empty(long next, long end) {
+    return answer(ResponseCode.NOTHING_MATCHED, "", next, 0, end);
+  }
+
+  private static Answer answer(ResponseCode code, String remark, long next, long first, long end) {
     return Answer.of(code, remark)
         .withFields(
             Map.of(

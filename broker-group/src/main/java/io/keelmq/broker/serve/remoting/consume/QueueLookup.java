@@ -216,10 +216,10 @@ final class QueueLookup {
 
   /** Whether a client is known to have read another topic of this name. */
   boolean isReplaced(QueueSession session) {
-    if (session.isOfEarlierTopic() || session.origin().isEmpty()) {
-      return session.isOfEarlierTopic();
+    if (session.offset.isOfEarlierTopic() || session.offset.origin().isEmpty()) {
+      return session.offset.isOfEarlierTopic();
     }
-    QueueSession.Origin origin = session.origin().get();
+    ClientOffset.Origin origin = session.offset.origin().get();
     for (QueueChain.Link link : chain(session.at).links()) {
       if (link.queue() == origin.queue()) {
         Optional<String> home = calls.brokerGroupOf(session.at.topic(), origin.queue());

@@ -9,18 +9,22 @@ import io.keelmq.broker.serve.remoting.ConsumeModes;
 import io.keelmq.broker.serve.remoting.RemotingContext;
 import io.keelmq.broker.serve.remoting.RemotingErrors;
 import io.keelmq.broker.serve.remoting.members.ClientDirectory;
+import io.keelmq.broker.serve.remoting.members.Member;
 import io.keelmq.broker.serve.rpc.ServerContext;
 import io.keelmq.broker.state.model.Effect;
 import io.keelmq.remoting.Answer;
+import io.keelmq.remoting.Connection;
 import io.keelmq.remoting.Handler;
 import io.keelmq.remoting.Handlers;
 import io.keelmq.remoting.Request;
 import io.keelmq.remoting.RequestCode;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
+import java.util.function.Supplier;
 
 /** The handlers for consumers, and their part in each broker group on this broker. Thread-safe. */
 public final class RemotingConsumers implements Function<GrpcServers.Shared, GrpcServers.Protocol> {
@@ -31,6 +35,7 @@ public final class RemotingConsumers implements Function<GrpcServers.Shared, Grp
   private final Commits commits;
   private final Offsets offsets;
   private final Pulls pulls;
+  private final ClientKind usual = this::pullUsual;
   private final RetryReaders retries;
   private final Locks locks;
   private final Assignments assignments;
@@ -41,7 +46,6 @@ public final class RemotingConsumers implements Function<GrpcServers.Shared, Grp
    */
   public RemotingConsumers(RemotingContext context, ClientDirectory members, LongSupplier random) {
     var calls = new OffsetCalls(context.groups());
-
     this.members = members;
     var owed = new OwedSendBacks(calls::commit);
     this.retries = new RetryReaders(calls, members, owed);
@@ -52,15 +56,8 @@ public final class RemotingConsumers implements Function<GrpcServers.Shared, Grp
     this.offsets = new Offsets(context, calls, queues, commits, resets, members, random);
     var handOvers = new HandOvers(context, calls, members);
     members.onDifference(handOvers::storeFilters);
-    this.pulls =
-        new Pulls(
-            context,
-            queues,
-            offsets,
-            resets,
-            new Starts(context, calls, queues, bounds, offsets),
-            handOvers,
-            members);
+    var starts = new Starts(context, calls, queues, bounds, offsets);
+    this.pulls = new Pulls(context, queues, offsets, resets, starts, handOvers, members);
     this.locks = new Locks(calls, queues, offsets, members, context.options().hidesClients());
     this.assignments = new Assignments(queues, members, new ConsumeModes(context));
     this.sendBacks = new SendBacks(context, calls, queues, members, owed, new AddressedTopics());
@@ -71,15 +68,14 @@ public final class RemotingConsumers implements Function<GrpcServers.Shared, Grp
     members.onUnregister(
         (connection, group, member) -> {
           locks.left(connection, group);
-          Sessions.of(connection).left(group);
+          broadcasts(connection).left(group);
         });
   }
 
   public void addTo(Handlers handlers) {
-
-    handlers.add(RequestCode.PULL, pulls::pull);
-    handlers.add(RequestCode.LITE_PULL, pulls::pull);
-    add(handlers, RequestCode.GET_OFFSET, watched(offsets::get));
+    handlers.add(RequestCode.PULL, this::pull);
+    handlers.add(RequestCode.LITE_PULL, this::pull);
+    add(handlers, RequestCode.GET_OFFSET, watched(it -> offsets.get(it, client(it))));
     add(handlers, RequestCode.SET_OFFSET, this::commit);
     add(handlers, RequestCode.FIND_OFFSET, watched(bounds::byTime));
     add(handlers, RequestCode.GET_END_OFFSET, watched(bounds::end));
@@ -135,12 +131,37 @@ public final class RemotingConsumers implements Function<GrpcServers.Shared, Grp
     };
   }
 
+  /** All frames of a connection are from one client, so the first one chooses its kind. */
+  private ClientKind client(Request request) {
+    Supplier<ClientKind> choose =
+        () -> request.frame().isOfOldCpp() ? new OldCppClient(pulls, usual) : usual;
+    return request.connection().attachment(ClientKind.class, choose);
+  }
+
+  private CompletionStage<Answer> pull(Request request) {
+    int flags = request.smallNumber("sysFlag", 0);
+    ConsumedQueue at = ConsumedQueue.of(request);
+    QueueSession session = Sessions.of(request.connection()).at(at);
+    Optional<Member> member = members.member(request.connection(), at.group());
+    return client(request).pull(new Pulls.Call(request, flags, session, member));
+  }
+
+  /** Only some groups of a connection may broadcast, and they can pull before their heartbeat. */
+  private CompletionStage<Answer> pullUsual(Pulls.Call call) {
+    return (call.mayBroadcast() ? broadcasts(call.request().connection()) : pulls).pull(call);
+  }
+
+  private Broadcasts broadcasts(Connection connection) {
+    return connection.attachment(Broadcasts.class, () -> new Broadcasts(pulls, bounds));
+  }
+
   private CompletionStage<Answer> commit(Request request) {
     ConsumedQueue at = ConsumedQueue.of(request);
     QueueSession session = Sessions.of(request.connection()).at(at);
-    long offset = offsets.checkCommit(request, session);
+    ClientKind client = client(request);
+    long offset = offsets.checkCommit(request, client, session);
     CompletableFuture<Void> marked = retries.committed(request.connection(), at, offset);
-    CompletionStage<Answer> set = offsets.set(request, session, offset);
+    CompletionStage<Answer> set = offsets.set(request, client, session, offset);
     return marked.isDone() ? set : marked.thenCombine(set, (closed, answer) -> answer);
   }
 

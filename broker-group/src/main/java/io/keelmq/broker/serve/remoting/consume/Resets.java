@@ -22,7 +22,7 @@ import java.util.concurrent.TimeUnit;
  * request, drops its queues and takes them again. Other consumers ignore that request, and get the
  * offset as the answer to a pull. Runs on the loops of the connections.
  */
-final class Resets {
+record Resets(RemotingContext context, QueueLookup queues, ClientDirectory members) {
 
   /** A reset reaches the broker groups of a topic one by one, and each request stops a client. */
   private static final long GATHER_MILLIS = 300;
@@ -30,25 +30,15 @@ final class Resets {
   /** Clients pause for 10 s. One that pulls at its old offset after this has missed the request. */
   private static final Duration OBEYS_WITHIN = Duration.ofSeconds(15);
 
-  private final RemotingContext context;
-  private final QueueLookup queues;
-  private final ClientDirectory members;
-
   /** The offset to which a group was reset in a queue, and the epochs that began with it. */
   record Reset(QueueSession session, Map<Integer, Long> epochs, long offset) {}
-
-  Resets(RemotingContext context, QueueLookup queues, ClientDirectory members) {
-    this.context = context;
-    this.queues = queues;
-    this.members = members;
-  }
 
   CompletableFuture<Optional<Reset>> find(Connection connection, QueueSession session) {
     return queues
         .position(session.at)
         .thenApplyAsync(
             position ->
-                session.resetIn(position).stream()
+                session.offset.resetIn(position).stream()
                     .mapToObj(offset -> new Reset(session, position.epochs(), offset))
                     .findFirst(),
             connection.loop());
@@ -58,34 +48,29 @@ final class Resets {
   boolean takesAgain(Connection connection, Reset reset) {
     QueueSession session = reset.session();
     return isPush(connection, session.at)
-        && !session.isConflicted()
-        && !session.wasNotifiedBefore(
+        && !session.offset.isConflicted()
+        && !session.offset.wasNotifiedBefore(
             reset.epochs(), context.port().now() - OBEYS_WITHIN.toNanos());
   }
 
   /** Sends a push consumer the resets of a topic that it does not know yet. */
   void notifyClient(Connection connection, NameScope scope, ConsumedQueue at) {
-
     Sessions sessions = Sessions.of(connection);
     var topic = new ConsumedQueue(at.group(), at.topic(), 0);
     if (isPush(connection, at) && sessions.resets.add(topic)) {
-      var unused =
-          connection
-              .loop()
-              .schedule(
-                  () -> gather(connection, scope, sessions, topic),
-                  GATHER_MILLIS,
-                  TimeUnit.MILLISECONDS);
+      Runnable gather = () -> gather(connection, scope, topic);
+      var unused = connection.loop().schedule(gather, GATHER_MILLIS, TimeUnit.MILLISECONDS);
     }
   }
 
-  private void gather(
-      Connection connection, NameScope scope, Sessions sessions, ConsumedQueue topic) {
-
+  private void gather(Connection connection, NameScope scope, ConsumedQueue topic) {
+    Sessions sessions = Sessions.of(connection);
     // A queue whose broker group does not answer is found again by a later pull or commit.
     List<CompletableFuture<Optional<Reset>>> found =
         sessions.ofGroup(topic.group()).stream()
-            .filter(session -> session.at.topic().equals(topic.topic()) && !session.isConflicted())
+            .filter(
+                session ->
+                    session.at.topic().equals(topic.topic()) && !session.offset.isConflicted())
             .map(session -> find(connection, session).exceptionally(failure -> Optional.empty()))
             .toList();
     var unused =
@@ -93,11 +78,8 @@ final class Resets {
             .thenRunAsync(
                 () -> {
                   sessions.resets.remove(topic);
-                  send(
-                      connection,
-                      scope,
-                      topic,
-                      found.stream().flatMap(it -> it.join().stream()).toList());
+                  List<Reset> resets = found.stream().flatMap(it -> it.join().stream()).toList();
+                  send(connection, scope, topic, resets);
                 },
                 connection.loop());
   }
@@ -107,11 +89,9 @@ final class Resets {
     String clientTopic = scope.clientTopic(topic.topic());
     var offsets = new TreeMap<MessageQueue, Long>();
     for (Reset reset : resets) {
-      QueueSession session = reset.session();
-      if (session.differsFrom(reset.epochs())
-          && session.notifies(reset.epochs(), context.port().now())) {
-        offsets.put(
-            new MessageQueue(clientTopic, BrokerNames.FIRST, session.at.queue()), reset.offset());
+      if (reset.session().offset.notifies(reset.epochs(), context.port().now())) {
+        int queue = reset.session().at.queue();
+        offsets.put(new MessageQueue(clientTopic, BrokerNames.FIRST, queue), reset.offset());
       }
     }
     if (!offsets.isEmpty()) {
@@ -130,7 +110,7 @@ final class Resets {
     }
   }
 
-  private boolean isPush(Connection connection, ConsumedQueue at) {
+  boolean isPush(Connection connection, ConsumedQueue at) {
     return members.member(connection, at.group()).filter(Member::isPush).isPresent();
   }
 }

@@ -1,6 +1,5 @@
 package io.keelmq.broker.serve.remoting.consume;
 
-import io.keelmq.broker.serve.remoting.members.Member;
 import io.keelmq.remoting.Connection;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
@@ -10,7 +9,6 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.LongSupplier;
-import java.util.function.Supplier;
 import java.util.stream.Stream;
 
 /** The queues and the waits of one connection. Owned by its loop. */
@@ -22,8 +20,18 @@ final class Sessions {
   /** For each queue. Several consumers of a process can share a connection. */
   private static final int MAX_LOOKUPS = 8;
 
-  /** Of the groups whose first subscriptions are kept. */
-  private static final int MAX_GROUPS = 16;
+  /**
+   * The answer to a client that asked for the end of a queue, or for the offset at a time.
+   *
+   * @param askedMillis the wall time of the request
+   * @param checksSeek true if the client asked for the first offset just before, as Java's client
+   *     does to check a {@code seek}
+   */
+  record Lookup(long offset, long askedMillis, boolean checksSeek) {
+    static boolean isSeek(Optional<Lookup> lookup) {
+      return lookup.isPresent() && lookup.get().checksSeek();
+    }
+  }
 
   /** Null before the first pull. */
   private Alarms alarms;
@@ -40,17 +48,10 @@ final class Sessions {
   private record Queue(String topic, int id) {}
 
   /** Requests for the end of a queue, or for an offset by time, name no consumer group. */
-  private final Map<Queue, List<OffsetSource.Lookup>> lookups =
-      new LinkedHashMap<>(16, 0.75f, true);
+  private final Map<Queue, List<Lookup>> lookups = new LinkedHashMap<>(16, 0.75f, true);
 
   /** The queues whose first offset was the last thing that the connection asked about them. */
   private final Map<Queue, Boolean> askedFirst = new LinkedHashMap<>();
-
-  /** By group and topic, each with queue 0. */
-  private final Map<ConsumedQueue, BroadcastStart> broadcasts =
-      new LinkedHashMap<>(16, 0.75f, true);
-
-  private final Map<String, Set<String>> firstTopics = new LinkedHashMap<>();
 
   static Sessions of(Connection connection) {
     return connection.attachment(Sessions.class, Sessions::new);
@@ -78,17 +79,15 @@ final class Sessions {
 
   /** A consumer that has read on at another broker gets the checks of a new connection too. */
   void noteReturn(QueueSession session, long offset) {
-    if (session.pulls() && session.source.isFromElsewhere(offset) && !sought(session.at, offset)) {
-      session.source.cameBack();
-      session.forgetPosition();
+    if (session.offset.isFromElsewhere(offset) && !sought(session.at, offset)) {
+      session.offset.returned();
     }
   }
 
   /** A seek to a time finds its offset with one lookup, and checks it with a later one. */
   private boolean sought(ConsumedQueue at, long offset) {
-    Stream<OffsetSource.Lookup> latest = latestFirst(new Queue(at.topic(), at.queue())).limit(1);
-    return latest.anyMatch(OffsetSource.Lookup::checksSeek)
-        || lookupOf(at, offset).filter(OffsetSource.Lookup::checksSeek).isPresent();
+    return Lookup.isSeek(latestFirst(new Queue(at.topic(), at.queue())).findFirst())
+        || Lookup.isSeek(lookupOf(at, offset));
   }
 
   void lookedUpFirst(String topic, int id) {
@@ -97,24 +96,21 @@ final class Sessions {
   }
 
   /** The client asks for its group's offset, so the next lookup checks no seek. */
-  void askedOffset(ConsumedQueue at) {
-    askedFirst.remove(new Queue(at.topic(), at.queue()));
-    at(at).askedForOffset = true;
-    at(at).source.asked();
-    at(at).run = Optional.empty();
-    at(at).requests++;
+  void askedOffset(QueueSession session) {
+    askedFirst.remove(new Queue(session.at.topic(), session.at.queue()));
+    session.offset.asked();
   }
 
   void lookedUp(String topic, int id, long offset, long askedMillis) {
     var queue = new Queue(topic, id);
-    var lookup = new OffsetSource.Lookup(offset, askedMillis, askedFirst.remove(queue) != null);
+    var lookup = new Lookup(offset, askedMillis, askedFirst.remove(queue) != null);
     lookups.put(
         queue, Stream.concat(Stream.of(lookup), latestFirst(queue)).limit(MAX_LOOKUPS).toList());
     trim(lookups);
   }
 
   /** The one that has led to an offset: the latest that has found it, or else the latest of all. */
-  Optional<OffsetSource.Lookup> lookupBefore(ConsumedQueue at, long offset) {
+  Optional<Lookup> lookupBefore(ConsumedQueue at, long offset) {
     if (lookups.isEmpty()) {
       return Optional.empty();
     }
@@ -123,41 +119,17 @@ final class Sessions {
   }
 
   /** The latest one that has found this offset. */
-  Optional<OffsetSource.Lookup> lookupOf(ConsumedQueue at, long offset) {
+  Optional<Lookup> lookupOf(ConsumedQueue at, long offset) {
     return latestFirst(new Queue(at.topic(), at.queue()))
         .filter(lookup -> lookup.offset() == offset)
         .findFirst();
   }
 
-  private Stream<OffsetSource.Lookup> latestFirst(Queue queue) {
+  private Stream<Lookup> latestFirst(Queue queue) {
     return lookups.getOrDefault(queue, List.of()).stream();
   }
 
-  BroadcastStart broadcastStart(ConsumedQueue at, Supplier<BroadcastStart> create) {
-    BroadcastStart start =
-        broadcasts.computeIfAbsent(
-            new ConsumedQueue(at.group(), at.topic(), 0), first -> create.get());
-    trim(broadcasts);
-    return start;
-  }
-
-  /** The topics that a member had at the first call for its group. */
-  Set<String> firstTopics(String group, Member member) {
-    Set<String> topics = Set.copyOf(member.subscriptions().keySet());
-    if (firstTopics.size() < MAX_GROUPS) {
-      firstTopics.putIfAbsent(group, topics);
-    }
-    return firstTopics.getOrDefault(group, topics);
-  }
-
-  /** A later consumer of this group on the connection has its own start. */
-  void left(String group) {
-    firstTopics.remove(group);
-    broadcasts.keySet().removeIf(at -> at.group().equals(group));
-    ofGroup(group).forEach(session -> session.broadcast = new BroadcastStart.Place());
-  }
-
-  private static void trim(Map<?, ?> byUse) {
+  static void trim(Map<?, ?> byUse) {
     if (byUse.size() > MAX_QUEUES) {
       byUse.remove(byUse.keySet().iterator().next());
     }

@@ -5,14 +5,14 @@ import io.keelmq.broker.serve.remoting.RemotingContext;
 import io.keelmq.broker.serve.remoting.RemotingErrors;
 import io.keelmq.broker.state.model.Command;
 import io.keelmq.remoting.Connection;
-import io.keelmq.route.QueueChain;
+import io.keelmq.route.QueueChain.Link;
 import io.keelmq.v1.FetchResponse;
 import java.util.ArrayList;
 import java.util.concurrent.CompletableFuture;
 
 /**
  * Finds the offset at which a consumer must continue if its own is a fallback; see {@link
- * OffsetSource}. The result is later than the client's choice only after a reset, so a consumer can
+ * ClientOffset}. The result is later than the client's choice only after a reset, so a consumer can
  * still start at the first message or at an earlier time. Runs on the loops of the connections.
  */
 record Starts(
@@ -30,55 +30,29 @@ record Starts(
   }
 
   /**
-   * Checks the first pull of a member that has brought its offset from another connection.
-   *
-   * @param commit above 0 if the pull has one, as only those of push consumers have
-   * @param isPush whether a heartbeat has announced a push consumer
-   */
-  static void checkArrival(
-      QueueSession session, ChainPosition position, long offset, long commit, boolean isPush) {
-    boolean commits = commit > 0;
-    if (position.isResetFrom(offset, isPush || commits)
-        || (commits && position.isResetFrom(commit, true))) {
-      session.missedReset();
-    } else if (commits && session.findsUntouched(position)) {
-      session.readEarlierTopic();
-    } else if (position.committed().isEmpty() && position.awaitsPull()) {
-      session.source.choseElsewhere(offset);
-    }
-  }
-
-  /**
    * Stores the offset of a pull in each queue of the chain that awaits a pull, or that has no
    * commit and no lower pull. Until the first commit, a consumer that loses its offset continues
    * there.
    */
   CompletableFuture<Void> note(Connection connection, QueueSession session, Pulls.Query query) {
     long offset = query.offset();
-    if (!query.tracked() || offset < 0 || offset >= session.noted || session.position().isEmpty()) {
+    if (!query.tracked() || !session.offset.mustNotePull(offset)) {
       return CompletableFuture.completedFuture(null);
     }
-    ChainPosition position = session.position().get();
+    ChainPosition position = session.offset.position().orElseThrow();
     var notes = new ArrayList<CompletableFuture<Void>>();
-    for (QueueChain.Link link : queues.stored(session.at.topic(), position.chain())) {
+    for (Link link : queues.stored(session.at.topic(), position.chain())) {
       OffsetCalls.Position its = position.links().get(link.queue());
       long inLink = link.nearest(offset);
       if (its != null
           && (its.awaitsPull() || (query.isLite() && inLink < its.lowestPull().orElse(0)))) {
-        notes.add(
-            calls.notePull(
-                new Command.NotePull(
-                    session.at.group(),
-                    session.at.topic(),
-                    link.queue(),
-                    inLink,
-                    session.epoch(link.queue()))));
+        notes.add(notePull(session.at, link, inLink, session.offset.epoch(link.queue())));
       }
     }
     return whenStored(
         connection,
         CompletableFuture.allOf(notes.toArray(CompletableFuture<?>[]::new)),
-        () -> session.noted = offset);
+        () -> session.offset.notedPull(offset));
   }
 
   /**
@@ -94,25 +68,21 @@ record Starts(
 
   /** Lets the state machine count the deleted messages that the consumer has not fetched. */
   CompletableFuture<Void> noteDeletion(
-      Connection connection,
-      QueueSession session,
-      QueueChain.Link link,
-      long offset,
-      FetchResponse found) {
+      Connection connection, QueueSession session, Link link, long offset, FetchResponse found) {
     // A consumer that has just taken the queue has fetched nothing, wherever it begins.
     long fetched =
-        session.hasReached(offset)
+        session.offset.hasReached(offset)
             ? link.nearest(offset)
             : found.getProgress().getCommittedOffset();
-    var note =
-        new Command.NotePull(
-            session.at.group(),
-            session.at.topic(),
-            link.queue(),
-            fetched,
-            found.getProgress().getEpoch());
     return whenStored(
-        connection, calls.notePull(note), () -> session.notedFirstOffset = found.getFirstOffset());
+        connection,
+        notePull(session.at, link, fetched, found.getProgress().getEpoch()),
+        () -> session.notedFirstOffset = found.getFirstOffset());
+  }
+
+  private CompletableFuture<Void> notePull(ConsumedQueue at, Link link, long offset, long epoch) {
+    return calls.notePull(
+        new Command.NotePull(at.group(), at.topic(), link.queue(), offset, epoch));
   }
 
   private static CompletableFuture<Void> whenStored(
@@ -140,13 +110,14 @@ record Starts(
     boolean isInDoubt = query.reader() == Pulls.Reader.MEMBER_IN_DOUBT;
     // A reset overrides the client's offset. The session takes the new epochs below, so commits
     // from the old offset would otherwise undo a reset that skips messages.
-    long chosen = isInDoubt ? session.resetIn(position).orElse(query.offset()) : query.offset();
-    session.take(position);
+    long chosen =
+        isInDoubt ? session.offset.resetIn(position).orElse(query.offset()) : query.offset();
+    session.offset.take(position);
     if (position.committed().isPresent() || position.links().isEmpty()) {
       long start = Math.min(chosen, position.committed().orElse(position.firstOffset()));
       if (isInDoubt) {
         // This cannot wait for the pull's next step, because a commit can arrive before it.
-        session.movedBack(start);
+        session.offset.movedBack(start);
       }
       return CompletableFuture.completedFuture(start);
     }
@@ -178,10 +149,6 @@ record Starts(
             millis ->
                 position.isYoung(millis - youngMillis)
                     ? CompletableFuture.completedFuture(0L)
-                    : notAfter(at, millis, chosen));
-  }
-
-  private CompletableFuture<Long> notAfter(ConsumedQueue at, long millis, long chosen) {
-    return bounds.offsetAt(at, millis).thenApply(start -> Math.min(start, chosen));
+                    : bounds.offsetAt(at, millis).thenApply(start -> Math.min(start, chosen)));
   }
 }
