@@ -245,7 +245,13 @@ record OffsetsAtLeader(ServerContext context) {
   }
 
   AtLeader<StoredFilters> setFilters(SetMemberFilters request) {
-    Command.SetMemberFilters command = OffsetCodec.decode(request);
+    Command.SetMemberFilters command;
+    try {
+      command = OffsetCodec.decode(request);
+    } catch (IllegalArgumentException unknownKind) {
+      var why = new RpcError(Code.INVALID_ARGUMENT, unknownKind.getMessage());
+      return done -> done.accept(new Answer.Refused<>(why));
+    }
     AtLeader<StoredFilters> stored =
         done -> {
           long groupId =
