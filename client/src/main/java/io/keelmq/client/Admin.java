@@ -218,21 +218,9 @@ public final class Admin {
    * become {@code MIXED}.
    */
   public Topic alterTopic(AlterTopicRequest change) {
-    Topic altered =
-        spread()
-            .alter(
-                change.toBuilder()
-                    .setOrigin(core.calls().newOrigin())
-                    .mergeBaseline(baseline)
-                    .build());
-    if (change.hasType() && altered.getType() != change.getType()) {
-      throw new RequestRejected(
-          Code.PRECONDITION_FAILED,
-          "the brokers ignored the type of topic "
-              + change.getTopic()
-              + ": upgrade them all, then set it again");
-    }
-    return altered;
+    return spread()
+        .alter(
+            change.toBuilder().setOrigin(core.calls().newOrigin()).mergeBaseline(baseline).build());
   }
 
   private AlterTopicRequest.Builder topicChange(

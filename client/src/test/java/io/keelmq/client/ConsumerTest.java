@@ -48,17 +48,11 @@ class ConsumerTest extends ConsumerFixture {
   }
 
   @Test
-  void endsAtABrokerThatWouldIgnoreItsCondition() {
+  void sendsItsCondition() {
     try (Consumer consumer = consumer().sql("a > 1").open()) {
       assertEquals("a > 1", group.consumers.opens.get(0).getSql());
       assertFalse(consumer.ended().isDone());
     }
-    group.consumers.knowsSql = false;
-
-    var refused = assertThrows(RequestRejected.class, () -> consumer().sql("a > 1").open());
-
-    assertEquals(Code.PRECONDITION_FAILED, refused.code());
-    assertTrue(refused.getMessage().contains("upgrade all brokers"), refused.getMessage());
   }
 
   @Test

@@ -30,12 +30,7 @@ public final class StatusDetails {
 
   public static StatusRuntimeException toException(ErrorDetail detail) {
     var trailers = new Metadata();
-    // Earlier clients fail on a code that they do not know.
-    trailers.put(
-        ERROR_KEY,
-        detail.getCode() == Code.FORBIDDEN
-            ? detail.toBuilder().setCode(Code.PRECONDITION_FAILED).build()
-            : detail);
+    trailers.put(ERROR_KEY, detail);
     return grpcStatus(detail.getCode())
         .withDescription(detail.getCode() + ": " + detail.getMessage())
         .asRuntimeException(trailers);
@@ -53,6 +48,7 @@ public final class StatusDetails {
     if (trailers != null) {
       ErrorDetail detail = trailers.get(ERROR_KEY);
       if (detail != null) {
+        // Servers of 1.0.0 send FORBIDDEN as PRECONDITION_FAILED.
         return Status.fromThrowable(failure).getCode() == Status.Code.PERMISSION_DENIED
             ? detail.toBuilder().setCode(Code.FORBIDDEN).build()
             : detail;

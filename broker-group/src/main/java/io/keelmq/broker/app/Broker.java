@@ -6,6 +6,7 @@ import io.keelmq.broker.memory.MemoryBudget;
 import io.keelmq.broker.operate.peers.BlockingPoll;
 import io.keelmq.broker.operate.peers.LeaderBalancer;
 import io.keelmq.broker.operate.peers.LostReplicas;
+import io.keelmq.broker.operate.peers.OlderBrokers;
 import io.keelmq.broker.operate.peers.RemovedReplicas;
 import io.keelmq.broker.operate.remoting.RemotingTools;
 import io.keelmq.broker.replica.Pulse;
@@ -402,6 +403,11 @@ final class Broker {
     serving.routes().awaitFirstAnswer(timing.rounds(ROUNDS_FOR_ROUTES));
     // A broker that opens groups answers slowly, and Remoting clients do not retry after a timeout.
     groups.awaitOthers(timing.rounds(ROUNDS_FOR_GROUPS));
+    // Before the client port opens: until then no other replica learns this broker's levels.
+    OlderBrokers.requireNone(
+        serving.servers().groups(),
+        serving.routes().table().clientAddresses(),
+        options.clientAdvertised().toString());
     int clientPort = serving.servers().start();
     // After the client port: a client may call this broker as soon as the port reports it as ready.
     openOps();

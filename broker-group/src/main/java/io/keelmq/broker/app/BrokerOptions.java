@@ -198,8 +198,8 @@ record BrokerOptions(
           Settings.key(
               "feature.level.max",
               String.valueOf(LevelRange.NEWEST),
-              "Highest feature level that the broker uses. Keep it at the old level to allow"
-                  + " a downgrade."));
+              "Highest feature level that the broker uses, at least 6. Keep it at the old level to"
+                  + " allow a downgrade."));
 
   static final List<Settings.Key> KEYS =
       Stream.of(
@@ -286,7 +286,7 @@ record BrokerOptions(
             settings.bytes("scrub.bytes.per.second", 0, 1L << 40),
             settings.duration("scrub.pause", Duration.ZERO, Duration.ofDays(365))),
         LevelRange.OF_THIS_VERSION.heldAt(
-            settings.integer("feature.level.max", LevelRange.FIRST, LevelRange.NEWEST)),
+            settings.integer("feature.level.max", LevelRange.SERVED, LevelRange.NEWEST)),
         retention(settings),
         settings.oneOf("balance.leaders", ON, OFF).equals(ON),
         settings.oneOf("send.fair", ON, OFF).equals(ON),

@@ -6,6 +6,7 @@ import io.keelmq.broker.Unreachable;
 import io.keelmq.broker.replica.datadir.ReplicaIdentity;
 import io.keelmq.broker.replica.datadir.ReplicaIdentity.Stage;
 import io.keelmq.broker.state.machine.StateView;
+import io.keelmq.broker.state.model.Features;
 import io.keelmq.broker.state.model.LevelRange;
 import java.util.List;
 import java.util.Optional;
@@ -77,10 +78,19 @@ record ReplicaReport(
         : Optional.of("%s: %s cannot reach %s".formatted(effect, node, ports));
   }
 
-  private static Optional<String> behind(RaftMember member) {
+  private Optional<String> behind(RaftMember member) {
     if (member.leadership().leaderNode().isEmpty()) {
       return Optional.of("no leader is known");
     }
-    return member.hasCaughtUp() ? Optional.empty() : Optional.of("catching up with the leader");
+    if (!member.hasCaughtUp()) {
+      return Optional.of("catching up with the leader");
+    }
+    Features features = view.features();
+    return features.reaches(LevelRange.SERVED)
+        ? Optional.empty()
+        : Optional.of(
+            ("the group has feature level %d and serves from level %d: if it does not rise, stop its brokers of"
+                    + " releases before 1.0.0, and check that the leader reaches the client ports of the others")
+                .formatted(features.level(), LevelRange.SERVED));
   }
 }

@@ -57,6 +57,14 @@ class BrokerOptionsTest {
   }
 
   @Test
+  void refusesALevelAtWhichNoGroupServes() {
+    String refusal = refusal(DISK, "feature.level.max=5");
+
+    assertTrue(refusal.startsWith("feature.level.max=5") && refusal.contains("from 6 to"), refusal);
+    assertEquals(6, of(DISK, "feature.level.max=6").levels().most());
+  }
+
+  @Test
   void takesHostsWithAnUnderscoreForRaftAlone() {
     assertEquals("broker_1", of(DISK, "raft.advertised=broker_1:10911").raftAdvertised().host());
     assertTrue(refusal(DISK, "client.advertised=broker_1:8081").contains("underscore"));

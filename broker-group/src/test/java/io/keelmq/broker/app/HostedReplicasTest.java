@@ -12,6 +12,8 @@ import io.keelmq.broker.operate.peers.FakeNameServer;
 import io.keelmq.broker.replica.FailingDisk;
 import io.keelmq.broker.replica.RaftReplica;
 import io.keelmq.broker.replica.RaftReplicaOptions;
+import io.keelmq.broker.state.model.LevelRange;
+import io.keelmq.common.BrokerGroupHeader;
 import io.keelmq.common.StatusDetails;
 import io.keelmq.raftlog.disk.RealDisk;
 import io.keelmq.server.Dialer;
@@ -19,7 +21,9 @@ import io.keelmq.server.Scheduler;
 import io.keelmq.server.Shutdown;
 import io.keelmq.server.Timing;
 import io.keelmq.testing.Progress;
+import io.keelmq.v1.AdminGrpc;
 import io.keelmq.v1.Code;
+import io.keelmq.v1.ConfirmTimeRequest;
 import io.keelmq.v1.ErrorDetail;
 import io.keelmq.v1.GetReplicaStatusRequest;
 import io.keelmq.v1.HostGroupRequest;
@@ -296,10 +300,15 @@ class HostedReplicasTest {
           () -> is(broker, "g1", ReplicaRole.UNINITIALIZED), () -> broker.page("/ready"));
       broker.start("g1");
       Progress.untilTrue(
-          () -> broker.admin("g1").getReplicaStatus(STATUS).getReady(),
+          () -> broker.admin("g1").getReplicaStatus(STATUS).getFeatureLevel() == LevelRange.NEWEST,
           () -> broker.page("/ready"));
 
       disk.failNextForce();
+      // An idle group writes nothing. The outcome of this call does not matter.
+      var unused =
+          AdminGrpc.newFutureStub(broker.channel())
+              .withInterceptors(BrokerGroupHeader.naming("g1"))
+              .confirmTime(ConfirmTimeRequest.getDefaultInstance());
 
       Progress.until(
           () -> broker.page("/metrics"),

@@ -147,6 +147,7 @@ class LostTailTest {
 
   private void assertAllHaveTheMessage() throws IOException {
     cluster.send("the group works");
+    cluster.raise();
     cluster.commonState();
     for (String node : NODES) {
       cluster.until(() -> cluster.replica(node).status().ready());

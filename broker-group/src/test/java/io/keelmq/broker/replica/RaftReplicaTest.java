@@ -165,8 +165,21 @@ class RaftReplicaTest {
   }
 
   @Test
+  void aGroupIsReadyOnlyFromTheServedLevel() throws Exception {
+    try (var cluster = new ReplicaCluster(folder, 3).begin()) {
+      assertTrue(
+          cluster.leader().status().reason().startsWith("the group has feature level 1 and"));
+
+      cluster.raise();
+
+      cluster.until(() -> cluster.replicas().stream().allMatch(one -> one.status().ready()));
+    }
+  }
+
+  @Test
   void aFollowerIsReadyOnlyWhenItHasCaughtUp() throws Exception {
     try (var cluster = new ReplicaCluster(folder, 3).begin()) {
+      cluster.raise();
       cluster.createTopic();
       String node = cluster.leaderNode().equals("n3") ? "n2" : "n3";
       cluster.close(node);

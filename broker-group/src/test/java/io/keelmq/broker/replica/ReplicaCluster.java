@@ -418,6 +418,18 @@ public final class ReplicaCluster implements AutoCloseable {
     return this;
   }
 
+  /** Raises the group to the level from which its replicas can be ready. */
+  void raise() {
+    until(
+        () -> {
+          RaftReplica leader = leader();
+          replicas()
+              .forEach(
+                  other -> leader.heardLevels(other.status().peerId(), other.status().levels()));
+          return leader.state().features().reaches(LevelRange.SERVED);
+        });
+  }
+
   /** Waits until the leader has applied this many commands since it was opened. */
   void awaitCommands(int count) {
     until(() -> metric(leader(), "keelmq_applied_commands_total") >= count);

@@ -3,7 +3,6 @@ package io.keelmq.broker.simulation;
 import io.keelmq.broker.simulation.cluster.Tampering;
 import io.keelmq.broker.simulation.oracle.Promise;
 import io.keelmq.broker.simulation.world.FaultRates;
-import io.keelmq.broker.state.model.LevelRange;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Set;
@@ -15,7 +14,6 @@ import java.util.Set;
  * @param rates the highest ones; the seed picks lower ones too
  */
 record Scenario(
-    int featureLevel,
     Set<Action> actions,
     boolean omitsActions,
     FaultRates rates,
@@ -48,7 +46,6 @@ record Scenario(
 
   static Scenario everything() {
     return new Scenario(
-        LevelRange.NEWEST,
         EnumSet.range(Action.SEND, Action.CRASH_BROKER),
         true,
         new FaultRates(0.01, 0.02, 0.05),
@@ -62,7 +59,6 @@ record Scenario(
    */
   static Scenario leaderChanges() {
     return new Scenario(
-        LevelRange.NEWEST,
         EnumSet.of(
             Action.SEND, Action.JOIN, Action.HOLD_MESSAGE, Action.QUERY_LAG, Action.CHANGE_LEADER),
         false,
@@ -75,7 +71,6 @@ record Scenario(
   /** Topics change, and nothing fails: each broker group can learn of a start in another one. */
   static Scenario slowConnects() {
     return new Scenario(
-        LevelRange.NEWEST,
         EnumSet.range(Action.SEND, Action.DRAIN_GROUP),
         false,
         FaultRates.NONE,
@@ -101,7 +96,6 @@ record Scenario(
    */
   static Scenario remoting() {
     return new Scenario(
-        LevelRange.NEWEST,
         EnumSet.range(Action.SEND, Action.CONVERT),
         true,
         everything().rates(),
@@ -128,7 +122,6 @@ record Scenario(
     Set<Action> actions = EnumSet.copyOf(everything().actions());
     actions.addAll(List.of(Action.PURGE, Action.SHORTEN_RETENTION));
     return new Scenario(
-        LevelRange.NEWEST,
         actions,
         true,
         everything().rates(),
@@ -137,29 +130,24 @@ record Scenario(
         Tampering.NONE);
   }
 
-  Scenario atLevel(int level) {
-    return new Scenario(level, actions, omitsActions, rates, habits, promises, tampering);
-  }
-
   Scenario without(Action... omitted) {
     Set<Action> rest = EnumSet.copyOf(actions);
     List.of(omitted).forEach(rest::remove);
-    return new Scenario(featureLevel, rest, omitsActions, rates, habits, promises, tampering);
+    return new Scenario(rest, omitsActions, rates, habits, promises, tampering);
   }
 
   Scenario with(Habit habit) {
     Set<Habit> more = EnumSet.of(habit);
     more.addAll(habits);
-    return new Scenario(featureLevel, actions, omitsActions, rates, more, promises, tampering);
+    return new Scenario(actions, omitsActions, rates, more, promises, tampering);
   }
 
   Scenario with(Tampering planted) {
-    return new Scenario(featureLevel, actions, omitsActions, rates, habits, promises, planted);
+    return new Scenario(actions, omitsActions, rates, habits, promises, planted);
   }
 
   /** The checks do not influence a run, so it stays the same up to its first violation. */
   Scenario checking(Promise... only) {
-    return new Scenario(
-        featureLevel, actions, omitsActions, rates, habits, Set.of(only), tampering);
+    return new Scenario(actions, omitsActions, rates, habits, Set.of(only), tampering);
   }
 }

@@ -11,7 +11,7 @@ import io.keelmq.broker.simulation.oracle.Violation;
 import io.keelmq.broker.simulation.world.FaultRates;
 import io.keelmq.broker.simulation.world.Host;
 import io.keelmq.broker.simulation.world.World;
-import io.keelmq.broker.state.model.Feature;
+import io.keelmq.broker.state.model.LevelRange;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -74,10 +74,8 @@ final class Simulation {
   }
 
   private void setUp() {
-    if (scenario.featureLevel() >= Feature.QUEUE_ORDER.level()) {
-      applications.subscriptions().forEach(Subscription::keepQueueOrder);
-    }
-    cluster.start(scenario.featureLevel());
+    applications.subscriptions().forEach(Subscription::keepQueueOrder);
+    cluster.start(LevelRange.NEWEST);
     pass(CHECK_EVERY);
     changes.addFirstGroups();
     awaitOperator();

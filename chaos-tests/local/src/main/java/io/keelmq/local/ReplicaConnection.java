@@ -54,12 +54,11 @@ public class ReplicaConnection implements AutoCloseable {
       return true;
     } catch (StatusRuntimeException e) {
       Reason reason = StatusDetails.fromThrowable(e).getReason();
-      // Brokers of earlier versions say it only in the text.
-      if (reason == Reason.SNAPSHOT_RUNNING || e.getMessage().contains("is being taken already")) {
+
+      if (reason == Reason.SNAPSHOT_RUNNING) {
         return false;
       }
-      if (reason == Reason.SNAPSHOT_CURRENT
-          || e.getMessage().contains("nothing was applied since")) {
+      if (reason == Reason.SNAPSHOT_CURRENT) {
         return true;
       }
       throw e;

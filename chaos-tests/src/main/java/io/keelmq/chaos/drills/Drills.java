@@ -100,7 +100,7 @@ public final class Drills {
       names = "--from",
       paramLabel = "HOME",
       description =
-          "upgrade: the folder of the older release (default: this release with feature.level.max=1).")
+          "upgrade: the folder of the older release (default: this release with feature.level.max=6).")
   Optional<Path> from = Optional.empty();
 
   @Option(

@@ -1,5 +1,6 @@
 package io.keelmq.chaos.drills;
 
+import io.keelmq.broker.state.model.LevelRange;
 import io.keelmq.chaos.drills.UpgradePlan.Side;
 import io.keelmq.chaos.drills.UpgradeRound.Step;
 import io.keelmq.chaos.report.Part;
@@ -28,9 +29,8 @@ import java.util.Optional;
 import java.util.function.IntPredicate;
 
 /**
- * Upgrades a cluster of processes under all kinds of load from an older release, or from this
- * release limited to the first feature level. Then the cluster gets more broker groups ({@link
- * Growth}).
+ * Upgrades a cluster of processes under all kinds of load from release 1.0.0 or later, or from this
+ * release limited to the level of 1.0.0. Then the cluster gets more broker groups ({@link Growth}).
  */
 final class UpgradeRounds {
 
@@ -51,7 +51,7 @@ final class UpgradeRounds {
   static Map<Side, Release> releases(Optional<Path> from) {
     Distribution now = Distribution.find();
     var held = new HashMap<>(SETTINGS);
-    held.put("feature.level.max", "1");
+    held.put("feature.level.max", String.valueOf(LevelRange.SERVED));
     Release old =
         from.map(home -> new Release(Distribution.at(home), SETTINGS))
             .orElse(new Release(now, held));
@@ -127,7 +127,7 @@ final class UpgradeRounds {
             .put("seed", used.value())
             .put(
                 "from",
-                own.from.isPresent() ? "an older release" : "this release, limited to level 1")
+                own.from.isPresent() ? "an older release" : "this release, limited to level 6")
             .put("rounds", upgrades.size())
             .putObjects("upgrades", upgrades.stream().map(Upgrade::json).toList()));
   }

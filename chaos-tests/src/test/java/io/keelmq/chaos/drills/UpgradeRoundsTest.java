@@ -14,8 +14,6 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Goal: an upgrade under load loses nothing, whichever release has the leader. Method: one round of
@@ -49,22 +47,8 @@ class UpgradeRoundsTest {
 
   @Test
   @Tag("long")
-  void keepsItsPromisesDuringAnUpgradeFromTheFirstFeatureLevelAndGrowth() {
+  void keepsItsPromisesDuringAnUpgradeFromALimitedFeatureLevelAndGrowth() {
     upgrade(Optional.empty(), RATE, true);
-  }
-
-  @ParameterizedTest
-  @ValueSource(strings = {"release-72078869", "release-8a1ede6e"})
-  @Tag("system")
-  void keepsItsPromisesDuringAnUpgradeFromAnOlderRelease(String release) throws Exception {
-    upgrade(Optional.of(CachedTool.folder(release)), LIGHT_RATE, false);
-  }
-
-  @ParameterizedTest
-  @ValueSource(strings = {"release-72078869", "release-8a1ede6e"})
-  @Tag("long")
-  void keepsItsPromisesDuringAnUpgradeFromAnOlderReleaseAndGrowth(String release) throws Exception {
-    upgrade(Optional.of(CachedTool.folder(release)), RATE, true);
   }
 
   private static void upgrade(Optional<Path> from, int rate, boolean grow) {

@@ -127,7 +127,7 @@ public final class Bootstrap {
     return new InitResult(plan, false, written != null);
   }
 
-  /** A group begins at level 1, and refuses most features until its leader has raised the level. */
+  /** A group begins at level 1, and does not serve until its leader has raised the level. */
   private void awaitLevel(List<ReplicaRoute> members, long deadlineNanos) {
     while (true) {
       Collection<ReplicaStatus> all = statuses(members, deadlineNanos).values();

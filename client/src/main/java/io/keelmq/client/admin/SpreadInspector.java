@@ -80,12 +80,7 @@ public record SpreadInspector(ClientCore core, Duration timeout) implements Insp
           .answers()
           .forEach(
               (group, page) -> {
-                List<Activity> its = pages.computeIfAbsent(group, first -> new ArrayList<>());
-                if (!page.getContinued()) {
-                  // A new leader of an earlier version answers with everything.
-                  its.clear();
-                }
-                its.add(page);
+                pages.computeIfAbsent(group, first -> new ArrayList<>()).add(page);
                 if (page.hasNext()) {
                   positions.put(group, page.getNext());
                 }
@@ -97,7 +92,7 @@ public record SpreadInspector(ClientCore core, Duration timeout) implements Insp
         .build();
   }
 
-  /** A leader of an earlier version rejects the calls that it does not know. */
+  /** A broker group that is away or refuses the call is reported, and the others still count. */
   private static boolean isMissing(KeelException failure) {
     return failure instanceof Unavailable || failure instanceof RequestRejected;
   }

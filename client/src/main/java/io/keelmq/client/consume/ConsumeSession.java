@@ -291,13 +291,7 @@ final class ConsumeSession implements ConsumeLink.Events {
 
   @Override
   public void refused(RequestRejected refusal) {
-    RequestRejected why =
-        !options.sql().isEmpty() && SqlConsumers.isUnsupported(refusal.code(), refusal.getMessage())
-            ? new RequestRejected(
-                Code.PRECONDITION_FAILED,
-                "a broker's version has no SQL92 filters for this client: upgrade all brokers, or filter by tags")
-            : refusal;
-    finish(() -> why, why.getMessage(), why);
+    finish(() -> refusal, refusal.getMessage(), refusal);
   }
 
   private void opened(ConsumerOpened response) {

@@ -30,14 +30,10 @@ public final class Failures {
 
   /**
    * True if a quota refused this copy of a batch, before it could be stored. An overloaded leader
-   * has the same code, but may have an earlier copy from the broker. Brokers of earlier versions
-   * say it only in the text.
+   * has the same code, but may have an earlier copy from the broker.
    */
   public static boolean isOverQuota(BatchReceipt receipt) {
-    return receipt.getCode() == Code.TOO_MANY_REQUESTS
-        && (receipt.hasOverQuota()
-            ? receipt.getOverQuota()
-            : receipt.getMessage().contains(" has reached its quota "));
+    return receipt.getCode() == Code.TOO_MANY_REQUESTS && receipt.getOverQuota();
   }
 
   public static ErrorDetail detail(Throwable failure) {

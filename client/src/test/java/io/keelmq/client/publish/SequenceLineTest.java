@@ -194,11 +194,8 @@ class SequenceLineTest {
     assertEquals(SequenceLine.Next.PAUSE, line.onReceipt(batch, reworded));
   }
 
-  /** As a broker of an earlier version says it. */
   private static BatchReceipt overQuota(Batch batch) {
-    return receipt(batch, Code.TOO_MANY_REQUESTS).toBuilder()
-        .setMessage("User:shop has reached its quota storage_bytes=10 at this broker")
-        .build();
+    return receipt(batch, Code.TOO_MANY_REQUESTS).toBuilder().setOverQuota(true).build();
   }
 
   private Batch written(BufferedMessage... messages) {

@@ -123,14 +123,6 @@ final class FakeConsume implements StreamObserver<ConsumeRequest> {
       refuse(refusal);
       return;
     }
-    if (!consumers.knowsSql && open.getTags().equals("||")) {
-      leave();
-      responses.onError(
-          StatusDetails.toException(
-              Code.ILLEGAL_FILTER_EXPRESSION,
-              "the filter names no tag: expected tags separated by ||, or *"));
-      return;
-    }
     // As at a broker: a late request on the consumer's earlier stream must not lease messages.
     for (FakeConsume earlier : List.copyOf(consumers.streams)) {
       if (earlier.opened.getConsumerId() == open.getConsumerId()) {

@@ -41,9 +41,6 @@ public final class FakeConsumers {
   public final FakeLeases leases;
   public final List<OpenConsumer> opens = new CopyOnWriteArrayList<>();
 
-  /** False: answers as a broker that does not know {@code OpenConsumer.sql}. */
-  public volatile boolean knowsSql = true;
-
   public final List<Settle> settles = new CopyOnWriteArrayList<>();
   public final List<Integer> credits = new CopyOnWriteArrayList<>();
   public final List<String> closed = new CopyOnWriteArrayList<>();

@@ -180,6 +180,7 @@ final class FakeStreams extends StreamsGrpc.StreamsImplBase {
         quotas.replace(
             List.of(Quota.newBuilder().setSubject("Topic:orders").setStorageBytes(10).build()));
         return FakeLog.refusal(batch, Code.TOO_MANY_REQUESTS).toBuilder()
+            .setOverQuota(true)
             .setMessage(quotas.of("Topic:orders").get(0).refuse())
             .build();
       }

@@ -32,7 +32,6 @@ public record DiskReports(
     }
     boolean onProbation = troubles.contains(DiskTrouble.ON_PROBATION);
     if (onProbation || troubles.contains(DiskTrouble.NOT_STANDING)) {
-      // Leaders of earlier versions lack this method, and transfer leadership without the report.
       peers.callLeader(
           group,
           StorageGrpc.getReportNotStandingMethod(),

@@ -13,8 +13,8 @@ import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.LevelRange;
 import io.keelmq.broker.state.model.Reply;
 import java.util.ArrayList;
-import java.util.Collection;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -125,7 +125,7 @@ public final class LevelDriver {
     if (term == 0 || raising || membersChange) {
       return;
     }
-    Optional<Collection<PeerId>> others = others();
+    Optional<LevelPlanner.Others> others = others();
     if (others.isEmpty()) {
       return;
     }
@@ -145,12 +145,13 @@ public final class LevelDriver {
     }
   }
 
-  private Optional<Collection<PeerId>> others() {
+  private Optional<LevelPlanner.Others> others() {
     try {
-      List<PeerId> all = new ArrayList<>(node.get().listPeers());
-      all.addAll(node.get().listLearners());
-      all.remove(self);
-      return Optional.of(all);
+      List<PeerId> voters = new ArrayList<>(node.get().listPeers());
+      voters.remove(self);
+      var alive = new HashSet<>(node.get().listAlivePeers());
+      alive.addAll(node.get().listAliveLearners());
+      return Optional.of(new LevelPlanner.Others(voters, node.get().listLearners(), alive));
     } catch (IllegalStateException e) {
       LOG.debug("stopped leading in between", e);
       return Optional.empty();

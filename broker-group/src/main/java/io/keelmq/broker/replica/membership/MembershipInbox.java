@@ -53,7 +53,12 @@ public final class MembershipInbox {
   public void heardLevels(String peer, LevelRange supported) {
     PeerId parsed = PeerId.parsePeer(peer);
     if (parsed != null) {
-      later(() -> levels.heard(parsed, supported));
+      later(
+          () -> {
+            levels.heard(parsed, supported);
+            // Calls may be waiting for the level.
+            levels.poll(membership.isChanging());
+          });
     }
   }
 

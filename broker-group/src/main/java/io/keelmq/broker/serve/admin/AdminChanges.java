@@ -20,7 +20,6 @@ import io.keelmq.broker.state.model.Reply;
 import io.keelmq.broker.state.model.StateRecords;
 import io.keelmq.broker.state.model.Topic;
 import io.keelmq.v1.AlterConsumerGroupRequest;
-import io.keelmq.v1.Code;
 import io.keelmq.v1.CommitOffsetsRequest;
 import io.keelmq.v1.CommitOffsetsResponse;
 import io.keelmq.v1.ConsumerGroup;
@@ -124,7 +123,7 @@ public final class AdminChanges {
   }
 
   /** Returns what is wrong with a group's filter retention time, if anything is. */
-  Optional<RpcError> checkFilterKeep(ConsumerGroup group) {
+  static Optional<RpcError> checkFilterKeep(ConsumerGroup group) {
     if (!group.hasFilterKeepMillis()) {
       return Optional.empty();
     }
@@ -138,12 +137,7 @@ public final class AdminChanges {
           RpcError.invalid(
               "filter_keep_millis " + millis + ": expected 0 to " + Limits.MAX_FILTER_KEEP_MILLIS));
     }
-    return context.replica().state().features().allows(Feature.GROUP_FILTERS)
-        ? Optional.empty()
-        : Optional.of(
-            new RpcError(
-                Code.PRECONDITION_FAILED,
-                "filters are not supported by all replicas of the group yet: upgrade them all"));
+    return Optional.empty();
   }
 
   /**

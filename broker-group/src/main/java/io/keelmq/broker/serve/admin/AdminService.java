@@ -20,7 +20,6 @@ import io.keelmq.broker.serve.rpc.ServerContext;
 import io.keelmq.broker.state.machine.StateView;
 import io.keelmq.broker.state.model.Capacity;
 import io.keelmq.broker.state.model.Command;
-import io.keelmq.broker.state.model.Feature;
 import io.keelmq.server.WaitBudget;
 import io.keelmq.v1.AccessList;
 import io.keelmq.v1.AddBrokerGroupRequest;
@@ -180,7 +179,7 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
     Origin origin = changes.name(request.getOrigin());
     change(
         caller,
-        RequestChecks.newTopic(topic, allowsRetentionBySize()).or(catalogue::checkIsFirst),
+        RequestChecks.newTopic(topic).or(catalogue::checkIsFirst),
         AdminGrpc.getCreateTopicMethod(),
         request.toBuilder().setOrigin(origin).build(),
         () -> catalogue.create(origin, request));
@@ -199,7 +198,7 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
       refusal = RequestChecks.retention(request.getRetentionMillis());
     }
     if (refusal.isEmpty() && request.hasRetentionBytes()) {
-      refusal = RequestChecks.retentionBytes(request.getRetentionBytes(), allowsRetentionBySize());
+      refusal = RequestChecks.retentionBytes(request.getRetentionBytes());
     }
     Origin origin = changes.name(request.getOrigin());
     change(
@@ -210,10 +209,6 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
         AdminGrpc.getAlterTopicMethod(),
         request.toBuilder().setOrigin(origin).build(),
         () -> catalogue.alter(origin, request));
-  }
-
-  private boolean allowsRetentionBySize() {
-    return context.replica().state().features().allows(Feature.RETENTION_BY_SIZE);
   }
 
   @Override
@@ -337,7 +332,7 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
         caller,
         RequestChecks.consumerGroup(group.getConsumerGroup())
             .or(() -> RequestChecks.kind(group.getKind()))
-            .or(() -> changes.checkFilterKeep(group))
+            .or(() -> AdminChanges.checkFilterKeep(group))
             .or(
                 () ->
                     group.hasLite()

@@ -12,7 +12,6 @@ import io.keelmq.broker.serve.rpc.ServerContext;
 import io.keelmq.broker.state.machine.StateView;
 import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.Deduplication;
-import io.keelmq.broker.state.model.Feature;
 import io.keelmq.broker.state.model.Limits;
 import io.keelmq.broker.state.model.Names;
 import io.keelmq.broker.state.model.Reply;
@@ -165,8 +164,7 @@ final class CatalogueChanges {
     StateView state = context.replica().state();
     long retentionMillis = state.deadLetterSettings(name).retentionMillis();
     // The parts of the other groups are of type NORMAL, and would take the new retention.
-    if (state.features().allows(Feature.DEAD_LETTER_SETTINGS)
-        && ownQueues(name) == 0
+    if (ownQueues(name) == 0
         && context.groups().topic(name).isPresent()
         && (retentionMillis != topic.getRetentionMillis()
             || ReplyMapper.type(topic.getType()) != TopicType.NORMAL)) {

@@ -53,9 +53,7 @@ final class MembershipCalls {
             request.getDurableIndex(),
             request.getStartedAsLearner(),
             new ReplicaVersion(
-                request.getSoftwareVersion().isEmpty()
-                    ? "of before there were feature levels"
-                    : request.getSoftwareVersion(),
+                request.getSoftwareVersion(),
                 LevelRange.reported(
                     request.getFeatureLevelLeast(), request.getFeatureLevelMost())));
     return done ->

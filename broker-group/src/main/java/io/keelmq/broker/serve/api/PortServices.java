@@ -14,6 +14,7 @@ import io.keelmq.broker.serve.rpc.LeadershipWatch;
 import io.keelmq.broker.serve.rpc.PortContext;
 import io.keelmq.broker.serve.rpc.ReportedIdentity;
 import io.keelmq.broker.serve.rpc.RocketmqOptions;
+import io.keelmq.broker.serve.rpc.ServedReplica;
 import io.keelmq.broker.serve.rpc.ServerContext;
 import io.keelmq.edge.guard.Accounts;
 import java.time.Duration;
@@ -94,11 +95,12 @@ public final class PortServices {
       ReportedIdentity identity, Replica replica, ReplicaControl control, ApiStats stats) {
     String group = identity.brokerGroup();
     elsewhere.exclude(identity.clientAddress());
+    var served = new ServedReplica(replica, port);
     var context =
         new ServerContext(
             group,
-            replica,
-            new LeadershipWatch(replica, port.calls(), port.timer()),
+            served,
+            new LeadershipWatch(served, port.calls(), port.timer()),
             groups.callsOf(group),
             stats,
             groups,

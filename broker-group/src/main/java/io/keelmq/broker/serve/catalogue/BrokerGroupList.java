@@ -6,7 +6,6 @@ import io.keelmq.broker.serve.rpc.RpcError;
 import io.keelmq.broker.serve.rpc.ServerContext;
 import io.keelmq.broker.state.machine.StateView;
 import io.keelmq.broker.state.model.Command;
-import io.keelmq.broker.state.model.Feature;
 import io.keelmq.broker.state.model.Names;
 import io.keelmq.broker.state.model.StateRecords.BrokerGroups;
 import io.keelmq.v1.BrokerGroup;
@@ -50,22 +49,18 @@ public final class BrokerGroupList {
   /** Sets whether a group is to take no new messages. The queues move in the background. */
   public LeaderCall.AtLeader<BrokerGroup> drain(DrainBrokerGroupRequest request) {
     String name = request.getBrokerGroup();
-    LeaderCall.AtLeader<BrokerGroup> change =
-        done ->
-            Proposals.change(
-                first,
-                new Command.DrainBrokerGroup(name, !request.getUndo()),
-                () -> done.accept(new Answer.Final<>(group(first, name))),
-                done);
-    return request.getUndo() ? change : new MoveObstacles(first).guardDrain(name, change);
+    return done ->
+        Proposals.change(
+            first,
+            new Command.DrainBrokerGroup(name, !request.getUndo()),
+            () -> done.accept(new Answer.Final<>(group(first, name))),
+            done);
   }
 
   /** See {@link BrokerGroupRemoval}. */
   public LeaderCall.AtLeader<BrokerGroup> remove(RemoveBrokerGroupRequest request) {
     String name = request.getBrokerGroup();
-    LeaderCall.AtLeader<BrokerGroup> removal =
-        done -> new BrokerGroupRemoval(first, name, request.getForce(), done).start();
-    return request.getForce() ? removal : new MoveObstacles(first).guardDrain(name, removal);
+    return done -> new BrokerGroupRemoval(first, name, request.getForce(), done).start();
   }
 
   /** A group of the list, as it is now. */
@@ -101,15 +96,6 @@ public final class BrokerGroupList {
     }
     if (names.contains(name)) {
       added(name, done);
-      return;
-    }
-    if (!first.replica().state().features().allows(Feature.SPREAD_TOPICS)) {
-      // A new group reaches it a few seconds after its start.
-      done.accept(
-          new Answer.NotDone<>(
-              RpcError.noLeader(
-                  "broker group %s has not reached feature level %d yet: see `keelmq cluster status`"
-                      .formatted(first.group(), Feature.SPREAD_TOPICS.level()))));
       return;
     }
     boolean hasLeader =

@@ -7,8 +7,6 @@ import io.keelmq.broker.state.machine.StateView;
 import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.ConsumerGroupSettings;
 import io.keelmq.broker.state.model.Deduplication;
-import io.keelmq.broker.state.model.Feature;
-import io.keelmq.broker.state.model.Spread;
 import io.keelmq.broker.state.model.StateRecords;
 import io.keelmq.v1.BrokerGroup;
 import io.keelmq.v1.CatalogueDeletion;
@@ -73,43 +71,30 @@ record CatalogueCopy(String group, StateView state) {
   }
 
   private Command place(Topic topic) {
-    Spread spread = CatalogueCodec.spread(topic.getSpread(), group);
-    if (!state.features().allows(Feature.CONTINUED_QUEUES)) {
-      // Such a group has no sealed queue, because a move waits for its level.
-      spread = spread.withMoves(spread.moves().withStarts(List.of()));
-    }
-    boolean deduplicates = state.features().allows(Feature.DEDUPLICATED_TOPICS);
     return new Command.PlaceTopic(
         topic.getTopic(),
         ReplyMapper.type(topic.getType()),
         topic.getRetentionMillis(),
         topic.getRetentionBytes(),
-        spread,
+        CatalogueCodec.spread(topic.getSpread(), group),
         OptionalLong.empty(),
-        // Waiting for the level would hold up all later changes. The first group reports the
-        // setting.
-        topic.getBrokerChoosesQueue() && state.features().allows(Feature.BROKER_CHOOSES_QUEUE),
-        deduplicates ? Deduplication.ofCode(topic.getDeduplicationValue()) : Deduplication.DEFAULT,
-        deduplicates ? DeduplicationCodec.decode(topic.getGrowthsList()) : List.of());
+        topic.getBrokerChoosesQueue(),
+        Deduplication.ofCode(topic.getDeduplicationValue()),
+        DeduplicationCodec.decode(topic.getGrowthsList()));
   }
 
   private Optional<Command> pause(ConsumerGroup wanted) {
     String name = wanted.getConsumerGroup();
     boolean isPaused =
         state.consumerGroup(name).filter(StateRecords.ConsumerGroup::paused).isPresent();
-    return isPaused != wanted.getPaused() && state.features().allows(Feature.PAUSED_GROUPS)
+    return isPaused != wanted.getPaused()
         ? Optional.of(new Command.PauseConsumerGroup(name, wanted.getPaused()))
         : Optional.empty();
   }
 
   private List<Command> copy(ConsumerGroup wanted) {
     String name = wanted.getConsumerGroup();
-    // Only the first broker group has lite topics, so a binding need not wait for the level here.
-    ConsumerGroupSettings settings =
-        ReplyMapper.settings(
-            state.features().allows(Feature.LITE_TOPICS)
-                ? wanted
-                : wanted.toBuilder().clearLite().build());
+    ConsumerGroupSettings settings = ReplyMapper.settings(wanted);
     Optional<ConsumerGroupSettings> present =
         state.consumerGroup(name).map(StateRecords.ConsumerGroup::settings);
     if (present.filter(settings::equals).isPresent()) {

@@ -6,8 +6,6 @@ import io.keelmq.broker.serve.rpc.RpcError;
 import io.keelmq.broker.serve.rpc.ServerContext;
 import io.keelmq.broker.state.machine.StateView;
 import io.keelmq.broker.state.model.Command;
-import io.keelmq.broker.state.model.Feature;
-import io.keelmq.broker.state.model.Rejection;
 import io.keelmq.broker.state.model.Reply;
 import io.keelmq.common.StatusDetails;
 import io.keelmq.v1.CatalogueGrpc;
@@ -61,9 +59,6 @@ public final class CatalogueFollower {
 
   /** The highest version of which this replica has proposed a change. */
   private volatile long copiedVersion;
-
-  /** Whether this group has fixed limits until its level rises, and the first group has not. */
-  private volatile boolean hasLowerLimits;
 
   /** Owned by the polls. */
   private long polls;
@@ -202,7 +197,6 @@ public final class CatalogueFollower {
   /** Limits and the settings of dead letter topics have no version: each answer has all of them. */
   private List<Command> settings(GetChangesResponse changes) {
     StateView state = context.replica().state();
-    hasLowerLimits = changes.getLimitsCount() > 0 && !state.features().allows(Feature.SET_LIMITS);
     var commands = new ArrayList<>(SharedLimits.copy(state, changes.getLimitsMap()));
     if (changes.hasDeadLetterTopics()) {
       commands.addAll(SharedDeadLetterTopics.copy(state, changes.getDeadLetterTopics()));
@@ -280,12 +274,6 @@ public final class CatalogueFollower {
   private Optional<RpcError> check(Command command, ProposalOutcome outcome) {
     if (outcome instanceof ProposalOutcome.Applied applied) {
       if (applied.reply() instanceof Reply.Rejected rejected) {
-        if (hasLowerLimits && rejected.reason() == Rejection.TOO_MANY) {
-          return Optional.of(
-              RpcError.noLeader(
-                  "the copy of the catalogue waits for a higher feature level: "
-                      + rejected.message()));
-        }
         LOG.error(
             "group={} cannot copy a change of the catalogue: {} ({})",
             context.group(),

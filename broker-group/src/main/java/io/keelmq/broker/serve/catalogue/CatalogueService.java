@@ -102,9 +102,9 @@ public final class CatalogueService extends CatalogueGrpc.CatalogueImplBase {
             .addAllDeletedTopics(deletions(changes.deletedTopics()))
             .addAllDeletedConsumerGroups(deletions(changes.deletedGroups()))
             .putAllLimits(SharedLimits.list(state))
+            .setDeadLetterTopics(SharedDeadLetterTopics.list(state))
             .setMissesDeletions(changes.missesDeletions())
             .setComplete(changes.version() == state.catalogueVersion());
-    SharedDeadLetterTopics.list(state).ifPresent(response::setDeadLetterTopics);
     if (changes.brokerGroupsChanged()) {
       response.addAllBrokerGroups(brokerGroups(state.brokerGroups()));
     }

@@ -3,14 +3,12 @@ package io.keelmq.broker.serve.catalogue;
 import io.keelmq.broker.Proposal;
 import io.keelmq.broker.serve.rpc.LeaderCall.Answer;
 import io.keelmq.broker.serve.rpc.LeaderCall.AtLeader;
-import io.keelmq.broker.serve.rpc.Peers;
 import io.keelmq.broker.serve.rpc.ReplyMapper;
 import io.keelmq.broker.serve.rpc.RpcError;
 import io.keelmq.broker.serve.rpc.ServerContext;
 import io.keelmq.broker.state.machine.StateView;
 import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.CommandOrigin;
-import io.keelmq.broker.state.model.Feature;
 import io.keelmq.broker.state.model.Topic;
 import io.keelmq.v1.CatalogueGrpc;
 import io.keelmq.v1.CheckConversionResponse;
@@ -34,11 +32,6 @@ import java.util.function.Consumer;
  */
 public record ConsumerGroupConversion(ServerContext first) {
   private static final long CALL_MILLIS = 2_000;
-  private static final CheckConversionResponse TOO_OLD =
-      CheckConversionResponse.newBuilder()
-          .setObstacle(
-              "converting a consumer group is not supported by all replicas yet: upgrade them all")
-          .build();
 
   public AtLeader<ConsumerGroup> convert(ConvertConsumerGroupRequest request) {
     ConsumerGroup wanted = request.getConsumerGroup();
@@ -66,12 +59,7 @@ public record ConsumerGroupConversion(ServerContext first) {
     first
         .groups()
         .peers()
-        .callAll(
-            groups,
-            CatalogueGrpc.getCheckConversionMethod(),
-            wanted,
-            CALL_MILLIS,
-            answer -> Peers.orIfTooOld(answer, TOO_OLD))
+        .callAll(groups, CatalogueGrpc.getCheckConversionMethod(), wanted, CALL_MILLIS)
         .thenAccept(answers -> decide(wanted, origin, groups, answers, done));
   }
 
@@ -159,9 +147,6 @@ public record ConsumerGroupConversion(ServerContext first) {
 
   /** The answer of one broker group to the question. Call it at a read point. */
   static CheckConversionResponse check(StateView state, ConsumerGroup wanted) {
-    if (!state.features().allows(Feature.CONVERTED_GROUPS)) {
-      return TOO_OLD;
-    }
     var response = CheckConversionResponse.newBuilder();
     state
         .consumerGroup(wanted.getConsumerGroup())

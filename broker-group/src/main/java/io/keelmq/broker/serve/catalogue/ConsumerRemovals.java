@@ -7,7 +7,6 @@ import io.keelmq.broker.serve.rpc.RpcError;
 import io.keelmq.broker.serve.rpc.ServerContext;
 import io.keelmq.broker.state.machine.StateView;
 import io.keelmq.broker.state.model.Command;
-import io.keelmq.broker.state.model.Feature;
 import io.keelmq.common.StatusDetails;
 import io.keelmq.v1.CatalogueGrpc;
 import io.keelmq.v1.Code;
@@ -132,12 +131,6 @@ public record ConsumerRemovals(ServerContext first) {
 
   private Optional<RpcError> check(UnsubscribeRequest request) {
     StateView state = first.replica().state();
-    if (!state.features().allows(Feature.ENDED_SUBSCRIPTIONS)) {
-      return Optional.of(
-          new RpcError(
-              Code.PRECONDITION_FAILED,
-              "removing a topic from a consumer group is not supported by all replicas yet: upgrade them all"));
-    }
     if (state.topic(request.getTopic()).isEmpty()
         && first.groups().topic(request.getTopic()).isEmpty()) {
       return Optional.of(

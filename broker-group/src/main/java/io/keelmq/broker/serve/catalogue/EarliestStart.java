@@ -2,7 +2,6 @@ package io.keelmq.broker.serve.catalogue;
 
 import io.keelmq.broker.serve.rpc.BrokerGroups;
 import io.keelmq.broker.serve.rpc.ClockOffset;
-import io.keelmq.broker.serve.rpc.Peers;
 import io.keelmq.broker.serve.rpc.ServerContext;
 import io.keelmq.v1.CatalogueGrpc;
 import io.keelmq.v1.ListSubscriptionsRequest;
@@ -46,7 +45,7 @@ public final class EarliestStart {
   private final Collection<String> readers;
   private final Map<String, Long> startsMillis = new TreeMap<>();
 
-  /** Without the broker groups whose leaders have an earlier version. */
+  /** Without the broker groups that have reported no log time. */
   private final Map<String, ClockOffset> offsets = new TreeMap<>();
 
   /**
@@ -114,9 +113,7 @@ public final class EarliestStart {
             CatalogueGrpc.getListSubscriptionsMethod(),
             request,
             patienceMillis,
-            answer ->
-                Peers.orIfTooOld(answer, ListSubscriptionsResponse.getDefaultInstance())
-                    .thenApply(arrived -> report(arrived, askedMillis)))
+            answer -> answer.thenApply(arrived -> report(arrived, askedMillis)))
         .thenAccept(
             reports -> {
               if (reports.size() < next.size()) {

@@ -1,13 +1,8 @@
 package io.keelmq.broker.serve.catalogue;
 
-import io.keelmq.broker.serve.rpc.LeaderCall.Answer;
-import io.keelmq.broker.serve.rpc.LeaderCall.AtLeader;
-import io.keelmq.broker.serve.rpc.RpcError;
 import io.keelmq.broker.serve.rpc.ServerContext;
-import io.keelmq.broker.state.model.Feature;
 import io.keelmq.broker.state.model.Spread;
 import io.keelmq.v1.CatalogueGrpc;
-import io.keelmq.v1.Code;
 import io.keelmq.v1.FollowRequest;
 import java.util.Collection;
 import java.util.List;
@@ -59,44 +54,6 @@ record FollowingBrokerGroups(ServerContext first) {
         // The first group has decided the change, whether it answers or not.
         silent ->
             pending.accept(silent.stream().filter(group -> !group.equals(first.group())).toList()));
-  }
-
-  /** Runs a change only if all broker groups report the level of a feature. Levels never fall. */
-  <R> AtLeader<R> ifAllAllow(Feature feature, AtLeader<R> change) {
-    return done -> {
-      List<String> groups = all(first);
-      first
-          .groups()
-          .peers()
-          .callAll(
-              groups,
-              CatalogueGrpc.getFollowMethod(),
-              FollowRequest.getDefaultInstance(),
-              PATIENCE_MILLIS)
-          .thenAccept(
-              answers -> {
-                for (String group : groups) {
-                  if (!answers.containsKey(group)) {
-                    done.accept(
-                        new Answer.NotDone<>(
-                            RpcError.noLeader("broker group " + group + " does not answer")));
-                    return;
-                  }
-                  if (answers.get(group).getFeatureLevel() < feature.level()) {
-                    done.accept(new Answer.Refused<>(belowLevel(group, feature)));
-                    return;
-                  }
-                }
-                change.run(done);
-              });
-    };
-  }
-
-  private static RpcError belowLevel(String group, Feature feature) {
-    return new RpcError(
-        Code.PRECONDITION_FAILED,
-        "this change needs feature level %d in broker group %s: upgrade all brokers"
-            .formatted(feature.level(), group));
   }
 
   private void ask(

@@ -7,7 +7,6 @@ import io.keelmq.broker.state.codec.CatalogueCodec;
 import io.keelmq.broker.state.machine.StateView;
 import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.ConsumptionKind;
-import io.keelmq.broker.state.model.Feature;
 import io.keelmq.broker.state.model.Limits;
 import io.keelmq.broker.state.model.StateRecords;
 import io.keelmq.broker.state.model.StateRecords.ConsumerGroup;
@@ -173,7 +172,7 @@ record QueueTransfers(ServerContext context) {
       if (topic.isPresent() && group.isPresent()) {
         commands.add(
             group.get().kind() == ConsumptionKind.LEASE
-                ? subscription(state, topic.get(), group.get(), request.getQueue())
+                ? subscription(topic.get(), group.get(), request.getQueue())
                 : new Command.CommitOffsets(
                     name,
                     topicName,
@@ -185,13 +184,10 @@ record QueueTransfers(ServerContext context) {
   }
 
   /** In the queues that this group has already, "latest" means the start in the other groups. */
-  private static Command subscription(
-      StateView state, Topic topic, ConsumerGroup group, int newQueue) {
+  private static Command subscription(Topic topic, ConsumerGroup group, int newQueue) {
     // Such a queue may get its first message before the command is applied.
     boolean hasOlderQueue = topic.ownQueues().stream().anyMatch(queue -> queue != newQueue);
-    return hasOlderQueue
-            && group.settings().fromLatest()
-            && state.features().allows(Feature.SHARED_START)
+    return hasOlderQueue && group.settings().fromLatest()
         ? new Command.StartSubscription(group.name(), topic.name(), 0)
         : new Command.SubscribeGroup(group.name(), topic.name());
   }

@@ -4,7 +4,6 @@ import io.keelmq.broker.Proposal;
 import io.keelmq.broker.ProposalOutcome;
 import io.keelmq.broker.serve.rpc.LeaderCall.Answer;
 import io.keelmq.broker.serve.rpc.LeaderCall.AtLeader;
-import io.keelmq.broker.serve.rpc.Peers;
 import io.keelmq.broker.serve.rpc.RpcError;
 import io.keelmq.broker.serve.rpc.ServerContext;
 import io.keelmq.broker.state.codec.CatalogueCodec;
@@ -12,7 +11,6 @@ import io.keelmq.broker.state.machine.StateView;
 import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.CommandOrigin;
 import io.keelmq.broker.state.model.DeadLetterSettings;
-import io.keelmq.broker.state.model.Feature;
 import io.keelmq.broker.state.model.Reply;
 import io.keelmq.broker.state.model.Topic;
 import io.keelmq.v1.CatalogueGrpc;
@@ -20,13 +18,11 @@ import io.keelmq.v1.DeadLetterTopics;
 import io.keelmq.v1.GetChangesRequest;
 import io.keelmq.v1.Origin;
 import io.keelmq.v1.ShareDeadLetterSettingsRequest;
-import io.keelmq.v1.ShareDeadLetterSettingsResponse;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
-import java.util.function.Function;
 
 /**
  * Makes the settings of a dead letter topic hold in all broker groups. A group whose part was
@@ -48,30 +44,22 @@ public record SharedDeadLetterTopics(ServerContext context) {
    */
   public <R> AtLeader<R> after(
       Origin origin, AtLeader<R> change, String topic, long retentionMillis) {
-    AtLeader<R> recorded = recorded(origin, change, topic, retentionMillis);
-    return ifFirstAnswers(
-        copiesSettings ->
-            shared(origin, copiesSettings ? recorded : change, topic, retentionMillis));
+    AtLeader<R> own = isFirst() ? change : recorded(origin, change, topic, retentionMillis);
+    return ifFirstAnswers(shared(origin, own, topic, retentionMillis));
   }
 
   /** As {@link #after}. The deletion of a topic without settings does not need the first group. */
   public <R> AtLeader<R> afterDeletion(Origin origin, AtLeader<R> deletion, String topic) {
     AtLeader<R> shared = shared(origin, deletion, topic, 0);
     return done ->
-        (hasSettings(context.replica().state(), topic)
-                ? ifFirstAnswers(copiesSettings -> shared)
-                : shared)
-            .run(done);
+        (hasSettings(context.replica().state(), topic) ? ifFirstAnswers(shared) : shared).run(done);
   }
 
-  /**
-   * @param change gets whether this group copies its settings from the first group
-   */
-  private <R> AtLeader<R> ifFirstAnswers(Function<Boolean, AtLeader<R>> change) {
+  private <R> AtLeader<R> ifFirstAnswers(AtLeader<R> change) {
     return done -> {
       StateView state = context.replica().state();
-      if (isFirst() || !state.features().allows(Feature.DEAD_LETTER_SETTINGS)) {
-        change.apply(false).run(done);
+      if (isFirst()) {
+        change.run(done);
         return;
       }
       var probe = GetChangesRequest.newBuilder().setAfterVersion(state.catalogueVersion()).build();
@@ -84,7 +72,7 @@ public record SharedDeadLetterTopics(ServerContext context) {
           .whenComplete(
               (reply, failure) -> {
                 if (failure == null) {
-                  context.call(() -> change.apply(reply.hasDeadLetterTopics()).run(done), notDone);
+                  context.call(() -> change.run(done), notDone);
                 } else {
                   notDone.accept(
                       RpcError.noLeader(
@@ -147,7 +135,7 @@ public record SharedDeadLetterTopics(ServerContext context) {
   private <R> void share(
       ShareDeadLetterSettingsRequest request, Answer<R> answer, Consumer<Answer<R>> done) {
     StateView state = context.replica().state();
-    if (!state.features().allows(Feature.DEAD_LETTER_SETTINGS) || changesNothing(state, request)) {
+    if (changesNothing(state, request)) {
       done.accept(answer);
       return;
     }
@@ -162,16 +150,14 @@ public record SharedDeadLetterTopics(ServerContext context) {
       store(request, failure -> shared.accept(failure.isEmpty()));
       return;
     }
-    var stored =
-        context
-            .groups()
-            .peers()
-            .callLeader(
-                context.groups().first(),
-                CatalogueGrpc.getShareDeadLetterSettingsMethod(),
-                request,
-                CALL_MILLIS);
-    Peers.orIfTooOld(stored, ShareDeadLetterSettingsResponse.getDefaultInstance())
+    context
+        .groups()
+        .peers()
+        .callLeader(
+            context.groups().first(),
+            CatalogueGrpc.getShareDeadLetterSettingsMethod(),
+            request,
+            CALL_MILLIS)
         .whenComplete((reply, failure) -> shared.accept(failure == null));
   }
 
@@ -199,10 +185,6 @@ public record SharedDeadLetterTopics(ServerContext context) {
   /** In the first group: stores the settings, and lets the other groups copy them. Reads rows. */
   void store(ShareDeadLetterSettingsRequest request, Consumer<Optional<RpcError>> done) {
     StateView state = context.replica().state();
-    if (!state.features().allows(Feature.DEAD_LETTER_SETTINGS)) {
-      done.accept(Optional.empty());
-      return;
-    }
     List<String> groups = FollowingBrokerGroups.all(context);
     put(
         request.getOrigin(),
@@ -234,21 +216,15 @@ public record SharedDeadLetterTopics(ServerContext context) {
                 }));
   }
 
-  /** What the first group sends to the others; empty if its feature level has no such settings. */
-  static Optional<DeadLetterTopics> list(StateView first) {
-    if (!first.features().allows(Feature.DEAD_LETTER_SETTINGS)) {
-      return Optional.empty();
-    }
+  /** What the first group sends to the others. */
+  static DeadLetterTopics list(StateView first) {
     var list = DeadLetterTopics.newBuilder();
     first.deadLetterSettings().forEach(settings -> list.addTopics(CatalogueCodec.encode(settings)));
-    return Optional.of(list.build());
+    return list.build();
   }
 
   /** The commands after which a group has the settings of the list, and no others. */
   static List<Command> copy(StateView state, DeadLetterTopics list) {
-    if (!state.features().allows(Feature.DEAD_LETTER_SETTINGS)) {
-      return List.of();
-    }
     var wanted = new LinkedHashMap<String, DeadLetterSettings>();
     state
         .deadLetterSettings()

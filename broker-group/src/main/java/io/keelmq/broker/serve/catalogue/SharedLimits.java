@@ -7,7 +7,6 @@ import io.keelmq.broker.state.machine.CapacityUse;
 import io.keelmq.broker.state.machine.StateView;
 import io.keelmq.broker.state.model.Capacity;
 import io.keelmq.broker.state.model.Command;
-import io.keelmq.broker.state.model.Feature;
 import io.keelmq.v1.LimitUse;
 import java.util.Arrays;
 import java.util.List;
@@ -56,18 +55,12 @@ public record SharedLimits(ServerContext context) {
 
   /** What the first group sends to the others. */
   static Map<String, Long> list(StateView first) {
-    if (!first.features().allows(Feature.SET_LIMITS)) {
-      return Map.of();
-    }
     return Arrays.stream(Capacity.values())
         .collect(Collectors.toMap(Capacity::label, first::limit));
   }
 
   /** The command, if any, after which a group has those limits of the list that it knows. */
   static List<Command> copy(StateView state, Map<String, Long> list) {
-    if (!state.features().allows(Feature.SET_LIMITS)) {
-      return List.of();
-    }
     List<Command.LimitValue> changed =
         Arrays.stream(Capacity.values())
             .filter(

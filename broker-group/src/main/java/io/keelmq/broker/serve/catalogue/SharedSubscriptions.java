@@ -2,13 +2,11 @@ package io.keelmq.broker.serve.catalogue;
 
 import io.keelmq.broker.ProposalOutcome;
 import io.keelmq.broker.serve.rpc.ClockOffset;
-import io.keelmq.broker.serve.rpc.Peers;
 import io.keelmq.broker.serve.rpc.RpcError;
 import io.keelmq.broker.serve.rpc.ServerContext;
 import io.keelmq.broker.state.machine.StateView;
 import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.ConsumptionKind;
-import io.keelmq.broker.state.model.Feature;
 import io.keelmq.broker.state.model.Names;
 import io.keelmq.broker.state.model.Rejection;
 import io.keelmq.broker.state.model.Reply;
@@ -18,7 +16,6 @@ import io.keelmq.broker.state.model.StateRecords.Unannounced;
 import io.keelmq.broker.state.model.Topic;
 import io.keelmq.route.TopicLayout;
 import io.keelmq.v1.AnnounceSubscriptionRequest;
-import io.keelmq.v1.AnnounceSubscriptionResponse;
 import io.keelmq.v1.CatalogueGrpc;
 import io.keelmq.v1.Code;
 import java.util.Collection;
@@ -61,25 +58,17 @@ final class SharedSubscriptions {
   void subscribe(
       String name, String topicName, OptionalLong youngMillis, Consumer<ProposalOutcome> done) {
     StateView state = context.replica().state();
-    OptionalLong young = ifSupported(youngMillis);
     Optional<Topic> topic =
         state
             .topic(topicName)
-            .filter(found -> young.isPresent() || isShared(found) || mayBeShared(name));
-    if (topic.isEmpty() || !state.features().allows(Feature.SHARED_START)) {
+            .filter(found -> youngMillis.isPresent() || isShared(found) || mayBeShared(name));
+    if (topic.isEmpty()) {
       propose(new Command.SubscribeGroup(name, topicName), done);
       return;
     }
     propose(
-        new Command.StartSubscription(name, topicName, 0, young),
+        new Command.StartSubscription(name, topicName, 0, youngMillis),
         outcome -> share(name, topic.get(), () -> done.accept(outcome)));
-  }
-
-  /** Below its feature level, the group gets too many messages rather than too few. */
-  private OptionalLong ifSupported(OptionalLong youngMillis) {
-    return context.replica().state().features().allows(Feature.POP_START)
-        ? youngMillis
-        : OptionalLong.empty();
   }
 
   /** Any broker group may get a part of a dead letter topic later. */
@@ -221,11 +210,7 @@ final class SharedSubscriptions {
         .groups()
         .peers()
         .callAll(
-            others,
-            CatalogueGrpc.getAnnounceSubscriptionMethod(),
-            request.build(),
-            patienceMillis,
-            answer -> Peers.orIfTooOld(answer, AnnounceSubscriptionResponse.getDefaultInstance()))
+            others, CatalogueGrpc.getAnnounceSubscriptionMethod(), request.build(), patienceMillis)
         .thenAccept(
             answers -> {
               if (answers.size() == others.size()) {
@@ -299,10 +284,7 @@ final class SharedSubscriptions {
         request.hasYoungMillis() ? OptionalLong.of(request.getYoungMillis()) : OptionalLong.empty();
     propose(
         new Command.StartSubscription(
-            request.getConsumerGroup(),
-            request.getTopic(),
-            logMillis(startMillis),
-            ifSupported(young)),
+            request.getConsumerGroup(), request.getTopic(), logMillis(startMillis), young),
         outcome -> done.accept(reasonToRepeat(outcome)));
   }
 

@@ -1,13 +1,11 @@
 package io.keelmq.broker.serve.catalogue;
 
-import io.keelmq.broker.serve.rpc.Peers;
 import io.keelmq.broker.serve.rpc.ReplyMapper;
 import io.keelmq.broker.serve.rpc.ServerContext;
 import io.keelmq.broker.state.machine.StateView;
 import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.ConsumerGroupSettings;
 import io.keelmq.broker.state.model.ConsumptionKind;
-import io.keelmq.broker.state.model.Feature;
 import io.keelmq.broker.state.model.Names;
 import io.keelmq.broker.state.model.Spread;
 import io.keelmq.broker.state.model.StateRecords.ConsumerGroup;
@@ -98,9 +96,7 @@ final class SubscriptionInheritance {
    */
   private static long startMillis(StateView state, ConsumerGroup group, long topicId) {
     long stored = state.startMillis(group.id(), topicId);
-    return group.kind() == ConsumptionKind.OFFSET && state.features().allows(Feature.OFFSET_START)
-        ? Math.max(1, stored)
-        : stored;
+    return group.kind() == ConsumptionKind.OFFSET ? Math.max(1, stored) : stored;
   }
 
   /** Makes an attempt for the next topics. Reads rows. */
@@ -159,12 +155,7 @@ final class SubscriptionInheritance {
     context
         .groups()
         .peers()
-        .callAll(
-            others,
-            CatalogueGrpc.getListSubscriptionsMethod(),
-            request,
-            CALL_MILLIS,
-            answer -> Peers.orIfTooOld(answer, ListSubscriptionsResponse.getDefaultInstance()))
+        .callAll(others, CatalogueGrpc.getListSubscriptionsMethod(), request, CALL_MILLIS)
         .thenAccept(answered);
   }
 

@@ -5,12 +5,10 @@ import static io.keelmq.broker.serve.catalogue.InterruptedMoves.hasClosedHead;
 import io.keelmq.broker.Leadership;
 import io.keelmq.broker.serve.catalogue.SpreadChanges.Move;
 import io.keelmq.broker.serve.rpc.Peers;
-import io.keelmq.broker.serve.rpc.RpcError;
 import io.keelmq.broker.serve.rpc.ServerContext;
 import io.keelmq.broker.state.machine.StateView;
 import io.keelmq.broker.state.machine.TopicSelection;
 import io.keelmq.broker.state.model.Command;
-import io.keelmq.broker.state.model.Feature;
 import io.keelmq.broker.state.model.RemovalStage;
 import io.keelmq.broker.state.model.Spread;
 import io.keelmq.broker.state.model.StateRecords.BrokerGroups;
@@ -58,7 +56,6 @@ public final class TopicMoves {
   private final MoveCalls calls;
   private final InterruptedMoves interrupted;
   private final Peers peers;
-  private final MoveObstacles obstacles;
   private final MovePauses pauses = new MovePauses();
   private final LeaderTask task;
   private BrokerGroups knownBefore = BrokerGroups.NONE;
@@ -97,7 +94,6 @@ public final class TopicMoves {
     this.context = context;
     this.calls = new MoveCalls(context);
     this.interrupted = new InterruptedMoves(context, topic -> topic.equals(moving));
-    this.obstacles = new MoveObstacles(context);
     this.peers = context.groups().peers();
     this.task = new LeaderTask(context, this::round);
     this.reportedNanos = context.now() - REPORT_NANOS;
@@ -239,51 +235,29 @@ public final class TopicMoves {
           topic, now -> SpreadChanges.joinedBy(now, move.to(), context.group()), done);
       return;
     }
-    boolean continues = context.replica().state().features().allows(Feature.CONTINUED_QUEUES);
     if (!known.stage(move.from()).stays()) {
       // An operator has forced the removal of a group that does not answer.
-      calls.changeAndAnnounce(
-          topic, now -> SpreadChanges.replaced(now, continues ? move.continuing() : move), done);
-    } else if (continues) {
-      moveIfUpgraded(topic, spread, move.continuing(), done);
+      calls.changeAndAnnounce(topic, now -> SpreadChanges.replaced(now, move.continuing()), done);
     } else {
-      obstacles.whenKnown(
-          () ->
-              context.call(
-                  () -> moveIfHarmless(topic, spread, move, done), full -> done.accept(false)));
+      moveIfBothAnswer(topic, spread, move.continuing(), done);
     }
   }
 
-  /** A group of an earlier feature level would not seal its queue. */
-  private void moveIfUpgraded(String topic, Spread spread, Move move, Consumer<Boolean> done) {
+  /** A move that one of its groups cannot finish would close the head in vain. */
+  private void moveIfBothAnswer(String topic, Spread spread, Move move, Consumer<Boolean> done) {
     var request = FollowRequest.newBuilder().setVersion(spread.version()).build();
     List<String> both = List.of(move.from(), move.to());
     peers
         .callAll(both, CatalogueGrpc.getFollowMethod(), request, MoveCalls.CALL_MILLIS)
         .thenAccept(
             answers -> {
-              if (answers.keySet().containsAll(both)
-                  && answers.values().stream()
-                      .allMatch(it -> it.getFeatureLevel() >= Feature.CONTINUED_QUEUES.level())) {
+              if (answers.keySet().containsAll(both)) {
                 move(topic, spread, move, done);
               } else {
                 report(topic, move, false);
                 done.accept(false);
               }
             });
-  }
-
-  /** A consumer may have connected since the operator asked for the move. */
-  private void moveIfHarmless(String topic, Spread spread, Move move, Consumer<Boolean> done) {
-    Optional<RpcError> obstacle = obstacles.ofTopic(topic);
-    if (obstacle.isEmpty()) {
-      move(topic, spread, move, done);
-      return;
-    }
-    if (isReportDue()) {
-      LOG.warn("{}", obstacle.get().message());
-    }
-    done.accept(false);
   }
 
   private void move(String topic, Spread spread, Move move, Consumer<Boolean> done) {

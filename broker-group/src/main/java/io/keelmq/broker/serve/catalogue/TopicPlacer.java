@@ -9,7 +9,6 @@ import io.keelmq.broker.serve.rpc.ServerContext;
 import io.keelmq.broker.state.machine.StateView;
 import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.Deduplication;
-import io.keelmq.broker.state.model.Feature;
 import io.keelmq.broker.state.model.Limits;
 import io.keelmq.broker.state.model.Names;
 import io.keelmq.broker.state.model.Rejection;
@@ -132,26 +131,11 @@ public final class TopicPlacer {
    * the background. A topic that is whole in the first group is spread by this.
    */
   public LeaderCall.AtLeader<io.keelmq.v1.Topic> alter(AlterTopicRequest request) {
-    // A group of an earlier level would skip this change of the topic, and all later ones.
-    return request.hasType()
-        ? others.ifAllAllow(Feature.CHANGED_TYPES, alterNow(request))
-        : alterNow(request);
-  }
-
-  private LeaderCall.AtLeader<io.keelmq.v1.Topic> alterNow(AlterTopicRequest request) {
-    return done -> {
-      Runnable change =
-          () ->
-              decide(
-                  state -> change(state, request),
-                  1,
-                  placed -> follow(placed, request.hasQueues(), done));
-      if (request.getGroupsCount() == 0) {
-        change.run();
-      } else {
-        new MoveObstacles(first).whenKnown(change);
-      }
-    };
+    return done ->
+        decide(
+            state -> change(state, request),
+            1,
+            placed -> follow(placed, request.hasQueues(), done));
   }
 
   private Step change(StateView state, AlterTopicRequest request) {
@@ -205,15 +189,6 @@ public final class TopicPlacer {
             : SpreadChanges.aimedAt(spread, request.getGroupsList(), first.group());
     List<String> open = state.brokerGroups().open();
     Spread grown = SpreadChanges.grown(aimed, queues, open);
-    boolean moves =
-        request.getGroupsCount() > 0
-            && !open.isEmpty()
-            && SpreadChanges.next(grown, open).isPresent();
-    Optional<RpcError> obstacle =
-        moves ? new MoveObstacles(first).ofTopic(topic.name()) : Optional.empty();
-    if (obstacle.isPresent()) {
-      return new Step.Refuse(obstacle.get());
-    }
     var place =
         new Command.PlaceTopic(
             topic.name(),

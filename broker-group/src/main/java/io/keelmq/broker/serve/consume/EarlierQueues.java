@@ -3,7 +3,6 @@ package io.keelmq.broker.serve.consume;
 import io.keelmq.broker.ProposalOutcome;
 import io.keelmq.broker.serve.rpc.ServerContext;
 import io.keelmq.broker.state.model.Command;
-import io.keelmq.broker.state.model.Feature;
 import io.keelmq.broker.state.model.Limits;
 import io.keelmq.broker.state.model.Spread;
 import io.keelmq.broker.state.model.Subscription;
@@ -122,8 +121,6 @@ final class EarlierQueues {
     private final Topic now =
         planning.state().topic(planning.topicId()).or(() -> topic).orElseThrow();
     private final Spread spread = now.spread().orElseThrow();
-    private final boolean byMessageGroup =
-        planning.state().features().allows(Feature.AWAITED_MESSAGE_GROUPS);
     private final Set<Long> open = new TreeSet<>();
 
     /**
@@ -166,7 +163,7 @@ final class EarlierQueues {
               .setTopic(now.name())
               .setQueue(earlier)
               .setConsumerGroup(consumerGroup)
-              .setListOpen(byMessageGroup)
+              .setListOpen(true)
               .build();
       context
           .groups()
@@ -193,15 +190,7 @@ final class EarlierQueues {
     }
 
     private void store() {
-      if (!byMessageGroup) {
-        wait.allowsGrants = true;
-        wait.isOver = true;
-        // If the command is lost, the next planner asks again.
-        context
-            .replica()
-            .propose(new Command.EarlierQueuesConsumed(at(queue), wait.generation), outcome -> {});
-        mail.post(this::end);
-      } else if (awaited.filter(open::containsAll).isPresent()) {
+      if (awaited.filter(open::containsAll).isPresent()) {
         endLater();
       } else {
         context

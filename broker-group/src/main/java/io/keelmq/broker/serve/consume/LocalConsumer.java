@@ -6,7 +6,6 @@ import io.keelmq.broker.serve.rpc.RpcError;
 import io.keelmq.broker.serve.rpc.ServerContext;
 import io.keelmq.broker.state.machine.StateView;
 import io.keelmq.broker.state.model.Command;
-import io.keelmq.broker.state.model.Feature;
 import io.keelmq.broker.state.model.Limits;
 import io.keelmq.broker.state.model.OffsetSet;
 import io.keelmq.broker.state.model.Reply;
@@ -252,8 +251,7 @@ final class LocalConsumer implements ConsumeTarget, PlannedConsumer {
   /** The part of a client's error that the log can have. */
   private String error(Settlement settlement) {
     String error = settlement.getError();
-    if (error.isEmpty()
-        || !context.replica().state().features().allows(Feature.FINISHED_DEAD_LETTERS)) {
+    if (error.isEmpty()) {
       return "";
     }
     int end = Math.min(error.length(), Limits.MAX_ERROR);

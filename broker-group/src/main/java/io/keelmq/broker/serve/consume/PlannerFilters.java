@@ -8,7 +8,6 @@ import io.keelmq.broker.serve.rpc.RpcError;
 import io.keelmq.broker.serve.rpc.ServerContext;
 import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.ConsumerGroupSettings;
-import io.keelmq.broker.state.model.Feature;
 import io.keelmq.broker.state.model.FilterText;
 import io.keelmq.broker.state.model.Reply;
 import io.keelmq.broker.state.model.StateRecords;
@@ -188,9 +187,9 @@ final class PlannerFilters {
     }
   }
 
-  /** Enables replicated filters if the group's feature level allows them. */
+  /** Reads the replicated filters, at the start and after {@link #rest}. */
   void enable() {
-    if (!enabled && context.replica().state().features().allows(Feature.GROUP_FILTERS)) {
+    if (!enabled) {
       enabled = true;
       read();
       if (live.newest() == 0) {

@@ -10,7 +10,6 @@ import io.keelmq.broker.serve.rpc.LeaderCall;
 import io.keelmq.broker.serve.rpc.ServerContext;
 import io.keelmq.broker.state.codec.OffsetCodec;
 import io.keelmq.broker.state.model.Command;
-import io.keelmq.broker.state.model.Feature;
 import io.keelmq.broker.state.model.FilterText;
 import io.keelmq.broker.state.model.Limits;
 import io.keelmq.broker.state.model.LockOwner;
@@ -56,8 +55,7 @@ public record OffsetCalls(BrokerGroups groups) {
    * @param epoch raised by each reset; see {@link Command.Commit}
    * @param firstStoreMillis log time of the message at {@code firstOffset}; may be empty with a
    *     commit
-   * @param lowestPull see {@link StateRecords.QueueStart}; empty with a commit, and below {@link
-   *     Feature#OFFSET_START}
+   * @param lowestPull see {@link StateRecords.QueueStart}; empty with a commit
    */
   public record Position(
       OptionalLong committed,

@@ -95,7 +95,6 @@ record OffsetsAtLeader(ServerContext context) {
     String group = request.getConsumerGroup();
     int queue = request.getQueue();
     return request.getStarts()
-        && state.features().allows(Feature.OFFSET_START)
         && state
             .topic(request.getTopic())
             .filter(topic -> topic.has(queue))
@@ -118,12 +117,6 @@ record OffsetsAtLeader(ServerContext context) {
     if (conflict.isPresent()) {
       return new Answer.Refused<>(ReplyMapper.refusal(conflict.get()));
     }
-    // A consumer whose commits are refused would begin at the end after its next restart.
-    Optional<RpcError> tooLow = checkLevel();
-    if (tooLow.isPresent()) {
-      // A new broker group raises its level in a moment.
-      return new Answer.NotDone<>(RpcError.noLeader(tooLow.get().message()));
-    }
     var response = GetPositionResponse.newBuilder();
     if (isOfRetries) {
       response.setCommittedOffset(0);
@@ -143,7 +136,7 @@ record OffsetsAtLeader(ServerContext context) {
     }
     StateRecords.QueueStart start = state.queueStart(group, topicId, queue);
     response.setAwaitsPull(start.awaitsPull() || isStart);
-    if (!response.hasCommittedOffset() && state.features().allows(Feature.OFFSET_START)) {
+    if (!response.hasCommittedOffset()) {
       response.setLowestPull(start.lowestPull());
     }
     StateRecords.QueueBounds bounds = state.bounds(topicId, queue);
@@ -178,15 +171,7 @@ record OffsetsAtLeader(ServerContext context) {
 
   AtLeader<OffsetsChanged> commit(SetOffsets request) {
     Command.SetOffsets command = OffsetCodec.decode(request);
-    return asOffsetGroup(
-        request.getConsumerGroup(),
-        request.getTopic(),
-        done ->
-            change(
-                    state().caching().features().allows(Feature.OFFSET_START)
-                        ? command
-                        : command.withoutTopicIds())
-                .run(done));
+    return asOffsetGroup(request.getConsumerGroup(), request.getTopic(), change(command));
   }
 
   AtLeader<OffsetsChanged> note(NotePull request) {
@@ -249,8 +234,7 @@ record OffsetsAtLeader(ServerContext context) {
     try {
       command = OffsetCodec.decode(request);
     } catch (IllegalArgumentException unknownKind) {
-      var why = new RpcError(Code.INVALID_ARGUMENT, unknownKind.getMessage());
-      return done -> done.accept(new Answer.Refused<>(why));
+      return done -> done.accept(new Answer.Refused<>(RpcError.invalid(unknownKind.getMessage())));
     }
     AtLeader<StoredFilters> stored =
         done -> {
@@ -327,7 +311,7 @@ record OffsetsAtLeader(ServerContext context) {
     AtLeader<R> checked = ifKindIsFree(group, topic, afterCatalogue(group, change));
     return withRows(
         done -> {
-          Optional<RpcError> refusal = RequestChecks.consumerGroup(group).or(this::checkLevel);
+          Optional<RpcError> refusal = RequestChecks.consumerGroup(group);
           if (refusal.isPresent()) {
             done.accept(new Answer.Refused<>(refusal.get()));
           } else if (state().caching().consumerGroup(group).isPresent()
@@ -382,16 +366,6 @@ record OffsetsAtLeader(ServerContext context) {
                 .whenComplete((any, failure) -> withRows(change).run(done));
       }
     };
-  }
-
-  private Optional<RpcError> checkLevel() {
-    return state().caching().features().allows(Feature.LOCKS_AND_RETRIES)
-        ? Optional.empty()
-        : Optional.of(
-            new RpcError(
-                Code.PRECONDITION_FAILED,
-                "offsets, locks and retries of Remoting consumers need feature level %d: upgrade all replicas of broker group %s"
-                    .formatted(Feature.LOCKS_AND_RETRIES.level(), context.group())));
   }
 
   private AtLeader<OffsetsChanged> change(Command command) {

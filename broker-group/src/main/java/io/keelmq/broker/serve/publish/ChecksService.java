@@ -4,7 +4,6 @@ import io.grpc.stub.StreamObserver;
 import io.keelmq.broker.serve.rpc.RpcError;
 import io.keelmq.broker.serve.rpc.ServerContext;
 import io.keelmq.broker.state.model.Command.HeardCheck;
-import io.keelmq.broker.state.model.Feature;
 import io.keelmq.broker.state.model.HeldId;
 import io.keelmq.broker.state.model.Limits;
 import io.keelmq.v1.ChecksGrpc;
@@ -39,10 +38,6 @@ public final class ChecksService extends ChecksGrpc.ChecksImplBase {
     }
     if (!context.replica().leadership().isLeader()) {
       caller.onError(context.refuse(RpcError.noLeader("this replica does not lead")));
-      return;
-    }
-    if (!context.replica().state().features().allows(Feature.HEARD_CHECKS)) {
-      refuse(caller, Code.INVALID_ARGUMENT, "this group counts every check");
       return;
     }
     var checks = new ArrayList<HeardCheck>(request.getChecksCount());

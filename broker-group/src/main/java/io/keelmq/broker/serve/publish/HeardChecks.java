@@ -5,7 +5,6 @@ import io.keelmq.broker.serve.rpc.ServerContext;
 import io.keelmq.broker.state.machine.StateView;
 import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.Command.HeardCheck;
-import io.keelmq.broker.state.model.Feature;
 import io.keelmq.broker.state.model.Limits;
 import io.keelmq.v1.ChecksGrpc;
 import io.keelmq.v1.ReportHeardRequest;
@@ -43,10 +42,6 @@ public final class HeardChecks {
 
   /** Adds a check that was delivered to a producer. */
   public void add(HeardCheck check) {
-    if (!mayReport()) {
-      // Without the feature, every check counts.
-      return;
-    }
     synchronized (this) {
       if (waiting.size() < MAX_WAITING) {
         waiting.add(check);
@@ -80,7 +75,7 @@ public final class HeardChecks {
   private void tick() {
     List<HeardCheck> some = take();
     Leadership now = context.replica().leadership();
-    if (!mayReport()) {
+    if (!context.initialized()) {
       return;
     }
     for (int from = 0; from < some.size(); from += Limits.MAX_HEARD_CHECKS) {
@@ -91,11 +86,6 @@ public final class HeardChecks {
         report(part);
       }
     }
-  }
-
-  private boolean mayReport() {
-    return context.initialized()
-        && context.replica().state().features().allows(Feature.HEARD_CHECKS);
   }
 
   private synchronized List<HeardCheck> take() {

@@ -33,7 +33,7 @@ import java.util.function.UnaryOperator;
 public final class OwnerSend implements StreamObserver<SendResponse> {
 
   private final ServerContext here;
-  private volatile SendRun run;
+  private final SendRun run;
 
   /** Among the queues that take new messages; negative if the request or its message decides. */
   private final int position;
@@ -127,7 +127,6 @@ public final class OwnerSend implements StreamObserver<SendResponse> {
     } else if (run.rest().isEmpty() && run.compressed().isEmpty() && !run.namesProducerGroup()) {
       call(owner, budget, StreamsGrpc.getSendMethod(), run.request(), atLeader, caller);
     } else {
-      // A leader of an earlier version lacks SendBatch, so it cannot store such a half message.
       call(owner, budget, BatchSendsGrpc.getSendBatchMethod(), run.toBatch(), atLeader, caller);
     }
   }
@@ -248,10 +247,6 @@ public final class OwnerSend implements StreamObserver<SendResponse> {
     } else if (code == Code.TOPIC_NOT_FOUND && ownerFollows) {
       // If the topic was deleted instead, it leaves the routes, and the first group answers.
       again("the broker group that takes the message does not know the topic yet");
-    } else if (code == Code.INVALID_ARGUMENT && !run.compressed().isEmpty()) {
-      // This is the answer of a leader that lacks SendBatch. It takes the plain message.
-      run = run.with(Map.of());
-      context.run(this::attempt);
     } else {
       caller.onError(failure);
     }

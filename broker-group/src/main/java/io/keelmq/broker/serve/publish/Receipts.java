@@ -3,7 +3,6 @@ package io.keelmq.broker.serve.publish;
 import io.keelmq.broker.serve.rpc.HeldName;
 import io.keelmq.broker.serve.rpc.ServerContext;
 import io.keelmq.broker.state.machine.StateView;
-import io.keelmq.broker.state.model.Feature;
 import io.keelmq.broker.state.model.HeldId;
 import io.keelmq.broker.state.model.Reply;
 import io.keelmq.broker.state.model.StateRecords;
@@ -26,9 +25,7 @@ record Receipts(ServerContext context, String topic, Reply.Stored stored) {
         .setQueue(queue)
         .setOffset(offset)
         .setDuplicate(stored.duplicate())
-        .setIdsExpireOnTime(
-            stored.duplicate()
-                && context.replica().state().features().allows(Feature.DEDUPLICATED_TOPICS))
+        .setIdsExpireOnTime(stored.duplicate())
         .setFirstCopyAgeMillis(stored.duplicate() ? ageMillis(queue, offset, held) : 0)
         // Read after the age: a commit in between must not hide the copy from both.
         .setCommitted(stored.duplicate() && held.filter(id -> isCommitted(queue, id)).isPresent())

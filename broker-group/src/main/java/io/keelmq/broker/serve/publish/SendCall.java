@@ -7,7 +7,6 @@ import io.keelmq.broker.serve.rpc.ReplyMapper;
 import io.keelmq.broker.serve.rpc.RpcError;
 import io.keelmq.broker.serve.rpc.ServerContext;
 import io.keelmq.broker.state.model.Command;
-import io.keelmq.broker.state.model.Feature;
 import io.keelmq.broker.state.model.Rejection;
 import io.keelmq.broker.state.model.Reply;
 import io.keelmq.broker.state.model.Spread;
@@ -18,16 +17,13 @@ import io.keelmq.v1.ErrorDetail;
 import io.keelmq.v1.SendRequest;
 import io.keelmq.v1.SendResponse;
 import java.nio.ByteBuffer;
-import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
-import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
-import java.util.stream.IntStream;
 
 /**
  * Stores the sends of one call on the leader. The state machine recognizes repeats by client id,
@@ -43,28 +39,15 @@ final class SendCall implements LeaderCall.AtLeader<SendResponse> {
   private final ServerContext context;
   private final SendRequest request;
   private final List<SendRun> sends;
-  private final boolean namesProducerGroup;
 
   SendCall(ServerContext context, SendRun run) {
     this.context = context;
     this.request = run.request();
     this.sends = run.each();
-    this.namesProducerGroup = run.namesProducerGroup();
   }
 
   @Override
   public void run(Consumer<LeaderCall.Answer<SendResponse>> done) {
-    // An earlier version gives the check to any producer of the topic, which may roll it back.
-    if (namesProducerGroup && !allows(Feature.PRODUCER_GROUPS)) {
-      done.accept(
-          new LeaderCall.Answer.Refused<>(
-              new RpcError(
-                  Code.PRECONDITION_FAILED,
-                  "half messages of a producer group need feature level "
-                      + Feature.PRODUCER_GROUPS.level()
-                      + ": upgrade all brokers")));
-      return;
-    }
     if (request.hasQueue() && !hasContentId()) {
       propose(request.getQueue(), OptionalLong.empty(), noCopies(), done);
       return;
@@ -85,10 +68,6 @@ final class SendCall implements LeaderCall.AtLeader<SendResponse> {
     return sends.stream().allMatch(send -> send.rest().isEmpty())
         ? LeaderCall.AtLeader.super.isConclusive(refusal)
         : refusal == Code.QUEUE_MOVED || refusal == Code.TOPIC_NOT_FOUND;
-  }
-
-  private boolean allows(Feature feature) {
-    return context.replica().state().caching().allows(feature);
   }
 
   private boolean hasContentId() {
@@ -134,8 +113,6 @@ final class SendCall implements LeaderCall.AtLeader<SendResponse> {
     int queue = queue(topic);
     if (queue == Spread.MOVING && !request.hasQueue()) {
       done.accept(new LeaderCall.Answer.NotDone<>(MOVING));
-    } else if (!allows(Feature.DEDUPLICATED_TOPICS)) {
-      propose(queue, OptionalLong.empty(), noCopies(), done);
     } else if (topic.takes(queue)
         && topic.spread().filter(spread -> spread.groups().size() > 1).isPresent()) {
       proposeUnlessElsewhere(topic, queue, done);
@@ -201,7 +178,7 @@ final class SendCall implements LeaderCall.AtLeader<SendResponse> {
           records.add(varint(message.length));
           records.add(ByteBuffer.wrap(message));
         }
-        runs.addAll(runs(send, stored, queue));
+        runs.add(commandRun(send, stored, queue));
         clients.add(send.request().getClientId());
       }
     }
@@ -230,40 +207,22 @@ final class SendCall implements LeaderCall.AtLeader<SendResponse> {
   }
 
   private List<byte[]> recordsToStore(SendRun send) {
-    return !send.compressed().isEmpty() && allows(Feature.COMPRESSED_BODIES)
-        ? send.smallestRecords()
-        : send.serialized();
+    return send.compressed().isEmpty() ? send.serialized() : send.smallestRecords();
   }
 
-  private List<Command.Run> runs(SendRun send, List<byte[]> stored, int queue) {
-    List<byte[]> messages = send.serialized();
-    String id = send.request().getMessage().getMessageId();
-    if (messages.size() == 1 || allows(Feature.BATCH_IDS)) {
-      return List.of(
-          LiteRuns.named(
-              context,
-              commandRun(send.request(), queue, messages, id).storedAs(bytesOf(stored)),
-              send));
-    }
-    // Each message needs a run and an id of its own. Those of the application may be equal.
-    String idOfRest = UUID.nameUUIDFromBytes(id.getBytes(StandardCharsets.UTF_8)) + "/";
-    return IntStream.range(0, messages.size())
-        .mapToObj(
-            i ->
-                commandRun(
-                    send.request(), queue, messages.subList(i, i + 1), i == 0 ? id : idOfRest + i))
-        .toList();
-  }
-
-  private Command.Run commandRun(SendRequest send, int queue, List<byte[]> itsMessages, String id) {
-    return new Command.Run(
-        request.getTopic(),
-        send.hasQueue() ? send.getQueue() : queue,
-        itsMessages.size(),
-        0,
-        bytesOf(itsMessages),
-        List.of(id),
-        Placings.of(context, send));
+  private Command.Run commandRun(SendRun run, List<byte[]> stored, int queue) {
+    SendRequest send = run.request();
+    List<byte[]> messages = run.serialized();
+    var plain =
+        new Command.Run(
+            request.getTopic(),
+            send.hasQueue() ? send.getQueue() : queue,
+            messages.size(),
+            0,
+            bytesOf(messages),
+            List.of(send.getMessage().getMessageId()),
+            Placings.of(context, send));
+    return LiteRuns.named(context, plain.storedAs(bytesOf(stored)), run);
   }
 
   private static int bytesOf(List<byte[]> records) {

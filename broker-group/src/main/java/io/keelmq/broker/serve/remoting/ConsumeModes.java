@@ -27,13 +27,8 @@ public record ConsumeModes(RemotingContext context) {
   /** Fails while a broker group that could decide it does not answer. */
   public CompletableFuture<Boolean> pops(String consumerGroup) {
     var request = GetGroupUseRequest.newBuilder().setConsumerGroup(consumerGroup).build();
-    return orUnused(
-            peers()
-                .callLeader(
-                    context.groups().first(),
-                    PopsGrpc.getGetGroupUseMethod(),
-                    request,
-                    CALL_MILLIS))
+    return peers()
+        .callLeader(context.groups().first(), PopsGrpc.getGetGroupUseMethod(), request, CALL_MILLIS)
         .thenCompose(
             first ->
                 first.getUsed()
@@ -68,8 +63,7 @@ public record ConsumeModes(RemotingContext context) {
             .filter(name -> !name.equals(context.groups().first()))
             .toList();
     return peers()
-        .callAll(
-            others, PopsGrpc.getGetGroupUseMethod(), request, CALL_MILLIS, ConsumeModes::orUnused)
+        .callAll(others, PopsGrpc.getGetGroupUseMethod(), request, CALL_MILLIS)
         .thenApply(
             answers -> {
               Optional<GetGroupUseResponse> use =
@@ -81,12 +75,6 @@ public record ConsumeModes(RemotingContext context) {
               }
               return use.map(ConsumeModes::isLease).orElse(first.getAssignsPops());
             });
-  }
-
-  /** A leader without this call serves no pops either. */
-  private static CompletableFuture<GetGroupUseResponse> orUnused(
-      CompletableFuture<GetGroupUseResponse> answer) {
-    return Peers.orIfTooOld(answer, GetGroupUseResponse.getDefaultInstance());
   }
 
   private static boolean isLease(GetGroupUseResponse use) {

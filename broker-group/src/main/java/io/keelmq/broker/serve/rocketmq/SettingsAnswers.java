@@ -10,7 +10,6 @@ import io.keelmq.broker.serve.rpc.ServerContext;
 import io.keelmq.broker.state.machine.StateView;
 import io.keelmq.broker.state.model.ConsumerGroupSettings;
 import io.keelmq.broker.state.model.ConsumptionKind;
-import io.keelmq.broker.state.model.Feature;
 import io.keelmq.broker.state.model.LiteBinding;
 import io.keelmq.broker.state.model.StateRecords;
 import io.keelmq.common.MessageLimits;
@@ -226,9 +225,7 @@ record SettingsAnswers(ServerContext context, TopicLookup topics, ConsumerGroupC
    */
   private boolean canBeShared(StateRecords.ConsumerGroup group) {
     StateView state = context.replica().state();
-    return group.kind() == ConsumptionKind.LEASE
-        || (state.features().allows(Feature.KIND_OF_FIRST_USE)
-            && state.progress(group.name()).isEmpty());
+    return group.kind() == ConsumptionKind.LEASE || state.progress(group.name()).isEmpty();
   }
 
   private Settings answer(

@@ -12,9 +12,7 @@ import io.keelmq.broker.serve.rocketmq.wire.Statuses;
 import io.keelmq.broker.serve.rocketmq.wire.Times;
 import io.keelmq.broker.serve.rpc.ForwardedMethod;
 import io.keelmq.broker.serve.rpc.LeaderCall;
-import io.keelmq.broker.serve.rpc.ServerContext;
 import io.keelmq.broker.state.model.Command;
-import io.keelmq.broker.state.model.Feature;
 import io.keelmq.broker.state.model.Limits;
 import io.keelmq.common.Observers;
 import io.keelmq.rocketmq.Caller;
@@ -312,11 +310,8 @@ final class SettleHandler {
       long millis,
       boolean suspends) {
 
-    /** Earlier feature levels ignore the wish to suspend. */
-    Command.SettlementKind kindAt(ServerContext leader) {
-      return suspends && leader.replica().state().features().allows(Feature.LITE_TOPICS)
-          ? Command.SettlementKind.SUSPEND
-          : kind;
+    Command.SettlementKind effectiveKind() {
+      return suspends ? Command.SettlementKind.SUSPEND : kind;
     }
   }
 
@@ -364,7 +359,7 @@ final class SettleHandler {
                 served.acks(),
                 targets,
                 wanted.handles(),
-                wanted.kindAt(served.context()),
+                wanted.effectiveKind(),
                 wanted.millis(),
                 waited.getAsBoolean(),
                 answer)

@@ -276,10 +276,7 @@ public final class RequestChecks {
                 + ResourceNames.CONSUMER_GROUP_RULE);
   }
 
-  /**
-   * @param sizes whether all replicas of the group support retention by size
-   */
-  public static Optional<RpcError> newTopic(Topic topic, boolean sizes) {
+  public static Optional<RpcError> newTopic(Topic topic) {
     Optional<RpcError> refusal = topic(topic.getTopic());
     if (refusal.isPresent()) {
       return refusal;
@@ -297,11 +294,7 @@ public final class RequestChecks {
     }
     return refusal
         .or(() -> retention(topic.getRetentionMillis()))
-        .or(
-            () ->
-                topic.getRetentionBytes() == 0
-                    ? FINE
-                    : retentionBytes(topic.getRetentionBytes(), sizes))
+        .or(() -> retentionBytes(topic.getRetentionBytes()))
         .or(() -> deduplication(topic.getDeduplication()));
   }
 
@@ -334,15 +327,7 @@ public final class RequestChecks {
                 + Durations.text(Duration.ofMillis(Limits.MAX_RETENTION_MILLIS)));
   }
 
-  /**
-   * @param understood whether all replicas of the group support retention by size
-   */
-  public static Optional<RpcError> retentionBytes(long retentionBytes, boolean understood) {
-    if (!understood) {
-      return refuse(
-          Code.PRECONDITION_FAILED,
-          "retention by size is not supported by all replicas of the group yet: upgrade them all");
-    }
+  public static Optional<RpcError> retentionBytes(long retentionBytes) {
     return retentionBytes >= 0 && retentionBytes <= Limits.MAX_RETENTION_BYTES
         ? FINE
         : refuse(

@@ -1159,14 +1159,6 @@ public sealed interface Command {
       commits = List.copyOf(commits);
     }
 
-    /** For a broker group below the level of {@link Feature#OFFSET_START}. */
-    public SetOffsets withoutTopicIds() {
-      return new SetOffsets(
-          consumerGroup,
-          topic,
-          commits.stream().map(it -> new Commit(it.queue(), it.offset(), it.epoch())).toList());
-    }
-
     @Override
     public int neededLevel() {
       return commits.stream().allMatch(commit -> commit.topicId() == Commit.ANY_TOPIC)

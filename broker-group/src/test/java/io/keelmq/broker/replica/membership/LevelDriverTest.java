@@ -40,6 +40,8 @@ class LevelDriverTest {
   private final MapTables tables = new MapTables();
   private final BrokerState group = new BrokerState(tables);
   private final List<PeerId> learners = new ArrayList<>(List.of(LEARNER));
+  private final List<PeerId> voters = new ArrayList<>(List.of(SELF, VOTER));
+  private final List<PeerId> alive = new ArrayList<>(List.of(SELF, VOTER, LEARNER));
   private final List<Proposal> proposed = new ArrayList<>();
   private LevelRange own = NEW;
   private long term = 7;
@@ -60,6 +62,34 @@ class LevelDriverTest {
     assertTrue(driver.isRaising());
     driver.poll(false);
     assertEquals(1, proposed.size(), "not again while it is on its way");
+  }
+
+  @Test
+  void risesToTheServedLevelWithoutAMinorityThatIsDownButNoFurther() {
+    own = LevelRange.OF_THIS_VERSION;
+    driver = driver();
+    voters.add(new PeerId("127.0.0.1", 4, 1_000_000_004));
+    alive.remove(LEARNER);
+
+    driver.heard(VOTER, own);
+    driver.poll(false);
+    for (int i = 0; i < proposed.size(); i++) {
+      apply(proposed.get(i).command());
+      proposed.get(i).done().accept(new ProposalOutcome.Applied(1, new Reply.Done()));
+      driver.poll(false);
+    }
+
+    assertEquals(LevelRange.SERVED, group.features().level());
+  }
+
+  @Test
+  void doesNotRiseWithoutTheReportsOfAMajority() {
+    alive.retainAll(List.of(SELF));
+
+    driver.heard(LEARNER, NEW);
+    driver.poll(false);
+
+    assertEquals(List.of(), proposed);
   }
 
   @Test
@@ -214,7 +244,9 @@ class LevelDriverTest {
                 new Class<?>[] {Node.class},
                 (proxy, method, args) ->
                     switch (method.getName()) {
-                      case "listPeers" -> List.of(SELF, VOTER);
+                      case "listPeers" -> List.copyOf(voters);
+                      case "listAlivePeers" -> List.copyOf(alive);
+                      case "listAliveLearners" -> List.of();
                       case "listLearners" -> List.copyOf(learners);
                       default -> throw new AssertionError("not expected: " + method);
                     });

@@ -12,7 +12,6 @@ import io.keelmq.broker.serve.api.testing.SocketCluster;
 import io.keelmq.broker.simulation.cluster.ScriptedGroup;
 import io.keelmq.broker.state.machine.StateView;
 import io.keelmq.broker.state.model.Command;
-import io.keelmq.broker.state.model.Feature;
 import io.keelmq.common.Credentials;
 import io.keelmq.common.StatusDetails;
 import io.keelmq.edge.guard.Account;
@@ -65,9 +64,6 @@ class AccessCallsTest {
                 "users.key.file=" + Files.writeString(folder.resolve("key"), KEY)));
     cluster = new SocketCluster(List.of(security, security));
     group = cluster.group;
-    for (int level = 2; level <= Feature.ACCESS.level(); level++) {
-      group.apply(new Command.RaiseLevel(level, "test"));
-    }
   }
 
   @AfterEach

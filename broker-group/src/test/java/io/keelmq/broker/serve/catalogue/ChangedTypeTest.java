@@ -6,7 +6,6 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import io.grpc.StatusRuntimeException;
 import io.keelmq.broker.serve.api.testing.ApiCluster;
 import io.keelmq.broker.simulation.cluster.ScriptedGroup;
-import io.keelmq.broker.state.model.Command;
 import io.keelmq.common.StatusDetails;
 import io.keelmq.v1.AddBrokerGroupRequest;
 import io.keelmq.v1.AlterTopicRequest;
@@ -31,18 +30,15 @@ class ChangedTypeTest {
   }
 
   @Test
-  void aSpreadTopicChangesWhenAllBrokerGroupsHaveTheLevel() throws Exception {
+  void aSpreadTopicChangesInAllBrokerGroups() throws Exception {
     ScriptedGroup second = cluster.host("g1", 1, 2);
     cluster.group.raised();
-    second.raisedTo(5);
     cluster
         .admin(0)
         .addBrokerGroup(AddBrokerGroupRequest.newBuilder().setBrokerGroup("g1").build());
     cluster
         .admin(0)
         .createTopic(creation("t", TopicType.NORMAL).setSpread(true).addGroups("g1").build());
-    assertRefused(Code.PRECONDITION_FAILED, () -> alter("t", TopicType.MIXED));
-    second.apply(new Command.RaiseLevel(6, "x"));
     assertRefused(Code.MESSAGE_TYPE_CONFLICT, this::sendHalf);
 
     alter("t", TopicType.MIXED);

@@ -5,15 +5,11 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.keelmq.broker.state.codec.CatalogueCodec;
-import io.keelmq.broker.state.machine.StateView;
-import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.testing.Spreads;
-import io.keelmq.broker.state.testing.StateScript;
 import io.keelmq.route.TopicLayout;
 import io.keelmq.v1.AlterTopicRequest;
 import io.keelmq.v1.Code;
 import io.keelmq.v1.CreateTopicRequest;
-import io.keelmq.v1.GetChangesResponse;
 import io.keelmq.v1.Topic;
 import io.keelmq.v1.TopicRoute;
 import java.util.Map;
@@ -52,21 +48,6 @@ class QueueChoiceTest {
           return layout.openQueuesOf("g1").size() == 3 && layout.brokerChoosesQueue();
         });
     assertTrue(groups.second.state().topic(name).orElseThrow().brokerChoosesQueue());
-  }
-
-  @Test
-  void aGroupBelowTheLevelCopiesTheTopicWithoutIt() {
-    StateView old = new StateScript().raisedTo(4).view;
-    var changes = GetChangesResponse.newBuilder();
-    changes
-        .addTopicsBuilder()
-        .setTopic("t")
-        .setBrokerChoosesQueue(true)
-        .setSpread(CatalogueCodec.spread(Spreads.even(0, 7, 3)));
-
-    Command copy = new CatalogueCopy("g1", old).commands(changes.build()).get(0);
-
-    assertTrue(old.features().reaches(copy.neededLevel()));
   }
 
   @Test

@@ -11,7 +11,6 @@ import io.keelmq.broker.serve.api.testing.TestConsumer;
 import io.keelmq.broker.serve.api.testing.TestProducer;
 import io.keelmq.broker.serve.read.TagFilter;
 import io.keelmq.broker.state.model.Command;
-import io.keelmq.broker.state.model.ConsumptionKind;
 import io.keelmq.common.SqlConsumers;
 import io.keelmq.v1.Code;
 import io.keelmq.v1.ConsumeRequest;
@@ -60,7 +59,8 @@ class ConsumeInputTest {
 
   @Test
   void refusesToOpenWithEachCode() throws Exception {
-    cluster.group.apply(new Command.CreateConsumerGroup("offsets", ConsumptionKind.OFFSET));
+    cluster.group.apply(
+        new Command.CommitOffsets("offsets", "t", 0, List.of(new Command.QueueOffset(0, 0))));
     var tooManyTags =
         IntStream.rangeClosed(0, TagFilter.MAX_TAGS)
             .mapToObj(i -> "t" + i)
@@ -112,7 +112,7 @@ class ConsumeInputTest {
     var refused =
         TestConsumer.start(cluster.asyncStreams(0), fine().setTags(SqlConsumers.TAGS)).error();
 
-    assertTrue(SqlConsumers.isUnsupported(refused.getCode(), refused.getMessage()));
+    assertEquals(Code.ILLEGAL_FILTER_EXPRESSION, refused.getCode());
   }
 
   @Test

@@ -69,18 +69,6 @@ class HeardChecksTest {
   }
 
   @Test
-  void allCountWhereTheGroupDoesNotKnowIt() throws Exception {
-    half();
-    var asked = TestProducer.open(cluster.asyncStreams(2), "asked", List.of("deals"));
-    asked.opened();
-    advance(Limits.FIRST_CHECK_MILLIS);
-    assertEquals(1, asked.check().getCheck());
-
-    assertEquals(1, held().getHeardChecks());
-    assertEquals(Code.INVALID_ARGUMENT, refused(0, report(1)));
-  }
-
-  @Test
   void onlyALeaderTakesReportsAndNoLongOnes() throws Exception {
     raise();
     half();

@@ -2,7 +2,6 @@ package io.keelmq.broker.serve.publish;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
-import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.keelmq.broker.serve.api.testing.ApiCluster;
@@ -19,7 +18,7 @@ import org.junit.jupiter.api.Test;
 class SendCallTest {
 
   @Test
-  void aBatchOfAnEarlierLevelIsStoredWholeAndRecognizedAfterTheUpgrade() throws IOException {
+  void aBatchIsStoredWholeAndRecognized() throws IOException {
     try (var cluster = new ApiCluster(1, 1)) {
       cluster.createTopic("orders", 1);
       Message message = Message.newBuilder().setMessageId("A").build();
@@ -35,8 +34,6 @@ class SendCallTest {
 
       assertFalse(send(cluster, batch).getDuplicate());
       assertTrue(send(cluster, batch).getDuplicate());
-      cluster.group.raised();
-      assertTrue(send(cluster, batch).getDuplicate());
 
       assertEquals(3, send(cluster, batch.from("d")).getOffset());
       assertEquals(6, send(cluster, batch.from("e")).getOffset());
@@ -44,7 +41,7 @@ class SendCallTest {
   }
 
   @Test
-  void aHalfMessageOfAProducerGroupWaitsForItsFeatureLevel() throws IOException {
+  void aHalfMessageOfAProducerGroupIsStored() throws IOException {
     try (var cluster = new ApiCluster(1, 1)) {
       cluster.createTopic("orders", TopicType.TRANSACTION, 1);
       var half =
@@ -56,9 +53,6 @@ class SendCallTest {
                   .setHalf(true)
                   .setMessage(Message.newBuilder().setMessageId("A").setProducerGroup("p"))
                   .build());
-
-      assertInstanceOf(LeaderCall.Answer.Refused.class, answer(cluster, half));
-      cluster.group.raised();
 
       assertFalse(send(cluster, half).getHeldId().isEmpty());
     }

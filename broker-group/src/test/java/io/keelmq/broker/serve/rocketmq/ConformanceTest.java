@@ -130,11 +130,10 @@ class ConformanceTest {
     table.row("route without endpoints", Code.OK, () -> route("NORMAL"));
     table.row("group with '.'", Code.ILLEGAL_CONSUMER_GROUP, () -> poll("a.b", "NORMAL"));
     table.row("group empty", Code.ILLEGAL_CONSUMER_GROUP, () -> poll("", "NORMAL"));
-    // This group is below the feature level that allows such a name.
     table.improved(
         "group of 121",
         "ILLEGAL_CONSUMER_GROUP",
-        Code.PRECONDITION_FAILED,
+        Code.MESSAGE_NOT_FOUND,
         () -> poll(text(121), "NORMAL"));
     table.row("group of 256", Code.ILLEGAL_CONSUMER_GROUP, () -> poll(text(256), "NORMAL"));
   }

@@ -233,21 +233,6 @@ class LiteConsumersTest {
   }
 
   @Test
-  void levelFiveTakesASuspendAsAnOrdinaryChange() {
-    cluster.close();
-    cluster = new ApiCluster(7, 1);
-    cluster.group.raisedTo(5);
-    cluster.createTopic(TOPIC, io.keelmq.broker.state.model.TopicType.NORMAL, 1);
-    one = new TestSdk(cluster, 0, "one");
-    one.send(TOPIC, "m");
-
-    suspend(one.receive(poll()).handle(), 0);
-
-    assertEquals(
-        2, one.receive(poll()).messages().get(0).getSystemProperties().getDeliveryAttempt());
-  }
-
-  @Test
   void settingsHaveTheQuotaAndOrder() {
     Subscription answer =
         cluster

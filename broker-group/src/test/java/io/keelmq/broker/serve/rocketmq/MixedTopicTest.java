@@ -4,9 +4,6 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.keelmq.broker.serve.api.testing.ApiCluster;
 import io.keelmq.broker.state.model.Command;
-import io.keelmq.broker.state.model.Feature;
-import io.keelmq.broker.state.model.Rejection;
-import io.keelmq.broker.state.model.Reply;
 import io.keelmq.broker.state.model.TopicType;
 import io.keelmq.rocketmq.v2.Code;
 import io.keelmq.rocketmq.v2.EndTransactionRequest;
@@ -40,14 +37,6 @@ class MixedTopicTest {
 
   private void raiseLevel() {
     cluster.group.raised();
-  }
-
-  @Test
-  void needsItsFeatureLevel() {
-    var create = new Command.CreateTopic("orders", TopicType.MIXED, 4, 0);
-
-    assertEquals(Feature.MIXED_TOPICS.level(), create.neededLevel());
-    assertEquals(Rejection.FEATURE_LEVEL, ((Reply.Rejected) cluster.group.apply(create)).reason());
   }
 
   @Test

@@ -76,6 +76,14 @@ final class RaftGroup {
     endElection(++term);
   }
 
+  /** Commits the entries that raise a new group, before its first election. */
+  void beginAt(int featureLevel) {
+    for (int level = LevelRange.FIRST + 1; level <= featureLevel; level++) {
+      var raise = new Command.RaiseLevel(level, "simulated");
+      commit(entry(new Proposal(Optional.empty(), raise, List.of(), outcome -> {})).inherited());
+    }
+  }
+
   /** Commits a proposal soon, unless its proposer is replaced before. */
   void append(long inTerm, Proposal proposal) {
     if (inTerm != term) {

@@ -7,7 +7,6 @@ import io.keelmq.broker.simulation.world.Host;
 import io.keelmq.broker.simulation.world.World;
 import io.keelmq.broker.state.machine.StateView;
 import io.keelmq.broker.state.model.Command;
-import io.keelmq.broker.state.model.Feature;
 import io.keelmq.broker.state.model.LevelRange;
 import io.keelmq.broker.state.model.Reply;
 import io.keelmq.broker.state.model.StateRecords.StoredRun;
@@ -58,13 +57,13 @@ public final class ScriptedGroup {
 
   /** A group without a leader, in a steady world that runs on the thread of the test. */
   public ScriptedGroup(World world, int nodes) {
-    this(world, "g0", nodes, Runnable::run);
+    this(world, "g0", nodes, Runnable::run, LevelRange.SERVED);
   }
 
   /**
    * @param inWorld runs a task on the world's thread
    */
-  public ScriptedGroup(World world, String name, int nodes, Executor inWorld) {
+  public ScriptedGroup(World world, String name, int nodes, Executor inWorld, int level) {
     this.world = world;
     this.inWorld = inWorld;
     this.raft =
@@ -75,6 +74,7 @@ public final class ScriptedGroup {
       replica.start(new Host(world, replica.node()));
     }
     inWorld.execute(() -> world.showOnFailure(this::toString));
+    step(() -> raft.beginAt(level));
   }
 
   public ScriptedReplica replica(int node) {
@@ -130,7 +130,7 @@ public final class ScriptedGroup {
   }
 
   public ScriptedGroup raisedTo(int highest) {
-    for (int level = LevelRange.FIRST + 1; level <= highest; level++) {
+    for (int level = state().features().level() + 1; level <= highest; level++) {
       apply(new Command.RaiseLevel(level, "test"));
     }
     return this;
@@ -140,7 +140,6 @@ public final class ScriptedGroup {
   public void relocate(StoredRun run, List<Command.RunKey> runs, List<Command.HeldKey> held) {
     ByteBuffer entry = raft.replicas().get(0).log().entry(run.logIndex()).orElseThrow();
     var body = new Command.Body(run.address(), 0, run.storedBytes(), runs, held);
-    apply(new Command.RaiseLevel(Feature.RELOCATED_BODIES.level(), "test"));
     apply(
         new Command.RelocateBodies(List.of(body)), entry.slice(run.position(), run.storedBytes()));
     droppedEntries.add(run.logIndex());

@@ -11,6 +11,7 @@ import io.keelmq.broker.state.model.Capacity;
 import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.HeldId;
 import io.keelmq.broker.state.model.Limits;
+import io.keelmq.broker.state.model.Names;
 import io.keelmq.broker.state.model.Outcome;
 import io.keelmq.broker.state.model.Rejection;
 import io.keelmq.broker.state.model.Reply;
@@ -90,6 +91,17 @@ class IdBlocksTest {
     assertEquals(0, script.tables.rows(Table.DEDUP));
     assertEquals(0, new Counters(script.tables).get(Counters.MESSAGE_IDS));
     assertEquals(List.of("2", "3"), send("row", "block"));
+  }
+
+  @Test
+  void aContentIdOfLevelFourDropsNoSendAfterItsTimeInAnIdleGroup() {
+    var send = byId(Names.CONTENT_ID + "1", "t", 0, "row");
+    script.apply(send);
+    script.raised();
+
+    script.at(Limits.MESSAGE_ID_MILLIS + 1);
+
+    assertFalse(expect(Reply.Stored.class, script.apply(send)).duplicate());
   }
 
   @Test

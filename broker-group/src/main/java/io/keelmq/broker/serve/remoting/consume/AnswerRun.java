@@ -18,9 +18,6 @@ import java.util.OptionalLong;
  */
 final class AnswerRun {
 
-  /** For clusters that may have a broker of an earlier version. Such a run proves less. */
-  static final long NO_SHIFT = 0;
-
   private static final long LEAST_SHIFT = 1L << 62;
 
   private final long shift;
@@ -60,8 +57,8 @@ final class AnswerRun {
 
   /** An empty answer leads the client from its own offset to the start. */
   static AnswerRun ledBack(long shift, long start, long endOfQueue) {
-    var run = new AnswerRun(shift, start, shift == NO_SHIFT ? 0 : endOfQueue);
-    run.hasEarlierMessages = shift != NO_SHIFT;
+    var run = new AnswerRun(shift, start, endOfQueue);
+    run.hasEarlierMessages = true;
     return run;
   }
 

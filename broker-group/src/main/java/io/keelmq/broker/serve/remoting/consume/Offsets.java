@@ -9,7 +9,6 @@ import io.keelmq.broker.serve.remoting.members.Member;
 import io.keelmq.broker.serve.rpc.RpcError;
 import io.keelmq.broker.serve.rpc.ServerContext;
 import io.keelmq.broker.state.model.Command;
-import io.keelmq.broker.state.model.Feature;
 import io.keelmq.remoting.Answer;
 import io.keelmq.remoting.Connection;
 import io.keelmq.remoting.Frame;
@@ -116,11 +115,8 @@ final class Offsets {
             request.connection().loop());
   }
 
-  /** A broker that cannot run level 6 would move a shifted pull to the queue's first message. */
   long newShift() {
-    return queues.allHave(Feature.OFFSET_START)
-        ? AnswerRun.shift(random.getAsLong())
-        : AnswerRun.NO_SHIFT;
+    return AnswerRun.shift(random.getAsLong());
   }
 
   /** Tools and monitors read offsets too, and start no group. */
@@ -142,9 +138,8 @@ final class Offsets {
     if (now - next >= 0 && nextWarningNanos.compareAndSet(next, now + WARN_EVERY_NANOS)) {
       LOG.warn(
           "a Remoting consumer cannot take a queue, because its offset cannot be read. That needs a"
-              + " leader, a group within the limit, and feature level {}:"
+              + " leader, and a group within the limit:"
               + " consumer_group={} topic={} queue={} reason={}",
-          Feature.LOCKS_AND_RETRIES.level(),
           at.group(),
           at.topic(),
           at.queue(),

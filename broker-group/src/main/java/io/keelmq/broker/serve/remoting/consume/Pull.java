@@ -358,7 +358,7 @@ final class Pull {
   private boolean readsAnotherTopic(FetchResponse found) {
     var origin = new ClientOffset.Origin(link.queue(), home().group(), found.getTopicId());
     ClientOffset.Origin before = session.offset.origin().orElse(origin);
-    // A sealed last link shows that the layout is outdated. Earlier versions report no id.
+    // A sealed last link shows that the layout is outdated.
     boolean isAnother =
         (queues.isReplaced(session) && !(found.getSealed() && link.isLast()))
             || (before.queue() == origin.queue()

@@ -9,7 +9,6 @@ import io.keelmq.broker.serve.remoting.RemotingContext;
 import io.keelmq.broker.serve.remoting.RemotingErrors;
 import io.keelmq.broker.serve.rpc.RpcError;
 import io.keelmq.broker.serve.rpc.ServerContext;
-import io.keelmq.broker.state.model.Feature;
 import io.keelmq.broker.state.model.Limits;
 import io.keelmq.remoting.BrokerNames;
 import io.keelmq.remoting.Connection;
@@ -91,14 +90,6 @@ final class QueueLookup {
 
   boolean isStopped() {
     return stopped;
-  }
-
-  /** Whether all broker groups with a replica on this broker have a feature. */
-  boolean allHave(Feature feature) {
-    return waits.keySet().stream()
-        .flatMap(name -> context.groups().context(name).stream())
-        .filter(group -> context.hosts(group) && group.initialized())
-        .allMatch(group -> group.replica().state().caching().features().allows(feature));
   }
 
   void layoutsChanged() {

@@ -15,8 +15,6 @@ import io.keelmq.broker.serve.rpc.RpcError;
 import io.keelmq.broker.serve.rpc.ServerContext;
 import io.keelmq.broker.state.machine.StateView;
 import io.keelmq.broker.state.model.Command;
-import io.keelmq.broker.state.model.Feature;
-import io.keelmq.v1.Code;
 import io.keelmq.v1.GetGroupUseResponse;
 import io.keelmq.v1.PopsGrpc;
 import io.keelmq.v1.SettlePoppedRequest;
@@ -88,14 +86,6 @@ record PoppedGroup(
 
   private void assignPops(
       String consumerGroup, Consumer<LeaderCall.Answer<StartPoppingResponse>> done) {
-    if (!context.replica().state().features().allows(Feature.POP_START)) {
-      done.accept(
-          new LeaderCall.Answer.Refused<>(
-              new RpcError(
-                  Code.PRECONDITION_FAILED,
-                  "POP for an unused consumer group is not supported by all replicas yet: upgrade them all")));
-      return;
-    }
     var started = new LeaderCall.Answer.Final<>(StartPoppingResponse.getDefaultInstance());
     context
         .replica()

@@ -205,16 +205,12 @@ final class SendFrameHandler implements Handler {
     /**
      * Whether the send repeats a stored message, but must be stored again. That is so if the first
      * copy is too old, or is a half message that was rolled back and will never be delivered. For a
-     * half message, age 0 means that its transaction is decided. Below feature level 6, an idle
-     * broker group keeps ids without a time limit, so a copy of unknown age counts as too old
-     * there.
+     * half message, age 0 means that its transaction is decided.
      */
     private static boolean isOutdatedCopy(Send send, SendResponse stored) {
       long ageMillis = stored.getFirstCopyAgeMillis();
-      boolean mayBeOld =
-          ageMillis == 0 ? !stored.getIdsExpireOnTime() : ageMillis > Limits.MESSAGE_ID_MILLIS;
       boolean isRolledBack = ageMillis == 0 && send.first().getHalf() && !stored.getCommitted();
-      return stored.getDuplicate() && (mayBeOld || isRolledBack);
+      return stored.getDuplicate() && (ageMillis > Limits.MESSAGE_ID_MILLIS || isRolledBack);
     }
 
     private Answer answer(Send send, SendResponse stored) {

@@ -6,7 +6,6 @@ import io.keelmq.broker.serve.publish.SendRun;
 import io.keelmq.broker.serve.remoting.RemotingContext;
 import io.keelmq.broker.serve.remoting.RemotingErrors;
 import io.keelmq.broker.serve.rpc.ServerContext;
-import io.keelmq.broker.state.model.Feature;
 import io.keelmq.broker.state.model.Limits;
 import io.keelmq.remoting.ResponseCode;
 import io.keelmq.route.TopicLayout;
@@ -94,23 +93,9 @@ record SharedCalls(RemotingContext context, Executor loop) {
         part.done());
   }
 
-  /**
-   * Returns the broker group if it accepts a command with several client ids. Empty also if this
-   * broker has no replica of it, because only a replica knows the feature level.
-   */
+  /** Returns the broker group if this broker has a replica of it. */
   private Optional<ServerContext> ownerThatShares(String group) {
-    try {
-      return context
-          .groups()
-          .context(group)
-          .filter(context::hosts)
-          .filter(
-              owner ->
-                  owner.replica().state().caching().features().allows(Feature.DEDUPLICATED_TOPICS));
-    } catch (RuntimeException e) {
-      // The replica has closed its rows. Single calls reach another one, or answer with the error.
-      return Optional.empty();
-    }
+    return context.groups().context(group).filter(context::hosts);
   }
 
   private void startInPortions(ServerContext owner, List<Part> parts) {

@@ -7,6 +7,7 @@ import io.keelmq.broker.serve.api.GrpcServers;
 import io.keelmq.broker.simulation.world.Host;
 import io.keelmq.broker.simulation.world.Network;
 import io.keelmq.broker.simulation.world.World;
+import io.keelmq.broker.state.model.LevelRange;
 import io.keelmq.common.HostPort;
 import io.keelmq.edge.guard.EdgeSecurity;
 import io.keelmq.server.Timing;
@@ -54,7 +55,12 @@ public final class ApiCluster extends ServingCluster {
   }
 
   public ApiCluster(long seed, int nodes, Protocols protocols) {
-    super(World.steady(seed), nodes, Runnable::run);
+    this(seed, nodes, protocols, LevelRange.SERVED);
+  }
+
+  /** The first group starts at this feature level. */
+  public ApiCluster(long seed, int nodes, Protocols protocols, int level) {
+    super(World.steady(seed), nodes, Runnable::run, level);
     for (int node = 0; node < nodes; node++) {
       start(node, protocols);
     }

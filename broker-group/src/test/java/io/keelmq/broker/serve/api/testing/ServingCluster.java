@@ -15,6 +15,7 @@ import io.keelmq.broker.simulation.cluster.ScriptedGroup;
 import io.keelmq.broker.simulation.cluster.ScriptedReplica;
 import io.keelmq.broker.simulation.world.World;
 import io.keelmq.broker.state.model.Command;
+import io.keelmq.broker.state.model.LevelRange;
 import io.keelmq.broker.state.model.TopicType;
 import io.keelmq.v1.AdminGrpc;
 import io.keelmq.v1.StreamsGrpc;
@@ -58,10 +59,10 @@ public abstract class ServingCluster implements AutoCloseable {
   private final List<ApiStats> stats = new ArrayList<>();
   private final List<Endpoint> endpoints = new ArrayList<>();
 
-  ServingCluster(World world, int nodes, Executor inWorld) {
+  ServingCluster(World world, int nodes, Executor inWorld, int level) {
     this.world = world;
     this.inWorld = inWorld;
-    this.group = new ScriptedGroup(world, FIRST, nodes, inWorld);
+    this.group = new ScriptedGroup(world, FIRST, nodes, inWorld, level);
   }
 
   /** Adds the next node. */
@@ -92,7 +93,8 @@ public abstract class ServingCluster implements AutoCloseable {
   public final ScriptedGroup host(String name, int... nodes) {
     ScriptedGroup other =
         others.computeIfAbsent(
-            name, first -> new ScriptedGroup(world, name, servers.size(), inWorld));
+            name,
+            first -> new ScriptedGroup(world, name, servers.size(), inWorld, LevelRange.SERVED));
     for (int node : nodes) {
       other.serves(node, address(node));
       serve(node, name, other, new ApiStats());

@@ -7,6 +7,7 @@ import io.keelmq.broker.memory.MemoryBudget;
 import io.keelmq.broker.serve.api.GrpcServers;
 import io.keelmq.broker.serve.rocketmq.RocketmqProtocols;
 import io.keelmq.broker.simulation.world.World;
+import io.keelmq.broker.state.model.LevelRange;
 import io.keelmq.common.HostPort;
 import io.keelmq.edge.guard.EdgeSecurity;
 import io.keelmq.server.SystemScheduler;
@@ -91,7 +92,8 @@ public final class SocketCluster extends ServingCluster {
                 () -> {
                   task.run();
                   world.settle();
-                }));
+                }),
+        LevelRange.SERVED);
     this.worldThread = worldThread;
   }
 

@@ -246,26 +246,6 @@ class CompressedSendsTest {
     assertEquals(2, runs(CLUSTER).stream().filter(StoredRun::isCompressed).count());
   }
 
-  @Test
-  void bodiesAreStoredPlainUntilLevelSix() throws IOException {
-    var upgraded = new SendCluster(5, "off");
-    try {
-      upgraded.group.apply(new Command.CreateTopic(topic, TopicType.NORMAL, 1, 0));
-      client = upgraded.connect(1);
-
-      send(ZLIB, zlib(BODY));
-      upgraded.group.raised();
-      send(ZLIB, zlib(BODY));
-
-      assertEquals(
-          List.of(false, true), runs(upgraded).stream().map(StoredRun::isCompressed).toList());
-      upgraded.stored(topic, 0).forEach(message -> assertEquals(BODY, message.getBody()));
-    } finally {
-      upgraded.disconnectAll();
-      upgraded.stop();
-    }
-  }
-
   private void send(int method, byte[] body) {
     Received answer = client.call(SEND, fields(method, ""), body);
     assertEquals(0, answer.code(), answer::toString);

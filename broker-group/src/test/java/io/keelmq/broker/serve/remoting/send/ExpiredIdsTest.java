@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.keelmq.broker.serve.remoting.message.MessageProperties;
 import io.keelmq.broker.state.model.Command;
+import io.keelmq.broker.state.model.LevelRange;
 import io.keelmq.broker.state.model.Limits;
 import io.keelmq.broker.state.model.TopicType;
 import io.keelmq.testing.RemotingTestClient;
@@ -13,9 +14,7 @@ import java.util.Map;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/**
- * With {@code remoting.deduplicate}, an id from below feature level 6 drops no send after its time.
- */
+/** With {@code remoting.deduplicate}, an id drops no send after its time. */
 class ExpiredIdsTest {
   private SendCluster cluster;
   private RemotingTestClient client;
@@ -28,7 +27,7 @@ class ExpiredIdsTest {
 
   @Test
   void storesADelayedMessageAgain() throws IOException {
-    start(5);
+    start();
     sendDelayed();
     sendDelayed();
     assertEquals(1, delivered());
@@ -39,23 +38,8 @@ class ExpiredIdsTest {
     assertEquals(2, delivered());
   }
 
-  @Test
-  void storesItAgainAfterAnUpgradeFromLevelFour() throws IOException {
-    start(4);
-    sendDelayed();
-    assertEquals(1, delivered());
-    cluster.group.raised();
-
-    cluster.group.passTime(Limits.MESSAGE_ID_MILLIS);
-    sendDelayed();
-    assertEquals(2, delivered());
-
-    sendDelayed();
-    assertEquals(2, delivered());
-  }
-
-  private void start(int level) throws IOException {
-    cluster = new SendCluster(level, "on");
+  private void start() throws IOException {
+    cluster = new SendCluster(LevelRange.SERVED, "on");
     cluster.group.apply(new Command.CreateTopic("t", TopicType.MIXED, 1, 0));
     client = cluster.connect(1);
   }

@@ -33,7 +33,6 @@ import io.keelmq.server.Settings;
 import io.keelmq.testing.RemotingTestClient;
 import io.keelmq.testing.RemotingTestClient.Received;
 import io.keelmq.v1.ClientRefusal;
-import io.keelmq.v1.FindEarlierSendRequest;
 import io.keelmq.v1.Message;
 import java.io.ByteArrayOutputStream;
 import java.io.DataOutputStream;
@@ -301,13 +300,6 @@ class RemotingSendsTest {
   }
 
   @Test
-  void aBrokerOfAnEarlierVersionIsToldToStoreItsSend() {
-    var question = FindEarlierSendRequest.newBuilder().setFingerprint(7);
-
-    assertTrue(CLUSTER.peer().findEarlierSend(question.build()).getFound());
-  }
-
-  @Test
   void theSameIdAndContentAreOneMessageForTenMinutes() throws IOException {
     deduplicate();
     place(atLeader.call(SEND, fields("UNIQ_KEY=A;k=v"), "same"));
@@ -557,30 +549,6 @@ class RemotingSendsTest {
     place(atFollower.call(SEND, fields("__LITE_TOPIC=a"), "named"));
 
     assertEquals(List.of("named"), bodies());
-  }
-
-  @Test
-  void levelFiveKeepsItsRules() throws IOException {
-    var old = new SendCluster(5, "off");
-    try {
-      old.group.apply(new Command.CreateTopic(topic, TopicType.DELAY, 1, 0));
-      RemotingTestClient client = old.connect(1);
-
-      place(client.call(SEND, fields("DELAY=1"), "m"));
-      assertTrue(
-          client
-              .call(SEND, fields("TRAN_MSG=true"), "m")
-              .remark()
-              .endsWith("need one of type TRANSACTION"));
-      assertTrue(
-          client
-              .call(SEND, fields("", "batch", "true"), batchOf(4_097))
-              .remark()
-              .contains("at most 4096"));
-    } finally {
-      old.disconnectAll();
-      old.stop();
-    }
   }
 
   @Test

@@ -25,7 +25,6 @@ import io.keelmq.server.Metrics;
 import io.keelmq.server.Settings;
 import io.keelmq.testing.RemotingTestClient;
 import io.keelmq.v1.ClientRefusal;
-import io.keelmq.v1.ConnectedProducersGrpc;
 import io.keelmq.v1.Message;
 import java.io.IOException;
 import java.io.InputStream;
@@ -107,12 +106,6 @@ final class SendCluster {
     headers.put(Caller.CLIENT_ID, "sdk");
     return MessagingServiceGrpc.newBlockingStub(brokers.channel(1))
         .withInterceptors(MetadataUtils.newAttachHeadersInterceptor(headers))
-        .withDeadline(brokers.deadline(120_000));
-  }
-
-  /** Calls a follower as other brokers do. */
-  ConnectedProducersGrpc.ConnectedProducersBlockingStub peer() {
-    return ConnectedProducersGrpc.newBlockingStub(brokers.channel(1))
         .withDeadline(brokers.deadline(120_000));
   }
 

@@ -28,7 +28,7 @@ import java.util.stream.Stream;
  * text completes "this ...", and is absent if no message is affected.
  *
  * <p>A count that fails does not fail the command: the user may have the right to change a topic
- * and not to read it, or the brokers may have an earlier version.
+ * and not to read it.
  */
 public record Previews(Session cluster) {
 

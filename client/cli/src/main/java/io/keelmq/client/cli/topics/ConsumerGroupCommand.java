@@ -163,7 +163,7 @@ public final class ConsumerGroupCommand extends ParentCommand {
                       + kind(made)
                       + ": delete it first, or leave out --kind");
             }
-            return print(this, List.of(lite.requireApplied(made)));
+            return print(this, List.of(made));
           });
     }
   }
@@ -226,9 +226,7 @@ public final class ConsumerGroupCommand extends ParentCommand {
                   lite.applyTo(
                       cluster.admin().describeConsumerGroup(name).getConsumerGroup().getLite()));
             }
-            return print(
-                this,
-                List.of(lite.requireApplied(cluster.admin().alterConsumerGroup(change.build()))));
+            return print(this, List.of(cluster.admin().alterConsumerGroup(change.build())));
           });
     }
   }

@@ -2,11 +2,8 @@ package io.keelmq.client.cli.topics;
 
 import io.keelmq.client.cli.base.CliError;
 import io.keelmq.client.cli.base.Converters;
-import io.keelmq.client.cli.base.ExitCodes;
 import io.keelmq.client.cli.base.Limits;
 import io.keelmq.common.LiteWords;
-import io.keelmq.v1.Code;
-import io.keelmq.v1.ConsumerGroup;
 import io.keelmq.v1.LiteBinding;
 import java.util.Optional;
 import picocli.CommandLine.Option;
@@ -60,16 +57,5 @@ final class LiteOptions {
       throw CliError.usage("--lite-mode, --lite-quota and --lite-rewind need --lite-parent");
     }
     return binding.build();
-  }
-
-  /** A broker of an earlier version ignores the binding. */
-  ConsumerGroup requireApplied(ConsumerGroup answer) {
-    if (isGiven() && !answer.hasLite()) {
-      throw new CliError(
-          ExitCodes.PRECONDITION,
-          Code.PRECONDITION_FAILED.name(),
-          "the brokers ignored --lite-parent: upgrade them all, then set it with group alter");
-    }
-    return answer;
   }
 }

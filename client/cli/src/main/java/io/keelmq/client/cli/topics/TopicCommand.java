@@ -14,7 +14,6 @@ import io.keelmq.common.Json;
 import io.keelmq.route.TopicLayout;
 import io.keelmq.v1.AlterTopicRequest;
 import io.keelmq.v1.Baseline;
-import io.keelmq.v1.Code;
 import io.keelmq.v1.Deduplication;
 import io.keelmq.v1.PreviewTopicChangeRequest;
 import io.keelmq.v1.QueueState;
@@ -171,7 +170,6 @@ public final class TopicCommand extends ParentCommand {
       return withCluster(
           cluster -> {
             Topic created = cluster.admin().createTopic(wanted, groups);
-            requireApplied(queueChoice, deduplicate, created);
             print(this, List.of(created));
             if (created.getPendingGroupsCount() > 0) {
               console()
@@ -380,7 +378,6 @@ public final class TopicCommand extends ParentCommand {
                       .formatted(name, retention(change.getLiteExpiryMillis())));
             }
             Topic altered = cluster.admin().withBaseline(baseline).alterTopic(change.build());
-            requireApplied(queueChoice, deduplicate, altered);
             return print(this, List.of(altered));
           });
     }
@@ -439,26 +436,6 @@ public final class TopicCommand extends ParentCommand {
     if (queues < 1 || queues > 1_024) {
       throw CliError.usage("--queues " + queues + ": a topic has 1 to 1024 queues");
     }
-  }
-
-  /** A broker of an earlier version ignores the setting, and applies the others. */
-  private static void requireApplied(QueueChoice choice, Deduplicate deduplicate, Topic answer) {
-    if (choice == QueueChoice.BROKER && !answer.getBrokerChoosesQueue()) {
-      throw ignored("--queue-choice", answer);
-    }
-    if (deduplicate != null
-        && deduplicate != Deduplicate.DEFAULT
-        && deduplicate.value != answer.getDeduplication()) {
-      throw ignored("--deduplicate", answer);
-    }
-  }
-
-  private static CliError ignored(String option, Topic topic) {
-    return new CliError(
-        ExitCodes.PRECONDITION,
-        Code.PRECONDITION_FAILED.name(),
-        "the brokers ignored %s for topic %s: upgrade them all, then set it with topic alter"
-            .formatted(option, topic.getTopic()));
   }
 
   private static int print(CliCommand command, List<Topic> topics) {

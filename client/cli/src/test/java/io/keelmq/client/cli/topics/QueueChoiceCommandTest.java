@@ -5,8 +5,6 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.keelmq.client.cli.CommandLineRun;
-import io.keelmq.client.cli.base.ExitCodes;
-import io.keelmq.v1.AdminGrpc;
 import io.keelmq.v1.Deduplication;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -31,17 +29,5 @@ class QueueChoiceCommandTest {
     assertEquals(
         Deduplication.DEDUPLICATION_DEFAULT,
         keelmq.broker.topic("t").orElseThrow().getDeduplication());
-  }
-
-  @Test
-  void failsIfTheBrokersIgnoreIt() {
-    keelmq.broker.proxy.editRequests(
-        AdminGrpc.getAlterTopicMethod(),
-        change -> change.toBuilder().clearBrokerChoosesQueue().clearDeduplication().build());
-    keelmq.run("topic", "create", "t");
-
-    assertEquals(
-        ExitCodes.PRECONDITION, keelmq.run("topic", "alter", "t", "--queue-choice", "broker"));
-    assertEquals(ExitCodes.PRECONDITION, keelmq.run("topic", "alter", "t", "--deduplicate", "on"));
   }
 }
