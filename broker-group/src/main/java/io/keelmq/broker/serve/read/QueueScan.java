@@ -160,7 +160,7 @@ final class QueueScan {
 
   private boolean hasGzip(ByteBuffer records) {
     for (int at = 0; at < records.limit(); ) {
-      at = head.locate(records, at, records.limit());
+      at = head.read(records, at, records.limit());
       if (head.body().gzip()) {
         return true;
       }

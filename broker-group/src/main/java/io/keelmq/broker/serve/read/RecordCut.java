@@ -1,5 +1,6 @@
 package io.keelmq.broker.serve.read;
 
+import io.keelmq.broker.serve.rpc.RecordCursor;
 import java.nio.ByteBuffer;
 
 /**
@@ -24,13 +25,13 @@ public record RecordCut(int from, int to, int count) {
     int start = skip(entry, from, to, skip);
     int end = start;
     int count = 0;
-    var head = new RecordHead();
-    while (end < to && count < maxCount) {
-      int behind = head.locate(entry, end, to);
-      if (count > 0 && behind - start > maxBytes) {
+    var cursor = new RecordCursor().over(entry, start, to);
+    while (cursor.hasNext() && count < maxCount) {
+      cursor.nextRecord();
+      if (count > 0 && cursor.to() - start > maxBytes) {
         break;
       }
-      end = behind;
+      end = cursor.to();
       count++;
     }
     if (count == 0) {
@@ -42,11 +43,10 @@ public record RecordCut(int from, int to, int count) {
 
   /** Returns the position after this many records. */
   public static int skip(ByteBuffer entry, int from, int to, long records) {
-    var head = new RecordHead();
-    int at = from;
+    var cursor = new RecordCursor().over(entry, from, to);
     for (long i = 0; i < records; i++) {
-      at = head.locate(entry, at, to);
+      cursor.nextRecord();
     }
-    return at;
+    return cursor.to();
   }
 }

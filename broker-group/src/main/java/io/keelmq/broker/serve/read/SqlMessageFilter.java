@@ -1,11 +1,9 @@
 package io.keelmq.broker.serve.read;
 
-import com.google.protobuf.CodedInputStream;
 import io.keelmq.broker.serve.filter.FilterSyntaxException;
 import io.keelmq.broker.serve.filter.SqlFilter;
+import io.keelmq.broker.serve.rpc.RecordCursor;
 import io.keelmq.broker.state.model.FilterText;
-import io.keelmq.v1.Message;
-import java.io.IOException;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -17,15 +15,6 @@ import java.util.Optional;
  * and message group under their RocketMQ names. Bodies are not read. Immutable.
  */
 public final class SqlMessageFilter implements MessageFilter {
-
-  private static final int LENGTH_TYPE = 2;
-  private static final int TAG = Message.TAG_FIELD_NUMBER << 3 | LENGTH_TYPE;
-  private static final int PROPERTIES = Message.PROPERTIES_FIELD_NUMBER << 3 | LENGTH_TYPE;
-  private static final int MESSAGE_ID = Message.MESSAGE_ID_FIELD_NUMBER << 3 | LENGTH_TYPE;
-  private static final int KEYS = Message.KEYS_FIELD_NUMBER << 3 | LENGTH_TYPE;
-  private static final int MESSAGE_GROUP = Message.MESSAGE_GROUP_FIELD_NUMBER << 3 | LENGTH_TYPE;
-  private static final int KEY = 1 << 3 | LENGTH_TYPE;
-  private static final int VALUE = 2 << 3 | LENGTH_TYPE;
 
   private static final String KEYS_NAME = "KEYS";
 
@@ -54,23 +43,19 @@ public final class SqlMessageFilter implements MessageFilter {
 
   @Override
   public boolean takes(RecordHead record) {
-    CodedInputStream in = CodedInputStream.newInstance(record.message());
     String tag = "";
     var properties = new HashMap<String, String>();
     var keys = new ArrayList<String>();
-    try {
-      for (int field = in.readTag(); field != 0; field = in.readTag()) {
-        switch (field) {
-          case TAG -> tag = in.readStringRequireUtf8();
-          case PROPERTIES -> property(in, properties);
-          case MESSAGE_ID -> properties.put("UNIQ_KEY", in.readStringRequireUtf8());
-          case KEYS -> key(in, properties, keys);
-          case MESSAGE_GROUP -> properties.put("__SHARDINGKEY", in.readStringRequireUtf8());
-          default -> in.skipField(field);
-        }
+    for (RecordCursor field = record.fields(); field.hasNext(); ) {
+      switch (field.nextField()) {
+        case RecordCursor.TAG -> tag = field.text();
+        case RecordCursor.PROPERTY ->
+            property(new RecordCursor().over(record.entry(), field.from(), field.to()), properties);
+        case RecordCursor.MESSAGE_ID -> properties.put("UNIQ_KEY", field.text());
+        case RecordCursor.KEY -> key(field.text(), properties, keys);
+        case RecordCursor.MESSAGE_GROUP -> properties.put("__SHARDINGKEY", field.text());
+        default -> {}
       }
-    } catch (IOException e) {
-      throw new IllegalStateException("a stored record is not a message: " + e.getMessage(), e);
     }
     if (!keys.isEmpty()) {
       // Joined once, because a message can have thousands of keys.
@@ -80,30 +65,24 @@ public final class SqlMessageFilter implements MessageFilter {
   }
 
   /** A property with the name of the keys replaces the keys before it, and precedes later ones. */
-  private static void key(CodedInputStream in, Map<String, String> properties, List<String> keys)
-      throws IOException {
+  private static void key(String key, Map<String, String> properties, List<String> keys) {
     if (properties.containsKey(KEYS_NAME)) {
       keys.clear();
       keys.add(properties.remove(KEYS_NAME));
     }
-    keys.add(in.readStringRequireUtf8());
+    keys.add(key);
   }
 
-  private static void property(CodedInputStream in, Map<String, String> properties)
-      throws IOException {
-    int end = in.pushLimit(in.readRawVarint32());
+  private static void property(RecordCursor pair, Map<String, String> properties) {
     String key = "";
     String value = "";
-    for (int field = in.readTag(); field != 0; field = in.readTag()) {
-      if (field == KEY) {
-        key = in.readStringRequireUtf8();
-      } else if (field == VALUE) {
-        value = in.readStringRequireUtf8();
-      } else {
-        in.skipField(field);
+    while (pair.hasNext()) {
+      switch (pair.nextField()) {
+        case RecordCursor.PROPERTY_NAME -> key = pair.text();
+        case RecordCursor.PROPERTY_VALUE -> value = pair.text();
+        default -> {}
       }
     }
-    in.popLimit(end);
     properties.put(key, value);
   }
 }

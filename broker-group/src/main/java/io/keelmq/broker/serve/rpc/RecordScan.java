@@ -15,7 +15,6 @@ import io.keelmq.common.Sizes;
 import io.keelmq.v1.Code;
 import java.io.IOException;
 import java.nio.ByteBuffer;
-import java.nio.charset.StandardCharsets;
 import java.util.Optional;
 
 /**
@@ -26,11 +25,6 @@ import java.util.Optional;
  * generators do not write. Owned by one thread.
  */
 public final class RecordScan {
-
-  private static final int VARINT = 0;
-  private static final int FIXED64 = 1;
-  private static final int LENGTH = 2;
-  private static final int FIXED32 = 5;
 
   /** Ends a scan and describes what is wrong with a message. Never leaves this class. */
   private static final class Wrong extends RuntimeException {
@@ -45,7 +39,9 @@ public final class RecordScan {
 
   private final byte[] bytes;
   private final int end;
-  private int at;
+  private final RecordCursor records;
+  private final RecordCursor fields;
+  private final RecordCursor pair;
   private int messages;
 
   // These three belong to the current message.
@@ -55,8 +51,10 @@ public final class RecordScan {
 
   private RecordScan(byte[] bytes, int from, int end) {
     this.bytes = bytes;
-    this.at = from;
     this.end = end;
+    this.records = new RecordCursor(bytes).over(from, end);
+    this.fields = new RecordCursor(bytes);
+    this.pair = new RecordCursor(bytes);
   }
 
   /**
@@ -70,10 +68,8 @@ public final class RecordScan {
     try {
       scan.records(count);
       return Optional.empty();
-    } catch (Wrong wrong) {
-      return Optional.of(
-          new RpcError(
-              wrong.code, "message " + scan.messages + " of the run: " + wrong.getMessage()));
+    } catch (Wrong | RecordCursor.Malformed wrong) {
+      return refusal("message " + scan.messages + " of the run: ", wrong);
     }
   }
 
@@ -81,24 +77,34 @@ public final class RecordScan {
   static Optional<RpcError> checkMessage(byte[] message) {
     var scan = new RecordScan(message, 0, message.length);
     try {
-      scan.message(message.length);
+      scan.message(0, message.length);
       if (scan.messageIdBytes == 0) {
         throw new Wrong(Code.ILLEGAL_MESSAGE_ID, "expected a message_id, found none");
       }
       return Optional.empty();
-    } catch (Wrong wrong) {
-      return Optional.of(new RpcError(wrong.code, wrong.getMessage()));
+    } catch (Wrong | RecordCursor.Malformed wrong) {
+      return refusal("", wrong);
     }
   }
 
+  private static Optional<RpcError> refusal(String where, RuntimeException cause) {
+    Code code = cause instanceof Wrong wrong ? wrong.code : Code.MESSAGE_CORRUPTED;
+    return Optional.of(new RpcError(code, where + cause.getMessage()));
+  }
+
   private void records(int count) {
-    while (at < end) {
+    while (records.hasNext()) {
       if (messages == count) {
         throw new Wrong(
             Code.MESSAGE_CORRUPTED,
-            "expected " + count + " messages, found " + (end - at) + " more bytes after them");
+            "expected "
+                + count
+                + " messages, found "
+                + (end - records.to())
+                + " more bytes after them");
       }
-      message(length(end));
+      records.nextRecord();
+      message(records.from(), records.to());
       messages++;
     }
     if (messages != count) {
@@ -106,26 +112,23 @@ public final class RecordScan {
     }
   }
 
-  private void message(int length) {
-    int end = at + length;
-
+  private void message(int from, int to) {
     propertiesBytes = 0;
     messageIdBytes = 0;
     metadataBytes = 0;
-    while (at < end) {
-      int tag = tag(end);
-      switch (tag) {
-        case 1 << 3 | LENGTH -> messageId(length(end));
-        case 2 << 3 | LENGTH -> key(length(end));
-        case 3 << 3 | LENGTH -> tagWord(length(end));
-        case 4 << 3 | LENGTH -> property(length(end));
-        case 6 << 3 | LENGTH -> messageGroup(length(end));
-        case 7 << 3 | VARINT -> priority(end);
-        case 8 << 3 | LENGTH -> countMetadata(length(end), "born_host");
-        case 9 << 3 | LENGTH -> countMetadata(length(end), "trace_context");
-        case 14 << 3 | LENGTH -> countMetadata(length(end), "producer_group");
-        case 15 << 3 | LENGTH -> body(length(end));
-        default -> skip(tag, end);
+    for (fields.over(from, to); fields.hasNext(); ) {
+      switch (nextField(fields)) {
+        case RecordCursor.MESSAGE_ID -> messageId(fields.length());
+        case RecordCursor.KEY -> key(fields.length());
+        case RecordCursor.TAG -> tag(fields.length());
+        case RecordCursor.PROPERTY -> property();
+        case RecordCursor.MESSAGE_GROUP -> messageGroup(fields.length());
+        case RecordCursor.PRIORITY -> priority();
+        case RecordCursor.BORN_HOST -> countMetadata("born_host");
+        case RecordCursor.TRACE_CONTEXT -> countMetadata("trace_context");
+        case RecordCursor.PRODUCER_GROUP -> countMetadata("producer_group");
+        case RecordCursor.BODY -> body(fields.length());
+        default -> {}
       }
     }
     if (propertiesBytes > MAX_PROPERTIES_BYTES) {
@@ -146,23 +149,20 @@ public final class RecordScan {
           Code.ILLEGAL_MESSAGE_ID,
           "message_id has " + length + " bytes, at most " + MAX_MESSAGE_ID_BYTES + " are allowed");
     }
-    text(length, "message_id");
-    at += length;
+    text(fields, "message_id");
   }
 
   private void key(int length) {
     propertiesBytes += length;
-    word(text(length, "key"), length, Code.ILLEGAL_MESSAGE_KEY, "key");
-    at += length;
+    word(text(fields, "key"), Code.ILLEGAL_MESSAGE_KEY, "key");
   }
 
-  private void tagWord(int length) {
+  private void tag(int length) {
     propertiesBytes += length;
-    boolean ascii = text(length, "tag");
+    boolean ascii = text(fields, "tag");
     if (length > 0) {
-      word(ascii, length, Code.ILLEGAL_MESSAGE_TAG, "tag");
+      word(ascii, Code.ILLEGAL_MESSAGE_TAG, "tag");
     }
-    at += length;
   }
 
   private void messageGroup(int length) {
@@ -175,28 +175,27 @@ public final class RecordScan {
               + MAX_LITE_NAME_BYTES
               + " are allowed");
     }
-    boolean ascii = text(length, "message_group");
+    boolean ascii = text(fields, "message_group");
     if (length > 0) {
-      word(ascii, length, Code.ILLEGAL_MESSAGE_GROUP, "message_group");
-      if (hasControls(ascii, length)) {
+      word(ascii, Code.ILLEGAL_MESSAGE_GROUP, "message_group");
+      if (hasControls(ascii)) {
         throw new Wrong(
             Code.ILLEGAL_MESSAGE_GROUP, "the message_group contains a control character");
       }
     }
-    at += length;
   }
 
-  private void priority(int end) {
+  private void priority() {
     // A parser reads 32 bits of it and drops the rest.
-    int priority = (int) varint(end);
+    int priority = (int) fields.number();
     if (priority < 0) {
       throw new Wrong(
           Code.INVALID_ARGUMENT, "priority " + priority + " is negative: expected 0 or more");
     }
   }
 
-  private void countMetadata(int length, String name) {
-    metadataBytes += length;
+  private void countMetadata(String name) {
+    metadataBytes += fields.length();
     if (metadataBytes > MAX_ORIGIN_BYTES) {
       throw new Wrong(
           Code.MESSAGE_PROPERTIES_TOO_LARGE,
@@ -206,40 +205,26 @@ public final class RecordScan {
               + MAX_ORIGIN_BYTES
               + " are allowed");
     }
-    text(length, name);
-    at += length;
+    text(fields, name);
   }
 
-  private void property(int length) {
-
-    int end = at + length;
+  private void property() {
     boolean named = false;
-    while (at < end) {
-      int tag = tag(end);
-      if (tag == (1 << 3 | LENGTH)) {
-        int key = length(end);
-        named = key > 0;
-        propertiesBytes += key;
-        propertyText(key);
-        without(AFTER_NAME, key, Code.ILLEGAL_MESSAGE_PROPERTY_KEY, "name of a property");
-        at += key;
-      } else if (tag == (2 << 3 | LENGTH)) {
-        int value = length(end);
-        propertiesBytes += value;
-        propertyText(value);
-        at += value;
-      } else {
-        skip(tag, end);
+    for (pair.over(fields.from(), fields.to()); pair.hasNext(); ) {
+      int tag = nextField(pair);
+      if (tag == RecordCursor.PROPERTY_NAME || tag == RecordCursor.PROPERTY_VALUE) {
+        propertiesBytes += pair.length();
+        text(pair, "property");
+        without(AFTER_VALUE, pair, Code.ILLEGAL_MESSAGE_PROPERTY_KEY, "property");
+      }
+      if (tag == RecordCursor.PROPERTY_NAME) {
+        named = pair.length() > 0;
+        without(AFTER_NAME, pair, Code.ILLEGAL_MESSAGE_PROPERTY_KEY, "name of a property");
       }
     }
     if (!named) {
       throw new Wrong(Code.ILLEGAL_MESSAGE_PROPERTY_KEY, "a property has an empty name");
     }
-  }
-
-  private void propertyText(int length) {
-    text(length, "property");
-    without(AFTER_VALUE, length, Code.ILLEGAL_MESSAGE_PROPERTY_KEY, "property");
   }
 
   private void body(int length) {
@@ -251,28 +236,27 @@ public final class RecordScan {
               + ": at most "
               + Sizes.text(MAX_BODY_BYTES));
     }
-    at += length;
   }
 
   /** Requires a text that is not blank and that Remoting clients can read. */
-  private void word(boolean ascii, int length, Code code, String name) {
-    without(AFTER_VALUE, length, code, name);
+  private void word(boolean ascii, Code code, String name) {
+    without(AFTER_VALUE, fields, code, name);
     boolean blank = true;
     if (ascii) {
-      for (int i = at; blank && i < at + length; i++) {
+      for (int i = fields.from(); blank && i < fields.to(); i++) {
         blank = Character.isWhitespace(bytes[i]);
       }
     } else {
-      blank = string(length).isBlank();
+      blank = fields.text().isBlank();
     }
     if (blank) {
       throw new Wrong(code, "the " + name + " is blank");
     }
   }
 
-  private void without(char separator, int length, Code code, String name) {
+  private void without(char separator, RecordCursor value, Code code, String name) {
     boolean found = false;
-    for (int i = at; i < at + length; i++) {
+    for (int i = value.from(); i < value.to(); i++) {
       found |= bytes[i] == separator;
     }
     if (found) {
@@ -285,108 +269,39 @@ public final class RecordScan {
 
   // No branches in the loop, which runs over the message group of every message.
   @SuppressWarnings("ShortCircuitBoolean")
-  private boolean hasControls(boolean ascii, int length) {
+  private boolean hasControls(boolean ascii) {
     if (!ascii) {
-      return string(length).chars().anyMatch(Character::isISOControl);
+      return fields.text().chars().anyMatch(Character::isISOControl);
     }
     boolean found = false;
-    for (int i = at; i < at + length; i++) {
+    for (int i = fields.from(); i < fields.to(); i++) {
       byte b = bytes[i];
       found |= b < 0x20 | b == 0x7f;
     }
     return found;
   }
 
-  /** Returns whether the next bytes are all ASCII. Rejects what is not UTF-8. */
-  private boolean text(int length, String name) {
+  /** Returns whether the value is all ASCII. Rejects what is not UTF-8. */
+  private boolean text(RecordCursor value, String name) {
     byte any = 0;
-    for (int i = at; i < at + length; i++) {
+    for (int i = value.from(); i < value.to(); i++) {
       any |= bytes[i];
     }
     if (any >= 0) {
       return true;
     }
-    if (!next(length).isValidUtf8()) {
+    if (!UnsafeByteOperations.unsafeWrap(bytes, value.from(), value.length()).isValidUtf8()) {
       throw new Wrong(Code.MESSAGE_CORRUPTED, "the " + name + " is not UTF-8");
     }
     return false;
   }
 
-  private String string(int length) {
-    return next(length).toString(StandardCharsets.UTF_8);
-  }
-
-  private ByteString next(int length) {
-    return UnsafeByteOperations.unsafeWrap(bytes, at, length);
-  }
-
-  private void skip(int tag, int end) {
-    switch (tag & 7) {
-      case VARINT -> varint(end);
-      case FIXED64 -> forward(8, end);
-      case FIXED32 -> forward(4, end);
-      // length() also moves the position past the length field, so it must be evaluated on its own.
-      case LENGTH -> {
-        int length = length(end);
-        at += length;
-      }
-      default ->
-          throw new Wrong(
-              Code.MESSAGE_CORRUPTED, "byte " + at + ": wire type " + (tag & 7) + " is not known");
+  private static int nextField(RecordCursor cursor) {
+    int tag = cursor.nextField();
+    if (tag >>> 3 == 0) {
+      throw new RecordCursor.Malformed(cursor.to(), "field number 0");
     }
-  }
-
-  private void forward(int count, int end) {
-    if (count > end - at) {
-      throw cutOff();
-    }
-    at += count;
-  }
-
-  private int tag(int end) {
-    long tag = varint(end);
-    // A parser reads a tag as 32 bits and drops the rest.
-    int tag32 = (int) tag;
-    if (tag32 >>> 3 == 0) {
-      throw new Wrong(Code.MESSAGE_CORRUPTED, "byte " + at + ": field number 0");
-    }
-    return tag32;
-  }
-
-  /** Reads a length that must lie within {@code end}. */
-  private int length(int end) {
-    long length = varint(end);
-    if (length < 0 || length > end - at) {
-      throw cutOff();
-    }
-    return (int) length;
-  }
-
-  private long varint(int end) {
-    if (at < end) {
-      byte first = bytes[at];
-      if (first >= 0) {
-        at++;
-        return first;
-      }
-    }
-    long value = 0;
-    for (int shift = 0; shift < 70; shift += 7) {
-      if (at >= end) {
-        throw cutOff();
-      }
-      byte b = bytes[at++];
-      value |= (long) (b & 0x7f) << shift;
-      if (b >= 0) {
-        return value;
-      }
-    }
-    throw new Wrong(Code.MESSAGE_CORRUPTED, "byte " + at + ": a number of more than 10 bytes");
-  }
-
-  private Wrong cutOff() {
-    return new Wrong(
-        Code.MESSAGE_CORRUPTED, "byte " + at + ": the message ends in the middle of a field");
+    return tag;
   }
 
   /**

@@ -15,8 +15,6 @@ import java.util.List;
  */
 public record StoredRecord(Message head, ByteString body) {
 
-  private static final int BODY_TAG = 15 << 3 | 2;
-
   /**
    * @param records as in {@code Run.records}
    */
@@ -31,10 +29,13 @@ public record StoredRecord(Message head, ByteString body) {
   /** The serialized messages of a run, without their lengths. */
   public static List<ByteString> slices(ByteString records) {
     var all = new ArrayList<ByteString>();
+    // The records may lie in several buffers, which a cursor would have to copy into one.
     CodedInputStream in = records.newCodedInput();
     try {
       while (!in.isAtEnd()) {
-        all.add(nextSlice(in, records));
+        int length = in.readRawVarint32();
+        in.skipRawBytes(length);
+        all.add(records.substring(in.getTotalBytesRead() - length, in.getTotalBytesRead()));
       }
     } catch (IOException e) {
       throw noMessage(e);
@@ -49,20 +50,17 @@ public record StoredRecord(Message head, ByteString body) {
     // Serializers that write fields in order put the body last, so the head is one piece.
     ByteString head = ByteString.EMPTY;
     ByteString body = ByteString.EMPTY;
-    CodedInputStream in = record.newCodedInput();
     int headFrom = 0;
-    try {
-      while (!in.isAtEnd()) {
-        int tagAt = in.getTotalBytesRead();
-        int tag = (int) in.readRawVarint64();
-        if (tag == BODY_TAG) {
-          head = head.concat(record.substring(headFrom, tagAt));
-          body = nextSlice(in, record);
-          headFrom = in.getTotalBytesRead();
-        } else {
-          in.skipField(tag);
-        }
+    var field = new RecordCursor().over(record.asReadOnlyByteBuffer().slice(), 0, record.size());
+    while (field.hasNext()) {
+      int tagAt = field.to();
+      if (field.nextField() == RecordCursor.BODY) {
+        head = head.concat(record.substring(headFrom, tagAt));
+        body = record.substring(field.from(), field.to());
+        headFrom = field.to();
       }
+    }
+    try {
       return new StoredRecord(Message.parseFrom(head.concat(record.substring(headFrom))), body);
     } catch (IOException e) {
       throw noMessage(e);
@@ -73,15 +71,8 @@ public record StoredRecord(Message head, ByteString body) {
     return new StoredRecord(message.toBuilder().clearBody().build(), message.getBody());
   }
 
-  /** Reads a length, and returns that many bytes of the stream's source without a copy. */
-  private static ByteString nextSlice(CodedInputStream in, ByteString source) throws IOException {
-    int length = (int) in.readRawVarint64();
-    int from = in.getTotalBytesRead();
-    in.skipRawBytes(length);
-    return source.substring(from, from + length);
-  }
-
   private static IllegalStateException noMessage(IOException cause) {
-    return new IllegalStateException("a stored record is no message: " + cause.getMessage(), cause);
+    return new IllegalStateException(
+        "a stored record is not a message: " + cause.getMessage(), cause);
   }
 }
