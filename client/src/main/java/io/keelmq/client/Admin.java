@@ -20,7 +20,6 @@ import io.keelmq.v1.AlterTopicRequest;
 import io.keelmq.v1.Baseline;
 import io.keelmq.v1.BrokerGroup;
 import io.keelmq.v1.ChangeAccessRequest;
-import io.keelmq.v1.Code;
 import io.keelmq.v1.ConfirmTimeRequest;
 import io.keelmq.v1.ConsumerGroup;
 import io.keelmq.v1.ConsumerGroupDescription;
@@ -395,7 +394,7 @@ public final class Admin {
    * default settings, and starts anew.
    *
    * @param force false: refuses with PRECONDITION_FAILED while the group has members, and names
-   *     them. Brokers that do not know this check delete the group
+   *     them
    */
   public void deleteConsumerGroup(String consumerGroup, boolean force) {
     change(
@@ -451,18 +450,9 @@ public final class Admin {
         .getConsumerGroupsList();
   }
 
-  /** Includes the members, if the cluster's version reports them. */
+  /** Includes the members. */
   public ConsumerGroupDescription describeConsumerGroup(String consumerGroup) {
-    ConsumerGroupDescription description = spread().consumerGroup(consumerGroup);
-
-    try {
-      return description.toBuilder().addAllMembers(spread().members(consumerGroup)).build();
-    } catch (RequestRejected e) {
-      if (e.code() == Code.INVALID_ARGUMENT) {
-        return description;
-      }
-      throw e;
-    }
+    return spread().consumerGroup(consumerGroup);
   }
 
   /** The calls with which a tool brings consumer groups from another system. */
@@ -617,15 +607,7 @@ public final class Admin {
   public TransferLeadershipResponse transferLeadership(String group, String node) {
     var request = TransferLeadershipRequest.newBuilder().setNode(node).build();
     return core.calls()
-        .join(
-            core.calls()
-                .call(
-                    AdminGrpc.getTransferLeadershipMethod(),
-                    request,
-                    Calls.Repeat.ONCE,
-                    group,
-                    timeout),
-            timeout);
+        .await(AdminGrpc.getTransferLeadershipMethod(), request, Calls.Repeat.ONCE, group, timeout);
   }
 
   /**
@@ -744,23 +726,10 @@ public final class Admin {
 
   /** The members of a group and their pending changes, as its leader reports them. */
   public List<GroupReplica> replicas(String group) {
+    var request = ListReplicasRequest.getDefaultInstance();
     return core.calls()
-        .join(
-            core.calls()
-                .call(
-                    AdminGrpc.getListReplicasMethod(),
-                    ListReplicasRequest.getDefaultInstance(),
-                    Calls.Repeat.QUERY,
-                    group,
-                    timeout),
-            timeout)
+        .await(AdminGrpc.getListReplicasMethod(), request, Calls.Repeat.QUERY, group, timeout)
         .getReplicasList();
-  }
-
-  private <Q, R> void change(String group, MethodDescriptor<Q, R> method, Q request) {
-    core.calls()
-        .join(
-            core.calls().call(method, request, Calls.Repeat.NAMED_CHANGE, group, timeout), timeout);
   }
 
   /**
@@ -916,8 +885,7 @@ public final class Admin {
   }
 
   private <Q, R> R askServer(String clientAddress, MethodDescriptor<Q, R> method, Q request) {
-    return core.calls()
-        .join(core.calls().callAt("", clientAddress, method, request, timeout), timeout);
+    return core.calls().awaitAt("", clientAddress, method, request, timeout);
   }
 
   /** The client addresses of the brokers that answer, by node. */
@@ -956,14 +924,14 @@ public final class Admin {
   }
 
   private <Q, R> R change(MethodDescriptor<Q, R> method, Q request) {
-    return call(method, request, Calls.Repeat.NAMED_CHANGE);
+    return change("", method, request);
+  }
+
+  private <Q, R> R change(String group, MethodDescriptor<Q, R> method, Q request) {
+    return core.calls().await(method, request, Calls.Repeat.NAMED_CHANGE, group, timeout);
   }
 
   private <Q, R> R query(MethodDescriptor<Q, R> method, Q request) {
-    return call(method, request, Calls.Repeat.QUERY);
-  }
-
-  private <Q, R> R call(MethodDescriptor<Q, R> method, Q request, Calls.Repeat repeat) {
-    return core.calls().join(core.calls().call(method, request, repeat, "", timeout), timeout);
+    return core.calls().await(method, request, Calls.Repeat.QUERY, "", timeout);
   }
 }

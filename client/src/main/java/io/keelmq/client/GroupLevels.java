@@ -25,7 +25,7 @@ public record GroupLevels(int now, int supported, int possible) {
         reported.stream().mapToInt(GroupLevels::newest).min().orElse(0));
   }
 
-  /** The level of one replica. Versions without feature levels report 0, which counts as 1. */
+  /** The level of one replica. One that has not started reports 0, which counts as 1. */
   public static int now(ReplicaStatus status) {
     return Math.max(1, status.getFeatureLevel());
   }

@@ -118,15 +118,7 @@ public final class HeldMessages {
         ListHeldRequest.newBuilder().setTopic(topic).setMax(max).setAfterHeldId(afterHeldId);
     return core
         .calls()
-        .join(
-            core.calls()
-                .call(
-                    AdminGrpc.getListHeldMethod(),
-                    request.build(),
-                    Calls.Repeat.QUERY,
-                    group,
-                    timeout),
-            timeout)
+        .await(AdminGrpc.getListHeldMethod(), request.build(), Calls.Repeat.QUERY, group, timeout)
         .getMessagesList()
         .stream()
         .map(held -> held(topic, held))

@@ -173,7 +173,7 @@ public final class Rebuilding {
             .orElse("");
     if (reported.filter(status -> status.getPeerId().equals(former)).isPresent()) {
       stands = "asking %s to rebuild itself from %s".formatted(wrong, source);
-      report(member.orElseThrow(), former);
+      group.rebuild(member.orElseThrow().getClientAddress(), former, source);
       reportedInTerm = OptionalLong.of(right.get().getTerm());
       return false;
     }
@@ -186,21 +186,6 @@ public final class Rebuilding {
 
   private String saying(String reason) {
     return "; %s reports: %s".formatted(wrong, reason);
-  }
-
-  private void report(GroupReplica member, String former) {
-    try {
-      group.rebuild(member.getClientAddress(), former, source);
-    } catch (RequestRejected e) {
-      if (e.code() != Code.INVALID_ARGUMENT) {
-        throw e;
-      }
-      throw new RequestRejected(
-          e.code(),
-          "%s rejected the request, its version may be too old (%s): empty its data folder while its broker is stopped"
-              .formatted(wrong, e.getMessage()),
-          e);
-    }
   }
 
   private void lead() {

@@ -368,7 +368,7 @@ final class HostedReplica {
     open.close();
   }
 
-  /** Calls of the first group do not name it, for brokers of earlier versions. */
+  /** A call that names no broker group is for the first one. */
   private MemberCalls naming(MemberCalls memberCalls) {
     return isFirst ? memberCalls : memberCalls.naming(name);
   }

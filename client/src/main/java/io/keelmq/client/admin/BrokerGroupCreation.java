@@ -123,9 +123,7 @@ public final class BrokerGroupCreation {
     var request = HostGroupRequest.newBuilder().setBrokerGroup(group).build();
     var method = AdminGrpc.getHostGroupMethod();
     try {
-      return core.calls()
-          .join(
-              core.calls().callAt("", broker.getClientAddress(), method, request, left()), left());
+      return core.calls().awaitAt("", broker.getClientAddress(), method, request, left());
     } catch (OutcomeUnknown | Unavailable e) {
       throw Bootstrap.noAnswer(broker, method, e);
     }
@@ -135,8 +133,7 @@ public final class BrokerGroupCreation {
   private BrokerGroup enter() {
     var request = AddBrokerGroupRequest.newBuilder().setBrokerGroup(group).build();
     var method = AdminGrpc.getAddBrokerGroupMethod();
-    return core.calls()
-        .join(core.calls().call(method, request, Calls.Repeat.NAMED_CHANGE, "", left()), left());
+    return core.calls().await(method, request, Calls.Repeat.NAMED_CHANGE, "", left());
   }
 
   private boolean hasLeader(RouteTable table) {

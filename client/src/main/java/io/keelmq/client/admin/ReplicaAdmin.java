@@ -26,14 +26,11 @@ public record ReplicaAdmin(ClientCore core, String group, Duration timeout) {
     try {
       return Optional.of(
           core.calls()
-              .join(
-                  core.calls()
-                      .callAt(
-                          group,
-                          clientAddress,
-                          AdminGrpc.getGetReplicaStatusMethod(),
-                          GetReplicaStatusRequest.getDefaultInstance(),
-                          timeout),
+              .awaitAt(
+                  group,
+                  clientAddress,
+                  AdminGrpc.getGetReplicaStatusMethod(),
+                  GetReplicaStatusRequest.getDefaultInstance(),
                   timeout));
     } catch (OutcomeUnknown | Unavailable | RequestRejected | Overloaded e) {
       return Optional.empty();
@@ -42,17 +39,11 @@ public record ReplicaAdmin(ClientCore core, String group, Duration timeout) {
 
   public void rebuild(String clientAddress, String peerId, String source) {
     core.calls()
-        .join(
-            core.calls()
-                .callAt(
-                    group,
-                    clientAddress,
-                    AdminGrpc.getRebuildReplicaMethod(),
-                    RebuildReplicaRequest.newBuilder()
-                        .setPeerId(peerId)
-                        .setSourceNode(source)
-                        .build(),
-                    timeout),
+        .awaitAt(
+            group,
+            clientAddress,
+            AdminGrpc.getRebuildReplicaMethod(),
+            RebuildReplicaRequest.newBuilder().setPeerId(peerId).setSourceNode(source).build(),
             timeout);
   }
 
@@ -70,14 +61,11 @@ public record ReplicaAdmin(ClientCore core, String group, Duration timeout) {
               .formatted(clientAddress, broker.get().getNode(), node));
     }
     core.calls()
-        .join(
-            core.calls()
-                .callAt(
-                    "",
-                    clientAddress,
-                    AdminGrpc.getHostGroupMethod(),
-                    HostGroupRequest.newBuilder().setBrokerGroup(group).build(),
-                    timeout),
+        .awaitAt(
+            "",
+            clientAddress,
+            AdminGrpc.getHostGroupMethod(),
+            HostGroupRequest.newBuilder().setBrokerGroup(group).build(),
             timeout);
   }
 }

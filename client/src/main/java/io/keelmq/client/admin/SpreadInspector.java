@@ -1,7 +1,6 @@
 package io.keelmq.client.admin;
 
 import io.keelmq.client.Inspector;
-import io.keelmq.client.KeelException;
 import io.keelmq.client.RequestRejected;
 import io.keelmq.client.Unavailable;
 import io.keelmq.client.admin.SpreadQueries.Reached;
@@ -11,7 +10,6 @@ import io.keelmq.common.Activities;
 import io.keelmq.v1.Activity;
 import io.keelmq.v1.ActivityPosition;
 import io.keelmq.v1.BrokerGroupRoute;
-import io.keelmq.v1.Code;
 import io.keelmq.v1.ConsumerGroupDescription;
 import io.keelmq.v1.EarlierMessages;
 import io.keelmq.v1.ExplainMessageRequest;
@@ -72,8 +70,7 @@ public record SpreadInspector(ClientCore core, Duration timeout) implements Insp
               .reach(
                   List.copyOf(positions.keySet()),
                   InspectGrpc.getGetActivityMethod(),
-                  group -> request.toBuilder().setAfter(positions.get(group)).build(),
-                  SpreadInspector::isMissing);
+                  group -> request.toBuilder().setAfter(positions.get(group)).build());
       unreachable.addAll(reached.unreachable());
       positions.clear();
       reached
@@ -92,11 +89,6 @@ public record SpreadInspector(ClientCore core, Duration timeout) implements Insp
         .build();
   }
 
-  /** A broker group that is away or refuses the call is reported, and the others still count. */
-  private static boolean isMissing(KeelException failure) {
-    return failure instanceof Unavailable || failure instanceof RequestRejected;
-  }
-
   @Override
   public ConsumerGroupDescription consumerGroup(String consumerGroup) {
     return queries().reachedConsumerGroup(consumerGroup);
@@ -111,9 +103,7 @@ public record SpreadInspector(ClientCore core, Duration timeout) implements Insp
                     ? List.of(queries().groupOf(change.getTopic(), change.getQueue()))
                     : queries().groupsOf(change.getTopic()),
                 InspectGrpc.getPreviewTopicChangeMethod(),
-                group -> change,
-                // A group that refuses the target of a purge must not pass for one that is away.
-                change.hasPurgeTo() ? Unavailable.class::isInstance : SpreadInspector::isMissing);
+                group -> change);
     var all = TopicLoss.newBuilder().addAllUnreachableGroups(reached.unreachable());
     for (TopicLoss part : reached.answers().values()) {
       all.setMessages(all.getMessages() + part.getMessages())
@@ -145,8 +135,7 @@ public record SpreadInspector(ClientCore core, Duration timeout) implements Insp
                     seek.toBuilder()
                         .clearTargets()
                         .addAllTargets(byGroup.getOrDefault(group, Map.of()).values())
-                        .build(),
-                SpreadInspector::isMissing);
+                        .build());
     Collection<SeekEffect> parts = reached.answers().values();
     var offsets = new TreeMap<Integer, Long>();
     parts.forEach(part -> offsets.putAll(part.getOffsetsMap()));
@@ -190,7 +179,6 @@ public record SpreadInspector(ClientCore core, Duration timeout) implements Insp
                   Calls.Repeat.QUERY,
                   group -> request)
               .values()) {
-        requireSupport(request, part);
         all.addAllMessages(part.getMessagesList())
             .setRemaining(all.getRemaining() + part.getRemaining())
             .mergePosition(part.getPosition())
@@ -203,19 +191,6 @@ public record SpreadInspector(ClientCore core, Duration timeout) implements Insp
       }
     }
     return all.build();
-  }
-
-  private static void requireSupport(FindMessagesRequest request, FindMessagesResponse part) {
-    if (request.getIgnoreCase() && !part.getIgnoredCase()) {
-      throw new RequestRejected(
-          Code.PRECONDITION_FAILED, "a leader cannot ignore case: upgrade the brokers");
-    }
-    if (!part.hasRemaining()
-        && (request.getBackward() || !request.getText().isEmpty() || !request.getSql().isEmpty())) {
-      throw new RequestRejected(
-          Code.PRECONDITION_FAILED,
-          "a leader cannot search backward, by text or by SQL92: upgrade the brokers");
-    }
   }
 
   /** Keeps the first messages, and moves the position back to the others. */
@@ -297,14 +272,11 @@ public record SpreadInspector(ClientCore core, Duration timeout) implements Insp
 
   private Explanation explain(ExplainMessageRequest request) {
     return core.calls()
-        .join(
-            core.calls()
-                .call(
-                    InspectGrpc.getExplainMessageMethod(),
-                    request,
-                    Calls.Repeat.QUERY,
-                    queries().groupOf(request.getTopic(), request.getQueue()),
-                    timeout),
+        .await(
+            InspectGrpc.getExplainMessageMethod(),
+            request,
+            Calls.Repeat.QUERY,
+            queries().groupOf(request.getTopic(), request.getQueue()),
             timeout);
   }
 

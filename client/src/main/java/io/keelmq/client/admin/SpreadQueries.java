@@ -2,7 +2,6 @@ package io.keelmq.client.admin;
 
 import io.grpc.MethodDescriptor;
 import io.keelmq.client.CommittedOffsets;
-import io.keelmq.client.KeelException;
 import io.keelmq.client.RequestRejected;
 import io.keelmq.client.TopicListing;
 import io.keelmq.client.Unavailable;
@@ -50,7 +49,6 @@ import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
-import java.util.function.Predicate;
 import java.util.function.ToIntFunction;
 
 /**
@@ -99,10 +97,7 @@ public record SpreadQueries(ClientCore core, Duration timeout) {
   /** Calls the group that has a queue, with a change that is safe to repeat. */
   public <Q, R> R changeQueue(String topic, int queue, MethodDescriptor<Q, R> method, Q request) {
     return core.calls()
-        .join(
-            core.calls()
-                .call(method, request, Calls.Repeat.NAMED_CHANGE, groupOf(topic, queue), timeout),
-            timeout);
+        .await(method, request, Calls.Repeat.NAMED_CHANGE, groupOf(topic, queue), timeout);
   }
 
   /** The groups that decide about a topic: each one for its dead letters, else the first. */
@@ -146,16 +141,9 @@ public record SpreadQueries(ClientCore core, Duration timeout) {
    */
   record Reached<R>(Map<String, R> answers, List<String> unreachable) {}
 
-  /**
-   * Asks for a query's parts, and fails only if no group answers.
-   *
-   * @param isMissing the failures that leave out one group; others are thrown
-   */
+  /** Asks for a query's parts, and fails if a group refuses or if no group answers. */
   <Q, R> Reached<R> reach(
-      Collection<String> groups,
-      MethodDescriptor<Q, R> method,
-      Function<String, Q> request,
-      Predicate<KeelException> isMissing) {
+      Collection<String> groups, MethodDescriptor<Q, R> method, Function<String, Q> request) {
     var answers = new LinkedHashMap<String, R>();
     var unreachable = new ArrayList<String>();
     start(groups, method, Calls.Repeat.QUERY, request)
@@ -163,9 +151,9 @@ public record SpreadQueries(ClientCore core, Duration timeout) {
             (group, answer) -> {
               try {
                 answers.put(group, core.calls().join(answer, timeout));
-              } catch (KeelException e) {
+              } catch (Unavailable e) {
                 unreachable.add(group);
-                if (!isMissing.test(e) || unreachable.size() == groups.size()) {
+                if (unreachable.size() == groups.size()) {
                   throw e;
                 }
               }
@@ -183,8 +171,7 @@ public record SpreadQueries(ClientCore core, Duration timeout) {
       reach(
               groups,
               AdminGrpc.getGetBaselineMethod(),
-              group -> GetBaselineRequest.getDefaultInstance(),
-              Unavailable.class::isInstance)
+              group -> GetBaselineRequest.getDefaultInstance())
           .answers()
           .values()
           .forEach(whole::mergeFrom);
@@ -284,11 +271,7 @@ public record SpreadQueries(ClientCore core, Duration timeout) {
   public TopicDescription topic(String topic) {
     var request = DescribeTopicRequest.newBuilder().setTopic(topic).build();
     Reached<TopicDescription> reached =
-        reach(
-            groupsOf(topic),
-            AdminGrpc.getDescribeTopicMethod(),
-            group -> request,
-            Unavailable.class::isInstance);
+        reach(groupsOf(topic), AdminGrpc.getDescribeTopicMethod(), group -> request);
     Collection<TopicDescription> parts = reached.answers().values();
     var whole = TopicDescription.newBuilder().addAllUnreachableGroups(reached.unreachable());
     parts.stream()
@@ -302,15 +285,23 @@ public record SpreadQueries(ClientCore core, Duration timeout) {
     return whole.build();
   }
 
-  /** Without the members; see {@link #members}. */
+  /** With the members. Fails unless all groups answer. */
   public ConsumerGroupDescription consumerGroup(String consumerGroup) {
-    return joined(describe(consumerGroup, failure -> false).answers().values());
+    ConsumerGroupDescription whole =
+        joined(
+            ask(
+                    groups(),
+                    AdminGrpc.getDescribeConsumerGroupMethod(),
+                    Calls.Repeat.QUERY,
+                    describing(consumerGroup))
+                .values());
+    return whole.toBuilder().addAllMembers(members(consumerGroup)).build();
   }
 
   /** With the members. Names the groups that do not answer, and fails only if none does. */
   ConsumerGroupDescription reachedConsumerGroup(String consumerGroup) {
     Reached<ConsumerGroupDescription> reached =
-        describe(consumerGroup, Unavailable.class::isInstance);
+        reach(groups(), AdminGrpc.getDescribeConsumerGroupMethod(), describing(consumerGroup));
     ConsumerGroupDescription.Builder whole =
         joined(reached.answers().values()).toBuilder()
             .addAllUnreachableGroups(reached.unreachable());
@@ -318,7 +309,7 @@ public record SpreadQueries(ClientCore core, Duration timeout) {
     return whole.build();
   }
 
-  /** A broker that does not know the call, or has just failed, does not spoil the description. */
+  /** A broker group that has just failed is named, and the other members are still listed. */
   private void addReachedMembers(
       ConsumerGroupDescription.Builder whole, String consumerGroup, Collection<String> groups) {
     var request = ListConsumersRequest.newBuilder().setConsumerGroup(consumerGroup).build();
@@ -330,29 +321,14 @@ public record SpreadQueries(ClientCore core, Duration timeout) {
                 members.addAll(core.calls().join(answer, timeout).getMembersList());
               } catch (Unavailable e) {
                 whole.addUnreachableGroups(group);
-              } catch (RequestRejected e) {
-                if (e.code() != Code.INVALID_ARGUMENT) {
-                  throw e;
-                }
               }
             });
     whole.addAllMembers(members);
   }
 
-  private Reached<ConsumerGroupDescription> describe(
-      String consumerGroup, Predicate<KeelException> isMissing) {
-    var request = DescribeConsumerGroupRequest.newBuilder().setConsumerGroup(consumerGroup).build();
-    return reach(groups(), AdminGrpc.getDescribeConsumerGroupMethod(), group -> request, isMissing);
-  }
-
-  /** A broker that sends no lag does not say which messages are retained either, so all count. */
-  private static QueueProgress withLag(QueueProgress queue) {
-    if (queue.hasLag()) {
-      return queue;
-    }
-    long next = Math.max(queue.getCursorOffset(), queue.getCommittedOffset());
-    long open = queue.getLeased() + queue.getReady() + queue.getBlocked() + queue.getWaiting();
-    return queue.toBuilder().setLag(Math.max(0, queue.getEndOffset() - next) + open).build();
+  private static Function<String, DescribeConsumerGroupRequest> describing(String consumerGroup) {
+    return group ->
+        DescribeConsumerGroupRequest.newBuilder().setConsumerGroup(consumerGroup).build();
   }
 
   private static ConsumerGroupDescription joined(Collection<ConsumerGroupDescription> parts) {
@@ -361,7 +337,6 @@ public record SpreadQueries(ClientCore core, Duration timeout) {
             .setConsumerGroup(parts.iterator().next().getConsumerGroup());
     parts.stream()
         .flatMap(part -> part.getQueuesList().stream())
-        .map(SpreadQueries::withLag)
         .sorted(BY_QUEUE)
         .forEach(whole::addQueues);
     parts.stream()
@@ -394,7 +369,7 @@ public record SpreadQueries(ClientCore core, Duration timeout) {
   }
 
   /** A consumer of a spread topic is connected to each of its groups, and is one member. */
-  public Collection<GroupMember> members(String consumerGroup) {
+  private Collection<GroupMember> members(String consumerGroup) {
 
     var request = ListConsumersRequest.newBuilder().setConsumerGroup(consumerGroup).build();
     var members = new LinkedHashSet<GroupMember>();

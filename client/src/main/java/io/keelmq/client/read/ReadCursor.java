@@ -269,14 +269,11 @@ public final class ReadCursor implements ClientCore.Resource {
   private GetOffsetsResponse getOffsets(String group, GetOffsetsRequest request) {
     try {
       return core.calls()
-          .join(
-              core.calls()
-                  .call(
-                      AdminGrpc.getGetOffsetsMethod(),
-                      request,
-                      Calls.Repeat.QUERY,
-                      group,
-                      options.openTimeout()),
+          .await(
+              AdminGrpc.getGetOffsetsMethod(),
+              request,
+              Calls.Repeat.QUERY,
+              group,
               options.openTimeout());
     } catch (RequestRejected e) {
       if (e.code() == Code.CONSUMER_GROUP_NOT_FOUND) {

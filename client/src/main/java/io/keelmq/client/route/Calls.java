@@ -125,6 +125,18 @@ public final class Calls {
     return result;
   }
 
+  /** Makes a {@link #call}, and waits for its result as {@link #join} does. */
+  public <Q, R> R await(
+      MethodDescriptor<Q, R> method, Q request, Repeat repeat, String group, Duration timeout) {
+    return join(call(method, request, repeat, group, timeout), timeout);
+  }
+
+  /** Makes a {@link #callAt}, and waits for its result as {@link #join} does. */
+  public <Q, R> R awaitAt(
+      String group, String address, MethodDescriptor<Q, R> method, Q request, Duration timeout) {
+    return join(callAt(group, address, method, request, timeout), timeout);
+  }
+
   /** Waits for the result. Rethrows a failure with the caller's stack trace. */
   public <R> R join(CompletableFuture<R> result, Duration timeout) {
     if (loop.isCurrent() && !result.isDone()) {

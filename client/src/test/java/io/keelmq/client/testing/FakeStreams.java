@@ -15,6 +15,8 @@ import io.keelmq.v1.ConsumeRequest;
 import io.keelmq.v1.ConsumeResponse;
 import io.keelmq.v1.EndTransactionRequest;
 import io.keelmq.v1.EndTransactionResponse;
+import io.keelmq.v1.ListConsumersRequest;
+import io.keelmq.v1.ListConsumersResponse;
 import io.keelmq.v1.OpenProducer;
 import io.keelmq.v1.ProducerOpened;
 import io.keelmq.v1.PublishRequest;
@@ -80,6 +82,12 @@ final class FakeStreams extends StreamsGrpc.StreamsImplBase {
         .findFirst()
         .ifPresent(
             each -> each.getKey().onNext(PublishResponse.newBuilder().setCheck(check).build()));
+  }
+
+  @Override
+  public void listConsumers(
+      ListConsumersRequest request, StreamObserver<ListConsumersResponse> responses) {
+    answer(responses, ListConsumersResponse::getDefaultInstance);
   }
 
   @Override

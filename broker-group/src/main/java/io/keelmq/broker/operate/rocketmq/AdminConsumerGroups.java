@@ -1,8 +1,6 @@
 package io.keelmq.broker.operate.rocketmq;
 
 import io.keelmq.broker.serve.rocketmq.wire.Times;
-import io.keelmq.client.KeelException;
-import io.keelmq.client.RequestRejected;
 import io.keelmq.client.StartAt;
 import io.keelmq.common.Activities;
 import io.keelmq.rocketmq.v2.ClientInfo;
@@ -104,8 +102,7 @@ record AdminConsumerGroups(AdminCluster cluster) {
         new Use(
             describe(request.getGroup(), List.of(request.getTopic())),
             cluster.topic(request.getTopic()));
-    List<String> topics = topics(use.group());
-    if (!topics.contains(use.topic())
+    if (!topics(use.group()).contains(use.topic())
         || (request.hasExpression() && !use.filters().contains(request.getExpression()))) {
       throw new AdminRefusal(Code.NOT_FOUND, "the group has no such subscription");
     }
@@ -117,32 +114,10 @@ record AdminConsumerGroups(AdminCluster cluster) {
           Code.NOT_IMPLEMENTED,
           "the group has other filters at this topic: leave out the expression to delete them all");
     }
-    try {
-      cluster
-          .admin()
-          .unsubscribe(use.group().getConsumerGroup().getConsumerGroup(), use.topic(), false);
-    } catch (RequestRejected e) {
-      if (topics.size() > 1) {
-        throw e;
-      }
-      recreate(use);
-    }
+    cluster
+        .admin()
+        .unsubscribe(use.group().getConsumerGroup().getConsumerGroup(), use.topic(), false);
     return DeleteSubscriptionResponse.getDefaultInstance();
-  }
-
-  /** Removes a group's only topic at a feature level that cannot remove a single one. */
-  private void recreate(Use use) {
-    cluster.admin().deleteConsumerGroup(use.group().getConsumerGroup().getConsumerGroup(), false);
-    try {
-      cluster.admin().createConsumerGroup(use.group().getConsumerGroup());
-    } catch (KeelException e) {
-      throw new AdminRefusal(
-          Code.INTERNAL_SERVER_ERROR,
-          "the group was deleted, but not created again ("
-              + e.getMessage()
-              + "); its settings were: "
-              + use.group().getConsumerGroup());
-    }
   }
 
   DescribeGroupAccumulationResponse accumulation(DescribeGroupAccumulationRequest request) {

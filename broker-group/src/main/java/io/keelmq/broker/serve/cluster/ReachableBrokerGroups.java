@@ -157,8 +157,8 @@ public final class ReachableBrokerGroups implements BrokerGroups {
   }
 
   /**
-   * The connections for calls of a group to its leader. Those of the first group do not name it, so
-   * that brokers of earlier versions understand them.
+   * The connections for calls of a group to its leader. A call that names no broker group is for
+   * the first one.
    */
   public LeaderForwarder callsOf(String group) {
     return group.equals(first) ? forwarder : forwarder.naming(group);

@@ -23,8 +23,8 @@ import java.util.TreeSet;
  * Keeps the order of message groups whose queue has moved to another broker group. The broker
  * groups of the queues that a queue replaced are asked which message groups a FIFO group has not
  * finished there. The state machine locks these in the queue, and unlocks them by later answers.
- * The whole queue waits until the first answers are stored; below feature level 5, until the
- * earlier queues are consumed. The next leader continues from the stored result.
+ * The whole queue waits until the first answers are stored. The next leader continues from the
+ * stored result.
  *
  * <p>Owned by the planner's pass.
  */

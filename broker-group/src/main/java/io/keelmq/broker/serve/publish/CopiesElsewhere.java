@@ -10,9 +10,7 @@ import io.keelmq.broker.state.model.Growth;
 import io.keelmq.broker.state.model.Spread;
 import io.keelmq.broker.state.model.Topic;
 import io.keelmq.common.Observers;
-import io.keelmq.common.StatusDetails;
 import io.keelmq.route.TopicLayout;
-import io.keelmq.v1.Code;
 import io.keelmq.v1.Message;
 import io.keelmq.v1.SendResponse;
 import io.keelmq.v1.log.LocateSend;
@@ -98,18 +96,7 @@ record CopiesElsewhere(ServerContext here, Topic topic, int queue) {
       request.setPosition(known.getQueue());
     }
     return call(head, (group, answer) -> new LocateCall(group, request.build()).start(answer))
-        .thenApply(answer -> answer.getDuplicate() || run.hasContentId() ? answer : known)
-        .exceptionallyCompose(
-            failure ->
-                isNotUpgraded(failure)
-                    ? completedFuture(known)
-                    : CompletableFuture.failedFuture(failure));
-  }
-
-  /** Such a group lacks the method or the feature level. A copy is better than a refused send. */
-  private static boolean isNotUpgraded(Throwable failure) {
-    Code code = StatusDetails.fromThrowable(failure).getCode();
-    return code == Code.INVALID_ARGUMENT || code == Code.PRECONDITION_FAILED;
+        .thenApply(answer -> answer.getDuplicate() || run.hasContentId() ? answer : known);
   }
 
   private CompletableFuture<SendResponse> call(

@@ -57,7 +57,6 @@ public record ConsumerGroupLimit(BrokerGroups groups) {
     return groups.context(groups.first()).filter(groups::hosts).map(its -> its.replica().state());
   }
 
-  /** Below the feature level at which an operator can raise the limit, every group passes. */
   private static Optional<Reply.Rejected> refusal(StateView state, String group) {
     return state.refusesNewGroup(group).filter(why -> why.reason() == Rejection.LIMIT_REACHED);
   }

@@ -229,7 +229,7 @@ public final class Peers {
     return answer;
   }
 
-  /** Calls of the first group do not name it, for brokers of earlier versions. */
+  /** A call that names no broker group is for the first one. */
   private Channel naming(String group, Channel channel) {
     return group.equals(firstGroup)
         ? channel

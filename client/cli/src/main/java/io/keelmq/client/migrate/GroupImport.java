@@ -2,7 +2,6 @@ package io.keelmq.client.migrate;
 
 import io.keelmq.client.KeelClient;
 import io.keelmq.client.RequestRejected;
-import io.keelmq.client.StartAt;
 import io.keelmq.client.migrate.copy.Checkpoint;
 import io.keelmq.client.migrate.copy.Journal;
 import io.keelmq.client.migrate.copy.TopicImport;
@@ -10,7 +9,6 @@ import io.keelmq.client.migrate.pending.FailureProgress;
 import io.keelmq.client.migrate.source.ImportReport;
 import io.keelmq.client.migrate.source.SourceQueue;
 import io.keelmq.client.migrate.source.Survey;
-import io.keelmq.v1.Code;
 import io.keelmq.v1.ConsumerGroupDescription;
 import io.keelmq.v1.QueueProgress;
 import java.io.IOException;
@@ -171,21 +169,7 @@ final class GroupImport {
     if (moves.isEmpty()) {
       return false;
     }
-    boolean moved;
-    try {
-      moved = client.admin().imports().setOffsets(group, topic.name(), moves);
-    } catch (RequestRejected e) {
-      if (journal.isStored() || !lacksImports(e)) {
-        throw e;
-      }
-      // Such brokers place a group only by a seek, after which it counts as begun.
-      moved = here.getMembersCount() == 0;
-      if (moved) {
-        var targets = new TreeMap<Integer, StartAt>();
-        moves.forEach((queue, offset) -> targets.put(queue, StartAt.offset(offset)));
-        client.admin().seek(group, topic.name(), targets);
-      }
-    }
+    boolean moved = client.admin().imports().setOffsets(group, topic.name(), moves);
     if (!moved) {
       report.note(
           "group %s is behind the source in topic %s, but keeps the offsets that it has here: to move it, run `keelmq group unsubscribe` and import again"
@@ -209,11 +193,6 @@ final class GroupImport {
       FailureProgress.forgetRetries(journal, group, topic);
       journal.flush();
     }
-  }
-
-  /** The brokers do not know the call, or their feature level does not allow it. */
-  private static boolean lacksImports(RequestRejected refusal) {
-    return refusal.code() == Code.PRECONDITION_FAILED || refusal.code() == Code.INVALID_ARGUMENT;
   }
 
   private Map<Integer, Long> translate(Survey survey, String group, String topic)

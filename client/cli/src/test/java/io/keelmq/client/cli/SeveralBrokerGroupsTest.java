@@ -63,13 +63,13 @@ class SeveralBrokerGroupsTest {
         InspectGrpc.getPreviewTopicChangeMethod(),
         change -> {
           if (BrokerProxy.isFor("g1")) {
-            throw Status.UNIMPLEMENTED.asRuntimeException();
+            throw Status.UNAVAILABLE.asRuntimeException();
           }
           return TopicLoss.getDefaultInstance();
         });
     keelmq.answering("n");
 
-    assertEquals(1, run("topic delete orders"));
+    assertEquals(1, run("topic delete orders --timeout 2s"));
 
     assertSaid("at least 0 messages");
     assertSaid("broker groups g1)");

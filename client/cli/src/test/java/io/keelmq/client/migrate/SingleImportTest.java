@@ -109,19 +109,6 @@ class SingleImportTest extends ImportRig {
   }
 
   @Test
-  void placesGroupsOnBrokersOfTheFirstRelease() throws IOException {
-    fill(4);
-    fails = method -> method.startsWith("Import");
-
-    assertEquals(1, copy().groupsMoved());
-
-    assertEquals(Map.of(0, 3L, 1, 3L), offsets("billing"));
-    commit("billing", 104);
-    assertEquals(1, copy().groupsMoved());
-    assertEquals(Map.of(0, 4L, 1, 4L), offsets("billing"));
-  }
-
-  @Test
   void leavesAGroupAloneThatHasConsumedHere() throws IOException {
     fill(4);
     copy();

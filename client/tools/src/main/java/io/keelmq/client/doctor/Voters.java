@@ -25,16 +25,6 @@ public final class Voters {
     group.replicas().stream()
         .filter(replica -> ROLES.contains(replica.route().getRole()))
         .forEach(replica -> voters.add(replica.route().getNode()));
-    if (group.route().getAbsentVotersCount() == 0) {
-      // Name servers of earlier versions name no absent voters. A replica's plan does, but it also
-      // has members that were replaced, so it counts only if voters are missing.
-      group.replicas().stream()
-          .flatMap(replica -> replica.status().stream())
-          .map(status -> status.getPlan().getMembersList())
-          .filter(plan -> plan.size() > voters.size())
-          .findFirst()
-          .ifPresent(plan -> plan.forEach(member -> voters.add(member.getNode())));
-    }
     return voters;
   }
 }

@@ -197,10 +197,6 @@ class ExaminationTest {
   void leaderThatOnlyItsFollowersHear() {
     cluster.silent.put("n1", "timed out");
     cluster.members.clear();
-    // A plan keeps a member that was replaced.
-    List.of("n0", "n1", "n2")
-        .forEach(
-            node -> cluster.statuses.get("n2").getPlanBuilder().addMembersBuilder().setNode(node));
 
     only(cluster, Severity.WARNING, Kind.LEADER_UNREACHABLE, "n1");
   }

@@ -18,6 +18,7 @@ import io.keelmq.common.Json;
 import io.keelmq.common.Sizes;
 import io.keelmq.v1.BrokerGroup;
 import io.keelmq.v1.ReplicaRole;
+import io.keelmq.v1.ReplicaStatus;
 import io.keelmq.v1.Topic;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -56,8 +57,6 @@ public final class BackupCommand extends ParentCommand {
       description =
           "Copies a snapshot of each broker group to a folder, with everything acknowledged so far.")
   static final class Create extends CliCommand {
-    /** Brokers below this feature level may not know the call that lists broker groups. */
-    private static final int CATALOGUE_LEVEL = 4;
 
     @Parameters(paramLabel = "FOLDER", description = "empty or new folder")
     Path folder;
@@ -139,14 +138,12 @@ public final class BackupCommand extends ParentCommand {
       }
     }
 
-    /** The groups of the cluster, the first group first. */
+    /** The groups of the cluster, the first group first. Only a ready replica can list them. */
     private static List<String> listed(Topology cluster, List<GroupState> running) {
-      boolean mayHaveCatalogue =
-          running.stream()
-              .flatMap(group -> group.replicas().stream())
-              .flatMap(replica -> replica.status().stream())
-              .anyMatch(status -> status.getReady() && status.getFeatureLevel() >= CATALOGUE_LEVEL);
-      return running.size() == 1 && !mayHaveCatalogue
+      return running.size() == 1
+              && running.get(0).replicas().stream()
+                  .flatMap(replica -> replica.status().stream())
+                  .noneMatch(ReplicaStatus::getReady)
           ? List.of(running.get(0).route().getBrokerGroup())
           : listed(cluster);
     }

@@ -1,7 +1,6 @@
 package io.keelmq.client.cli.cluster;
 
 import io.keelmq.client.ClusterStatus.GroupState;
-import io.keelmq.client.GroupLevels;
 import io.keelmq.client.OutcomeUnknown;
 import io.keelmq.client.Overloaded;
 import io.keelmq.client.RequestRejected;
@@ -33,8 +32,6 @@ import picocli.CommandLine.Option;
         "Switches to the standby site without loss: its brokers become the voters of all groups, and"
             + " the others become standbys. After a failure, run it again to continue.")
 final class SwitchCommand extends CliCommand {
-
-  private static final int LEVEL_OF_DEMOTION = 6;
 
   @Option(
       names = "--to",
@@ -95,12 +92,8 @@ final class SwitchCommand extends CliCommand {
 
   private Optional<String> obstacle(GroupState group) {
     List<GroupReplica> wanted = group.members().stream().filter(this::isWanted).toList();
-    int level = GroupLevels.of(group).now();
     if (!List.of(1, 3, 5).contains(wanted.size())) {
       return Optional.of("has %d of these brokers, and needs 1, 3 or 5".formatted(wanted.size()));
-    }
-    if (level < LEVEL_OF_DEMOTION) {
-      return Optional.of("has feature level %d, and needs %d".formatted(level, LEVEL_OF_DEMOTION));
     }
     // A promotion that has begun leaves the member out of Raft for a moment.
     return first(

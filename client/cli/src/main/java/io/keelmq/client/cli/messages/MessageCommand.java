@@ -4,7 +4,6 @@ import io.keelmq.client.KeelException;
 import io.keelmq.client.MessagesTrimmed;
 import io.keelmq.client.ReadMessage;
 import io.keelmq.client.Reader;
-import io.keelmq.client.RequestRejected;
 import io.keelmq.client.StartAt;
 import io.keelmq.client.cli.base.BulkProgress;
 import io.keelmq.client.cli.base.CliCommand;
@@ -17,7 +16,6 @@ import io.keelmq.client.cli.base.ParentCommand;
 import io.keelmq.client.cli.base.Session;
 import io.keelmq.client.cli.base.Table;
 import io.keelmq.common.Json;
-import io.keelmq.v1.Code;
 import io.keelmq.v1.FindMessagesRequest;
 import io.keelmq.v1.FindMessagesResponse;
 import io.keelmq.v1.FoundMessage;
@@ -299,7 +297,7 @@ public final class MessageCommand extends ParentCommand {
           .setToMillis(end == null ? 0 : Math.max(1, until.toEpochMilli()));
     }
 
-    /** As {@link #scanQueues}, at the brokers; empty if they are not needed, or cannot do it. */
+    /** As {@link #scanQueues}, at the brokers; empty if they are not needed. */
     private Optional<Boolean> lookUp(Session cluster, StartAt from, Instant until) {
       boolean needsBrokers = text != null || sql != null || backward || !position.isEmpty();
       if (!needsBrokers && (scan.isPresent() || (id == null && key == null))) {
@@ -313,18 +311,8 @@ public final class MessageCommand extends ParentCommand {
       MessageWriter writer = writer(this);
       FindMessagesResponse page;
       do {
-        try {
-          page =
-              cluster
-                  .inspector()
-                  .find(request.setMax((int) Math.min(MAX_PAGE, max - found)).build());
-        } catch (RequestRejected e) {
-          if (e.code() == Code.INVALID_ARGUMENT && !request.hasPosition() && !needsBrokers) {
-            // The brokers have an earlier version.
-            return Optional.empty();
-          }
-          throw e;
-        }
+        page =
+            cluster.inspector().find(request.setMax((int) Math.min(MAX_PAGE, max - found)).build());
         scanned += page.getRead() + page.getRuledOut();
         List<ReadMessage> matches =
             page.getMessagesList().stream().map(ReadMessage::of).filter(this::fits).toList();

@@ -90,16 +90,15 @@ class MessageCommandTest {
   void findsWhatFitsInEveryRespect() {
     assertEquals(0, keelmq.run("message query orders --key k1 --tag t1 -o json".split(" ")));
     List<String> foundByTheBroker = keelmq.outLines().subList(0, 2);
-    keelmq.broker.proxy.omit(InspectGrpc.getFindMessagesMethod());
-
-    assertEquals(0, keelmq.run("message query orders --key k1 --tag t1 -o json".split(" ")));
+    assertEquals(
+        0, keelmq.run("message query orders --key k1 --tag t1 --scan 100 -o json".split(" ")));
 
     assertEquals(foundByTheBroker, keelmq.outLines().subList(0, 2));
     // 1 and 7; not 4, whose tag is t0.
     assertEquals(3, keelmq.outLines().size());
     assertTrue(keelmq.outLines().get(1).contains("\"m7\""), keelmq::out);
     assertEquals(
-        "{\"looked_at\":10,\"found\":2,\"complete\":true,\"trimmed\":0,\"pending_searched\":false,\"pending\":[]}",
+        "{\"looked_at\":10,\"found\":2,\"complete\":true,\"trimmed\":0,\"pending_searched\":true,\"pending\":[]}",
         keelmq.outLines().get(2));
   }
 
