@@ -9,6 +9,7 @@ import java.math.BigDecimal;
 import java.util.Collection;
 import java.util.HexFormat;
 import java.util.Map;
+import java.util.Optional;
 import java.util.function.Function;
 
 /**
@@ -22,6 +23,11 @@ public final class Json {
 
   public Json put(String name, String value) {
     return add(name, new JsonPrimitive(value));
+  }
+
+  /** An absent text becomes null. */
+  public Json put(String name, Optional<String> value) {
+    return value.isPresent() ? put(name, value.get()) : putNull(name);
   }
 
   public Json put(String name, long value) {
@@ -41,8 +47,11 @@ public final class Json {
     return add(name, new JsonPrimitive(value));
   }
 
-  public Json putNull(String name) {
-    return add(name, JsonNull.INSTANCE);
+  public Json putNull(String... names) {
+    for (String name : names) {
+      add(name, JsonNull.INSTANCE);
+    }
+    return this;
   }
 
   public Json put(String name, Json object) {
@@ -50,7 +59,12 @@ public final class Json {
   }
 
   public Json putObjects(String name, Collection<Json> objects) {
-    return addList(name, objects, object -> object.fields.deepCopy());
+    return putObjects(name, objects, object -> object);
+  }
+
+  /** A list with one object for each item. */
+  public <T> Json putObjects(String name, Collection<T> items, Function<T, Json> toJson) {
+    return addList(name, items, item -> toJson.apply(item).fields.deepCopy());
   }
 
   public Json putTexts(String name, Collection<String> values) {

@@ -44,7 +44,7 @@ final class DefinitionsCommand extends ParentCommand {
             Definitions.Export export = of(cluster).export();
             export.lines().forEach(out()::line);
             out().flush();
-            export.warnings().forEach(text -> console().err().println("keelmq: warning: " + text));
+            export.warnings().forEach(this::warn);
             return ExitCodes.OK;
           });
     }
@@ -133,20 +133,17 @@ final class DefinitionsCommand extends ParentCommand {
     private void print(List<Plan.Row> rows) {
       var table = new Table("ACTION", "KIND", "NAME", "DETAILS");
       for (Plan.Row row : rows) {
-        if (json()) {
-          out()
-              .line(
-                  new Json()
-                      .put("action", row.action())
-                      .put("kind", row.kind())
-                      .put("name", row.name())
-                      .put("details", row.details())
-                      .toString());
-        }
-        table.row(row.action(), row.kind(), row.name(), row.details());
+        table
+            .row(row.action(), row.kind(), row.name(), row.details())
+            .orJson(
+                new Json()
+                    .put("action", row.action())
+                    .put("kind", row.kind())
+                    .put("name", row.name())
+                    .put("details", row.details()));
       }
-      if (!json() && !rows.isEmpty()) {
-        table.print(out());
+      if (!rows.isEmpty()) {
+        printRows(table);
       }
     }
   }

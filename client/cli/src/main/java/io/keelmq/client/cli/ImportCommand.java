@@ -23,7 +23,6 @@ import io.keelmq.common.Daemons;
 import io.keelmq.common.Json;
 import java.io.IOException;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.Executors;
@@ -279,27 +278,22 @@ final class ImportCommand extends ParentCommand {
       MigrationStatus.Overview overview = status.awaitCopies(from, source.only, consumed, limit);
       var table = new Table("TOPIC", "COPIED", "LAG", "GROUPS_HERE", "GROUPS_TO_MOVE");
       for (MigrationStatus.TopicStatus topic : overview.topics()) {
-        table.row(
-            topic.topic(),
-            topic.copied(),
-            topic.lag(),
-            cell(topic.groupsHere()),
-            cell(topic.groupsToMove()));
-        if (json()) {
-          out()
-              .line(
-                  new Json()
-                      .put("topic", topic.topic())
-                      .put("copied", topic.copied())
-                      .put("lag", topic.lag())
-                      .putTexts("groups_here", topic.groupsHere())
-                      .putTexts("groups_to_move", topic.groupsToMove())
-                      .toString());
-        }
+        table
+            .row(
+                topic.topic(),
+                topic.copied(),
+                topic.lag(),
+                cell(topic.groupsHere()),
+                cell(topic.groupsToMove()))
+            .orJson(
+                new Json()
+                    .put("topic", topic.topic())
+                    .put("copied", topic.copied())
+                    .put("lag", topic.lag())
+                    .putTexts("groups_here", topic.groupsHere())
+                    .putTexts("groups_to_move", topic.groupsToMove()));
       }
-      if (!json()) {
-        table.print(out());
-      }
+      printRows(table);
       return overview.waitsFor();
     }
 
@@ -381,7 +375,6 @@ final class ImportCommand extends ParentCommand {
 
     private void print(MigrationStatus status, List<Matcher> parsed) throws IOException {
       var table = new Table("FROM", "QUEUE", "OFFSET", "REPEATED");
-      var objects = new ArrayList<Json>();
       for (Matcher from : parsed) {
         MigrationStatus.Translation to =
             status.translate(
@@ -389,19 +382,16 @@ final class ImportCommand extends ParentCommand {
                 from.group(1),
                 Integer.parseInt(from.group(2)),
                 Long.parseLong(from.group(3)));
-        table.row(from.group(), to.queue(), to.offset(), to.repeated());
-        objects.add(
-            new Json()
-                .put("from", from.group())
-                .put("queue", to.queue())
-                .put("offset", to.offset())
-                .put("repeated", to.repeated()));
+        table
+            .row(from.group(), to.queue(), to.offset(), to.repeated())
+            .orJson(
+                new Json()
+                    .put("from", from.group())
+                    .put("queue", to.queue())
+                    .put("offset", to.offset())
+                    .put("repeated", to.repeated()));
       }
-      if (json()) {
-        objects.forEach(object -> out().line(object.toString()));
-      } else {
-        table.print(out());
-      }
+      printRows(table);
     }
   }
 

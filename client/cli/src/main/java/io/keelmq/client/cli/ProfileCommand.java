@@ -2,7 +2,6 @@ package io.keelmq.client.cli;
 
 import io.keelmq.client.cli.base.CliCommand;
 import io.keelmq.client.cli.base.CliError;
-import io.keelmq.client.cli.base.ExitCodes;
 import io.keelmq.client.cli.base.ParentCommand;
 import io.keelmq.client.cli.base.Profiles;
 import io.keelmq.client.cli.base.Table;
@@ -82,27 +81,23 @@ final class ProfileCommand extends ParentCommand {
           .forEach(
               (name, values) -> {
                 boolean inUse = name.equals(root().profileName());
-                if (json()) {
-                  var object = new Json().put("profile", name).put("in_use", inUse);
-                  for (Profiles.Key key : Profiles.Key.values()) {
-                    object.put(key.word().replace('-', '_'), values.getOrDefault(key, ""));
-                  }
-                  out().line(object.toString());
+                var object = new Json().put("profile", name).put("in_use", inUse);
+                for (Profiles.Key key : Profiles.Key.values()) {
+                  object.put(key.word().replace('-', '_'), values.getOrDefault(key, ""));
                 }
                 boolean tls =
                     values.containsKey(Profiles.Key.TLS_CA)
                         || values.containsKey(Profiles.Key.TLS_CERTIFICATE);
-                table.row(
-                    name,
-                    inUse ? "yes" : "no",
-                    values.getOrDefault(Profiles.Key.ENDPOINTS, "-"),
-                    values.getOrDefault(Profiles.Key.ACCESS_KEY, "-"),
-                    tls ? "yes" : "no");
+                table
+                    .row(
+                        name,
+                        inUse ? "yes" : "no",
+                        values.getOrDefault(Profiles.Key.ENDPOINTS, "-"),
+                        values.getOrDefault(Profiles.Key.ACCESS_KEY, "-"),
+                        tls ? "yes" : "no")
+                    .orJson(object);
               });
-      if (!json()) {
-        table.print(out());
-      }
-      return ExitCodes.OK;
+      return printRows(table);
     }
   }
 

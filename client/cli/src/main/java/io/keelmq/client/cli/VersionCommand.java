@@ -19,8 +19,7 @@ final class VersionCommand extends CliCommand implements IVersionProvider {
               new Json()
                   .put("version", Build.version(KeelmqMain.class))
                   .put("java_version", Runtime.version().toString())
-                  .put("commit", Build.commit(KeelmqMain.class))
-                  .toString());
+                  .put("commit", Build.commit(KeelmqMain.class)));
     } else {
       out().line(getVersion()[0]);
     }

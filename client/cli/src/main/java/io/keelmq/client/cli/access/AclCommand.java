@@ -11,7 +11,6 @@ import io.keelmq.v1.AccessRule;
 import io.keelmq.v1.AccessRule.Action;
 import io.keelmq.v1.ChangeAccessRequest.Rules;
 import io.keelmq.v1.User;
-import java.util.ArrayList;
 import java.util.List;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -113,29 +112,29 @@ public final class AclCommand extends ParentCommand {
           admin -> {
             AccessList all = admin.access();
             var table = new Table("USER", "RESOURCE", "ACTIONS", "FROM", "DECISION");
-            var objects = new ArrayList<Json>();
             for (User user : name == null ? all.getUsersList() : List.of(find(all, name))) {
               for (AccessRule rule : user.getRulesList()) {
                 List<String> actions = rule.getActionsList().stream().map(Need::text).toList();
                 String decision = rule.getDeny() ? "deny" : "allow";
-                table.row(
-                    user.getName(),
-                    rule.getResource(),
-                    String.join(",", actions),
-                    rule.getSourceIpsCount() == 0
-                        ? "all"
-                        : String.join(",", rule.getSourceIpsList()),
-                    decision);
-                objects.add(
-                    new Json()
-                        .put("user", user.getName())
-                        .put("resource", rule.getResource())
-                        .putTexts("actions", actions)
-                        .putTexts("from", rule.getSourceIpsList())
-                        .put("decision", decision));
+                table
+                    .row(
+                        user.getName(),
+                        rule.getResource(),
+                        String.join(",", actions),
+                        rule.getSourceIpsCount() == 0
+                            ? "all"
+                            : String.join(",", rule.getSourceIpsList()),
+                        decision)
+                    .orJson(
+                        new Json()
+                            .put("user", user.getName())
+                            .put("resource", rule.getResource())
+                            .putTexts("actions", actions)
+                            .putTexts("from", rule.getSourceIpsList())
+                            .put("decision", decision));
               }
             }
-            return print(objects, table);
+            return printRows(table);
           });
     }
   }

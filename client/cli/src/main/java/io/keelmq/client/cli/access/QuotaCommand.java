@@ -10,7 +10,6 @@ import io.keelmq.common.Json;
 import io.keelmq.common.Sizes;
 import io.keelmq.v1.Quota;
 import io.keelmq.v1.QuotaUse;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.LongFunction;
@@ -104,7 +103,6 @@ public final class QuotaCommand extends ParentCommand {
       return withAdmin(
           admin -> {
             var table = new Table("SUBJECT", "KIND", "LIMIT", "USED", "DELAYED", "REFUSED");
-            var objects = new ArrayList<Json>();
             List<Quota> quotas = admin.access().getQuotasList();
             BrokerAnswers<List<QuotaUse>> brokers = BrokerAnswers.quotaUse(admin);
             if (!brokers.silent().isEmpty()) {
@@ -115,23 +113,24 @@ public final class QuotaCommand extends ParentCommand {
             for (QuotaUse use : QuotaSummary.of(quotas, brokers.answers().values())) {
               LongFunction<String> text =
                   use.getKind().endsWith("_bytes") ? Sizes::text : Long::toString;
-              table.row(
-                  use.getSubject(),
-                  use.getKind(),
-                  text.apply(use.getLimit()),
-                  text.apply(use.getUsed()),
-                  use.getDelayed(),
-                  use.getRefused());
-              objects.add(
-                  new Json()
-                      .put("subject", use.getSubject())
-                      .put("kind", use.getKind())
-                      .put("limit", use.getLimit())
-                      .put("used", use.getUsed())
-                      .put("delayed", use.getDelayed())
-                      .put("refused", use.getRefused()));
+              table
+                  .row(
+                      use.getSubject(),
+                      use.getKind(),
+                      text.apply(use.getLimit()),
+                      text.apply(use.getUsed()),
+                      use.getDelayed(),
+                      use.getRefused())
+                  .orJson(
+                      new Json()
+                          .put("subject", use.getSubject())
+                          .put("kind", use.getKind())
+                          .put("limit", use.getLimit())
+                          .put("used", use.getUsed())
+                          .put("delayed", use.getDelayed())
+                          .put("refused", use.getRefused()));
             }
-            return print(objects, table);
+            return printRows(table);
           });
     }
   }

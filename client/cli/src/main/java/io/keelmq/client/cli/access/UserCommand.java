@@ -13,7 +13,6 @@ import io.keelmq.v1.ChangeAccessRequest;
 import io.keelmq.v1.ChangeAccessRequest.AlterUser;
 import io.keelmq.v1.User;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.stream.Collectors;
@@ -116,23 +115,23 @@ public final class UserCommand extends ParentCommand {
       return withAdmin(
           admin -> {
             var table = new Table("USER", "TYPE", "STATUS", "SECRETS", "RULES", "SOURCE");
-            var objects = new ArrayList<Json>();
             for (User user : admin.access().getUsersList()) {
               String type = user.getSuperUser() ? "super" : "normal";
               String status = user.getDisabled() ? "disabled" : "enabled";
               String source = user.getFromFile() ? "users.file" : "catalogue";
-              table.row(
-                  user.getName(), type, status, user.getSecrets(), user.getRulesCount(), source);
-              objects.add(
-                  new Json()
-                      .put("user", user.getName())
-                      .put("type", type)
-                      .put("status", status)
-                      .put("secrets", user.getSecrets())
-                      .put("rules", user.getRulesCount())
-                      .put("source", source));
+              table
+                  .row(
+                      user.getName(), type, status, user.getSecrets(), user.getRulesCount(), source)
+                  .orJson(
+                      new Json()
+                          .put("user", user.getName())
+                          .put("type", type)
+                          .put("status", status)
+                          .put("secrets", user.getSecrets())
+                          .put("rules", user.getRulesCount())
+                          .put("source", source));
             }
-            return print(objects, table);
+            return printRows(table);
           });
     }
   }

@@ -88,6 +88,34 @@ public abstract class CliCommand implements Callable<Integer> {
     return ExitCodes.OK;
   }
 
+  /** Prints the table, or with {@code -o json} the object of each row. Returns exit code 0. */
+  public final int printRows(Table table) {
+    if (json()) {
+      table.printJson(out());
+    } else {
+      table.print(out());
+    }
+    return ExitCodes.OK;
+  }
+
+  /** Prints a step of long work at once. With {@code -o json} only the result is printed. */
+  protected final void printStep(String step) {
+    if (!json()) {
+      out().line(step);
+      out().flush();
+    }
+  }
+
+  /** Prints a line on standard error. */
+  protected final void note(String text) {
+    console().err().println("keelmq: " + text);
+  }
+
+  /** Reports something that works, but probably not as the user means it. */
+  protected final void warn(String text) {
+    note("warning: " + text);
+  }
+
   /** The work of a command on a cluster. Returns the exit code. */
   @FunctionalInterface
   protected interface ClusterWork {

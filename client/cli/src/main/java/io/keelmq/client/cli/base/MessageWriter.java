@@ -74,7 +74,7 @@ public final class MessageWriter {
         for (Extra extra : extras) {
           extra.fields().accept(json);
         }
-        out.line(json.toString());
+        out.line(json);
       }
       case TABLE -> row(message, extras);
     }
@@ -185,6 +185,10 @@ public final class MessageWriter {
     } catch (CharacterCodingException e) {
       return Optional.empty();
     }
+  }
+
+  public static String time(long epochMillis) {
+    return time(Instant.ofEpochMilli(epochMillis));
   }
 
   public static String time(Instant time) {

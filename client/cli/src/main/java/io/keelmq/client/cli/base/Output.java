@@ -1,5 +1,6 @@
 package io.keelmq.client.cli.base;
 
+import io.keelmq.common.Json;
 import java.io.BufferedOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -30,6 +31,10 @@ public final class Output {
   /** Writes the text and a line feed. Escapes all controls but line feeds and tabs. */
   public void line(String text) {
     line(Table.escape(text, "\n\t").getBytes(StandardCharsets.UTF_8));
+  }
+
+  public void line(Json object) {
+    line(object.toString());
   }
 
   /** Writes the bytes and a line feed. */

@@ -1,6 +1,7 @@
 package io.keelmq.client.cli.base;
 
 import io.keelmq.common.Controls;
+import io.keelmq.common.Json;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -14,6 +15,7 @@ public final class Table {
   private static final String GAP = "  ";
 
   private final List<String[]> rows = new ArrayList<>();
+  private final List<Json> objects = new ArrayList<>();
 
   public Table(String... heads) {
     rows.add(heads);
@@ -26,6 +28,15 @@ public final class Table {
     }
     rows.add(row);
     return this;
+  }
+
+  /** Gives the last row its form for {@code -o json}; see {@link CliCommand#printRows}. */
+  public void orJson(Json object) {
+    objects.add(object);
+  }
+
+  void printJson(Output out) {
+    objects.forEach(out::line);
   }
 
   public void print(Output out) {

@@ -267,7 +267,7 @@ public final class BackupCommand extends ParentCommand {
       long shared = sharedBytes(backup, manifest);
       if (json()) {
         Json object = BackupCommand.json(backup, manifest);
-        out().line((base.isPresent() ? object.put("shared_bytes", shared) : object).toString());
+        out().line((base.isPresent() ? object.put("shared_bytes", shared) : object));
       } else {
         out()
             .line(
@@ -328,8 +328,7 @@ public final class BackupCommand extends ParentCommand {
             .line(
                 BackupCommand.json(backup, manifest)
                     .put("sound", flaws.isEmpty())
-                    .putTexts("flaws", flaws)
-                    .toString());
+                    .putTexts("flaws", flaws));
       } else {
         String prefix = backup.equals(folder) ? "" : "group " + manifest.brokerGroup() + ": ";
         flaws.forEach(flaw -> out().line(prefix + flaw));

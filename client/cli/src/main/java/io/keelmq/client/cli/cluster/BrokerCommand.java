@@ -17,7 +17,6 @@ import io.keelmq.v1.OpenConnection;
 import io.keelmq.v1.ReadAuditResponse;
 import io.keelmq.v1.ServerProcess;
 import java.time.Duration;
-import java.time.Instant;
 import java.util.Locale;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -80,7 +79,7 @@ public final class BrokerCommand extends ParentCommand {
 
     void add(Table table, Json object, Object... cells) {
       if (json()) {
-        out().line(object.toString());
+        out().line(object);
       } else {
         table.row(cells);
       }
@@ -167,7 +166,7 @@ public final class BrokerCommand extends ParentCommand {
       ListConnectionsResponse all = admin.connections(address);
       for (OpenConnection each : all.getConnectionsList()) {
         if (!producers || each.getProduces()) {
-          String opened = MessageWriter.time(Instant.ofEpochMilli(each.getOpenedMillis()));
+          String opened = MessageWriter.time(each.getOpenedMillis());
           add(
               table,
               new Json()
@@ -178,9 +177,7 @@ public final class BrokerCommand extends ParentCommand {
                   .put("produces", each.getProduces())
                   .put("consumes", each.getConsumes())
                   .put("open_time", opened)
-                  .put(
-                      "last_call_time",
-                      MessageWriter.time(Instant.ofEpochMilli(each.getCalledMillis())))
+                  .put("last_call_time", MessageWriter.time(each.getCalledMillis()))
                   .put("client_id", each.getClientId())
                   .put("client", each.getClient()),
               node,
@@ -194,11 +191,9 @@ public final class BrokerCommand extends ParentCommand {
         }
       }
       if (all.getTotal() > all.getConnectionsCount()) {
-        console()
-            .err()
-            .println(
-                "keelmq: %s lists %d of its %d connections"
-                    .formatted(node, all.getConnectionsCount(), all.getTotal()));
+        note(
+            "%s lists %d of its %d connections"
+                .formatted(node, all.getConnectionsCount(), all.getTotal()));
       }
     }
   }
@@ -228,7 +223,7 @@ public final class BrokerCommand extends ParentCommand {
       log.getLinesList().stream()
           .filter(line -> line.startsWith("{"))
           .forEach(line -> out().line(start + line.substring(1)));
-      log.getGapsList().forEach(gap -> console().err().println("keelmq: " + node + " " + gap));
+      log.getGapsList().forEach(gap -> note(node + " " + gap));
     }
   }
 }

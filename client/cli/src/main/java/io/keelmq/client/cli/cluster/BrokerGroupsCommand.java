@@ -50,31 +50,26 @@ final class BrokerGroupsCommand extends CliCommand {
                     .findFirst();
             String leader = state.map(its -> its.route().getLeaderNode()).orElse("");
             List<String> nodes = state.map(BrokerGroupsCommand::nodes).orElse(List.of());
-            if (json()) {
-              out()
-                  .line(
-                      new Json()
-                          .put("number", group.getNumber())
-                          .put("broker_group", group.getBrokerGroup())
-                          .put("leader_node", leader)
-                          .putTexts("nodes", nodes)
-                          .put("drained", group.getDrained())
-                          .put("leaving", group.getLeaving())
-                          .toString());
-            } else {
-              table.row(
-                  group.getNumber(),
-                  group.getBrokerGroup(),
-                  leader.isEmpty() ? "-" : leader,
-                  String.join(",", nodes),
-                  group.getLeaving() ? "leaving" : group.getDrained() ? "drained" : "open");
-            }
+            table
+                .row(
+                    group.getNumber(),
+                    group.getBrokerGroup(),
+                    leader.isEmpty() ? "-" : leader,
+                    String.join(",", nodes),
+                    group.getLeaving() ? "leaving" : group.getDrained() ? "drained" : "open")
+                .orJson(
+                    numbered(group)
+                        .put("leader_node", leader)
+                        .putTexts("nodes", nodes)
+                        .put("drained", group.getDrained())
+                        .put("leaving", group.getLeaving()));
           }
-          if (!json()) {
-            table.print(out());
-          }
-          return ExitCodes.OK;
+          return printRows(table);
         });
+  }
+
+  private static Json numbered(BrokerGroup group) {
+    return new Json().put("number", group.getNumber()).put("broker_group", group.getBrokerGroup());
   }
 
   /** The members, or while the leader does not answer, the brokers that report a replica. */
@@ -135,16 +130,10 @@ final class BrokerGroupsCommand extends CliCommand {
           cluster -> {
             BrokerGroup added = cluster.topology().create(group, nodes, replicas, wait);
             StandbyCommand.extendTo(cluster, group, wait);
-            out()
-                .line(
-                    json()
-                        ? new Json()
-                            .put("number", added.getNumber())
-                            .put("broker_group", added.getBrokerGroup())
-                            .toString()
-                        : "group %s is number %d of the cluster"
-                            .formatted(added.getBrokerGroup(), added.getNumber()));
-            return ExitCodes.OK;
+            return printResult(
+                numbered(added),
+                "group %s is number %d of the cluster"
+                    .formatted(added.getBrokerGroup(), added.getNumber()));
           });
     }
   }
@@ -167,10 +156,7 @@ final class BrokerGroupsCommand extends CliCommand {
           cluster -> {
             BrokerGroup changed = cluster.topology().drain(group, !undo);
             return printResult(
-                new Json()
-                    .put("number", changed.getNumber())
-                    .put("broker_group", changed.getBrokerGroup())
-                    .put("drained", changed.getDrained()),
+                numbered(changed).put("drained", changed.getDrained()),
                 "%s is %s: queues move in the background"
                     .formatted(
                         changed.getBrokerGroup(), changed.getDrained() ? "drained" : "open"));
@@ -220,9 +206,7 @@ final class BrokerGroupsCommand extends CliCommand {
               now = cluster.topology().removeGroup(group, force);
             }
             printResult(
-                new Json()
-                    .put("number", now.getNumber())
-                    .put("broker_group", now.getBrokerGroup())
+                numbered(now)
                     .put("removed", now.getRemoved())
                     .putTexts("waits_for", now.getWaitsForList()),
                 text(now));

@@ -106,11 +106,9 @@ public final class ClusterCommand extends ParentCommand {
       try {
         cluster.topology().awaitNameServer(PATIENCE);
       } catch (Unavailable e) {
-        console()
-            .err()
-            .println(
-                "keelmq: %s: waiting for up to %s more"
-                    .formatted(FailureMessages.oneLine(e.getMessage()), Durations.text(wait)));
+        note(
+            "%s: waiting for up to %s more"
+                .formatted(FailureMessages.oneLine(e.getMessage()), Durations.text(wait)));
       }
     }
 
@@ -126,15 +124,12 @@ public final class ClusterCommand extends ParentCommand {
                     .put("resumed", result.resumed())
                     .putObjects(
                         "members",
-                        plan.getMembersList().stream()
-                            .map(
-                                member ->
-                                    new Json()
-                                        .put("node", member.getNode())
-                                        .put("raft_address", member.getRaftAddress())
-                                        .put("incarnation", member.getIncarnation()))
-                            .toList())
-                    .toString());
+                        plan.getMembersList(),
+                        member ->
+                            new Json()
+                                .put("node", member.getNode())
+                                .put("raft_address", member.getRaftAddress())
+                                .put("incarnation", member.getIncarnation())));
         return;
       }
       String what =
@@ -172,7 +167,7 @@ public final class ClusterCommand extends ParentCommand {
           cluster -> {
             ClusterStatus status = selected(cluster.topology().statusOfAllVoters());
             if (json()) {
-              out().line(StatusJson.of(status).toString());
+              out().line(StatusJson.of(status));
             } else {
               new StatusTables(out()).print(status);
             }

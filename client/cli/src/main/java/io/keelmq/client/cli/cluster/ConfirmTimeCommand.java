@@ -41,7 +41,7 @@ final class ConfirmTimeCommand extends CliCommand {
     }
     times.forEach(time -> admin.confirmTime(time.brokerGroup()));
     return printResult(
-        new Json().putObjects("groups", times.stream().map(ConfirmTimeCommand::json).toList()),
+        new Json().putObjects("groups", times, ConfirmTimeCommand::json),
         times.isEmpty()
             ? "no skipped time waits for a confirmation"
             : times.stream()
@@ -69,12 +69,7 @@ final class ConfirmTimeCommand extends CliCommand {
         .put("incomplete", time.skipped().getIncomplete())
         .putObjects(
             "topics",
-            time.skipped().getTopicsList().stream()
-                .map(
-                    loss ->
-                        new Json()
-                            .put("topic", loss.getTopic())
-                            .put("messages", loss.getMessages()))
-                .toList());
+            time.skipped().getTopicsList(),
+            loss -> new Json().put("topic", loss.getTopic()).put("messages", loss.getMessages()));
   }
 }

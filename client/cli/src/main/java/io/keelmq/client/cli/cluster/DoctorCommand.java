@@ -108,8 +108,7 @@ public final class DoctorCommand extends CliCommand {
                   .put("name_servers", servers)
                   .put("replicas", replicas)
                   .put("looks", examination.polls())
-                  .putObjects("findings", findings.stream().map(DoctorCommand::json).toList())
-                  .toString());
+                  .putObjects("findings", findings, DoctorCommand::json));
       return;
     }
     boolean several = examination.observation().status().groups().size() > 1;

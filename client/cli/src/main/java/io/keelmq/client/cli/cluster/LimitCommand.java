@@ -49,29 +49,23 @@ public final class LimitCommand extends ParentCommand {
       var table = new Table("SCOPE", "NAME", "LIMIT", "USED", "PERCENT", "TOPIC");
       for (ReportedLimit limit : limits) {
         LimitUse use = limit.use();
-        if (json()) {
-          out()
-              .line(
-                  new Json()
-                      .put("scope", limit.scope())
-                      .put("name", use.getName())
-                      .put("limit", use.getLimit())
-                      .put("used", use.getUsed())
-                      .put("topic", use.getTopic())
-                      .toString());
-        } else {
-          table.row(
-              limit.scope(),
-              use.getName(),
-              use.getLimit(),
-              use.getUsed(),
-              limit.percent(),
-              use.getTopic());
-        }
+        table
+            .row(
+                limit.scope(),
+                use.getName(),
+                use.getLimit(),
+                use.getUsed(),
+                limit.percent(),
+                use.getTopic())
+            .orJson(
+                new Json()
+                    .put("scope", limit.scope())
+                    .put("name", use.getName())
+                    .put("limit", use.getLimit())
+                    .put("used", use.getUsed())
+                    .put("topic", use.getTopic()));
       }
-      if (!json()) {
-        table.print(out());
-      }
+      printRows(table);
     }
   }
 

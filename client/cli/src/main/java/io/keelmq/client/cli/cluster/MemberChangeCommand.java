@@ -71,7 +71,7 @@ abstract class MemberChangeCommand extends CliCommand {
   }
 
   void print(GroupReplica member) {
-    out().line(json() ? StatusJson.member(member).toString() : describe(member));
+    printResult(StatusJson.member(member), describe(member));
   }
 
   static String stage(GroupReplica member) {

@@ -90,15 +90,13 @@ final class NewCluster {
         .put("cluster_id", id())
         .putObjects(
             "members",
-            layout().members().stream()
-                .map(
-                    member ->
-                        new Json()
-                            .put("node", member.node())
-                            .put("raft_address", member.raftAddress())
-                            .put("client_address", member.clientAddress())
-                            .put("data_dir", target.resolve(member.node()).toString()))
-                .toList());
+            layout().members(),
+            member ->
+                new Json()
+                    .put("node", member.node())
+                    .put("raft_address", member.raftAddress())
+                    .put("client_address", member.clientAddress())
+                    .put("data_dir", target.resolve(member.node()).toString()));
   }
 
   String text() {

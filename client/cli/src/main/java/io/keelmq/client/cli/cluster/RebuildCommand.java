@@ -57,26 +57,13 @@ final class RebuildCommand extends CliCommand {
                     source,
                     System::nanoTime,
                     MemberChangeCommand::aMoment)
-                .run(wait, this::report);
+                .run(wait, this::printStep);
             if (json()) {
-              out()
-                  .line(
-                      new Json()
-                          .put("node", node)
-                          .put("source", source)
-                          .put("rebuilt", true)
-                          .toString());
+              out().line(new Json().put("node", node).put("source", source).put("rebuilt", true));
               out().flush();
             }
           }
           return ExitCodes.OK;
         });
-  }
-
-  private void report(String progress) {
-    if (!json()) {
-      out().line(progress);
-      out().flush();
-    }
   }
 }

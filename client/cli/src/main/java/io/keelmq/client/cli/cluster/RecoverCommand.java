@@ -56,8 +56,7 @@ final class RecoverCommand extends CliCommand {
       endProgress();
     }
     return printResult(
-        cluster.json().putObjects("groups", groups.stream().map(RecoverCommand::json).toList()),
-        cluster.text());
+        cluster.json().putObjects("groups", groups, RecoverCommand::json), cluster.text());
   }
 
   private void ask(List<Survived> groups) {

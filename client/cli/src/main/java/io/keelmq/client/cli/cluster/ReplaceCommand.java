@@ -4,7 +4,6 @@ import io.keelmq.client.BrokerReplacement;
 import io.keelmq.client.Replacement;
 import io.keelmq.client.cli.base.CliCommand;
 import io.keelmq.client.cli.base.Converters;
-import io.keelmq.client.cli.base.ExitCodes;
 import io.keelmq.common.Json;
 import java.time.Duration;
 import picocli.CommandLine.Command;
@@ -64,34 +63,18 @@ final class ReplaceCommand extends CliCommand {
                     change,
                     System::nanoTime,
                     MemberChangeCommand::aMoment)
-                .run(wait, this::report);
+                .run(wait, this::printStep);
           } else {
             new Replacement(
                     cluster.topology().replacing(brokerGroup.name),
                     change,
                     System::nanoTime,
                     MemberChangeCommand::aMoment)
-                .run(wait, this::report);
+                .run(wait, this::printStep);
           }
-          if (json()) {
-            out()
-                .line(
-                    new Json()
-                        .put("node", coming)
-                        .put("replaced", leaving)
-                        .put("removed", true)
-                        .toString());
-          } else {
-            out().line(MemberChangeCommand.removed(leaving, brokerGroup.name));
-          }
-          return ExitCodes.OK;
+          return printResult(
+              new Json().put("node", coming).put("replaced", leaving).put("removed", true),
+              MemberChangeCommand.removed(leaving, brokerGroup.name));
         });
-  }
-
-  private void report(String progress) {
-    if (!json()) {
-      out().line(progress);
-      out().flush();
-    }
   }
 }

@@ -17,60 +17,46 @@ final class StatusJson {
     return new Json()
         .putObjects(
             "name_servers",
-            status.nameServers().stream()
-                .map(
-                    server ->
-                        new Json()
-                            .put("address", server.address())
-                            .put("reachable", server.reachable())
-                            .put("warming_up", server.warmingUp())
-                            .put("problem", server.problem()))
-                .toList())
+            status.nameServers(),
+            server ->
+                new Json()
+                    .put("address", server.address())
+                    .put("reachable", server.reachable())
+                    .put("warming_up", server.warmingUp())
+                    .put("problem", server.problem()))
         .putObjects(
             "groups",
-            status.groups().stream()
-                .map(
-                    group ->
-                        new Json()
-                            .put("cluster_id", group.route().getClusterId())
-                            .put("broker_group", group.route().getBrokerGroup())
-                            .put("term", group.route().getTerm())
-                            .put("leader_node", group.route().getLeaderNode())
-                            .put("feature_level", GroupLevels.of(group).now())
-                            .put("feature_level_supported", GroupLevels.of(group).supported())
-                            .put("feature_level_possible", GroupLevels.of(group).possible())
-                            .putObjects(
-                                "replicas",
-                                group.replicas().stream()
-                                    .filter(ReplicaState::reports)
-                                    .map(StatusJson::replica)
-                                    .toList())
-                            .putObjects(
-                                "members",
-                                group.members().stream().map(StatusJson::member).toList())
-                            .putObjects(
-                                "absent_voters",
-                                group.replicas().stream()
-                                    .filter(replica -> !replica.reports())
-                                    .map(StatusJson::replica)
-                                    .toList())
-                            .putObjects(
-                                "duplicate_nodes",
-                                group.route().getDuplicateNodesList().stream()
-                                    .map(
-                                        each ->
-                                            new Json()
-                                                .put("node", each.getNode())
-                                                .putTexts(
-                                                    "client_addresses",
-                                                    each.getClientAddressesList()))
-                                    .toList())
-                            .putObjects(
-                                "links",
-                                LinkExamination.of(group).stream()
-                                    .map(DoctorCommand::json)
-                                    .toList()))
-                .toList());
+            status.groups(),
+            group ->
+                new Json()
+                    .put("cluster_id", group.route().getClusterId())
+                    .put("broker_group", group.route().getBrokerGroup())
+                    .put("term", group.route().getTerm())
+                    .put("leader_node", group.route().getLeaderNode())
+                    .put("feature_level", GroupLevels.of(group).now())
+                    .put("feature_level_supported", GroupLevels.of(group).supported())
+                    .put("feature_level_possible", GroupLevels.of(group).possible())
+                    .putObjects(
+                        "replicas",
+                        group.replicas().stream()
+                            .filter(ReplicaState::reports)
+                            .map(StatusJson::replica)
+                            .toList())
+                    .putObjects("members", group.members(), StatusJson::member)
+                    .putObjects(
+                        "absent_voters",
+                        group.replicas().stream()
+                            .filter(replica -> !replica.reports())
+                            .map(StatusJson::replica)
+                            .toList())
+                    .putObjects(
+                        "duplicate_nodes",
+                        group.route().getDuplicateNodesList(),
+                        each ->
+                            new Json()
+                                .put("node", each.getNode())
+                                .putTexts("client_addresses", each.getClientAddressesList()))
+                    .putObjects("links", LinkExamination.of(group), DoctorCommand::json));
   }
 
   static Json member(GroupReplica member) {
@@ -103,17 +89,18 @@ final class StatusJson {
             .put("software_version", route.getSoftwareVersion());
     // Fields that only the replica can report are null while it does not answer.
     if (replica.status().isEmpty()) {
-      return json.putNull("peer_id")
-          .putNull("term")
-          .putNull("committed_index")
-          .putNull("applied_index")
-          .putNull("log_first_index")
-          .putNull("log_last_index")
-          .putNull("digest")
-          .putNull("feature_level")
-          .putNull("feature_level_most")
-          .putNull("feature_level_newest")
-          .putNull("lag_seconds");
+      return json.putNull(
+          "peer_id",
+          "term",
+          "committed_index",
+          "applied_index",
+          "log_first_index",
+          "log_last_index",
+          "digest",
+          "feature_level",
+          "feature_level_most",
+          "feature_level_newest",
+          "lag_seconds");
     }
     ReplicaStatus status = replica.status().get();
     json.put("peer_id", status.getPeerId())

@@ -129,10 +129,9 @@ final class SwitchCommand extends CliCommand {
       if (step.isEmpty()) {
         return;
       }
-      if (!json() && !step.get().equals(reported)) {
+      if (!step.get().equals(reported)) {
         reported = step.get();
-        out().line("group %s: %s".formatted(group, reported));
-        out().flush();
+        printStep("group %s: %s".formatted(group, reported));
       }
       if (System.nanoTime() - deadlineNanos >= 0) {
         throw new CliError(

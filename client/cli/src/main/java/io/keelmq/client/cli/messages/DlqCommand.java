@@ -292,10 +292,6 @@ public final class DlqCommand extends ParentCommand {
       }
       return ExitCodes.OK;
     }
-
-    private void warn(String text) {
-      console().err().println("keelmq: warning: " + text);
-    }
   }
 
   /** Takes dead letters out of the lists and counts. */
@@ -462,15 +458,13 @@ public final class DlqCommand extends ParentCommand {
         cell,
         json -> {
           if (source.isPresent() && source.get().queue() < 0) {
-            json.put("source_topic", source.get().topic())
-                .putNull("source_queue")
-                .putNull("source_offset");
+            json.put("source_topic", source.get().topic()).putNull("source_queue", "source_offset");
           } else if (source.isPresent()) {
             json.put("source_topic", source.get().topic())
                 .put("source_queue", source.get().queue())
                 .put("source_offset", source.get().offset());
           } else {
-            json.putNull("source_topic").putNull("source_queue").putNull("source_offset");
+            json.putNull("source_topic", "source_queue", "source_offset");
           }
         });
   }

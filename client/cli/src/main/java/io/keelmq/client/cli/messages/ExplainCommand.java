@@ -20,7 +20,6 @@ import io.keelmq.v1.FindMessagesRequest;
 import io.keelmq.v1.FoundMessage;
 import io.keelmq.v1.MessageEvent;
 import io.keelmq.v1.TopicActivity;
-import java.time.Instant;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
@@ -69,7 +68,7 @@ final class ExplainCommand extends CliCommand {
               Examination.once(cluster.topology().probe(console().clock()))
                   .about(message.getTopic());
           if (json()) {
-            out().line(toJson(message, explanation, findings).toString());
+            out().line(toJson(message, explanation, findings));
           } else {
             print(message, explanation, findings);
           }
@@ -153,21 +152,17 @@ final class ExplainCommand extends CliCommand {
         .put("topic", message.getTopic())
         .put("queue", message.getQueue())
         .put("offset", message.getOffset())
-        .putObjects(
-            "events", explanation.getEventsList().stream().map(ExplainCommand::toJson).toList())
+        .putObjects("events", explanation.getEventsList(), ExplainCommand::toJson)
         .putObjects(
             "groups",
-            explanation.getStandingsList().stream()
-                .map(
-                    each ->
-                        new Json()
-                            .put("consumer_group", each.getConsumerGroup())
-                            .put("state", lower(each.getState()))
-                            .put("reason", each.getReason()))
-                .toList())
+            explanation.getStandingsList(),
+            each ->
+                new Json()
+                    .put("consumer_group", each.getConsumerGroup())
+                    .put("state", lower(each.getState()))
+                    .put("reason", each.getReason()))
         .putTexts("notes", explanation.getNotesList())
-        .putObjects(
-            "findings", findings.stream().map(finding -> DoctorCommand.json(finding)).toList());
+        .putObjects("findings", findings, finding -> DoctorCommand.json(finding));
   }
 
   private static Json toJson(MessageEvent event) {
@@ -188,7 +183,7 @@ final class ExplainCommand extends CliCommand {
   }
 
   private static String time(MessageEvent event) {
-    return MessageWriter.time(Instant.ofEpochMilli(event.getTimeMillis()));
+    return MessageWriter.time(event.getTimeMillis());
   }
 
   private static String lower(Enum<?> value) {

@@ -5,7 +5,6 @@ import io.keelmq.client.HeldMessages;
 import io.keelmq.client.ReadMessage;
 import io.keelmq.client.cli.base.CliCommand;
 import io.keelmq.client.cli.base.CliError;
-import io.keelmq.client.cli.base.ExitCodes;
 import io.keelmq.client.cli.base.MessageWriter;
 import io.keelmq.client.cli.base.Table;
 import io.keelmq.client.cli.base.TopicOption;
@@ -44,16 +43,7 @@ abstract class HeldListCommand extends CliCommand {
     if (max < 1) {
       throw CliError.usage("--max " + max + ": give 1 or more");
     }
-    return withCluster(
-        cluster -> {
-          List<HeldMessage> messages = list(cluster.client().heldMessages());
-          if (json()) {
-            messages.forEach(message -> out().line(toJson(message).toString()));
-          } else {
-            table(messages).print(out());
-          }
-          return ExitCodes.OK;
-        });
+    return withCluster(cluster -> printRows(table(list(cluster.client().heldMessages()))));
   }
 
   private List<HeldMessage> list(HeldMessages held) {
@@ -94,6 +84,7 @@ abstract class HeldListCommand extends CliCommand {
       } else {
         table.row(message.heldId(), message.queue(), sent, due, body);
       }
+      table.orJson(toJson(message));
     }
     return table;
   }
@@ -119,7 +110,7 @@ abstract class HeldListCommand extends CliCommand {
       json.put("checks", message.checks()).put("heard_checks", message.heardChecks());
     }
     if (message.messages().isEmpty()) {
-      return json.putNull("message_id").putNull("keys").putNull("body");
+      return json.putNull("message_id", "keys", "body");
     }
     ReadMessage first = message.messages().get(0);
     json.put("message_id", first.messageId()).putTexts("keys", first.keys());

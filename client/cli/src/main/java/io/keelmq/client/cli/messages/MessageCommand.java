@@ -205,16 +205,12 @@ public final class MessageCommand extends ParentCommand {
                           .put("complete", complete)
                           .put("trimmed", trimmed)
                           .put("pending_searched", pending.complete())
-                          .putObjects(
-                              "pending", pending.matches().stream().map(Query::toJson).toList())
-                          .toString());
+                          .putObjects("pending", pending.matches(), Query::toJson));
             } else {
               pending.matches().forEach(match -> out().line(toText(match)));
               if (!pending.complete()) {
-                console()
-                    .err()
-                    .println(
-                        "keelmq: not all delayed and half messages were searched: see `keelmq timer list` and `keelmq tx list`");
+                note(
+                    "not all delayed and half messages were searched: see `keelmq timer list` and `keelmq tx list`");
               }
               out()
                   .line(
@@ -227,7 +223,7 @@ public final class MessageCommand extends ParentCommand {
                                       : ", and " + pending.matches().size() + " pending")
                                   + (complete ? "" : "; stopped before it had checked all")));
               if (!next.isEmpty()) {
-                console().err().println("keelmq: --continue " + next + " searches on");
+                note("--continue " + next + " searches on");
               }
             }
             return ExitCodes.OK;
@@ -272,8 +268,7 @@ public final class MessageCommand extends ParentCommand {
                   match.getQueue(),
                   held.getHalf()
                       ? "its transaction is undecided"
-                      : "delayed until "
-                          + MessageWriter.time(Instant.ofEpochMilli(held.getDueMillis()))));
+                      : "delayed until " + MessageWriter.time(held.getDueMillis())));
     }
 
     private static Json toJson(FoundMessage match) {
@@ -283,7 +278,7 @@ public final class MessageCommand extends ParentCommand {
           .put("queue", match.getQueue())
           .put("held_id", held.getHeldId())
           .put("half", held.getHalf())
-          .put("due_time", MessageWriter.time(Instant.ofEpochMilli(held.getDueMillis())));
+          .put("due_time", MessageWriter.time(held.getDueMillis()));
     }
 
     private FindMessagesRequest.Builder search(StartAt from, Instant until) {

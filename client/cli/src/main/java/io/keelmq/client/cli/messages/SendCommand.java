@@ -393,7 +393,7 @@ public final class SendCommand extends CliCommand {
       return;
     }
     if (json()) {
-      out().line(json(receipt).toString());
+      out().line(json(receipt));
       return;
     }
     int[] widths = {Math.max(5, topic.name.length()), 5, 12, 10};
@@ -442,9 +442,7 @@ public final class SendCommand extends CliCommand {
 
   private int end(Receipts receipts, boolean lines) {
     if (quiet && json()) {
-      out()
-          .line(
-              new Json().put("sent", receipts.sent()).put("failed", receipts.failed()).toString());
+      out().line(new Json().put("sent", receipts.sent()).put("failed", receipts.failed()));
     } else if (!json() && (quiet || lines)) {
       out().line("sent %d, failed %d".formatted(receipts.sent(), receipts.failed()));
     }

@@ -61,8 +61,7 @@ public final class TxCommand extends ParentCommand {
 
     private int rollback(Session cluster) {
       cluster.client().heldMessages().rollbackSync(topic.name, heldId);
-      return printResult(
-          json("rolled_back").putNull("queue").putNull("offset"), "rolled back " + heldId);
+      return printResult(json("rolled_back").putNull("queue", "offset"), "rolled back " + heldId);
     }
 
     private Json json(String transaction) {

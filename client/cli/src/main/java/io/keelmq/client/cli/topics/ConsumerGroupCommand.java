@@ -308,7 +308,7 @@ public final class ConsumerGroupCommand extends ParentCommand {
                       ConsumerGroupProgress.all(description));
               ConsumerGroupFilters.filters(object, description, description.getFiltersList());
               ConsumerGroupFilters.members(object, description);
-              out().line(ConsumerGroupMisses.missed(object, description, any -> true).toString());
+              out().line(ConsumerGroupMisses.missed(object, description, any -> true));
               return TopicCommand.end(description.getUnreachableGroupsList());
             }
             print(this, List.of(description.getConsumerGroup()));
@@ -359,7 +359,7 @@ public final class ConsumerGroupCommand extends ParentCommand {
                       .put("expired", queues.stream().mapToLong(QueueProgress::getExpired).sum());
               ConsumerGroupProgress.queues(object, description, queues);
               ConsumerGroupFilters.filters(object, description, filters);
-              out().line(ConsumerGroupMisses.missed(object, description, isWanted).toString());
+              out().line(ConsumerGroupMisses.missed(object, description, isWanted));
               return TopicCommand.end(description.getUnreachableGroupsList());
             }
             ConsumerGroupProgress.table(description, queues).print(out());
@@ -432,8 +432,7 @@ public final class ConsumerGroupCommand extends ParentCommand {
                           .put("consumer_group", name)
                           .put("topic", topic.name)
                           .put("epoch", now.epoch())
-                          .putObjects("queues", states)
-                          .toString());
+                          .putObjects("queues", states));
               return ExitCodes.OK;
             }
             var table = new Table("TOPIC", "QUEUE", "COMMITTED", "EPOCH");
@@ -449,7 +448,7 @@ public final class ConsumerGroupCommand extends ParentCommand {
 
   private static int print(CliCommand command, List<ConsumerGroup> groups) {
     if (command.json()) {
-      groups.forEach(group -> command.out().line(toJson(group).toString()));
+      groups.forEach(group -> command.out().line(toJson(group)));
       return ExitCodes.OK;
     }
     var table = new Table("GROUP", "KIND", "FIFO", "MAX_ATTEMPTS", "FROM", "FILTER_KEEP");
@@ -508,7 +507,7 @@ public final class ConsumerGroupCommand extends ParentCommand {
           .put("max_attempts", group.getMaxAttempts())
           .put("from", from(group));
     } else {
-      json.putNull("fifo").putNull("max_attempts").putNull("from");
+      json.putNull("fifo", "max_attempts", "from");
     }
     if (group.hasLite()) {
       json.put("lite_parent", group.getLite().getTopic())

@@ -39,22 +39,19 @@ final class ConsumerGroupFilters {
   static Json filters(Json to, ConsumerGroupDescription group, List<GroupFilter> filters) {
     return to.putObjects(
         "filters",
-        filters.stream()
-            .map(
-                filter -> {
-                  var json =
-                      new Json()
-                          .put("topic", filter.getTopic())
-                          .put("filter", filter.getExpression())
-                          .put("filter_type", filter.getSql() ? "sql" : "tag")
-                          .put("waiting", filter.getWaiting())
-                          .put("members", members(group, filter));
-                  return filter.getLeftMillis() == 0
-                      ? json.putNull("left_time")
-                      : json.put(
-                          "left_time", Instant.ofEpochMilli(filter.getLeftMillis()).toString());
-                })
-            .toList());
+        filters,
+        filter -> {
+          var json =
+              new Json()
+                  .put("topic", filter.getTopic())
+                  .put("filter", filter.getExpression())
+                  .put("filter_type", filter.getSql() ? "sql" : "tag")
+                  .put("waiting", filter.getWaiting())
+                  .put("members", members(group, filter));
+          return filter.getLeftMillis() == 0
+              ? json.putNull("left_time")
+              : json.put("left_time", Instant.ofEpochMilli(filter.getLeftMillis()).toString());
+        });
   }
 
   private static long members(ConsumerGroupDescription group, GroupFilter filter) {
@@ -89,18 +86,16 @@ final class ConsumerGroupFilters {
   static Json members(Json to, ConsumerGroupDescription group) {
     return to.putObjects(
             "members",
-            group.getMembersList().stream()
-                .map(
-                    member ->
-                        new Json()
-                            .put("topic", member.getTopic())
-                            .put("client_id", member.getClientId())
-                            .put("filter", member.getFilter())
-                            .put("filter_type", member.getSql() ? "sql" : "tag")
-                            .put("language", member.getDetails().getLanguage())
-                            .put("version", member.getDetails().getVersion())
-                            .put("address", member.getDetails().getAddress()))
-                .toList())
+            group.getMembersList(),
+            member ->
+                new Json()
+                    .put("topic", member.getTopic())
+                    .put("client_id", member.getClientId())
+                    .put("filter", member.getFilter())
+                    .put("filter_type", member.getSql() ? "sql" : "tag")
+                    .put("language", member.getDetails().getLanguage())
+                    .put("version", member.getDetails().getVersion())
+                    .put("address", member.getDetails().getAddress()))
         .putTexts("warnings", warnings(group));
   }
 

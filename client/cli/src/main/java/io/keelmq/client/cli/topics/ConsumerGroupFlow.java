@@ -12,7 +12,6 @@ import io.keelmq.v1.ActivitySample;
 import io.keelmq.v1.Backlog;
 import io.keelmq.v1.GetActivityRequest;
 import java.time.Duration;
-import java.time.Instant;
 import java.util.List;
 import java.util.Locale;
 import picocli.CommandLine.Command;
@@ -83,52 +82,41 @@ final class ConsumerGroupFlow {
             rate(each.getMinuteStoredPerSecond()),
             rate(each.getMinuteConsumedPerSecond()),
             catchesUp ? Durations.text(Duration.ofMillis(each.getCatchUpMillis())) : "-");
-        if (json()) {
-          var object =
-              new Json()
-                  .put("consumer_group", each.getConsumerGroup())
-                  .put("topic", each.getTopic())
-                  .put("trend", trend)
-                  .put("lag", each.getLag())
-                  .put("lag_ms", each.getLagMillis())
-                  .put("stored_per_second", each.getMinuteStoredPerSecond())
-                  .put("consumed_per_second", each.getMinuteConsumedPerSecond());
-          out()
-              .line(
-                  (catchesUp
-                          ? object.put("catch_up_ms", each.getCatchUpMillis())
-                          : object.putNull("catch_up_ms"))
-                      .toString());
-        }
+        var object =
+            new Json()
+                .put("consumer_group", each.getConsumerGroup())
+                .put("topic", each.getTopic())
+                .put("trend", trend)
+                .put("lag", each.getLag())
+                .put("lag_ms", each.getLagMillis())
+                .put("stored_per_second", each.getMinuteStoredPerSecond())
+                .put("consumed_per_second", each.getMinuteConsumedPerSecond());
+        table.orJson(
+            catchesUp
+                ? object.put("catch_up_ms", each.getCatchUpMillis())
+                : object.putNull("catch_up_ms"));
       }
-      if (!json()) {
-        table.print(out());
-      }
+      printRows(table);
     }
 
     private void printHistory(List<ActivitySample> samples) {
       var table = new Table("TIME", "LAG", "STORED/S", "CONSUMED/S");
       for (ActivitySample each : samples) {
-        String time = MessageWriter.time(Instant.ofEpochMilli(each.getTimeMillis()));
-        table.row(
-            time,
-            each.getLag(),
-            rate(each.getStoredPerSecond()),
-            rate(each.getConsumedPerSecond()));
-        if (json()) {
-          out()
-              .line(
-                  new Json()
-                      .put("time", time)
-                      .put("lag", each.getLag())
-                      .put("stored_per_second", each.getStoredPerSecond())
-                      .put("consumed_per_second", each.getConsumedPerSecond())
-                      .toString());
-        }
+        String time = MessageWriter.time(each.getTimeMillis());
+        table
+            .row(
+                time,
+                each.getLag(),
+                rate(each.getStoredPerSecond()),
+                rate(each.getConsumedPerSecond()))
+            .orJson(
+                new Json()
+                    .put("time", time)
+                    .put("lag", each.getLag())
+                    .put("stored_per_second", each.getStoredPerSecond())
+                    .put("consumed_per_second", each.getConsumedPerSecond()));
       }
-      if (!json()) {
-        table.print(out());
-      }
+      printRows(table);
     }
 
     private static String rate(double perSecond) {

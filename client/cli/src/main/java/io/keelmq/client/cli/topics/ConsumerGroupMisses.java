@@ -51,9 +51,7 @@ final class ConsumerGroupMisses {
   private static Json toJson(String topic, MissedMessages missed) {
     var json = new Json().put("topic", topic);
     Misses.CAUSES.forEach(cause -> json.put(cause.name(), cause.of(missed)));
-    return lastLoss(missed)
-        .map(time -> json.put("last_loss_time", time))
-        .orElseGet(() -> json.putNull("last_loss_time"));
+    return json.put("last_loss_time", lastLoss(missed));
   }
 
   private static SortedMap<String, MissedMessages> byTopic(

@@ -101,7 +101,7 @@ final class ConsumerGroupProgress {
 
   /** Adds the queues to an object. */
   static Json queues(Json to, ConsumerGroupDescription group, List<QueueProgress> queues) {
-    return to.putObjects("queues", queues.stream().map(queue -> toJson(group, queue)).toList())
+    return to.putObjects("queues", queues, queue -> toJson(group, queue))
         .putTexts("unreachable_groups", group.getUnreachableGroupsList());
   }
 
@@ -126,13 +126,8 @@ final class ConsumerGroupProgress {
             .put("waiting", queue.getWaiting())
             .put("unclaimed", queue.getUnclaimed())
             .put("skipped", queue.getSkipped())
-        : json.putNull("cursor_offset")
-            .putNull("leased")
-            .putNull("ready")
-            .putNull("blocked")
-            .putNull("waiting")
-            .putNull("unclaimed")
-            .putNull("skipped");
+        : json.putNull(
+            "cursor_offset", "leased", "ready", "blocked", "waiting", "unclaimed", "skipped");
   }
 
   private static boolean isLease(ConsumerGroupDescription group) {

@@ -115,12 +115,9 @@ abstract class ConsumerGroupRemoval extends CliCommand {
           hasMembers(members) + ": stop them first, or give --force");
     }
     if (!members.isEmpty() && !force) {
-      console()
-          .err()
-          .println(
-              "keelmq: warning: "
-                  + hasMembers(members)
-                  + "; they create it again with default settings. --if-unused refuses this, --force hides this warning");
+      warn(
+          hasMembers(members)
+              + "; they create it again with default settings. --if-unused refuses this, --force hides this warning");
     }
     if (!confirmation.isGiven()) {
       new Previews(cluster).ofForgetting(group, onlyTopic).ifPresent(confirmation::ask);

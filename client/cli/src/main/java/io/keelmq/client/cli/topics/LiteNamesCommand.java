@@ -11,7 +11,6 @@ import io.keelmq.common.Json;
 import io.keelmq.v1.ListLiteNamesRequest;
 import io.keelmq.v1.ListLiteNamesResponse;
 import io.keelmq.v1.LiteName;
-import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -76,12 +75,12 @@ final class LiteNamesCommand extends CliCommand {
             request.setAfter(page.getNextAfter());
           } while (!request.getAfter().isEmpty() && names.size() < max);
           if (json()) {
-            names.forEach(name -> out().line(toJson(name).toString()));
+            names.forEach(name -> out().line(toJson(name)));
           } else {
             table(names).print(out());
           }
           if (!request.getAfter().isEmpty()) {
-            console().err().println("keelmq: more names follow: add --after=" + request.getAfter());
+            note("more names follow: add --after=" + request.getAfter());
           }
           return ExitCodes.OK;
         });
@@ -119,9 +118,7 @@ final class LiteNamesCommand extends CliCommand {
             .put("name", name.getName())
             .put("first_offset", name.getFirstOffset())
             .put("end_offset", name.getEndOffset());
-    lastSend(name)
-        .ifPresentOrElse(
-            time -> json.put("last_send_time", time), () -> json.putNull("last_send_time"));
+    json.put("last_send_time", lastSend(name));
     return group.isEmpty()
         ? json
         : json.put("committed_offset", name.getCommittedOffset())
@@ -134,6 +131,6 @@ final class LiteNamesCommand extends CliCommand {
   private static Optional<String> lastSend(LiteName name) {
     return name.getLastSendMillis() == 0
         ? Optional.empty()
-        : Optional.of(MessageWriter.time(Instant.ofEpochMilli(name.getLastSendMillis())));
+        : Optional.of(MessageWriter.time(name.getLastSendMillis()));
   }
 }

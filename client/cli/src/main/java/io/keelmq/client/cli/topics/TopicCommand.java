@@ -172,11 +172,9 @@ public final class TopicCommand extends ParentCommand {
             Topic created = cluster.admin().createTopic(wanted, groups);
             print(this, List.of(created));
             if (created.getPendingGroupsCount() > 0) {
-              console()
-                  .err()
-                  .println(
-                      "keelmq: not reached: %s; these broker groups get the topic by themselves"
-                          .formatted(String.join(", ", created.getPendingGroupsList())));
+              note(
+                  "not reached: %s; these broker groups get the topic by themselves"
+                      .formatted(String.join(", ", created.getPendingGroupsList())));
             }
             return ExitCodes.OK;
           });
@@ -208,7 +206,7 @@ public final class TopicCommand extends ParentCommand {
           cluster -> {
             TopicDescription description = cluster.admin().describeTopic(name);
             if (json()) {
-              out().line(toJson(description).toString());
+              out().line(toJson(description));
               return end(description.getUnreachableGroupsList());
             }
             print(this, List.of(description.getTopic()));
@@ -439,21 +437,18 @@ public final class TopicCommand extends ParentCommand {
   }
 
   private static int print(CliCommand command, List<Topic> topics) {
-    if (command.json()) {
-      topics.forEach(topic -> command.out().line(toJson(topic).toString()));
-      return ExitCodes.OK;
-    }
     var table = new Table("TOPIC", "TYPE", "QUEUES", "RETENTION", "QUEUE-BYTES");
     for (Topic topic : topics) {
-      table.row(
-          topic.getTopic(),
-          type(topic),
-          TopicLayout.openQueues(topic),
-          retention(topic.getRetentionMillis()),
-          topic.getRetentionBytes() == 0 ? "unlimited" : topic.getRetentionBytes());
+      table
+          .row(
+              topic.getTopic(),
+              type(topic),
+              TopicLayout.openQueues(topic),
+              retention(topic.getRetentionMillis()),
+              topic.getRetentionBytes() == 0 ? "unlimited" : topic.getRetentionBytes())
+          .orJson(toJson(topic));
     }
-    table.print(command.out());
-    return ExitCodes.OK;
+    return command.printRows(table);
   }
 
   private static Json toJson(Topic topic) {
@@ -477,18 +472,15 @@ public final class TopicCommand extends ParentCommand {
         .putTexts("unreachable_groups", description.getUnreachableGroupsList())
         .putObjects(
             "queue_states",
-            description.getQueuesList().stream()
-                .map(
-                    queue ->
-                        new Json()
-                            .put("queue", queue.getQueue())
-                            .put("broker_group", queue.getBrokerGroup())
-                            .put("first_offset", queue.getFirstOffset())
-                            .put("end_offset", queue.getEndOffset())
-                            .put(
-                                "takes_messages",
-                                takesMessages(description.getTopic(), queue.getQueue())))
-                .toList());
+            description.getQueuesList(),
+            queue ->
+                new Json()
+                    .put("queue", queue.getQueue())
+                    .put("broker_group", queue.getBrokerGroup())
+                    .put("first_offset", queue.getFirstOffset())
+                    .put("end_offset", queue.getEndOffset())
+                    .put(
+                        "takes_messages", takesMessages(description.getTopic(), queue.getQueue())));
   }
 
   /**

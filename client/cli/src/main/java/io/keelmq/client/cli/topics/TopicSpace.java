@@ -119,23 +119,17 @@ final class TopicSpace {
             name == null ? row.topic() : Integer.toString(row.queue()),
             row.messages(),
             (row.estimated() ? "about " : "") + Sizes.text(row.bytes()));
-        if (json()) {
-          var object = new Json().put("topic", row.topic());
-          if (name != null) {
-            object.put("queue", row.queue());
-          }
-          out()
-              .line(
-                  object
-                      .put("messages", row.messages())
-                      .put("bytes", row.bytes())
-                      .put("estimated", row.estimated())
-                      .toString());
+        var object = new Json().put("topic", row.topic());
+        if (name != null) {
+          object.put("queue", row.queue());
         }
+        table.orJson(
+            object
+                .put("messages", row.messages())
+                .put("bytes", row.bytes())
+                .put("estimated", row.estimated()));
       }
-      if (!json()) {
-        table.print(out());
-      }
+      printRows(table);
     }
   }
 
